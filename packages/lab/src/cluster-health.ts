@@ -3,14 +3,14 @@ import type { NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import type { ProcessControl } from "@vitrine/operations";
 
-/** Something happens to the victim; the others see it. */
-export interface Cast {
+/** The scenario injects its fault into `victim`. The others stay healthy. */
+export interface BrokerRoles {
   readonly victim: NodeId;
   readonly others: readonly NodeId[];
 }
 
-/** What is missing in the cluster, as a sentence; null: nothing. */
-export function sickness(engine: Engine, control: ProcessControl): string | null {
+/** Describes the first health problem; null if the cluster is fully healthy. */
+export function healthProblem(engine: Engine, control: ProcessControl): string | null {
   const row = control.rows().find(({ state }) => state !== "running");
   if (row !== undefined) return `${row.kind} ${row.id} is ${row.state === "exited" ? "down" : row.state}`;
   const fenced = engine.brokers().find((broker) => broker.fenced);
@@ -25,8 +25,8 @@ export function sickness(engine: Engine, control: ProcessControl): string | null
   return null;
 }
 
-/** The active controller is spared where it can be: its death would be another lesson. */
-export function castOf(engine: Engine): Cast {
+/** Avoids the active controller if possible, because a controller failover would distort the scenario. */
+export function chooseRoles(engine: Engine): BrokerRoles {
   const ids = engine.brokers().map(({ id }) => id);
   const victim = ids.find((id) => id !== engine.controllerId()) ?? ids[0] ?? -1;
   return { victim, others: ids.filter((id) => id !== victim).slice(0, 2) };

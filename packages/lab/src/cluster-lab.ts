@@ -2,10 +2,10 @@
 import { httpProblem, type LabLine, type LabScenarioName, labScenario } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
 import { foreseenProblem, type Lab, type LabPrognosis, type LabRun, type ProcessControl } from "@vitrine/operations";
-import { castOf, sickness } from "./cluster-health.ts";
+import { chooseRoles, healthProblem } from "./cluster-health.ts";
 import type { NodeCredentials } from "./producer.ts";
 import { SCRIPTS } from "./scenarios/index.ts";
-import { type FollowEvents, LabStopped, Stage, type StageParts } from "./stage.ts";
+import { type FollowEvents, LabStopped, ScenarioContext, type ScenarioOptions } from "./stage.ts";
 
 export class ClusterLab implements Lab {
   readonly topics: ReadonlySet<string> = new Set(Object.values(SCRIPTS).flatMap(({ topics }) => topics));
@@ -25,49 +25,50 @@ export class ClusterLab implements Lab {
   }
 
   prognosis(name: LabScenarioName, engine: Engine): LabPrognosis {
-    const { victim } = castOf(engine);
-    const acts = labScenario(name).verbs.map((verb) => ({ verb, node: victim }));
-    return { acts, hindrance: this.#hindrance(name, engine) };
+    const { victim } = chooseRoles(engine);
+    const acts = labScenario(name).verbs.map((action) => ({ verb: action, node: victim }));
+    return { acts, hindrance: this.#blockedReason(name, engine) };
   }
 
-  #hindrance(name: LabScenarioName, engine: Engine): string | null {
+  #blockedReason(name: LabScenarioName, engine: Engine): string | null {
     const processControl = this.#processControl;
     const { brokers, verbs } = labScenario(name);
     if (this.#running !== null)
       return `the scenario ${this.#running.scenario} is running; wait for it to finish, or stop it`;
-    const there = engine.brokers().length;
-    if (there < brokers)
-      return `the scenario requires ${brokers} brokers, but this cluster has ${there}; start one with --brokers ${brokers}`;
-    const taken = [...engine.topics()].find((topic) => SCRIPTS[name].topics.includes(topic.name));
-    if (taken !== undefined) return `topic ${taken.name} already exists, possibly from an earlier run; delete it first`;
-    for (const verb of verbs) {
-      const reason = processControl.rows().find((row) => row.unsupported[verb] !== undefined)?.unsupported[verb];
-      if (reason !== undefined) return `the scenario must ${verb} a broker: ${reason}`;
+    const brokerCount = engine.brokers().length;
+    if (brokerCount < brokers)
+      return `the scenario requires ${brokers} brokers, but this cluster has ${brokerCount}; start one with --brokers ${brokers}`;
+    const existing = [...engine.topics()].find((topic) => SCRIPTS[name].topics.includes(topic.name));
+    if (existing !== undefined)
+      return `topic ${existing.name} already exists, possibly from an earlier run; delete it first`;
+    for (const action of verbs) {
+      const reason = processControl.rows().find((row) => row.unsupported[action] !== undefined)?.unsupported[action];
+      if (reason !== undefined) return `the scenario must ${action} a broker: ${reason}`;
     }
     if (name === "full-disk" && processControl.playFullDisk === undefined)
       return "this cluster cannot simulate a full disk; start it with `vitrine up`";
     if (name === "damaged-replica" && processControl.damageLabReplica === undefined)
       return "this cluster cannot damage a replica; start it with `vitrine up`";
-    const missing = sickness(engine, processControl);
-    return missing === null ? null : `the cluster is not healthy: ${missing}`;
+    const problem = healthProblem(engine, processControl);
+    return problem === null ? null : `the cluster is not healthy: ${problem}`;
   }
 
   stop(): void {
     this.#running?.stop.abort();
   }
 
-  /** Resolves when the cluster is whole again. Never rejects. */
+  /** Resolves when the cluster has been restored. Never rejects. */
   async run(scenario: LabScenarioName, { engine, tell, acted, gone, closing, keepsTopics }: LabRun): Promise<void> {
     const stop = new AbortController();
     this.#running = { scenario, stop };
     try {
       const stopped = AbortSignal.any([stop.signal, gone, closing]);
-      await this.#play(scenario, keepsTopics, {
+      await this.#execute(scenario, keepsTopics, {
         engine,
         processControl: this.#processControl,
         credentials: this.#credentials,
         followEvents: this.#followEvents,
-        cast: castOf(engine),
+        roles: chooseRoles(engine),
         tell,
         acted,
         stopped,
@@ -78,28 +79,28 @@ export class ClusterLab implements Lab {
     }
   }
 
-  async #play(scenario: LabScenarioName, keepsTopics: boolean, parts: StageParts): Promise<void> {
-    const { tell, stopped } = parts;
-    const stage = new Stage(parts);
-    const { topics, groups, play } = SCRIPTS[scenario];
+  async #execute(scenario: LabScenarioName, keepsTopics: boolean, options: ScenarioOptions): Promise<void> {
+    const { tell, stopped } = options;
+    const context = new ScenarioContext(options);
+    const { topics, groups, run } = SCRIPTS[scenario];
     tell({ lab: "begins", scenario, topics, groups });
     let end: Pick<LabLine & { lab: "ends" }, "outcome" | "clients" | "seen" | "problem">;
     try {
-      const { clients, seen } = await play(stage);
+      const { clients, seen } = await run(context);
       end = { outcome: "done", clients, seen };
     } catch (error) {
       const wasStopped = error instanceof LabStopped || stopped.aborted;
-      end = { outcome: wasStopped ? "stopped" : "failed", clients: stage.clients, seen: [] };
+      end = { outcome: wasStopped ? "stopped" : "failed", clients: context.clients, seen: [] };
       if (!wasStopped) end = { ...end, problem: problemOf(scenario, error) };
     }
-    const healthy = await stage.close({ keepsTopics }).catch(() => false);
-    tell({ lab: "ends", at_ms: stage.atMs, healthy, ...end });
+    const healthy = await context.close({ keepsTopics }).catch(() => false);
+    tell({ lab: "ends", at_ms: context.atMs, healthy, ...end });
   }
 }
 
 function problemOf(scenario: LabScenarioName, error: unknown) {
-  const foreseen = foreseenProblem(error);
-  if (foreseen !== null) return foreseen;
+  const expected = foreseenProblem(error);
+  if (expected !== null) return expected;
   return httpProblem({
     status: 500,
     slug: "lab-failed",

@@ -7,12 +7,12 @@ import type { Engine } from "@vitrine/engine";
 import { Consumer, type ConsumerOptions, sleep } from "@vitrine/kafka-client";
 import type { Ownership } from "./ownership.ts";
 
-export interface MemberPlace {
+export interface MemberOptions {
   readonly engine: Engine;
   readonly group: string;
   readonly topic: string;
   readonly ownership: Ownership;
-  /** So long a member needs to finish what it works on before it gives a partition up. */
+  /** The time that a member needs to finish its work before it releases a partition. */
   readonly finishMs: number;
 }
 
@@ -25,16 +25,16 @@ const HEARTBEAT_MS = 500;
 const SESSION_MS = 6_000;
 
 /** `group.protocol=classic` with the range assignor: the member revokes all partitions before each rebalance. */
-export function joinClassic(place: MemberPlace): Member {
-  return join(place, { assignors: ["range"], sessionTimeoutMs: SESSION_MS });
+export function joinClassic(member: MemberOptions): Member {
+  return join(member, { assignors: ["range"], sessionTimeoutMs: SESSION_MS });
 }
 
 /** `group.protocol=consumer` (KIP-848): the member revokes only the partitions that move. */
-export function joinConsumer(place: MemberPlace): Member {
-  return join(place, { groupProtocol: "consumer" });
+export function joinConsumer(member: MemberOptions): Member {
+  return join(member, { groupProtocol: "consumer" });
 }
 
-function join({ engine, group, topic, ownership, finishMs }: MemberPlace, options: ConsumerOptions): Member {
+function join({ engine, group, topic, ownership, finishMs }: MemberOptions, options: ConsumerOptions): Member {
   const name = randomUUID();
   const numbers = (partitions: readonly { readonly partition: number }[]) =>
     partitions.map(({ partition }) => partition);

@@ -1,15 +1,15 @@
 import { expect, test } from "vitest";
 import { Ledger } from "./ledger.ts";
 
-test("LB7 lost is what was acknowledged and is not there, doubled what is there more than once", () => {
+test("LB7 acknowledged but missing records are lost, and records found twice are doubled", () => {
   const ledger = new Ledger();
   ledger.settle(ledger.send(3), 3, "acknowledged");
-  ledger.settle(ledger.send(2), 2, "refused");
-  ledger.settle(ledger.send(1), 1, "unanswered");
+  ledger.settle(ledger.send(2), 2, "rejected");
+  ledger.settle(ledger.send(1), 1, "unconfirmed");
   const found = new Map([
     [0, 1],
     [1, 2],
-    // Nobody answered, and yet it is there.
+    // Written, although its response was lost.
     [5, 1],
   ]);
   expect(ledger.compare(found)).toEqual({
@@ -23,8 +23,8 @@ test("LB7 lost is what was acknowledged and is not there, doubled what is there 
   });
 });
 
-test("LB7 who waits for nobody takes everything for written", () => {
+test("LB7 with acks=0, every missing record counts as lost", () => {
   const ledger = new Ledger();
-  ledger.settle(ledger.send(4), 4, "untold");
+  ledger.settle(ledger.send(4), 4, "fire-and-forget");
   expect(ledger.compare(new Map([[0, 1]]))).toEqual({ sent: 4, found: 1, lost: 3, doubled: 0 });
 });

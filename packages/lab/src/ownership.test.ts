@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { Ownership } from "./ownership.ts";
 
-test("partitions stand still from when one member puts them down until another takes them up", () => {
+test("a partition is idle from its release until its next assignment", () => {
   const ownership = new Ownership(2);
   ownership.assign("a", [0, 1], { generation: 1, nowMs: 0 });
   ownership.begin();
@@ -13,7 +13,7 @@ test("partitions stand still from when one member puts them down until another t
   expect(ownership.counts(900)).toEqual({ rebalances: 1, taken_away: 2, standstill_ms: 300 });
 });
 
-test("what a member is not given again is taken away from it, and what another has already is not", () => {
+test("a partition missing from a new assignment is revoked, and a late release is ignored", () => {
   const ownership = new Ownership(2);
   ownership.assign("a", [0, 1], { generation: 1, nowMs: 0 });
   ownership.begin();

@@ -4,11 +4,11 @@ import type { LabClient } from "@vitrine/api";
 export class Ownership {
   readonly #partitions: number;
   readonly #owners = new Map<number, string>();
-  /** Since when a partition has no owner. */
+  /** When each unowned partition was released. */
   readonly #idleSinceMs = new Map<number, number>();
   #generations = new Set<number>();
-  #takenAway = 0;
-  #standstillMs = 0;
+  #revocations = 0;
+  #idleMs = 0;
 
   constructor(partitions: number) {
     this.#partitions = partitions;
@@ -20,11 +20,11 @@ export class Ownership {
 
   begin(): void {
     this.#generations = new Set();
-    this.#takenAway = 0;
-    this.#standstillMs = 0;
+    this.#revocations = 0;
+    this.#idleMs = 0;
   }
 
-  /** The member has exactly these now. */
+  /** Replaces the member's assignment. */
   assign(
     member: string,
     partitions: readonly number[],
@@ -38,7 +38,7 @@ export class Ownership {
       nowMs,
     );
     for (const partition of partitions) {
-      this.#standstillMs += nowMs - (this.#idleSinceMs.get(partition) ?? nowMs);
+      this.#idleMs += nowMs - (this.#idleSinceMs.get(partition) ?? nowMs);
       this.#idleSinceMs.delete(partition);
       this.#owners.set(partition, member);
     }
@@ -49,7 +49,7 @@ export class Ownership {
       if (this.#owners.get(partition) !== member) continue;
       this.#owners.delete(partition);
       this.#idleSinceMs.set(partition, nowMs);
-      this.#takenAway += 1;
+      this.#revocations += 1;
     }
   }
 
@@ -58,13 +58,13 @@ export class Ownership {
     this.release(member, owned, nowMs);
   }
 
-  /** Partitions without an owner count up to now. */
+  /** Includes the idle time of partitions that are still unowned. */
   counts(nowMs: number): LabClient["counts"] {
     const open = [...this.#idleSinceMs.values()].reduce((sum, sinceMs) => sum + nowMs - sinceMs, 0);
     return {
       rebalances: this.#generations.size,
-      taken_away: this.#takenAway,
-      standstill_ms: Math.round(this.#standstillMs + open),
+      taken_away: this.#revocations,
+      standstill_ms: Math.round(this.#idleMs + open),
     };
   }
 }

@@ -20,9 +20,9 @@ export interface ProducerPlan {
   readonly acks: 0 | 1 | "all";
   /** `enable.idempotence`. Default false. */
   readonly isIdempotent?: boolean;
-  /** Reaches this broker alone, and takes it for the leader. */
+  /** Sends only to this broker, even if it is no longer the leader. */
   readonly only?: NodeId;
-  /** How long a batch is tried (`delivery.timeout.ms`); 0: once. */
+  /** `delivery.timeout.ms`; 0 disables retries. */
   readonly deliveryTimeoutMs: number;
 }
 
@@ -31,28 +31,28 @@ export type NodeCredentials = () => { readonly auth?: ChannelAuth; readonly tls?
 
 const BATCH_RECORDS = 5;
 const BATCH_EVERY_MS = 20;
-/** `request.timeout.ms`, shorter than Kafka's so that nobody has to wait for it. */
+/** `request.timeout.ms`, shorter than Kafka's default to keep scenarios brief. */
 const REQUEST_TIMEOUT_MS = 1_500;
 const CONNECT_MS = 1_000;
 const RETRY_MS = 40;
-/** Names topics by name, and is the last that does so. */
+/** This version identifies topics by name, not by id. */
 const PRODUCE_VERSION = 11;
 
-/** unsent: it certainly is not in the log. unknown: nobody knows. */
-type Answer = "acknowledged" | "untold" | "unsent" | "unknown" | { readonly refused: ErrorName };
+/** `unsent`: the batch is not in the log. `unknown`: it may be. */
+type SendResult = "acknowledged" | "fire-and-forget" | "unsent" | "unknown" | { readonly rejected: ErrorName };
 
 export class Producer {
   readonly plan: ProducerPlan;
   readonly ledger = new Ledger();
-  /** Kafka's errors that it was told, each once. */
+  /** The distinct errors that brokers returned. */
   readonly errors = new Set<ErrorName>();
   longestWaitMs = 0;
   readonly #engine: Engine;
   readonly #credentials: NodeCredentials;
-  #line: { readonly node: NodeId; readonly connection: ClientConnection } | null = null;
+  #link: { readonly node: NodeId; readonly connection: ClientConnection } | null = null;
   #running: Promise<void> | null = null;
   #stopping = false;
-  #losesAnswer = false;
+  #dropsNextResponse = false;
   #producerId = -1;
 
   constructor(engine: Engine, plan: ProducerPlan, credentials: NodeCredentials) {
@@ -70,20 +70,20 @@ export class Producer {
     this.#running ??= this.#run();
   }
 
-  /** Ends after the batch that is on its way: when it is acknowledged, or given up. */
+  /** Waits until the in-flight batch is acknowledged or times out. */
   async stop(): Promise<void> {
     this.#stopping = true;
     await this.#running;
-    this.#hangUp();
+    this.#disconnect();
   }
 
-  /** The next answer never reaches the program, as when the connection breaks at that moment. */
-  loseNextAnswer(): void {
-    this.#losesAnswer = true;
+  /** Discards the next response, as if the connection had dropped. */
+  dropNextResponse(): void {
+    this.#dropsNextResponse = true;
   }
 
   async #run(): Promise<void> {
-    if (this.plan.isIdempotent === true) await this.#becomeIdempotent();
+    if (this.plan.isIdempotent === true) await this.#initProducerId();
     while (!this.#stopping) {
       const first = this.ledger.send(BATCH_RECORDS);
       const beganMs = performance.now();
@@ -106,21 +106,24 @@ export class Producer {
     );
   }
 
-  async #deliver(batch: Uint8Array, beganMs: number): Promise<"acknowledged" | "refused" | "unanswered" | "untold"> {
+  async #deliver(
+    batch: Uint8Array,
+    beganMs: number,
+  ): Promise<"acknowledged" | "rejected" | "unconfirmed" | "fire-and-forget"> {
     const deadline = beganMs + this.plan.deliveryTimeoutMs;
-    /** Set once nobody knows what became of an attempt. */
+    /** Set once an attempt has an unknown outcome. */
     let mayBeWritten = false;
     for (;;) {
-      const answer = await this.#send(batch);
-      if (answer === "acknowledged" || answer === "untold") return answer;
-      if (answer === "unknown") mayBeWritten = true;
-      if (typeof answer === "object") this.errors.add(answer.refused);
-      if (performance.now() >= deadline) return mayBeWritten ? "unanswered" : "refused";
+      const result = await this.#send(batch);
+      if (result === "acknowledged" || result === "fire-and-forget") return result;
+      if (result === "unknown") mayBeWritten = true;
+      if (typeof result === "object") this.errors.add(result.rejected);
+      if (performance.now() >= deadline) return mayBeWritten ? "unconfirmed" : "rejected";
       await sleep(RETRY_MS);
     }
   }
 
-  async #send(batch: Uint8Array): Promise<Answer> {
+  async #send(batch: Uint8Array): Promise<SendResult> {
     const { topic, partition, acks, only } = this.plan;
     const leader = only ?? this.#engine.topic(topic)?.partitions[partition]?.leader ?? -1;
     const connection = await this.#connect(leader);
@@ -130,54 +133,54 @@ export class Producer {
       timeoutMs: REQUEST_TIMEOUT_MS,
       topicData: [{ name: topic, topicId: ZERO_UUID, partitionData: [{ index: partition, records: batch }] }],
     });
-    const response = connection.request(ApiKey.Produce, PRODUCE_VERSION, request).catch(() => null);
-    const answer = await waitAtMost(REQUEST_TIMEOUT_MS, response);
-    if (answer === null) {
-      this.#hangUp();
-      return acks === 0 ? "untold" : "unknown";
+    const pending = connection.request(ApiKey.Produce, PRODUCE_VERSION, request).catch(() => null);
+    const result = await waitAtMost(REQUEST_TIMEOUT_MS, pending);
+    if (result === null) {
+      this.#disconnect();
+      return acks === 0 ? "fire-and-forget" : "unknown";
     }
-    if (acks === 0) return "untold";
-    if (this.#losesAnswer) {
-      this.#losesAnswer = false;
-      this.#hangUp();
+    if (acks === 0) return "fire-and-forget";
+    if (this.#dropsNextResponse) {
+      this.#dropsNextResponse = false;
+      this.#disconnect();
       return "unknown";
     }
-    const error = errorFromCode(answer.responses[0]?.partitionResponses[0]?.errorCode ?? -1).name;
+    const error = errorFromCode(result.responses[0]?.partitionResponses[0]?.errorCode ?? -1).name;
     if (error === "NONE") return "acknowledged";
-    // It is in the leader's log, and too few have copied it in time.
+    // With these errors, the leader appended the batch but it was not fully replicated.
     return error === "REQUEST_TIMED_OUT" || error === "NOT_ENOUGH_REPLICAS_AFTER_APPEND"
       ? "unknown"
-      : { refused: error };
+      : { rejected: error };
   }
 
-  /** null: nobody leads, or whoever does cannot be reached. */
+  /** Null if the broker is unknown or unreachable. */
   async #connect(node: NodeId): Promise<ClientConnection | null> {
-    if (this.#line?.node === node && this.#line.connection.ended === null) return this.#line.connection;
-    this.#hangUp();
+    if (this.#link?.node === node && this.#link.connection.ended === null) return this.#link.connection;
+    this.#disconnect();
     const broker = this.#engine.broker(node);
     if (broker === undefined) return null;
     const { host, port } = broker.internal ?? { host: broker.host, port: broker.kafkaPort };
     const clientId = `lab ${this.plan.name}`;
     const options = { host, port, clientId, connectTimeoutMs: CONNECT_MS, ...(broker.internal && this.#credentials()) };
     const connection = await ClientConnection.open(options).catch(() => null);
-    if (connection !== null) this.#line = { node, connection };
+    if (connection !== null) this.#link = { node, connection };
     return connection;
   }
 
-  #hangUp(): void {
-    this.#line?.connection.close();
-    this.#line = null;
+  #disconnect(): void {
+    this.#link?.connection.close();
+    this.#link = null;
   }
 
-  async #becomeIdempotent(): Promise<void> {
+  async #initProducerId(): Promise<void> {
     while (this.#producerId < 0 && !this.#stopping) {
       const node = this.#engine.brokers().find(({ fenced }) => !fenced)?.id ?? -1;
       const body = newInitProducerIdRequest({ transactionalId: null });
-      const answer = await this.#engine.call(ApiKey.InitProducerId, body, {
+      const result = await this.#engine.call(ApiKey.InitProducerId, body, {
         to: { node },
         timeoutMs: REQUEST_TIMEOUT_MS,
       });
-      if (answer.ok && answer.body.errorCode === 0) this.#producerId = answer.body.producerId;
+      if (result.ok && result.body.errorCode === 0) this.#producerId = result.body.producerId;
       else await sleep(RETRY_MS);
     }
   }

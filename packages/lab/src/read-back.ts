@@ -4,9 +4,9 @@
  */
 import type { Engine } from "@vitrine/engine";
 import { fail, openRecordTail } from "@vitrine/kafka-client";
-import type { FoundNumbers } from "./ledger.ts";
+import type { SequenceCounts } from "./ledger.ts";
 
-/** What a record of the lab holds. */
+/** The value of a lab record: its producer and sequence number. */
 export interface LabValue {
   readonly client: string;
   readonly n: number;
@@ -14,7 +14,7 @@ export interface LabValue {
 
 const TEXT = new TextDecoder();
 
-export type ReadBack = ReadonlyMap<string, FoundNumbers>;
+export type ReadBack = ReadonlyMap<string, SequenceCounts>;
 
 export async function readBack(engine: Engine, topic: string, signal: AbortSignal): Promise<ReadBack> {
   const found = new Map<string, Map<number, number>>();

@@ -1,12 +1,12 @@
 import type { LabClient } from "@vitrine/api";
-import type { Stage } from "./stage.ts";
+import type { ScenarioContext } from "./stage.ts";
 
-/** How a scenario goes, and what it makes for that. */
+/** A scenario, with the topics and groups that it creates. */
 export interface Script {
   readonly topics: readonly string[];
   readonly groups: readonly string[];
-  /** Plays it; gives what was counted, and what that means in words. */
-  readonly play: (
-    stage: Stage,
+  /** Runs the scenario. Returns the clients' counts and a summary of the findings. */
+  readonly run: (
+    context: ScenarioContext,
   ) => Promise<{ readonly clients: readonly LabClient[]; readonly seen: readonly string[] }>;
 }

@@ -5,7 +5,7 @@ import type { ReadBack } from "./read-back.ts";
 
 const NOTHING: ReadonlyMap<number, number> = new Map();
 
-export function settled(producers: readonly Producer[], found: ReadBack): readonly LabClient[] {
+export function finalCounts(producers: readonly Producer[], found: ReadBack): readonly LabClient[] {
   return producers.map(({ plan: { name, about }, ledger }) => ({
     name,
     about,

@@ -17,8 +17,8 @@ export interface MemberPlan {
 
 const POLL_MS = 500;
 const SESSION_MS = 6_000;
-/** After a join that failed. */
-const AGAIN_MS = 100;
+/** The backoff after a failed poll or commit. */
+const RETRY_MS = 100;
 
 export class SlowMember {
   readonly #engine: Engine;
@@ -45,7 +45,6 @@ export class SlowMember {
     return { name, about, counts: { ...this.#counts } };
   }
 
-  /** Whether the group gave it partitions. */
   get hasPartitions(): boolean {
     return (this.#consumer?.assignment().length ?? 0) > 0;
   }
@@ -54,7 +53,7 @@ export class SlowMember {
     this.#running = this.#run();
   }
 
-  /** Leaves the group after what it is working on. */
+  /** Finishes the current record and leaves the group. */
   async stop(): Promise<void> {
     this.#stopping.abort();
     await this.#running;
@@ -77,7 +76,7 @@ export class SlowMember {
           this.#counts.thrown_out += 1;
           this.#consumer = null;
         }
-        await sleep(AGAIN_MS);
+        await sleep(RETRY_MS);
       }
     }
   }

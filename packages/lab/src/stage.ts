@@ -7,7 +7,7 @@ import type { NodeId } from "@vitrine/core";
 import type { Engine, PartitionInfo } from "@vitrine/engine";
 import { Admin, untilMetadata } from "@vitrine/kafka-client";
 import { type LabRun, type ProcessControl, putTopic } from "@vitrine/operations";
-import { type Cast, sickness } from "./cluster-health.ts";
+import { type BrokerRoles, healthProblem } from "./cluster-health.ts";
 import { type NodeCredentials, Producer, type ProducerPlan } from "./producer.ts";
 import { readBack, type ReadBack } from "./read-back.ts";
 
@@ -17,50 +17,49 @@ export class LabStopped extends Error {}
 /** Reports the cluster's events from now on; returns a function that unsubscribes. */
 export type FollowEvents = (listener: (event: LiveEvent) => void) => () => void;
 
-export interface StageParts {
+export interface ScenarioOptions {
   readonly followEvents: FollowEvents;
   readonly engine: Engine;
   readonly processControl: ProcessControl;
   readonly credentials: NodeCredentials;
-  /** Who plays which part; decided before, so that it could be told. */
-  readonly cast: Cast;
+  readonly roles: BrokerRoles;
   readonly tell: (line: LabLine) => void;
   readonly acted: LabRun["acted"];
   readonly stopped: AbortSignal;
-  /** The whole cluster may be on its way out: then nothing is started again. */
+  /** The server is shutting down, possibly with its cluster, so brokers must not be restarted. */
   readonly closing: AbortSignal;
 }
 
-/** Somebody whose counts are shown while it works. */
+/** A client whose counts are reported during the scenario. */
 export interface Counted {
   readonly client: LabClient;
 }
 
 const COUNTS_EVERY_MS = 250;
-const LOOK_EVERY_MS = 50;
-const WHOLE_WITHIN_MS = 60_000;
-const NEWS_WITHIN_MS = 20_000;
+const POLL_INTERVAL_MS = 50;
+const RECOVERY_TIMEOUT_MS = 60_000;
+const WAIT_TIMEOUT_MS = 20_000;
 
-export class Stage {
+export class ScenarioContext {
   readonly engine: Engine;
-  readonly cast: Cast;
+  readonly roles: BrokerRoles;
   readonly stopped: AbortSignal;
-  readonly #parts: StageParts;
+  readonly #options: ScenarioOptions;
   readonly #beganMs = performance.now();
   readonly #topics: string[] = [];
   readonly #groups: string[] = [];
-  readonly #touched = new Set<NodeId>();
+  readonly #affected = new Set<NodeId>();
   readonly #producers: Producer[] = [];
-  readonly #endings: (() => Promise<void>)[] = [];
+  readonly #cleanups: (() => Promise<void>)[] = [];
   #fullDisk: NodeId | null = null;
   #counted: readonly Counted[] = [];
   #ticker: ReturnType<typeof setInterval> | null = null;
 
-  constructor(parts: StageParts) {
-    this.#parts = parts;
-    this.engine = parts.engine;
-    this.cast = parts.cast;
-    this.stopped = parts.stopped;
+  constructor(options: ScenarioOptions) {
+    this.#options = options;
+    this.engine = options.engine;
+    this.roles = options.roles;
+    this.stopped = options.stopped;
   }
 
   get atMs(): number {
@@ -71,16 +70,16 @@ export class Stage {
     return this.#counted.map(({ client }) => client);
   }
 
-  say(text: string): void {
-    this.#parts.tell({ lab: "step", at_ms: this.atMs, text });
+  reportStep(text: string): void {
+    this.#options.tell({ lab: "step", at_ms: this.atMs, text });
   }
 
-  /** One replica on each of these brokers for every partition; the first leads. */
+  /** Assigns `replicas` to every partition. The first is the leader. */
   async createTopic(
     name: string,
     { partitions, replicas, minInsync }: { partitions: number; replicas: readonly NodeId[]; minInsync: number },
   ): Promise<void> {
-    this.#goOn();
+    this.#throwIfStopped();
     const assignments = Object.fromEntries(Array.from({ length: partitions }, (_, at) => [at, [...replicas]]));
     const config = { "min.insync.replicas": String(minInsync) };
     this.#topics.push(name);
@@ -89,55 +88,55 @@ export class Stage {
     throw new Error(`another client created topic ${name} at the same time`);
   }
 
-  /** A group that is forgotten at the end. */
+  /** Registers a group for deletion at the end. */
   ownGroup(name: string): string {
     this.#groups.push(name);
     return name;
   }
 
-  /** Something that has to end before the topics go. */
+  /** Registers a cleanup that runs before the topics are deleted. */
   atEnd(end: () => Promise<void>): void {
-    this.#endings.push(end);
+    this.#cleanups.push(end);
   }
 
-  /** From now on the counts of these are told. */
-  show(counted: readonly Counted[]): void {
+  /** Selects the clients whose counts are reported periodically. */
+  reportCounts(counted: readonly Counted[]): void {
     this.#counted = counted;
-    this.#ticker ??= setInterval(() => this.#tellCounts(), COUNTS_EVERY_MS);
+    this.#ticker ??= setInterval(() => this.#emitCounts(), COUNTS_EVERY_MS);
   }
 
   produce(plans: readonly ProducerPlan[]): readonly Producer[] {
-    const producers = plans.map((plan) => new Producer(this.engine, plan, this.#parts.credentials));
+    const producers = plans.map((plan) => new Producer(this.engine, plan, this.#options.credentials));
     this.#producers.push(...producers);
     for (const producer of producers) producer.start();
     return producers;
   }
 
-  /** Does something to a broker's process, as its button in the console does. */
-  async act(verb: ProcessAction, id: NodeId, text: string): Promise<void> {
-    this.#goOn();
-    this.say(text);
-    this.#touched.add(id);
-    const failure = await this.#control(verb, id, true);
-    if (failure !== null) throw new Error(`cannot ${verb} broker ${id}: ${failure}`);
+  /** Applies a process action to a broker. `heal` reverts it. */
+  async controlBroker(action: ProcessAction, id: NodeId, text: string): Promise<void> {
+    this.#throwIfStopped();
+    this.reportStep(text);
+    this.#affected.add(id);
+    const failure = await this.#control(action, id, true);
+    if (failure !== null) throw new Error(`cannot ${action} broker ${id}: ${failure}`);
   }
 
-  /** A broker refuses what a full disk refuses, for so long at most; 0: there is room again. */
+  /** Makes a broker reject writes as if its disk were full. A duration of 0 ends the simulation. */
   playFullDisk(id: NodeId, forMs: number, text: string): void {
-    this.#goOn();
-    this.say(text);
+    this.#throwIfStopped();
+    this.reportStep(text);
     this.#fullDisk = forMs > 0 ? id : null;
-    this.#parts.processControl.playFullDisk?.(id, forMs);
+    this.#options.processControl.playFullDisk?.(id, forMs);
   }
 
   damageLabReplica(id: NodeId): void {
-    this.#goOn();
-    this.#parts.processControl.damageLabReplica?.(id);
+    this.#throwIfStopped();
+    this.#options.processControl.damageLabReplica?.(id);
   }
 
-  /** Until the scenario ends. */
+  /** Subscribes to cluster events until the scenario ends. */
   onEvent(listener: (event: LiveEvent) => void): void {
-    const unsubscribe = this.#parts.followEvents(listener);
+    const unsubscribe = this.#options.followEvents(listener);
     this.atEnd(() => Promise.resolve(unsubscribe()));
   }
 
@@ -145,41 +144,44 @@ export class Stage {
     await this.#unlessStopped(new Promise((resolve) => setTimeout(resolve, ms)));
   }
 
-  /** Waits for something that tells nobody of its change. False: it took too long. */
-  async until(holds: () => boolean): Promise<boolean> {
-    const deadline = performance.now() + NEWS_WITHIN_MS;
-    while (!holds()) {
+  /** Polls a condition. Returns false on timeout. */
+  async until(condition: () => boolean): Promise<boolean> {
+    const deadline = performance.now() + WAIT_TIMEOUT_MS;
+    while (!condition()) {
       if (performance.now() >= deadline) return false;
-      await this.pause(LOOK_EVERY_MS);
+      await this.pause(POLL_INTERVAL_MS);
     }
     return true;
   }
 
-  /** Waits until the metadata of a partition says so; gives the partition. Fails with `what` when it does not. */
+  /**
+   * Waits until a partition's metadata meets a condition, and returns it. On timeout, throws an error that names
+   * `what`.
+   */
   async untilPartition(
     topic: string,
     partition: number,
-    holds: (partition: PartitionInfo) => boolean,
+    condition: (partition: PartitionInfo) => boolean,
     what: string,
   ): Promise<PartitionInfo> {
     const now = () => this.engine.topic(topic)?.partitions[partition];
-    const isSo = () => {
+    const isMet = () => {
       const info = now();
-      return info !== undefined && holds(info);
+      return info !== undefined && condition(info);
     };
-    await this.#unlessStopped(untilMetadata(this.engine, isSo, performance.now() + NEWS_WITHIN_MS));
-    if (!isSo()) throw new Error(`timed out after ${NEWS_WITHIN_MS / 1_000} s waiting for ${what}`);
+    await this.#unlessStopped(untilMetadata(this.engine, isMet, performance.now() + WAIT_TIMEOUT_MS));
+    if (!isMet()) throw new Error(`timed out after ${WAIT_TIMEOUT_MS / 1_000} s waiting for ${what}`);
     return now()!;
   }
 
-  /** Brings back every broker that was touched, and waits until all replicas are in sync. */
+  /** Restores every affected broker, and waits until all replicas are in sync. */
   async heal(): Promise<boolean> {
-    if (this.#parts.closing.aborted) return false;
-    if (this.#fullDisk !== null) this.#parts.processControl.playFullDisk?.(this.#fullDisk, 0);
-    for (const id of this.#touched) await this.#bringBack(id);
-    this.#touched.clear();
-    const isWhole = () => sickness(this.engine, this.#parts.processControl) === null;
-    return untilMetadata(this.engine, isWhole, performance.now() + WHOLE_WITHIN_MS);
+    if (this.#options.closing.aborted) return false;
+    if (this.#fullDisk !== null) this.#options.processControl.playFullDisk?.(this.#fullDisk, 0);
+    for (const id of this.#affected) await this.#restore(id);
+    this.#affected.clear();
+    const isHealthy = () => healthProblem(this.engine, this.#options.processControl) === null;
+    return untilMetadata(this.engine, isHealthy, performance.now() + RECOVERY_TIMEOUT_MS);
   }
 
   async stopProducers(): Promise<void> {
@@ -190,11 +192,14 @@ export class Stage {
     return readBack(this.engine, topic, this.stopped);
   }
 
-  /** Whatever became of the scenario: ends its clients, makes the cluster whole, and takes its topics and groups away. True: all replicas are in sync. */
+  /**
+   * Stops the clients, restores the cluster and deletes the scenario's topics and groups, however the scenario ended.
+   * Returns whether the cluster is healthy.
+   */
   async close({ keepsTopics }: { readonly keepsTopics: boolean }): Promise<boolean> {
     if (this.#ticker !== null) clearInterval(this.#ticker);
-    // Side by side: who waits for a broker that was touched ends when that is back.
-    const ends = Promise.allSettled([...this.#endings.map((end) => end()), this.stopProducers()]);
+    // Concurrent with `heal`, because a client may be blocked until its broker is restored.
+    const ends = Promise.allSettled([...this.#cleanups.map((end) => end()), this.stopProducers()]);
     const healthy = await this.heal();
     await ends;
     const admin = new Admin(this.engine);
@@ -206,36 +211,36 @@ export class Stage {
     return healthy;
   }
 
-  async #bringBack(id: NodeId): Promise<void> {
-    const control = this.#parts.processControl;
+  async #restore(id: NodeId): Promise<void> {
+    const control = this.#options.processControl;
     const state = control.rows().find((row) => row.kind === "broker" && row.id === id)?.state;
-    const verb =
+    const action =
       state === "frozen" ? "unfreeze" : state === "isolated" ? "rejoin" : state === "exited" ? "restart" : null;
-    if (verb === null) return;
-    this.say(BACK[verb](id));
-    await this.#control(verb, id, false);
+    if (action === null) return;
+    this.reportStep(RESTORE_MESSAGES[action](id));
+    await this.#control(action, id, false);
   }
 
-  /** null: done. */
-  async #control(verb: ProcessAction, id: NodeId, lent: boolean): Promise<string | null> {
-    const { processControl: control, acted } = this.#parts;
+  /** Returns the error message; null on success. */
+  async #control(action: ProcessAction, id: NodeId, lent: boolean): Promise<string | null> {
+    const { processControl: control, acted } = this.#options;
     const before = control.rows().find((row) => row.kind === "broker" && row.id === id)?.state ?? "running";
-    const result = await control.run({ verb, kind: "broker", id, lent });
+    const result = await control.run({ verb: action, kind: "broker", id, lent });
     if (!result.ok) return result.detail;
     acted(id, before, result.reply.process.state);
     return null;
   }
 
-  #tellCounts(): void {
-    this.#parts.tell({ lab: "counts", at_ms: this.atMs, clients: this.clients });
+  #emitCounts(): void {
+    this.#options.tell({ lab: "counts", at_ms: this.atMs, clients: this.clients });
   }
 
-  #goOn(): void {
+  #throwIfStopped(): void {
     if (this.stopped.aborted) throw new LabStopped();
   }
 
   async #unlessStopped<Value>(work: Promise<Value>): Promise<Value> {
-    this.#goOn();
+    this.#throwIfStopped();
     const stopped = Promise.withResolvers<never>();
     const onAbort = () => stopped.reject(new LabStopped());
     this.stopped.addEventListener("abort", onAbort, { once: true });
@@ -247,7 +252,7 @@ export class Stage {
   }
 }
 
-const BACK = {
+const RESTORE_MESSAGES = {
   unfreeze: (id: NodeId) => `Broker ${id} is unfrozen.`,
   rejoin: (id: NodeId) => `Broker ${id} is reconnected to the other brokers.`,
   restart: (id: NodeId) => `Broker ${id} is restarted.`,

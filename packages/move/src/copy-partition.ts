@@ -1,17 +1,19 @@
-/** Copies one partition batch by batch: announce the batch in a note, write it, read it back and compare it. */
+/**
+ * Copies one partition batch by batch: record the pending batch in a checkpoint, write it, read it back and compare it.
+ */
 import { createHash } from "node:crypto";
 import { splitBySize } from "@vitrine/kafka-client";
 import { type Batch, boundsOf, firstRecords, type Log, nameOf, type Settings } from "./cluster.ts";
-import { type CopyNote, formatCopyNote } from "./note-format.ts";
-import type { Notes } from "./notes.ts";
+import { type CopyCheckpoint, formatCopyCheckpoint } from "./note-format.ts";
+import type { Checkpoints } from "./notes.ts";
 import type { OffsetMap } from "./offset-map.ts";
 import { addToDigest, fingerprintOf, isSameRecord } from "./record-identity.ts";
 import type { RelaxedSettings } from "./relaxed-settings.ts";
-import { START_OVER } from "./resume.ts";
+import { RECOPY_HINT } from "./resume.ts";
 import { batchBytes, isCompacted } from "./topic-settings.ts";
 
 /** As many as fit into the metadata of a committed offset. */
-export const NOTED_PAIRS_MAX = 100;
+export const CHECKPOINT_PAIRS_MAX = 100;
 
 export interface PartitionCopy {
   readonly from: Log;
@@ -22,7 +24,7 @@ export interface PartitionCopy {
 }
 
 export interface CopyWriter extends PartitionCopy {
-  readonly notes: Notes;
+  readonly checkpoints: Checkpoints;
   readonly relaxed: RelaxedSettings;
 }
 
@@ -40,7 +42,7 @@ export async function copyRecords(copy: CopyWriter, end: number, onCopied: (coun
       onCopied(records.length);
     }
   map.skipTo(end);
-  await writeNote(copy, { pending: 0 });
+  await writeCheckpoint(copy, { pending: 0 });
   return digest.digest("hex").slice(0, 16);
 }
 
@@ -53,7 +55,7 @@ export async function writeTombstones(copy: CopyWriter, keys: readonly Uint8Arra
     await writeBatch(copy, { records, compression: "none" }, map.end.source);
     map.advanceTo({ source: map.end.source, copy: map.end.copy + records.length });
   }
-  await writeNote(copy, { pending: 0 });
+  await writeCheckpoint(copy, { pending: 0 });
 }
 
 async function writeBatch(copy: CopyWriter, batch: Batch, sourceEnd: number): Promise<void> {
@@ -62,18 +64,21 @@ async function writeBatch(copy: CopyWriter, batch: Batch, sourceEnd: number): Pr
   const first = copy.map.end.copy;
   await copy.relaxed.allow(records);
   const lastFingerprint = fingerprintOf(records.at(-1)!);
-  await writeNote(copy, { pending: records.length, batch: { sourceEnd, lastFingerprint } });
+  await writeCheckpoint(copy, { pending: records.length, batch: { sourceEnd, lastFingerprint } });
   await to.cluster.append(to, batch, first);
   const stored = await firstRecords(to, first, first + records.length, records.length);
   const changed = stored.find((record) => !isSameRecord(record, records[record.offset - first]!));
   if (changed !== undefined)
-    throw new Error(`offset ${changed.offset} of ${nameOf(to)} at the target differs from the source; ${START_OVER}`);
+    throw new Error(`offset ${changed.offset} of ${nameOf(to)} at the target differs from the source; ${RECOPY_HINT}`);
   if (stored.length === records.length || isCompacted(copy.settings)) return;
   if ((await boundsOf(to)).start < first + records.length - stored.length)
-    throw new Error(`records written to ${nameOf(to)} at offset ${first} are missing at the target; ${START_OVER}`);
+    throw new Error(`records written to ${nameOf(to)} at offset ${first} are missing at the target; ${RECOPY_HINT}`);
 }
 
-function writeNote({ from, to, map, notes }: CopyWriter, write: Omit<CopyNote, "pairs">): Promise<void> {
-  const text = formatCopyNote({ pairs: map.summary(NOTED_PAIRS_MAX), ...write });
-  return notes.write("copy", [{ from, to, text, offset: map.end.copy }]);
+function writeCheckpoint(
+  { from, to, map, checkpoints }: CopyWriter,
+  write: Omit<CopyCheckpoint, "pairs">,
+): Promise<void> {
+  const text = formatCopyCheckpoint({ pairs: map.summary(CHECKPOINT_PAIRS_MAX), ...write });
+  return checkpoints.write("copy", [{ from, to, text, offset: map.end.copy }]);
 }

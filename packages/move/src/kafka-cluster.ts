@@ -92,7 +92,7 @@ export class KafkaCluster implements Cluster {
     await this.#admin.createPartitions(topic, total, { errorPrefix: `cannot add partitions to ${topic}` });
   }
 
-  /** Brokers learn of a change one by one, and the next write depends on it: waits for all leaders of the topic. */
+  /** Waits until all leaders of the topic have applied the change, because the next write depends on it. */
   async alterSettings(topic: string, changes: SettingChanges): Promise<void> {
     await retry(() => this.#admin.alterTopicConfigs(topic, changes), this.#retries);
     const applied = this.#engine.topic(topic);

@@ -5,16 +5,16 @@ import { MemorySite } from "../test/memory-site.ts";
 import { DAY_MS } from "../test/model.ts";
 import { type RunOptions, runMove } from "../test/run-move.ts";
 import type { ModelSettings } from "../test/site.ts";
-import { Notes } from "./notes.ts";
+import { Checkpoints } from "./notes.ts";
 import { OffsetMap } from "./offset-map.ts";
 import { reconcileKeys } from "./reconcile.ts";
 import { RelaxedSettings } from "./relaxed-settings.ts";
 
 const COMPACTED = { "cleanup.policy": "compact" };
 const LARGE_LIMIT = { "retention.bytes": "1000000000000" };
-const NOTES = "vitrine-move-source";
+const CHECKPOINTS = "vitrine-move-source";
 
-async function scene(settings: ModelSettings = {}, count = 10, timestampMs = Date.now()) {
+async function setUp(settings: ModelSettings = {}, count = 10, timestampMs = Date.now()) {
   const [source, target] = [new MemorySite("source"), new MemorySite("target")];
   let serial = 0;
   const records = (length: number) =>
@@ -39,15 +39,15 @@ async function scene(settings: ModelSettings = {}, count = 10, timestampMs = Dat
 
 describe("a copy that differs is reported and left unchanged", () => {
   test("an unrelated topic of the same name", async () => {
-    const { source, target, records, expectRejected } = await scene({ "retention.ms": "5" });
+    const { source, target, records, expectRejected } = await setUp({ "retention.ms": "5" });
     await source.addPartitions("t", 2);
     await target.createTopic("t", 1, {});
     await target.produce("t", 0, records(1));
     await expectRejected(/t-0 has records at the target that do not match/);
   });
 
-  test("another producer's aborted transaction in the place of an announced batch", async () => {
-    const { target, records, move, expectRejected } = await scene({}, 2);
+  test("another producer's aborted transaction at the offset of a pending batch", async () => {
+    const { target, records, move, expectRejected } = await setUp({}, 2);
     await move({ atStep: (step) => (step === 4 ? "kill" : undefined) });
     expect((await target.read("t", 0)).end).toBe(0);
     await (
@@ -57,42 +57,42 @@ describe("a copy that differs is reported and left unchanged", () => {
   });
 
   test.each([{}, LARGE_LIMIT])("records that the target has deleted, with %o", async (settings) => {
-    const { target, expectMoved, expectRejected } = await scene(settings);
+    const { target, expectMoved, expectRejected } = await setUp(settings);
     await expectMoved();
     await target.deleteRecords("t", 0, 4);
     await expectRejected(/the target has deleted 4 records of t-0/);
   });
 
   test("keys that the target has deleted far below its size limit", async () => {
-    const { target, expectMoved, expectRejected } = await scene({ "cleanup.policy": "compact,delete", ...LARGE_LIMIT });
+    const { target, expectMoved, expectRejected } = await setUp({ "cleanup.policy": "compact,delete", ...LARGE_LIMIT });
     await expectMoved();
     await target.deleteRecords("t", 0, 4);
     await expectRejected(/lacks the latest value of 4 keys/);
   });
 
   test("more partitions than the source", async () => {
-    const { target, expectMoved, expectRejected } = await scene();
+    const { target, expectMoved, expectRejected } = await setUp();
     await expectMoved();
     await target.addPartitions("t", 2);
     await expectRejected(/2 partitions at the target and 1 at the source/);
   });
 
   test("a source that is no longer compacted", async () => {
-    const { source, expectMoved, expectRejected } = await scene(COMPACTED);
+    const { source, expectMoved, expectRejected } = await setUp(COMPACTED);
     await expectMoved();
     await source.configure("t", {});
     await expectRejected(/compacted at the target but not at the source/);
   });
 
   test("a source topic that was deleted", async () => {
-    const { source, expectMoved, expectRejected } = await scene();
+    const { source, expectMoved, expectRejected } = await setUp();
     await expectMoved();
     await source.deleteTopic("t");
     await expectRejected(/t was deleted at the source/);
   });
 
   test.each([{}, LARGE_LIMIT])("a source that was emptied after consumers moved, with %o", async (settings) => {
-    const { source, target, expectMoved, expectRejected } = await scene(settings);
+    const { source, target, expectMoved, expectRejected } = await setUp(settings);
     await expectMoved();
     await target.commit("billing", "t", 0, 3);
     await source.deleteRecords("t", 0, 10);
@@ -100,7 +100,7 @@ describe("a copy that differs is reported and left unchanged", () => {
   });
 
   test("a compacted source that was emptied after consumers moved", async () => {
-    const { source, target, expectMoved, expectRejected } = await scene(COMPACTED);
+    const { source, target, expectMoved, expectRejected } = await setUp(COMPACTED);
     await expectMoved();
     await target.commit("billing", "t", 0, 3);
     await source.configure("t", {});
@@ -116,7 +116,7 @@ describe("a copy that differs is reported and left unchanged", () => {
     ["target", "retention.ms", "-1"],
     ["target", "retention.ms", String(30 * DAY_MS)],
   ] as const)("a %s that got %s=%s after consumers moved", async (side, name, value) => {
-    const both = await scene({}, 10, Date.now() - DAY_MS);
+    const both = await setUp({}, 10, Date.now() - DAY_MS);
     await both.expectMoved();
     await both.target.commit("billing", "t", 0, 3);
     await both[side].configure("t", { [name]: value });
@@ -126,9 +126,9 @@ describe("a copy that differs is reported and left unchanged", () => {
 
 describe("retention", () => {
   test.each(["delete", "compact,delete"])(
-    "a size limit excuses missing records only if reached: %s",
+    "a size limit explains missing records only if it is reached: %s",
     async (policy) => {
-      const { target, move, expectMoved } = await scene({ "cleanup.policy": policy, "retention.bytes": "500" }, 100);
+      const { target, move, expectMoved } = await setUp({ "cleanup.policy": policy, "retention.bytes": "500" }, 100);
       await expectMoved();
       await target.deleteRecords("t", 0, 10);
       expect((await move()).matches).toBe(true);
@@ -138,7 +138,7 @@ describe("retention", () => {
   );
 
   test("a shorter one is applied to an unused copy, and a longer one to a copy in use", async () => {
-    const { source, target, expectMoved } = await scene();
+    const { source, target, expectMoved } = await setUp();
     await expectMoved();
     await source.configure("t", { "retention.ms": String(DAY_MS), ...LARGE_LIMIT });
     await expectMoved();
@@ -150,18 +150,18 @@ describe("retention", () => {
 
 describe("changes during a run", () => {
   test.each([
-    ["records", ({ source, records }: Awaited<ReturnType<typeof scene>>) => source.produce("t", 0, records(1)), "t"],
-    ["partitions", ({ source }: Awaited<ReturnType<typeof scene>>) => source.addPartitions("t", 2), "t"],
-    ["topics", ({ source }: Awaited<ReturnType<typeof scene>>) => source.createTopic("u", 1, {}), "u"],
+    ["records", ({ source, records }: Awaited<ReturnType<typeof setUp>>) => source.produce("t", 0, records(1)), "t"],
+    ["partitions", ({ source }: Awaited<ReturnType<typeof setUp>>) => source.addPartitions("t", 2), "t"],
+    ["topics", ({ source }: Awaited<ReturnType<typeof setUp>>) => source.createTopic("u", 1, {}), "u"],
   ])("new %s at the source leave the run incomplete", async (_what, change, topic) => {
-    const both = await scene();
+    const both = await setUp();
     const run = await both.move({ atStep: (step) => (step === 5 ? change(both) : undefined) });
     expect(run).toMatchObject({ differences: [], behind: [topic] });
     await both.expectMoved();
   });
 
   test("a key that is overwritten and compacted beyond the copied range gets no tombstone", async () => {
-    const { source, target, records, move, expectMoved } = await scene(COMPACTED);
+    const { source, target, records, move, expectMoved } = await setUp(COMPACTED);
     await expectMoved();
     const overwrite = async () => {
       await source.produce("t", 0, [{ ...records(1)[0]!, key: "k0" }, ...records(1)]);
@@ -174,7 +174,7 @@ describe("changes during a run", () => {
 
 describe("groups", () => {
   test("a reset at the source is followed, but not behind what consumers committed at the target", async () => {
-    const { source, target, move, position } = await scene();
+    const { source, target, move, position } = await setUp();
     const positions = [];
     for (const [atSource, atTarget] of [[6], [2], [2, 5], [9], [1]] as const) {
       await source.commit("billing", "t", 0, atSource);
@@ -186,7 +186,7 @@ describe("groups", () => {
   });
 
   test("a reset at the target is kept and reported", async () => {
-    const { source, target, expectMoved, expectRejected, position } = await scene();
+    const { source, target, expectMoved, expectRejected, position } = await setUp();
     await source.commit("billing", "t", 0, 8);
     await expectMoved();
     await target.commit("billing", "t", 0, 1);
@@ -195,7 +195,7 @@ describe("groups", () => {
   });
 
   test.each([4, 2])("a reset to %i is reported after a run saw the group further ahead", async (offset) => {
-    const { source, target, move, expectMoved, expectRejected, position } = await scene();
+    const { source, target, move, expectMoved, expectRejected, position } = await setUp();
     await source.commit("billing", "t", 0, 2);
     await expectMoved();
     await source.commit("billing", "t", 0, 8);
@@ -207,7 +207,7 @@ describe("groups", () => {
   });
 
   test.each([0, 3])("a consumer's offset %i that a run has kept still marks the topic as in use", async (offset) => {
-    const { source, target, move, expectMoved, expectRejected } = await scene();
+    const { source, target, move, expectMoved, expectRejected } = await setUp();
     await expectMoved();
     await source.commit("billing", "t", 0, 0);
     await target.commit("billing", "t", 0, offset);
@@ -217,7 +217,7 @@ describe("groups", () => {
   });
 
   test("a group with members at the target fails the run only while it is behind the source", async () => {
-    const { source, target, expectMoved, expectRejected } = await scene();
+    const { source, target, expectMoved, expectRejected } = await setUp();
     await source.commit("billing", "t", 0, 2);
     await expectMoved();
     target.rejectedGroups.add("billing");
@@ -231,7 +231,7 @@ describe("groups", () => {
   });
 
   test("offsets that were deleted at the source are reported, not deleted", async () => {
-    const { source, expectMoved, expectRejected, position } = await scene();
+    const { source, expectMoved, expectRejected, position } = await setUp();
     await source.commit("billing", "t", 0, 2);
     await expectMoved();
     source.groups.delete("billing");
@@ -240,14 +240,14 @@ describe("groups", () => {
   });
 
   test("expired records are mentioned, and fail the run while a group has not read them", async () => {
-    const { source, move } = await scene({}, 10, Date.now() - 30 * DAY_MS);
+    const { source, move } = await setUp({}, 10, Date.now() - 30 * DAY_MS);
     expect(await move()).toMatchObject({ matches: true, output: expect.stringContaining("past retention.ms") });
     await source.commit("billing", "t", 0, 2);
     expect((await move()).differences).toEqual([expect.stringContaining("may delete it unread")]);
   });
 
   test("commit metadata is copied", async () => {
-    const { source, target, expectMoved } = await scene();
+    const { source, target, expectMoved } = await setUp();
     for (const metadata of ["first", "second"]) {
       source.store("billing", { topic: "t", partition: 0, offset: 2, metadata });
       await expectMoved();
@@ -256,18 +256,18 @@ describe("groups", () => {
   });
 });
 
-describe("notes", () => {
+describe("checkpoints", () => {
   test.each(["expired", "rejected"])("when they are %s, a rerun compares the copy and continues", async (how) => {
-    const { source, target, records, expectMoved } = await scene();
-    if (how === "rejected") target.rejectedGroups.add(NOTES);
+    const { source, target, records, expectMoved } = await setUp();
+    if (how === "rejected") target.rejectedGroups.add(CHECKPOINTS);
     await expectMoved();
-    expect(target.groups.delete(NOTES)).toBe(how === "expired");
+    expect(target.groups.delete(CHECKPOINTS)).toBe(how === "expired");
     await source.produce("t", 0, records(3));
     await expectMoved();
   });
 
   test("settings that a killed run left relaxed are restored even if the topic is rejected", async () => {
-    const { target, records, move } = await scene({ "message.timestamp.type": "LogAppendTime" });
+    const { target, records, move } = await setUp({ "message.timestamp.type": "LogAppendTime" });
     const type = async () => (await target.describe("t"))?.settings["message.timestamp.type"];
     await move({ atStep: async () => ((await type()) === "CreateTime" ? "kill" : undefined) });
     expect(await type()).toBe("CreateTime");
@@ -278,13 +278,13 @@ describe("notes", () => {
 });
 
 describe("a copy made by version 0.1", () => {
-  /** `note` is in that version's format: topic IDs, records in flight, and distances between pairs, in base 36. */
-  async function earlierCopy(settings: ModelSettings, copied: number, note: string, copySettings = settings) {
-    const both = await scene(settings, 20);
+  /** `checkpoint` is in that version's format: topic IDs, records in flight, and distances between pairs, in base 36. */
+  async function earlierCopy(settings: ModelSettings, copied: number, checkpoint: string, copySettings = settings) {
+    const both = await setUp(settings, 20);
     const { source, target } = both;
     await target.createTopic("t", 1, copySettings);
     await target.produce("t", 0, (await source.read("t", 0)).records.slice(0, copied));
-    target.store(NOTES, { topic: "t", partition: 0, offset: 0, metadata: note });
+    target.store(CHECKPOINTS, { topic: "t", partition: 0, offset: 0, metadata: checkpoint });
     return both;
   }
 
@@ -293,8 +293,8 @@ describe("a copy made by version 0.1", () => {
     ["from brokers without topic IDs", 10, `${ZERO_UUID}>target1 0 0:0 a:a`, 12],
     ["interrupted", 15, "source1>target1 a 0:0 a:a", 3],
     ["interrupted, and the source has deleted part of what was in flight", 15, "source1>target1 a 0:0 a:a", 12],
-  ])("is continued: %s", async (_state, copied, note, deletedBefore) => {
-    const { source, expectMoved } = await earlierCopy({}, copied, note);
+  ])("is continued: %s", async (_state, copied, checkpoint, deletedBefore) => {
+    const { source, expectMoved } = await earlierCopy({}, copied, checkpoint);
     await source.deleteRecords("t", 0, deletedBefore);
     await source.commit("billing", "t", 0, 14);
     await expectMoved();
@@ -323,7 +323,7 @@ describe("a copy made by version 0.1", () => {
 });
 
 test.each(["connect-configs", "_vitrine-sql-default_-commands"])("%s is copied only by name", async (topic) => {
-  const { source, target, move } = await scene();
+  const { source, target, move } = await setUp();
   await source.createTopic(topic, 1, COMPACTED);
   expect(await move()).toMatchObject({ matches: true, output: expect.stringContaining(`Not copied: ${topic}`) });
   expect(await target.describe(topic)).toBeNull();
@@ -332,7 +332,7 @@ test.each(["connect-configs", "_vitrine-sql-default_-commands"])("%s is copied o
 });
 
 test("keys are compared in several passes when there are too many for one", async () => {
-  const { source, target, records, expectMoved } = await scene(COMPACTED, 40);
+  const { source, target, records, expectMoved } = await setUp(COMPACTED, 40);
   await expectMoved();
   await source.produce(
     "t",
@@ -344,14 +344,14 @@ test("keys are compared in several passes when there are too many for one", asyn
   )(false);
   await source.clean("t");
   const [from, to] = [await source.connect(), await target.connect()];
-  const [notes, copy] = [await Notes.read(from, to), (await to.topic("t"))!];
+  const [checkpoints, copy] = [await Checkpoints.read(from, to), (await to.topic("t"))!];
   const partition = {
     from: { cluster: from, topic: "t", topicId: "source1", partition: 0 },
     to: { cluster: to, topic: "t", topicId: copy.id, partition: 0 },
     map: new OffsetMap([{ source: 62, copy: 40 }]),
     settings: copy.effective,
-    notes,
-    relaxed: new RelaxedSettings(to, notes, copy),
+    checkpoints,
+    relaxed: new RelaxedSettings(to, checkpoints, copy),
   };
   expect(await reconcileKeys(partition, async () => false, 7)).toBe(20);
   await expectSame(source, target, "t");

@@ -3,7 +3,7 @@ import { errorMessageOf } from "@vitrine/core";
 import { boundsOf, type Cluster, type Topic } from "./cluster.ts";
 import { GroupMover } from "./move-groups.ts";
 import { type CopiedPartition, mapConcurrently, type MoveContext, moveTopic } from "./move-topic.ts";
-import { Notes } from "./notes.ts";
+import { Checkpoints } from "./notes.ts";
 import { counted, type Report } from "./report.ts";
 import { foreignRecords } from "./resume.ts";
 
@@ -23,7 +23,7 @@ export interface MoveOptions {
 /** The target matches the source if both lists are empty. */
 export interface MoveResult {
   readonly topics: number;
-  /** What another run alone does not fix. */
+  /** Problems that a rerun cannot fix. */
   readonly differences: readonly string[];
   /** Topics with records or partitions that are still to be copied. */
   readonly behind: readonly string[];
@@ -32,16 +32,16 @@ export interface MoveResult {
 export async function moveAll(source: Cluster, target: Cluster, options: MoveOptions): Promise<MoveResult> {
   const { replication, report, signal } = options;
   const names = await chooseTopics(source, options);
-  const notes = await Notes.read(source, target);
-  const context = { source, target, notes, report };
+  const checkpoints = await Checkpoints.read(source, target);
+  const context = { source, target, checkpoints, report };
   const groups = new GroupMover(context);
   const differences: string[] = [];
   const fail = (topic: string, error: unknown) => {
     signal.throwIfAborted();
     if (!source.isReachable() || !target.isReachable()) throw error;
-    const sentence = errorMessageOf(error);
-    differences.push(sentence);
-    report("failed", `${topic}: failed: ${sentence}`, { topic, sentence });
+    const message = errorMessageOf(error);
+    differences.push(message);
+    report("failed", `${topic}: failed: ${message}`, { topic, sentence: message });
   };
   const moved = new Map<Topic, readonly CopiedPartition[]>();
   for (const name of names)
@@ -63,14 +63,14 @@ export async function moveAll(source: Cluster, target: Cluster, options: MoveOpt
   if (options.topics.length === 0) {
     const [atSource, atTarget] = [new Set(await source.topicNames()), new Set(await target.topicNames())];
     const chosen = new Set(names);
-    for (const name of notes.topics())
+    for (const name of checkpoints.topics())
       if (isDefault(name) && !atSource.has(name) && !chosen.has(name) && atTarget.has(name))
         fail(name, `${name} was deleted at the source; delete it at the target too, or select topics with --topic`);
     behind.push(...[...atSource].filter((name) => isDefault(name) && !chosen.has(name)));
   }
-  if (notes.problem !== null) {
-    const text = `Progress cannot be stored at the target, so each run compares all records: ${notes.problem}`;
-    report("unnoted", text, { problem: notes.problem });
+  if (checkpoints.problem !== null) {
+    const text = `Progress cannot be stored at the target, so each run compares all records: ${checkpoints.problem}`;
+    report("unnoted", text, { problem: checkpoints.problem });
   }
   signal.throwIfAborted();
   return { topics: names.length, differences, behind };

@@ -3,8 +3,8 @@ import { errorMessageOf } from "@vitrine/core";
 import { type GroupOffset, type Log, nameOf } from "./cluster.ts";
 import { decideGroupOffset, isFromMove } from "./group-decision.ts";
 import { type CopiedPartition, mapConcurrently, type MoveContext } from "./move-topic.ts";
-import { formatGroupNotes, groupKey, type GroupNote, parseGroupNotes } from "./note-format.ts";
-import { isNotesGroup } from "./notes.ts";
+import { formatGroupCheckpoints, groupKey, type GroupCheckpoint, parseGroupCheckpoints } from "./note-format.ts";
+import { isCheckpointsGroup } from "./notes.ts";
 import { isExpiredAt } from "./reconcile.ts";
 import { counted } from "./report.ts";
 import { translateOffset } from "./translate-offset.ts";
@@ -12,7 +12,7 @@ import { translateOffset } from "./translate-offset.ts";
 export class GroupMover {
   readonly #context: MoveContext;
   /** By partition name, then by group key. */
-  readonly #notes = new Map<string, Map<string, GroupNote>>();
+  readonly #checkpoints = new Map<string, Map<string, GroupCheckpoint>>();
   #topicsInUse: Promise<ReadonlySet<string>> | null = null;
 
   constructor(context: MoveContext) {
@@ -30,9 +30,12 @@ export class GroupMover {
     const { source, target, report } = this.#context;
     const copies = new Map(partitions.map((copy) => [nameOf(copy.to), copy]));
     if (copies.size === 0) return [];
-    const noted = new Set(partitions.flatMap(({ to }) => [...this.#notesOf(to).keys()]));
-    const copiedEarlier = noted.size === 0 ? [] : (await target.groups()).filter((group) => noted.has(groupKey(group)));
-    const groups = new Set([...(await source.groups()), ...copiedEarlier].filter((group) => !isNotesGroup(group)));
+    const stored = new Set(partitions.flatMap(({ to }) => [...this.#checkpointsOf(to).keys()]));
+    const copiedEarlier =
+      stored.size === 0 ? [] : (await target.groups()).filter((group) => stored.has(groupKey(group)));
+    const groups = new Set(
+      [...(await source.groups()), ...copiedEarlier].filter((group) => !isCheckpointsGroup(group)),
+    );
     const differences: string[] = [];
     for (const group of [...groups].toSorted()) {
       const result = await this.#move(group, copies).catch((error: unknown) => {
@@ -42,8 +45,9 @@ export class GroupMover {
       const problem = result.problems.length === 0 ? null : result.problems.join("; ");
       if (result.partitions === 0 && problem === null) continue;
       if (problem !== null) differences.push(`group ${group}: ${problem}`);
-      const kept = result.ahead === 0 ? "" : `; kept ${result.ahead} where the group is further ahead at the target`;
-      const text = problem ?? `offsets of ${counted(result.partitions, "partition")}${kept}`;
+      const aheadText =
+        result.ahead === 0 ? "" : `; kept ${result.ahead} where the group is further ahead at the target`;
+      const text = problem ?? `offsets of ${counted(result.partitions, "partition")}${aheadText}`;
       report("group", `group ${group}: ${text}`, {
         group,
         partitions: result.partitions,
@@ -51,8 +55,8 @@ export class GroupMover {
         problem,
       });
     }
-    // Also renews the notes, which expire like any committed offset.
-    await this.#writeNotes(partitions.filter(({ to }) => this.#notesOf(to).size > 0));
+    // Also renews the checkpoints, which expire like any committed offset.
+    await this.#writeCheckpoints(partitions.filter(({ to }) => this.#checkpointsOf(to).size > 0));
     await this.#reportShareGroups(new Set(partitions.map(({ to }) => to.topic)));
     return differences;
   }
@@ -79,16 +83,16 @@ export class GroupMover {
       const mayLoseRecords = copy.hasExpiredRecords && row.offset >= start && (await isExpiredAt(copy, row.offset));
       return { row, copy, mayLoseRecords, wanted: await translateOffset(copy, Math.max(start, row.offset)) };
     });
-    const isNoted = [...copies.values()].some(({ to }) => this.#notesOf(to).has(key));
+    const hasCheckpoint = [...copies.values()].some(({ to }) => this.#checkpointsOf(to).has(key));
     // Read last, so that consumers at the target have little time to commit before the move does.
-    const current = byPartition(rows.length > 0 || isNoted ? await target.offsets(group) : []);
+    const current = byPartition(rows.length > 0 || hasCheckpoint ? await target.offsets(group) : []);
     const commits: GroupOffset[] = [];
     let ahead = 0;
     for (const { row, copy, wanted, mayLoseRecords } of translated) {
-      const [name, notes] = [nameOf(row), this.#notesOf(copy.to)];
+      const [name, checkpoints] = [nameOf(row), this.#checkpointsOf(copy.to)];
       const now = current.get(name);
       current.delete(name);
-      const decision = decideGroupOffset(wanted, now?.offset, notes.get(key));
+      const decision = decideGroupOffset(wanted, now?.offset, checkpoints.get(key));
       if (decision.kind === "rewound") {
         problems.push(
           `${name} was reset to offset ${now?.offset} at the target and is left there; to resume as at the source, ` +
@@ -96,41 +100,44 @@ export class GroupMover {
         );
         continue;
       }
-      const offset = decision.kind === "set" ? decision.note.offset : now!.offset;
+      const offset = decision.kind === "set" ? decision.checkpoint.offset : now!.offset;
       if (offset > wanted) ahead += 1;
       else if (mayLoseRecords)
         problems.push(
           `its next record in ${name} is past retention.ms, so the target may delete it unread; let the group catch ` +
             "up, or raise retention.ms at the source",
         );
-      if (decision.note !== null) notes.set(key, decision.note);
+      if (decision.checkpoint !== null) checkpoints.set(key, decision.checkpoint);
       if (decision.kind === "keep") continue;
-      const hasOtherMetadata = decision.note.floor === 0 && now?.metadata !== row.metadata;
+      const hasOtherMetadata = decision.checkpoint.floor === 0 && now?.metadata !== row.metadata;
       if (now?.offset !== offset || hasOtherMetadata) commits.push({ ...row, offset });
     }
     for (const [name, { offset }] of current) {
       const copy = copies.get(name);
-      const note = copy === undefined ? undefined : this.#notesOf(copy.to).get(key);
-      if (isFromMove(offset, note) && note.floor === 0)
+      const checkpoint = copy === undefined ? undefined : this.#checkpointsOf(copy.to).get(key);
+      if (isFromMove(offset, checkpoint) && checkpoint.floor === 0)
         problems.push(`its offset for ${name} no longer exists at the source; delete it at the target too`);
     }
     if (commits.length > 0) await this.#commit(group, commits, copies);
     return { partitions: rows.length, ahead, problems };
   }
 
-  /** Notes the commit first. Afterwards the notes name only the offset that applies, whether it succeeded or not. */
+  /**
+   * Writes the checkpoint before the commit. Afterwards, the checkpoint holds only the offset in effect, whether or not
+   * the commit succeeded.
+   */
   async #commit(group: string, commits: readonly GroupOffset[], copies: ReadonlyMap<string, CopiedPartition>) {
     const key = groupKey(group);
     const changed = commits.map((row) => copies.get(nameOf(row))!);
     let applies: "offset" | "previous" = "previous";
     try {
-      await this.#writeNotes(changed);
+      await this.#writeCheckpoints(changed);
       await this.#context.target.commit(group, commits);
       applies = "offset";
     } finally {
-      for (const notes of changed.map(({ to }) => this.#notesOf(to))) {
-        const note = notes.get(key)!;
-        notes.set(key, { offset: note[applies], previous: note[applies], floor: note.floor });
+      for (const checkpoints of changed.map(({ to }) => this.#checkpointsOf(to))) {
+        const checkpoint = checkpoints.get(key)!;
+        checkpoints.set(key, { offset: checkpoint[applies], previous: checkpoint[applies], floor: checkpoint.floor });
       }
     }
   }
@@ -140,26 +147,28 @@ export class GroupMover {
     const topics = new Set([...(await target.shareGroups()).values()].flat());
     const ids = new Map<string, string>();
     for (const group of await target.groups())
-      for (const row of isNotesGroup(group) ? [] : await target.offsets(group)) {
+      for (const row of isCheckpointsGroup(group) ? [] : await target.offsets(group)) {
         if (!ids.has(row.topic)) ids.set(row.topic, (await target.topic(row.topic))?.id ?? "");
-        const stored = this.#context.notes.get("groups", { ...row, topicId: ids.get(row.topic)! });
-        const note = parseGroupNotes(stored?.text ?? "").get(groupKey(group));
-        if (!isFromMove(row.offset, note) || note.floor > 0) topics.add(row.topic);
+        const stored = this.#context.checkpoints.get("groups", { ...row, topicId: ids.get(row.topic)! });
+        const checkpoint = parseGroupCheckpoints(stored?.text ?? "").get(groupKey(group));
+        if (!isFromMove(row.offset, checkpoint) || checkpoint.floor > 0) topics.add(row.topic);
       }
     return topics;
   }
 
-  #notesOf(to: Log): Map<string, GroupNote> {
-    const notes = this.#notes.get(nameOf(to)) ?? parseGroupNotes(this.#context.notes.get("groups", to)?.text ?? "");
-    this.#notes.set(nameOf(to), notes);
-    return notes;
+  #checkpointsOf(to: Log): Map<string, GroupCheckpoint> {
+    const checkpoints =
+      this.#checkpoints.get(nameOf(to)) ??
+      parseGroupCheckpoints(this.#context.checkpoints.get("groups", to)?.text ?? "");
+    this.#checkpoints.set(nameOf(to), checkpoints);
+    return checkpoints;
   }
 
-  #writeNotes(copies: readonly CopiedPartition[]): Promise<void> {
-    const notes = copies.map(({ from, to, map }) => {
-      return { from, to, text: formatGroupNotes(this.#notesOf(to)), offset: map.end.copy };
+  #writeCheckpoints(copies: readonly CopiedPartition[]): Promise<void> {
+    const checkpoints = copies.map(({ from, to, map }) => {
+      return { from, to, text: formatGroupCheckpoints(this.#checkpointsOf(to)), offset: map.end.copy };
     });
-    return this.#context.notes.write("groups", notes);
+    return this.#context.checkpoints.write("groups", checkpoints);
   }
 }
 

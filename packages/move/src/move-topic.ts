@@ -1,11 +1,11 @@
 /** Brings the copy of one topic up to date. A topic with records from another producer is left unchanged. */
 import { boundsOf, type Cluster, type Log, type Topic } from "./cluster.ts";
 import { copyRecords, type PartitionCopy } from "./copy-partition.ts";
-import type { Notes } from "./notes.ts";
+import type { Checkpoints } from "./notes.ts";
 import { isExpiredAt, reconcileKeys, reconcileStart } from "./reconcile.ts";
 import { RelaxedSettings } from "./relaxed-settings.ts";
 import { counted, type Report, TopicProgress } from "./report.ts";
-import { resume, START_OVER } from "./resume.ts";
+import { resume, RECOPY_HINT } from "./resume.ts";
 import { isCompacted, mayDeleteRecords, portableOverrides, settingsToSync } from "./topic-settings.ts";
 
 const PARTITIONS_AT_ONCE = 4;
@@ -13,7 +13,7 @@ const PARTITIONS_AT_ONCE = 4;
 export interface MoveContext {
   readonly source: Cluster;
   readonly target: Cluster;
-  readonly notes: Notes;
+  readonly checkpoints: Checkpoints;
   readonly report: Report;
 }
 
@@ -35,7 +35,7 @@ export async function moveTopic(
   topic: Topic,
   { replication, isInUse }: TopicOptions,
 ): Promise<readonly CopiedPartition[]> {
-  const { source, target, notes, report } = context;
+  const { source, target, checkpoints, report } = context;
   const { name } = topic;
   const found = await findOrCreateCopy(context, topic, replication);
   const logsOf = (partition: number) => ({
@@ -46,20 +46,20 @@ export async function moveTopic(
     mapConcurrently(
       Array.from({ length: end - first }, (_, at) => logsOf(first + at)),
       async ({ from, to }) => {
-        return { from, to, map: await resume(from, to, notes) };
+        return { from, to, map: await resume(from, to, checkpoints) };
       },
     );
   const resumed = await resumeAll(0, found.partitions);
-  const there = sum(resumed.map(({ map }) => map.end.copy));
-  if (there > 0 && isCompacted(found.effective) && !isCompacted(topic.effective))
-    throw new Error(`${name} is compacted at the target but not at the source, so records may differ; ${START_OVER}`);
+  const copiedEarlier = sum(resumed.map(({ map }) => map.end.copy));
+  if (copiedEarlier > 0 && isCompacted(found.effective) && !isCompacted(topic.effective))
+    throw new Error(`${name} is compacted at the target but not at the source, so records may differ; ${RECOPY_HINT}`);
   const copy = await syncSettings(context, topic, found, () => isInUse(logsOf(0).to));
   if (found.partitions < topic.partitions) await target.addPartitions(name, topic.partitions);
   resumed.push(...(await resumeAll(found.partitions, topic.partitions)));
 
-  const relaxed = new RelaxedSettings(target, notes, copy);
+  const relaxed = new RelaxedSettings(target, checkpoints, copy);
   const partitions = await mapConcurrently(resumed, async (partition) => {
-    return { ...partition, settings: copy.effective, notes, relaxed, bounds: await boundsOf(partition.from) };
+    return { ...partition, settings: copy.effective, checkpoints, relaxed, bounds: await boundsOf(partition.from) };
   });
   const total = sum(partitions.map(({ bounds, map }) => bounds.end - Math.max(bounds.start, map.end.source)));
   const progress = new TopicProgress(name, total, report);
@@ -85,10 +85,10 @@ export async function moveTopic(
   }
 
   const summary = [`${counted(progress.copied, "record")} copied and verified`];
-  if (there > 0) summary.push(`${there} copied earlier`);
+  if (copiedEarlier > 0) summary.push(`${copiedEarlier} copied earlier`);
   if (deleted > 0) summary.push(`${deleted} deleted as at the source`);
   if (tombstones > 0) summary.push(`${counted(tombstones, "tombstone")} written for keys that the source has deleted`);
-  const fields = { topic: name, copied: progress.copied, there, deleted, tombstones, digests };
+  const fields = { topic: name, copied: progress.copied, there: copiedEarlier, deleted, tombstones, digests };
   report("topic", `${name}: ${summary.join(", ")}`, fields);
   if (copied.some(({ hasExpiredRecords }) => hasExpiredRecords)) {
     const retention = `retention.ms (${copy.effective.get("retention.ms")})`;
@@ -99,10 +99,10 @@ export async function moveTopic(
 }
 
 async function findOrCreateCopy(context: MoveContext, topic: Topic, replication: number | null): Promise<Topic> {
-  const { target, notes, report } = context;
+  const { target, checkpoints, report } = context;
   const { name, partitions } = topic;
   let copy = await target.topic(name);
-  if (copy !== null && (await RelaxedSettings.restoreLeftovers(target, notes, copy))) {
+  if (copy !== null && (await RelaxedSettings.restoreLeftovers(target, checkpoints, copy))) {
     report("restored", `  ${name}: restored the settings that an interrupted run had changed`, { topic: name });
     copy = await target.topic(name);
   }
@@ -114,7 +114,7 @@ async function findOrCreateCopy(context: MoveContext, topic: Topic, replication:
   });
   if (copy.partitions > partitions)
     throw new Error(
-      `${name} has ${copy.partitions} partitions at the target and ${partitions} at the source; ${START_OVER}`,
+      `${name} has ${copy.partitions} partitions at the target and ${partitions} at the source; ${RECOPY_HINT}`,
     );
   if (replication !== null && copy.replication !== replication)
     throw new Error(

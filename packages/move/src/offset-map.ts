@@ -68,10 +68,11 @@ export class OffsetMap {
   summary(pairsMax: number): OffsetPair[] {
     if (this.#pairs.length <= pairsMax) return [...this.#pairs];
     const newest = Math.floor(pairsMax / 4);
-    const kept = [this.#pairs[0]!];
-    const step = (this.end.copy - kept[0]!.copy + 1) / (pairsMax - newest - 1);
-    for (const pair of this.#pairs.slice(1, -newest)) if (pair.copy >= kept.at(-1)!.copy + step) kept.push(pair);
-    return [...kept, ...this.#pairs.slice(-newest)];
+    const retained = [this.#pairs[0]!];
+    const step = (this.end.copy - retained[0]!.copy + 1) / (pairsMax - newest - 1);
+    for (const pair of this.#pairs.slice(1, -newest))
+      if (pair.copy >= retained.at(-1)!.copy + step) retained.push(pair);
+    return [...retained, ...this.#pairs.slice(-newest)];
   }
 }
 

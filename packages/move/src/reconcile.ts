@@ -5,7 +5,7 @@ import { boundsOf, firstRecords, nameOf, scan } from "./cluster.ts";
 import { type CopyWriter, type PartitionCopy, writeTombstones } from "./copy-partition.ts";
 import { fingerprintOf } from "./record-identity.ts";
 import { counted } from "./report.ts";
-import { START_OVER } from "./resume.ts";
+import { RECOPY_HINT } from "./resume.ts";
 import { deletesOldRecords, isCompacted, isExpired, sizeLimitBytes } from "./topic-settings.ts";
 import { translateOffset } from "./translate-offset.ts";
 
@@ -34,7 +34,7 @@ export async function reconcileStart(copy: PartitionCopy, isInUse: () => Promise
     });
     if (retained > 0 && !(await mayBeTrimmedBySize(copy)))
       throw new Error(
-        `the target has deleted ${counted(retained, "record")} of ${nameOf(to)} that the source retains; ${START_OVER}`,
+        `the target has deleted ${counted(retained, "record")} of ${nameOf(to)} that the source retains; ${RECOPY_HINT}`,
       );
   }
   if (start >= wanted || source.start === 0) return 0;
@@ -97,13 +97,13 @@ export async function reconcileKeys(
     if (keys.differing.length > 0)
       throw new Error(
         `${nameOf(to)} lacks the latest value of ${counted(keys.differing.length, "key")} at the target, such as ` +
-          `${exampleOf(keys.differing)}; ${START_OVER}`,
+          `${exampleOf(keys.differing)}; ${RECOPY_HINT}`,
       );
     if (keys.onlyInCopy.length > 0 && (await isInUse()))
       throw new Error(
         `the source has deleted ${counted(keys.onlyInCopy.length, "key")} of ${nameOf(from)}, such as ` +
           `${exampleOf(keys.onlyInCopy)}, but the target keeps them because consumers may already use the topic ` +
-          `there; if they have switched over, stop moving this topic; ${START_OVER}`,
+          `there; if they have switched over, stop moving this topic; ${RECOPY_HINT}`,
       );
     await writeTombstones(copy, keys.onlyInCopy);
     deleted += keys.onlyInCopy.length;

@@ -1,28 +1,28 @@
 /** Finds where the copy of a partition continues, and checks that its records came from the source. Writes nothing. */
 import type { LogRecord } from "@vitrine/kafka-client";
 import { type Bounds, boundsOf, firstRecords, type Log, nameOf } from "./cluster.ts";
-import { type CopyNote, parseCopyNote } from "./note-format.ts";
-import { isSameTopicId, type Notes } from "./notes.ts";
+import { type CopyCheckpoint, parseCopyCheckpoint } from "./note-format.ts";
+import { isSameTopicId, type Checkpoints } from "./notes.ts";
 import { OffsetMap } from "./offset-map.ts";
 import { fingerprintOf, isSameRecord } from "./record-identity.ts";
 
-export const START_OVER = "to copy the topic again, delete it at the target";
+export const RECOPY_HINT = "to copy the topic again, delete it at the target";
 
-export async function resume(from: Log, to: Log, notes: Notes): Promise<OffsetMap> {
+export async function resume(from: Log, to: Log, checkpoints: Checkpoints): Promise<OffsetMap> {
   const [source, copy] = await Promise.all([boundsOf(from), boundsOf(to)]);
   if (copy.heldBack > 0) throw foreignRecords(to);
   if (copy.end === 0) return new OffsetMap([{ source: source.start, copy: 0 }]);
-  const stored = notes.get("copy", to);
-  const note = stored === null ? null : parseCopyNote(stored.text);
-  const map = new OffsetMap(note?.pairs ?? [{ source: source.start, copy: 0 }]);
+  const stored = checkpoints.get("copy", to);
+  const checkpoint = stored === null ? null : parseCopyCheckpoint(stored.text);
+  const map = new OffsetMap(checkpoint?.pairs ?? [{ source: source.start, copy: 0 }]);
   const isOtherTopic = stored !== null && !isSameTopicId(stored.sourceTopicId, from.topicId);
   if (isOtherTopic || source.end + source.heldBack < map.end.source || (await lastRecordDiffers(from, to, map)))
-    throw new Error(`${nameOf(from)} was recreated or truncated at the source after it was copied; ${START_OVER}`);
+    throw new Error(`${nameOf(from)} was recreated or truncated at the source after it was copied; ${RECOPY_HINT}`);
   if (copy.end < map.end.copy)
     throw new Error(
-      `${nameOf(to)} ends at offset ${copy.end} at the target, but was copied up to ${map.end.copy}; ${START_OVER}`,
+      `${nameOf(to)} ends at offset ${copy.end} at the target, but was copied up to ${map.end.copy}; ${RECOPY_HINT}`,
     );
-  if (note !== null && copy.end > map.end.copy) await adoptPending(note, map, { from, to, source, copy });
+  if (checkpoint !== null && copy.end > map.end.copy) await adoptPending(checkpoint, map, { from, to, source, copy });
   if (copy.end > map.end.copy && !(await adoptByComparison(map, { from, to, source, copy }))) throw foreignRecords(to);
   return map;
 }
@@ -45,8 +45,8 @@ interface Sides {
   readonly copy: Bounds;
 }
 
-/** Accounts for the write that an interrupted run announced. The source may no longer have those records. */
-async function adoptPending({ pending, batch }: CopyNote, map: OffsetMap, sides: Sides): Promise<void> {
+/** Accounts for the pending write of an interrupted run. The source may no longer have those records. */
+async function adoptPending({ pending, batch }: CopyCheckpoint, map: OffsetMap, sides: Sides): Promise<void> {
   const { from, to, source, copy } = sides;
   if (copy.end > map.end.copy + pending) return;
   const written = await firstRecords(to, map.end.copy, copy.end, pending);
@@ -64,7 +64,7 @@ async function adoptPending({ pending, batch }: CopyNote, map: OffsetMap, sides:
   }
 }
 
-/** How many of the last records written are the first that the source still has. */
+/** The length of the longest suffix of `written` that is a prefix of `source`. */
 export function overlapOf(written: readonly LogRecord[], source: readonly LogRecord[]): number {
   for (let count = Math.min(written.length, source.length); count > 0; count--) {
     const from = written.length - count;
@@ -75,7 +75,7 @@ export function overlapOf(written: readonly LogRecord[], source: readonly LogRec
   return 0;
 }
 
-/** Accounts for records that no note covers. True if they are the next records of the source, in order. */
+/** Accounts for records that no checkpoint covers. True if they are the next records of the source, in order. */
 async function adoptByComparison(map: OffsetMap, { from, to, source, copy }: Sides): Promise<boolean> {
   let matchedEnd = map.end.copy;
   for await (const chunk of from.cluster.read(from, map.end.source, source.end)) {
@@ -95,6 +95,6 @@ async function adoptByComparison(map: OffsetMap, { from, to, source, copy }: Sid
 export function foreignRecords(to: Log): Error {
   return new Error(
     `${nameOf(to)} has records at the target that do not match the source: another producer wrote to it, or the ` +
-      `last move's notes have expired; if producers have switched over, stop moving this topic; ${START_OVER}`,
+      `last move's notes have expired; if producers have switched over, stop moving this topic; ${RECOPY_HINT}`,
   );
 }

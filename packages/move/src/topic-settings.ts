@@ -65,7 +65,7 @@ export function settingsToSync(source: Topic, copy: Topic): readonly (readonly [
     const [value, current] = [source.effective.get(name), copy.effective.get(name)];
     if (value === undefined || current === undefined || value === current) continue;
     const isTooSmall = name === MAX_BYTES && Number(current) < Number(value);
-    // Version 0.1 lifted the timestamp limits without noting it, and left them so when it was interrupted.
+    // Version 0.1 lifted the timestamp limits without a checkpoint, and left them lifted if it was interrupted.
     const isLifted = copy.overrides.get(name) === NO_LIMIT;
     if (DATA_SETTINGS.includes(name) || isTooSmall || isLifted) wanted.set(name, value);
   }

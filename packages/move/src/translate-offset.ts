@@ -1,4 +1,4 @@
-/** Translates a source offset exactly. Where the offset map has dropped the gaps, the records themselves decide. */
+/** Translates a source offset exactly. Where the offset map has dropped the gaps, it compares the records. */
 import { firstRecords, scan } from "./cluster.ts";
 import type { PartitionCopy } from "./copy-partition.ts";
 import { isGapless, type OffsetWindow } from "./offset-map.ts";

@@ -1,4 +1,4 @@
-/** What must hold after a move has reported success, judged only by what clients of both clusters see. */
+/** The invariants after a successful move, checked only through what clients of both clusters can observe. */
 import { expect } from "vitest";
 import type { PartitionContent, Site, StoredModelRecord } from "./site.ts";
 

@@ -171,8 +171,8 @@ export class MemorySite implements Site {
     const [policy, retentionMs] = [settings.get("cleanup.policy")!, Number(settings.get("retention.ms"))];
     for (const [partition, log] of this.#topics.get(topic)!.logs.entries()) {
       if (policy.includes("delete") && retentionMs >= 0) {
-        const kept = log.entries.find(({ timestampMs }) => timestampMs >= Date.now() - retentionMs);
-        await this.deleteRecords(topic, partition, Math.min(kept?.offset ?? log.end, stableEnd(log)));
+        const retained = log.entries.find(({ timestampMs }) => timestampMs >= Date.now() - retentionMs);
+        await this.deleteRecords(topic, partition, Math.min(retained?.offset ?? log.end, stableEnd(log)));
       }
       if (!policy.includes("compact")) continue;
       const end = Math.min(stableEnd(log), log.end - 1);

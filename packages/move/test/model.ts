@@ -1,4 +1,6 @@
-/** A seeded history of one topic: random changes on both clusters, killed moves, and reruns whose results are judged. */
+/**
+ * A seeded history of one topic: random changes on both clusters, killed moves, and reruns whose results are verified.
+ */
 import { type Random, randomBelow, seededRandom } from "@vitrine/core";
 import { expect } from "vitest";
 import { expectProgressKept, expectSame, GROUPS, progressKey } from "./judge.ts";
@@ -7,7 +9,7 @@ import type { ModelRecord, ModelSettings, Site } from "./site.ts";
 
 export const DAY_MS = 86_400_000;
 
-/** The source keeps records for ever by a broker setting; the target's brokers would delete the model's records. */
+/** A broker setting gives the source unlimited retention. The target's default would delete the model's records. */
 export const SOURCE_RETENTION_MS = "-1";
 
 const EAGER_COMPACTION = { "segment.ms": "100", "delete.retention.ms": "1", "min.cleanable.dirty.ratio": "0.001" };
@@ -31,7 +33,7 @@ export interface ModelOptions {
   readonly rounds: number;
   /** Kills the first move of each round at this step, instead of at random ones. */
   readonly killAt?: number;
-  /** Transactions in a burst. More than 50 leave more gaps than a note can hold. */
+  /** Transactions in a burst. More than 50 leave more gaps than a checkpoint can hold. */
   readonly burst: number;
 }
 
@@ -210,7 +212,7 @@ class Model {
     await this.#source.deleteRecords(this.#topic, partition, before);
   }
 
-  /** Anywhere, so also backwards. */
+  /** Commits a random offset, which may be lower than the current one. */
   async #commitAtSource(): Promise<void> {
     const [group, partition] = [this.#pick(GROUPS), this.#below(this.#partitions)];
     const offset = this.#below((await this.#source.read(this.#topic, partition)).end + 1);

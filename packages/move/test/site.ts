@@ -1,4 +1,6 @@
-/** A cluster as the model's users see it. Implementations share no code with the move, so they can judge its result. */
+/**
+ * A cluster as the model's clients see it. Implementations share no code with the move, so they can verify its result.
+ */
 import type { Cluster } from "../src/cluster.ts";
 
 export interface ModelRecord {

@@ -2,13 +2,13 @@
 import type { LabClient } from "@vitrine/api";
 import type { ProducerPlan } from "../producer.ts";
 import type { Script } from "../script.ts";
-import { records, settled } from "../settled.ts";
+import { records, finalCounts } from "../settled.ts";
 
 const TOPIC = "lab-acks";
 const DELIVERY_MS = 15_000;
 const WARM_UP_MS = 1_500;
-/** So long the leader takes writes that nobody copies. */
-const ALONE_MS = 500;
+/** How long the isolated leader accepts unreplicated writes. */
+const ISOLATED_MS = 500;
 
 const SETTINGS: readonly Pick<ProducerPlan, "name" | "about" | "acks" | "isIdempotent">[] = [
   { name: "acks=0", about: "waits for no acknowledgement", acks: 0 },
@@ -26,42 +26,44 @@ const PLANS: readonly ProducerPlan[] = SETTINGS.map((settings, partition) => ({
 export const acks: Script = {
   topics: [TOPIC],
   groups: [],
-  async play(stage) {
-    const { victim, others } = stage.cast;
-    await stage.createTopic(TOPIC, { partitions: PLANS.length, replicas: [victim, ...others], minInsync: 2 });
-    stage.say(`Broker ${victim} leads the ${PLANS.length} partitions of ${TOPIC}. One producer writes to each.`);
-    const producers = stage.produce(PLANS);
-    stage.show(producers);
-    await stage.pause(WARM_UP_MS);
-    stage.say("Each producer loses the response to one write, as if its connection had dropped.");
-    for (const producer of producers) producer.loseNextAnswer();
-    await stage.pause(WARM_UP_MS / 2);
-    await stage.act(
+  async run(context) {
+    const { victim, others } = context.roles;
+    await context.createTopic(TOPIC, { partitions: PLANS.length, replicas: [victim, ...others], minInsync: 2 });
+    context.reportStep(
+      `Broker ${victim} leads the ${PLANS.length} partitions of ${TOPIC}. One producer writes to each.`,
+    );
+    const producers = context.produce(PLANS);
+    context.reportCounts(producers);
+    await context.pause(WARM_UP_MS);
+    context.reportStep("Each producer loses the response to one write, as if its connection had dropped.");
+    for (const producer of producers) producer.dropNextResponse();
+    await context.pause(WARM_UP_MS / 2);
+    await context.controlBroker(
       "isolate",
       victim,
       `Broker ${victim} is isolated from the other brokers. It still accepts writes, but they are not replicated.`,
     );
-    await stage.pause(ALONE_MS);
-    await stage.act("kill", victim, `Broker ${victim} is killed, and its unreplicated records are lost.`);
-    const partition = await stage.untilPartition(
+    await context.pause(ISOLATED_MS);
+    await context.controlBroker("kill", victim, `Broker ${victim} is killed, and its unreplicated records are lost.`);
+    const partition = await context.untilPartition(
       TOPIC,
       0,
       ({ leader }) => leader >= 0 && leader !== victim,
       "a new leader",
     );
-    stage.say(
+    context.reportStep(
       `Broker ${partition.leader} is the new leader in epoch ${partition.leaderEpoch}, and the producers switch to it.`,
     );
-    await stage.pause(WARM_UP_MS);
-    await stage.stopProducers();
-    await stage.heal();
-    stage.say("The topic's contents are compared with the responses that the producers received.");
-    const clients = settled(producers, await stage.readBack(TOPIC));
-    return { clients, seen: clients.map(sentenceOf) };
+    await context.pause(WARM_UP_MS);
+    await context.stopProducers();
+    await context.heal();
+    context.reportStep("The topic's contents are compared with the responses that the producers received.");
+    const clients = finalCounts(producers, await context.readBack(TOPIC));
+    return { clients, seen: clients.map(summaryOf) };
   },
 };
 
-function sentenceOf({ name, counts }: LabClient): string {
+function summaryOf({ name, counts }: LabClient): string {
   const { sent = 0, acknowledged, lost = 0, doubled = 0 } = counts;
   const gone =
     lost === 0

@@ -3,7 +3,7 @@ import { describeEvent, describeSpans, LAB_DAMAGED_TOPIC as TOPIC, type RepairEv
 import { Admin } from "@vitrine/kafka-client";
 import type { ProducerPlan } from "../producer.ts";
 import type { Script } from "../script.ts";
-import { records, settled } from "../settled.ts";
+import { records, finalCounts } from "../settled.ts";
 
 const PHASE_MS = 1_500;
 /** A broker has nothing to flip until its newest data file holds a committed batch of the topic. */
@@ -22,43 +22,45 @@ const PLAN: ProducerPlan = {
 export const damagedReplica: Script = {
   topics: [TOPIC],
   groups: [],
-  async play(stage) {
-    const { victim, others } = stage.cast;
-    await stage.createTopic(TOPIC, { partitions: 1, replicas: [victim, ...others], minInsync: 2 });
-    stage.say(`Broker ${victim} leads the partition, and brokers ${others.join(" and ")} have copies.`);
-    const producers = stage.produce([PLAN]);
-    stage.show(producers);
-    await stage.pause(PHASE_MS);
+  async run(context) {
+    const { victim, others } = context.roles;
+    await context.createTopic(TOPIC, { partitions: 1, replicas: [victim, ...others], minInsync: 2 });
+    context.reportStep(`Broker ${victim} leads the partition, and brokers ${others.join(" and ")} have copies.`);
+    const producers = context.produce([PLAN]);
+    context.reportCounts(producers);
+    await context.pause(PHASE_MS);
 
     const events = new Map<RepairEvent["change"], RepairEvent>();
-    stage.onEvent((event) => {
+    context.onEvent((event) => {
       if (event.type === "repair" && event.topic === TOPIC) events.set(event.change, event);
-      if ("p" in event && event.topic === TOPIC) stage.say(`${describeEvent(event)}.`);
+      if ("p" in event && event.topic === TOPIC) context.reportStep(`${describeEvent(event)}.`);
     });
-    stage.say(`One bit of a record is flipped in the data file of broker ${victim}, which then verifies that batch.`);
+    context.reportStep(
+      `One bit of a record is flipped in the data file of broker ${victim}, which then verifies that batch.`,
+    );
     let flipAtMs = 0;
-    await stage.until(() => {
-      if (events.size === 0 && stage.atMs >= flipAtMs) {
-        flipAtMs = stage.atMs + FLIP_RETRY_MS;
-        stage.damageLabReplica(victim);
+    await context.until(() => {
+      if (events.size === 0 && context.atMs >= flipAtMs) {
+        flipAtMs = context.atMs + FLIP_RETRY_MS;
+        context.damageLabReplica(victim);
       }
       return events.has("repaired");
     });
     const repaired = events.get("repaired");
     if (repaired === undefined) throw new Error(`broker ${victim} reported no repair; see its log`);
-    await stage.pause(PHASE_MS);
-    const { leader } = await stage.untilPartition(
+    await context.pause(PHASE_MS);
+    const { leader } = await context.untilPartition(
       TOPIC,
       0,
       ({ isr }) => isr.includes(victim),
       `broker ${victim} to rejoin the ISR`,
     );
-    await stage.stopProducers();
+    await context.stopProducers();
 
-    stage.say(`Broker ${victim} is elected again, so that the topic is read from the repaired replica.`);
-    await new Admin(stage.engine).electPreferredLeaders([stage.engine.topic(TOPIC)!]);
-    await stage.untilPartition(TOPIC, 0, (partition) => partition.leader === victim, `broker ${victim} to lead`);
-    const clients = settled(producers, await stage.readBack(TOPIC));
+    context.reportStep(`Broker ${victim} is elected again, so that the topic is read from the repaired replica.`);
+    await new Admin(context.engine).electPreferredLeaders([context.engine.topic(TOPIC)!]);
+    await context.untilPartition(TOPIC, 0, (partition) => partition.leader === victim, `broker ${victim} to lead`);
+    const clients = finalCounts(producers, await context.readBack(TOPIC));
     const { found = 0, lost = 0 } = clients[0]!.counts;
     return {
       clients,

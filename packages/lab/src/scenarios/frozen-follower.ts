@@ -1,7 +1,7 @@
 /** A follower stops responding, and acks=all writes block until the controller removes it from the ISR. */
 import type { ProducerPlan } from "../producer.ts";
 import type { Script } from "../script.ts";
-import { records, settled } from "../settled.ts";
+import { records, finalCounts } from "../settled.ts";
 
 const TOPIC = "lab-frozen-follower";
 const PHASE_MS = 1_200;
@@ -21,34 +21,38 @@ const PLANS: readonly ProducerPlan[] = [
 export const frozenFollower: Script = {
   topics: [TOPIC],
   groups: [],
-  async play(stage) {
-    const { victim, others } = stage.cast;
+  async run(context) {
+    const { victim, others } = context.roles;
     const [leader = -1, follower = -1] = others;
-    await stage.createTopic(TOPIC, { partitions: 2, replicas: [leader, follower, victim], minInsync: 2 });
-    stage.say(`Broker ${leader} leads two partitions; brokers ${follower} and ${victim} are followers.`);
-    const producers = stage.produce(PLANS);
-    stage.show(producers);
+    await context.createTopic(TOPIC, { partitions: 2, replicas: [leader, follower, victim], minInsync: 2 });
+    context.reportStep(`Broker ${leader} leads two partitions; brokers ${follower} and ${victim} are followers.`);
+    const producers = context.produce(PLANS);
+    context.reportCounts(producers);
     const acknowledged = () => producers[0]!.ledger.count("acknowledged");
-    await stage.pause(PHASE_MS);
-    await stage.act("freeze", victim, `Broker ${victim} is frozen: its process exists but does not respond.`);
-    const [frozenMs, before] = [stage.atMs, acknowledged()];
-    await stage.untilPartition(
+    await context.pause(PHASE_MS);
+    await context.controlBroker(
+      "freeze",
+      victim,
+      `Broker ${victim} is frozen: its process exists but does not respond.`,
+    );
+    const [frozenMs, before] = [context.atMs, acknowledged()];
+    await context.untilPartition(
       TOPIC,
       0,
       ({ isr }) => !isr.includes(victim),
       "the controller to remove the follower from the ISR",
     );
-    const silentMs = stage.atMs - frozenMs;
+    const silentMs = context.atMs - frozenMs;
     const meanwhile = acknowledged() - before;
-    stage.say(
+    context.reportStep(
       `After ${seconds(silentMs)}, broker ${victim} is removed from the ISR and the high watermark advances again.`,
     );
-    await stage.pause(PHASE_MS);
+    await context.pause(PHASE_MS);
     const after = acknowledged() - before - meanwhile;
-    await stage.heal();
-    await stage.pause(PHASE_MS / 2);
-    await stage.stopProducers();
-    const clients = settled(producers, await stage.readBack(TOPIC));
+    await context.heal();
+    await context.pause(PHASE_MS / 2);
+    await context.stopProducers();
+    const clients = finalCounts(producers, await context.readBack(TOPIC));
     const [all, one] = producers.map(({ longestWaitMs }) => Math.round(longestWaitMs));
     return {
       clients: clients.map((client, at) => ({

@@ -2,38 +2,38 @@
  * A rolling restart of two groups on the same topic, one per protocol. Measures how often partitions are revoked and
  * how long they have no owner.
  */
-import { joinClassic, joinConsumer, type Member, type MemberPlace } from "../group-members.ts";
+import { joinClassic, joinConsumer, type Member, type MemberOptions } from "../group-members.ts";
 import { Ownership } from "../ownership.ts";
 import type { Script } from "../script.ts";
-import type { Stage } from "../stage.ts";
+import type { ScenarioContext } from "../stage.ts";
 
 const TOPIC = "lab-rebalance-storm";
 const PARTITIONS = 12;
 const MEMBERS = 3;
 const FINISH_MS = 700;
-const AWAY_MS = 1_400;
+const DOWNTIME_MS = 1_400;
 const BETWEEN_MS = 1_600;
 
 /** One group and how its members join. */
 class Group {
   readonly ownership = new Ownership(PARTITIONS);
   readonly #members: Member[] = [];
-  readonly #place: MemberPlace;
-  readonly #join: (place: MemberPlace) => Member;
+  readonly #options: MemberOptions;
+  readonly #join: (target: MemberOptions) => Member;
   readonly #name: string;
   readonly #about: string;
 
   constructor(
-    stage: Stage,
-    plan: { group: string; name: string; about: string; join: (place: MemberPlace) => Member },
+    context: ScenarioContext,
+    plan: { group: string; name: string; about: string; join: (target: MemberOptions) => Member },
   ) {
     const { ownership } = this;
-    const group = stage.ownGroup(plan.group);
-    this.#place = { engine: stage.engine, group, topic: TOPIC, ownership, finishMs: FINISH_MS };
+    const group = context.ownGroup(plan.group);
+    this.#options = { engine: context.engine, group, topic: TOPIC, ownership, finishMs: FINISH_MS };
     this.#join = plan.join;
     this.#name = plan.name;
     this.#about = plan.about;
-    stage.atEnd(async () => void (await Promise.all(this.#members.map((member) => member.leave()))));
+    context.atEnd(async () => void (await Promise.all(this.#members.map((member) => member.leave()))));
   }
 
   get client() {
@@ -41,10 +41,10 @@ class Group {
   }
 
   join(): void {
-    this.#members.push(this.#join(this.#place));
+    this.#members.push(this.#join(this.#options));
   }
 
-  async loseOldest(): Promise<void> {
+  async stopOldest(): Promise<void> {
     await this.#members.shift()?.leave();
   }
 }
@@ -52,41 +52,41 @@ class Group {
 export const rebalanceStorm: Script = {
   topics: [TOPIC],
   groups: ["lab-rebalance-storm-classic", "lab-rebalance-storm-consumer"],
-  async play(stage) {
-    const { victim, others } = stage.cast;
-    await stage.createTopic(TOPIC, { partitions: PARTITIONS, replicas: [victim, ...others], minInsync: 1 });
+  async run(context) {
+    const { victim, others } = context.roles;
+    await context.createTopic(TOPIC, { partitions: PARTITIONS, replicas: [victim, ...others], minInsync: 1 });
     const groups = [
-      new Group(stage, {
+      new Group(context, {
         group: "lab-rebalance-storm-classic",
         name: "classic protocol",
         about: "range assignor",
         join: joinClassic,
       }),
-      new Group(stage, {
+      new Group(context, {
         group: "lab-rebalance-storm-consumer",
         name: "consumer protocol",
         about: "KIP-848",
         join: joinConsumer,
       }),
     ];
-    stage.say(
+    context.reportStep(
       `Two groups of ${MEMBERS} members, one per protocol, consume the ${PARTITIONS} partitions of ${TOPIC}. ` +
         `A member needs ${FINISH_MS / 1_000} s to finish its work before releasing a partition.`,
     );
     for (const group of groups) for (let n = 0; n < MEMBERS; n++) group.join();
-    const isShared = () => groups.every(({ ownership }) => ownership.isComplete);
-    await stage.until(isShared);
-    await stage.pause(BETWEEN_MS);
+    const isAssigned = () => groups.every(({ ownership }) => ownership.isComplete);
+    await context.until(isAssigned);
+    await context.pause(BETWEEN_MS);
     for (const { ownership } of groups) ownership.begin();
-    stage.show(groups);
+    context.reportCounts(groups);
     for (let n = 1; n <= MEMBERS; n++) {
-      stage.say(`Member ${n} of each group is restarted.`);
-      await Promise.all(groups.map((group) => group.loseOldest()));
-      await stage.pause(AWAY_MS);
+      context.reportStep(`Member ${n} of each group is restarted.`);
+      await Promise.all(groups.map((group) => group.stopOldest()));
+      await context.pause(DOWNTIME_MS);
       for (const group of groups) group.join();
-      await stage.pause(BETWEEN_MS);
+      await context.pause(BETWEEN_MS);
     }
-    await stage.until(isShared);
+    await context.until(isAssigned);
     const clients = groups.map(({ client }) => client);
     return {
       clients,

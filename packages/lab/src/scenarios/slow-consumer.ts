@@ -31,11 +31,11 @@ const slow = (maxPollRecords: number): MemberPlan => ({
 export const slowConsumer: Script = {
   topics: [TOPIC],
   groups: [GROUP],
-  async play(stage) {
-    const { victim, others } = stage.cast;
-    await stage.createTopic(TOPIC, { partitions: 2, replicas: [victim, ...others], minInsync: 1 });
-    stage.ownGroup(GROUP);
-    stage.produce(
+  async run(context) {
+    const { victim, others } = context.roles;
+    await context.createTopic(TOPIC, { partitions: 2, replicas: [victim, ...others], minInsync: 1 });
+    context.ownGroup(GROUP);
+    context.produce(
       [0, 1].map((partition) => ({
         name: `writer ${partition}`,
         about: "",
@@ -47,30 +47,32 @@ export const slowConsumer: Script = {
     );
     const processed = new Set<string>();
     const [quick, many, few] = [QUICK, slow(MANY), slow(FEW)].map(
-      (plan) => new SlowMember(stage.engine, plan, processed),
+      (plan) => new SlowMember(context.engine, plan, processed),
     ) as [SlowMember, SlowMember, SlowMember];
-    for (const member of [quick, many, few]) stage.atEnd(() => member.stop());
-    stage.show([quick, many]);
-    stage.say(
+    for (const member of [quick, many, few]) context.atEnd(() => member.stop());
+    context.reportCounts([quick, many]);
+    context.reportStep(
       `Two members join the group ${GROUP}. Each must poll at least every ${MAX_POLL_INTERVAL_MS / 1_000} s ` +
         "(max.poll.interval.ms).",
     );
     quick.start();
     many.start();
-    await stage.until(() => many.hasPartitions);
-    stage.say(
+    await context.until(() => many.hasPartitions);
+    context.reportStep(
       `The slow member owns a partition and takes ${WORK_MS} ms per record, or ${(MANY * WORK_MS) / 1_000} s ` +
         `for a poll of ${MANY}.`,
     );
-    await stage.until(() => (many.client.counts.thrown_out ?? 0) > 0);
-    stage.say("The slow member was evicted while processing. It cannot commit, and rejoins the group.");
-    await stage.pause(PHASE_MS);
+    await context.until(() => (many.client.counts.thrown_out ?? 0) > 0);
+    context.reportStep("The slow member was evicted while processing. It cannot commit, and rejoins the group.");
+    await context.pause(PHASE_MS);
     await many.stop();
-    stage.say(`It restarts with max.poll.records=${FEW}, so each poll takes ${(FEW * WORK_MS) / 1_000} s to process.`);
-    stage.show([quick, many, few]);
+    context.reportStep(
+      `It restarts with max.poll.records=${FEW}, so each poll takes ${(FEW * WORK_MS) / 1_000} s to process.`,
+    );
+    context.reportCounts([quick, many, few]);
     few.start();
-    await stage.until(() => few.hasPartitions);
-    await stage.pause(PHASE_MS);
+    await context.until(() => few.hasPartitions);
+    await context.pause(PHASE_MS);
     await Promise.all([quick.stop(), few.stop()]);
     const clients = [quick, many, few].map(({ client }) => client);
     const [, before, after] = clients.map(({ counts }) => counts);

@@ -4,7 +4,7 @@
  */
 import type { ProducerPlan } from "../producer.ts";
 import type { Script } from "../script.ts";
-import { records, settled } from "../settled.ts";
+import { records, finalCounts } from "../settled.ts";
 
 const TOPIC = "lab-split";
 const PHASE_MS = 1_200;
@@ -12,12 +12,12 @@ const PHASE_MS = 1_200;
 export const split: Script = {
   topics: [TOPIC],
   groups: [],
-  async play(stage) {
-    const { victim, others } = stage.cast;
-    const place = { topic: TOPIC, partition: 0 };
+  async run(context) {
+    const { victim, others } = context.roles;
+    const target = { topic: TOPIC, partition: 0 };
     const plans: readonly ProducerPlan[] = [
       {
-        ...place,
+        ...target,
         name: "cut off, acks=1",
         about: `reaches only broker ${victim}`,
         acks: 1,
@@ -25,7 +25,7 @@ export const split: Script = {
         deliveryTimeoutMs: 1_000,
       },
       {
-        ...place,
+        ...target,
         name: "cut off, acks=all",
         about: `reaches only broker ${victim}`,
         acks: "all",
@@ -33,45 +33,45 @@ export const split: Script = {
         deliveryTimeoutMs: 1_000,
       },
       {
-        ...place,
+        ...target,
         name: "on the other side",
         about: "reaches all brokers, acks=all",
         acks: "all",
         deliveryTimeoutMs: 15_000,
       },
     ];
-    await stage.createTopic(TOPIC, { partitions: 1, replicas: [victim, ...others], minInsync: 2 });
-    stage.say(`Broker ${victim} leads ${TOPIC}-0. Three producers write to it.`);
-    const producers = stage.produce(plans);
-    stage.show(producers);
-    await stage.pause(PHASE_MS);
-    await stage.act(
+    await context.createTopic(TOPIC, { partitions: 1, replicas: [victim, ...others], minInsync: 2 });
+    context.reportStep(`Broker ${victim} leads ${TOPIC}-0. Three producers write to it.`);
+    const producers = context.produce(plans);
+    context.reportCounts(producers);
+    await context.pause(PHASE_MS);
+    await context.controlBroker(
       "isolate",
       victim,
       `Broker ${victim} is isolated from the other brokers. Two of the producers can reach only this broker.`,
     );
     const cut = producers.map(({ ledger }) => ledger.count("acknowledged"));
-    const partition = await stage.untilPartition(
+    const partition = await context.untilPartition(
       TOPIC,
       0,
       ({ leader }) => leader >= 0 && leader !== victim,
       "a new leader",
     );
-    stage.say(
+    context.reportStep(
       `Broker ${partition.leader} was elected leader in epoch ${partition.leaderEpoch}. Broker ${victim} is ` +
         "unaware of this and still accepts writes.",
     );
-    // It may wait for an answer of the old leader still, and then says nothing about the new one.
+    // The third producer may still be waiting for the old leader, so wait for its next acknowledgement.
     const other = producers[2]!.ledger;
     const elected = other.count("acknowledged");
-    await stage.until(() => other.count("acknowledged") > elected);
-    await stage.pause(PHASE_MS);
+    await context.until(() => other.count("acknowledged") > elected);
+    await context.pause(PHASE_MS);
     await Promise.all(producers.slice(0, 2).map((producer) => producer.stop()));
     const since = producers.map(({ ledger }, at) => ledger.count("acknowledged") - cut[at]!);
-    await stage.heal();
-    stage.say(`Broker ${victim} has truncated the records that the new leader does not have.`);
-    await stage.stopProducers();
-    const clients = settled(producers, await stage.readBack(TOPIC));
+    await context.heal();
+    context.reportStep(`Broker ${victim} has truncated the records that the new leader does not have.`);
+    await context.stopProducers();
+    const clients = finalCounts(producers, await context.readBack(TOPIC));
     const [one, all, third] = clients.map(({ counts }) => counts.lost ?? 0);
     return {
       clients,

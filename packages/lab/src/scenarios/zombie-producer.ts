@@ -5,7 +5,7 @@
 import type { LabClient, LabCount } from "@vitrine/api";
 import type { ErrorName } from "@vitrine/core";
 import type { Script } from "../script.ts";
-import type { Stage } from "../stage.ts";
+import type { ScenarioContext } from "../stage.ts";
 import { TransactionalWriter } from "../transactional-writer.ts";
 
 const TOPIC = "lab-zombie-producer";
@@ -14,45 +14,45 @@ const HALF = ORDERS / 2;
 const BATCH = 5;
 const STEP_MS = 120;
 
-interface Way {
+interface Mode {
   readonly partition: number;
   readonly transactionalId: string | null;
-  readonly words: string;
+  readonly label: string;
 }
 
-const WAYS: readonly Way[] = [
-  { partition: 0, transactionalId: null, words: "without transactions" },
-  { partition: 1, transactionalId: "lab-zombie-producer", words: "with a transactional.id" },
+const MODES: readonly Mode[] = [
+  { partition: 0, transactionalId: null, label: "without transactions" },
+  { partition: 1, transactionalId: "lab-zombie-producer", label: "with a transactional.id" },
 ];
 
-/** One of two producers that have the same work. */
+/** The original producer or its replacement. Both write the same orders. */
 class Worker {
   readonly writer: TransactionalWriter;
   readonly #name: string;
-  readonly #way: Way;
+  readonly #mode: Mode;
   readonly #counts = { sent: 0, acknowledged: 0, refused: 0 };
-  /** What it was told when it was refused. */
+  /** The last error that the broker returned. */
   error: ErrorName = "NONE";
 
-  constructor(stage: Stage, name: string, way: Way) {
+  constructor(context: ScenarioContext, name: string, mode: Mode) {
     this.#name = name;
-    this.#way = way;
-    this.writer = new TransactionalWriter(stage.engine, { topic: TOPIC, ...way });
+    this.#mode = mode;
+    this.writer = new TransactionalWriter(context.engine, { topic: TOPIC, ...mode });
   }
 
   get client(): LabClient {
-    return { name: `${this.#name}, ${this.#way.words}`, about: `${ORDERS} orders`, counts: { ...this.#counts } };
+    return { name: `${this.#name}, ${this.#mode.label}`, about: `${ORDERS} orders`, counts: { ...this.#counts } };
   }
 
-  async write(stage: Stage, from: number, to: number): Promise<void> {
+  async write(context: ScenarioContext, from: number, to: number): Promise<void> {
     for (let n = from; n < to; n += BATCH) {
       this.#counts.sent += BATCH;
       const error = await this.writer.write(
-        Array.from({ length: BATCH }, (_, at) => ({ client: this.#way.words, n: n + at })),
+        Array.from({ length: BATCH }, (_, at) => ({ client: this.#mode.label, n: n + at })),
       );
       this.#counts[error === "NONE" ? "acknowledged" : "refused"] += BATCH;
       if (error !== "NONE") this.error = error;
-      await stage.pause(STEP_MS);
+      await context.pause(STEP_MS);
     }
   }
 }
@@ -60,29 +60,31 @@ class Worker {
 export const zombieProducer: Script = {
   topics: [TOPIC],
   groups: [],
-  async play(stage) {
-    const { victim, others } = stage.cast;
-    await stage.createTopic(TOPIC, { partitions: WAYS.length, replicas: [victim, ...others], minInsync: 1 });
-    const first = WAYS.map((way) => new Worker(stage, "First producer", way));
-    const second = WAYS.map((way) => new Worker(stage, "Its replacement", way));
-    stage.show(WAYS.flatMap((_, at) => [first[at]!, second[at]!]));
+  async run(context) {
+    const { victim, others } = context.roles;
+    await context.createTopic(TOPIC, { partitions: MODES.length, replicas: [victim, ...others], minInsync: 1 });
+    const first = MODES.map((mode) => new Worker(context, "First producer", mode));
+    const second = MODES.map((mode) => new Worker(context, "Its replacement", mode));
+    context.reportCounts(MODES.flatMap((_, at) => [first[at]!, second[at]!]));
     const each = (workers: readonly Worker[], work: (worker: Worker) => Promise<unknown>) =>
       Promise.all(workers.map(work));
 
-    stage.say(`A producer writes ${ORDERS} orders, once without transactions and once in a transaction.`);
+    context.reportStep(`A producer writes ${ORDERS} orders, once without transactions and once in a transaction.`);
     await each(first, ({ writer }) => writer.begin());
-    await each(first, (worker) => worker.write(stage, 0, HALF));
-    stage.say("The producer hangs halfway. It is presumed dead, and a replacement starts from the first order.");
+    await each(first, (worker) => worker.write(context, 0, HALF));
+    context.reportStep(
+      "The producer hangs halfway. It is presumed dead, and a replacement starts from the first order.",
+    );
     await each(second, ({ writer }) => writer.begin());
-    await each(second, (worker) => worker.write(stage, 0, ORDERS));
+    await each(second, (worker) => worker.write(context, 0, ORDERS));
     await each(second, ({ writer }) => writer.commit());
-    stage.say("The first producer resumes where it left off.");
-    await each(first, (worker) => worker.write(stage, HALF, ORDERS));
+    context.reportStep("The first producer resumes where it left off.");
+    await each(first, (worker) => worker.write(context, HALF, ORDERS));
     const ends = await Promise.all(first.map(({ writer }) => writer.commit()));
-    const found = await stage.readBack(TOPIC);
+    const found = await context.readBack(TOPIC);
 
-    const clients = WAYS.flatMap(({ words }, at) => {
-      const numbers = [...(found.get(words) ?? new Map<number, number>()).values()];
+    const clients = MODES.flatMap(({ label }, at) => {
+      const numbers = [...(found.get(label) ?? new Map<number, number>()).values()];
       const doubled = numbers.filter((times) => times > 1).length;
       const of: Partial<Record<LabCount, number>> = { found: numbers.length, doubled };
       const { client } = second[at]!;

@@ -6,16 +6,16 @@ import { CommittedTimes } from "./committed-times.ts";
 const record = (timestampMs = 1_000) => buildBatch([{ key: null, value: Buffer.from("x"), timestampMs }]);
 const marker = () => buildControlBatch([{ type: "COMMIT", coordinatorEpoch: 0 }], 1_000);
 
-test("groups that stand at different offsets of one partition each get the time of their own record", async () => {
+test("groups at different offsets of one partition each get the timestamp of their own record", async () => {
   const engine = new MemoryEngine();
   engine.create("orders", 2);
   for (const timestamp of [1_000, 2_000, 3_000])
     for (const partition of [0, 1]) engine.store("orders", record(timestamp), partition);
   const at = (partition: number, offset: number) => ({ topic: "orders", partition, offset });
-  const asked = [at(0, 0), at(0, 2), at(1, 1), at(0, 1)];
+  const queries = [at(0, 0), at(0, 2), at(1, 1), at(0, 1)];
   const times = new CommittedTimes(engine);
-  await times.read(asked);
-  expect(asked.map((question) => times.known(question))).toEqual([1_000, 3_000, 2_000, 2_000]);
+  await times.read(queries);
+  expect(queries.map((query) => times.known(query))).toEqual([1_000, 3_000, 2_000, 2_000]);
 });
 
 test("for every log of six records and markers, as it grows, lag is 0 exactly when no record follows the offset", async () => {

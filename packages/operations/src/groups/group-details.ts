@@ -34,8 +34,8 @@ export function groupDetail(description: GroupDescription): Omit<GroupDetail, "l
 /** The partitions that a member still owns and must give up. Topics without any are omitted. */
 export function revokingOf(assigned: Partitions, target: Partitions): PartitionsByTopic {
   const revoking = Object.entries(assigned).map(([topic, partitions]) => {
-    const kept = new Set(ownValue(target, topic));
-    return [topic, partitions.filter((partition) => !kept.has(partition))] as const;
+    const retained = new Set(ownValue(target, topic));
+    return [topic, partitions.filter((partition) => !retained.has(partition))] as const;
   });
   return objectOf(revoking.filter(([, partitions]) => partitions.length > 0));
 }

@@ -145,15 +145,23 @@ async function planReset(
       const { logStart, end } = ends.get(topic)?.get(partition) ?? { logStart: null, end: null };
       if (logStart === null || end === null)
         return fail(unreadable(admin.engine, topic, partition, "LEADER_NOT_AVAILABLE"));
-      const was = before.get(`${topic}/${partition}`) ?? null;
+      const previous = before.get(`${topic}/${partition}`) ?? null;
       const requestedOffset = requested(target, {
         logStart,
         end,
-        was,
+        previous,
         byTime: times.get(`${topic}/${partition}`) ?? end,
       });
       const after = Math.min(Math.max(requestedOffset, logStart), end);
-      plan.push({ topic, partition, before: was, after, log_start: logStart, end, clamped: after !== requestedOffset });
+      plan.push({
+        topic,
+        partition,
+        before: previous,
+        after,
+        log_start: logStart,
+        end,
+        clamped: after !== requestedOffset,
+      });
     }
   }
   return plan;
@@ -161,7 +169,7 @@ async function planReset(
 
 function requested(
   target: ResetTarget,
-  at: { readonly logStart: number; readonly end: number; readonly was: number | null; readonly byTime: number },
+  at: { readonly logStart: number; readonly end: number; readonly previous: number | null; readonly byTime: number },
 ): number {
   switch (target.to) {
     case "earliest":
@@ -173,7 +181,7 @@ function requested(
     case "time":
       return at.byTime;
     case "shift":
-      return (at.was ?? at.logStart) + target.by;
+      return (at.previous ?? at.logStart) + target.by;
   }
 }
 

@@ -2,7 +2,7 @@ import { failureOf, groupFailure } from "@vitrine/kafka-client";
 import { expect, test } from "vitest";
 import { problemOf } from "./failure-problems.ts";
 
-test("facts keep their values under the names that documents have", () => {
+test("failure details become snake_case fields of the problem", () => {
   const failure = failureOf("NOT_ENOUGH_REPLICAS", "orders-0 has ISR [1]", {
     topic: "orders",
     leaderEpoch: 3,
@@ -48,14 +48,14 @@ test.each([
     404,
     "/groups/g/members",
   ],
-])("%o is %d, and says what to do", (failure, status, hint) => {
+])("%o has status %d and the expected hint", (failure, status, hint) => {
   const problem = problemOf(failure);
   expect(problem.status).toBe(status);
   if (hint === undefined) expect(problem.hint).toBeUndefined();
   else expect(problem.hint).toContain(hint);
 });
 
-test("an offset is gone below the log (410), and not there yet beyond it (416)", () => {
+test("an offset below the log start is 410, and one beyond the log end is 416", () => {
   const at = { topic: "t", partition: 0, logStart: 5, end: 9, reason: { kind: "outside-log" } } as const;
   expect(problemOf(failureOf("OFFSET_OUT_OF_RANGE", "", { ...at, offset: 4 }))).toMatchObject({ status: 410 });
   expect(problemOf(failureOf("OFFSET_OUT_OF_RANGE", "", { ...at, offset: 10 }))).toMatchObject({ status: 416 });

@@ -7,8 +7,8 @@ import type { ErrorName } from "@vitrine/core";
 import type { Failure, FailureReason } from "@vitrine/kafka-client";
 
 export function problemOf(failure: Failure): Problem {
-  const { error, message, retriable, sideEffects, reason, ...facts } = failure;
-  const extra = { ...fieldsOf(facts), retriable, side_effects: sideEffects };
+  const { error, message, retriable, sideEffects, reason, ...details } = failure;
+  const extra = { ...fieldsOf(details), retriable, side_effects: sideEffects };
   if (reason !== undefined) return problemOfReason(reason, failure, extra);
   const hint = HINTS[error]?.replaceAll("{group}", () => encodeURIComponent(failure.group ?? ""));
   return kafkaProblem(error, message, hint === undefined ? extra : { ...extra, hint });
@@ -120,10 +120,10 @@ function problemOfReason(reason: FailureReason, failure: Failure, extra: Problem
   }
 }
 
-/** `leaderEpoch` is `leader_epoch` in documents. */
-function fieldsOf(facts: object): ProblemExtra {
+/** Converts keys to snake_case. */
+function fieldsOf(details: object): ProblemExtra {
   return Object.fromEntries(
-    Object.entries(facts).map(([name, value]) => [
+    Object.entries(details).map(([name, value]) => [
       name.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`),
       value as unknown,
     ]),

@@ -51,7 +51,7 @@ function add(counts: Map<NodeId, number>, id: NodeId, by: number): void {
 }
 
 /** The first item with the lexicographically smallest score. */
-export function leastOf<Item>(items: Iterable<Item>, score: (item: Item) => readonly number[]): Item | undefined {
+export function minBy<Item>(items: Iterable<Item>, score: (item: Item) => readonly number[]): Item | undefined {
   let best: { readonly item: Item; readonly score: readonly number[] } | undefined;
   for (const item of items) {
     const own = score(item);

@@ -35,7 +35,7 @@ function plan(input: Omit<Parameters<typeof planReplicas>[0], "others">): readon
 const racksOf = (brokers: readonly PlanBroker[], ids: readonly number[]) =>
   new Set(ids.map((id) => brokers[id - 1]!.rack)).size;
 
-test("as many replicas as asked, none twice, nothing on emptied brokers, and only what must move moves", () => {
+test("a plan has the requested number of distinct replicas, avoids drained brokers and makes minimal moves", () => {
   fc.assert(
     fc.property(clusters, fc.boolean(), ({ brokers, partitions, empty, replication }, fewerReplicas) => {
       const goal = { ...NOTHING, empty: new Set(empty), replication, fewerReplicas };
@@ -52,7 +52,7 @@ test("as many replicas as asked, none twice, nothing on emptied brokers, and onl
         expect(after.filter((id) => empty.includes(id))).toEqual([]);
         const added = after.filter((id) => !before.includes(id));
         expect(added).toHaveLength(Math.max(0, after.length - staying.length));
-        // As many racks as can be had without moving what may stay.
+        // The most racks that are possible without extra moves.
         const reachable = added.length === 0 ? staying : brokers.flatMap(({ id }) => (empty.includes(id) ? [] : [id]));
         const most = added.length === 0 ? after.length : racksOf(brokers, staying) + added.length;
         expect(racksOf(brokers, after)).toBe(Math.min(most, racksOf(brokers, reachable)));
@@ -62,7 +62,7 @@ test("as many replicas as asked, none twice, nothing on emptied brokers, and onl
   );
 });
 
-test("spread: every broker has as much as the others, and no replica moves that need not", () => {
+test("spread: replica counts are balanced with minimal moves", () => {
   fc.assert(
     fc.property(clusters, ({ brokers: racked, partitions }) => {
       const brokers = racked.map((broker) => ({ ...broker, rack: null }));
@@ -81,7 +81,7 @@ test("spread: every broker has as much as the others, and no replica moves that 
   );
 });
 
-test("spread: no partition gets onto fewer racks, and what shares a rack without need goes to another", () => {
+test("spread: every partition spans as many racks as possible", () => {
   fc.assert(
     fc.property(clusters, ({ brokers, partitions }) => {
       const after = plan({ brokers, partitions, goal: { ...NOTHING, spread: true } });
@@ -95,7 +95,7 @@ test("spread: no partition gets onto fewer racks, and what shares a rack without
   );
 });
 
-test("spread: leaders are spread too, by the order of the replicas alone where every broker has everything", () => {
+test("spread: leaders are balanced by reordering when every broker has every partition", () => {
   const partitions = Array.from({ length: 10 }, (_, at) => partitionOf(at, [1, 2, 3]));
   const after = plan({ brokers: brokersOf([null, null, null]), partitions, goal: { ...NOTHING, spread: true } });
   const first = after.map(([id]) => id);
@@ -103,23 +103,23 @@ test("spread: leaders are spread too, by the order of the replicas alone where e
   for (const replicas of after) expect(replicas.toSorted((a, b) => a - b)).toEqual([1, 2, 3]);
 });
 
-test("what is new stands in the place of what goes, and a broker that does not serve gets nothing", () => {
+test("a new replica takes the position of the removed one, and an inactive broker gets none", () => {
   const brokers = brokersOf([null, null, null, null, null]).map((broker) => ({ ...broker, active: broker.id !== 4 }));
   const partitions = [partitionOf(0, [1, 2, 3]), partitionOf(3, [2, 1, 3])];
   const goal = { ...NOTHING, empty: new Set([2]) };
   expect(plan({ brokers, partitions, goal })[0]).toEqual([1, 5, 3]);
-  // Its first replica goes: whoever leads the least takes its place.
+  // The preferred leader is removed, so the broker with the fewest leaderships replaces it.
   expect(plan({ brokers, partitions, goal })[1]).toEqual([5, 1, 3]);
 });
 
-test("fewer replicas: those out of sync go first, the preferred leader last", () => {
+test("fewer replicas: out-of-sync replicas are removed first, the preferred leader last", () => {
   const brokers = brokersOf([null, null, null]);
   const goal = { ...NOTHING, replication: 1 };
   expect(plan({ brokers, partitions: [partitionOf(0, [1, 2, 3])], goal })).toEqual([[1]]);
   expect(plan({ brokers, partitions: [{ ...partitionOf(0, [1, 2, 3]), isr: [3] }], goal })).toEqual([[3]]);
 });
 
-test("nothing to do leaves the lists as they are", () => {
+test("a balanced assignment is unchanged", () => {
   const partitions = [partitionOf(0, [1, 2]), partitionOf(1, [2, 1])];
   const after = plan({ brokers: brokersOf([null, null]), partitions, goal: { ...NOTHING, spread: true } });
   for (const [at, replicas] of after.entries()) expect(replicas).toBe(partitions[at]!.replicas);

@@ -4,7 +4,7 @@
  * balances the brokers.
  */
 import { type NodeId, sameItems } from "@vitrine/core";
-import { leastOf, BrokerLoad } from "./broker-load.ts";
+import { minBy, BrokerLoad } from "./broker-load.ts";
 import type { PlacedPartition } from "./broker-load.ts";
 import { spreadPreferred, spreadReplicas } from "./spread-replicas.ts";
 
@@ -63,9 +63,9 @@ export function planReplicas({ brokers, partitions, others, goal }: PlanInput): 
     if (wanted > available.length || wanted === 0)
       return { ok: false, partition, wanted: requested, available: available.toSorted((a, b) => a - b) };
     const context = { load, racks, partition };
-    const kept = withFewer(context, staying, wanted);
-    const added = replicasToAdd(context, kept, targets, wanted - kept.length);
-    const replicas = inPlace(partition.replicas, kept, added);
+    const retained = withFewer(context, staying, wanted);
+    const added = replicasToAdd(context, retained, targets, wanted - retained.length);
+    const replicas = replaceInOrder(partition.replicas, retained, added);
     const isFirstGone = replicas[0] !== partition.replicas[0];
     const settled = isFirstGone ? leastPreferredFirst(load, replicas) : replicas;
     const after = sameItems(settled, partition.replicas) ? partition.replicas : settled;
@@ -89,32 +89,32 @@ interface PartitionContext {
 
 /** Removes out-of-sync replicas first, then those that share a rack, and the preferred leader last. */
 function withFewer({ load, racks, partition }: PartitionContext, staying: readonly NodeId[], wanted: number): NodeId[] {
-  const kept = [...staying];
-  while (kept.length > wanted) {
-    const sharesRack = (id: NodeId) => kept.some((other) => other !== id && racks.get(other) === racks.get(id));
-    const removed = leastOf(kept, (id) => [
+  const retained = [...staying];
+  while (retained.length > wanted) {
+    const sharesRack = (id: NodeId) => retained.some((other) => other !== id && racks.get(other) === racks.get(id));
+    const removed = minBy(retained, (id) => [
       partition.isr.includes(id) ? 1 : 0,
       sharesRack(id) ? 0 : 1,
       id === partition.replicas[0] ? 1 : 0,
       -load.replicasOn(id),
     ]);
-    kept.splice(kept.indexOf(removed!), 1);
+    retained.splice(retained.indexOf(removed!), 1);
   }
-  return kept;
+  return retained;
 }
 
 function replicasToAdd(
   { load, racks, partition: { topic } }: PartitionContext,
-  kept: readonly NodeId[],
+  retained: readonly NodeId[],
   targets: readonly NodeId[],
   count: number,
 ): NodeId[] {
   const added: NodeId[] = [];
   while (added.length < count) {
-    const present = [...kept, ...added];
+    const present = [...retained, ...added];
     const usedRacks = new Set(present.map((id) => racks.get(id)));
     const candidates = targets.filter((id) => !present.includes(id));
-    const next = leastOf(candidates, (id) => [
+    const next = minBy(candidates, (id) => [
       usedRacks.has(racks.get(id)) ? 1 : 0,
       load.replicasOfTopicOn(topic, id),
       load.replicasOn(id),
@@ -127,13 +127,13 @@ function replicasToAdd(
 }
 
 /** A new replica takes the position of the one it replaces, so the others keep their order. */
-function inPlace(before: readonly NodeId[], kept: readonly NodeId[], added: readonly NodeId[]): NodeId[] {
+function replaceInOrder(before: readonly NodeId[], retained: readonly NodeId[], added: readonly NodeId[]): NodeId[] {
   const rest = [...added];
-  const replicas = before.flatMap((id) => (kept.includes(id) ? [id] : rest.splice(0, 1)));
+  const replicas = before.flatMap((id) => (retained.includes(id) ? [id] : rest.splice(0, 1)));
   return [...replicas, ...rest];
 }
 
 function leastPreferredFirst(load: BrokerLoad, replicas: readonly NodeId[]): readonly NodeId[] {
-  const first = leastOf(replicas, (id) => [load.preferredOn(id)])!;
+  const first = minBy(replicas, (id) => [load.preferredOn(id)])!;
   return [first, ...replicas.filter((id) => id !== first)];
 }

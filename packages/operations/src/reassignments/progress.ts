@@ -46,12 +46,13 @@ interface Measured {
 
 function measure(engine: Engine, move: Reassignment, sizes: ReadonlyMap<number, BrokerSizes>): Measured {
   const key = partitionKey(move.topic, move.partition);
-  const whole = sizes.get(leaderOf(engine, move))?.replicas.get(key);
-  const isKnown = whole !== undefined && move.adding.every((id) => sizes.has(id));
-  if (!isKnown) return { key, move, bytes: whole === undefined ? null : whole * move.adding.length, left: null };
+  const leaderBytes = sizes.get(leaderOf(engine, move))?.replicas.get(key);
+  const isKnown = leaderBytes !== undefined && move.adding.every((id) => sizes.has(id));
+  if (!isKnown)
+    return { key, move, bytes: leaderBytes === undefined ? null : leaderBytes * move.adding.length, left: null };
   // A broker that has not started to copy does not list the replica.
-  const left = move.adding.map((id) => Math.max(0, whole - (sizes.get(id)!.replicas.get(key) ?? 0)));
-  return { key, move, bytes: whole * move.adding.length, left: sum(left) };
+  const left = move.adding.map((id) => Math.max(0, leaderBytes - (sizes.get(id)!.replicas.get(key) ?? 0)));
+  return { key, move, bytes: leaderBytes * move.adding.length, left: sum(left) };
 }
 
 function leftOf(bytesLeft: number | null, bytesPerSecond: number | null) {

@@ -19,7 +19,7 @@ const input: EffectInput = {
   inProgress: new Set(),
 };
 
-test("a plan tells what is copied, and what each broker has before and after", () => {
+test("a plan reports the bytes to copy and each broker's load before and after", () => {
   const { partitions, effect } = effectOf(input);
   expect(partitions).toEqual([{ topic: "t", partition: 0, replicas: [3, 1], before: [1, 2], bytes: 7 * MB }]);
   expect(effect).toMatchObject({ bytes: 7 * MB, replicas: 1, risks: [] });
@@ -44,6 +44,6 @@ test.each<[string, Partial<EffectInput>]>([
   ["offline-target", { brokers: input.brokers.map((broker) => ({ ...broker, active: broker.id !== 3 })) }],
   ["size-unknown", { sizes: new Map() }],
   ["under-way", { inProgress: new Set(["t/0"]) }],
-])("%s is told as a risk", (kind, change) => {
+])("%s is reported as a risk", (kind, change) => {
   expect(effectOf({ ...input, ...change }).effect.risks.map((risk) => risk.kind)).toContain(kind);
 });

@@ -10,9 +10,9 @@ import type { BrokerSizes } from "./replica-sizes.ts";
 
 export interface EffectInput {
   readonly brokers: readonly PlanBroker[];
-  /** Every partition of the cluster as it is. */
+  /** The current state of every partition. */
   readonly partitions: readonly (PlanPartition & { readonly leader: number })[];
-  /** Replicas afterwards, by `partitionKey`, of those that change. */
+  /** The target replicas of the partitions that change, by `partitionKey`. */
   readonly after: ReadonlyMap<string, readonly number[]>;
   readonly sizes: ReadonlyMap<number, BrokerSizes>;
   /** Partitions that are already being reassigned, by `partitionKey`. */
@@ -116,11 +116,13 @@ function risksOf(
   shares: readonly BrokerShare[],
 ): ReassignmentRisk[] {
   const risks: ReassignmentRisk[] = [];
-  const coming = new Map<number, number>();
+  const incomingBytes = new Map<number, number>();
   for (const { added, sizeBytes } of changes)
-    for (const id of added) coming.set(id, (coming.get(id) ?? 0) + (sizeBytes ?? 0));
+    for (const id of added) incomingBytes.set(id, (incomingBytes.get(id) ?? 0) + (sizeBytes ?? 0));
   // Old replicas are deleted only after the copy, so they free no space for the new ones.
-  const full = shares.filter(({ broker, bytes_free: free }) => free !== null && (coming.get(broker) ?? 0) > free);
+  const full = shares.filter(
+    ({ broker, bytes_free: free }) => free !== null && (incomingBytes.get(broker) ?? 0) > free,
+  );
   if (full.length > 0)
     risks.push({
       kind: "disk-full",

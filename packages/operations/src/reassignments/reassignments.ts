@@ -27,7 +27,7 @@ export class Reassignments {
     this.#throttle = new ReplicationThrottle(admin, closing);
   }
 
-  /** Changes nothing. */
+  /** A dry run. */
   async plan(body: ReassignBody): Promise<ReassignmentPlan> {
     if (!hasGoal(body)) refuse(noGoal());
     return this.#plan(body, await this.#admin.listReassignments());
@@ -66,10 +66,10 @@ export class Reassignments {
       (move) =>
         (topic === undefined || move.topic === topic) && (partition === undefined || move.partition === partition),
     );
-    const kept = chosen.map((move) => ({ topic: move.topic, partition: move.partition, replicas: null }));
-    await caller.alterReassignments(kept);
+    const cancellations = chosen.map((move) => ({ topic: move.topic, partition: move.partition, replicas: null }));
+    await caller.alterReassignments(cancellations);
     if (chosen.length === inProgress.length)
-      await withSideEffects(kept.length > 0 ? "applied" : "none", this.#throttle.clear());
+      await withSideEffects(cancellations.length > 0 ? "applied" : "none", this.#throttle.clear());
     return { cancelled: chosen.map((move) => ({ topic: move.topic, partition: move.partition })) };
   }
 

@@ -1,6 +1,6 @@
 /** Balances replicas and leaders across brokers, moving as few replicas as possible. Pure. */
 import type { NodeId } from "@vitrine/core";
-import { leastOf, type PlacedPartition, type BrokerLoad } from "./broker-load.ts";
+import { minBy, type PlacedPartition, type BrokerLoad } from "./broker-load.ts";
 
 /** Candidate partitions per move. Any of them would improve the balance. */
 const CANDIDATES_MAX = 50;
@@ -71,7 +71,7 @@ class Placement {
       if (onTarget.has(index) || !keepsRacks(this.replicas[index]!, from, to, racks)) continue;
       if (found.push(index) === CANDIDATES_MAX) break;
     }
-    return leastOf(found, (index) => {
+    return minBy(found, (index) => {
       const { topic } = partitions[index]!;
       return [
         load.replicasOfTopicOn(topic, to) - load.replicasOfTopicOn(topic, from),
@@ -96,9 +96,9 @@ function ontoMoreRacks(placement: Placement, { targets, racks }: Spread, index: 
     const shared = replicas.filter((id) =>
       replicas.some((other) => other !== id && racks.get(other) === racks.get(id)),
     );
-    const from = leastOf(shared, (id) => [-placement.countOn(id)]);
+    const from = minBy(shared, (id) => [-placement.countOn(id)]);
     const elsewhere = targets.filter((id) => !used.has(racks.get(id)));
-    const to = leastOf(elsewhere, (id) => [placement.countOn(id), id]);
+    const to = minBy(elsewhere, (id) => [placement.countOn(id), id]);
     if (from === undefined || to === undefined) return;
     placement.move(index, from, to);
   }
@@ -128,7 +128,7 @@ export function spreadPreferred(
     changed = false;
     for (const [index, replicas] of ordered.entries()) {
       const first = replicas[0]!;
-      const next = leastOf(
+      const next = minBy(
         replicas.filter((id) => targets.has(id)),
         (id) => [countOf(id)],
       );

@@ -3,7 +3,7 @@ import { FilteredRecord, type RecordFilter } from "@vitrine/api";
 import type { LogRecord } from "@vitrine/kafka-client";
 import { RecordTexts, type ValueDecoder } from "./record-texts.ts";
 
-/** Few enough that their JSON is garbage before it survives a collection. */
+/** Small enough that the decoded JSON is collected in the young generation. */
 const DECODED_AT_ONCE = 250;
 
 /** The matches in one partition. */
@@ -47,7 +47,7 @@ export class DecodedMatches {
   }
 }
 
-/** Notes whether a filter reads the key or the value. */
+/** Detects whether a filter reads the key or the value. */
 class Probe extends RecordTexts {
   wasRead = false;
 

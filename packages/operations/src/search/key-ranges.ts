@@ -1,4 +1,4 @@
-/** Asks the leaders which offset ranges may contain a key, so that a search reads only those ranges. */
+/** Queries the leaders for the offset ranges that may contain a key, so that a search reads only those. */
 import type { ErrorName } from "@vitrine/core";
 import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";
 import { Admin } from "@vitrine/kafka-client";
@@ -11,7 +11,7 @@ export interface PartitionFailure {
 }
 
 /** Passes the ranges to the windows. Returns the first failure. */
-export async function learnKeyRanges(
+export async function fetchKeyRanges(
   engine: Engine,
   topic: TopicInfo,
   windows: readonly SearchWindow[],
@@ -22,12 +22,12 @@ export async function learnKeyRanges(
   const byPartition = new Map(locations.map((location) => [location.partition, location]));
   for (const window of windows) {
     const location = byPartition.get(window.partition);
-    if (location?.error === "NONE") window.learn(location.ranges ?? wholeWindow(window, order));
+    if (location?.error === "NONE") window.restrictTo(location.ranges ?? fullScan(window, order));
   }
   return locations.find(({ error }) => error !== "NONE") ?? null;
 }
 
 /** For a broker without a key index. */
-function wholeWindow({ left: { from, until } }: SearchWindow, order: SearchOrder): KeyAnswer {
+function fullScan({ left: { from, until } }: SearchWindow, order: SearchOrder): KeyAnswer {
   return { spans: [{ from, upTo: until }], reached: order === "newest" ? from : until, indexed: 0 };
 }

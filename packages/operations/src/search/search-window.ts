@@ -22,7 +22,7 @@ const RANGES_PER_STEP = 16;
 export class SearchWindow {
   readonly partition: number;
   readonly #order: SearchOrder;
-  readonly #whole: OffsetRange;
+  readonly #range: OffsetRange;
   /** The offsets that have not been scanned. */
   #left: OffsetRange;
   #records = RECORDS_FIRST;
@@ -33,7 +33,7 @@ export class SearchWindow {
   constructor(partition: number, range: OffsetRange, order: SearchOrder) {
     this.partition = partition;
     this.#order = order;
-    this.#whole = range;
+    this.#range = range;
     this.#left = range;
   }
 
@@ -42,7 +42,7 @@ export class SearchWindow {
   }
 
   get total(): number {
-    return Math.max(0, this.#whole.until - this.#whole.from);
+    return Math.max(0, this.#range.until - this.#range.from);
   }
 
   get looked(): number {
@@ -73,7 +73,7 @@ export class SearchWindow {
   }
 
   /** Limits the scan to these ranges, up to `reached`. */
-  learn(candidates: KeyAnswer): void {
+  restrictTo(candidates: KeyAnswer): void {
     this.#candidates = candidates;
     this.#indexed += candidates.indexed;
     this.#skipGap();
@@ -97,8 +97,8 @@ export class SearchWindow {
   }
 
   /**
-   * The range was read and held `bytes` of records. `fill`: its matches as a fraction of what a window should match.
-   * `cutAt`: there was no room for the matches from there on, so they are read again.
+   * Marks a range as scanned and sizes the next window. `bytes` is the size of its records, and `fill` the size of its
+   * matches relative to the window's target. Matches beyond `cutAt` did not fit and are read again.
    */
   take(range: OffsetRange, { bytes, fill, cutAt }: { bytes: number; fill: number; cutAt: number | null }): void {
     const { from, until } = range;

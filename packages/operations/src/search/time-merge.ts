@@ -10,7 +10,7 @@ export interface FoundRecord {
 interface Queue {
   matches: { readonly partition: number; readonly record: LogRecord; readonly rank: number }[];
   bytes: number;
-  /** Rank of the last match. Ranks never fall, so a timestamp that is out of order does not reorder its partition. */
+  /** The rank of the last match. Ranks never decrease, so an out-of-order timestamp does not reorder its partition. */
   rank: number;
   /** Rank of the last record that was read, match or not. */
   readRank: number;

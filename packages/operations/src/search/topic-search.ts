@@ -6,7 +6,7 @@ import type { ErrorName, Position } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { Backoff, fetchFromLeader, isBatchError, type LogRecord, type PartitionChunk } from "@vitrine/kafka-client";
 import { DecodedMatches } from "./decoded-matches.ts";
-import { learnKeyRanges, type PartitionFailure } from "./key-ranges.ts";
+import { fetchKeyRanges, type PartitionFailure } from "./key-ranges.ts";
 import { NewestKeys } from "./newest-keys.ts";
 import { RecordTexts, type ValueDecoder } from "./record-texts.ts";
 import { type OffsetRange, type SearchOrder, SearchWindow } from "./search-window.ts";
@@ -109,7 +109,7 @@ export class TopicSearch {
       if (runs === undefined) continue;
       const { from, until } = window.left;
       const [spans, reached] = plan.order === "newest" ? [runs.toReversed(), from] : [runs, until];
-      window.learn({ spans, reached, indexed: 0 });
+      window.restrictTo({ spans, reached, indexed: 0 });
     }
   }
 
@@ -207,7 +207,7 @@ export class TopicSearch {
       const windows = this.#windows.filter((window) => window.needsRanges);
       if (windows.length === 0 || signal.aborted) return null;
       if (this.isDeleted) return { partition: windows[0]!.partition, error: "UNKNOWN_TOPIC_ID" };
-      const failure = await learnKeyRanges(this.#engine, this.#topic, windows, { hash, order });
+      const failure = await fetchKeyRanges(this.#engine, this.#topic, windows, { hash, order });
       if (failure === null) return null;
       if (!(await backoff.wait())) return failure;
     }
@@ -318,14 +318,16 @@ export class TopicSearch {
     return this.#plan.matches(new FilteredRecord(new RecordTexts(window.partition, record, null)));
   }
 
-  /** Hands the windows of one partition to the merge, up to the first that was cut or that fills its share. */
+  /**
+   * Adds one partition's windows to the merge, up to the first that was truncated or that fills the partition's share.
+   */
   #hold(scans: readonly Scan[]): void {
     for (const scan of scans) {
       const { window, range, bytes, skipped, found, foundBytes, readToMs, cutAt } = scan;
       const { partition } = window;
       window.take(range, { bytes, fill: foundBytes / (this.#shareBytes * WINDOW_FILL), cutAt });
       this.#skipped += skipped;
-      // What was cut off is read again.
+      // Offsets beyond `cutAt` are read again.
       const isTaken = (offset: number) =>
         cutAt === null || (this.#plan.order === "newest" ? offset >= cutAt : offset < cutAt);
       this.#undecoded += scan.decoded.undecoded.filter(isTaken).length;
@@ -335,7 +337,7 @@ export class TopicSearch {
         keys === null
           ? inOrder
           : inOrder.filter((record) => keys.isNewest(partition, record) && this.#matches(scan, record));
-      // One partition alone never waits in the merge.
+      // With a single partition, matches never wait in the merge and need no copy.
       this.#merge.add(partition, this.#windows.length > 1 ? matches.map(detached) : matches, readToMs);
       if (cutAt !== null || this.#merge.heldBytes(partition) > this.#shareBytes) return;
     }

@@ -23,7 +23,7 @@ export async function deleteRecords(
       const steps = partitions.slice(at, at + CONCURRENT_PARTITIONS).map(async (partition) => {
         after.set(partition, await deleteBefore(admin, topic.name, partition, offset));
       });
-      // The first failure says nothing about the partitions that are still in progress.
+      // Wait for all partitions, because others may succeed after the first failure.
       const mayBeApplied = (await Promise.allSettled(steps)).some(
         (step) =>
           step.status === "rejected" && step.reason instanceof KafkaError && step.reason.failure.sideEffects !== "none",

@@ -17,7 +17,7 @@ interface Walk {
   state: "open" | "done" | "failed";
 }
 
-/** The `last` epochs of each partition, newest first. Every round asks each leader once. */
+/** The `last` epochs of each partition, newest first. Each round sends one request per leader. */
 export async function leaderEpochs(
   admin: Admin,
   topic: TopicInfo,
@@ -27,7 +27,7 @@ export async function leaderEpochs(
     const at = topic.partitions[partition]!;
     return { at, epochs: [], newest: null, state: at.leader < 0 ? "failed" : "open" };
   });
-  // The first round finds the newest epoch, each further one where that began.
+  // The first round finds the newest epoch. Each further round finds the start offset of one epoch.
   for (let round = 0; round <= last; round++) {
     const open = walks.filter(({ state }) => state === "open");
     if (open.length === 0) break;
@@ -49,10 +49,10 @@ export async function leaderEpochs(
 async function queryLeader(admin: Admin, topic: string, leader: number, walks: readonly Walk[]): Promise<void> {
   const epochs = new Map(walks.map(({ at, newest }) => [at.partition, newest ? newest.epoch - 1 : at.leaderEpoch]));
   const ends = await admin.epochEnds(leader, topic, epochs);
-  for (const walk of walks) goBack(walk, ends.get(walk.at.partition));
+  for (const walk of walks) recordEpochEnd(walk, ends.get(walk.at.partition));
 }
 
-function goBack(walk: Walk, end: EpochEnd | undefined): void {
+function recordEpochEnd(walk: Walk, end: EpochEnd | undefined): void {
   if (end === undefined) {
     walk.state = "failed";
     return;

@@ -3,7 +3,7 @@ import { type Admin, EARLIEST } from "@vitrine/kafka-client";
 import { expect, test } from "vitest";
 import { logBounds, PARTITIONS_PER_REQUEST } from "./log-bounds.ts";
 
-test("offsets are requested in bounded pieces, and a leader that times out is not asked again", async () => {
+test("offsets are requested in bounded batches, and a leader that times out gets no further requests", async () => {
   const partitions = Array.from({ length: 6 * PARTITIONS_PER_REQUEST }, (_, at) => at);
   const topic = { partitions: partitions.map((at) => ({ leader: at % 2 })) } as unknown as TopicInfo;
   const sizes: number[][] = [[], []];

@@ -16,14 +16,14 @@ export async function abortTransaction(
     transactional_id: transactionalId,
     dry_run: dryRun,
     state: found.state,
-    verdict: verdictOf(found),
+    verdict: describeEffect(found),
     producer_id: found.producerId,
     producer_epoch: found.producerEpoch,
     partitions: found.partitions,
   };
 }
 
-function verdictOf({ state, producerId, producerEpoch, partitions }: TransactionDescription): string {
+function describeEffect({ state, producerId, producerEpoch, partitions }: TransactionDescription): string {
   const producer = `producer ${producerId} (epoch ${producerEpoch})`;
   const fenced = `${producer} is fenced: its next write is rejected, and the application must create a new producer`;
   const count = Object.values(partitions).reduce((sum, of) => sum + of.length, 0);

@@ -62,7 +62,7 @@ export async function abortHanging(
   if (!isOpenHere(before)) fail(nothingOpen(name, producerId));
   const owner = (await ownersOf(admin, at, [producerId])).get(producerId);
   if (owner !== undefined) fail(isCoordinated(name, producerId, owner));
-  // It may have ended while the coordinators were asked, and then none of them knows it any more.
+  // The transaction may have completed while the coordinators were queried, which would make it look hanging.
   const still = await find();
   if (still?.currentTxnStartOffset !== before.currentTxnStartOffset) fail(nothingOpen(name, producerId));
   if (!dryRun) await admin.abortTransaction({ topic: topic.name, partition }, before);
@@ -115,7 +115,7 @@ async function ownersOf(
   const described = await describeTransactions(admin, transactions);
   return new Map(
     described
-      // One that is not described may take part in it.
+      // A transaction that could not be described may include this partition.
       .filter((row) => row.timeout_ms === null || ownValue(row.partitions, topic.name)?.includes(partition))
       .map((row) => [row.producer_id, row.transactional_id]),
   );

@@ -2,7 +2,7 @@
 import { OPEN_TRANSACTION_STATES, type Transaction } from "@vitrine/api";
 import type { Admin, ListedTransaction, TransactionDescription } from "@vitrine/kafka-client";
 
-/** One page of a list. What a coordinator does not report is null. */
+/** Describes one page of a list. Fields that a coordinator does not report are null. */
 export async function describeTransactions(admin: Admin, listed: readonly ListedTransaction[]): Promise<Transaction[]> {
   const described = new Map((await admin.describeTransactions(listed)).map((row) => [row.transactionalId, row]));
   return listed.map((row) => transactionOf(described.get(row.transactionalId) ?? row));
