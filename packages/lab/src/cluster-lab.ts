@@ -5,7 +5,7 @@ import { foreseenProblem, type Lab, type LabPrognosis, type LabRun, type Process
 import { chooseRoles, healthProblem } from "./cluster-health.ts";
 import type { NodeCredentials } from "./producer.ts";
 import { SCRIPTS } from "./scenarios/index.ts";
-import { type FollowEvents, LabStopped, ScenarioContext, type ScenarioOptions } from "./stage.ts";
+import { type FollowEvents, LabStopped, ScenarioContext, type ScenarioOptions } from "./scenario-context.ts";
 
 export class ClusterLab implements Lab {
   readonly topics: ReadonlySet<string> = new Set(Object.values(SCRIPTS).flatMap(({ topics }) => topics));

@@ -1,5 +1,5 @@
 import type { LabClient } from "@vitrine/api";
-import type { ScenarioContext } from "./stage.ts";
+import type { ScenarioContext } from "./scenario-context.ts";
 
 /** A scenario, with the topics and groups that it creates. */
 export interface Script {

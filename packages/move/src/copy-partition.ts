@@ -4,8 +4,8 @@
 import { createHash } from "node:crypto";
 import { splitBySize } from "@vitrine/kafka-client";
 import { type Batch, boundsOf, firstRecords, type Log, nameOf, type Settings } from "./cluster.ts";
-import { type CopyCheckpoint, formatCopyCheckpoint } from "./note-format.ts";
-import type { Checkpoints } from "./notes.ts";
+import { type CopyCheckpoint, formatCopyCheckpoint } from "./checkpoint-format.ts";
+import type { Checkpoints } from "./checkpoints.ts";
 import type { OffsetMap } from "./offset-map.ts";
 import { addToDigest, fingerprintOf, isSameRecord } from "./record-identity.ts";
 import type { RelaxedSettings } from "./relaxed-settings.ts";

@@ -1,5 +1,5 @@
 /** Decides what happens to one group's offset for one partition at the target. Pure. */
-import type { GroupCheckpoint } from "./note-format.ts";
+import type { GroupCheckpoint } from "./checkpoint-format.ts";
 
 export type GroupDecision =
   /** `checkpoint.offset` is the offset that the group must have. */

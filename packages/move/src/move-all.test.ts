@@ -5,7 +5,7 @@ import { MemorySite } from "../test/memory-site.ts";
 import { DAY_MS } from "../test/model.ts";
 import { type RunOptions, runMove } from "../test/run-move.ts";
 import type { ModelSettings } from "../test/site.ts";
-import { Checkpoints } from "./notes.ts";
+import { Checkpoints } from "./checkpoints.ts";
 import { OffsetMap } from "./offset-map.ts";
 import { reconcileKeys } from "./reconcile.ts";
 import { RelaxedSettings } from "./relaxed-settings.ts";

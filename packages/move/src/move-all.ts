@@ -3,7 +3,7 @@ import { errorMessageOf } from "@vitrine/core";
 import { boundsOf, type Cluster, type Topic } from "./cluster.ts";
 import { GroupMover } from "./move-groups.ts";
 import { type CopiedPartition, mapConcurrently, type MoveContext, moveTopic } from "./move-topic.ts";
-import { Checkpoints } from "./notes.ts";
+import { Checkpoints } from "./checkpoints.ts";
 import { counted, type Report } from "./report.ts";
 import { foreignRecords } from "./resume.ts";
 

@@ -1,7 +1,7 @@
 /** Brings the copy of one topic up to date. A topic with records from another producer is left unchanged. */
 import { boundsOf, type Cluster, type Log, type Topic } from "./cluster.ts";
 import { copyRecords, type PartitionCopy } from "./copy-partition.ts";
-import type { Checkpoints } from "./notes.ts";
+import type { Checkpoints } from "./checkpoints.ts";
 import { isExpiredAt, reconcileKeys, reconcileStart } from "./reconcile.ts";
 import { RelaxedSettings } from "./relaxed-settings.ts";
 import { counted, type Report, TopicProgress } from "./report.ts";

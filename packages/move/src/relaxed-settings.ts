@@ -3,8 +3,8 @@
  */
 import type { NewRecord } from "@vitrine/kafka-client";
 import type { Cluster, Topic } from "./cluster.ts";
-import { formatOriginals, type OriginalSettings, parseOriginals } from "./note-format.ts";
-import type { Checkpoints } from "./notes.ts";
+import { formatOriginals, type OriginalSettings, parseOriginals } from "./checkpoint-format.ts";
+import type { Checkpoints } from "./checkpoints.ts";
 import { settingsToRelax } from "./topic-settings.ts";
 
 export class RelaxedSettings {

@@ -1,8 +1,8 @@
 /** Finds where the copy of a partition continues, and checks that its records came from the source. Writes nothing. */
 import type { LogRecord } from "@vitrine/kafka-client";
 import { type Bounds, boundsOf, firstRecords, type Log, nameOf } from "./cluster.ts";
-import { type CopyCheckpoint, parseCopyCheckpoint } from "./note-format.ts";
-import { isSameTopicId, type Checkpoints } from "./notes.ts";
+import { type CopyCheckpoint, parseCopyCheckpoint } from "./checkpoint-format.ts";
+import { isSameTopicId, type Checkpoints } from "./checkpoints.ts";
 import { OffsetMap } from "./offset-map.ts";
 import { fingerprintOf, isSameRecord } from "./record-identity.ts";
 

@@ -2,7 +2,7 @@
 import type { LabClient } from "@vitrine/api";
 import type { ProducerPlan } from "../producer.ts";
 import type { Script } from "../script.ts";
-import { records, finalCounts } from "../settled.ts";
+import { records, finalCounts } from "../final-counts.ts";
 
 const TOPIC = "lab-acks";
 const DELIVERY_MS = 15_000;

@@ -3,7 +3,7 @@ import { describeEvent, describeSpans, LAB_DAMAGED_TOPIC as TOPIC, type RepairEv
 import { Admin } from "@vitrine/kafka-client";
 import type { ProducerPlan } from "../producer.ts";
 import type { Script } from "../script.ts";
-import { records, finalCounts } from "../settled.ts";
+import { records, finalCounts } from "../final-counts.ts";
 
 const PHASE_MS = 1_500;
 /** A broker has nothing to flip until its newest data file holds a committed batch of the topic. */

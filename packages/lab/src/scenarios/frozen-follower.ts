@@ -1,7 +1,7 @@
 /** A follower stops responding, and acks=all writes block until the controller removes it from the ISR. */
 import type { ProducerPlan } from "../producer.ts";
 import type { Script } from "../script.ts";
-import { records, finalCounts } from "../settled.ts";
+import { records, finalCounts } from "../final-counts.ts";
 
 const TOPIC = "lab-frozen-follower";
 const PHASE_MS = 1_200;

@@ -3,7 +3,7 @@
  */
 import type { ProducerPlan } from "../producer.ts";
 import type { Script } from "../script.ts";
-import { records, finalCounts } from "../settled.ts";
+import { records, finalCounts } from "../final-counts.ts";
 
 const TOPIC = "lab-full-disk";
 const PHASE_MS = 1_500;

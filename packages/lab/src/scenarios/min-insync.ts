@@ -1,7 +1,7 @@
 /** One of three brokers is killed. min.insync.replicas and acks determine which producers can still write. */
 import type { Producer, ProducerPlan } from "../producer.ts";
 import type { Script } from "../script.ts";
-import { records, finalCounts } from "../settled.ts";
+import { records, finalCounts } from "../final-counts.ts";
 
 const [TWO, THREE] = ["lab-min-insync-2", "lab-min-insync-3"] as const;
 const PHASE_MS = 1_200;

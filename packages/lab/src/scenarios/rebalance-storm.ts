@@ -5,7 +5,7 @@
 import { joinClassic, joinConsumer, type Member, type MemberOptions } from "../group-members.ts";
 import { Ownership } from "../ownership.ts";
 import type { Script } from "../script.ts";
-import type { ScenarioContext } from "../stage.ts";
+import type { ScenarioContext } from "../scenario-context.ts";
 
 const TOPIC = "lab-rebalance-storm";
 const PARTITIONS = 12;

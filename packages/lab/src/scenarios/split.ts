@@ -4,7 +4,7 @@
  */
 import type { ProducerPlan } from "../producer.ts";
 import type { Script } from "../script.ts";
-import { records, finalCounts } from "../settled.ts";
+import { records, finalCounts } from "../final-counts.ts";
 
 const TOPIC = "lab-split";
 const PHASE_MS = 1_200;

@@ -5,7 +5,7 @@
 import type { LabClient, LabCount } from "@vitrine/api";
 import type { ErrorName } from "@vitrine/core";
 import type { Script } from "../script.ts";
-import type { ScenarioContext } from "../stage.ts";
+import type { ScenarioContext } from "../scenario-context.ts";
 import { TransactionalWriter } from "../transactional-writer.ts";
 
 const TOPIC = "lab-zombie-producer";

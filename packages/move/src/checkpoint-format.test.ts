@@ -6,7 +6,7 @@ import {
   groupKey,
   parseCopyCheckpoint,
   parseGroupCheckpoints,
-} from "./note-format.ts";
+} from "./checkpoint-format.ts";
 
 const TOPIC_IDS_LENGTH = 46;
 const pairs = [
