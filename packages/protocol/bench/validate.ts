@@ -11,11 +11,11 @@ import { computeBatchCrc } from "../src/records/crc32c.ts";
 import { validateProduceBatch, type ProduceRules } from "../src/records/validate.ts";
 
 const RECORD_BYTES = 100;
-/** What librdkafka and the Java client put into a batch of 16 KiB, and into one of a megabyte. */
+/** Records per batch of librdkafka and the Java client, at 16 KiB and at 1 MB. */
 const SIZES = [140, 9_000] as const;
 const ROUNDS = 7;
 const ROUND_MS = 100;
-/** So many bytes of batches take turns that none waits in a processor's cache. */
+/** The benchmark cycles through this many bytes, so that batches are not in the CPU cache. */
 const SPREAD_BYTES = 16 << 20;
 
 const nowMs = Date.now();
@@ -28,7 +28,7 @@ const rules: ProduceRules = {
   compacted: false,
 };
 
-/** Text that packs about as well as JSON does. */
+/** Text that compresses like typical JSON. */
 function recordAt(index: number): RecordToWrite {
   const value = `{"id":${index * 7_919},"user":"u${(index * 31) % 997}","at":${nowMs + index},"state":"${index % 3 ? "open" : "closed"}"}`;
   return { key: null, value: Buffer.from(value.padEnd(RECORD_BYTES, value)), timestampMs: nowMs + (index >> 5) };
@@ -38,7 +38,7 @@ function batches(recordCount: number, compression: Compression): Uint8Array[] {
   const records = Array.from({ length: recordCount }, (_, index) => recordAt(index));
   const sent = buildBatch(records, { compression });
   return Array.from({ length: Math.ceil(SPREAD_BYTES / (recordCount * RECORD_BYTES)) }, () => {
-    // Where the listener puts them.
+    // The listener also reads batches into shared memory.
     const batch = new Uint8Array(new SharedArrayBuffer(sent.length));
     batch.set(sent);
     return batch;
@@ -52,7 +52,7 @@ async function secondsPerMillion(
 ): Promise<number> {
   for (const batch of all) run(batch);
   await nextTurn();
-  let least = Infinity;
+  let min = Infinity;
   for (let round = 0; round < ROUNDS; round++) {
     const cpu = process.cpuUsage();
     const endMs = performance.now() + ROUND_MS;
@@ -60,22 +60,22 @@ async function secondsPerMillion(
     for (let at = 0; performance.now() < endMs; at++) {
       run(all[at % all.length]!);
       records += recordCount;
-      // Native memory is given back between turns only, as it is in the thread that does this.
+      // Native memory is freed only between event loop turns, as in the validation thread.
       if (at % 8 === 7) await nextTurn();
     }
     const { user, system } = process.cpuUsage(cpu);
-    least = Math.min(least, (user + system) / records);
+    min = Math.min(min, (user + system) / records);
   }
-  return least;
+  return min;
 }
 
 for (const recordCount of SIZES) {
   console.log(`\n${recordCount} records per batch, CPU seconds per million records:`);
-  const say = (what: string, seconds: number) => console.log(`  ${what.padEnd(28)} ${seconds.toFixed(4)}`);
+  const print = (what: string, seconds: number) => console.log(`  ${what.padEnd(28)} ${seconds.toFixed(4)}`);
   for (const compression of COMPRESSIONS) {
     const all = batches(recordCount, compression);
     const measure = async (what: string, run: (batch: Uint8Array) => void) =>
-      say(`${compression}: ${what}`, await secondsPerMillion(recordCount, all, run));
+      print(`${compression}: ${what}`, await secondsPerMillion(recordCount, all, run));
     if (compression === "none") await measure("CRC only", computeBatchCrc);
     else await measure("decompression only", (batch) => decompress(compression, batch.subarray(BATCH_HEADER_BYTES)));
     await measure("full validation", (batch) => {

@@ -4,7 +4,7 @@ import { emitWriter } from "./emit-writer.ts";
 import { BANNER } from "./emit-types.ts";
 import { defaultOf, isDefaultTest, overlap, structType, versionsOf, type Scope } from "./shape.ts";
 
-/** The working half of one generated file: a reader and a writer per struct, straight-line code over `v`. */
+/** Emits a `.codec.ts` file: a reader and a writer per struct, branching on the version `v`. */
 export function emitCodec(file: string, messages: readonly MessageTable[]): string {
   const body = messages.map(emitMessage).join("");
   const uses = (name: string) => new RegExp(`\\b${name}\\b`).test(body);
@@ -45,7 +45,7 @@ function scopesOf(message: MessageTable): Scope[] {
   ];
 }
 
-/** Structs that stand in a field directly, and may be absent from it, have a default value; it holds the defaults of those inside. */
+/** A struct needs a default value if a non-array field of that type can be absent, or is part of another default. */
 function needsDefault(message: MessageTable, name: string): boolean {
   const holds = (field: FieldTable) =>
     !field.isArray && !isPrimitive(field.type) && field.default !== "null" && structType(message, field.type) === name;

@@ -1,7 +1,7 @@
 import { isPrimitive, type FieldTable } from "../messages/notation.ts";
 import {
   defaultOf,
-  during,
+  versionCondition,
   elementType,
   exported,
   fieldType,
@@ -9,7 +9,7 @@ import {
   inTags,
   isBig,
   isNullable,
-  leastSize,
+  minSize,
   structType,
   withFlexible,
   within,
@@ -21,7 +21,7 @@ export function emitReader(scope: Scope): string {
   const { message, name, fields } = scope;
   let code = "";
   for (const field of fields) {
-    const when = field.tag === null ? during(scope.known, field.versions) : "false";
+    const when = field.tag === null ? versionCondition(scope.known, field.versions) : "false";
     if (when === "true") {
       code += readField(scope, field, "const", "  ");
     } else {
@@ -54,7 +54,7 @@ function readTags(scope: Scope, tagged: readonly FieldTable[], flexible: string)
   out += "    let tag = -1;\n    for (let left = r.uvarint(); left > 0; left--) {\n";
   out += "      tag = r.tag(tag);\n      const end = r.tagEnd();\n      ";
   for (const field of tagged) {
-    const when = during(inside.known, field.versions);
+    const when = versionCondition(inside.known, field.versions);
     if (when === "false") continue;
     out += when === "true" ? `if (tag === ${field.tag}) {\n` : `if (tag === ${field.tag} && ${when}) {\n`;
     out += `${readField(within(inside, field.versions), field, "assign", "        ")}        r.tagDone(end);\n      } else `;
@@ -67,7 +67,7 @@ function readField(scope: Scope, field: FieldTable, how: "const" | "assign", pad
   const { message } = scope;
   const declare = how === "const" ? "const " : "";
   const flexible = flexibleArgument(scope, field);
-  const nullable = during(scope.known, field.nullable);
+  const nullable = versionCondition(scope.known, field.nullable);
   if (field.isArray) return readArray(scope, field, how, pad, flexible, nullable);
   if (!isPrimitive(field.type)) {
     const read = `read${structType(message, field.type)}(r, v)`;
@@ -93,10 +93,10 @@ function readArray(
   nullable: string,
 ): string {
   const { message } = scope;
-  const least = leastSize(message, field);
+  const min = minSize(message, field);
   const length = `${field.name}Length`;
   const element = elementType(message, field);
-  const call = (method: string) => `r.${method}(${flexible}, ${least})`;
+  const call = (method: string) => `r.${method}(${flexible}, ${min})`;
   const lengthOf =
     nullable === "true"
       ? call("nullableArrayLength")

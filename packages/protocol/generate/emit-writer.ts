@@ -1,13 +1,13 @@
 import { isPrimitive, type FieldTable, type MessageTable } from "../messages/notation.ts";
 import {
-  during,
+  versionCondition,
   exported,
   flexibleArgument,
   inTags,
   isBig,
   isDefaultTest,
   isNullable,
-  mayLieInPieces,
+  allowsPieces,
   structType,
   withFlexible,
   within,
@@ -30,7 +30,7 @@ export function emitWriter(scope: Scope): string {
   const { message, name, fields } = scope;
   let code = "";
   for (const field of fields) {
-    const when = during(scope.known, field.versions);
+    const when = versionCondition(scope.known, field.versions);
     const full = not(isDefaultTest(message, field));
     if (field.tag === null && when === "true") code += writeValue(scope, field, "  ");
     else if (field.tag === null && when !== "false") {
@@ -52,7 +52,7 @@ function writeTags(scope: Scope): string {
   if (flexible === "false") return "";
   const inside = inTags(scope);
   const tagged = fields
-    .filter((field) => field.tag !== null && during(inside.known, field.versions) !== "false")
+    .filter((field) => field.tag !== null && versionCondition(inside.known, field.versions) !== "false")
     .sort((a, b) => a.tag! - b.tag!);
   const pad = flexible === "f" ? "    " : "  ";
   let out = `${pad}const tags = m.unknownTags;\n`;
@@ -62,7 +62,7 @@ function writeTags(scope: Scope): string {
   } else {
     out += `${pad}let count = tags === undefined ? 0 : tags.length;\n`;
     for (const field of tagged) {
-      const when = during(inside.known, field.versions);
+      const when = versionCondition(inside.known, field.versions);
       const has = `has${capital(field.name)}`;
       out += `${pad}const ${has} = ${when === "true" ? "" : `${when} && `}${not(isDefaultTest(message, field))};\n${pad}if (${has}) count++;\n`;
     }
@@ -80,12 +80,14 @@ function writeTags(scope: Scope): string {
 function writeValue(scope: Scope, field: FieldTable, pad: string): string {
   const { message } = scope;
   const flexible = flexibleArgument(scope, field);
-  const nullable = during(scope.known, field.nullable);
+  const nullable = versionCondition(scope.known, field.nullable);
   const value = `m.${field.name}`;
   const whenNull = (write: string) => {
     if (nullable === "true") return `${pad}  ${write};\n`;
-    const refuse = `notNull("${field.name}", v);\n`;
-    return nullable === "false" ? `${pad}  ${refuse}` : `${pad}  if (${nullable}) ${write};\n${pad}  else ${refuse}`;
+    const throwCode = `notNull("${field.name}", v);\n`;
+    return nullable === "false"
+      ? `${pad}  ${throwCode}`
+      : `${pad}  if (${nullable}) ${write};\n${pad}  else ${throwCode}`;
   };
   if (field.isArray) {
     const list = `${field.name}List`;
@@ -106,7 +108,7 @@ function writeValue(scope: Scope, field: FieldTable, pad: string): string {
   if (message.kind === "request" && field.type === "int32" && LIMITS.has(field.name))
     return `${pad}w.limit32(${value});\n`;
   const plain = writePrimitive(field, value, flexible, nullable);
-  if (!mayLieInPieces(message, field)) return pad + plain;
+  if (!allowsPieces(message, field)) return pad + plain;
   const pieces = `${value}InPieces`;
   return `${pad}if (${pieces} === undefined) ${plain}${pad}else w.bytesInPieces(${pieces}, ${flexible});\n`;
 }

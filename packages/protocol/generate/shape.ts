@@ -6,7 +6,7 @@ import {
   type VersionRange,
 } from "../messages/notation.ts";
 
-/** What both halves of the generator ask about a field. */
+/** Field and version helpers shared by the emitters. */
 
 const UNSAFE_LIMIT = 2n ** 53n;
 
@@ -28,8 +28,10 @@ export function overlap(a: VersionRange, b: VersionRange): VersionRange | null {
   return min <= max ? { min, max } : null;
 }
 
-/** Condition on `v` for `range`, given that `v` lies within `known`; "true" or "false" when nothing is left to ask. */
-export function during(known: VersionRange, range: VersionRange | null): string {
+/**
+ * Code that tests whether `v` is in `range`, given that it is in `known`; "true" or "false" if the result is constant.
+ */
+export function versionCondition(known: VersionRange, range: VersionRange | null): string {
   const both = range && overlap(known, range);
   if (!both) return "false";
   const { min, max } = known;
@@ -72,8 +74,8 @@ export function isNullable(message: MessageTable, field: FieldTable): boolean {
 /** Fetch and ShareFetch. */
 const FETCH_KEYS: readonly (number | null)[] = [1, 78];
 
-/** Record batches of an answer may be sent from where they lie, without being joined first. */
-export function mayLieInPieces(message: MessageTable, field: FieldTable): boolean {
+/** The record batches of fetch responses can be sent as separate buffers, without concatenation. */
+export function allowsPieces(message: MessageTable, field: FieldTable): boolean {
   return FETCH_KEYS.includes(message.key) && message.kind === "response" && field.type === "records";
 }
 
@@ -129,13 +131,13 @@ export function defaultOf(message: MessageTable, field: FieldTable, make: (struc
   }
 }
 
-/** Fewest bytes one element of the array takes in any version that has it. */
-export function leastSize(message: MessageTable, field: FieldTable): number {
+/** The minimum encoded size of one array element, over all versions that have the field. */
+export function minSize(message: MessageTable, field: FieldTable): number {
   const versions = overlap(message.versions, field.versions) ?? message.versions;
-  let least = Infinity;
-  for (let v = versions.min; v <= versions.max; v++) least = Math.min(least, sizeOf(message, field.type, v));
-  if (least < 1) throw new Error(`${message.name}.${field.name}: an element may be empty`);
-  return least;
+  let min = Infinity;
+  for (let v = versions.min; v <= versions.max; v++) min = Math.min(min, sizeOf(message, field.type, v));
+  if (min < 1) throw new Error(`${message.name}.${field.name}: an element may be empty`);
+  return min;
 }
 
 function sizeOf(message: MessageTable, type: string, v: number): number {
@@ -155,29 +157,28 @@ function sizeOf(message: MessageTable, type: string, v: number): number {
   return size;
 }
 
-/** Structs in the order in which they must be written down: the innermost first does not matter for functions, names do. */
 export function hasUuid(messages: readonly MessageTable[]): boolean {
   return messages.some((message) =>
     [message, ...message.structs].some((struct) => struct.fields.some((field) => field.type === "uuid")),
   );
 }
 
-/** A message or one of its structs, while code for it is written. */
+/** The message or struct for which code is being emitted. */
 export interface Scope {
   readonly message: MessageTable;
   /** Name of the TypeScript type. */
   readonly name: string;
   readonly fields: readonly FieldTable[];
-  /** Versions that can get here. */
+  /** The versions that can reach this code. */
   readonly known: VersionRange;
 }
 
-/** Only whole messages are read and written from outside. */
+/** Only the readers and writers of top-level messages are exported. */
 export function exported(scope: Scope): string {
   return scope.name === scope.message.name ? "export " : "";
 }
 
-/** The scope behind a condition on the version. */
+/** The scope inside a version check. */
 export function within(scope: Scope, range: VersionRange): Scope {
   return { ...scope, known: overlap(scope.known, range) ?? scope.known };
 }
@@ -187,10 +188,10 @@ export function inTags(scope: Scope): Scope {
   return within(scope, { min: scope.message.flexibleSince, max: Infinity });
 }
 
-/** Whether the encoding is flexible in this place: "true", "false" or "f", the local that holds the comparison. */
+/** Code for whether the encoding is flexible here: "true", "false", or the local variable "f". */
 export function flexibleArgument(scope: Scope, field: FieldTable | null): string {
   if (field?.rigid) return "false";
-  const when = during(scope.known, { min: scope.message.flexibleSince, max: Infinity });
+  const when = versionCondition(scope.known, { min: scope.message.flexibleSince, max: Infinity });
   return when === "true" || when === "false" ? when : "f";
 }
 
@@ -199,7 +200,7 @@ export function withFlexible(scope: Scope, code: string): string {
   return /\bf\b/.test(code) ? `  const f = v >= ${scope.message.flexibleSince};\n${code}` : code;
 }
 
-/** Expression that holds when `m.<field>` has its default. */
+/** An expression that is true if `m.<field>` has its default value. */
 export function isDefaultTest(message: MessageTable, field: FieldTable): string {
   const value = `m.${field.name}`;
   if (field.default === "null") return `${value} === null`;
@@ -212,7 +213,7 @@ export function isDefaultTest(message: MessageTable, field: FieldTable): string 
   return `${value} === ${defaultOf(message, field, () => "")}`;
 }
 
-/** `01-fetch`: the key first, so that a listing is the table of contents. */
+/** A file name such as `01-fetch`, which sorts by API key. */
 export function apiFile(api: { readonly key: number; readonly name: string }): string {
   const words = api.name.replace(/(?<=[a-z0-9])(?=[A-Z])/g, "-").toLowerCase();
   return `${String(api.key).padStart(2, "0")}-${words}`;

@@ -50,7 +50,7 @@ export interface FieldTable {
   readonly versions: VersionRange;
   readonly nullable: VersionRange | null;
   readonly tag: number | null;
-  /** As written, or null when the type's own default holds. */
+  /** Null if the type's default applies. */
   readonly default: string | null;
   readonly ignorable: boolean;
   readonly key: boolean;
@@ -58,7 +58,7 @@ export interface FieldTable {
   readonly rigid: boolean;
   readonly wide: boolean;
   readonly clamped: boolean;
-  /** What the value names: `topicName`, `brokerId`, ... */
+  /** Kafka's entity type, such as `topicName` or `brokerId`. */
   readonly entity: string | null;
 }
 
@@ -92,7 +92,10 @@ export interface ApiTable {
   readonly response: MessageTable;
 }
 
-/** `key`/`value`: the records of coordinators' topics; `metadata`: of the metadata log; `storage`: of tiered storage's topic. */
+/**
+ * `key` and `value`: records of the coordinators' topics. `metadata`: the metadata log. `storage`: the tiered storage
+ * topic.
+ */
 type SchemaKind = "header" | "data" | "key" | "value" | "metadata" | "storage";
 
 /** The tables that share one generated file. */
@@ -101,7 +104,7 @@ export interface SchemaFile {
   readonly tables: readonly MessageTable[];
 }
 
-/** States one API key with its request and response. */
+/** Defines an API key with its request and response. */
 export function api(table: {
   readonly key: number;
   readonly name: string;
@@ -127,7 +130,7 @@ export function api(table: {
   };
 }
 
-/** States one message that stands by itself. */
+/** Defines a standalone message. */
 export function schema(table: {
   readonly name: string;
   readonly kind: MessageTable["kind"];
@@ -164,7 +167,7 @@ function parseFields(message: string, text: string): { fields: FieldTable[]; str
   const lines = text.split("\n").filter((line) => line.trim() !== "");
   const indentOf = (line: string) => line.length - line.trimStart().length;
   const base = lines.length === 0 ? 0 : indentOf(lines[0]!);
-  /** The struct whose fields stand at each depth. */
+  /** The field list of the open struct at each depth. */
   const open: FieldTable[][] = [top];
   for (const [index, line] of lines.entries()) {
     const depth = (indentOf(line) - base) / 2;
@@ -182,7 +185,7 @@ function parseFields(message: string, text: string): { fields: FieldTable[]; str
     into.push(field);
     open.length = depth + 1;
     if (!isPrimitive(field.type)) {
-      // A struct that has been defined already is only named; indented lines below a name define it.
+      // Indented lines define a struct. Without them, the name refers to an earlier definition.
       const fields: FieldTable[] = [];
       open[depth + 1] = fields;
       if (indentOf(lines[index + 1] ?? "") > indentOf(line)) structs.push({ name: field.type, fields });

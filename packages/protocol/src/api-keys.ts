@@ -131,14 +131,14 @@ export const GATEWAY_SPEAKS: Advertised = new Map([
   [ApiKey.OffsetCommit, { min: 2, max: 9 }],
   [ApiKey.OffsetFetch, { min: 1, max: 9 }],
   [ApiKey.FindCoordinator, { min: 0, max: 5 }],
-  // From 4 on only brokers may ask.
+  // Versions 4 and later are for brokers only.
   [ApiKey.AddPartitionsToTxn, { min: 0, max: 3 }],
 ]);
 
 /** The versions advertised to peers: every version of every key, because both ends are the same program. */
 export const PEER_ADVERTISED: Advertised = new Map<number, VersionSpan>([
   ...API_TABLE.map((row) => [row.key, { min: row.min, max: row.max }] as const),
-  // From version 10 on they name topics by id alone, before by name alone. HTTP asks through this listener, the clients' or none, and names them.
+  // Version 10 identifies topics only by id, but the HTTP API, which also uses this listener, sends topic names.
   [ApiKey.OffsetCommit, { min: 2, max: 9 }],
   [ApiKey.OffsetFetch, { min: 1, max: 9 }],
 ]);

@@ -34,7 +34,7 @@ export const ATTRIBUTE = {
   deleteHorizon: 0x40,
 } as const;
 
-/** Why bytes are not a batch. "truncated": they end before the batch does. */
+/** Why bytes are not a valid batch. "truncated": the input ends inside the batch. */
 export interface BatchError {
   readonly reason: "truncated" | "magic" | "length" | "number" | "time";
   readonly message: string;
@@ -45,7 +45,7 @@ export function readBatchFacts(bytes: Uint8Array, at = 0): BatchFacts | BatchErr
   const left = bytes.length - at;
   if (left < BATCH_PREFIX_BYTES) return truncated(left);
   const view = new DataView(bytes.buffer, bytes.byteOffset + at, left);
-  // The magic stands at the same place in all formats, so it is looked at first.
+  // The magic byte has the same position in all formats, so check it first.
   if (left > BATCH_AT.magic && view.getInt8(BATCH_AT.magic) !== 2)
     return { reason: "magic", message: unknownFormat(view.getInt8(BATCH_AT.magic)) };
   const sizeBytes = BATCH_PREFIX_BYTES + view.getInt32(BATCH_AT.batchLength);
@@ -91,7 +91,6 @@ export function readBatchFacts(bytes: Uint8Array, at = 0): BatchFacts | BatchErr
   };
 }
 
-/** Distinguishes a BatchError from batch facts. */
 export function isBatchError(result: BatchFacts | BatchError): result is BatchError {
   return "reason" in result;
 }
@@ -130,8 +129,8 @@ function unknownFormat(magic: number): string {
   return `record format ${magic}${age} is not supported: only format 2 is`;
 }
 
-function truncated(left: number, whole?: number): BatchError {
-  const of = whole === undefined ? "" : ` of ${whole}`;
+function truncated(left: number, totalBytes?: number): BatchError {
+  const of = totalBytes === undefined ? "" : ` of ${totalBytes}`;
   return { reason: "truncated", message: `the batch is truncated after ${left}${of} bytes` };
 }
 

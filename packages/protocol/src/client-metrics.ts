@@ -9,7 +9,7 @@ import { compressionOf, decompress } from "./records/compression.ts";
 /** One data point of a client. */
 export interface ClientMetric {
   readonly name: string;
-  /** As `partition=0,topic=orders`, in order of their names; empty without any. */
+  /** Sorted by name, such as `partition=0,topic=orders`; empty if there are none. */
   readonly attributes: string;
   /**
    * "sum": the increase since the last report, if the client honours the requested temporality. "gauge": the current
@@ -19,8 +19,8 @@ export interface ClientMetric {
   readonly value: number;
 }
 
-/** Numbers read of one report; the others are passed over, because nobody waits for the reading of a megabyte of them. */
-const NUMBERS_MAX = 10_000;
+/** Further data points in a report are skipped, which bounds the decoding time. */
+const POINTS_MAX = 10_000;
 
 /**
  * Decodes a report. Histograms and other types that no Kafka client sends are skipped. Throws ProtocolError if it is
@@ -30,15 +30,15 @@ export function readClientMetrics(bytes: Uint8Array, compressionType: number, ma
   const compression = compressionOf(compressionType);
   if (compression === null) throw new ProtocolError(`unknown compression type ${compressionType}`);
   const data = decompress(compression, bytes, maxBytes);
-  const report: Report = { metrics: [], room: NUMBERS_MAX };
+  const report: Report = { metrics: [], pointsLeft: POINTS_MAX };
   const pbf = new PbfReader(data);
   try {
     pbf.readFields(resourceMetrics, report);
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
-    throw new ProtocolError(`the metrics cannot be read: ${why}`, "INVALID_RECORD");
+    const message = error instanceof Error ? error.message : String(error);
+    throw new ProtocolError(`the metrics cannot be read: ${message}`, "INVALID_RECORD");
   }
-  // The reader takes what is there of a text that is cut off, and only its position tells.
+  // The reader silently accepts a truncated string, so check its final position.
   if (pbf.pos !== data.length)
     throw new ProtocolError("the metrics cannot be read: the payload is truncated", "INVALID_RECORD");
   return report.metrics;
@@ -46,10 +46,10 @@ export function readClientMetrics(bytes: Uint8Array, compressionType: number, ma
 
 interface Report {
   readonly metrics: ClientMetric[];
-  room: number;
+  pointsLeft: number;
 }
 
-// MetricsData, ResourceMetrics and ScopeMetrics: one list within another.
+// MetricsData, ResourceMetrics and ScopeMetrics are nested lists.
 
 function resourceMetrics(tag: number, report: Report, pbf: PbfReader): void {
   if (tag === 1) pbf.readMessage(scopeMetrics, report);
@@ -60,10 +60,10 @@ function scopeMetrics(tag: number, report: Report, pbf: PbfReader): void {
 }
 
 function metricList(tag: number, report: Report, pbf: PbfReader): void {
-  if (tag !== 2 || report.room <= 0) return;
+  if (tag !== 2 || report.pointsLeft <= 0) return;
   const metric: Metric = { name: "", kind: "gauge", points: [] };
   pbf.readMessage(readMetric, metric);
-  report.room -= Math.max(1, metric.points.length);
+  report.pointsLeft -= Math.max(1, metric.points.length);
   const { name, kind } = metric;
   for (const { attributes, value } of metric.points)
     if (Number.isFinite(value)) report.metrics.push({ name, kind, value, attributes: attributes.toSorted().join(",") });
@@ -89,7 +89,7 @@ function readMetric(tag: number, metric: Metric, pbf: PbfReader): void {
 }
 
 function readPoints(tag: number, points: Point[], pbf: PbfReader): void {
-  if (tag === 1 && points.length < NUMBERS_MAX)
+  if (tag === 1 && points.length < POINTS_MAX)
     points.push(pbf.readMessage(readPoint, { attributes: [], value: Number.NaN }));
 }
 

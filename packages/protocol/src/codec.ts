@@ -13,7 +13,7 @@ export interface ApiCodec<Request = unknown, Response = unknown> {
   writeResponse(writer: Writer, response: Response, version: number): void;
 }
 
-/** The same for a standalone message. */
+/** The generated reader and writer of a standalone message. */
 export interface SchemaCodec<T = unknown> {
   readonly name: string;
   /** Record type, -1 when it has none. */

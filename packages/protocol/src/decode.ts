@@ -71,7 +71,7 @@ export function decodeRequest(frame: Uint8Array): DecodedRequest {
     const header = readRequestHeader(reader);
     return { header, body: codec.readRequest(reader, apiVersion) };
   } catch (error) {
-    throw named(error, `${apiName(apiKey)} request v${apiVersion}`);
+    throw withContext(error, `${apiName(apiKey)} request v${apiVersion}`);
   }
 }
 
@@ -96,10 +96,10 @@ export function decodeResponse(apiKey: number, apiVersion: number, frame: Uint8A
     reader.finish();
     return { correlationId, body };
   } catch (error) {
-    throw named(error, `${apiName(apiKey)} response v${apiVersion}`);
+    throw withContext(error, `${apiName(apiKey)} response v${apiVersion}`);
   }
 }
 
-function named(error: unknown, what: string): unknown {
+function withContext(error: unknown, what: string): unknown {
   return error instanceof ProtocolError ? new ProtocolError(`${what}: ${error.message}`, error.errorName) : error;
 }

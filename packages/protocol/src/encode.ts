@@ -18,7 +18,7 @@ function framed(write: (writer: Writer) => void): Uint8Array {
   return writer.finish();
 }
 
-/** A request with its length in front. Throws ProtocolError when a value does not fit the version. */
+/** Encodes a request with its length prefix. Throws ProtocolError if a value does not fit the version. */
 export function encodeRequest<K extends ApiKeyNumber>(
   header: RequestFrameHeader & { apiKey: K },
   body: RequestOf<K>,
@@ -32,7 +32,7 @@ export function encodeRequest(header: RequestFrameHeader, body: unknown): Uint8A
   });
 }
 
-/** A response with its length in front. Throws ProtocolError when a value does not fit the version. */
+/** Encodes a response with its length prefix. Throws ProtocolError if a value does not fit the version. */
 export function encodeResponse<K extends ApiKeyNumber>(
   apiKey: K,
   apiVersion: number,

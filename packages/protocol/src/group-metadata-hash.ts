@@ -35,7 +35,7 @@ export function topicHash(topic: {
   };
   bytes[at++] = LAYOUT;
   const uuid = uuidToBytes(id);
-  // Two numbers of 64 bits, each written from its low end.
+  // Two little-endian 64-bit integers.
   for (const end of [7, 15]) for (let i = 0; i < 8; i++) bytes[at++] = uuid[end - i]!;
   text(name);
   int32(racks.length);

@@ -10,7 +10,7 @@ import type { ShareGroupRecord, ShareStateRecord } from "./share-group-record.ts
 /** Records of groups of the consumer protocol (KIP-848), by their names without "Key" and "Value". */
 interface ConsumerGroupRecords {
   ConsumerGroupMetadata: [consumer.ConsumerGroupMetadataKey, consumer.ConsumerGroupMetadataValue];
-  /** Written up to Kafka 4.0; later ones only write its tombstones. */
+  /** Written up to Kafka 4.0; later versions write only its tombstones. */
   ConsumerGroupPartitionMetadata: [
     consumer.ConsumerGroupPartitionMetadataKey,
     consumer.ConsumerGroupPartitionMetadataValue,

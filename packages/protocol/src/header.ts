@@ -38,12 +38,12 @@ export function writeRequestHeader(writer: Writer, header: RequestFrameHeader): 
   if (isFlexible(header.apiKey, header.apiVersion)) writer.uvarint(0);
 }
 
-/** ApiVersions answers always have header v0, so that a client that knows only old versions can read them (KIP-511). */
+/** ApiVersions responses always have header v0, so that clients of any version can read them (KIP-511). */
 function hasResponseTags(apiKey: number, apiVersion: number): boolean {
   return apiKey !== ApiKey.ApiVersions && isFlexible(apiKey, apiVersion);
 }
 
-/** Reads a response header; the correlation id. */
+/** Reads a response header and returns its correlation id. */
 export function readResponseHeader(reader: Reader, apiKey: number, apiVersion: number): number {
   const correlationId = reader.int32();
   if (hasResponseTags(apiKey, apiVersion)) reader.unknownTags();

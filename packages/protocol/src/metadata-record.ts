@@ -2,7 +2,7 @@ import { METADATA_ROWS, type MetadataRecordMap } from "./gen/metadata-map.ts";
 
 export type MetadataRecordType = keyof MetadataRecordMap;
 
-/** A record of the metadata log: which one, at which version, and its fields. */
+/** A record of the metadata log: its type, version and fields. */
 export type MetadataRecord = {
   [T in MetadataRecordType]: { readonly type: T; readonly version: number } & MetadataRecordMap[T];
 }[MetadataRecordType];

@@ -2,7 +2,7 @@ const SEED = 0x9747b28c;
 const M = 0x5bd1e995;
 const R = 24;
 
-/** Murmur2 as Kafka's Java client has it: the signed 32-bit hash of a key (words little-endian), which may be a part of the bytes. */
+/** The signed 32-bit Murmur2 hash of the bytes in `[from, until)`, as in Kafka's Java client. */
 export function murmur2(key: Uint8Array, from = 0, until = key.length): number {
   const length = until - from;
   let hash = SEED ^ length;
@@ -22,7 +22,7 @@ export function murmur2(key: Uint8Array, from = 0, until = key.length): number {
   return hash ^ (hash >>> 15);
 }
 
-/** The partition the Java client gives a key: over all partitions, available or not. */
+/** The partition that the Java client chooses for a key, regardless of which partitions are available. */
 export function partitionOfKey(key: Uint8Array, partitionCount: number): number {
   return (murmur2(key) & 0x7fff_ffff) % partitionCount;
 }

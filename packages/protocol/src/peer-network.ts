@@ -34,7 +34,7 @@ export type PeerEvent =
   /** The host refused a connection attempt: nothing listens on the port, so the process is gone. */
   | { readonly type: "refused"; readonly nodeId: NodeId };
 
-/** Broker to broker, in Kafka's protocol. Loss and refusal are events; the result callback is called exactly once. */
+/** Selects the connection for a request, so that one kind of traffic cannot block another. */
 export type Lane =
   | "control"
   | "vote"
@@ -56,9 +56,9 @@ export interface PeerNetwork {
   /** Replaces the known peer addresses. The network connects lazily and reconnects on the next request or probe. */
   setEndpoints(endpoints: readonly PeerEndpoint[]): void;
   /**
-   * Responses on a connection arrive in order, so a parked fetch would block later requests. Requests in one lane share
-   * a connection, and different lanes never do. The lanes "poll" (readers) and "follow" (followers) are separate pools,
-   * in which each waiting request has its own connection.
+   * Calls `onResult` exactly once. Responses on a connection arrive in order, so a parked fetch would block later
+   * requests. Requests in one lane share a connection, and different lanes never do. The lanes "poll" (readers) and
+   * "follow" (followers) are separate pools, in which each waiting request has its own connection.
    */
   request(to: NodeId, lane: Lane, request: ApiRequest, timeoutMs: number, onResult: (result: PeerResult) => void): void;
   /** Opens a connection if there is none; the outcome is a PeerEvent. */

@@ -10,7 +10,7 @@ import type { UnknownTag } from "./tags.ts";
 export class Reader {
   readonly source: Uint8Array;
   readonly view: DataView;
-  /** Made when the first text is read. */
+  /** Created when the first string is read. */
   #text: Buffer | null = null;
   readonly end: number;
   at: number;
@@ -84,7 +84,7 @@ export class Reader {
     return Math.max(Number.MIN_SAFE_INTEGER, Math.min(Number.MAX_SAFE_INTEGER, value));
   }
 
-  /** Rounded where it is beyond 2^53. */
+  /** Loses precision beyond 2^53. */
   #int64At(at: number): number {
     return this.view.getInt32(at) * 0x1_0000_0000 + this.view.getUint32(at + 4);
   }
@@ -95,7 +95,7 @@ export class Reader {
 
   /** Unsigned varint of at most five bytes. */
   uvarint(): number {
-    // Most have one byte.
+    // Fast path for one byte.
     const first = this.source[this.take(1)]!;
     if (first < 0x80) return first;
     let value = first & 0x7f;
@@ -120,7 +120,7 @@ export class Reader {
   /** Zig-zag varint of 64 bits; the value must be a safe integer. */
   varlong(): number {
     const start = this.at;
-    // Times and offsets within a batch mostly have one or two bytes.
+    // Fast path: timestamp and offset deltas usually have one or two bytes.
     if (this.end - start >= 2) {
       const first = this.source[start]!;
       const second = this.source[start + 1]!;
@@ -145,19 +145,19 @@ export class Reader {
   }
 
   /**
-   * Reads the length of a non-null array. Each element takes at least `leastSize` bytes, so an impossible length is
+   * Reads the length of a non-null array. Each element takes at least `minSize` bytes, so an impossible length is
    * rejected here.
    */
-  arrayLength(flexible: boolean, leastSize: number): number {
-    const count = this.nullableArrayLength(flexible, leastSize);
+  arrayLength(flexible: boolean, minSize: number): number {
+    const count = this.nullableArrayLength(flexible, minSize);
     if (count < 0) throw new ProtocolError(`a non-nullable array is null at byte ${this.at}`);
     return count;
   }
 
-  /** The same; -1 for null. */
-  nullableArrayLength(flexible: boolean, leastSize: number): number {
+  /** Like `arrayLength`, but returns -1 for null. */
+  nullableArrayLength(flexible: boolean, minSize: number): number {
     const count = flexible ? this.uvarint() - 1 : this.int32();
-    if (count < -1 || count * leastSize > this.end - this.at)
+    if (count < -1 || count * minSize > this.end - this.at)
       throw new ProtocolError(
         `an array of ${count} elements does not fit in the remaining ${this.end - this.at} bytes`,
       );
@@ -193,7 +193,8 @@ export class Reader {
     if (length === 0) return "";
     this.#text ??= bufferOf(this.source);
     const text = this.#text.toString("utf8", at, at + length);
-    // Each byte that is no UTF-8 becomes a character of three: what was read must be possible to write, or it would stop whoever logs it.
+    // Each invalid byte becomes a three-byte replacement character. Reject strings that would then be too long to
+    // encode, because writing them to a log would fail.
     if (length > 0x7fff / 3 && text.includes("\ufffd") && Buffer.byteLength(text) > 0x7fff)
       throw new ProtocolError(`a string of ${length} bytes is not valid UTF-8`);
     return text;
@@ -217,18 +218,18 @@ export class Reader {
   /** The next bytes as a view. */
   slice(length: number): Uint8Array {
     const { buffer, byteOffset } = this.view;
-    // Half the price of `subarray`, above all that of a Buffer.
+    // About twice as fast as `subarray`, especially on a Buffer.
     return new Uint8Array(buffer, byteOffset + this.take(length), length);
   }
 
-  /** Number of the next tag; tags ascend. */
+  /** Reads the next tag number, which must exceed `previous`. */
   tag(previous: number): number {
     const tag = this.uvarint();
     if (tag <= previous) throw new ProtocolError(`tag ${tag} follows tag ${previous}: tags must be in ascending order`);
     return tag;
   }
 
-  /** Where the tag's bytes end. */
+  /** Reads a tagged field's size and returns its end position. */
   tagEnd(): number {
     const size = this.uvarint();
     if (size > this.end - this.at)
@@ -244,7 +245,7 @@ export class Reader {
       throw new ProtocolError(`a tagged field ends at byte ${this.at}, but its size specifies byte ${end}`);
   }
 
-  /** The tag section of a struct of which no tag is known. */
+  /** Reads the tag section of a struct that has no known tags. */
   unknownTags(): UnknownTag[] | undefined {
     let count = this.uvarint();
     if (count === 0) return undefined;

@@ -7,11 +7,10 @@ import { uuidFromBytes, uuidToBytes, type Uuid, ZERO_UUID } from "@vitrine/core"
 
 const SLOTS = 512;
 
-/** Four words for each slot, and what they are in text. Zeros are the id of zeros. */
+/** Four 32-bit words per slot. The initial zeros match the initial `ZERO_UUID` strings. */
 const words = new Int32Array(SLOTS * 4);
 const texts: Uuid[] = Array.from({ length: SLOTS }, () => ZERO_UUID);
 
-/** The id whose sixteen bytes begin there. */
 export function readUuid(bytes: Uint8Array, at: number): Uuid {
   const a = wordAt(bytes, at);
   const b = wordAt(bytes, at + 4);
@@ -35,7 +34,7 @@ function wordAt(bytes: Uint8Array, at: number): number {
 
 const written = Array.from({ length: SLOTS }, () => ({ text: ZERO_UUID, bytes: uuidToBytes(ZERO_UUID) }));
 
-/** The sixteen bytes of an id. They belong to everybody: copy them. */
+/** The 16 bytes of an id. The array is shared, so callers must not modify it. */
 export function uuidBytes(text: Uuid): Uint8Array {
   const slot = (text.charCodeAt(2) * 31 + text.charCodeAt(7) * 7 + text.charCodeAt(19)) & (SLOTS - 1);
   const known = written[slot]!;

@@ -110,7 +110,7 @@ function int32At(data: Uint8Array, at: number): number {
 
 /** A private tag that holds JSON, in ASCII because state machines have no text codec. */
 export function jsonTag(tag: number, value: unknown): UnknownTag {
-  // Halves of a character beyond the first plane come one by one, as JSON has them.
+  // Surrogate pairs are escaped one code unit at a time, as JSON requires.
   const json = JSON.stringify(value).replaceAll(
     /[\u0080-\uffff]/g,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,

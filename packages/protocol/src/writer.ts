@@ -5,9 +5,9 @@ import { uuidBytes } from "./recent-uuids.ts";
 import type { UnknownTag } from "./tags.ts";
 
 const FIRST_CAPACITY = 4096;
-/** Up to here a finished message is copied out, so that the buffer can be used again; beyond it the buffer itself is handed over. */
+/** Smaller messages are copied out, so that the buffer can be reused. Larger ones take ownership of the buffer. */
 const COPY_OUT_BELOW = 16_384;
-/** In a message that goes out in parts, longer fields are not copied but sent from where they lie. */
+/** In a multi-part message, fields of at least this size are referenced instead of copied. */
 const PART_FROM = 4096;
 
 /** Typed writes into a growing, reusable buffer. Throws ProtocolError if a value does not fit its type. */
@@ -15,12 +15,12 @@ export class Writer {
   #buffer: Buffer = Buffer.allocUnsafeSlow(FIRST_CAPACITY);
   #view: DataView = viewOf(this.#buffer);
   at = 0;
-  /** Fields that stand by themselves, in order: each goes out behind the first `at` bytes of the buffer. null = the message is one piece. */
+  /** The referenced fields, each inserted after the first `at` bytes of the buffer. Null for a single-part message. */
   #parts: { readonly at: number; readonly bytes: Uint8Array }[] | null = null;
   #partBytes = 0;
   #openTags = 0;
 
-  /** Begins a new message. `inParts`: it ends with finishParts. */
+  /** Starts a new message. With `inParts`, it must end with `finishParts`. */
   reset(inParts = false): void {
     this.at = 0;
     this.#parts = inParts ? [] : null;
@@ -152,7 +152,7 @@ export class Writer {
     this.uvarint(value < 0 ? -2 * value - 1 : 2 * value);
   }
 
-  /** Bytes as they are, without a length. */
+  /** Writes bytes without a length prefix. */
   raw(bytes: Uint8Array): void {
     if (this.#isPart(bytes)) {
       this.#parts!.push({ at: this.at, bytes });
@@ -210,7 +210,7 @@ export class Writer {
     }
     if (flexible) this.uvarint(length + 1);
     else this.int32(length);
-    // Room for all that is copied, at once.
+    // Grow the buffer once for all copied pieces.
     this.take(copied);
     this.at -= copied;
     for (const piece of pieces) this.raw(piece);
@@ -222,14 +222,14 @@ export class Writer {
     else this.int32(-1);
   }
 
-  /** Begins a tag; the mark goes to endTag once its bytes are written. */
+  /** Starts a tagged field. Pass the result to `endTag` after writing its content. */
   beginTag(tag: number): number {
     this.uvarint(tag);
     this.#openTags += 1;
     return this.take(1);
   }
 
-  /** Writes the size of the tag in front of its bytes. One byte was kept free for it; a longer size moves the bytes. */
+  /** Writes a tagged field's size before its content. One byte was reserved, so a longer size shifts the content. */
   endTag(mark: number): void {
     const size = this.at - mark - 1;
     this.#openTags -= 1;
@@ -264,18 +264,17 @@ export class Writer {
     return next;
   }
 
-  /** Overwrites four bytes written earlier: lengths that are known late. */
+  /** Overwrites an earlier int32, such as a length prefix. */
   patchInt32(at: number, value: number): void {
     this.#view.setInt32(at, value);
   }
 }
 
-/** A value stands in a field that the version does not have and that may not be dropped. */
+/** Throws for a non-default value in a field that the version lacks and that is not ignorable. */
 export function absent(field: string, version: number): never {
   throw new ProtocolError(`version ${version} has no ${field}, and the field is not ignorable`, "UNSUPPORTED_VERSION");
 }
 
-/** Null where the version does not allow it. */
 export function notNull(field: string, version: number): never {
   throw new ProtocolError(`${field} may not be null in version ${version}`);
 }

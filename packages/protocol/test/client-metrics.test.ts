@@ -35,7 +35,7 @@ function report(): Uint8Array {
   return pbf.finish();
 }
 
-test("a client's report is read however it is packed, and histograms are passed over", () => {
+test("a report is decoded with every codec, and histograms are skipped", () => {
   const metrics = [
     { name: "records.sent", kind: "sum", value: 12, attributes: "topic=orders" },
     { name: "latency.avg", kind: "gauge", value: 1.5, attributes: "" },
@@ -44,7 +44,7 @@ test("a client's report is read however it is packed, and histograms are passed 
     expect(readClientMetrics(compress(codec, report()), type, 1_000), codec).toEqual(metrics);
 });
 
-test("what is damaged, or unpacks to more than is allowed, is refused", () => {
+test("corrupt and oversized reports are rejected", () => {
   for (let end = 1; end < report().length; end += 1)
     expect(() => readClientMetrics(report().subarray(0, end), 0, 1_000), `${end} bytes`).toThrow("cannot be read");
   expect(() => readClientMetrics(compress("zstd", new Uint8Array(5_000)), 4, 1_000)).toThrow("1000 bytes");

@@ -10,7 +10,7 @@ import { below, sampleMessage } from "./sample.ts";
 const codecs = everyCodec();
 
 describe("every version of every message", () => {
-  test.each(codecs.map((codec) => [codec.table.name, codec] as const))("%s comes back as it went", (_name, codec) => {
+  test.each(codecs.map((codec) => [codec.table.name, codec] as const))("%s round-trips", (_name, codec) => {
     fc.assert(
       fc.property(fc.integer(), (seed) => {
         const random = seededRandom(seed);
@@ -27,8 +27,8 @@ describe("every version of every message", () => {
   });
 });
 
-describe("bytes that lie", () => {
-  test("mutated, cut and random bytes give a ProtocolError or a message, never anything else", () => {
+describe("malformed input", () => {
+  test("mutated, truncated and random bytes yield only a message or a ProtocolError", () => {
     fc.assert(
       fc.property(fc.integer(), (seed) => {
         const random = seededRandom(seed);
@@ -36,7 +36,7 @@ describe("bytes that lie", () => {
           const codec = codecs[below(random, codecs.length)]!;
           const { min, max } = codec.table.versions;
           const v = min + below(random, max - min + 1);
-          const bytes = spoil(encode(codec, sampleMessage(codec.table, v, random), v), random);
+          const bytes = mutate(encode(codec, sampleMessage(codec.table, v, random), v), random);
           try {
             decode(codec, bytes, v);
           } catch (error) {
@@ -48,7 +48,7 @@ describe("bytes that lie", () => {
     );
   });
 
-  test("a stated size takes no memory: a billion elements in ten bytes are refused", () => {
+  test("an array length of billions in ten bytes is rejected without allocation", () => {
     const counts = [
       Uint8Array.of(0x7f, 0xff, 0xff, 0xff, 0, 0, 0, 0, 0, 0),
       Uint8Array.of(0xff, 0xff, 0xff, 0xff, 0x07, 0, 0, 0, 0, 0),
@@ -92,7 +92,7 @@ function decode(codec: TestedCodec, bytes: Uint8Array, v: number): unknown {
   return plain(message);
 }
 
-/** Views become arrays of their own, so that toEqual compares contents. */
+/** Copies views to plain arrays, so that toEqual compares only contents. */
 function plain(value: unknown): unknown {
   if (value instanceof Uint8Array) return new Uint8Array(value);
   if (Array.isArray(value)) return value.map(plain);
@@ -101,7 +101,7 @@ function plain(value: unknown): unknown {
   return value;
 }
 
-function spoil(bytes: Uint8Array, random: { nextUint32(): number }): Uint8Array {
+function mutate(bytes: Uint8Array, random: { nextUint32(): number }): Uint8Array {
   const out = new Uint8Array(bytes);
   const kind = below(random, 4);
   if (kind === 0) return out.subarray(0, below(random, out.length + 1));

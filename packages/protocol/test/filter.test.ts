@@ -11,7 +11,7 @@ import {
   verifyBatchCrc,
 } from "../src/index.ts";
 
-/** Views of whatever kind, as plain arrays. */
+/** Converts byte views to plain arrays for comparison. */
 const plain = (records: readonly StoredRecord[]) =>
   records.map(({ key, value, headers, ...rest }) => ({
     ...rest,
@@ -30,35 +30,35 @@ const record = fc.record({
 });
 
 test.each(COMPRESSIONS)(
-  "what is left of a batch is as it was: offsets, times, keys, values, headers, sequence (%s)",
+  "retained records keep their offsets, timestamps, keys, values, headers and sequence (%s)",
   (compression) => {
     fc.assert(
       fc.property(
         fc.array(record, { minLength: 1, maxLength: 8 }),
         fc.infiniteStream(fc.boolean()),
         fc.option(fc.integer({ min: 0, max: 2 ** 42 })),
-        (records, fates, deleteHorizonMs) => {
+        (records, choices, deleteHorizonMs) => {
           const producer = { producerId: 9, producerEpoch: 1, baseSequence: 77 };
           const batch = buildBatch(records, { baseOffset: 1000, leaderEpoch: 3, compression, ...producer });
           const before = readRecords(batch);
-          const kept = before.flatMap((_, index) => (fates.next().value || index === 0 ? [index] : []));
+          const indexes = before.flatMap((_, index) => (choices.next().value || index === 0 ? [index] : []));
           const opened = recordFormat.open(batch);
           expect(opened.records.map(({ offset, key, hasValue }) => [offset, key && [...key], hasValue])).toEqual(
             before.map(({ offset, key, value }) => [offset, key && [...key], value !== null]),
           );
-          const after = opened.keep(kept, deleteHorizonMs);
-          expect(plain(readRecords(after))).toEqual(plain(kept.map((index) => before[index]!)));
+          const after = opened.keep(indexes, deleteHorizonMs);
+          expect(plain(readRecords(after))).toEqual(plain(indexes.map((index) => before[index]!)));
           expect(verifyBatchCrc(after)).toBe(true);
           const facts = recordFormat.facts(after);
-          expect(facts).toMatchObject({ ...producer, baseOffset: 1000, leaderEpoch: 3, recordCount: kept.length });
+          expect(facts).toMatchObject({ ...producer, baseOffset: 1000, leaderEpoch: 3, recordCount: indexes.length });
           expect(facts.lastOffset).toBe(recordFormat.facts(batch).lastOffset);
-          expect(facts.maxTimestampMs).toBe(Math.max(...kept.map((index) => records[index]!.timestampMs)));
+          expect(facts.maxTimestampMs).toBe(Math.max(...indexes.map((index) => records[index]!.timestampMs)));
           expect(facts.attributes & 7).toBe(COMPRESSIONS.indexOf(compression));
-          // KIP-534: the bit, and the horizon where the base timestamp stands.
+          // KIP-534: the attribute bit is set, and the base timestamp is the horizon.
           expect((facts.attributes & 0x40) !== 0).toBe(deleteHorizonMs !== null);
           if (deleteHorizonMs !== null) expect(facts.baseTimestampMs).toBe(deleteHorizonMs);
           const again = recordFormat.open(after).keep([0], null);
-          expect(plain(readRecords(again))).toEqual(plain([before[kept[0]!]!]));
+          expect(plain(readRecords(again))).toEqual(plain([before[indexes[0]!]!]));
           expect(recordFormat.facts(again).attributes).toBe(facts.attributes);
         },
       ),
@@ -79,7 +79,7 @@ test.each([
   expect(attributes & 0x40 ? baseTimestampMs : null).toBe(horizonMs);
 });
 
-test("a header alone keeps offsets, producer and sequence, as Kafka writes it", () => {
+test("an empty batch keeps its offsets, producer and sequence, as in Kafka", () => {
   const records: RecordToWrite[] = [1, 2].map((timestampMs) => ({ key: bytes("k"), value: null, timestampMs }));
   const batch = buildBatch(records, {
     baseOffset: 7,
@@ -105,7 +105,7 @@ test("a header alone keeps offsets, producer and sequence, as Kafka writes it", 
   expect(readRecords(empty)).toEqual([]);
 });
 
-test("bytes that are no records are refused as damage", () => {
+test("malformed records are rejected", () => {
   const batch = buildBatch([{ key: bytes("k"), value: bytes("v"), timestampMs: 1 }]);
   batch[61] = 0x7e;
   expect(() => recordFormat.open(batch)).toThrow(/malformed record/);

@@ -24,7 +24,7 @@ import {
 import { ProtocolError } from "../src/protocol-error.ts";
 import { numberTag, tagNumber } from "../src/tags.ts";
 
-/** Requests as other people's encoders write them (@platformatic/kafka 2.12.1, kafkajs 2.2.4), without the length in front. */
+/** Requests encoded by @platformatic/kafka 2.12.1 and kafkajs 2.2.4, without the length prefix. */
 const GOLDEN: [string, string, { apiKey: number; apiVersion: number }, object][] = [
   [
     "Metadata v12",
@@ -73,7 +73,7 @@ const GOLDEN: [string, string, { apiKey: number; apiVersion: number }, object][]
 ];
 
 describe("frames of other encoders", () => {
-  test.each(GOLDEN)("%s is understood and written back byte for byte", (_name, hex, numbers, body) => {
+  test.each(GOLDEN)("%s round-trips byte for byte", (_name, hex, numbers, body) => {
     const frame = Buffer.from(hex, "hex");
     const request = decodeRequest(frame);
     expect(request.header).toEqual({ ...numbers, correlationId: 7, clientId: "gold" });
@@ -83,16 +83,16 @@ describe("frames of other encoders", () => {
   });
 });
 
-test("librdkafka's question for all topics leaves three bytes after the message, which Kafka lets pass", () => {
-  // Length and bytes of librdkafka 2.15.1: four bytes for an array length that needs one. The rest reads as flags and no tags.
+test("the three trailing bytes of librdkafka's all-topics Metadata request are ignored, as in Kafka", () => {
+  // librdkafka 2.15.1 writes four bytes for an array length that needs one. The other three decode as flags and tags.
   const head = "0003000c00000002000772646b61666b6100";
   const { body } = decodeRequest(Buffer.from(`${head}00000000010000`, "hex"));
   expect(body).toMatchObject({ topics: null, allowAutoTopicCreation: false, includeTopicAuthorizedOperations: false });
 });
 
-describe("answers in pieces", () => {
+describe("multi-part responses", () => {
   test.each([0, 1, 4095, 4096, 100_000])(
-    "records of %i bytes go out from where they lie, or copied, as the same frame",
+    "records of %i bytes yield the same frame whether they are referenced or copied",
     (size) => {
       const records = new Uint8Array(new SharedArrayBuffer(size)).fill(7);
       for (const version of [4, 11, 12, 17]) {
@@ -109,7 +109,7 @@ describe("answers in pieces", () => {
         expect(Buffer.concat(parts).equals(encodeResponse(ApiKey.Fetch, version, 9, body))).toBe(true);
         expect(parts.filter((part) => part === records)).toHaveLength(size >= 4096 ? 2 : 0);
       }
-      // What is written next is one piece again.
+      // The next message is a single part again.
       const frame = encodeRequest(HEADER, newMetadataRequest({ topics: null }));
       expect(decodeRequest(frame.subarray(4)).header).toEqual(HEADER);
     },
@@ -119,7 +119,7 @@ describe("answers in pieces", () => {
 const HEADER = { apiKey: ApiKey.Metadata, apiVersion: 9, correlationId: 1, clientId: null };
 
 describe("headers", () => {
-  test("an ApiVersions answer has header v0 in every version", () => {
+  test("an ApiVersions response has header v0 in every version", () => {
     for (const version of [0, 3, 4]) {
       const frame = encodeResponse(
         ApiKey.ApiVersions,
@@ -128,7 +128,7 @@ describe("headers", () => {
         newApiVersionsResponse({ apiKeys: apiVersionRows(CLIENT_ADVERTISED) }),
       );
       expect(new DataView(frame.buffer, frame.byteOffset).getInt32(0)).toBe(frame.length - 4);
-      // Behind length and correlation id stands the error code at once: no tag section between.
+      // The error code directly follows the correlation id, without a tag section.
       expect([...frame.subarray(4, 10)]).toEqual([0, 0, 0, 9, 0, 0]);
       expect(decodeResponse(ApiKey.ApiVersions, version, frame.subarray(4)).body.apiKeys).toHaveLength(
         CLIENT_ADVERTISED.size,
@@ -136,7 +136,7 @@ describe("headers", () => {
     }
   });
 
-  test("an unknown ApiVersions version is answered in v0 with error 35 and its own range", () => {
+  test("an unknown ApiVersions version gets a v0 response with error 35 and the supported range", () => {
     const { body, correlationId } = decodeResponse(
       ApiKey.ApiVersions,
       0,
@@ -154,13 +154,13 @@ describe("headers", () => {
 });
 
 describe("versions", () => {
-  test("Produce 0 to 2 are advertised to clients and served to nobody", () => {
+  test("Produce 0 to 2 are advertised but not served", () => {
     expect(CLIENT_ADVERTISED.get(ApiKey.Produce)).toEqual({ min: 0, max: 13 });
     expect(isServed(CLIENT_ADVERTISED, ApiKey.Produce, 2)).toBe(false);
     expect(isServed(CLIENT_ADVERTISED, ApiKey.Produce, 3)).toBe(true);
   });
 
-  test("peers speak the newest, clients what is advertised, the gateway what the first release served", () => {
+  test("peers use the newest versions, clients the advertised ones, and the gateway those of the first release", () => {
     expect(newestVersion(PEER_ADVERTISED, ApiKey.Fetch)).toBe(18);
     expect(newestVersion(CLIENT_ADVERTISED, ApiKey.Metadata)).toBe(13);
     expect(newestVersion(GATEWAY_SPEAKS, ApiKey.Fetch)).toBe(12);
@@ -168,7 +168,7 @@ describe("versions", () => {
     expect(newestVersion(CLIENT_ADVERTISED, ApiKey.Vote)).toBeNull();
   });
 
-  test("a value that the version cannot carry is refused, an ignorable one is dropped", () => {
+  test("a field that the version lacks is an error, unless it is ignorable", () => {
     const header = { apiKey: ApiKey.Fetch, apiVersion: 4, correlationId: 1, clientId: null };
     const ignorable = newFetchRequest({ sessionId: 5, rackId: "r" });
     expect(decodeRequest(encodeRequest(header, ignorable).subarray(4)).body).toMatchObject({
@@ -195,14 +195,14 @@ describe("versions", () => {
   });
 });
 
-test("numbers beyond 2^53 in an int64 are an error; offsets and times that clients choose are as far away as can be", () => {
+test("an int64 beyond 2^53 is an error, but client-chosen offsets and timestamps are clamped", () => {
   const header = { apiKey: ApiKey.ListOffsets, apiVersion: 7, correlationId: 7, clientId: "gold" };
   const bytes = Buffer.from(GOLDEN[3]![1], "hex");
-  // Nanoseconds, as some producers give them.
+  // Some producers use nanoseconds.
   bytes.writeBigInt64BE(1_700_000_000_000_000_000n, bytes.indexOf(Buffer.from("fffffffffffffffe", "hex")));
   const { topics } = decodeRequest(bytes).body as ListOffsetsRequest;
   expect(topics[0]!.partitions[0]!.timestamp).toBe(Number.MAX_SAFE_INTEGER);
-  // `seek(Long.MAX_VALUE)` and what lies around the bounds.
+  // `seek(Long.MAX_VALUE)` and boundary values.
   const frame = Buffer.from(GOLDEN[2]![1], "hex");
   const offsetAt = frame.indexOf(Buffer.from("0000011f71fb04cb", "hex"));
   for (const [sent, read] of [
@@ -218,17 +218,17 @@ test("numbers beyond 2^53 in an int64 are an error; offsets and times that clien
     expect(fetched.topics[0]!.partitions[0]!.fetchOffset).toBe(read);
   }
   const init = newInitProducerIdRequest({ producerId: 2 ** 40, producerEpoch: 1 });
-  const asked = Buffer.from(
+  const encoded = Buffer.from(
     encodeRequest({ apiKey: ApiKey.InitProducerId, apiVersion: 3, correlationId: 1, clientId: null }, init).subarray(4),
   );
-  asked.writeBigInt64BE(2n ** 53n, asked.indexOf(Buffer.from("0000010000000000", "hex")));
-  expect(() => decodeRequest(asked)).toThrow(ProtocolError);
+  encoded.writeBigInt64BE(2n ** 53n, encoded.indexOf(Buffer.from("0000010000000000", "hex")));
+  expect(() => decodeRequest(encoded)).toThrow(ProtocolError);
   expect(() => encodeRequest(header, { replicaId: 2 ** 31, isolationLevel: 0, topics: [], timeoutMs: 0 })).toThrow(
     ProtocolError,
   );
 });
 
-test("a private tag travels with its struct, beside the known ones", () => {
+test("private tags round-trip alongside known tags", () => {
   const header = { apiKey: ApiKey.Fetch, apiVersion: 17, correlationId: 1, clientId: null };
   const sent = newFetchRequest({
     clusterId: "c",

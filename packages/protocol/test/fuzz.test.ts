@@ -19,8 +19,8 @@ import { sealBatch } from "../src/records/crc32c.ts";
 import { validateProduceBatch, type ProduceRules } from "../src/records/validate.ts";
 import { sampleMessage } from "./sample.ts";
 
-/** Runs; a ProtocolError is an answer, anything else that is thrown a bug. */
-function tame<T>(run: () => T): T | null {
+/** Returns null for a ProtocolError, which is expected. Any other exception is a bug. */
+function ignoreProtocolError<T>(run: () => T): T | null {
   try {
     return run();
   } catch (error) {
@@ -29,8 +29,8 @@ function tame<T>(run: () => T): T | null {
   }
 }
 
-/** What an attacker does to good bytes: some others, fewer, more, or a wild number somewhere. */
-const spoiling = fc.oneof(
+/** Mutations: change a byte, truncate, insert bytes, or write an extreme integer. */
+const mutation = fc.oneof(
   fc.record({ kind: fc.constant("flip" as const), at: fc.nat(), byte: fc.integer({ min: 0, max: 255 }) }),
   fc.record({ kind: fc.constant("cut" as const), at: fc.nat() }),
   fc.record({ kind: fc.constant("insert" as const), at: fc.nat(), bytes: fc.uint8Array({ maxLength: 12 }) }),
@@ -40,9 +40,9 @@ const spoiling = fc.oneof(
     value: fc.constantFrom(-1, -2, 0, 1, 0x7fff_ffff, -0x8000_0000, 0x0100_0000),
   }),
 );
-type Spoiling = typeof spoiling extends fc.Arbitrary<infer T> ? T : never;
+type Mutation = typeof mutation extends fc.Arbitrary<infer T> ? T : never;
 
-function spoil(bytes: Uint8Array, changes: readonly Spoiling[]): Uint8Array {
+function mutate(bytes: Uint8Array, changes: readonly Mutation[]): Uint8Array {
   let out = Buffer.from(bytes);
   for (const change of changes) {
     if (out.length === 0) return out;
@@ -57,7 +57,7 @@ function spoil(bytes: Uint8Array, changes: readonly Spoiling[]): Uint8Array {
 
 const anyRow = fc.constantFrom(...API_TABLE);
 
-/** A well-made request of some key and version, without its length. */
+/** A valid request of any key and version, without its length prefix. */
 const goodFrame = fc.tuple(anyRow, fc.nat(), fc.integer()).map(([row, pick, seed]) => {
   const apiVersion = row.min + (pick % (row.max - row.min + 1));
   const { request } = APIS.find((api) => api.key === row.key)!;
@@ -69,41 +69,41 @@ describe("request and response frames", () => {
   test("arbitrary bytes", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 400 }), (bytes) => {
-        tame(() => peekRequest(bytes));
-        tame(() => decodeRequest(bytes));
+        ignoreProtocolError(() => peekRequest(bytes));
+        ignoreProtocolError(() => decodeRequest(bytes));
       }),
       { numRuns: 2_000 },
     );
   });
 
-  test("arbitrary bytes behind a header of every key", () => {
+  test("arbitrary bytes after a header of every key", () => {
     fc.assert(
       fc.property(anyRow, fc.nat(), fc.uint8Array({ maxLength: 200 }), (row, pick, bytes) => {
         const apiVersion = row.min + (pick % (row.max - row.min + 1));
         const head = Buffer.alloc(8);
         head.writeInt16BE(row.key, 0);
         head.writeInt16BE(apiVersion, 2);
-        tame(() => decodeRequest(Buffer.concat([head, bytes])));
-        tame(() => decodeResponse(row.key, apiVersion, bytes));
+        ignoreProtocolError(() => decodeRequest(Buffer.concat([head, bytes])));
+        ignoreProtocolError(() => decodeResponse(row.key, apiVersion, bytes));
       }),
       { numRuns: 2_000 },
     );
   });
 
-  test("good frames, spoiled; what is still understood can be written again", () => {
+  test("mutated frames throw only ProtocolError when decoded and re-encoded", () => {
     fc.assert(
-      fc.property(goodFrame, fc.array(spoiling, { minLength: 1, maxLength: 4 }), (frame, changes) => {
-        const decoded = tame(() => decodeRequest(spoil(frame, changes)));
+      fc.property(goodFrame, fc.array(mutation, { minLength: 1, maxLength: 4 }), (frame, changes) => {
+        const decoded = ignoreProtocolError(() => decodeRequest(mutate(frame, changes)));
         if (!decoded) return;
-        // Dirty, but decoded: a record field of wild numbers may not fit back, yet nothing else may happen.
-        tame(() => encodeRequest(decoded.header, decoded.body));
+        // Extreme values may fail to encode, but only with a ProtocolError.
+        ignoreProtocolError(() => encodeRequest(decoded.header, decoded.body));
       }),
       { numRuns: 2_000 },
     );
   });
 
-  test("a frame of millions of tiny elements or tags is refused, and takes no memory for them", () => {
-    // Metadata v12, topics of an id, a null name and no tags: eighteen bytes each; and a struct with as many unknown tags.
+  test("a frame with over a million elements or tags is rejected without allocating them", () => {
+    // Metadata v12 with 18-byte topics (an id, a null name, no tags), and a header with as many unknown tags.
     const count = REQUEST_ELEMENTS_MAX + 1;
     const uvarint = (value: number) => {
       const out: number[] = [];
@@ -125,14 +125,14 @@ describe("request and response frames", () => {
     expect(process.memoryUsage().heapUsed - before.heapUsed).toBeLessThan(32 << 20);
   });
 
-  test("a varint of eleven bytes, a negative length and a count beyond the frame are told from each other and never read on", () => {
-    const behind = (...bytes: number[]) => Buffer.from([0, 3, 0, 12, 0, 0, 0, 1, 0xff, 0xff, 0, ...bytes]);
+  test("overlong varints, negative lengths and oversized counts have distinct errors", () => {
+    const withHeader = (...bytes: number[]) => Buffer.from([0, 3, 0, 12, 0, 0, 0, 1, 0xff, 0xff, 0, ...bytes]);
     for (const [wrong, reason] of [
-      [behind(...Array<number>(11).fill(0xff)), /is longer than 32 bits/],
-      [behind(0xff, 0xff, 0xff, 0xff, 0x0f), /an array of 4294967294 elements does not fit/],
-      [behind(0xff, 0xff, 0xff, 0xff, 0x7f), /is longer than 32 bits/],
-      [behind(2, ...Array<number>(16).fill(0), 0xff, 0xff, 0x03), /a string of 65534 bytes/],
-      [behind(1, 1, 1, 0xff, 0xff, 0xff, 0xff, 0x0f), /tagged fields do not fit/],
+      [withHeader(...Array<number>(11).fill(0xff)), /is longer than 32 bits/],
+      [withHeader(0xff, 0xff, 0xff, 0xff, 0x0f), /an array of 4294967294 elements does not fit/],
+      [withHeader(0xff, 0xff, 0xff, 0xff, 0x7f), /is longer than 32 bits/],
+      [withHeader(2, ...Array<number>(16).fill(0), 0xff, 0xff, 0x03), /a string of 65534 bytes/],
+      [withHeader(1, 1, 1, 0xff, 0xff, 0xff, 0xff, 0x0f), /tagged fields do not fit/],
       [Buffer.from([0, 3, 0, 1, 0, 0, 0, 1, 0xff, 0xff, 0, 0, 0, 1, 0xff, 0xfb]), /invalid string length -5/],
     ] as const) {
       expect(() => decodeRequest(wrong)).toThrow(ProtocolError);
@@ -140,7 +140,7 @@ describe("request and response frames", () => {
     }
   });
 
-  test("tags that nobody knows are passed over, also those that only responses have; a string that is no UTF-8 is still a string", () => {
+  test("unknown tags are accepted, and invalid UTF-8 is replaced", () => {
     // ApiVersions v3 with the response's tags 0 to 2 in its request.
     const name = Buffer.from([2, 0x61]);
     const tags = Buffer.from([3, 0, 1, 9, 1, 1, 9, 2, 1, 9]);
@@ -184,15 +184,15 @@ describe("record batches", () => {
     compression: fc.constantFrom("producer" as const, "zstd" as const, "snappy" as const, "uncompressed" as const),
   });
 
-  test("arbitrary bytes and spoiled batches, sealed with a right CRC or not: taken or refused, under every rule", () => {
+  test("validation never throws for arbitrary or mutated batches, with or without a valid CRC", () => {
     fc.assert(
       fc.property(
         fc.oneof(fc.uint8Array({ maxLength: 200 }), goodBatch),
-        fc.array(spoiling, { maxLength: 3 }),
+        fc.array(mutation, { maxLength: 3 }),
         anyRules,
         fc.boolean(),
         (bytes, changes, change, isSealed) => {
-          const batch = spoil(bytes, changes);
+          const batch = mutate(bytes, changes);
           if (isSealed && batch.length > 61) sealBatch(batch);
           const check = validateProduceBatch(batch, {
             ...rules,
@@ -200,10 +200,10 @@ describe("record batches", () => {
             timestampType: change.timestampType,
             compression: { type: change.compression },
           });
-          // What is taken can be stored and served: it is one batch, and has its facts.
+          // An accepted result is exactly one well-formed batch.
           if (check.ok) expect(splitBatches(check.bytes)).toMatchObject({ batches: { length: 1 }, error: null });
           splitBatches(batch);
-          tame(() => readControlBatch(batch));
+          ignoreProtocolError(() => readControlBatch(batch));
         },
       ),
       { numRuns: 1_500 },
@@ -213,7 +213,7 @@ describe("record batches", () => {
   test("arbitrary payloads of every codec: bytes within the cap, or a ProtocolError", () => {
     fc.assert(
       fc.property(fc.constantFrom(...COMPRESSIONS), fc.uint8Array({ maxLength: 300 }), (codec, payload) => {
-        const plain = tame(() => decompress(codec, payload, 10_000));
+        const plain = ignoreProtocolError(() => decompress(codec, payload, 10_000));
         if (plain && codec !== "none") expect(plain.length).toBeLessThanOrEqual(10_000);
       }),
       { numRuns: 2_000 },

@@ -2,7 +2,7 @@ import { Uuid } from "@vitrine/core";
 import { expect, test } from "vitest";
 import { groupMetadataHash, topicHash } from "../src/group-metadata-hash.ts";
 
-test("the hash over a group's topics is Kafka's: the numbers are those of Utils.computeTopicHash and computeGroupHash of 4.3.0", () => {
+test("topic and group hashes match Utils.computeTopicHash and computeGroupHash of Kafka 4.3.0", () => {
   const orders = topicHash({ id: Uuid("AAECAwQFBgcICQoLDA0ODw"), name: "orders", racks: [["b", "a"], ["a"], []] });
   const racks = Array.from({ length: 300 }, (_, partition) => [`rack-${partition % 3}`]);
   const other = topicHash({ id: Uuid("_____wECAwQFBgcICQoLDA"), name: "Zürich", racks });

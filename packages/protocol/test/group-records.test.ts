@@ -39,7 +39,7 @@ function consumerVectors(): readonly [string, GroupRecord, string, string | null
   const groupId = "my-group";
   const ofMember = { groupId, memberId: "m-1" };
   const topicId = uuidFromBytes(Uint8Array.from({ length: 16 }, (_, i) => i));
-  const said = {
+  const metadata = {
     instanceId: "i-1",
     rackId: null,
     clientId: "client",
@@ -57,22 +57,17 @@ function consumerVectors(): readonly [string, GroupRecord, string, string | null
   return [
     [
       "a member of a consumer group",
-      { type: "ConsumerGroupMemberMetadata", key: ofMember, value: said, version },
+      { type: "ConsumerGroupMemberMetadata", key: ofMember, value: metadata, version },
       memberKey,
       "000004692d310007636c69656e740b2f3132372e302e302e31030662696c6c73076f7264657273010000ea600672616e676501000100",
     ],
     [
       "a member of the classic protocol in a consumer group",
-      { type: "ConsumerGroupMemberMetadata", key: ofMember, value: { ...said, classicMemberMetadata }, version },
+      { type: "ConsumerGroupMemberMetadata", key: ofMember, value: { ...metadata, classicMemberMetadata }, version },
       memberKey,
       "000004692d310007636c69656e740b2f3132372e302e302e31030662696c6c73076f7264657273010000ea600672616e6765010012010000afc8020672616e6765040001020000",
     ],
-    [
-      "a member that is gone",
-      { type: "ConsumerGroupMemberMetadata", key: ofMember, value: null, version },
-      memberKey,
-      null,
-    ],
+    ["a deleted member", { type: "ConsumerGroupMemberMetadata", key: ofMember, value: null, version }, memberKey, null],
     [
       "the epoch of a consumer group, with a hash of its topics that takes all 64 bits",
       {
@@ -85,13 +80,13 @@ function consumerVectors(): readonly [string, GroupRecord, string, string | null
       "00000000000701000891344081012dbaeb",
     ],
     [
-      "partition metadata of before Kafka 4.1, deleted",
+      "partition metadata from before Kafka 4.1, deleted",
       { type: "ConsumerGroupPartitionMetadata", key: { groupId }, value: null, version },
       "000400086d792d67726f7570",
       null,
     ],
     [
-      "what a member is to have",
+      "a target assignment",
       {
         type: "ConsumerGroupTargetAssignmentMember",
         key: ofMember,
@@ -113,7 +108,7 @@ function consumerVectors(): readonly [string, GroupRecord, string, string | null
       "0000000000070100080000018bcfe56800",
     ],
     [
-      "what a member has, and what it is to give up",
+      "a current assignment with pending revocations",
       {
         type: "ConsumerGroupCurrentMemberAssignment",
         key: ofMember,
@@ -156,7 +151,7 @@ const VECTORS: readonly [string, GroupRecord, string, string | null][] = [
     "00030000011f71fb04cb000000050005c3a974c3a90000018bcfe56800",
   ],
   [
-    "an offset with a time of its own, version 1",
+    "an offset with an expiry time, version 1",
     { type: "OffsetCommit", key, value: { ...offset, expireTimestamp: TIME_MS + 60_000 }, version: 1 },
     OFFSET_KEY,
     "0001000000000000002a00000000018bcfe568000000018bcfe65260",
@@ -220,7 +215,7 @@ describe("records of __consumer_offsets are Kafka's, byte for byte", () => {
     expect(decodeGroupRecord(unhex(keyHex), valueHex === null ? null : unhex(valueHex))).toEqual(record);
   });
 
-  test("offsets of old versions are read, also under the key of before 0.8.2", () => {
+  test("old offset versions are decoded, including the key from before 0.8.2", () => {
     const legacy = decodeGroupRecord(
       unhex("000000086d792d67726f757000066f726465727300000007"),
       unhex("0000000000000000002a00016d0000018bcfe56800"),
@@ -228,7 +223,7 @@ describe("records of __consumer_offsets are Kafka's, byte for byte", () => {
     expect(legacy).toEqual({ type: "OffsetCommit", key, value: { ...offset, metadata: "m" }, version: 0 });
   });
 
-  test("types of other protocols are passed over; broken bytes and unknown versions are told", () => {
+  test("unknown record types are skipped; malformed bytes and unknown versions throw", () => {
     expect(decodeGroupRecord(unhex("001100086d792d67726f7570"), unhex("000000000001"))).toBeNull();
     expect(() => decodeGroupRecord(unhex("0001"), null)).toThrow(ProtocolError);
     expect(() => decodeGroupRecord(unhex(GROUP_KEY), unhex("0009"))).toThrow("no version 9");

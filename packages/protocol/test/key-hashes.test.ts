@@ -13,7 +13,7 @@ const hashesOf = (batch: Uint8Array) => {
 };
 
 test.each(["none", "gzip", "zstd", "lz4", "snappy"] as const)(
-  "keys are known by the text that people see: %s",
+  "keys are hashed by their unquoted text: %s",
   (compression) => {
     const keys = ["a", null, '"a"', "", '"', '"caf\\u00e9"', '{"a":1}', "x".repeat(300)];
     const records = keys.map((key, at) => ({
@@ -27,22 +27,22 @@ test.each(["none", "gzip", "zstd", "lz4", "snappy"] as const)(
   },
 );
 
-test("a part of the bytes has the hash of its own", () => {
+test("hashing a range equals hashing its slice", () => {
   const bytes = Buffer.from("xxabcdefgxx");
   for (let until = 2; until < 9; until++) expect(murmur2(bytes, 2, until)).toBe(murmur2(bytes.subarray(2, until)));
 });
 
-test("control records have no key that anybody looks for, and what holds no records says so", () => {
+test("control records have no key hashes, and malformed records throw", () => {
   expect(hashesOf(buildControlBatch([{ type: "COMMIT", coordinatorEpoch: 0 }], 1))).toEqual([]);
   const batch = buildBatch([{ key: Buffer.from("a"), value: null, timestampMs: 1 }]);
   batch[61] = 0x7e;
   expect(() => hashesOf(batch)).toThrow(ProtocolError);
 });
 
-test("question and answer of a search for a key cross in a tag", () => {
-  const question = { hash: 0xffff_ffff, from: 5, upTo: 2 ** 40, order: "newest" } as const;
-  expect(keyQuestionOf({ unknownTags: [keyQuestionTag(question)] })).toEqual(question);
-  const answer = { spans: [{ from: 7, upTo: 2 ** 40 }], reached: 6, indexed: 3 };
-  expect(keyAnswerOf({ unknownTags: [keyAnswerTag(answer)] })).toEqual(answer);
+test("a key search query and its result round-trip through tags", () => {
+  const query = { hash: 0xffff_ffff, from: 5, upTo: 2 ** 40, order: "newest" } as const;
+  expect(keyQuestionOf({ unknownTags: [keyQuestionTag(query)] })).toEqual(query);
+  const result = { spans: [{ from: 7, upTo: 2 ** 40 }], reached: 6, indexed: 3 };
+  expect(keyAnswerOf({ unknownTags: [keyAnswerTag(result)] })).toEqual(result);
   expect([keyQuestionOf({}), keyAnswerOf({})]).toEqual([null, null]);
 });

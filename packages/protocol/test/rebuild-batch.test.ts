@@ -17,7 +17,7 @@ import { validateProduceBatch, type ProduceRules } from "../src/records/validate
 
 const text = (value: string) => new TextEncoder().encode(value);
 const hex = (bytes: Uint8Array | null) => bytes && Buffer.from(bytes).toString("hex");
-/** The records of a batch, whatever kind of view their bytes are. */
+/** A batch's records with their bytes in hex, for comparison. */
 const plainRecords = (batch: Uint8Array) =>
   readRecords(batch).map(({ key, value, headers, ...rest }) => ({
     ...rest,
@@ -55,7 +55,7 @@ describe("a batch in the topic's own codec", () => {
   const pairs = COMPRESSIONS.flatMap((from) => COMPRESSIONS.map((to): [Compression, Compression] => [from, to]));
 
   test.each(pairs)(
-    "from %s to %s: the same records, offsets, times, producer and sequence, with a right CRC",
+    "from %s to %s preserves records, offsets, timestamps, producer and sequence, with a valid CRC",
     (from, to) => {
       const options = { producerId: 9, producerEpoch: 2, baseSequence: 77, baseOffset: 500, leaderEpoch: 3 };
       const before = buildBatch(records, { ...options, compression: from });
@@ -72,24 +72,24 @@ describe("a batch in the topic's own codec", () => {
     },
   );
 
-  test("a level changes how tightly gzip and zstd pack", () => {
+  test("the level affects the output size of gzip and zstd", () => {
     for (const codec of ["gzip", "zstd"] as const) {
       const at = (level: number) => recompressed(buildBatch(records), codec, level).length;
       expect(at(9)).toBeLessThan(at(1));
     }
   });
 
-  test("a payload that is not what the batch states gets no fresh CRC", () => {
-    const lying = buildBatch(records, { compression: "gzip" });
-    const view = new DataView(lying.buffer, lying.byteOffset);
+  test("a payload that contradicts its header is rejected, not recompressed", () => {
+    const inconsistent = buildBatch(records, { compression: "gzip" });
+    const view = new DataView(inconsistent.buffer, inconsistent.byteOffset);
     view.setInt32(BATCH_AT.recordCount, 19);
     view.setInt32(BATCH_AT.lastOffsetDelta, 18);
-    sealBatch(lying);
-    const check = validateProduceBatch(lying, { ...rules, compression: { type: "zstd" } });
+    sealBatch(inconsistent);
+    const check = validateProduceBatch(inconsistent, { ...rules, compression: { type: "zstd" } });
     expect(check).toMatchObject({ ok: false, error: "INVALID_RECORD" });
   });
 
-  test("the producer's own bytes pass untouched where the topic keeps them or wants that codec; else the count says what was decoded", () => {
+  test("a batch is rewritten only if the topic requires another codec", () => {
     const sent = buildBatch(records, { compression: "lz4" });
     for (const type of ["producer", "lz4"] as const) {
       const check = validateProduceBatch(sent, { ...rules, compression: { type } });
@@ -101,7 +101,7 @@ describe("a batch in the topic's own codec", () => {
     if (plain.ok) expect(codecOf(plain.bytes)).toBe("none");
   });
 
-  test("LogAppendTime and a codec go together, and the client's bytes stay as they are", () => {
+  test("LogAppendTime combines with recompression, without modifying the request", () => {
     const sent = buildBatch(records, { compression: "gzip" });
     const copy = new Uint8Array(sent);
     const check = validateProduceBatch(sent, {
@@ -118,7 +118,7 @@ describe("a batch in the topic's own codec", () => {
     expect(sent).toEqual(copy);
   });
 
-  test("what becomes too large in the topic's codec is MESSAGE_TOO_LARGE", () => {
+  test("a batch that is too large after recompression is MESSAGE_TOO_LARGE", () => {
     const sent = buildBatch(records, { compression: "zstd" });
     const check = validateProduceBatch(sent, {
       ...rules,
@@ -130,9 +130,9 @@ describe("a batch in the topic's own codec", () => {
   });
 });
 
-describe("bombs", () => {
+describe("decompression bombs", () => {
   test.each(COMPRESSIONS.filter((name) => name !== "none"))(
-    "a %s bomb is MESSAGE_TOO_LARGE, and costs no memory for what it would be",
+    "a %s bomb is MESSAGE_TOO_LARGE, with bounded memory use",
     (compression) => {
       const sent = rebuildBatch(buildBatch(records), new Uint8Array(MAX_DECOMPRESSED_BYTES + 1), compression);
       sealBatch(sent);
@@ -147,8 +147,8 @@ describe("bombs", () => {
   );
 });
 
-describe("records at fault are named one by one", () => {
-  test("B63 too new, too old", () => {
+describe("invalid records are reported individually", () => {
+  test("B63 timestamps that are too new or too old", () => {
     const mixed = [NOW_MS, NOW_MS + 7_200_000, 1_000, NOW_MS + 1].map((timestampMs) => ({
       key: null,
       value: text("x"),
@@ -160,11 +160,11 @@ describe("records at fault are named one by one", () => {
       ...rules,
       timestampBeforeMaxMs: 60_000,
     });
-    // The header knows only the first and the newest time: this needs the records.
+    // The header has only the base and max timestamps, so this requires checking the records.
     expect(bounded).toMatchObject({ ok: false, error: "INVALID_TIMESTAMP", recordErrors: [{ batchIndex: 1 }] });
   });
 
-  test("B63 a batch without any key names at most a thousand, and says how many there are", () => {
+  test("B63 at most 1,000 records without keys are listed, with the total count", () => {
     const keyless = Array.from({ length: 3_000 }, () => ({ key: null, value: null, timestampMs: NOW_MS }));
     const check = validateProduceBatch(buildBatch(keyless), { ...rules, compacted: true });
     if (check.ok) throw new Error("it was taken");

@@ -43,7 +43,7 @@ describe("murmur2", () => {
     ["a-little-bit-longer-string", -1486304829, 2],
     ["lkjh234lh9fiuh90y23oiuhsafujhadof229phr9h19h89h8", -58897971, 2],
     ["abc", 479470107, 0],
-  ])("%j hashes as in Java, and goes to its partition of three", (key, hash, partition) => {
+  ])("%j has the Java client's hash and partition", (key, hash, partition) => {
     expect(murmur2(text(key))).toBe(hash);
     expect(partitionOfKey(text(key), 3)).toBe(partition);
   });
@@ -55,7 +55,7 @@ describe("murmur2", () => {
 });
 
 describe("batches", () => {
-  test.each(COMPRESSIONS)("records come back as they went (%s)", (compression) => {
+  test.each(COMPRESSIONS)("records round-trip (%s)", (compression) => {
     fc.assert(
       fc.property(fc.array(record, { minLength: 1, maxLength: 8 }), fc.nat(), (records, baseOffset) => {
         const batch = buildBatch(records, { compression, baseOffset, leaderEpoch: 7 });
@@ -82,7 +82,7 @@ describe("batches", () => {
     expect(readBatchFacts(batch)).toMatchObject({ baseOffset: 2 ** 40 + 3, lastOffset: 2 ** 40 + 3, leaderEpoch: 9 });
   });
 
-  test("several batches are split, and a last one that is cut off is left out", () => {
+  test("batches are split, and a truncated last batch is omitted", () => {
     const one = buildBatch([{ key: null, value: text("a"), timestampMs: 1 }]);
     const two = buildBatch([{ key: null, value: text("b"), timestampMs: 1 }], { baseOffset: 1 });
     const both = Buffer.concat([one, two]);
@@ -91,7 +91,7 @@ describe("batches", () => {
       expect(splitBatches(both.subarray(0, end))).toMatchObject({ batches: { length: 1 }, error: null });
   });
 
-  test("random bytes are an error value or facts, and reading records throws only ProtocolError", () => {
+  test("random bytes yield a header or an error value, and reading records throws only ProtocolError", () => {
     fc.assert(
       fc.property(fc.integer(), (seed) => {
         const random = seededRandom(seed);
@@ -125,7 +125,7 @@ describe("batches", () => {
 describe("compression", () => {
   const zeros = new Uint8Array(300_000);
 
-  test.each(COMPRESSIONS)("%s round trip, also of nothing", (name) => {
+  test.each(COMPRESSIONS)("%s round-trips, including empty input", (name) => {
     for (const plain of [zeros, new Uint8Array(0), text("short")])
       expect(new Uint8Array(decompress(name, compress(name, plain)))).toEqual(plain);
   });
@@ -142,7 +142,7 @@ describe("compression", () => {
     expect(Buffer.from(decompress("snappy", raw)).toString()).toBe("hello");
   });
 
-  test.each(COMPRESSIONS.filter((name) => name !== "none"))("%s: damage is CORRUPT_MESSAGE", (name) => {
+  test.each(COMPRESSIONS.filter((name) => name !== "none"))("%s: corrupt input is CORRUPT_MESSAGE", (name) => {
     expect(() => decompress(name, Uint8Array.of(1, 2, 3, 4, 5, 6, 7, 8, 9))).toThrow(ProtocolError);
   });
 });
@@ -168,7 +168,7 @@ describe("what a broker checks before it appends", () => {
     return batch;
   };
 
-  test("a good batch passes with its facts", () => {
+  test("a valid batch is accepted with its parsed header", () => {
     expect(validateProduceBatch(buildBatch(records), rules)).toMatchObject({ ok: true, facts: { recordCount: 2 } });
   });
 
@@ -207,11 +207,11 @@ describe("what a broker checks before it appends", () => {
     );
   });
 
-  test("one flipped bit anywhere behind the CRC is CORRUPT_MESSAGE", () => {
+  test("a flipped bit anywhere after the CRC is rejected", () => {
     for (let at = BATCH_AT.attributes + 2; at < buildBatch(records).length; at++) {
       const batch = buildBatch(records);
       batch[at]! ^= 1;
-      // Offsets, timestamps and sequences out of range are found first; the batch is refused either way.
+      // An out-of-range header field may be detected before the CRC mismatch.
       expect(validateProduceBatch(batch, rules).ok, `byte ${at}`).toBe(false);
     }
   });
@@ -223,7 +223,7 @@ describe("what a broker checks before it appends", () => {
     });
   });
 
-  test("under LogAppendTime the batch gets the broker's time, whatever the client's was; the client's bytes stay as they are", () => {
+  test("LogAppendTime replaces the client's timestamp without modifying the request", () => {
     const sent = buildBatch([{ key: null, value: text("x"), timestampMs: 5 }]);
     const check = validateProduceBatch(sent, { ...rules, timestampType: "LogAppendTime" });
     expect(check).toMatchObject({ ok: true, facts: { maxTimestampMs: now } });
@@ -231,14 +231,14 @@ describe("what a broker checks before it appends", () => {
     expect(readRecords(sent)[0]!.timestampMs).toBe(5);
   });
 
-  test("1970 is a legal time, and no timestamp at all is too", () => {
+  test("timestamps 0 and -1 are valid", () => {
     for (const timestampMs of [0, -1])
       expect(validateProduceBatch(buildBatch([{ key: null, value: null, timestampMs }]), rules).ok).toBe(true);
   });
 });
 
-describe("records of the cluster itself", () => {
-  test("metadata records travel in Kafka's framing", () => {
+describe("internal records", () => {
+  test("metadata records use Kafka's framing", () => {
     const records = [
       metadataRecord("TopicRecord", { name: "orders" }),
       metadataRecord(

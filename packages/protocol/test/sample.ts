@@ -4,7 +4,7 @@ import { defaultOf, structOf } from "../generate/shape.ts";
 import { ZERO_UUID } from "@vitrine/core";
 import { isBig } from "../generate/shape.ts";
 
-/** Makes random messages from the tables, so that the generated code is tested against something it was not generated from. */
+/** Builds random messages directly from the tables, independently of the generated code. */
 
 const has = (range: VersionRange | null, v: number) => range !== null && v >= range.min && v <= range.max;
 
@@ -25,7 +25,7 @@ function sampleStruct(
     out[field.name] = has(field.versions, v)
       ? sampleField(message, field, v, random, depth)
       : defaultValue(message, field);
-  // One struct in eight carries a tag nobody knows.
+  // One struct in eight has an unknown tag.
   if (v >= message.flexibleSince && below(random, 8) === 0)
     out["unknownTags"] = [{ tag: 10_000 + below(random, 5), data: sampleBytes(random, 200) }];
   return out;
@@ -77,10 +77,10 @@ function sampleValue(message: MessageTable, field: FieldTable, v: number, random
   }
 }
 
-/** One number in eight is the least or the greatest there is: what is added to it later no longer fits. */
-function edge(random: Random, least: number, greatest: number): number | null {
+/** One number in eight is the minimum or maximum, to provoke overflows. */
+function edge(random: Random, min: number, max: number): number | null {
   const pick = below(random, 16);
-  return pick === 0 ? least : pick === 1 ? greatest : null;
+  return pick === 0 ? min : pick === 1 ? max : null;
 }
 
 function sampleString(random: Random): string {
@@ -92,7 +92,7 @@ function sampleBytes(random: Random, end: number, length = below(random, end)): 
   return Uint8Array.from({ length }, () => random.nextUint32() & 255);
 }
 
-/** The default as a value: the expression of the generator, evaluated. */
+/** Evaluates the generator's default expression. */
 function defaultValue(message: MessageTable, field: FieldTable): unknown {
   if (field.default !== "null" && !field.isArray && !isPrimitive(field.type)) {
     const struct = structOf(message, field.type);

@@ -30,7 +30,7 @@ const plain = buildBatch(records).subarray(BATCH_HEADER_BYTES);
 const half = plain.length >> 1;
 const halves = [plain.subarray(0, half), plain.subarray(half)];
 
-/** The batch with that payload, as it is. */
+/** A batch with this exact payload. */
 function batchOf(codec: Compression, payload: Uint8Array): Uint8Array {
   const batch = Buffer.concat([buildBatch(records).subarray(0, BATCH_HEADER_BYTES), payload]);
   batch.writeInt32BE(batch.length - BATCH_AT.leaderEpoch, BATCH_AT.batchLength);
@@ -39,7 +39,7 @@ function batchOf(codec: Compression, payload: Uint8Array): Uint8Array {
   return batch;
 }
 
-/** A frame that zstd's decoders pass over. */
+/** A skippable zstd frame. */
 const SKIPPABLE = Buffer.from([0x50, 0x2a, 0x4d, 0x18, 3, 0, 0, 0, 1, 2, 3]);
 
 describe("valid streams in several pieces", () => {
@@ -54,7 +54,7 @@ describe("valid streams in several pieces", () => {
     expect(readRecords(batch).map(({ value }) => value![0])).toEqual(records.map((_, index) => index));
   });
 
-  test("zstd frames share one bound, and there are not any number of them", () => {
+  test("concatenated zstd frames share the size limit, and their number is bounded", () => {
     const zeros = zstdCompressSync(new Uint8Array(1_000));
     const three = Buffer.concat([zeros, zeros, zeros]);
     expect(decompress("zstd", three, 3_000)).toHaveLength(3_000);
@@ -67,7 +67,7 @@ describe("valid streams in several pieces", () => {
   });
 });
 
-/** Blocks of the frame may refer to those before them, says its header now; one checksum of that is right. */
+/** Marks the frame's blocks as linked, and finds the header checksum by brute force. */
 function linked(frame: Uint8Array): Uint8Array {
   const out = Buffer.from(frame);
   out[4]! &= ~0x20;
@@ -83,8 +83,8 @@ function linked(frame: Uint8Array): Uint8Array {
   throw new Error("no checksum is right");
 }
 
-describe("what Kafka's own clients could not read is refused", () => {
-  test("B61 linked blocks of lz4; where they are stored already they are read", () => {
+describe("payloads that Kafka's clients cannot read are rejected", () => {
+  test("B61 linked lz4 blocks are rejected on produce, but stored ones are readable", () => {
     const batch = batchOf("lz4", linked(compress("lz4", plain)));
     expect(validateProduceBatch(batch, rules)).toMatchObject({
       ok: false,

@@ -5,7 +5,7 @@ import { generate } from "../generate.ts";
 
 const here = import.meta.dirname;
 
-test("the generated files are what the tables say: run `node packages/protocol/generate.ts`", () => {
+test("the generated files match the tables: run `node packages/protocol/generate.ts`", () => {
   const folder = join(here, "../src/gen");
   const files = generate();
   expect(readdirSync(folder).sort()).toEqual([...files.keys()].sort());

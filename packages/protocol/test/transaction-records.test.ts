@@ -84,7 +84,7 @@ describe("records of __transaction_state are Kafka's, byte for byte", () => {
     expect(decodeTransactionRecord(unhex(KEY), valueHex === null ? null : unhex(valueHex))).toEqual(expected);
   });
 
-  test("types and versions of other programs are passed over; broken bytes are told", () => {
+  test("unknown types and versions are skipped, and malformed bytes throw", () => {
     expect(decodeTransactionRecord(unhex("000100086d792d67726f7570"), null)).toBeNull();
     expect(decodeTransactionRecord(unhex(KEY), unhex("0009"))).toBeNull();
     expect(() => decodeTransactionRecord(unhex("0000"), null)).toThrow(ProtocolError);

@@ -25,15 +25,15 @@ const rules: ProduceRules = {
   compacted: false,
 };
 
-/** A record as the bytes have it, right or not. */
+/** The raw fields of a record, which may be invalid. */
 interface RawRecord {
   readonly timestampDelta: number;
   readonly offsetDelta: number;
   readonly key: string | null;
   readonly value: string | null;
   readonly headers: readonly (readonly [name: string, value: string | null])[];
-  /** Added to the size that it states. */
-  readonly lie: number;
+  /** Added to the record's length field. */
+  readonly lengthError: number;
 }
 
 const raw = (change: Partial<RawRecord> = {}): RawRecord => ({
@@ -42,7 +42,7 @@ const raw = (change: Partial<RawRecord> = {}): RawRecord => ({
   key: null,
   value: "v",
   headers: [],
-  lie: 0,
+  lengthError: 0,
   ...change,
 });
 const numbered = (records: readonly RawRecord[]) => records.map((record, offsetDelta) => ({ ...record, offsetDelta }));
@@ -67,7 +67,7 @@ function bytesOf(records: readonly RawRecord[]): Uint8Array {
         field(body, value);
       }
       const size = new Writer();
-      size.varint(body.at + record.lie);
+      size.varint(body.at + record.lengthError);
       return Buffer.concat([size.finish(), body.finish()]);
     }),
   );
@@ -82,7 +82,7 @@ interface Claims {
   readonly baseOffset?: number;
 }
 
-/** A batch of these records whose header claims what it is told to claim; its CRC is right. */
+/** A batch of these records with the header values in `claims` and a valid CRC. */
 function batchOf(records: readonly RawRecord[] | Uint8Array, codec: Compression = "none", claims: Claims = {}) {
   const payload = records instanceof Uint8Array ? records : bytesOf(records);
   const count = claims.recordCount ?? (records instanceof Uint8Array ? 1 : records.length);
@@ -101,7 +101,7 @@ function batchOf(records: readonly RawRecord[] | Uint8Array, codec: Compression 
   return batch;
 }
 
-/** The same payload bytes where a codec would pack them, as they are. */
+/** A batch that declares `codec` and has this exact payload. */
 function compressedBytes(codec: Compression, payload: Uint8Array): Uint8Array {
   const batch = batchOf([raw()]);
   const out = Buffer.concat([batch.subarray(0, BATCH_HEADER_BYTES), payload]);
@@ -111,7 +111,7 @@ function compressedBytes(codec: Compression, payload: Uint8Array): Uint8Array {
   return out;
 }
 
-function taken(batch: Uint8Array, change: Partial<ProduceRules> = {}) {
+function accepted(batch: Uint8Array, change: Partial<ProduceRules> = {}) {
   const check = validateProduceBatch(batch, { ...rules, ...change });
   if (!check.ok) throw new Error(`refused: ${check.error}: ${check.message}`);
   expect(verifyBatchCrc(check.bytes)).toBe(true);
@@ -122,26 +122,26 @@ const three = ["one", "two", "three"].map((value) => raw({ value }));
 const text = (bytes: Uint8Array | null) => (bytes === null ? null : Buffer.from(bytes).toString());
 
 describe.each(COMPRESSIONS)("a batch in %s", (codec) => {
-  test("B62 a greatest timestamp that the header does not state is found (Sarama before 1.45.1 leaves it at -1)", () => {
+  test("B62 a wrong max timestamp in the header is repaired (Sarama before 1.45.1 leaves it at -1)", () => {
     const records = numbered([raw({ timestampDelta: 7 }), raw({ timestampDelta: 90 }), raw({ timestampDelta: -40 })]);
     for (const maxTimestampMs of [-1, NOW_MS, NOW_MS + 10 * HOUR_MS]) {
       const sent = batchOf(records, codec, { maxTimestampMs });
       const copy = new Uint8Array(sent);
-      const { bytes, facts } = taken(sent);
+      const { bytes, facts } = accepted(sent);
       expect(facts.maxTimestampMs).toBe(NOW_MS + 90);
       expect(readRecords(bytes).map(({ timestampMs }) => timestampMs - NOW_MS)).toEqual([7, 90, -40]);
       expect(sent).toEqual(copy);
     }
   });
 
-  test("B62 offsets that are all 0 are counted anew; time, keys, headers, producer and sequence stay (Kayrock, old Sarama)", () => {
+  test("B62 offset deltas that are all 0 are renumbered, and other fields are preserved (Kayrock, old Sarama)", () => {
     const records = three.map((record, i) => ({
       ...record,
       key: i === 1 ? null : `key ${i}`,
       headers: i === 2 ? ([["trace", "x"]] as const) : [],
       timestampDelta: 100 * i,
     }));
-    const { bytes, facts, decodedRecords } = taken(batchOf(records, codec, { producerId: 9 }));
+    const { bytes, facts, decodedRecords } = accepted(batchOf(records, codec, { producerId: 9 }));
     const read = readRecords(bytes);
     expect(read.map(({ offset }) => offset)).toEqual([0, 1, 2]);
     expect(read.map(({ key }) => text(key))).toEqual(["key 0", null, "key 2"]);
@@ -153,13 +153,13 @@ describe.each(COMPRESSIONS)("a batch in %s", (codec) => {
     expect(decodedRecords).toBe(3);
   });
 
-  test("B62 a right batch passes as the very bytes that were sent", () => {
+  test("B62 a valid batch is accepted without copying", () => {
     const sent = batchOf(numbered(three), codec);
-    expect(taken(sent)).toMatchObject({ decodedRecords: 0 });
-    expect(taken(sent).bytes).toBe(sent);
+    expect(accepted(sent)).toMatchObject({ decodedRecords: 0 });
+    expect(accepted(sent).bytes).toBe(sent);
   });
 
-  test("B88 the schemas that its records name are told with the check, each with the first record that names it", () => {
+  test("B88 the result lists each schema id with the first record that references it", () => {
     const framed = (id: number) => `\0\0\0\0${String.fromCodePoint(id)}x`;
     const records = numbered([
       raw({ value: framed(7), headers: [["trace", "x"]] }),
@@ -184,15 +184,15 @@ describe.each(COMPRESSIONS)("a batch in %s", (codec) => {
     expect(schemaIdsOf(false)).toEqual({ keys: new Map(), values, problems: [plain(4, "value")] });
     const keys = new Map([[9, 1]]);
     expect(schemaIdsOf(true)).toEqual({ keys, values, problems: [plain(2, "key"), plain(4, "value")] });
-    expect(taken(batchOf(records, codec))).not.toHaveProperty("schemaIds");
+    expect(accepted(batchOf(records, codec))).not.toHaveProperty("schemaIds");
   });
 
   test.each<[string, readonly RawRecord[] | Uint8Array, Claims]>([
     ["fewer records than stated", numbered(three), { recordCount: 4 }],
     ["more records than stated", numbered(three), { recordCount: 2 }],
     ["a byte behind the last record", Buffer.concat([bytesOf([raw()]), Uint8Array.of(0)]), {}],
-    ["a record that states a byte too much", [raw({ lie: 1 }), raw({ offsetDelta: 1, lie: -1 })], {}],
-    ["a record that states a byte too little", [raw({ lie: -1 })], {}],
+    ["a record that states a byte too much", [raw({ lengthError: 1 }), raw({ offsetDelta: 1, lengthError: -1 })], {}],
+    ["a record that states a byte too little", [raw({ lengthError: -1 })], {}],
     ["a record that states a negative size", Uint8Array.of(37, 0, 0, 0, 1, 24, ...Buffer.from("twelve bytes"), 0), {}],
     ["a record of nothing", Uint8Array.of(0), {}],
     ["a record that ends within a number", Uint8Array.of(14, 0, 0, 0, 1, 0x80, 0x80, 0x80), {}],
@@ -207,30 +207,30 @@ describe.each(COMPRESSIONS)("a batch in %s", (codec) => {
     });
   });
 
-  test("B61 a base offset is the broker's to give", () => {
+  test("B61 a nonzero base offset is rejected", () => {
     const check = validateProduceBatch(batchOf(numbered(three), codec, { baseOffset: 5 }), rules);
     expect(check).toMatchObject({ ok: false, error: "INVALID_RECORD" });
   });
 
-  test("B62 LogAppendTime: the flag is a claim where records keep their own time, and refused where the broker gives it", () => {
+  test("B62 a client's LogAppendTime flag is cleared on a CreateTime topic, and rejected on a LogAppendTime topic", () => {
     const sent = batchOf(numbered(three), codec, { attributes: ATTRIBUTE.logAppendTime, maxTimestampMs: 5 });
-    expect(taken(sent).facts).toMatchObject({ maxTimestampMs: NOW_MS, attributes: COMPRESSIONS.indexOf(codec) });
+    expect(accepted(sent).facts).toMatchObject({ maxTimestampMs: NOW_MS, attributes: COMPRESSIONS.indexOf(codec) });
     expect(validateProduceBatch(sent, { ...rules, timestampType: "LogAppendTime" })).toMatchObject({
       error: "INVALID_TIMESTAMP",
     });
   });
 
-  test("B63 the greatest timestamp decides, not the header's: who is too new is named", () => {
+  test("B63 the records' timestamps are checked, not the header's, and those too new are reported", () => {
     const records = numbered([raw(), raw({ timestampDelta: 2 * HOUR_MS }), raw({ timestampDelta: HOUR_MS })]);
     expect(validateProduceBatch(batchOf(records, codec, { maxTimestampMs: NOW_MS }), rules)).toMatchObject({
       error: "INVALID_TIMESTAMP",
       recordErrors: [{ batchIndex: 1 }],
     });
-    const { facts } = taken(batchOf(records, codec), { timestampType: "LogAppendTime" });
+    const { facts } = accepted(batchOf(records, codec), { timestampType: "LogAppendTime" });
     expect(facts.maxTimestampMs).toBe(NOW_MS);
   });
 
-  test("B63 of a record without a key and one with a wrong time both are named, and the time is the error", () => {
+  test("B63 a missing key and an invalid timestamp are both reported, and the timestamp determines the error", () => {
     const records = numbered([raw(), raw({ key: "k", timestampDelta: 2 * HOUR_MS }), raw({ key: "k" })]);
     expect(validateProduceBatch(batchOf(records, codec), { ...rules, compacted: true })).toMatchObject({
       error: "INVALID_TIMESTAMP",
@@ -261,7 +261,7 @@ const FROM_JAVA: readonly (readonly [codec: Compression, base64: string])[] = [
 
 test.each(FROM_JAVA)("B62 a batch of the Java client in %s passes as it was sent", (codec, base64) => {
   const sent = Buffer.from(base64, "base64");
-  const { bytes, facts } = taken(sent, { nowMs: Date.UTC(2026, 11, 19) });
+  const { bytes, facts } = accepted(sent, { nowMs: Date.UTC(2026, 11, 19) });
   expect(bytes).toBe(sent);
   expect(facts.attributes).toBe(COMPRESSIONS.indexOf(codec));
   expect(readRecords(bytes).map(({ key, value }) => `${text(key)}: ${text(value)}`)).toEqual(
@@ -270,14 +270,14 @@ test.each(FROM_JAVA)("B62 a batch of the Java client in %s passes as it was sent
 });
 
 test.each(COMPRESSIONS.filter((name) => name !== "none"))(
-  "B61 what is no %s is INVALID_RECORD: Kafka says UNKNOWN_SERVER_ERROR, which helps nobody, and after CORRUPT_MESSAGE clients would send it again",
+  "B61 invalid %s data is INVALID_RECORD, not Kafka's UNKNOWN_SERVER_ERROR or the retriable CORRUPT_MESSAGE",
   (codec) => {
     for (const payload of [Buffer.from("this is not what it says"), new Uint8Array()])
       expect(validateProduceBatch(compressedBytes(codec, payload), rules)).toMatchObject({ error: "INVALID_RECORD" });
   },
 );
 
-test("B63 a batch whose times are nanoseconds is INVALID_TIMESTAMP, and the message says so", () => {
+test("B63 nanosecond timestamps are INVALID_TIMESTAMP, with an explanation", () => {
   const sent = batchOf([raw()]);
   const view = new DataView(sent.buffer);
   for (const at of [BATCH_AT.baseTimestamp, BATCH_AT.maxTimestamp]) view.setBigInt64(at, BigInt(NOW_MS) * 1_000_000n);
@@ -288,10 +288,10 @@ test("B63 a batch whose times are nanoseconds is INVALID_TIMESTAMP, and the mess
   });
 });
 
-test("an lz4 block holds no more than its frame says: by that alone most batches are known to be small enough", () => {
+test("an lz4 block cannot exceed its frame's declared block size, which the size check relies on", () => {
   const compressed = Buffer.from(compress("lz4", new Uint8Array(3_000_000)));
   expect(decompress("lz4", compressed, 3_000_000)).toHaveLength(3_000_000);
-  // Blocks of 64 KiB, says the frame now; one of the checksums of its header is right.
+  // Declare 64 KiB blocks, and try every header checksum.
   compressed[5] = 0x40;
   for (let checksum = 0; checksum < 256; checksum++) {
     compressed[6] = checksum;
@@ -299,14 +299,14 @@ test("an lz4 block holds no more than its frame says: by that alone most batches
   }
 });
 
-test("no timestamp at all is -1, also where times are bounded; a negative length is null, as Kafka has it", () => {
+test("timestamp -1 passes the timestamp bounds, and any negative length is null, as in Kafka", () => {
   const bounded = { timestampBeforeMaxMs: HOUR_MS };
-  expect(taken(batchOf(numbered(three), "none", { baseTimestampMs: -1 }), bounded).facts.maxTimestampMs).toBe(-1);
-  const odd = taken(batchOf(Uint8Array.of(12, 0, 0, 0, 3, 3, 0)));
+  expect(accepted(batchOf(numbered(three), "none", { baseTimestampMs: -1 }), bounded).facts.maxTimestampMs).toBe(-1);
+  const odd = accepted(batchOf(Uint8Array.of(12, 0, 0, 0, 3, 3, 0)));
   expect(readRecords(odd.bytes)).toMatchObject([{ key: null, value: null }]);
 });
 
-describe("any records", () => {
+describe("arbitrary records", () => {
   const anyField = fc.oneof(
     fc.constant(null),
     fc.string({ maxLength: 12 }).map((value) => Buffer.from(value)),
@@ -325,21 +325,21 @@ describe("any records", () => {
   });
   const anyRecords = fc.array(anyRecord, { minLength: 1, maxLength: 80 });
 
-  test("B62 a valid batch passes untouched, whatever is in it", () => {
+  test("B62 any valid batch is accepted unchanged", () => {
     fc.assert(
       fc.property(anyRecords, fc.constantFrom(...COMPRESSIONS), (records, compression) => {
         const sent = buildBatch(records, { compression });
-        expect(taken(sent).bytes).toBe(sent);
+        expect(accepted(sent).bytes).toBe(sent);
       }),
       { numRuns: 200 },
     );
   });
 
-  test("B61 B62 with one byte changed it is refused, or what is stored reads as its header says", () => {
+  test("B61 B62 a batch with one changed byte is rejected, or is stored with a consistent header", () => {
     fc.assert(
-      fc.property(anyRecords, fc.nat(), fc.integer({ min: 1, max: 255 }), (records, place, change) => {
+      fc.property(anyRecords, fc.nat(), fc.integer({ min: 1, max: 255 }), (records, position, change) => {
         const sent = buildBatch(records);
-        sent[BATCH_AT.attributes + (place % (sent.length - BATCH_AT.attributes))]! ^= change;
+        sent[BATCH_AT.attributes + (position % (sent.length - BATCH_AT.attributes))]! ^= change;
         sealBatch(sent);
         const check = validateProduceBatch(sent, rules);
         if (!check.ok) return;

@@ -137,13 +137,13 @@ export class FakeLeaders {
   #settle({ topics }: ShareAcknowledgeRequest) {
     const error = this.settleErrors.shift();
     if (error !== undefined) return newShareAcknowledgeResponse({ errorCode: errorCode(error) });
-    const partitions = topics[0]!.partitions.map((asked) => {
-      const settlements = tagJson(asked, QUEUE_TAG) as Settlement[];
-      const log = this.partitions[asked.partitionIndex]!;
+    const partitions = topics[0]!.partitions.map((requested) => {
+      const settlements = tagJson(requested, QUEUE_TAG) as Settlement[];
+      const log = this.partitions[requested.partitionIndex]!;
       const returned = settlements.filter(({ action }) => action.type === "return").map(({ offset }) => offset);
       log.available = [...log.available, ...returned].toSorted((a, b) => a - b);
       this.settlements.push(...settlements);
-      const row = newShareAcknowledgeResponsePartitionData({ partitionIndex: asked.partitionIndex });
+      const row = newShareAcknowledgeResponsePartitionData({ partitionIndex: requested.partitionIndex });
       const results = settlements.map(({ action }) => ({ status: action.type === "reject" ? "redelivered" : "ok" }));
       row.unknownTags = [jsonTag(QUEUE_TAG, results)];
       return row;

@@ -19,7 +19,7 @@ export interface BatchOptions {
   readonly isControl?: boolean;
 }
 
-/** One batch of format v2 with its CRC. There must be at least one record; offsets follow each other without gaps. */
+/** Builds a v2 batch with its CRC and consecutive offsets. There must be at least one record. */
 export function buildBatch(records: readonly RecordToWrite<RecordBytes>[], options: BatchOptions = {}): Uint8Array {
   const first = records[0];
   if (first === undefined) throw new RangeError("a batch must contain at least one record");

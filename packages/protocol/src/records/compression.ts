@@ -7,7 +7,7 @@ import { isLz4Within } from "./lz4-frame.ts";
 import { hasXerialHeader, snappyBlockSize, splitXerial, wrapXerial } from "./xerial.ts";
 import { decompressZstd } from "./zstd-frames.ts";
 
-/** By their number in the attributes of a batch. */
+/** Indexed by the codec number in a batch's attributes. */
 export const COMPRESSIONS = ["none", "gzip", "snappy", "lz4", "zstd"] as const;
 export type Compression = (typeof COMPRESSIONS)[number];
 
@@ -18,8 +18,8 @@ export type Compression = (typeof COMPRESSIONS)[number];
  */
 export const MAX_DECOMPRESSED_BYTES = 128 * 1024 * 1024;
 
-const ROOM_BYTES_MIN = 1024;
-const ROOM_BYTES_MAX = 8 * 1024 * 1024;
+const CHUNK_BYTES_MIN = 1024;
+const CHUNK_BYTES_MAX = 8 * 1024 * 1024;
 
 // On ARMv8.0, loading snappy's binary ends the process with an illegal instruction, which cannot be caught.
 const snappy = mayLackArmAtomics() ? null : loadAddon("snappy", "snappy runs in JavaScript, which is slower");
@@ -75,11 +75,11 @@ export function decompress(compression: Compression, bytes: Uint8Array, maxBytes
       case "none":
         return bytes;
       case "gzip":
-        return zlib.gunzipSync(bytes, { maxOutputLength: maxBytes, chunkSize: roomFor(bytes) });
+        return zlib.gunzipSync(bytes, { maxOutputLength: maxBytes, chunkSize: chunkSizeFor(bytes) });
       case "zstd":
-        return decompressZstd(bytes, maxBytes, roomFor(bytes));
+        return decompressZstd(bytes, maxBytes, chunkSizeFor(bytes));
       case "snappy":
-        return unsnappy(bytes, maxBytes);
+        return decompressSnappy(bytes, maxBytes);
       case "lz4":
         if (!isLz4Within(bytes, maxBytes)) throw tooLarge(null, maxBytes);
         return requireLz4().decompressFrameSync(asBuffer(bytes));
@@ -87,18 +87,21 @@ export function decompress(compression: Compression, bytes: Uint8Array, maxBytes
   } catch (error) {
     if (error instanceof ProtocolError) throw error;
     if (error instanceof RangeError) throw tooLarge(null, maxBytes);
-    const why = error instanceof Error ? error.message : String(error);
-    throw new ProtocolError(`the ${compression} payload cannot be decompressed: ${why}`, "CORRUPT_MESSAGE");
+    const message = error instanceof Error ? error.message : String(error);
+    throw new ProtocolError(`the ${compression} payload cannot be decompressed: ${message}`, "CORRUPT_MESSAGE");
   }
 }
 
-/** Records pack to an eighth at best, mostly: then zlib fills one piece of memory, and nothing is put together. Untouched memory costs nothing. */
-function roomFor(compressed: Uint8Array): number {
-  return Math.max(ROOM_BYTES_MIN, Math.min(ROOM_BYTES_MAX, 8 * compressed.length));
+/**
+ * Compression ratios rarely exceed 8, so zlib usually fills one buffer and concatenates nothing. Untouched pages cost
+ * no memory.
+ */
+function chunkSizeFor(compressed: Uint8Array): number {
+  return Math.max(CHUNK_BYTES_MIN, Math.min(CHUNK_BYTES_MAX, 8 * compressed.length));
 }
 
-/** librdkafka and franz-go write one raw block, the Java client xerial's framing: the magic tells. */
-function unsnappy(bytes: Uint8Array, maxBytes: number): Uint8Array {
+/** librdkafka and franz-go write one raw block. The Java client writes xerial framing, which has a magic prefix. */
+function decompressSnappy(bytes: Uint8Array, maxBytes: number): Uint8Array {
   const blocks = hasXerialHeader(bytes) ? splitXerial(bytes) : [bytes];
   let size = 0;
   for (const block of blocks) size += snappyBlockSize(block);

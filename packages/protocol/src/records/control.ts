@@ -46,7 +46,7 @@ export function buildControlBatch(
   );
 }
 
-/** The control records of a batch; types this program does not know are left out, as Kafka's clients do. */
+/** The control records of a batch. Unknown types are skipped, as in Kafka's clients. */
 export function readControlBatch(batch: Uint8Array): ControlRecord[] {
   const out: ControlRecord[] = [];
   for (const { key, value } of readRecords(batch)) {
@@ -69,7 +69,7 @@ function controlValue(record: ControlRecord): Uint8Array {
   switch (record.type) {
     case "ABORT":
     case "COMMIT":
-      // The only ones with a version in front instead of inside.
+      // Only transaction markers have a version prefix. The other messages have a version field.
       writer.int16(0);
       DATA_CODECS.EndTxnMarker.write(writer, { coordinatorEpoch: record.coordinatorEpoch }, 0);
       break;

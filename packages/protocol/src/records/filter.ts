@@ -9,7 +9,7 @@ import { sealBatch } from "./crc32c.ts";
 import { rebuildBatch } from "./rebuild-batch.ts";
 import { varlongSize } from "./varlong-size.ts";
 
-/** What compaction must know of a record. The key is a view on the batch, or on what it decompressed to. */
+/** The record fields that compaction needs. The key is a view of the batch or its decompressed payload. */
 export interface KeyedRecord {
   readonly offset: number;
   readonly key: Uint8Array | null;
@@ -17,24 +17,25 @@ export interface KeyedRecord {
   readonly hasValue: boolean;
 }
 
-/** A record as it lies in the payload, from after its length to its end. */
-interface PlacedRecord extends KeyedRecord {
+/** A record with its byte positions in the payload. */
+interface LocatedRecord extends KeyedRecord {
   readonly timestampMs: number;
-  /** Where its length begins, where its attributes are, where what follows its timestamp begins, and its end. */
+  /** The positions of the length, the attributes, the field after the timestamp, and the end. */
   readonly from: number;
   readonly attributesAt: number;
   readonly restAt: number;
   readonly end: number;
 }
 
-/** A batch whose records were looked at. */
+/** A batch whose records have been parsed for compaction. */
 export interface OpenedBatch {
   readonly records: readonly KeyedRecord[];
   /**
-   * The batch with these of its records only (indices, ascending, at least one): offsets, timestamps, producer, sequence and codec stay.
-   * `deleteHorizonMs`: until when its tombstones stay (KIP-534), kept where timestamps count from; null = as it was.
+   * Rebuilds the batch with only the records at these indexes (ascending, at least one). Offsets, timestamps, producer,
+   * sequence and codec are preserved. `deleteHorizonMs` is when its tombstones expire, stored as the base timestamp
+   * (KIP-534); null leaves it unchanged.
    */
-  keep(kept: readonly number[], deleteHorizonMs: number | null): Uint8Array;
+  keep(indexes: readonly number[], deleteHorizonMs: number | null): Uint8Array;
 }
 
 const DIGEST_BYTES = 16;
@@ -50,7 +51,7 @@ const writer = new Writer();
  */
 export const recordFormat = { open, withoutRecords, facts, digest };
 
-/** 16 bytes that stand for a key. Kafka takes MD5; nobody should be able to make two keys that share this. */
+/** A 16-byte key digest. Kafka uses MD5; truncated SHA-256 resists deliberate collisions. */
 function digest(key: Uint8Array): Uint8Array {
   return hash("sha256", key, "buffer").subarray(0, DIGEST_BYTES);
 }
@@ -61,20 +62,21 @@ function facts(batch: Uint8Array): BatchFacts {
   return read;
 }
 
-/** Reads keys and places of a batch's records. */
+/** Reads the keys and byte positions of a batch's records. */
 function open(batch: Uint8Array): OpenedBatch {
   const { attributes, sizeBytes, recordCount, baseOffset, baseTimestampMs } = facts(batch);
   const compression = compressionOf(attributes);
   if (compression === null)
     throw new ProtocolError(`unknown compression type ${attributes & 7}`, "UNSUPPORTED_COMPRESSION_TYPE");
   const payload = decompress(compression, batch.subarray(BATCH_HEADER_BYTES, sizeBytes));
-  const records = placeRecords(payload, recordCount, baseOffset, baseTimestampMs);
+  const records = locateRecords(payload, recordCount, baseOffset, baseTimestampMs);
   return {
     records,
-    keep: (kept, wantedHorizonMs) => {
-      const chosen = kept.map((index) => records[index]!);
+    keep: (indexes, wantedHorizonMs) => {
+      const chosen = indexes.map((index) => records[index]!);
       const deleteHorizonMs = storableHorizon(wantedHorizonMs, chosen);
-      const plain = deleteHorizonMs === null ? cutOut(payload, chosen) : rebase(payload, chosen, deleteHorizonMs);
+      const plain =
+        deleteHorizonMs === null ? concatRecords(payload, chosen) : rebase(payload, chosen, deleteHorizonMs);
       const out = rebuildBatch(batch, plain, compression);
       const view = new DataView(out.buffer);
       view.setInt32(BATCH_AT.recordCount, chosen.length);
@@ -92,13 +94,13 @@ function open(batch: Uint8Array): OpenedBatch {
 }
 
 /** null where a timestamp is too far from the horizon: the tombstones of that batch stay, and compaction continues. */
-function storableHorizon(wantedMs: number | null, records: readonly PlacedRecord[]): number | null {
+function storableHorizon(wantedMs: number | null, records: readonly LocatedRecord[]): number | null {
   if (wantedMs === null) return null;
   const horizonMs = Math.min(wantedMs, HORIZON_MAX_MS);
   return records.every(({ timestampMs }) => Number.isSafeInteger(2 * (timestampMs - horizonMs))) ? horizonMs : null;
 }
 
-/** Only the header, as Kafka keeps it where a producer's last sequence or the end of the log must not be forgotten. */
+/** An empty batch, which Kafka retains to preserve a producer's last sequence or the log end offset. */
 function withoutRecords(batch: Uint8Array): Uint8Array {
   const out = batch.slice(0, BATCH_HEADER_BYTES);
   const view = new DataView(out.buffer);
@@ -111,14 +113,14 @@ function withoutRecords(batch: Uint8Array): Uint8Array {
   return out;
 }
 
-function placeRecords(
+function locateRecords(
   payload: Uint8Array,
   recordCount: number,
   baseOffset: number,
   baseTimestampMs: number,
-): PlacedRecord[] {
+): LocatedRecord[] {
   const reader = new Reader(payload);
-  const records: PlacedRecord[] = [];
+  const records: LocatedRecord[] = [];
   try {
     for (let count = 0; count < recordCount; count++) {
       const from = reader.at;
@@ -146,8 +148,8 @@ function placeRecords(
   return records;
 }
 
-/** Their bytes as they are, one behind the other. */
-function cutOut(payload: Uint8Array, records: readonly PlacedRecord[]): Uint8Array {
+/** Concatenates the records' bytes unchanged. */
+function concatRecords(payload: Uint8Array, records: readonly LocatedRecord[]): Uint8Array {
   let size = 0;
   for (const { from, end } of records) size += end - from;
   const out = new Uint8Array(size);
@@ -159,8 +161,8 @@ function cutOut(payload: Uint8Array, records: readonly PlacedRecord[]): Uint8Arr
   return out;
 }
 
-/** The same records with timestamps that count from another base. */
-function rebase(payload: Uint8Array, records: readonly PlacedRecord[], baseTimestampMs: number): Uint8Array {
+/** Re-encodes the records' timestamp deltas against a new base. */
+function rebase(payload: Uint8Array, records: readonly LocatedRecord[], baseTimestampMs: number): Uint8Array {
   writer.reset();
   for (const { timestampMs, attributesAt, restAt, end } of records) {
     const delta = timestampMs - baseTimestampMs;
@@ -172,7 +174,7 @@ function rebase(payload: Uint8Array, records: readonly PlacedRecord[], baseTimes
   return writer.finish();
 }
 
-function newestOf(records: readonly PlacedRecord[]): number {
+function newestOf(records: readonly LocatedRecord[]): number {
   let newest = -1;
   for (const { timestampMs } of records) if (timestampMs > newest) newest = timestampMs;
   return newest;

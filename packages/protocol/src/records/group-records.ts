@@ -4,12 +4,12 @@ import type { ConsumerGroupRecordType, GroupRecord } from "../group-record.ts";
 import { ProtocolError } from "../protocol-error.ts";
 import { Reader } from "../reader.ts";
 import type { ShareGroupRecordType } from "../share-group-record.ts";
-import { numbered } from "./numbered.ts";
+import { encodePrefixed } from "./numbered.ts";
 import { decodeShareStateRecord, encodeShareStateRecord } from "./share-state-records.ts";
 
 type MembershipType = ConsumerGroupRecordType | ShareGroupRecordType;
 
-/** Codecs of the records whose names say where they are found. */
+/** Looks up the key and value codecs by record name. */
 function codecsOf(type: MembershipType): {
   readonly key: SchemaCodec<object>;
   readonly value: SchemaCodec<object>;
@@ -39,7 +39,7 @@ const MEMBERSHIP_TYPES: ReadonlyMap<number, MembershipType> = new Map(
   ).map((type) => [KEY_CODECS[`${type}Key`].type, type]),
 );
 
-/** Key and value of a record as Kafka lays them out: the key begins with the record's type, the value with its version, each an int16. */
+/** Kafka's layout: the key starts with the record type and the value with its version, each an int16. */
 export function encodeGroupRecord(record: GroupRecord): {
   readonly key: Uint8Array;
   readonly value: Uint8Array | null;
@@ -47,13 +47,15 @@ export function encodeGroupRecord(record: GroupRecord): {
   switch (record.type) {
     case "OffsetCommit":
       return {
-        key: numbered(KEY_CODECS.OffsetCommitKey, KEY_CODECS.OffsetCommitKey.type, record.key, 0),
-        value: record.value && numbered(VALUE_CODECS.OffsetCommitValue, record.version, record.value, record.version),
+        key: encodePrefixed(KEY_CODECS.OffsetCommitKey, KEY_CODECS.OffsetCommitKey.type, record.key, 0),
+        value:
+          record.value && encodePrefixed(VALUE_CODECS.OffsetCommitValue, record.version, record.value, record.version),
       };
     case "GroupMetadata":
       return {
-        key: numbered(KEY_CODECS.GroupMetadataKey, KEY_CODECS.GroupMetadataKey.type, record.key, 0),
-        value: record.value && numbered(VALUE_CODECS.GroupMetadataValue, record.version, record.value, record.version),
+        key: encodePrefixed(KEY_CODECS.GroupMetadataKey, KEY_CODECS.GroupMetadataKey.type, record.key, 0),
+        value:
+          record.value && encodePrefixed(VALUE_CODECS.GroupMetadataValue, record.version, record.value, record.version),
       };
     case "ShareStatePage":
     case "ShareStateEpoch":
@@ -61,8 +63,8 @@ export function encodeGroupRecord(record: GroupRecord): {
     default: {
       const codecs = codecsOf(record.type);
       return {
-        key: numbered(codecs.key, KEY_CODECS[`${record.type}Key`].type, record.key, 0),
-        value: record.value && numbered(codecs.value, record.version, record.value, record.version),
+        key: encodePrefixed(codecs.key, KEY_CODECS[`${record.type}Key`].type, record.key, 0),
+        value: record.value && encodePrefixed(codecs.value, record.version, record.value, record.version),
       };
     }
   }

@@ -35,7 +35,7 @@ export function eachKeyHash(batch: Uint8Array, listener: (hash: number) => boole
     if (length < 0 || end > payload.length)
       throw new ProtocolError(`invalid record length ${length}`, "CORRUPT_MESSAGE");
     reader.take(1);
-    // The time and the offset: each ends with the first byte that has no high bit.
+    // Skip two varints: the timestamp delta and the offset delta.
     while (payload[reader.take(1)]! > 0x7f);
     while (payload[reader.take(1)]! > 0x7f);
     const keyBytes = reader.varint();

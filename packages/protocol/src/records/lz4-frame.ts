@@ -2,12 +2,12 @@ import { ProtocolError } from "../protocol-error.ts";
 
 const FRAME_MAGIC = 0x184d2204;
 const INDEPENDENT_BLOCKS = 0x20;
-/** The most that a block may hold, by its number in the frame's descriptor. The native decoder refuses more. */
+/** The maximum block size in the frame descriptor. The native decoder rejects larger blocks. */
 const blockBytesMax = (descriptor: number) => 1 << (8 + 2 * ((descriptor >> 4) & 7));
 
 /**
- * Whether LZ4 frames decompress to at most `maxBytes`, found without writing any: the native decoder takes no limit, and a few kilobytes can hold
- * gigabytes. Their blocks mostly say enough; where they do not, the sequences are counted.
+ * Whether LZ4 frames decompress to at most `maxBytes`. The native decoder has no limit, so this must be checked first.
+ * The declared block sizes usually suffice; otherwise the sequence lengths are summed.
  */
 export function isLz4Within(bytes: Uint8Array, maxBytes: number): boolean {
   return (
@@ -17,14 +17,14 @@ export function isLz4Within(bytes: Uint8Array, maxBytes: number): boolean {
 }
 
 /**
- * Whether the frame says that its blocks refer to those before them. Many libraries write so unless told otherwise, where there is more than one block; Kafka's
- * own decoder, in brokers and Java clients, does not read it.
+ * Whether blocks may reference earlier blocks. That is the default of many libraries for multi-block frames, but the
+ * decoder in Kafka's brokers and Java clients cannot read it.
  */
 export function hasLinkedBlocks(frame: Uint8Array): boolean {
   return (frame[4]! & INDEPENDENT_BLOCKS) === 0;
 }
 
-/** Adds up the blocks of frames (LZ4 frame format 1.6.1; several may follow each other). */
+/** Sums the block sizes of concatenated frames (LZ4 frame format 1.6.1). */
 function lz4FrameSize(bytes: Uint8Array, sizeOf: (start: number, end: number, descriptor: number) => number): number {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   let total = 0;
@@ -58,7 +58,7 @@ function lz4FrameSize(bytes: Uint8Array, sizeOf: (start: number, end: number, de
 function lz4BlockSize(bytes: Uint8Array, start: number, end: number): number {
   let size = 0;
   let at = start;
-  /** A length of 15 goes on in the bytes that follow, as long as they are 255. */
+  /** A length of 15 continues in the following bytes, up to the first that is not 255. */
   const extended = (first: number) => {
     let length = first;
     if (first !== 15) return length;

@@ -7,7 +7,7 @@ import { Writer } from "../writer.ts";
 import { buildBatch, type BatchOptions } from "./build.ts";
 import { iterateRecords } from "./read.ts";
 
-/** Frame version of a record of the metadata log; behind it follow type and version, each an unsigned varint. */
+/** A metadata record starts with the frame version, type and version, each an unsigned varint. */
 const FRAME_VERSION = 1;
 
 const writer = new Writer();
@@ -55,7 +55,7 @@ export function buildMetadataBatch(
   );
 }
 
-/** The metadata records of a batch with their offsets. Control batches have none, so check `facts.isControl` first. */
+/** The metadata records of a batch with their offsets. Must not be called on a control batch. */
 export function* iterateMetadataBatch(
   batch: Uint8Array,
 ): Generator<{ readonly offset: number; readonly record: MetadataRecord }, void> {

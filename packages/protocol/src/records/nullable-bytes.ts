@@ -1,6 +1,6 @@
 import type { Reader } from "../reader.ts";
 
-/** A key or a value. Kafka takes every negative length for null. */
+/** Reads a key or value. As in Kafka, any negative length means null. */
 export function nullableBytes(reader: Reader): Uint8Array | null {
   const length = reader.varint();
   return length < 0 ? null : reader.slice(length);

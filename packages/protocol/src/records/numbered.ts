@@ -3,10 +3,10 @@ import { Writer } from "../writer.ts";
 
 const writer = new Writer();
 
-/** A message behind its number, an int16: so coordinators lay out their records. A key's number is its type, a value's its version. */
-export function numbered<T>(codec: SchemaCodec<T>, number: number, message: T, version: number): Uint8Array {
+/** Encodes a coordinator record's key or value after an int16 prefix: the type for a key, the version for a value. */
+export function encodePrefixed<T>(codec: SchemaCodec<T>, prefix: number, message: T, version: number): Uint8Array {
   writer.reset();
-  writer.int16(number);
+  writer.int16(prefix);
   codec.write(writer, message, version);
   return writer.finish();
 }

@@ -4,12 +4,12 @@ import { Writer } from "../writer.ts";
 import { compress, COMPRESSIONS, type Compression } from "./compression.ts";
 import { varlongSize } from "./varlong-size.ts";
 
-/** Packing is synchronous and never nests, so one buffer serves all of it. */
+/** Encoding is synchronous and never nests, so one buffer is enough. */
 const writer = new Writer();
 
 /**
- * A batch with other records, packed with `compression`: length and codec are set, all else of the header stays as it was, its CRC too. Whoever asks
- * for it states what else has changed, and seals it (`sealBatch`).
+ * Replaces a batch's payload with `records`, compressed with `compression`. Only the length and codec are updated in
+ * the header. The caller must update any other fields, and then the CRC with `sealBatch`.
  */
 export function rebuildBatch(
   batch: Uint8Array,
@@ -28,8 +28,8 @@ export function rebuildBatch(
   return out;
 }
 
-/** The same records, as they are unpacked, with offsets that count 0, 1, 2, ... `records` must have been walked over. */
-export function numberRecords(records: Uint8Array, recordCount: number): Uint8Array {
+/** Rewrites the offset deltas to 0, 1, 2, ... `records` must be decompressed, and validated by `walkRecords`. */
+export function renumberRecords(records: Uint8Array, recordCount: number): Uint8Array {
   const reader = new Reader(records);
   writer.reset();
   for (let index = 0; index < recordCount; index++) {

@@ -18,7 +18,7 @@ export interface RecordToWrite<Bytes = Uint8Array> {
 
 const NO_HEADERS: readonly RecordHeader[] = [];
 
-/** Bytes of the record behind its length. Throws ProtocolError for a time that no batch can state. */
+/** The record's size without its length prefix. Throws ProtocolError if the timestamp delta cannot be encoded. */
 export function recordSize(record: RecordToWrite<RecordBytes>, timestampDelta: number, offsetDelta: number): number {
   if (!Number.isSafeInteger(timestampDelta * 2)) throw new ProtocolError(`${timestampDelta} does not fit in a varlong`);
   const headers = record.headers ?? NO_HEADERS;
@@ -36,7 +36,7 @@ function nullableSize(bytes: RecordBytes | null): number {
   return varlongSize(size) + size;
 }
 
-/** Writes the record with its length, `size`, at `at`; where the next one begins. */
+/** Writes the record and its length prefix at `at`, and returns the end position. */
 export function putRecord(
   out: Buffer,
   at: number,

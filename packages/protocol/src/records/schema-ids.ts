@@ -7,18 +7,18 @@ import { Reader } from "../reader.ts";
 import { nullableBytes } from "./nullable-bytes.ts";
 import type { RecordProblem } from "./walk.ts";
 
-/** What a topic demands of its records. */
+/** Whether a topic requires schema ids in keys and values. */
 export interface SchemaRules {
   readonly topic: string;
   readonly keys: boolean;
   readonly values: boolean;
 }
 
-/** Each id or GUID with the first record that names it. */
+/** Maps each id or GUID to the index of the first record that references it. */
 export interface SchemaIds {
   readonly keys: ReadonlyMap<number | string, number>;
   readonly values: ReadonlyMap<number | string, number>;
-  /** Records that name none where they have to, the first thousand. */
+  /** The first 1,000 records that lack a required schema id. */
   readonly problems: readonly RecordProblem[];
 }
 
@@ -28,13 +28,13 @@ const KEY_HEADER = Buffer.from(SCHEMA_ID_HEADERS.key);
 const VALUE_HEADER = Buffer.from(SCHEMA_ID_HEADERS.value);
 const PROBLEMS_MAX = 1_000;
 
-/** `records`: unpacked, and walked over before. What is null names no schema, and need not. */
+/** `records` must be decompressed, and validated by `walkRecords`. Null keys and values need no schema. */
 export function schemaIdsIn(records: Uint8Array, from: number, recordCount: number, rules: SchemaRules): SchemaIds {
   const reader = new Reader(records, from);
   const keys = new Map<number | string, number>();
   const values = new Map<number | string, number>();
   const problems: RecordProblem[] = [];
-  const note = (batchIndex: number, what: "key" | "value", bytes: Uint8Array | null) => {
+  const collect = (batchIndex: number, what: "key" | "value", bytes: Uint8Array | null) => {
     if (bytes === null) return;
     const id = idIn(bytes);
     const ids = what === "key" ? keys : values;
@@ -60,8 +60,8 @@ export function schemaIdsIn(records: Uint8Array, from: number, recordCount: numb
       if (KEY_HEADER.equals(name)) keyHeader = content;
       else if (VALUE_HEADER.equals(name)) valueHeader = content;
     }
-    if (rules.keys) note(batchIndex, "key", key && (keyHeader ?? key));
-    if (rules.values) note(batchIndex, "value", value && (valueHeader ?? value));
+    if (rules.keys) collect(batchIndex, "key", key && (keyHeader ?? key));
+    if (rules.values) collect(batchIndex, "value", value && (valueHeader ?? value));
     reader.at = end;
   }
   return { keys, values, problems };

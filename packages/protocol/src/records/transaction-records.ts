@@ -1,19 +1,19 @@
 import { KEY_CODECS, VALUE_CODECS } from "../gen/codecs.ts";
 import { Reader } from "../reader.ts";
 import type { TransactionRecord } from "../transaction-record.ts";
-import { numbered } from "./numbered.ts";
+import { encodePrefixed } from "./numbered.ts";
 
 const { TransactionLogKey: keys } = KEY_CODECS;
 const { TransactionLogValue: values } = VALUE_CODECS;
 
-/** Key and value of a record as Kafka lays them out: the key begins with the record's type, the value with its version, each an int16. */
+/** Kafka's layout: the key starts with the record type and the value with its version, each an int16. */
 export function encodeTransactionRecord(record: TransactionRecord): {
   readonly key: Uint8Array;
   readonly value: Uint8Array | null;
 } {
   return {
-    key: numbered(keys, keys.type, record.key, 0),
-    value: record.value && numbered(values, record.version, record.value, record.version),
+    key: encodePrefixed(keys, keys.type, record.key, 0),
+    value: record.value && encodePrefixed(values, record.version, record.value, record.version),
   };
 }
 

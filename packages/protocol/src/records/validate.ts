@@ -4,7 +4,7 @@ import { ProtocolError } from "../protocol-error.ts";
 import { compressionOf, decompress, type Compression } from "./compression.ts";
 import { computeBatchCrc, setMaxTimestamp } from "./crc32c.ts";
 import { hasLinkedBlocks } from "./lz4-frame.ts";
-import { numberRecords, rebuildBatch } from "./rebuild-batch.ts";
+import { renumberRecords, rebuildBatch } from "./rebuild-batch.ts";
 import { type SchemaIds, schemaIdsIn, type SchemaRules } from "./schema-ids.ts";
 import { walkRecords, type RecordProblem, type RecordRules, type WalkedRecords } from "./walk.ts";
 
@@ -72,42 +72,43 @@ export type ProduceCheck =
  * deltas) are repaired.
  */
 export function validateProduceBatch(records: Uint8Array | null, rules: ProduceRules): ProduceCheck {
-  if (records === null || records.length === 0) return bad("INVALID_RECORD", "the request contains no record batch");
+  if (records === null || records.length === 0)
+    return invalid("INVALID_RECORD", "the request contains no record batch");
   const facts = readBatchFacts(records);
   if (isBatchError(facts)) {
-    if (facts.reason === "time") return bad("INVALID_TIMESTAMP", facts.message);
+    if (facts.reason === "time") return invalid("INVALID_TIMESTAMP", facts.message);
     const isDamage = facts.reason === "length" || (facts.reason === "magic" && !isOldFormat(records));
-    return bad(isDamage ? "CORRUPT_MESSAGE" : "INVALID_RECORD", facts.message);
+    return invalid(isDamage ? "CORRUPT_MESSAGE" : "INVALID_RECORD", facts.message);
   }
   if (facts.sizeBytes !== records.length)
-    return bad(
+    return invalid(
       "INVALID_RECORD",
       `${records.length - facts.sizeBytes} bytes follow the batch: exactly one batch is allowed`,
     );
   const compression = compressionOf(facts.attributes);
   if (compression === null)
-    return bad("UNSUPPORTED_COMPRESSION_TYPE", `unknown compression type ${facts.attributes & 7}`);
+    return invalid("UNSUPPORTED_COMPRESSION_TYPE", `unknown compression type ${facts.attributes & 7}`);
   if (compression === "zstd" && rules.apiVersion !== undefined && rules.apiVersion < 7)
-    return bad("UNSUPPORTED_COMPRESSION_TYPE", "zstd requires Produce request version 7 or newer");
+    return invalid("UNSUPPORTED_COMPRESSION_TYPE", "zstd requires Produce request version 7 or newer");
   if (facts.sizeBytes > rules.maxMessageBytes)
-    return bad(
+    return invalid(
       "MESSAGE_TOO_LARGE",
       `the batch is ${facts.sizeBytes} bytes; max.message.bytes allows ${rules.maxMessageBytes}`,
     );
   if (facts.crc !== computeBatchCrc(records))
-    return bad("CORRUPT_MESSAGE", "the batch does not match its CRC-32C: it was corrupted in transit");
-  const wrong = checkHeader(facts, rules);
-  if (wrong !== null) return wrong;
+    return invalid("CORRUPT_MESSAGE", "the batch does not match its CRC-32C: it was corrupted in transit");
+  const headerError = checkHeader(facts, rules);
+  if (headerError !== null) return headerError;
   try {
     return checkContent(records, facts, compression, rules);
   } catch (error) {
     if (!(error instanceof ProtocolError)) throw error;
-    // The CRC is right, so this is what the client made: sending it again, as clients do after CORRUPT_MESSAGE, does not help.
-    return bad(error.errorName === "CORRUPT_MESSAGE" ? "INVALID_RECORD" : error.errorName, error.message);
+    // The CRC matches, so the client built an invalid batch. CORRUPT_MESSAGE would make it retry in vain.
+    return invalid(error.errorName === "CORRUPT_MESSAGE" ? "INVALID_RECORD" : error.errorName, error.message);
   }
 }
 
-/** Message sets of before Kafka 0.11: a client's age, not damage. */
+/** A message set from before Kafka 0.11 indicates an old client, not corruption. */
 function isOldFormat(records: Uint8Array): boolean {
   const magic = records[BATCH_AT.magic];
   return magic === 0 || magic === 1;
@@ -115,29 +116,29 @@ function isOldFormat(records: Uint8Array): boolean {
 
 function checkHeader(batch: BatchFacts, rules: ProduceRules): ProduceCheck | null {
   if (batch.baseOffset !== 0)
-    return bad(
+    return invalid(
       "INVALID_RECORD",
       `the batch has base offset ${batch.baseOffset}; a produced batch must have base offset 0`,
     );
-  if (batch.recordCount < 1) return bad("INVALID_RECORD", "the batch contains no records");
+  if (batch.recordCount < 1) return invalid("INVALID_RECORD", "the batch contains no records");
   const fromOffsets = batch.lastOffset - batch.baseOffset + 1;
   if (fromOffsets !== batch.recordCount)
-    return bad(
+    return invalid(
       "INVALID_RECORD",
       `the batch header specifies ${batch.recordCount} records but spans ${fromOffsets} offsets`,
     );
   if (batch.isControl && rules.allowControl !== true)
-    return bad("INVALID_RECORD", "clients may not write control records");
+    return invalid("INVALID_RECORD", "clients may not write control records");
   if (batch.producerId >= 0 && (batch.baseSequence < 0 || batch.producerEpoch < 0))
-    return bad(
+    return invalid(
       "INVALID_RECORD",
       `producer ${batch.producerId} sent an invalid sequence or epoch (sequence ${batch.baseSequence}, epoch ` +
         `${batch.producerEpoch})`,
     );
   if (batch.isTransactional && batch.producerId < 0)
-    return bad("INVALID_RECORD", "a transactional batch needs a producer id");
+    return invalid("INVALID_RECORD", "a transactional batch needs a producer id");
   if (batch.attributes & ATTRIBUTE.logAppendTime && rules.timestampType === "LogAppendTime")
-    return bad("INVALID_TIMESTAMP", "a client may not set the timestamp type LogAppendTime");
+    return invalid("INVALID_TIMESTAMP", "a client may not set the timestamp type LogAppendTime");
   return null;
 }
 
@@ -151,44 +152,49 @@ function checkContent(
   const plain = isCompressed
     ? decompress(compression, records.subarray(BATCH_HEADER_BYTES), rules.decompressedBytesMax)
     : records;
-  // Asked of new batches only: earlier versions let them in, and what is stored can be read here.
+  // Checked only for new batches: earlier releases accepted linked blocks, so stored ones must stay readable.
   if (compression === "lz4" && hasLinkedBlocks(records.subarray(BATCH_HEADER_BYTES)))
-    return bad(
+    return invalid(
       "INVALID_RECORD",
       "the batch's lz4 frame has linked blocks, which Kafka's own clients cannot read: configure the " +
         "producer to write independent blocks (block_linked=False, LZ4F_blockIndependent)",
     );
   const from = isCompressed ? 0 : BATCH_HEADER_BYTES;
   const walked = walkRecords(plain, from, facts, recordRules(rules));
-  if (walked.wrong > 0) return refused(walked);
-  const named =
+  if (walked.invalidCount > 0) return invalidRecords(walked);
+  const schemaFields =
     rules.schemas === undefined ? {} : { schemaIds: schemaIdsIn(plain, from, facts.recordCount, rules.schemas) };
   const { type, level } = rules.compression ?? KEEP;
   const target = type === "producer" ? compression : type === "uncompressed" ? "none" : type;
   const isStamped = rules.timestampType === "LogAppendTime";
   const maxTimestampMs = isStamped ? rules.nowMs : walked.newestMs;
   const wasStamped = (facts.attributes & ATTRIBUTE.logAppendTime) !== 0;
-  const isRewritten = target !== compression || !walked.isNumbered;
+  const isRewritten = target !== compression || !walked.hasSequentialOffsets;
   if (!isRewritten && maxTimestampMs === facts.maxTimestampMs && isStamped === wasStamped)
-    return { ok: true, bytes: records, facts, decodedRecords: 0, ...named };
+    return { ok: true, bytes: records, facts, decodedRecords: 0, ...schemaFields };
   let bytes: Uint8Array;
   if (isRewritten) {
     const content = plain.subarray(from);
     const { recordCount } = facts;
-    bytes = rebuildBatch(records, walked.isNumbered ? content : numberRecords(content, recordCount), target, level);
+    bytes = rebuildBatch(
+      records,
+      walked.hasSequentialOffsets ? content : renumberRecords(content, recordCount),
+      target,
+      level,
+    );
     if (bytes.length > rules.maxMessageBytes)
-      return bad(
+      return invalid(
         "MESSAGE_TOO_LARGE",
         `the batch is ${bytes.length} bytes in the topic's compression type ` +
           `(${target === "none" ? "uncompressed" : target}); max.message.bytes allows ${rules.maxMessageBytes}`,
       );
   }
-  // What belongs to the request is not written into: it may be sent again.
+  // Copy the batch, because the request may be sent again.
   else bytes = new Uint8Array(records);
   setMaxTimestamp(bytes, maxTimestampMs, isStamped);
   const changed = readBatchFacts(bytes);
   invariant(!isBatchError(changed), "the rewritten batch is invalid");
-  return { ok: true, bytes, facts: changed, decodedRecords: isRewritten ? facts.recordCount : 0, ...named };
+  return { ok: true, bytes, facts: changed, decodedRecords: isRewritten ? facts.recordCount : 0, ...schemaFields };
 }
 
 function recordRules(rules: ProduceRules): RecordRules {
@@ -203,12 +209,17 @@ function recordRules(rules: ProduceRules): RecordRules {
 
 const KEEP: TopicCompression = { type: "producer" };
 
-function refused({ wrong, isTimeWrong, problems }: WalkedRecords): ProduceCheck {
+function invalidRecords({ invalidCount, hasInvalidTimestamp, problems }: WalkedRecords): ProduceCheck {
   const first = problems[0]!;
-  const message = `${wrong} of the batch's records are invalid; the first is record ${first.batchIndex}: ${first.message}`;
-  return { ok: false, error: isTimeWrong ? "INVALID_TIMESTAMP" : "INVALID_RECORD", message, recordErrors: problems };
+  const message = `${invalidCount} of the batch's records are invalid; the first is record ${first.batchIndex}: ${first.message}`;
+  return {
+    ok: false,
+    error: hasInvalidTimestamp ? "INVALID_TIMESTAMP" : "INVALID_RECORD",
+    message,
+    recordErrors: problems,
+  };
 }
 
-function bad(error: ErrorName, message: string): ProduceCheck {
+function invalid(error: ErrorName, message: string): ProduceCheck {
   return { ok: false, error, message, recordErrors: [] };
 }

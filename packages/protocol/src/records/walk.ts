@@ -1,7 +1,7 @@
 import { ProtocolError } from "../protocol-error.ts";
 import { Reader } from "../reader.ts";
 
-/** Rules about single records. */
+/** Per-record validation rules. */
 export interface RecordRules {
   /** `cleanup.policy` contains compact. */
   readonly needsKeys: boolean;
@@ -15,30 +15,30 @@ export interface RecordProblem {
   readonly message: string;
 }
 
-/** What the records of a batch say by themselves, whatever its header states. */
+/** Values computed from a batch's records, independently of its header. */
 export interface WalkedRecords {
-  /** Their greatest timestamp; -1 where none has one. */
+  /** The max timestamp; -1 if no record has one. */
   readonly newestMs: number;
-  /** Whether their offsets count 0, 1, 2, ... from that of the batch. */
-  readonly isNumbered: boolean;
-  /** How many break a rule, and whether one of them by its time. */
-  readonly wrong: number;
-  readonly isTimeWrong: boolean;
-  /** Those at fault, the first thousand. */
+  /** Whether the offset deltas are 0, 1, 2, ... */
+  readonly hasSequentialOffsets: boolean;
+  /** The number of records that violate a rule. */
+  readonly invalidCount: number;
+  readonly hasInvalidTimestamp: boolean;
+  /** The first `PROBLEMS_MAX` invalid records. */
   readonly problems: readonly RecordProblem[];
 }
 
-/** Records at fault that are named one by one; the rest of a batch that is wrong from end to end is only counted. */
+/** Further invalid records are only counted. */
 const PROBLEMS_MAX = 1_000;
 const NO_TIMESTAMP = -1;
-/** Of a plain record, from its length to that of its key. */
-const PLAIN_HEAD_BYTES = 16;
-/** Beyond every time that a plain record can have, counted from the batch's, and still a small integer. */
+/** An upper bound on the bytes that the fast path reads up to and including the key length. */
+const FAST_PATH_HEAD_BYTES = 16;
+/** Larger than any timestamp delta on the fast path, and still a V8 small integer. */
 const DELTA_MAX = 2 ** 29;
 
 /**
- * Walks over the records of a batch, unpacked, without making anything of them. Throws ProtocolError (INVALID_RECORD) unless the bytes are exactly
- * `recordCount` records (format v2, KIP-98).
+ * Validates a batch's decompressed records without allocating them. Throws ProtocolError (INVALID_RECORD) unless the
+ * bytes are exactly `recordCount` records (format v2, KIP-98).
  */
 export function walkRecords(
   bytes: Uint8Array,
@@ -48,8 +48,8 @@ export function walkRecords(
 ): WalkedRecords {
   const walk = new Walk(bytes, from, baseTimestampMs, rules);
   while (walk.index < recordCount) {
-    walk.passPlain(recordCount);
-    if (walk.index < recordCount) walk.passAny();
+    walk.scanFast(recordCount);
+    if (walk.index < recordCount) walk.scanOne();
   }
   walk.finish(recordCount);
   return walk;
@@ -57,9 +57,9 @@ export function walkRecords(
 
 class Walk implements WalkedRecords {
   newestMs = NO_TIMESTAMP;
-  isNumbered = true;
-  wrong = 0;
-  isTimeWrong = false;
+  hasSequentialOffsets = true;
+  invalidCount = 0;
+  hasInvalidTimestamp = false;
   readonly problems: RecordProblem[] = [];
   index = 0;
   readonly #reader: Reader;
@@ -73,13 +73,14 @@ class Walk implements WalkedRecords {
   }
 
   /**
-   * Passes records as nearly all are: right, without headers, no number but the offset longer than two bytes. It stops before the first that is not. This runs for
-   * every record that comes in, so everything is in local variables, and nothing is called: that is three times as fast as `passAny`.
+   * The fast path, for valid records without headers whose varints are short. It stops before the first other record.
+   * It runs for every produced record, so it uses only locals and makes no calls, which is three times as fast as
+   * `scanOne`.
    */
-  passPlain(recordCount: number): void {
+  scanFast(recordCount: number): void {
     const bytes = this.#reader.source;
     const { length } = bytes;
-    const lastStart = length - PLAIN_HEAD_BYTES;
+    const lastStart = length - FAST_PATH_HEAD_BYTES;
     const base = this.#baseTimestampMs;
     const { earliestMs, latestMs, needsKeys } = this.#rules;
     const earliest = boundedDelta(earliestMs - base);
@@ -89,7 +90,7 @@ class Walk implements WalkedRecords {
     let { index } = this;
     for (; index < recordCount && start <= lastStart; index++) {
       let at = start;
-      // Each number is a zig-zag varint: its last bit says that it is negative, each byte's first that another follows.
+      // Zig-zag varints: the value's low bit is the sign, and each byte's high bit means that another follows.
       let size = bytes[at++]!;
       if (size > 0x7f) {
         const high = bytes[at++]!;
@@ -98,7 +99,7 @@ class Walk implements WalkedRecords {
       }
       if ((size & 1) !== 0) break;
       const end = at + (size >>> 1);
-      // One byte of attributes, of which nothing is in use.
+      // Skip the unused attributes byte.
       at++;
       let time = bytes[at++]!;
       if (time > 0x7f) {
@@ -111,7 +112,7 @@ class Walk implements WalkedRecords {
       if (offset > 0x7f) {
         const high = bytes[at++]!;
         offset += (high << 7) - 0x80;
-        // The one number that grows with the batch.
+        // The offset delta needs a third byte in large batches.
         if (high > 0x7f) {
           const highest = bytes[at++]!;
           if (highest > 0x7f) break;
@@ -123,7 +124,7 @@ class Walk implements WalkedRecords {
         if (key > 0x7f) break;
         at += key >>> 1;
       } else if (key !== 1 || needsKeys) break;
-      // The value's size and the number of headers are still to come.
+      // The value length and the header count must follow.
       if (at + 2 > end || end > length) break;
       let value = bytes[at++]!;
       if (value > 0x7f) {
@@ -142,8 +143,8 @@ class Walk implements WalkedRecords {
     this.index = index;
   }
 
-  /** Passes one record, whatever it is like. */
-  passAny(): void {
+  /** The slow path, which validates one record of any shape. */
+  scanOne(): void {
     const reader = this.#reader;
     try {
       const size = reader.varint();
@@ -152,7 +153,7 @@ class Walk implements WalkedRecords {
       reader.take(1);
       const timestampMs = this.#baseTimestampMs + reader.varlong();
       if (!Number.isSafeInteger(timestampMs)) throw new ProtocolError("its timestamp exceeds 2^53");
-      if (reader.varint() !== this.index) this.isNumbered = false;
+      if (reader.varint() !== this.index) this.hasSequentialOffsets = false;
       const keySize = reader.varint();
       skip(reader, keySize);
       skip(reader, reader.varint());
@@ -166,7 +167,7 @@ class Walk implements WalkedRecords {
       }
       if (reader.at !== end)
         throw new ProtocolError(`its length field specifies ${size} bytes, but it has ${size + reader.at - end}`);
-      this.#judge(keySize >= 0, timestampMs);
+      this.#checkRules(keySize >= 0, timestampMs);
     } catch (error) {
       if (error instanceof ProtocolError)
         throw new ProtocolError(`record ${this.index} of the batch is malformed: ${error.message}`, "INVALID_RECORD");
@@ -184,13 +185,13 @@ class Walk implements WalkedRecords {
       );
   }
 
-  #judge(hasKey: boolean, timestampMs: number): void {
+  #checkRules(hasKey: boolean, timestampMs: number): void {
     const { needsKeys, earliestMs, latestMs } = this.#rules;
     if (timestampMs > this.newestMs) this.newestMs = timestampMs;
-    if (needsKeys && !hasKey) this.#note("a compacted topic does not accept records without a key");
+    if (needsKeys && !hasKey) this.#addProblem("a compacted topic does not accept records without a key");
     else if (timestampMs !== NO_TIMESTAMP && (timestampMs < earliestMs || timestampMs > latestMs)) {
-      this.isTimeWrong = true;
-      this.#note(
+      this.hasInvalidTimestamp = true;
+      this.#addProblem(
         timestampMs > latestMs
           ? `timestamp ${timestampMs} is later than ${latestMs}, the latest that message.timestamp.after.max.ms allows`
           : `timestamp ${timestampMs} is earlier than ${earliestMs}, the earliest that message.timestamp.before.max.ms allows`,
@@ -198,8 +199,8 @@ class Walk implements WalkedRecords {
     }
   }
 
-  #note(message: string): void {
-    this.wrong += 1;
+  #addProblem(message: string): void {
+    this.invalidCount += 1;
     if (this.problems.length < PROBLEMS_MAX) this.problems.push({ batchIndex: this.index, message });
   }
 }
@@ -208,7 +209,7 @@ function boundedDelta(deltaMs: number): number {
   return Math.max(-DELTA_MAX, Math.min(DELTA_MAX, deltaMs)) | 0;
 }
 
-/** Kafka takes every negative size for null. */
+/** As in Kafka, any negative length means null. */
 function skip(reader: Reader, size: number): void {
   if (size > 0) reader.take(size);
 }

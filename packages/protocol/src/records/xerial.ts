@@ -20,7 +20,7 @@ export function splitXerial(bytes: Uint8Array): Uint8Array[] {
     }
     const length = bytes.length - at >= 4 ? view.getInt32(at) : -1;
     at += 4;
-    // Even a block of nothing has a byte, and the Java library reads none without.
+    // Even an empty block has one byte, and the Java library rejects a length of 0.
     if (length < 1 || length > bytes.length - at)
       throw new ProtocolError("a snappy block is truncated or empty", "CORRUPT_MESSAGE");
     blocks.push(bytes.subarray(at, at + length));
@@ -45,7 +45,7 @@ export function wrapXerial(bytes: Uint8Array, compressBlock: (block: Uint8Array)
   return Buffer.concat(parts);
 }
 
-/** The size a raw block states: a little-endian varint at its front. */
+/** The uncompressed size of a raw block, from its leading varint. */
 export function snappyBlockSize(block: Uint8Array): number {
   let size = 0;
   for (let at = 0; at < 5 && at < block.length; at++) {

@@ -1,18 +1,18 @@
 import zlib from "node:zlib";
 import { ProtocolError } from "../protocol-error.ts";
 
-/** Programs that pack in parallel write a frame for some megabytes each. Every frame costs the time of an ordinary batch, whatever is in it. */
+/** Parallel compressors write one frame per few megabytes. Even an empty frame costs as much as a typical batch. */
 const FRAMES_MAX = 1_000;
 
-/** What Node's decoder tells when it is asked for `info`: `bytesWritten` are those that it took in. */
+/** The result of Node's decoder with `info: true`. `bytesWritten` is the number of input bytes consumed. */
 interface Decompressed {
   readonly buffer: Buffer;
   readonly engine: { readonly bytesWritten: number };
 }
 
 /**
- * Unpacks zstd frames that follow each other (RFC 8878, section 3.1), of which Node's decoder reads the first and passes over the rest. Throws a RangeError
- * beyond `maxBytes`.
+ * Decompresses concatenated zstd frames (RFC 8878, section 3.1), of which Node's decoder reads only the first. Throws a
+ * RangeError beyond `maxBytes`.
  */
 export function decompressZstd(bytes: Uint8Array, maxBytes: number, chunkSize: number): Uint8Array {
   const parts: Buffer[] = [];

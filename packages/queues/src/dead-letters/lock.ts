@@ -24,7 +24,7 @@ export async function withRedriveLock<Result>(
     });
   } finally {
     await lock.release();
-    // Only tidies up. It fails if the next redrive holds the lock, or if the caller may not delete groups.
+    // Best-effort cleanup. It fails if the next redrive holds the lock, or if the caller may not delete groups.
     await new Admin(engine).deleteGroup(lockGroup).catch(() => undefined);
   }
 }

@@ -30,7 +30,9 @@ export interface Returning {
 
 type Job = Exclude<RecoveredJob, { error: string }> & { readonly letter: DeadLetter };
 
-/** Sorts the first letters, at least one, into jobs that can return and the outcomes of the others. Changes nothing. */
+/**
+ * Splits a prefix of the letters (at least one) into returnable jobs and the outcomes of the others. Changes nothing.
+ */
 export async function prepareJobs(
   { engine, target, inPlace }: Returning,
   letters: readonly DeadLetter[],

@@ -33,7 +33,7 @@ interface Visit {
   readonly errors: readonly PartitionError[];
   /** The leader passed offsets that are not jobs, so another fetch may find some. */
   readonly hasSkipped: boolean;
-  /** The last acquired offset of this partition is followed by so many more without a record. */
+  /** The last acquired offset of this partition is followed by `length` more offsets without a record. */
   readonly gap?: { readonly at: SourcePartition; readonly length: number } | undefined;
 }
 
@@ -114,8 +114,8 @@ export class Acquirer {
     const session = this.#sessionAt(node);
     const isNew = !session.has(run);
     const roundTripMs = this.#roundTripMinMs.get(node) ?? Infinity;
-    // Kafka responds alike after skipping aborted records and at the end of the log. A probe distinguishes the two: it
-    // waits briefly for a byte, and returns early only in the first case.
+    // Kafka's response is the same after skipping aborted records and at the end of the log. A probe distinguishes the
+    // two: it waits briefly for a byte, and returns early only in the first case.
     const wantedMs = this.#skipping.has(node) ? Infinity : PROBE_WAIT_MIN_MS + 2 * roundTripMs;
     const probeWaitMs = Math.ceil(Math.min(PROBE_WAIT_MAX_MS, wantedMs));
     const wait = isProbe

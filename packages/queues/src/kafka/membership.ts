@@ -8,7 +8,7 @@ import type { Engine } from "@vitrine/engine";
 import { coordinatorCall, fail, groupFailure } from "@vitrine/kafka-client";
 import { ApiKey, newShareGroupHeartbeatRequest } from "@vitrine/protocol/types";
 
-/** Member ids have the form of Kafka's UUIDs. Those of one process start alike. */
+/** Member ids have the form of Kafka's UUIDs. Those of one process share this prefix. */
 const PROCESS_PREFIX = `http${randomBytes(6).toString("base64url")}`;
 const JOIN_EPOCH = 0;
 const LEAVE_EPOCH = -1;

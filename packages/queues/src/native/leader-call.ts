@@ -81,11 +81,15 @@ export function unavailable(queue: string, { topic, partition, leader }: SourceP
     leader === -1
       ? "it has no leader"
       : `its leader, broker ${leader}, did not serve the request (${cause.message ?? cause.error})`;
-  const facts = { group: queue, topic, partition, leader };
-  return failureOf("LEADER_NOT_AVAILABLE", `${topic}-${partition} of queue ${queue} is unavailable: ${reason}`, facts);
+  const details = { group: queue, topic, partition, leader };
+  return failureOf(
+    "LEADER_NOT_AVAILABLE",
+    `${topic}-${partition} of queue ${queue} is unavailable: ${reason}`,
+    details,
+  );
 }
 
-/** Errors of a failover, which say nothing about the queue. */
+/** Failover errors, which do not indicate a deleted queue. */
 const FAILOVER: ReadonlySet<ErrorName | CallFailure> = new Set<ErrorName | CallFailure>([
   "refused",
   "disconnected",
@@ -101,7 +105,8 @@ const FAILOVER: ReadonlySet<ErrorName | CallFailure> = new Set<ErrorName | CallF
 
 /**
  * A leader reports a deleted queue like a new partition that has no state yet, so only the coordinator can distinguish
- * them. Returns the topics that the queue has now, or null if the errors give no reason to ask or it did not respond.
+ * them. Returns the queue's current topics; null if the errors do not suggest a deletion or the coordinator did not
+ * respond.
  */
 export async function currentTopics(
   engine: Engine,

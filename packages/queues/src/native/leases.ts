@@ -34,7 +34,7 @@ const SKIPPING_MS = 2_000;
 const SETTLE_WAIT_MS = 1_000;
 const RECORD_LIMIT_MODE = 1;
 
-/** What a receive still has room for. */
+/** The remaining capacity of a receive. */
 export interface Demand extends Omit<ReceiveOptions, "waitMs"> {
   readonly bytesMax: number;
   /** The receive has no job yet, so it takes one of any size. */

@@ -19,7 +19,7 @@ const NAMES_INTERVAL_MS = 1_000;
 
 interface Waiter {
   readonly options: ReceiveOptions;
-  /** An acquisition for it is in flight, so it ends only with that. */
+  /** An acquisition for this waiter is in flight, and must finish before the waiter does. */
   isClaimed: boolean;
   isExpired: boolean;
   finish(result: readonly ReceivedJob[] | Error): void;

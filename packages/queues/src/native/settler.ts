@@ -81,7 +81,7 @@ export class Settler {
     return settled;
   }
 
-  /** Hands over the unsent accepts of these partitions to a receive (QU20). */
+  /** Removes the unsent accepts of these partitions, so that a receive can carry them (QU20). */
   takeAccepts(queue: string, node: NodeId, partitions: ReadonlyMap<string, unknown>): CarriedAccept[] {
     const keyOfAttempt = ({ receipt }: Attempt) => keyOf(receipt.topicId, receipt.partition);
     return this.#batcher
