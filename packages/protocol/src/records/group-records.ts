@@ -4,7 +4,7 @@ import type { ConsumerGroupRecordType, GroupRecord } from "../group-record.ts";
 import { ProtocolError } from "../protocol-error.ts";
 import { Reader } from "../reader.ts";
 import type { ShareGroupRecordType } from "../share-group-record.ts";
-import { encodePrefixed } from "./numbered.ts";
+import { encodePrefixed } from "./encode-prefixed.ts";
 import { decodeShareStateRecord, encodeShareStateRecord } from "./share-state-records.ts";
 
 type MembershipType = ConsumerGroupRecordType | ShareGroupRecordType;

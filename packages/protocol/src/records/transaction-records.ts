@@ -1,7 +1,7 @@
 import { KEY_CODECS, VALUE_CODECS } from "../gen/codecs.ts";
 import { Reader } from "../reader.ts";
 import type { TransactionRecord } from "../transaction-record.ts";
-import { encodePrefixed } from "./numbered.ts";
+import { encodePrefixed } from "./encode-prefixed.ts";
 
 const { TransactionLogKey: keys } = KEY_CODECS;
 const { TransactionLogValue: values } = VALUE_CODECS;
