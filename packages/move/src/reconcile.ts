@@ -38,7 +38,7 @@ export async function reconcileStart(copy: PartitionCopy, isInUse: () => Promise
       );
   }
   if (start >= wanted || source.start === 0) return 0;
-  // A size limit is no reason to delete from a topic in use: the target's own retention enforces it.
+  // A size limit does not justify deleting from a topic in use, because the target's own retention enforces it.
   await scan(to, start, wanted, (record) => void (retained += isRetained(record) ? 1 : 0));
   if (retained > 0 && (await isInUse()))
     throw new Error(

@@ -108,7 +108,7 @@ class Model {
     return run === null;
   }
 
-  /** True if the move succeeded. It may fail only for a reason that the model knows of. */
+  /** True if the move succeeded. Any failure must be one that the model predicts. */
   async #fullRun(): Promise<boolean> {
     const [source, target, topic] = [this.#source, this.#target, this.#topic];
     const run = (await runMove(source, target, { topics: [topic] }))!;

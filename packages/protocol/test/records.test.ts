@@ -147,7 +147,7 @@ describe("compression", () => {
   });
 });
 
-describe("what a broker checks before it appends", () => {
+describe("produce validation", () => {
   const rules: ProduceRules = {
     maxMessageBytes: 1_000_000,
     nowMs: 1_000_000_000_000,

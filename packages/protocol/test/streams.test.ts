@@ -96,8 +96,8 @@ describe("payloads that Kafka's clients cannot read are rejected", () => {
   });
 
   test.each<[string, Compression, Uint8Array]>([
-    ["bytes behind the last zstd frame", "zstd", Buffer.concat([zstdCompressSync(plain), Buffer.from("more")])],
-    ["a snappy block without a byte", "snappy", Buffer.concat([compress("snappy", plain), Buffer.alloc(4)])],
+    ["bytes after the last zstd frame", "zstd", Buffer.concat([zstdCompressSync(plain), Buffer.from("more")])],
+    ["an empty snappy block", "snappy", Buffer.concat([compress("snappy", plain), Buffer.alloc(4)])],
   ])("B61 %s", (_what, codec, payload) => {
     expect(validateProduceBatch(batchOf(codec, payload), rules)).toMatchObject({ ok: false, error: "INVALID_RECORD" });
   });
