@@ -1,4 +1,4 @@
-/** One function that parses a schema in any of the three formats. */
+/** The Avro, JSON Schema and Protobuf codecs. */
 import { parseAvroSchema } from "./avro/avro-schema.ts";
 import { parseJsonSchema } from "./json-schema/json-schema.ts";
 import { parseProtobufSchema } from "./protobuf/protobuf-schema.ts";
@@ -39,7 +39,7 @@ const PARSERS: Readonly<Record<SchemaType, Parse>> = {
   PROTOBUF: parseProtobufSchema,
 };
 
-/** The schema, or a sentence that says what is wrong with its text. */
+/** Returns the schema, or an error message. */
 export function parseSchemaText(
   type: SchemaType,
   text: string,

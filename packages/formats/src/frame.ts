@@ -19,8 +19,8 @@ export interface Frame {
 }
 
 /**
- * null: neither names a schema. The header wins, as in Confluent's deserializers. Ids begin at 1: five zeros are the
- * beginning of a number.
+ * Null if neither names a schema. The header takes precedence, as in Confluent's deserializers. Ids start at 1, so five
+ * zero bytes are data.
  */
 export function frameOf(bytes: Uint8Array, header: Uint8Array | null): Frame | null {
   if (header !== null) {

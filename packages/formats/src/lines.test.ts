@@ -11,23 +11,23 @@ function split(chunks: readonly Buffer[], mode: "lines" | "json-seq" = "lines", 
   return last === null ? records : [...records, Buffer.from(last).toString("latin1")];
 }
 
-/** The text cut into chunks at these places. */
-function cut(text: Buffer, places: readonly number[]): Buffer[] {
-  const ends = [...places.map((place) => place % (text.length + 1)), text.length].toSorted((a, b) => a - b);
+/** Splits the text into chunks at these positions. */
+function cut(text: Buffer, positions: readonly number[]): Buffer[] {
+  const ends = [...positions.map((position) => position % (text.length + 1)), text.length].toSorted((a, b) => a - b);
   return ends.map((end, i) => text.subarray(i === 0 ? 0 : ends[i - 1], end));
 }
 
-test("lines come out the same however the bytes are cut, CR kept, a last line without LF counted", () => {
+test("lines do not depend on chunk boundaries, keep their CR, and include an unterminated last line", () => {
   fc.assert(
     fc.property(
       fc.array(fc.string({ unit: fc.constantFrom("a", "\r", "é", "\u0000"), maxLength: 6 })),
       fc.boolean(),
       fc.array(fc.nat()),
-      (lines, ended, places) => {
+      (lines, ended, positions) => {
         const text = Buffer.from(lines.join("\n") + (ended && lines.length > 0 ? "\n" : ""));
         const whole = lines.map((line) => Buffer.from(line).toString("latin1"));
         const wanted = ended || lines.at(-1) !== "" ? whole : whole.slice(0, -1);
-        expect(split(cut(text, places))).toEqual(wanted);
+        expect(split(cut(text, positions))).toEqual(wanted);
       },
     ),
   );
@@ -41,7 +41,7 @@ test.each([
   ["a", ["a"]],
 ])("%j", (text, wanted) => expect(split([Buffer.from(text)])).toEqual(wanted));
 
-test("a sequence (RFC 7464) begins each text with RS; nothing stands before the first", () => {
+test("in a JSON sequence (RFC 7464), RS starts each record", () => {
   expect(split([Buffer.from('\x1e{"a":1}\n\x1e{"b"'), Buffer.from(":2}\n")], "json-seq")).toEqual([
     '{"a":1}\n',
     '{"b":2}\n',
@@ -53,7 +53,7 @@ test.each([
   [[`a\n${"b".repeat(11)}\nc\n`], ["a"], true],
   [["a\n", "b".repeat(6), "b".repeat(6), "\nc\n"], ["a"], true],
   [["a\n", "b".repeat(6), "bbbbbb\nc\n"], ["a"], true],
-])("a record over the limit ends the cutting, and what came before it counts: %j", (chunks, wanted, overflow) => {
+])("splitting stops at an oversized record, and returns the earlier ones: %j", (chunks, wanted, overflow) => {
   const splitter = new RecordSplitter("lines", 10);
   const records = chunks.flatMap((chunk) => splitter.push(Buffer.from(chunk)));
   const last = splitter.end();

@@ -3,7 +3,9 @@
 export const SCHEMA_TYPES = ["AVRO", "JSON", "PROTOBUF"] as const;
 export type SchemaType = (typeof SCHEMA_TYPES)[number];
 
-/** A schema that another one uses: `name` is what it is called there, for example a record's full name or the path of an import. */
+/**
+ * A reference to another schema. `name` is how the referrer names it, such as a record's full name or an import path.
+ */
 export interface SchemaReference {
   readonly name: string;
   readonly subject: string;
@@ -11,17 +13,17 @@ export interface SchemaReference {
 }
 
 export interface CompatibilityOptions {
-  /** LENIENT: an open JSON Schema says nothing about properties that it does not name. */
+  /** LENIENT assumes that the writer of an open JSON Schema writes no undeclared properties. */
   readonly compatibilityPolicy?: "STRICT" | "LENIENT";
 }
 
 /** Why data that was written with one schema cannot be read with another. */
 export interface Difference {
-  /** For programs: READER_FIELD_MISSING_DEFAULT_VALUE. */
+  /** A code, such as READER_FIELD_MISSING_DEFAULT_VALUE. */
   readonly rule: string;
-  /** Where in the reading schema: `/fields/amount`. */
+  /** The path in the reader's schema: `/fields/amount`. */
   readonly path: string;
-  /** For people, in terms of reader and writer: what it is, and what would help. */
+  /** The explanation and the fix, in terms of reader and writer. */
   readonly detail: string;
 }
 
@@ -49,26 +51,26 @@ export interface SchemaMatch {
   readonly isLookup: boolean;
 }
 
-/** A schema that was understood. The three formats implement it. */
+/** Implemented by each of the three formats. */
 export interface ParsedSchema {
   readonly type: SchemaType;
-  /** What it calls a value: `shop.Order`; null: nothing. */
+  /** The full name of the top-level type, such as `shop.Order`, if it has one. */
   readonly name: string | null;
-  /** As it is kept: one text for all spellings with other white space and order. */
+  /** The canonical text, which the registry stores. */
   readonly text: string;
   /** Why it is rejected as a new version, although a stored one can be used (SR53). */
   readonly violation?: string | null;
   /** Whether it is the same schema as a stored one whose `text` differs (SR57). */
   matches?(stored: ParsedSchema, match: SchemaMatch): boolean;
-  /** One text for all that mean the same. */
+  /** The text for `normalize=true`, which is equal for equivalent schemas. */
   normalized(): string;
-  /** Nothing, where this schema reads all that `writer` can write. */
+  /** Empty if this schema can read every value of `writer`. */
   differencesFrom(writer: ParsedSchema, settings: CompatibilityOptions): readonly Difference[];
-  /** Bytes of a value, without the frame that names the schema. */
+  /** Encodes a value, without the schema id prefix. */
   encode(value: unknown): Uint8Array | ValueFault;
   /** Parses JSON text for `encode`, where `parseExact` would lose something that the format keeps. */
   parseJson?(text: string): unknown;
-  /** The value in the bytes behind the frame. `name`: its type, where the schema has several. */
+  /** Decodes the bytes after the prefix. `name` is the value's type, if the schema has several. */
   decode(bytes: Uint8Array): { readonly value: unknown; readonly name?: string } | ValueFault;
   /** Formats that store JSON take and give its text, which keeps every digit. Used instead of `encode` and `decode`. */
   encodeText?(json: string): Uint8Array | ValueFault;
@@ -77,11 +79,11 @@ export interface ParsedSchema {
   decodeForEdit(bytes: Uint8Array): EditableValue | ValueFault;
   /** `value` is the parsed `edited.text`. */
   encodeEdited(value: unknown, edited: EditableValue): Uint8Array | ValueFault;
-  /** The text in a form that a client asked for by name; null: this type has no such form. */
+  /** The text for the REST API's `format` parameter, or null if this schema type has no such format. */
   formatted(format: string): string | null;
 }
 
-/** The schemas that one refers to, in the order of its references, theirs before them. */
+/** A referenced schema. In a list, each one follows the schemas that it refers to. */
 export interface ResolvedReference {
   readonly name: string;
   readonly text: string;

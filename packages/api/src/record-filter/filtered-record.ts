@@ -1,20 +1,20 @@
 import { ownValue } from "@vitrine/core";
 import { ExactNumber, parseWithNumbers } from "@vitrine/formats/json";
 
-/** A record as filters look at it: texts and JSON are made when the first term asks for them, and once. */
+/** A record as input to a filter. Its key and value are decoded only if a term needs them. */
 export interface FilterSource {
   readonly partition: number;
   readonly offset: number;
   /** Whether the key or the value was decoded with a schema, which writes a decimal as a string. */
   readonly isDecoded?: boolean;
-  /** null: the record has none. */
+  /** Null if the record has no key. */
   key(): string | null;
-  /** null: a tombstone. */
+  /** Null for a tombstone. */
   value(): string | null;
   headers(): readonly (readonly [name: string, value: string | null])[];
 }
 
-/** What a path leads to; undefined: nothing is there. */
+/** The value at a path, or undefined if the path does not exist. */
 export type FilterValue = unknown;
 
 export class FilteredRecord {
@@ -31,13 +31,13 @@ export class FilteredRecord {
     return this.#source.isDecoded === true;
   }
 
-  /** Whether key, value or a header holds a text, in small letters, whatever the record's. */
+  /** Case-insensitive search of the key, value and headers. `text` must be in lower case. */
   contains(text: string): boolean {
     this.#lower ??= this.#allText().toLowerCase();
     return this.#lower.includes(text);
   }
 
-  /** Of a header the first one of that name. */
+  /** If several headers have the name, the first is used. */
   at(field: FilterField, path: readonly (string | number)[]): FilterValue {
     switch (field) {
       case "partition":
@@ -56,15 +56,17 @@ export class FilteredRecord {
     }
   }
 
-  /** With a letter between them that nobody types, so that no text is found across two. */
+  /** Joined with NUL, so that a match cannot span two parts. */
   #allText(): string {
     const headers = this.#source.headers().flatMap(([name, value]) => [name, value ?? ""]);
-    return [...asRead(this.#source.key()), ...asRead(this.#source.value()), ...headers].join("\u0000");
+    return [...searchableForms(this.#source.key()), ...searchableForms(this.#source.value()), ...headers].join(
+      "\u0000",
+    );
   }
 }
 
-/** Many programs write JSON with escapes, `Zo\u00eb` for Zoë: as it stands, and as people read it. */
-function asRead(text: string | null): readonly string[] {
+/** The text, and its unescaped form if it has JSON escapes, so that a search for Zoë also finds the escaped name. */
+function searchableForms(text: string | null): readonly string[] {
   if (text === null) return [];
   if (!text.includes("\\")) return [text];
   return [text, text.replaceAll(/\\(?:u([\da-f]{4})|(["\\/]))/gi, unescaped)];
@@ -77,7 +79,7 @@ function unescaped(_escape: string, code: string | undefined, letter: string | u
 export const FILTER_FIELDS = ["key", "value", "headers", "partition", "offset"] as const;
 export type FilterField = (typeof FILTER_FIELDS)[number];
 
-/** More digits than a double keeps, or a larger power of ten. */
+/** More digits, or a larger exponent, than a double holds. */
 const LONG_NUMBER = /\d(?:\.?\d){15}|\de\+?\d{3}/i;
 
 function jsonOf(text: string | null): FilterValue {
@@ -93,7 +95,7 @@ function readNumber(source: string, double: number): unknown {
   return LONG_NUMBER.test(source) ? new ExactNumber(source) : double;
 }
 
-/** A text of JSON is compared without its quotes, as it is shown. */
+/** A JSON string is compared without its quotes, as it is displayed. */
 export function wholeText(text: string): string;
 export function wholeText(text: string | null): string | null;
 export function wholeText(text: string | null): string | null {
@@ -101,7 +103,7 @@ export function wholeText(text: string | null): string | null {
   return typeof json === "string" ? json : text;
 }
 
-/** A key or a value as the word of a filter that finds it: `key = ` and this. */
+/** Quotes a key or value for use in a filter, as in `key = "..."`. */
 export function quotedWord(text: string): string {
   return `"${wholeText(text)?.replaceAll(/["\\]/g, "\\$&")}"`;
 }

@@ -9,7 +9,7 @@ const create = (name: string, settings: Record<string, string> = {}): Converter 
 const text = async (converter: Converter, data: SchemaAndValue) =>
   Buffer.from((await converter.fromConnect("t", data)) ?? "null").toString();
 
-test("JSON without schemas is JSON, and keeps every digit and all bytes", async () => {
+test("schemaless JSON preserves every digit and all bytes", async () => {
   const json = create("Json", { "schemas.enable": "false" });
   expect(await text(json, { value: { id: 2n ** 60n, raw: new Uint8Array([1, 2]), list: [1, null] } })).toBe(
     '{"id":1152921504606846976,"raw":"AQI=","list":[1,null]}',
@@ -21,7 +21,7 @@ test("JSON without schemas is JSON, and keeps every digit and all bytes", async 
   expect(() => json.toConnect("t", Buffer.from("hello"))).toThrow("a record of t is not valid JSON");
 });
 
-test("JSON with schemas is as Kafka writes it, and comes back the same", async () => {
+test("JSON with schemas matches Kafka's output and round-trips", async () => {
   const json = create("Json");
   const schema = {
     type: "struct",
@@ -50,7 +50,7 @@ test("JSON with schemas is as Kafka writes it, and comes back the same", async (
   expect(() => json.toConnect("t", Buffer.from('{"id":1}'))).toThrow("set schemas.enable=false");
 });
 
-test("a value that is not as its schema says is told with its place", () => {
+test("a value that does not match its schema is rejected with its path", () => {
   const schema = {
     type: "struct",
     fields: [{ field: "a", schema: { type: "array", items: { type: "int8" } } }],
@@ -76,7 +76,7 @@ test.each([
   expect(await converter.toConnect("t", null)).toMatchObject({ value: null });
 });
 
-test("headers say by themselves what they are", async () => {
+test("the types of headers are inferred", async () => {
   const header = create("SimpleHeader");
   for (const value of [12, true, "plain", { a: [1] }, 2n ** 60n]) {
     const bytes = await header.fromConnect("t", { value });

@@ -71,17 +71,17 @@ class WithSchemas implements Converter {
   toConnect(topic: string, bytes: Uint8Array | null): SchemaAndValue {
     if (bytes === null) return { schema: null, value: null };
     const data = parse(topic, bytes);
-    const whole = data.value;
-    if (this.#configured !== null) return this.#typed(this.#configured, whole, exactDigits(data, "value"));
-    const names = isMembers(whole) ? Object.keys(whole) : [];
-    if (!isMembers(whole) || names.length !== 2 || !names.includes("schema") || !names.includes("payload"))
+    const envelope = data.value;
+    if (this.#configured !== null) return this.#typed(this.#configured, envelope, exactDigits(data, "value"));
+    const names = isMembers(envelope) ? Object.keys(envelope) : [];
+    if (!isMembers(envelope) || names.length !== 2 || !names.includes("schema") || !names.includes("payload"))
       throw new Error(
         `a record of ${topic} is not {"schema": ..., "payload": ...}; for plain JSON, set schemas.enable=false for the converter`,
       );
     return this.#typed(
-      this.#schemaOf(whole["schema"] ?? null),
-      whole["payload"] ?? null,
-      exactDigits(whole, "payload"),
+      this.#schemaOf(envelope["schema"] ?? null),
+      envelope["payload"] ?? null,
+      exactDigits(envelope, "payload"),
     );
   }
 

@@ -23,7 +23,7 @@ export const byteArrayConverter: ConverterPlugin = {
 };
 
 interface NumberFormat {
-  readonly word: string;
+  readonly javaType: string;
   readonly type: SchemaType;
   readonly size: number;
   readonly read: (bytes: Buffer) => number | bigint | boolean;
@@ -32,7 +32,7 @@ interface NumberFormat {
 
 const FORMATS: readonly NumberFormat[] = [
   {
-    word: "Boolean",
+    javaType: "Boolean",
     type: "boolean",
     size: 1,
     read(bytes) {
@@ -42,21 +42,21 @@ const FORMATS: readonly NumberFormat[] = [
     write: (bytes, value) => void bytes.writeUInt8(Number(value)),
   },
   {
-    word: "Short",
+    javaType: "Short",
     type: "int16",
     size: 2,
     read: (bytes) => bytes.readInt16BE(),
     write: (bytes, value) => void bytes.writeInt16BE(Number(value)),
   },
   {
-    word: "Integer",
+    javaType: "Integer",
     type: "int32",
     size: 4,
     read: (bytes) => bytes.readInt32BE(),
     write: (bytes, value) => void bytes.writeInt32BE(Number(value)),
   },
   {
-    word: "Long",
+    javaType: "Long",
     type: "int64",
     size: 8,
     read(bytes) {
@@ -66,14 +66,14 @@ const FORMATS: readonly NumberFormat[] = [
     write: (bytes, value) => void bytes.writeBigInt64BE(BigInt(value)),
   },
   {
-    word: "Float",
+    javaType: "Float",
     type: "float32",
     size: 4,
     read: (bytes) => shortestFloat32(bytes.readFloatBE()),
     write: (bytes, value) => void bytes.writeFloatBE(Number(value)),
   },
   {
-    word: "Double",
+    javaType: "Double",
     type: "float64",
     size: 8,
     read: (bytes) => bytes.readDoubleBE(),
@@ -81,18 +81,18 @@ const FORMATS: readonly NumberFormat[] = [
   },
 ];
 
-export const numberConverters: readonly ConverterPlugin[] = FORMATS.map(({ word, type, size, read, write }) => {
+export const numberConverters: readonly ConverterPlugin[] = FORMATS.map(({ javaType, type, size, read, write }) => {
   const schema: Schema = { type, optional: true };
   return {
     type: "converter",
-    name: `org.apache.kafka.connect.converters.${word}Converter`,
-    aliases: [`${word}Converter`, word],
+    name: `org.apache.kafka.connect.converters.${javaType}Converter`,
+    aliases: [`${javaType}Converter`, javaType],
     version: "1.0",
-    doc: `One ${type} in ${size === 1 ? "a byte" : `${size} bytes`}, as Kafka's ${word}Serializer writes it.`,
+    doc: `One ${type} in ${size === 1 ? "a byte" : `${size} bytes`}, as Kafka's ${javaType}Serializer writes it.`,
     create: () => ({
       toConnect(topic, bytes) {
         if (bytes !== null && bytes.length !== size)
-          throw new Error(`a record of ${topic} has ${bytes.length} bytes, but ${word}Converter reads ${size}`);
+          throw new Error(`a record of ${topic} has ${bytes.length} bytes, but ${javaType}Converter reads ${size}`);
         return { schema, value: bytes === null ? null : read(Buffer.from(bytes.buffer, bytes.byteOffset, size)) };
       },
       fromConnect(topic, data) {
@@ -100,7 +100,7 @@ export const numberConverters: readonly ConverterPlugin[] = FORMATS.map(({ word,
         if (value === null) return null;
         if (!holds(type, data))
           throw new Error(
-            `a record for ${topic} is ${kindOf(value)}, which ${word}Converter cannot write as ${type}; use Cast or another converter`,
+            `a record for ${topic} is ${kindOf(value)}, which ${javaType}Converter cannot write as ${type}; use Cast or another converter`,
           );
         const bytes = Buffer.alloc(size);
         write(bytes, typeof value === "bigint" ? value : Number(value));

@@ -26,9 +26,9 @@ export const cast = forKeyAndValue({
   create({ spec, "replace.null.with.default": replacesNull }) {
     const types = new Map(spec.map((item) => [item.slice(0, Math.max(0, item.lastIndexOf(":"))).trim(), typeOf(item)]));
     const names = new Set(types.keys());
-    const whole = types.get("");
+    const valueType = types.get("");
     const schemaFor = derivedSchema((schema) => {
-      if (whole !== undefined) return { ...metadataOf(schema), ...retyped(schema, whole) };
+      if (valueType !== undefined) return { ...metadataOf(schema), ...retyped(schema, valueType) };
       const struct = withFields(schema, "Cast", (fields) =>
         fields.map(({ field, schema: of }) => ({
           field,
@@ -40,11 +40,11 @@ export const cast = forKeyAndValue({
     return (data) => {
       if (data.value === null) return data;
       const value =
-        whole === undefined
+        valueType === undefined
           ? changeFields(data, names, "Cast", replacesNull, (field, name) =>
               castValue(field, types.get(name)!, `Cast of ${name}`),
             )
-          : castValue(data, whole, "Cast");
+          : castValue(data, valueType, "Cast");
       return { schema: schemaFor(data.schema), value };
     };
   },

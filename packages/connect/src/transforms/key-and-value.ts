@@ -16,7 +16,7 @@ export interface PartTransform<Defs extends SettingDefs> {
 
 export function forKeyAndValue<const Defs extends SettingDefs>(transform: PartTransform<Defs>): TransformPlugin[] {
   const { name, doc, config } = transform;
-  const made = (["key", "value"] as const).map((of): TransformPlugin<Defs> => {
+  const plugins = (["key", "value"] as const).map((of): TransformPlugin<Defs> => {
     const own = `${name}$${of === "key" ? "Key" : "Value"}`;
     return {
       type: "transformation",
@@ -31,5 +31,5 @@ export function forKeyAndValue<const Defs extends SettingDefs>(transform: PartTr
       },
     };
   });
-  return made;
+  return plugins;
 }

@@ -6,7 +6,7 @@ import { findPlugin } from "../thread/load-plugins.ts";
 import type { Settings, TransformUse } from "../thread/thread-calls.ts";
 
 export interface Transformation {
-  /** Its class, for errors. */
+  /** The class name, for error messages. */
   readonly name: string;
   readonly apply: (record: ConnectRecord) => ConnectRecord | null;
 }

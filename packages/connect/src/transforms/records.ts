@@ -62,8 +62,8 @@ export const insertField = forKeyAndValue({
       if (data.value === null) return data;
       const entries = fieldEntries(data, "InsertField", config["replace.null.with.default"]);
       const added = inserted.map(({ field, valueOf }): Entry => [field, valueOf(record)]);
-      const kept = data.schema ? added : added.filter(([, value]) => value !== null);
-      return { schema: schemaFor(data.schema), value: fromEntries([...entries, ...kept]) };
+      const present = data.schema ? added : added.filter(([, value]) => value !== null);
+      return { schema: schemaFor(data.schema), value: fromEntries([...entries, ...present]) };
     };
   },
 });

@@ -42,7 +42,7 @@ test.each([
   expect(JSON.parse(JSON.stringify(changed?.value.value))).toEqual(expected);
 });
 
-test("a schema follows its value", async () => {
+test("transforms update the schema together with the value", async () => {
   const schema = {
     type: "struct",
     fields: [
@@ -81,7 +81,7 @@ test("keys, headers and topics", async () => {
   expect(await apply("Filter", {}, given)).toBeNull();
 });
 
-test("times take every form", async () => {
+test("timestamps convert to every target type", async () => {
   const at = record({ value: { at: "2024-02-29 13:05:09" } });
   const settings = { field: "at", format: "yyyy-MM-dd HH:mm:ss" };
   const as = async (target: string, more = {}) =>
@@ -117,7 +117,7 @@ test("a predicate decides which records a transform sees", async () => {
   expect([onlyWithout[0]!.apply(marked), onlyWithout[0]!.apply(plain)]).toEqual([null, plain]);
 });
 
-test("wrong settings are told before any record", async () => {
+test("invalid settings are rejected before the first record", async () => {
   await expect(apply("Cast$Value", { spec: "id:uuid" }, record({ value: 1 }))).rejects.toThrow(
     "id:uuid does not end in one of the types",
   );

@@ -39,7 +39,7 @@ export function entriesOf(members: Readonly<Record<string, ConnectValue>>): Entr
   return known?.has(members) ? entries.map(([name, value]) => [name, value, exactDigits(members, name)]) : entries;
 }
 
-/** The last of equal names stays. */
+/** If names repeat, the last entry wins. */
 export function fromEntries(entries: readonly Entry[]): Record<string, ConnectValue> {
   const members = objectOf(entries as readonly (readonly [string, ConnectValue])[]);
   if (known !== null) for (const [name, , digits] of entries) keepDigits(members, name, digits);

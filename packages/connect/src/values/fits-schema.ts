@@ -46,7 +46,7 @@ function isIntegerWithin(limit: number, value: ConnectValue): boolean {
   return typeof value === "number" && Number.isInteger(value) && value < limit && value >= -limit;
 }
 
-/** Its fields alone, all of them, in their order. */
+/** Whether the value has exactly the schema's fields, in order, and each one fits. */
 function fitsFields(
   { fields = [] }: Schema,
   value: Readonly<Record<string, ConnectValue>>,

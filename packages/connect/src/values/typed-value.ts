@@ -29,20 +29,20 @@ function converted(
   schema: Schema,
   value: ConnectValue | undefined,
   defaults: Defaults,
-  place: string,
+  path: string,
   digits: string | undefined,
 ): ConnectValue {
   if (value === undefined || value === null) {
     const keepsNull = schema.optional === true && (defaults === "none" || (defaults === "absent" && value === null));
     if (schema.default !== undefined && !keepsNull) return schema.default;
     if (schema.optional === true) return null;
-    throw new Error(`${place || "the value"} is missing or null, but its schema is not optional`);
+    throw new Error(`${path || "the value"} is missing or null, but its schema is not optional`);
   }
   const entry = (name: string, of: Schema | undefined, member: ConnectValue | undefined, exact?: string): Entry => {
     if (of === undefined) return [name, member ?? null, exact];
     return [
       name,
-      converted(of, member, defaults, below(place, name), exact),
+      converted(of, member, defaults, childPath(path, name), exact),
       of.type === "float64" ? exact : undefined,
     ];
   };
@@ -61,7 +61,7 @@ function converted(
       const list: ConnectValue[] = [];
       for (const [at, item] of value.entries()) {
         const exact = exactDigits(value, String(at));
-        list.push(converted(items, item, defaults, `${place}[${at}]`, exact));
+        list.push(converted(items, item, defaults, `${path}[${at}]`, exact));
         if (items.type === "float64") keepDigits(list, String(at), exact);
       }
       return list;
@@ -69,7 +69,7 @@ function converted(
     if (schema.type === "map" && keys !== undefined && keys.type !== "string" && value.every(isPair))
       return fromEntries(
         value.map((pair) => {
-          const key = converted(keys, pair[0], defaults, `a key of ${place || "the map"}`, exactDigits(pair, "0"));
+          const key = converted(keys, pair[0], defaults, `a key of ${path || "the map"}`, exactDigits(pair, "0"));
           return entry(jsonOf(key), values, pair[1], exactDigits(pair, "1"));
         }),
       );
@@ -77,7 +77,7 @@ function converted(
   const result = primitive(schema, value, digits);
   if (result !== null) return result;
   const found = digits === undefined ? kindOf(value) : `the number ${digits.slice(0, 100)}`;
-  throw new Error(`${place || "the value"} is ${found}, not ${typeName(schema)}`);
+  throw new Error(`${path || "the value"} is ${found}, not ${typeName(schema)}`);
 }
 
 function isPair(value: ConnectValue): value is readonly ConnectValue[] {
@@ -143,8 +143,8 @@ function bytesOfBase64(text: string, isDecimal: boolean): Uint8Array | null {
   return !isDecimal && bare(canonical) === bare(text) ? bytes : null;
 }
 
-function below(place: string, name: string): string {
-  return place === "" ? name : `${place}.${name}`;
+function childPath(path: string, name: string): string {
+  return path === "" ? name : `${path}.${name}`;
 }
 
 export function kindOf(value: ConnectValue): string {

@@ -14,7 +14,10 @@ export class AppendedFile {
     this.#path = path;
   }
 
-  /** Opens what the name stands for now. `isOther`: it is new, or was changed by another program. It then ends with a complete line. */
+  /**
+   * Opens the file that is now at the path, and terminates an incomplete last line. `isOther` is true if the file is
+   * new or was changed by another program.
+   */
   async prepare(): Promise<{ readonly isEmpty: boolean; readonly isOther: boolean }> {
     const found = await inodeOf(this.#path);
     if (this.#handle !== null && found !== this.#inode) await this.close();
@@ -24,12 +27,12 @@ export class AppendedFile {
     this.#inode = ino;
     if (size === 0n) return { isEmpty: true, isOther };
     const { bytesRead, buffer } = await this.#handle.read(Buffer.alloc(1), 0, 1, Number(size) - 1);
-    // What was cut off by a full disk or a crash stays a line of its own; its record comes again whole.
+    // A full disk or a crash can leave a partial line. Its record is redelivered, and must start on a new line.
     if (bytesRead === 1 && buffer[0] !== LF) await this.#handle.appendFile("\n");
     return { isEmpty: false, isOther };
   }
 
-  /** The first line, as far as `bytesMax`. */
+  /** Reads at most `bytesMax` bytes. */
   async firstLine(bytesMax: number): Promise<string> {
     const { bytesRead, buffer } = await this.#handle!.read(Buffer.alloc(bytesMax), 0, bytesMax, 0);
     return buffer.toString("utf8", 0, bytesRead).split(/[\r\n]/, 1)[0]!;

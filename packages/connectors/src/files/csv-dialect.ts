@@ -47,15 +47,15 @@ export function headerIndex(allRows: readonly string[], settings: CsvSettings, s
   return filled[0]!;
 }
 
-interface Surroundings {
+interface NearbyRows {
   readonly titles: readonly string[];
   readonly below: readonly string[];
-  /** An empty row stands between the first title and the candidate. */
+  /** An empty row separates the first title from the candidate. */
   readonly hasGap: boolean;
 }
 
 /** A file with a single column looks similar, so a narrow first row alone is not enough. */
-function isHeaderBelowTitles(row: string, { titles, below, hasGap }: Surroundings, settings: CsvSettings): boolean {
+function isHeaderBelowTitles(row: string, { titles, below, hasGap }: NearbyRows, settings: CsvSettings): boolean {
   const dialect = dialectOf(row, settings);
   const cellsOf = (text: string) => splitRow(text, dialect).map((cell) => cell.trim());
   const textsOf = (text: string) => cellsOf(text).filter((cell) => cell !== "");

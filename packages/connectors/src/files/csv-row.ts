@@ -8,7 +8,7 @@ export function headerRow(columns: readonly string[], separator: string): string
   return columns.map((name) => cell({ value: name }, separator)).join(separator);
 }
 
-/** Throws where the value has what no column takes. */
+/** Throws if the value is not an object, or has a field that is not a column. */
 export function valueRow(
   data: SchemaAndValue,
   columns: readonly string[],
@@ -20,10 +20,10 @@ export function valueRow(
     throw new Error(
       "a CSV row requires an object as the record value; use format=ndjson, or a converter that reads objects",
     );
-  const odd = Object.keys(value).find((name) => !columns.includes(name));
-  if (odd !== undefined)
+  const unknown = Object.keys(value).find((name) => !columns.includes(name));
+  if (unknown !== undefined)
     throw new Error(
-      `the field ${odd} is not one of the columns ${columns.join(", ")}; list all columns in csv.columns`,
+      `the field ${unknown} is not one of the columns ${columns.join(", ")}; list all columns in csv.columns`,
     );
   return columns.map((name) => cell(memberOf(data, name), separator, decimals)).join(separator);
 }
@@ -33,12 +33,12 @@ function cell(data: SchemaAndValue, separator: string, decimals?: DecimalFormat)
   // An empty string differs from null.
   if (data.value === "") return '""';
   const text = exactValue(data, decimals);
-  if (typeof text !== "string") return quoted(harmless(Buffer.from(text).toString("base64")), separator);
-  return quoted(typeof data.value === "string" ? harmless(text) : text, separator);
+  if (typeof text !== "string") return quoted(escapeFormula(Buffer.from(text).toString("base64")), separator);
+  return quoted(typeof data.value === "string" ? escapeFormula(text) : text, separator);
 }
 
-/** Spreadsheets run what begins like a formula, whoever wrote it; behind an apostrophe it is a text. A number stays one. */
-function harmless(text: string): string {
+/** Prevents formula injection: after an apostrophe, spreadsheets treat a cell as text. Numbers are unchanged. */
+function escapeFormula(text: string): string {
   return /^[=+\-@\t\r\n]/.test(text) && !/^[+-]?\d+(?:\.\d+)?$/.test(text) ? `'${text}` : text;
 }
 

@@ -43,11 +43,11 @@ test.each([
   ["a title", 'Members\nid;Name, Vorname\n1;"Müller; Zoë"'],
   ["padded titles and an empty row", 'Members, all;\nExported: today;\n;\nid;Name, Vorname\n1;"Müller; Zoë"\n'],
   ["a separator at the end of each row", 'id;Name, Vorname;;\n1;"Müller; Zoë";;\n'],
-])("IO17 a CSV with %s is read as it was meant", async (_, text) => {
+])("IO17 the dialect of a CSV with %s is detected", async (_, text) => {
   expect(await rows(text, 1)).toEqual([ZOE]);
 });
 
-test("IO17 the separator holds for line breaks in cells, and after a restart", async () => {
+test("IO17 the detected separator applies to multiline cells, and after a restart", async () => {
   writeFileSync(path(), 'id;text\n1;"a\nb"\n');
   const source = await start();
   expect((await source.next(1))[0]!.value.value).toEqual({ id: "1", text: "a\nb" });
@@ -76,7 +76,7 @@ test("IO17 another quote character, and empty cells as null", async () => {
   expect(await rows("a,b,c\n'x,\n''y',,''\n", 1, settings)).toEqual([{ a: "x,\n'y", b: null, c: "" }]);
 });
 
-test("IO17 two columns of one name are told, not made one", async () => {
+test("IO17 duplicate column names are rejected", async () => {
   await expect(rows("id,name,name\n1,a,b\n", 1)).rejects.toThrow('columns 2 and 3 of the file are both called "name"');
   expect(await rows("id,name,name\n1,a,b\n", 2, { "csv.first.row.as.header": "false" })).toMatchObject([
     { column03: "name" },
@@ -88,18 +88,18 @@ test.each([
   ["csv", "id;Straße\n1;a\n"],
   ["csv", "id;name\n1;Zoë\n"],
   ["ndjson", '{"name":"Zoë"}\n'],
-])("IO18 %s in another charset is told, with what it would read", async (format, text) => {
+])("IO18 %s in another charset is rejected with a decoded sample", async (format, text) => {
   const bytes = Buffer.from(text, "latin1");
   await expect(rows(bytes, 1, { format })).rejects.toThrow(/as windows-1252 it reads ".*(?:ß|ë).*": .*file\.charset/);
   const [value] = await rows(bytes, 1, { format, "file.charset": "windows-1252" });
   expect(JSON.stringify(value)).toMatch(/ß|ë/);
 });
 
-test("IO18 a compressed file is rejected, although no line of it ends", async () => {
+test("IO18 a compressed file is rejected, even without a line break", async () => {
   await expect(rows(gzipSync("id;name\n1;a\n"), 1)).rejects.toThrow("it is not text; decompress the file");
 });
 
-test("IO13 JSON over several lines is told as such", async () => {
+test("IO13 multiline JSON is rejected with a hint", async () => {
   const text = JSON.stringify([{ id: 1 }], null, 2);
   await expect(rows(text, 1, { format: "ndjson" })).rejects.toThrow(
     "each line must be a complete value: convert an array with jq -c",

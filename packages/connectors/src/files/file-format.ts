@@ -8,11 +8,11 @@ import { characterOf, type FileSourceConfig, formatOf } from "./file-source-sett
 import { type FileText, hasUtf16Mark, textReader, withoutMark } from "./file-text.ts";
 import type { HeaderSearch } from "./followed-file.ts";
 import { joinedLines } from "./joined-lines.ts";
-import { csvCutter, type FileRecord, lineCutter, type RecordCutter } from "./record-cutter.ts";
+import { csvSplitter, type FileRecord, lineSplitter, type FileSplitter } from "./file-splitter.ts";
 import { parseRowSchema, stringSchema, typedRow } from "./row-schema.ts";
 
-/** Undefined for a record without content. An `Error` says what is wrong with this one record. */
-type Reading<Value> = Value | undefined | Error;
+/** Undefined for an empty record, and an `Error` for an invalid one. */
+type ReadResult<Value> = Value | undefined | Error;
 
 interface KeyAndValue {
   readonly key?: SchemaAndValue;
@@ -39,7 +39,7 @@ export class FileFormat {
   readonly #valueSchema: Schema | null;
   #generated: { readonly names: string; readonly schema: Schema } | null = null;
 
-  constructor(config: FileSourceConfig, isBeginning: ((line: string) => boolean) | null) {
+  constructor(config: FileSourceConfig, startsRecord: ((line: string) => boolean) | null) {
     const { "csv.separator.char": separator, "key.schema": key, "value.schema": value } = config;
     const keyFields = config["schema.generation.key.fields"];
     this.#config = config;
@@ -49,21 +49,21 @@ export class FileFormat {
       quote: characterOf(config["csv.quote.char"])!,
     };
     this.#decode = textReader(config["csv.file.charset"] ?? config["file.charset"]);
-    this.#isBeginning = isBeginning;
+    this.#isBeginning = startsRecord;
     const generatedKey = keyFields.length > 0 ? stringSchema(config["schema.generation.key.name"], keyFields) : null;
     this.#keySchema = key ? parseRowSchema(key) : generatedKey;
     this.#valueSchema = value ? parseRowSchema(value) : null;
   }
 
-  cutter(position: number, header: Buffer | null): RecordCutter {
-    const isBeginning = this.#isBeginning;
+  splitter(position: number, header: Buffer | null): FileSplitter {
+    const startsRecord = this.#isBeginning;
     if (this.#format !== "csv") {
-      const lines = lineCutter(position);
-      return isBeginning ? joinedLines(lines, { isBeginning, bytesMax: this.#config["record.max.bytes"] }) : lines;
+      const lines = lineSplitter(position);
+      return startsRecord ? joinedLines(lines, { startsRecord, bytesMax: this.#config["record.max.bytes"] }) : lines;
     }
     const dialect = this.#dialect(header);
     const isUnknown = header === null && this.#csv.separator === null && this.#config["csv.first.row.as.header"];
-    return csvCutter(position, isUnknown ? SEPARATORS : [dialect.separator], dialect);
+    return csvSplitter(position, isUnknown ? SEPARATORS : [dialect.separator], dialect);
   }
 
   /** Null if every record is data. */
@@ -83,7 +83,7 @@ export class FileFormat {
   }
 
   /** `records` are from one file, and `header` is what `headerSearch` found in it. */
-  read(records: readonly FileRecord[], header: Buffer | null): Reading<KeyAndValue>[] {
+  read(records: readonly FileRecord[], header: Buffer | null): ReadResult<KeyAndValue>[] {
     if (this.#format === "bytes") return records.map(({ bytes }) => ({ value: { schema: BYTES, value: bytes } }));
     if (this.#format === "lines") return records.map((record) => this.#line(record));
     return this.#values(records, header).map((value) => {
@@ -97,24 +97,24 @@ export class FileFormat {
   }
 
   /** A stray byte must not stop a log, nor be replaced (IO18). */
-  #line({ bytes, start }: FileRecord): Reading<KeyAndValue> {
-    const { text, fault } = this.#decode(bytes);
-    if (fault === null) return { value: { value: start === 0 ? withoutMark(text) : text } };
-    return start === 0 && hasUtf16Mark(bytes) ? new Error(fault) : { value: { value: bytes }, warning: fault };
+  #line({ bytes, start }: FileRecord): ReadResult<KeyAndValue> {
+    const { text, error } = this.#decode(bytes);
+    if (error === null) return { value: { value: start === 0 ? withoutMark(text) : text } };
+    return start === 0 && hasUtf16Mark(bytes) ? new Error(error) : { value: { value: bytes }, warning: error };
   }
 
-  #values(records: readonly FileRecord[], header: Buffer | null): Reading<ConnectValue>[] {
+  #values(records: readonly FileRecord[], header: Buffer | null): ReadResult<ConnectValue>[] {
     const decoded = records.map(({ bytes }) => this.#decode(bytes));
     const texts = decoded.map(({ text }, i) => (records[i]!.start === 0 ? withoutMark(text) : text));
-    if (this.#format === "ndjson") return texts.map((text, i) => faultOf(decoded[i]!) ?? readJson(withoutMark(text)));
+    if (this.#format === "ndjson") return texts.map((text, i) => errorOf(decoded[i]!) ?? readJson(withoutMark(text)));
     const names = header !== null && this.#config["csv.first.row.as.header"] ? this.#decode(header) : null;
-    const fault = names && faultOf(names);
-    if (fault !== null) return texts.map(() => fault);
+    const error = names && errorOf(names);
+    if (error !== null) return texts.map(() => error);
     const isNull = NULL_INDICATORS.get(this.#config["csv.null.field.indicator"]);
     // Without a header row, the columns are the fields of the schema in their order.
     const columns = names ? withoutMark(names.text) : (this.#valueSchema?.fields!.map(({ field }) => field) ?? null);
     const rows = readRows(texts, columns, this.#dialect(header), isNull);
-    return rows.map((row, i) => faultOf(decoded[i]!) ?? row);
+    return rows.map((row, i) => errorOf(decoded[i]!) ?? row);
   }
 
   #dialect(header: Buffer | null) {
@@ -138,11 +138,11 @@ export class FileFormat {
   }
 }
 
-function faultOf({ fault }: FileText): Error | null {
-  return fault === null ? null : new Error(fault);
+function errorOf({ error }: FileText): Error | null {
+  return error === null ? null : new Error(error);
 }
 
-function readJson(line: string): Reading<ConnectValue> {
+function readJson(line: string): ReadResult<ConnectValue> {
   if (line.trim() === "") return undefined;
   try {
     return parseJson(line);

@@ -26,7 +26,7 @@ class FileSinkTask implements SinkTask {
   readonly #file: AppendedFile;
   readonly #separator: string;
   #context: SinkContext | null = null;
-  /** Of the CSV that is open; null: it has still to be looked at. */
+  /** The columns of the open CSV file, or null if they must be read again. */
   #header: readonly string[] | null = null;
 
   constructor(config: FileSinkConfig) {
@@ -44,7 +44,7 @@ class FileSinkTask implements SinkTask {
     const { isEmpty, isOther } = await this.#onFile(() => this.#file.prepare());
     const known = isEmpty || isOther ? null : this.#header;
     const columns = this.#config.format === "csv" ? (known ?? (await this.#columns(isEmpty, records))) : [];
-    // Where it cannot be written now, nobody knows what of it will stand there.
+    // If the write fails, the file may have a partial header row.
     this.#header = null;
     const lines: (string | Uint8Array)[] = [];
     if (isEmpty && columns.length > 0) lines.push(headerRow(columns, this.#separator));
@@ -67,7 +67,7 @@ class FileSinkTask implements SinkTask {
     return this.#file.close();
   }
 
-  /** As configured, as the file begins, or as the first record has them. */
+  /** The existing file's header row, else `csv.columns`, else the fields of the first record. */
   async #columns(isEmpty: boolean, records: readonly SinkRecord[]): Promise<readonly string[]> {
     if (!isEmpty) {
       const delimiter = this.#separator;
@@ -137,7 +137,7 @@ export const fileSink = defineSink({
     },
     "decimal.format": DECIMAL_FORMAT,
   },
-  // Two tasks would write into each other's lines.
+  // One task only, because the writes of several would interleave.
   plan: () => [{}],
   task: (config) => new FileSinkTask(config),
 });

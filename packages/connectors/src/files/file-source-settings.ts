@@ -3,7 +3,7 @@ import type { ConfigOf, SettingDefs, SettingFault } from "@vitrine/connect/plugi
 import { unsupportedSetting } from "@vitrine/connect/plugin";
 import { resolve } from "node:path";
 import { RE2JS } from "re2js";
-import { isCutAtBytes } from "./file-text.ts";
+import { hasSingleByteBreaks } from "./file-text.ts";
 import { parseRowSchema } from "./row-schema.ts";
 
 const SPOOL_DIR_FORMATS = new Map<string, "csv" | "ndjson" | "lines">([
@@ -40,7 +40,7 @@ const parses = (parser: (value: string) => unknown) => (value: string) => {
 
 const checkCharset = (value: string) => {
   try {
-    return isCutAtBytes(value)
+    return hasSingleByteBreaks(value)
       ? null
       : "UTF-16 is not read; save the files as UTF-8, for example with iconv -f UTF-16 -t UTF-8";
   } catch {
@@ -271,22 +271,22 @@ export function validateFileSource(config: FileSourceConfig): SettingFault[] {
     return [
       { setting: file === null ? "file" : "input.path", message: "set either file, or input.path for a directory" },
     ];
-  const faults: SettingFault[] = [];
+  const errors: SettingFault[] = [];
   const cleanup = cleanupOf(config);
   if (cleanup !== "NONE" && directory === null)
-    faults.push({ setting: "finished.path", message: "only files of input.path are moved or deleted" });
+    errors.push({ setting: "finished.path", message: "only files of input.path are moved or deleted" });
   if (cleanup === "MOVE" && !config["finished.path"])
-    faults.push({ setting: "finished.path", message: "cleanup.policy=MOVE requires finished.path" });
+    errors.push({ setting: "finished.path", message: "cleanup.policy=MOVE requires finished.path" });
   for (const [setting, path] of [
     ["finished.path", config["finished.path"]],
     ["error.path", config["error.path"]],
   ] as const)
     if (path && directory !== null && resolve(path) === resolve(directory))
-      faults.push({ setting, message: `${setting} must differ from input.path` });
+      errors.push({ setting, message: `${setting} must differ from input.path` });
   if (separator !== null && characterOf(separator) === characterOf(config["csv.quote.char"]))
-    faults.push({ setting: "csv.separator.char", message: "the separator must differ from csv.quote.char" });
+    errors.push({ setting: "csv.separator.char", message: "the separator must differ from csv.quote.char" });
   const hasSchema = config["key.schema"] || config["value.schema"] || config["schema.generation.key.fields"].length > 0;
   if (hasSchema && !["csv", "ndjson"].includes(formatOf(config)))
-    faults.push({ setting: "format", message: "key fields and schemas require format=csv or format=ndjson" });
-  return faults;
+    errors.push({ setting: "format", message: "key fields and schemas require format=csv or format=ndjson" });
+  return errors;
 }

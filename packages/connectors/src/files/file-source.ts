@@ -16,11 +16,19 @@ import {
   SPOOL_DIR_CLASSES,
   validateFileSource,
 } from "./file-source-settings.ts";
-import { binaryFault } from "./file-text.ts";
+import { binaryContentError } from "./file-text.ts";
 import { moveInto } from "./finished-files.ts";
 import { FollowedFile } from "./followed-file.ts";
-import { absence, type FoundFile, findFiles, findWithRotated, isCompressed, isTransient, seen } from "./found-files.ts";
-import type { FileRecord } from "./record-cutter.ts";
+import {
+  missingFileWarning,
+  type FoundFile,
+  findFiles,
+  findWithRotated,
+  isCompressed,
+  isTransient,
+  statFile,
+} from "./found-files.ts";
+import type { FileRecord } from "./file-splitter.ts";
 
 /** Directory scans may take a tenth of the time. */
 const SCAN_SHARE = 10;
@@ -115,15 +123,15 @@ class FileSourceTask implements SourceTask {
     source.isQuiet = false;
     if (!file.hasOpenRecord && file.headless === null && this.written === undefined) return [];
     // The scan may be old, and a writer may have resumed since.
-    const now = await seen(file.path);
+    const now = await statFile(file.path);
     if (now?.inode === source.found.inode && now.changedMs !== source.found.changedMs) return [];
     const last = file.takeLast();
     if (last !== null) {
       source.isQuiet = true;
       return this.#records(source, [last]);
     }
-    const fault = file.headless === null || file.hasErrors ? null : binaryFault(file.headless);
-    if (fault !== null) this.#reject(file, `${file.path}: ${fault}`);
+    const message = file.headless === null || file.hasErrors ? null : binaryContentError(file.headless);
+    if (message !== null) this.#reject(file, `${file.path}: ${message}`);
     const isFinished = now?.inode === source.found.inode && file.isReadAt(now.changedMs);
     if (isFinished && !this.#inFlight.includes(file)) await this.#cleanUp(source);
     return [];
@@ -158,7 +166,7 @@ class FileSourceTask implements SourceTask {
       // A deleted file can be read to its end while it is open.
       source.isQuiet = true;
       const { file } = source;
-      file.noteDeleted();
+      file.markDeleted();
       if (file.isOpen && (file.hasMore || file.hasOpenRecord)) sources.set(inode, source);
       else await file.close();
     }
@@ -169,7 +177,7 @@ class FileSourceTask implements SourceTask {
       const file = known ?? (await this.#follow(found));
       if (file === null) continue;
       file.path = found.path;
-      file.noteStatus(found.sizeBytes, found.changedMs);
+      file.updateStatus(found.sizeBytes, found.changedMs);
       const source = { file, found, isQuiet: ageMs >= this.#config["last.line.wait.ms"] };
       sources.set(found.inode, source);
       // Also tracked here, so that `stop` closes it if this scan fails.
@@ -185,7 +193,7 @@ class FileSourceTask implements SourceTask {
   async #reportMissing(isMissing: boolean): Promise<void> {
     const { file } = this.#config;
     if (file === null || isMissing === this.#isMissing) return;
-    const problem = isMissing ? await absence(file) : null;
+    const problem = isMissing ? await missingFileWarning(file) : null;
     if (problem !== null) this.#context!.log("warn", problem);
     this.#context!.reportConnection(problem);
     this.#isMissing = isMissing;
@@ -206,7 +214,7 @@ class FileSourceTask implements SourceTask {
   async #follow({ path, inode }: FoundFile): Promise<FollowedFile | null> {
     try {
       return await FollowedFile.follow(path, await this.#stored(inode), {
-        cutter: (position, header) => this.#format.cutter(position, header),
+        splitter: (position, header) => this.#format.splitter(position, header),
         header: this.#format.headerSearch,
         recordBytesMax: this.#config["record.max.bytes"],
         onOverwritten: (now) => this.#context!.log("info", `${now} has new content and is read from its beginning`),
@@ -223,21 +231,21 @@ class FileSourceTask implements SourceTask {
     return stored && filePositionOf(stored);
   }
 
-  #records({ file, found }: Source, cut: readonly FileRecord[]): SourceRecord[] {
-    if (cut.length === 0) return [];
+  #records({ file, found }: Source, batch: readonly FileRecord[]): SourceRecord[] {
+    if (batch.length === 0) return [];
     const { path: filename, header } = file;
-    if (header !== null && header.start > 0 && cut[0]!.start === header.end)
+    if (header !== null && header.start > 0 && batch[0]!.start === header.end)
       this.#context!.log("info", `${filename}: skipped ${header.start} bytes above the header row`);
     const { topic, "input.path": directory, "timestamp.mode": timestampMode } = this.#config;
     const headers = directory === null ? [] : [{ key: "file.name", value: basename(filename) }];
     const timestampMs = timestampMode === "FILE_TIME" ? found.modifiedMs : null;
     const sourcePartition = { inode: found.inode };
     const records: SourceRecord[] = [];
-    for (const [i, reading] of this.#format.read(cut, header?.bytes ?? null).entries()) {
-      if (reading instanceof Error)
-        this.#reject(file, `${filename}, the record that ends at byte ${cut[i]!.end}: ${reading.message}`);
-      else if (reading !== undefined) {
-        const { key = NO_KEY, value, warning } = reading;
+    for (const [i, result] of this.#format.read(batch, header?.bytes ?? null).entries()) {
+      if (result instanceof Error)
+        this.#reject(file, `${filename}, the record that ends at byte ${batch[i]!.end}: ${result.message}`);
+      else if (result !== undefined) {
+        const { key = NO_KEY, value, warning } = result;
         if (warning !== undefined && !this.#hasWarned) {
           this.#hasWarned = true;
           this.#context!.log("warn", `${filename}: a line is delivered as bytes, and others may follow: ${warning}`);
@@ -249,7 +257,7 @@ class FileSourceTask implements SourceTask {
           headers,
           timestampMs,
           sourcePartition,
-          sourceOffset: file.positionAfter(cut[i]!),
+          sourceOffset: file.positionAfter(batch[i]!),
         });
       }
     }

@@ -3,11 +3,11 @@ import { isUtf8 } from "node:buffer";
 
 export interface FileText {
   readonly text: string;
-  /** null: every character is what the file says. */
-  readonly fault: string | null;
+  /** Null if the bytes are valid. */
+  readonly error: string | null;
 }
 
-/** Characters that are shown around one that cannot be read. */
+/** Bytes that an error quotes on each side of an invalid one. */
 const SHOWN_AROUND = 12;
 
 // oxlint-disable-next-line no-control-regex
@@ -15,7 +15,7 @@ const NOT_IN_TEXT = /[\0-\x08\x0E-\x1A\x1C-\x1F]/;
 const NO_TEXT = "it is not text; decompress the file, or save it as text (a spreadsheet as CSV)";
 
 /** Why the start of a file cannot be a CSV header row, or null. */
-export function binaryFault(bytes: Buffer): string | null {
+export function binaryContentError(bytes: Buffer): string | null {
   return NOT_IN_TEXT.test(bytes.toString("latin1")) ? NO_TEXT : null;
 }
 
@@ -24,19 +24,19 @@ export function textReader(charset: string): (bytes: Buffer) => FileText {
   if (decoder.encoding === "utf-8")
     return (bytes) => {
       const text = bytes.toString("utf8");
-      return { text, fault: text.includes("\uFFFD") && !isUtf8(bytes) ? notUtf8(bytes, text) : null };
+      return { text, error: text.includes("\uFFFD") && !isUtf8(bytes) ? notUtf8(bytes, text) : null };
     };
   return (bytes) => {
     try {
-      return { text: decoder.decode(bytes), fault: null };
+      return { text: decoder.decode(bytes), error: null };
     } catch {
-      return { text: "", fault: `it is not valid ${charset}; set file.charset to the character set of the file` };
+      return { text: "", error: `it is not valid ${charset}; set file.charset to the character set of the file` };
     }
   };
 }
 
-/** Line breaks are looked for as bytes, and in UTF-16 these are half a character. */
-export function isCutAtBytes(charset: string): boolean {
+/** Line breaks are found by byte value, which does not work in UTF-16. */
+export function hasSingleByteBreaks(charset: string): boolean {
   return !new TextDecoder(charset).encoding.startsWith("utf-16");
 }
 
@@ -54,7 +54,7 @@ function notUtf8(bytes: Buffer, text: string): string {
   if (hasUtf16Mark(bytes)) return "the file is UTF-16; save it as UTF-8, for example with iconv -f UTF-16 -t UTF-8";
   if (NOT_IN_TEXT.test(text)) return NO_TEXT;
   const at = Buffer.byteLength(text.slice(0, text.indexOf("\uFFFD")));
-  // The code page that Windows and spreadsheets of the West save in: whoever knows the file sees whether that is right.
+  // Windows-1252 is the likeliest encoding, and a sample lets the user confirm it.
   const around = new TextDecoder("windows-1252").decode(
     bytes.subarray(Math.max(0, at - SHOWN_AROUND), at + SHOWN_AROUND),
   );

@@ -20,7 +20,6 @@ const quick = { topic: "lines", "poll.interval.ms": "1" };
 type Source = Awaited<ReturnType<typeof startSource>>;
 const values = async (source: Source, count: number) => (await source.next(count)).map(({ value }) => value.value);
 
-/** In a directory of its own, which its settings name by turns. */
 function harnessDirectory() {
   const home = mkdtempSync(join(tmpdir(), "vitrine-files-contract-"));
   let file = "";
@@ -67,7 +66,7 @@ describeSinkContract(
   { hasServer: false },
 );
 
-test("IO10 a last line without a line break counts once its file is quiet, and its break is no line", async () => {
+test("IO10 an unterminated last line is read once the file is idle, and a later line break adds no record", async () => {
   writeFileSync(path("a.log"), "one\ntwo");
   const source = await startSource(fileSource, { ...quick, file: path("a.log"), "last.line.wait.ms": "0" });
   expect(await values(source, 2)).toEqual(["one", "two"]);
@@ -80,7 +79,7 @@ test("IO10 a last line without a line break counts once its file is quiet, and i
   await again.stop();
 });
 
-test("IO15 lines that do not begin a record belong to the one before, also over a restart", async () => {
+test("IO15 continuation lines join the previous record, also across a restart", async () => {
   const stack = "2026-01-01 ERROR x\n  at a\n\n  at b";
   writeFileSync(path("app.log"), `2026-01-01 INFO\n${stack}\n2026-01-02 IN`);
   const pattern = { "record.start.pattern": "^\\d{4}-", "last.line.wait.ms": "0" };
@@ -96,7 +95,7 @@ test("IO15 lines that do not begin a record belong to the one before, also over 
   await again.stop();
 });
 
-test("IO11 a file that is rotated away is read to its end, then the new one", async () => {
+test("IO11 a rotated file is read to its end before the new one", async () => {
   writeFileSync(path("app.log"), "1\n");
   const source = await startSource(fileSource, { ...quick, file: path("app.log") });
   expect(await values(source, 1)).toEqual(["1"]);
@@ -107,7 +106,7 @@ test("IO11 a file that is rotated away is read to its end, then the new one", as
   await source.stop();
 });
 
-test("IO11 a file that was emptied by its writer begins anew", async () => {
+test("IO11 a truncated file is read from its beginning", async () => {
   writeFileSync(path("app.log"), "a long line\n");
   const source = await startSource(fileSource, { ...quick, file: path("app.log") });
   expect(await values(source, 1)).toEqual(["a long line"]);
@@ -116,7 +115,7 @@ test("IO11 a file that was emptied by its writer begins anew", async () => {
   await source.stop();
 });
 
-test("IO11 another file with the same inode begins anew", async () => {
+test("IO11 a new file with a reused inode is read from its beginning", async () => {
   writeFileSync(path("a.log"), "first\n");
   const source = await startSource(fileSource, { ...quick, file: path("a.log") });
   await source.next(1);
@@ -127,7 +126,7 @@ test("IO11 another file with the same inode begins anew", async () => {
   await again.stop();
 });
 
-test("IO12 what was rotated away while the source was stopped is read first, what was before it never", async () => {
+test("IO12 files rotated while the source was stopped are read first, and older ones are skipped", async () => {
   const rotated = (name: string, text: string, age: number) => {
     writeFileSync(path(name), text);
     utimesSync(path(name), new Date(), new Date(Date.now() - age * 1000));
@@ -146,7 +145,7 @@ test("IO12 what was rotated away while the source was stopped is read first, wha
   await again.stop();
 });
 
-test("a file is found however its path is written, and a directory is told", async () => {
+test("file paths are normalized, and a directory is rejected", async () => {
   writeFileSync(path("app.log"), "1\n");
   const source = await startSource(fileSource, { ...quick, file: `${directory}/.//app.log` });
   expect(await values(source, 1)).toEqual(["1"]);
@@ -156,7 +155,7 @@ test("a file is found however its path is written, and a directory is told", asy
   await wrong.stop();
 });
 
-test("a directory is watched: new files are found, each record says its file", async () => {
+test("new files in a directory are read, and each record names its file", async () => {
   writeFileSync(path("a.csv"), 'id,text\n1,"a\nb"\n');
   writeFileSync(path("notes.txt"), "no\n");
   const settings = { ...quick, "input.path": directory, "input.file.pattern": ".*\\.csv", format: "csv" };
@@ -177,7 +176,7 @@ test("a directory is watched: new files are found, each record says its file", a
   await again.stop();
 });
 
-test("IO16 packed files of a directory are not read", async () => {
+test("IO16 compressed files in a directory are skipped", async () => {
   writeFileSync(path("a.log.gz"), "packed\n");
   writeFileSync(path("a.log"), "plain\n");
   utimesSync(path("a.log.gz"), new Date(), new Date(Date.now() - 60_000));
@@ -186,7 +185,7 @@ test("IO16 packed files of a directory are not read", async () => {
   await source.stop();
 });
 
-test("IO13 a record that cannot be read ends the task in words, or is left out", async () => {
+test("IO13 an unreadable record fails the task with an explanation, or is skipped", async () => {
   writeFileSync(path("a.ndjson"), '{"id":12345678901234567890}\n{oops\n\n{"id":2}\n');
   const settings = { ...quick, file: path("a.ndjson"), format: "ndjson" };
   const source = await startSource(fileSource, settings);
@@ -200,14 +199,14 @@ test("IO13 a record that cannot be read ends the task in words, or is left out",
   await lenient.stop();
 });
 
-test("IO13 a line that does not end is refused before it fills the memory", async () => {
+test("IO13 an oversized line is rejected before it exhausts memory", async () => {
   writeFileSync(path("a.log"), "x".repeat(1000));
   const source = await startSource(fileSource, { ...quick, file: path("a.log"), "record.max.bytes": "100" });
   await expect(source.next(1)).rejects.toThrow("has no line break in 100 bytes from byte 0 on");
   await source.stop();
 });
 
-test("IO5 a directory that is missing is told; a file that is missing is waited for", async () => {
+test("IO5 a missing directory is an error, and a missing file is awaited", async () => {
   const lost = await startSource(fileSource, { ...quick, file: path("no/a.log") });
   await expect(lost.next(1)).rejects.toThrow(
     /the directory .*no cannot be read: it does not exist on the worker's host/,
@@ -220,12 +219,12 @@ test("IO5 a directory that is missing is told; a file that is missing is waited 
   await source.stop();
 });
 
-test("IO4 either a file or a directory", async () => {
+test("IO4 exactly one of file and input.path is required", async () => {
   const config = { file: null, "input.path": null, format: "lines", "record.start.pattern": null } as never;
   expect(await fileSource.validate!(config)).toMatchObject([{ setting: "file" }]);
 });
 
-test("IO6 cells that a spreadsheet would run stay text, and rows fit their columns", async () => {
+test("IO6 formulas in cells are escaped, and rows must fit the columns", async () => {
   const sink = await startSink(fileSink, { file: path("out.csv"), format: "csv" });
   const row = (value: Record<string, string | number | null>) => ({ value: { value } });
   await sink.put([row({ a: "=1+1", b: -5 }), row({ a: "-5", b: null }), row({ a: 'x,"y"', b: "" }), row({ c: 1 })]);
@@ -238,7 +237,7 @@ test("IO6 cells that a spreadsheet would run stay text, and rows fit their colum
   expect(readFileSync(path("out.csv"), "utf8")).toMatch(/\nz,2\n$/);
 });
 
-test("IO14 the columns of a CSV are read once, and anew when another takes its place", async () => {
+test("IO14 the columns of a CSV are read once, and again when the file is replaced", async () => {
   writeFileSync(path("out.csv"), "b,a\n");
   const reads = vi.spyOn(AppendedFile.prototype, "firstLine");
   const sink = await startSink(fileSink, { file: path("out.csv"), format: "csv" });
@@ -255,7 +254,7 @@ test("IO14 the columns of a CSV are read once, and anew when another takes its p
   expect(readFileSync(path("out.csv"), "utf8")).toBe("a,b\n1,2\n");
 });
 
-test("IO14 the sink goes on in a new file when its own was rotated away, and after a line that was cut off", async () => {
+test("IO14 the sink starts a new file after a rotation, and a new line after a partial one", async () => {
   const sink = await startSink(fileSink, { file: path("out.log") });
   const line = (value: string) => ({ value: { value } });
   await sink.put([line("1")]);

@@ -1,4 +1,4 @@
-/** Checksums of the bytes read from a file, which tell an appended file from an overwritten one (IO11). */
+/** Checksums of the bytes read from a file, which distinguish an append from an overwrite (IO11). */
 import type { FileHandle } from "node:fs/promises";
 import { crc32 } from "node:zlib";
 

@@ -3,27 +3,27 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { FollowedFile } from "./followed-file.ts";
-import { lineCutter } from "./record-cutter.ts";
+import { lineSplitter } from "./file-splitter.ts";
 
-test("IO11 a file that was closed and rotated away since is not taken for the new one of its name", async () => {
+test("IO11 a file that was closed and then rotated is not confused with its replacement", async () => {
   const directory = mkdtempSync(join(tmpdir(), "vitrine-followed-"));
   const [path, rotated] = [join(directory, "app.log"), join(directory, "app.log.1")];
   writeFileSync(path, "one\n");
-  const options = { cutter: lineCutter, header: null, recordBytesMax: 1_000 };
+  const options = { splitter: lineSplitter, header: null, recordBytesMax: 1_000 };
   const file = await FollowedFile.follow(path, null, options);
   const lines = async () => (await file.read(10)).map(({ bytes }) => bytes.toString());
-  file.noteStatus(4, 1);
+  file.updateStatus(4, 1);
   expect(await lines()).toEqual(["one"]);
   await file.close();
   appendFileSync(path, "two\n");
-  file.noteStatus(8, 2);
+  file.updateStatus(8, 2);
   renameSync(path, rotated);
   expect(await lines()).toEqual([]);
   writeFileSync(path, "new\nfile\n");
-  file.noteStatus(8, 2);
+  file.updateStatus(8, 2);
   expect(await lines()).toEqual([]);
   file.path = rotated;
-  file.noteStatus(8, 2);
+  file.updateStatus(8, 2);
   expect(await lines()).toEqual(["two"]);
   await file.close();
   rmSync(directory, { recursive: true });

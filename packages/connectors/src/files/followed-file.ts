@@ -1,11 +1,11 @@
-/** One file that is read while others append to it, rename it or overwrite it. */
+/** Reads one file while other processes append to it, rename it or overwrite it. */
 import { type FileHandle, open } from "node:fs/promises";
 import type { Position } from "@vitrine/connect/plugin";
 import { CR, LF } from "@vitrine/formats/lines";
 import type { FilePosition } from "./file-position.ts";
 import { type Checksums, extended, matchesHead, matchesTail, NO_CHECKSUMS, readAt } from "./fingerprint.ts";
 import { millisOf } from "./found-files.ts";
-import type { FileRecord, RecordCutter } from "./record-cutter.ts";
+import type { FileRecord, FileSplitter } from "./file-splitter.ts";
 
 const CHUNK_BYTES = 256 * 1024;
 /** A file that changes all the time is reread at this average rate at most; its tail is verified on every change. */
@@ -21,7 +21,7 @@ export interface HeaderSearch {
 
 export interface FollowOptions {
   /** `header` is null while it is being searched for, and if there is none. */
-  readonly cutter: (position: number, header: Buffer | null) => RecordCutter;
+  readonly splitter: (position: number, header: Buffer | null) => FileSplitter;
   /** Neither the header row nor the rows above it are data. Null if all records are data. */
   readonly header: HeaderSearch | null;
   readonly recordBytesMax: number;
@@ -35,7 +35,7 @@ export class FollowedFile {
   readonly #options: FollowOptions;
   readonly #inode: bigint;
   #handle: FileHandle | null;
-  #cutter: RecordCutter;
+  #splitter: FileSplitter;
   /** Position after the last byte that was read. */
   #readTo = 0;
   /** Records not yet returned, from one chunk at most. */
@@ -50,14 +50,14 @@ export class FollowedFile {
   #mustRead = true;
   #isDeleted = false;
   /** The last record ended with a CR or with nothing, so the next bytes may belong to it. */
-  #seam: { readonly isAfterCr: boolean; readonly openStart: number | null } | null = null;
+  #openEnding: { readonly isAfterCr: boolean; readonly openStart: number | null } | null = null;
 
   private constructor(path: string, handle: FileHandle, inode: bigint, options: FollowOptions) {
     this.path = path;
     this.#handle = handle;
     this.#inode = inode;
     this.#options = options;
-    this.#cutter = options.cutter(0, null);
+    this.#splitter = options.splitter(0, null);
   }
 
   /** Resumes at `from`, or starts at the beginning if the content has been replaced since. */
@@ -84,7 +84,7 @@ export class FollowedFile {
 
   /** Whether `takeLast` may have something to return. */
   get hasOpenRecord(): boolean {
-    return this.#cutter.isHolding;
+    return this.#splitter.isHolding;
   }
 
   /** Null until a row follows the header row. */
@@ -103,15 +103,15 @@ export class FollowedFile {
   }
 
   /** Takes the result of a directory scan. */
-  noteStatus(sizeBytes: number, changedMs: number): void {
+  updateStatus(sizeBytes: number, changedMs: number): void {
     this.#isDeleted = false;
     const isWaitingForHeader = this.#options.header !== null && this.#header === null;
     if (changedMs !== this.#verifiedChangeMs || (sizeBytes !== this.#readTo && !isWaitingForHeader))
       this.#mustRead = true;
   }
 
-  /** The file has no name any more. What was appended since the last scan is still read. */
-  noteDeleted(): void {
+  /** Data that was appended before the deletion is still read. */
+  markDeleted(): void {
     if (!this.#isDeleted) this.#mustRead = true;
     this.#isDeleted = true;
   }
@@ -128,12 +128,13 @@ export class FollowedFile {
   /** The record at the end that has no line break, once all others have been returned; otherwise null. */
   takeLast(): FileRecord | null {
     if (this.hasMore) return null;
-    const last = this.#cutter.last();
+    const last = this.#splitter.last();
     if (last === null) return null;
     const isAtEnd = last.end === this.#readTo;
     this.#seek(last.end);
     this.#mustRead = !isAtEnd;
-    if (last.isOpen || last.endsWithCr) this.#seam = { isAfterCr: last.endsWithCr === true, openStart: last.start };
+    if (last.isOpen || last.endsWithCr)
+      this.#openEnding = { isAfterCr: last.endsWithCr === true, openStart: last.start };
     return last;
   }
 
@@ -170,7 +171,7 @@ export class FollowedFile {
     if (!(await this.#isIntact(handle, checksums))) return this.#restart();
     this.#checksums = await extended(handle, checksums, position, Buffer.alloc(0));
     const previous = position === 0 ? LF : (await readAt(handle, position - 1, 1))[0];
-    if (previous !== LF) this.#seam = { isAfterCr: previous === CR, openStart };
+    if (previous !== LF) this.#openEnding = { isAfterCr: previous === CR, openStart };
   }
 
   /** Verifies after reading, so that bytes of a newer version of the file are never taken for a continuation. */
@@ -184,22 +185,23 @@ export class FollowedFile {
     this.#checksums = checksums;
     if (search !== null) this.#findHeader(chunk, search);
     else if (chunk.length === 0) this.#mustRead = false;
-    else this.#cut(chunk);
+    else this.#split(chunk);
   }
 
-  #cut(chunk: Buffer): void {
-    const seam = this.#seam;
-    this.#seam = null;
-    if (seam !== null && (chunk[0] === LF || (chunk[0] === CR && !seam.isAfterCr))) {
+  #split(chunk: Buffer): void {
+    const ending = this.#openEnding;
+    this.#openEnding = null;
+    if (ending !== null && (chunk[0] === LF || (chunk[0] === CR && !ending.isAfterCr))) {
       this.#seek(this.#readTo + 1);
-      if (chunk[0] === CR) this.#seam = { isAfterCr: true, openStart: null };
-    } else if (seam !== null && !seam.isAfterCr && seam.openStart !== null) {
+      if (chunk[0] === CR) this.#openEnding = { isAfterCr: true, openStart: null };
+    } else if (ending !== null && !ending.isAfterCr && ending.openStart !== null) {
       // The writer continued a line that was taken as complete. Its rest alone would be a wrong record (IO10).
-      this.#seek(seam.openStart);
+      this.#seek(ending.openStart);
     } else {
       this.#readTo += chunk.length;
-      this.#ready = this.#cutter.push(chunk);
-      if (this.#cutter.openBytes > this.#options.recordBytesMax) this.#tooLong(this.#readTo - this.#cutter.openBytes);
+      this.#ready = this.#splitter.push(chunk);
+      if (this.#splitter.openBytes > this.#options.recordBytesMax)
+        this.#tooLong(this.#readTo - this.#splitter.openBytes);
     }
   }
 
@@ -234,11 +236,11 @@ export class FollowedFile {
   #seek(position: number): void {
     this.#readTo = position;
     this.#ready = [];
-    this.#cutter = this.#options.cutter(position, this.#header?.bytes ?? null);
-    this.#seam = null;
+    this.#splitter = this.#options.splitter(position, this.#header?.bytes ?? null);
+    this.#openEnding = null;
   }
 
-  /** Null if its name now stands for another file, or for none. */
+  /** Null if the path no longer refers to this inode. */
   async #reopen(): Promise<FileHandle | null> {
     try {
       const handle = await open(this.path, "r");
@@ -253,30 +255,30 @@ export class FollowedFile {
 
   /** Enough of the start of the file to find its header row. */
   async #readStart(handle: FileHandle, { recordsMax }: HeaderSearch): Promise<Buffer> {
-    const cutter = this.#options.cutter(0, null);
+    const splitter = this.#options.splitter(0, null);
     const chunks: Buffer[] = [];
     for (let at = 0, count = 0; count < recordsMax;) {
       const chunk = await readAt(handle, at, CHUNK_BYTES);
       if (chunk.length === 0) break;
       chunks.push(chunk);
       at += chunk.length;
-      count += cutter.push(chunk).length;
-      if (cutter.openBytes <= this.#options.recordBytesMax) continue;
-      if (count < 2) this.#tooLong(at - cutter.openBytes);
+      count += splitter.push(chunk).length;
+      if (splitter.openBytes <= this.#options.recordBytesMax) continue;
+      if (count < 2) this.#tooLong(at - splitter.openBytes);
       break;
     }
     return Buffer.concat(chunks);
   }
 
   #findHeader(start: Buffer, { find }: HeaderSearch): void {
-    const cutter = this.#options.cutter(0, null);
-    const records = [...cutter.push(start), cutter.last()].filter((record) => record !== null);
+    const splitter = this.#options.splitter(0, null);
+    const records = [...splitter.push(start), splitter.last()].filter((record) => record !== null);
     const stored = records.find(({ end }) => end === this.#storedHeaderEnd);
     this.#header = stored ?? find(records, this.#readTo > 0);
     this.#headless = this.#header === null ? (records[0]?.bytes ?? null) : null;
     if (this.#header === null) this.#mustRead = false;
     else if (this.#readTo < this.#header.end) this.#seek(this.#header.end);
-    else this.#cutter = this.#options.cutter(this.#readTo, this.#header.bytes);
+    else this.#splitter = this.#options.splitter(this.#readTo, this.#header.bytes);
   }
 
   #tooLong(position: number): never {

@@ -11,10 +11,10 @@ export interface FoundFile {
   readonly changedMs: number;
 }
 
-/** More would take longer to look at than to read. */
+/** With more files, scanning the directory would take longer than reading them. */
 const FILES_MAX = 20_000;
 
-/** Regular files whose names are accepted, the one that changed last at the end. What vanishes meanwhile is left out. */
+/** The regular files whose names are accepted, oldest modification first. Files deleted during the scan are omitted. */
 export async function findFiles(directory: string, accepts: (name: string) => boolean): Promise<FoundFile[]> {
   const names = (await namesIn(directory)).filter(accepts);
   if (names.length > FILES_MAX)
@@ -22,7 +22,7 @@ export async function findFiles(directory: string, accepts: (name: string) => bo
       `${directory} has ${names.length} matching files, but at most ${FILES_MAX} can be watched; ` +
         "narrow input.file.pattern, or move finished files away",
     );
-  const found = await Promise.all(names.map((name) => seen(join(directory, name))));
+  const found = await Promise.all(names.map((name) => statFile(join(directory, name))));
   return found
     .filter((file) => file !== null)
     .toSorted((a, b) => a.modifiedMs - b.modifiedMs || (a.path < b.path ? -1 : 1));
@@ -51,13 +51,14 @@ async function namesIn(directory: string): Promise<string[]> {
     return await readdir(directory);
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    const why = code === "ENOENT" ? "it does not exist on the worker's host; create it, or correct the path" : message;
-    throw new Error(`the directory ${directory} cannot be read: ${why}`, { cause: error });
+    const explanation =
+      code === "ENOENT" ? "it does not exist on the worker's host; create it, or correct the path" : message;
+    throw new Error(`the directory ${directory} cannot be read: ${explanation}`, { cause: error });
   }
 }
 
-/** Why nothing is found under the name of a file. Throws where it will never be one. */
-export async function absence(path: string): Promise<string> {
+/** The warning for a missing file. Throws if the path is a directory. */
+export async function missingFileWarning(path: string): Promise<string> {
   const isDirectory = await stat(path).then(
     (stats) => stats.isDirectory(),
     () => false,
@@ -72,7 +73,7 @@ export function millisOf(timeNs: bigint): number {
 }
 
 /** Null if there is no regular file at `path`. */
-export async function seen(path: string): Promise<FoundFile | null> {
+export async function statFile(path: string): Promise<FoundFile | null> {
   try {
     const stats = await stat(path, { bigint: true });
     if (!stats.isFile()) return null;
@@ -90,13 +91,13 @@ export async function seen(path: string): Promise<FoundFile | null> {
   }
 }
 
-/** By their names: what is in them is no text. */
 export function isCompressed(name: string): boolean {
   return /\.(?:gz|bz2|xz|zst|zip|lz4|Z)$/.test(name);
 }
 
 /**
- * Whether `name` is what rotation makes of `path`: `app.log.1`, `app.log-20260101`, `app-2026-01-01.log`, `app.1.log`. Packed files are not read.
+ * Whether `name` is a rotated copy of `path`: `app.log.1`, `app.log-20260101`, `app-2026-01-01.log` or `app.1.log`.
+ * Compressed files are excluded.
  */
 export function isRotated(path: string, name: string): boolean {
   const original = basename(path);
@@ -114,8 +115,8 @@ export function isRotated(path: string, name: string): boolean {
 }
 
 /**
- * The files to read for one file by name: itself, and what was rotated away since the last one that is `known`. Older ones were there before
- * anybody asked, and stay unread.
+ * The file at `path`, preceded by its rotated copies from the newest known one on. Older copies were already read, or
+ * predate the connector.
  */
 export async function findWithRotated(
   path: string,
@@ -123,7 +124,7 @@ export async function findWithRotated(
 ): Promise<FoundFile[]> {
   const name = basename(path);
   const all = await findFiles(dirname(path), (other) => other === name || isRotated(path, other));
-  // As it is found, whether or not it was written with "./" or "//".
+  // Normalizes "./" and "//" as `findFiles` does.
   const own = join(dirname(path), name);
   const current = all.filter((file) => file.path === own);
   const rotated = all.filter((file) => file.path !== own);

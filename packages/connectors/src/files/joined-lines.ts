@@ -2,18 +2,17 @@
  * Joins lines into multiline records, such as an error with its stack trace. A line that matches the start pattern
  * begins a new record.
  */
-import type { FileRecord, RecordCutter } from "./record-cutter.ts";
+import type { FileRecord, FileSplitter } from "./file-splitter.ts";
 
 const LF = Buffer.from("\n");
 
 export interface JoinedLinesOptions {
-  readonly isBeginning: (line: string) => boolean;
-  /** A record ends before it would be longer. */
+  readonly startsRecord: (line: string) => boolean;
+  /** A line that would exceed this size starts a new record. */
   readonly bytesMax: number;
 }
 
-/** `lines` gives the lines one by one. */
-export function joinedLines(lines: RecordCutter, { isBeginning, bytesMax }: JoinedLinesOptions): RecordCutter {
+export function joinedLines(lines: FileSplitter, { startsRecord, bytesMax }: JoinedLinesOptions): FileSplitter {
   let held: FileRecord[] = [];
   let heldBytes = 0;
 
@@ -28,7 +27,7 @@ export function joinedLines(lines: RecordCutter, { isBeginning, bytesMax }: Join
   }
 
   function add(line: FileRecord): FileRecord[] {
-    const isNext = heldBytes + line.bytes.length >= bytesMax || isBeginning(line.bytes.toString("utf8"));
+    const isNext = heldBytes + line.bytes.length >= bytesMax || startsRecord(line.bytes.toString("utf8"));
     const complete = isNext ? release() : [];
     held.push(line);
     heldBytes += line.bytes.length + 1;
@@ -45,7 +44,7 @@ export function joinedLines(lines: RecordCutter, { isBeginning, bytesMax }: Join
     },
     last() {
       const line = lines.last();
-      const isNext = line !== null && held.length > 0 && isBeginning(line.bytes.toString("utf8"));
+      const isNext = line !== null && held.length > 0 && startsRecord(line.bytes.toString("utf8"));
       if (line !== null && !isNext) held.push(line);
       return release()[0] ?? null;
     },

@@ -3,7 +3,7 @@ import { unescape } from "node:querystring";
 import { checkUrl } from "../http/http-call.ts";
 
 export interface RegistryAddress {
-  /** Tried in their order. */
+  /** Tried in order. */
   readonly urls: readonly string[];
   readonly headers: Readonly<Record<string, string>>;
   /** The `schema.registry.ssl.*` settings, under the names of a Kafka client. */
@@ -22,7 +22,7 @@ export interface ConverterSettings {
   /** Whether a record header may name the schema. */
   readonly readsHeader: boolean;
   readonly normalizes: boolean;
-  /** `name` is what the schema calls its value; null: nothing. */
+  /** `name` is the schema's record name, if it has one. */
   readonly subjectOf: (topic: string, name: string | null) => string;
 }
 
@@ -99,7 +99,7 @@ function addressOf(settings: ReadonlyMap<string, string>): RegistryAddress {
   });
   return {
     urls: urlsOf(isInUrl ? text.replaceAll(/(?<=:\/\/)[^/]*@/g, "") : text),
-    headers: userInfo === undefined ? accountOf(settings) : basicHeader(unescape(userInfo)),
+    headers: userInfo === undefined ? authorizationOf(settings) : basicHeader(unescape(userInfo)),
     ssl: new Map(ssl),
     timeoutMs: timeoutOf(settings),
   };
@@ -117,14 +117,14 @@ function urlsOf(text: string): readonly string[] {
         "set it, for example to http://127.0.0.1:8081",
     );
   for (const url of urls) {
-    const wrong = checkUrl(url);
-    if (wrong !== null)
-      throw new Error(`schema.registry.url ${wrong.replace("http.headers.authorization", "basic.auth.user.info")}`);
+    const message = checkUrl(url);
+    if (message !== null)
+      throw new Error(`schema.registry.url ${message.replace("http.headers.authorization", "basic.auth.user.info")}`);
   }
   return urls;
 }
 
-function accountOf(settings: ReadonlyMap<string, string>): Readonly<Record<string, string>> {
+function authorizationOf(settings: ReadonlyMap<string, string>): Readonly<Record<string, string>> {
   const user = settings.get("basic.auth.user.info") ?? settings.get("schema.registry.basic.auth.user.info");
   if (user !== undefined) return basicHeader(user);
   const token = settings.get("bearer.auth.token");

@@ -2,7 +2,7 @@
 import { type ConnectValue, isMembers, type Schema, type SchemaField, schemaOf } from "@vitrine/connect/plugin";
 import { ownValue } from "@vitrine/core";
 
-/** What a value without a schema is written by: every field may be missing. */
+/** Infers a schema in which every field is optional. */
 export function firstSchemaOf(value: ConnectValue): Schema {
   if (isMembers(value)) return grown({ type: "struct", fields: [] }, value)!;
   if (!Array.isArray(value)) return schemaOf(value);
@@ -17,8 +17,8 @@ export function firstSchemaOf(value: ConnectValue): Schema {
 }
 
 /**
- * The same schema where it has a place for all of the value; otherwise one that does and that reads what was written by this one: with more fields at
- * the end, and fractions where whole numbers were. null: there is none, because a text stands where a number was, or the like.
+ * Returns `schema` itself if the value fits. Otherwise returns a backward-compatible extension, with new fields at the
+ * end and integers widened to floats. Null if the types conflict, such as a string in a number field.
  */
 export function grown(schema: Schema, value: ConnectValue): Schema | null {
   if (value === null) return schema.optional === true ? schema : { ...schema, optional: true };
@@ -31,7 +31,7 @@ export function grown(schema: Schema, value: ConnectValue): Schema | null {
       if (typeof value === "bigint" || Number.isInteger(value)) return schema;
       return typeof value === "number" ? { ...schema, type: "float64" } : null;
     }
-    // A bigint has more digits than a fraction keeps.
+    // A bigint would lose digits as a float64.
     case "float64":
       return typeof value === "number" ? schema : null;
     default:
@@ -41,14 +41,14 @@ export function grown(schema: Schema, value: ConnectValue): Schema | null {
 
 function grownStruct(schema: Schema, value: { readonly [name: string]: ConnectValue }): Schema | null {
   const { fields = [] } = schema;
-  const places = placesOf(fields);
+  const indexes = indexesOf(fields);
   let next: SchemaField[] | null = null;
-  // Without a list of the members: most records fit, and this is all that is asked of them.
+  // `for...in` allocates nothing, and most records need only this check.
   for (const field in value) {
     const member = ownValue(value, field) ?? null;
-    const at = places.get(field);
+    const at = indexes.get(field);
     if (at === undefined) {
-      // What has never been anything but null has no type yet, and is as good as missing.
+      // A field that has only been null has no type yet, so it is treated as absent.
       if (member !== null) (next ??= [...fields]).push({ field, schema: { ...firstSchemaOf(member), optional: true } });
       continue;
     }
@@ -60,12 +60,12 @@ function grownStruct(schema: Schema, value: { readonly [name: string]: ConnectVa
   return next === null ? schema : { ...schema, fields: next };
 }
 
-const placesOfFields = new WeakMap<readonly SchemaField[], ReadonlyMap<string, number>>();
+const fieldIndexes = new WeakMap<readonly SchemaField[], ReadonlyMap<string, number>>();
 
-function placesOf(fields: readonly SchemaField[]): ReadonlyMap<string, number> {
-  let places = placesOfFields.get(fields);
-  if (places === undefined) placesOfFields.set(fields, (places = new Map(fields.map(({ field }, at) => [field, at]))));
-  return places;
+function indexesOf(fields: readonly SchemaField[]): ReadonlyMap<string, number> {
+  let indexes = fieldIndexes.get(fields);
+  if (indexes === undefined) fieldIndexes.set(fields, (indexes = new Map(fields.map(({ field }, at) => [field, at]))));
+  return indexes;
 }
 
 function grownArray(schema: Schema, values: readonly ConnectValue[]): Schema | null {
@@ -78,7 +78,7 @@ function grownArray(schema: Schema, values: readonly ConnectValue[]): Schema | n
   return items === schema.items ? schema : { ...schema, items };
 }
 
-/** Every field may be missing, as in those that `grown` makes; a format may have no word for that, as Protobuf for lists. */
+/** Makes every field optional again, as `grown` does. A format can lose that, as Protobuf does for lists. */
 export function loosened(schema: Schema): Schema {
   const { fields, items } = schema;
   const optional = (of: Schema): Schema => ({ ...loosened(of), optional: true });

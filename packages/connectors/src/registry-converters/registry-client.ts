@@ -28,7 +28,7 @@ export function rejectionStatus(error: unknown): number | null {
 
 export class RegistryClient {
   readonly #address: RegistryAddress;
-  /** Calls end by their time-out; the thread of a task that ends ends them too. */
+  /** Never aborted: a request ends at its timeout, or with the task's thread. */
   readonly #signal = new AbortController().signal;
 
   constructor(address: RegistryAddress) {
@@ -57,7 +57,7 @@ export class RegistryClient {
     return this.#run(fetchHistory(subject, depth));
   }
 
-  /** The id of the schema in this subject, which gets it where `registers` allows that. */
+  /** Returns the schema's id in the subject. With `registers`, a new schema is registered. */
   async idOf(
     subject: string,
     schema: { readonly type: SchemaType; readonly text: string },
@@ -106,7 +106,7 @@ export class RegistryClient {
   }
 }
 
-/** IO100 */
+/** Only the registry's own rejection is final; any other failure is retriable (IO100). */
 function bodyOf(url: string, answer: HttpAnswer): SchemaBody {
   const response = readResponse(url, answer.status, answer.text);
   switch (response.outcome) {

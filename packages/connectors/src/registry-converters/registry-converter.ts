@@ -19,9 +19,9 @@ import { RegistryClient, rejectionStatus } from "./registry-client.ts";
 import type { ReadsValue, RegistryFormat, WritesValue } from "./registry-format.ts";
 import { schemaError } from "./schema-error.ts";
 
-/** Of schemas that were met lately; records of a topic share a few. */
-const KEPT_MAX = 1_000;
-/** Of one subject, where values come without a schema and no single one fits them all. */
+/** Entries in each schema cache. The records of a topic share a few schemas. */
+const CACHED_MAX = 1_000;
+/** Inferred schemas that are cached per subject, for schemaless values that no single schema fits. */
 const GROWN_MAX = 20;
 const CAPTURED_NAME = /\.(?:Envelope|Key|Value)$/;
 
@@ -68,7 +68,7 @@ class RegistryConverter implements Converter {
   #loaded: Loaded | null = null;
   readonly #readers = new Map<number | string, ReadsValue>();
   readonly #writers = new Map<string, Writer>();
-  /** By subject, the newest first: for values that come without a schema. */
+  /** The inferred schemas of schemaless values, by subject, newest first. */
   readonly #grown = new Map<string, readonly GrownWriter[]>();
   readonly #texts = new WeakMap<Schema, string>();
 
@@ -83,7 +83,7 @@ class RegistryConverter implements Converter {
     ...[topic, bytes, headers = []]: Parameters<Converter["toConnect"]>
   ): SchemaAndValue | Promise<SchemaAndValue> {
     if (bytes === null) return { schema: null, value: null };
-    if (this.#loaded === null) return this.#begin().then(() => this.toConnect(topic, bytes, headers));
+    if (this.#loaded === null) return this.#loadFormat().then(() => this.toConnect(topic, bytes, headers));
     const header = this.#settings.readsHeader ? schemaIdHeader(headers, this.#part) : null;
     const { formats } = this.#loaded;
     const frame = formats.frameOf(bytes, header);
@@ -104,7 +104,7 @@ class RegistryConverter implements Converter {
   fromConnect(topic: string, data: SchemaAndValue): Uint8Array | null | Promise<Uint8Array | null> {
     const { value } = data;
     if (value === null) return null;
-    if (this.#loaded === null) return this.#begin().then(() => this.fromConnect(topic, data));
+    if (this.#loaded === null) return this.#loadFormat().then(() => this.fromConnect(topic, data));
     const { usesLatest, schemaId, subjectOf } = this.#settings;
     const isChosen = usesLatest || schemaId !== null;
     const { schema = null } = data;
@@ -121,7 +121,7 @@ class RegistryConverter implements Converter {
         : this.#evolvedWriter(this.#loaded, subject, schema);
     return finding.then(
       (found) => {
-        keep(this.#writers, key, found);
+        putBounded(this.#writers, key, found);
         return this.#write(found, subject, schema, data);
       },
       (error: unknown) => Promise.reject(schemaError(subject, error)),
@@ -135,14 +135,14 @@ class RegistryConverter implements Converter {
     return this.#grow(loaded, subject, value).then(({ schema, writer }) => this.#write(writer, subject, schema, data));
   }
 
-  /** From what the subject has: others write to it too, and this task may have begun anew. */
+  /** Extends the subject's latest schema, because other tasks register there too, and this one may have restarted. */
   async #grow(loaded: Loaded, subject: string, value: ConnectValue): Promise<GrownWriter> {
     const before = await this.#grownBefore(loaded, subject);
     const schema = (before && grown(before, value)) ?? firstSchemaOf(value);
     try {
       const writer = await this.#evolvedWriter(loaded, subject, schema);
       const found = { schema, writer };
-      keep(this.#grown, subject, [found, ...(this.#grown.get(subject) ?? [])].slice(0, GROWN_MAX));
+      putBounded(this.#grown, subject, [found, ...(this.#grown.get(subject) ?? [])].slice(0, GROWN_MAX));
       return found;
     } catch (error) {
       const status = rejectionStatus(error);
@@ -156,11 +156,11 @@ class RegistryConverter implements Converter {
     }
   }
 
-  /** null: the subject has none, or one that somebody wrote by hand, which is not ours to change. */
+  /** The subject's latest schema. Null if there is none, or if it was not inferred and so must not be extended. */
   async #grownBefore(loaded: Loaded, subject: string): Promise<Schema | null> {
     try {
       const latest = await this.#registry.latest(subject);
-      // Ours have no name, and nothing in them has to be there.
+      // An inferred schema has no name, and accepts an empty object.
       const { schema = null } = prepared(loaded, latest, (parsed) =>
         loaded.format.reader(parsed)(loaded.format.writer(parsed)(null, {})),
       );
@@ -171,7 +171,7 @@ class RegistryConverter implements Converter {
     }
   }
 
-  async #begin(): Promise<void> {
+  async #loadFormat(): Promise<void> {
     const [format, formats] = await Promise.all([this.#load(), import("@vitrine/formats/codecs")]);
     this.#loaded = { format, formats };
   }
@@ -258,14 +258,14 @@ class RegistryConverter implements Converter {
       return { id: found.id, write: prepared(loaded, found, (parsed) => format.writer(parsed)), expiresMs };
     }
     const own = { id: 0, type: format.type, text, references: [] };
-    // What is no schema of the format is told here, with the place, before anybody is asked.
+    // Parsing first reports an invalid schema with its path, without a request to the registry.
     const write = prepared(loaded, own, (parsed) => format.writer(parsed));
     return { id: await this.#registry.idOf(subject, own, this.#settings), write, expiresMs: null };
   }
 
   async #readerOf(loaded: Loaded, id: number | string): Promise<ReadsValue> {
     const reader = prepared(loaded, await this.#registry.byId(id), (parsed) => loaded.format.reader(parsed));
-    keep(this.#readers, id, reader);
+    putBounded(this.#readers, id, reader);
     return reader;
   }
 }
@@ -300,7 +300,7 @@ function explained(formats: Loaded["formats"], what: string, error: unknown): Er
   return new Error(`${what}: ${formats.truncated((error as Error).message)}`, { cause: error });
 }
 
-function keep<Key, Value>(kept: Map<Key, Value>, key: Key, value: Value): void {
-  if (kept.size >= KEPT_MAX) kept.clear();
-  kept.set(key, value);
+function putBounded<Key, Value>(cache: Map<Key, Value>, key: Key, value: Value): void {
+  if (cache.size >= CACHED_MAX) cache.clear();
+  cache.set(key, value);
 }

@@ -23,7 +23,7 @@ const ORDER: Schema = {
   ],
 };
 
-test.each(["Avro", "JsonSchema"])("IO93 %s: what was written comes back with its schema", async (name) => {
+test.each(["Avro", "JsonSchema"])("IO93 %s: values round-trip with their schemas", async (name) => {
   const converter = open(name);
   let topics = 0;
   await fc.assert(
@@ -38,7 +38,7 @@ test.each(["Avro", "JsonSchema"])("IO93 %s: what was written comes back with its
 });
 
 test.each(converters.map(({ aliases }) => aliases![1]!))(
-  "IO94 %s asks the registry once for each schema, and registers none that it may not",
+  "IO94 %s queries the registry once per schema, and registers only if allowed",
   async (name) => {
     const topic = `orders-${name}`;
     const value = { id: 1, note: null };
@@ -58,7 +58,7 @@ test.each(converters.map(({ aliases }) => aliases![1]!))(
     expect(await closed.fromConnect(topic, { schema: ORDER, value })).toEqual(bytes);
     expect(await converter.fromConnect(topic, { value: null })).toBeNull();
     expect(await converter.toConnect(topic, null)).toEqual({ schema: null, value: null });
-    // A value without a schema takes the one that is there.
+    // A schemaless value uses the registered schema.
     const latest = open(name, { "use.latest.version": "true" });
     expect(await latest.fromConnect(topic, { value: { id: 1, note: null } })).toEqual(bytes);
     expect(() => latest.fromConnect(topic, { value: { id: "one", note: null } })).toThrow(/does not fit.*id/);
@@ -72,7 +72,7 @@ const ORDERS = [
   { id: 4, buyer: { name: "Ana", age: 30 } },
 ];
 
-test("IO99 values without a schema share one that grows with them, whoever writes them and after a restart", async () => {
+test("IO99 schemaless values share one growing schema, across converters and restarts", async () => {
   const write = async (converter: Converter, value: ConnectValue) =>
     (await converter.toConnect("grown", await converter.fromConnect("grown", { value }))).value;
   const versions = async () => (await server.registry.call("GET", "/subjects/grown-value/versions"))[1];
@@ -98,15 +98,15 @@ test.each(["JsonSchema", "Protobuf"])("IO99 %s: a missing list and later fields 
   }
 });
 
-test("IO95 what cannot be converted is told with its place", async () => {
+test("IO95 a conversion error has the value's path", async () => {
   const avro = open("Avro");
   await avro.fromConnect("t", { schema: ORDER, value: { id: 1 } });
   expect(() => avro.toConnect("t", Buffer.from("hello"))).toThrow("does not begin with a schema id");
   expect(() => avro.fromConnect("t", { schema: ORDER, value: { id: "x" } })).toThrow("id is a string, not int64");
   await expect(avro.toConnect("t", Buffer.from([0, 0, 0, 99, 99]))).rejects.toThrow(/id 25443; .*in IMPORT mode/);
-  const odd: Schema = { type: "struct", fields: [{ field: "a-b", schema: { type: "string" } }] };
+  const invalid: Schema = { type: "struct", fields: [{ field: "a-b", schema: { type: "string" } }] };
   for (const converter of [avro, open("Protobuf")]) {
-    const written = async () => converter.fromConnect("t", { schema: odd, value: { "a-b": "" } });
+    const written = async () => converter.fromConnect("t", { schema: invalid, value: { "a-b": "" } });
     await expect(written()).rejects.toThrow(/^\/a-b: "a-b" is not a valid \w+ name.*ReplaceField\$Value/);
   }
   await expect(avro.fromConnect("t", { value: { Straße: "x" } })).rejects.toThrow(/"Straße" is not a valid Avro name/);
@@ -116,7 +116,7 @@ test("IO95 what cannot be converted is told with its place", async () => {
   );
 });
 
-test("IO96 Avro's own unions and enums, and records that have themselves in them, keep what they are", async () => {
+test("IO96 Avro unions, enums and recursive records are preserved", async () => {
   const type = {
     type: "record",
     name: "shop.Node",
@@ -135,11 +135,11 @@ test("IO96 Avro's own unions and enums, and records that have themselves in them
   const read = await avro.toConnect("nodes", bytes);
   expect(read.value).toEqual(value);
   expect(await avro.fromConnect("nodes", read)).toEqual(bytes);
-  // Written anew, it is the same schema but for what Connect notes in it.
+  // Writing it again gives the same schema, apart from Connect's annotations.
   expect(await open("Avro").fromConnect("copies", read)).toHaveLength(bytes!.length);
 });
 
-test("IO97 a JSON Schema of others is read as far as Connect has a type for it, and its values come in any case", async () => {
+test("IO97 a third-party JSON Schema is converted if Connect can express it, and its values are always read", async () => {
   const read = async (topic: string, schema: object, value: object) => {
     await server.registry.call("POST", `/subjects/${topic}-value/versions`, {
       schemaType: "JSON",
@@ -166,7 +166,7 @@ test("IO97 a JSON Schema of others is read as far as Connect has a type for it, 
   expect(await read("either", either, value)).toEqual({ schema: null, value });
 });
 
-test("IO98 Protobuf keeps names, 64 bits, times, lists, maps and what is not there", async () => {
+test("IO98 Protobuf preserves names, 64-bit integers, times, lists, maps and absent fields", async () => {
   const line: Schema = { type: "struct", name: "shop.Line", fields: [{ field: "sku", schema: { type: "string" } }] };
   const fields = {
     id: [{ type: "int64" }, 2n ** 62n],

@@ -10,7 +10,7 @@ export interface RegistryFormat {
   historyDepth?(schema: Schema): number;
   /** For a schema that the registry rejects after `latest`: a wider one that holds the same values (IO103). */
   widened?(schema: Schema, latest: ParsedSchema): { readonly text: string; readonly writtenAs: Schema };
-  /** Writes values by a schema of the registry; they may come with one of Connect's. */
+  /** Returns a function that encodes values, with or without a Connect schema, in the registered schema. */
   writer(registered: ParsedSchema): WritesValue;
   reader(registered: ParsedSchema): ReadsValue;
 }

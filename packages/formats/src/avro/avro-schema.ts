@@ -7,11 +7,11 @@ import {
   type ResolvedReference,
   ValueFault,
 } from "../schema.ts";
-import { AvroBytesFault, decodeAvro } from "./decode-value.ts";
+import { AvroDecodeError, decodeAvro } from "./decode-value.ts";
 import { avroDifferences } from "./differences.ts";
-import { AvroValueFault, encodeAvro } from "./encode-value.ts";
+import { AvroEncodeError, encodeAvro } from "./encode-value.ts";
 import { type AvroInput, parseAvroInput } from "./input.ts";
-import { AvroFault, type AvroNames, parseAvro } from "./parse.ts";
+import { AvroSchemaError, type AvroNames, parseAvro } from "./parse.ts";
 import { printAvro } from "./print.ts";
 import { type AvroType, isNamed } from "./types.ts";
 
@@ -45,7 +45,7 @@ export class AvroSchema implements ParsedSchema {
     try {
       return encodeAvro(this.root, value as AvroInput, unions);
     } catch (error) {
-      if (error instanceof AvroValueFault) return new ValueFault(error.message);
+      if (error instanceof AvroEncodeError) return new ValueFault(error.message);
       throw error;
     }
   }
@@ -54,7 +54,7 @@ export class AvroSchema implements ParsedSchema {
     try {
       return { value: decodeAvro(this.root, bytes, unions) };
     } catch (error) {
-      if (error instanceof AvroBytesFault) return new ValueFault(error.message);
+      if (error instanceof AvroDecodeError) return new ValueFault(error.message);
       throw error;
     }
   }
@@ -74,12 +74,12 @@ export class AvroSchema implements ParsedSchema {
   }
 }
 
-/** The schema, or a sentence. */
+/** Returns the schema, or an error message. */
 export function parseAvroSchema(text: string, references: readonly ResolvedReference[]): AvroSchema | string {
   const names: AvroNames = new Map();
   try {
     for (const reference of references) {
-      // Two may bring the same type: each is read with its own, and for all others the first counts.
+      // Two references may define the same type. Each uses its own definition, and other schemas use the first.
       const found = new Map(names);
       parseAvro(reference.text, found, new Set());
       for (const [name, type] of found) if (!names.has(name)) names.set(name, type);
@@ -87,7 +87,7 @@ export function parseAvroSchema(text: string, references: readonly ResolvedRefer
     const defined = [...names.keys()];
     return new AvroSchema(parseAvro(text, names, new Set(defined)), defined);
   } catch (error) {
-    if (error instanceof AvroFault) return error.message;
+    if (error instanceof AvroSchemaError) return error.message;
     throw error;
   }
 }

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { formatExact } from "../json/stringify.ts";
 import { type AvroSchema, parseAvroSchema } from "./avro-schema.ts";
 
-/** A text that is a schema, or what one would be as JSON. */
+/** Accepts a schema as text or as a JSON value. */
 function parse(schema: unknown): AvroSchema {
   const isText = typeof schema === "string" && schema.startsWith("{");
   const parsed = parseAvroSchema(isText ? schema : JSON.stringify(schema), []);
@@ -18,7 +18,7 @@ const rulesOf = (reader: unknown, writer: unknown) =>
     .differencesFrom(parse(writer))
     .map(({ rule }) => rule);
 
-test("SR30 white space, the order of members and a type around a type make no other schema", () => {
+test("SR30 white space, member order and redundant nesting do not change a schema", () => {
   const text =
     '{"type":"record","name":"Order","namespace":"shop","doc":"d","fields":[{"name":"id","type":"long","default":9007199254740993}],"owner":"billing"}';
   const spelled = `{ "owner": "billing", "fields": [ {"type": {"type": "long"}, "name": "id", "default": 9007199254740993} ],
@@ -36,18 +36,18 @@ test.each([
   [record({ name: "id", type: "long" }, { name: "id", type: "int" }), /twice/],
   [["int", "int"], /has int twice/],
   [{ type: "enum", name: "E", symbols: ["A"], default: "B" }, /not one of the symbols/],
-])("SR30 %j is refused with its place", (schema, why) => {
-  expect(parseAvroSchema(typeof schema === "string" ? schema : JSON.stringify(schema), [])).toMatch(why);
+])("SR30 %j is rejected with its path", (schema, message) => {
+  expect(parseAvroSchema(typeof schema === "string" ? schema : JSON.stringify(schema), [])).toMatch(message);
 });
 
-test("SR31 a type of a referred schema is known by its name, and written by it", () => {
+test("SR31 a type from a referenced schema is resolved and printed by name", () => {
   const item = { name: "shop.Item", text: '{"type":"record","name":"Item","namespace":"shop","fields":[]}' };
   const parsed = parseAvroSchema(JSON.stringify(record({ name: "item", type: "Item" })), [item]) as AvroSchema;
   expect(parsed.text).toContain('"type":"Item"');
   expect(parsed.formatted("resolved")).toContain('"type":{"type":"record","name":"Item"');
 });
 
-test("SR31 two references may bring the same type, and both are read to their end", () => {
+test("SR31 two references may define the same type, and both are parsed completely", () => {
   const money = { type: "record", name: "Money", fields: [{ name: "cents", type: "long" }] };
   const priced = (name: string) => ({
     name: `shop.${name}`,
@@ -91,7 +91,7 @@ function symbols(...names: readonly string[]) {
   return { type: "enum", name: "E", symbols: names };
 }
 
-test("SR32 a type that names itself is compared once", () => {
+test("SR32 a recursive type is compared once", () => {
   const list = (type: string) => ({
     type: "record",
     name: "Node",
@@ -130,16 +130,16 @@ const typed: fc.Arbitrary<{ schema: unknown; value: fc.Arbitrary<unknown> }> = f
   ),
 })).typed;
 
-test("SR33 what is written is what another implementation of Avro reads, and back", () => {
+test("SR33 values round-trip through another Avro implementation", () => {
   fc.assert(
     fc.property(typed, fc.gen(), ({ schema, value }, draw) => {
       const ours = parse(schema);
       const theirs = avsc.Type.forSchema(schema as never);
-      const said = draw(() => value);
-      const bytes = ours.encode(said) as Uint8Array;
+      const json = draw(() => value);
+      const bytes = ours.encode(json) as Uint8Array;
       const read: unknown = theirs.fromBuffer(Buffer.from(bytes));
-      expect(JSON.stringify(read)).toBe(JSON.stringify(said));
-      expect(ours.decode(theirs.toBuffer(said))).toEqual({ value: ours.decode(bytes) }.value);
+      expect(JSON.stringify(read)).toBe(JSON.stringify(json));
+      expect(ours.decode(theirs.toBuffer(json))).toEqual({ value: ours.decode(bytes) }.value);
     }),
     { numRuns: 200 },
   );
@@ -161,19 +161,19 @@ test.each([
   [{ id: "7" }, '/id: "7" is not long'],
   [{}, "/id is missing: shop.Order requires it, as long"],
   [{ id: 1, more: 2 }, "/more: shop.Order has no such field"],
-])("SR33 %j does not fit, with the place", (value, detail) => {
+])("SR33 %j is rejected with its path", (value, detail) => {
   expect(parse(record(id)).encode(value)).toEqual({ detail });
 });
 
-test("SR34 bytes that are no value are told, not believed", () => {
+test("SR34 malformed bytes are rejected", () => {
   const schema = parse({ type: "array", items: "null" });
   expect(schema.decode(Buffer.from([0xfe, 0xff, 0xff, 0xff, 0x7f]))).toHaveProperty("detail");
   expect(parse("string").decode(Buffer.from([20, 65]))).toHaveProperty("detail");
-  // Ten million of nothing, in five bytes.
+  // Five bytes that declare ten million empty items.
   expect(schema.decode(Buffer.from([0x80, 0xda, 0xc4, 0x09, 0]))).toHaveProperty("detail");
 });
 
-test("SR34 what is nested deeper than can be read is not written", () => {
+test("SR34 a value that is too deep to decode is not encoded", () => {
   const type = { type: "record", name: "Node", fields: [{ name: "next", type: ["null", "Node"], default: null }] };
   const nested = (depth: number) => {
     let value: object | null = null;
@@ -186,7 +186,7 @@ test("SR34 what is nested deeper than can be read is not written", () => {
     expect(schema.encode(nested(depth))).toEqual({ detail: "the value is nested deeper than 500" });
 });
 
-test("SR33 numbers that JSON does not have are texts there", () => {
+test("SR33 NaN and the infinities are strings in JSON", () => {
   const schema = parse({ type: "array", items: ["null", "double"] });
   const bytes = schema.encode(["NaN", "-Infinity", 1]) as Uint8Array;
   expect(schema.decode(bytes)).toEqual({ value: ["NaN", "-Infinity", 1] });

@@ -10,7 +10,7 @@ import { type AvroType, type AvroUnion, branchesWithValue, branchName, DEPTH_MAX
 import { BranchChooser } from "./union-branch.ts";
 
 /** Bytes that are not a value of the schema. */
-export class AvroBytesFault extends Error {}
+export class AvroDecodeError extends Error {}
 
 /**
  * `plain`: a union is its value, and `{"long": 7}` only where the value alone would mean another branch.
@@ -23,12 +23,12 @@ export type AvroForm = "plain" | "named" | "raw" | "native";
 /** An array of nulls takes no bytes, however long it claims to be. */
 const EMPTY_ITEMS_MAX = 10_000;
 
-/** Throws an AvroBytesFault. */
+/** Throws an `AvroDecodeError`. */
 export function decodeAvro(type: AvroType, bytes: Uint8Array, form?: Exclude<AvroForm, "native">): Json;
 export function decodeAvro(type: AvroType, bytes: Uint8Array, form: "native"): unknown;
 export function decodeAvro(type: AvroType, bytes: Uint8Array, form: AvroForm = "plain"): AvroInput {
   const decoder = new Decoder(bytes, form);
-  // SR37
+  // Top-level bytes have no length prefix (SR37).
   const value = type.kind === "bytes" ? decoder.binary(type, bytes.length) : decoder.read(type, 0);
   decoder.end();
   return value;
@@ -48,12 +48,12 @@ class Decoder {
 
   end(): void {
     const left = this.#bytes.length - this.#at;
-    if (left > 0) throw new AvroBytesFault(`${left} bytes remain after the value`);
+    if (left > 0) throw new AvroDecodeError(`${left} bytes remain after the value`);
   }
 
   read(type: AvroType, depth: number): AvroInput {
     spend(1);
-    if (depth > DEPTH_MAX) throw new AvroBytesFault(`the value is nested deeper than ${DEPTH_MAX}`);
+    if (depth > DEPTH_MAX) throw new AvroDecodeError(`the value is nested deeper than ${DEPTH_MAX}`);
     switch (type.kind) {
       case "null":
         return null;
@@ -61,7 +61,7 @@ class Decoder {
         return this.#take(1)[0] !== 0;
       case "int": {
         const int = this.#long();
-        if (int < -(2 ** 31) || int >= 2 ** 31) throw new AvroBytesFault(`byte ${this.#at}: ${int} is not an int`);
+        if (int < -(2 ** 31) || int >= 2 ** 31) throw new AvroDecodeError(`byte ${this.#at}: ${int} is not an int`);
         return int;
       }
       case "long":
@@ -101,12 +101,12 @@ class Decoder {
     const decimal = this.#form === "raw" ? null : decimalTypeOf(type);
     if (decimal === null) return this.#form === "native" ? Buffer.from(bytes) : bytes.toString("latin1");
     if (sizeBytes > DECIMAL_BYTES_MAX)
-      throw new AvroBytesFault(`byte ${this.#at}: a decimal has more than ${DECIMAL_BYTES_MAX} bytes`);
+      throw new AvroDecodeError(`byte ${this.#at}: a decimal has more than ${DECIMAL_BYTES_MAX} bytes`);
     if (decimal.scale !== null) return formatDecimal({ unscaled: unscaledOf(bytes), scale: decimal.scale });
     const inner = new Decoder(bytes, this.#form);
     const [unscaled, scale] = [unscaledOf(inner.#take(inner.#size())), inner.#size()];
     inner.end();
-    if (Math.abs(scale) > SCALE_MAX) throw new AvroBytesFault(`byte ${this.#at}: a decimal has the scale ${scale}`);
+    if (Math.abs(scale) > SCALE_MAX) throw new AvroDecodeError(`byte ${this.#at}: a decimal has the scale ${scale}`);
     return formatDecimal({ unscaled, scale });
   }
 
@@ -136,11 +136,11 @@ class Decoder {
     const bytes = this.#take(this.#size());
     const text = bytes.toString("utf8");
     if (text.includes("\uFFFD") && !isUtf8(bytes))
-      throw new AvroBytesFault(`byte ${this.#at}: a string is not valid UTF-8`);
+      throw new AvroDecodeError(`byte ${this.#at}: a string is not valid UTF-8`);
     return text;
   }
 
-  /** Runs once for each item. A block with a negative count says its size in bytes too. */
+  /** Calls `readItem` for each item. A negative count is followed by the block's size in bytes. */
   #blocks(readItem: () => void): void {
     for (;;) {
       const count = Number(this.#long());
@@ -148,7 +148,7 @@ class Decoder {
       if (count < 0) this.#long();
       this.#items += Math.abs(count);
       if (this.#items > this.#bytes.length + EMPTY_ITEMS_MAX)
-        throw new AvroBytesFault(
+        throw new AvroDecodeError(
           `the value declares ${this.#items} items, which ${this.#bytes.length} bytes cannot hold`,
         );
       for (let left = Math.abs(count); left > 0; left--) readItem();
@@ -158,7 +158,7 @@ class Decoder {
   #index(count: number, of: string): number {
     const index = Number(this.#long());
     if (index < 0 || index >= count)
-      throw new AvroBytesFault(`byte ${this.#at}: ${index} is not one of the ${count} ${of}`);
+      throw new AvroDecodeError(`byte ${this.#at}: ${index} is not one of the ${count} ${of}`);
     return index;
   }
 
@@ -168,14 +168,14 @@ class Decoder {
 
   #take(size: number): Buffer {
     if (size < 0 || this.#at + size > this.#bytes.length)
-      throw new AvroBytesFault(`byte ${this.#at}: the value ends ${this.#at + size - this.#bytes.length} bytes early`);
+      throw new AvroDecodeError(`byte ${this.#at}: the value ends ${this.#at + size - this.#bytes.length} bytes early`);
     this.#at += size;
     return this.#bytes.subarray(this.#at - size, this.#at);
   }
 
   #byte(): number {
     const byte = this.#bytes[this.#at];
-    // Nothing is left: `#take` says so.
+    // At the end of the input, `#take` throws.
     if (byte === undefined) return this.#take(1)[0]!;
     this.#at++;
     return byte;
@@ -198,6 +198,6 @@ class Decoder {
         return Number.isSafeInteger(number) ? number : value;
       }
     }
-    throw new AvroBytesFault(`byte ${this.#at}: a number is longer than ten bytes`);
+    throw new AvroDecodeError(`byte ${this.#at}: a number is longer than ten bytes`);
   }
 }

@@ -8,45 +8,45 @@ import { type AvroType, describeType, type Json } from "./types.ts";
 /** Numbers that JSON cannot express are strings. */
 export const NON_FINITE: ReadonlySet<unknown> = new Set(["NaN", "Infinity", "-Infinity"]);
 
-/** What does not fit, or null. */
+/** Returns an error message, or null if the default is valid. */
 export function invalidDefault(type: AvroType, value: Json): string | null {
-  const no = () => `${shortJson(value)} is not ${describeType(type)}`;
+  const mismatch = () => `${shortJson(value)} is not ${describeType(type)}`;
   switch (type.kind) {
     case "null":
-      return value === null ? null : no();
+      return value === null ? null : mismatch();
     case "boolean":
-      return typeof value === "boolean" ? null : no();
+      return typeof value === "boolean" ? null : mismatch();
     case "int":
       return typeof value === "number" && Number.isInteger(value) && Math.abs(value + 0.5) <= 2 ** 31 - 0.5
         ? null
-        : no();
+        : mismatch();
     case "long":
-      return isLong(value) ? null : no();
+      return isLong(value) ? null : mismatch();
     case "float":
     case "double":
-      return typeof value === "number" || typeof value === "bigint" || NON_FINITE.has(value) ? null : no();
+      return typeof value === "number" || typeof value === "bigint" || NON_FINITE.has(value) ? null : mismatch();
     case "string":
-      return typeof value === "string" ? null : no();
+      return typeof value === "string" ? null : mismatch();
     case "bytes":
-      return isBytes(value) ? null : no();
+      return isBytes(value) ? null : mismatch();
     case "fixed":
-      return isBytes(value) && value.length === type.sizeBytes ? null : no();
+      return isBytes(value) && value.length === type.sizeBytes ? null : mismatch();
     case "enum":
-      return typeof value === "string" && type.symbols.includes(value) ? null : no();
+      return typeof value === "string" && type.symbols.includes(value) ? null : mismatch();
     case "array":
-      if (!Array.isArray(value)) return no();
-      return firstWrong((value as readonly Json[]).map((item) => [type.items, item]));
+      if (!Array.isArray(value)) return mismatch();
+      return firstInvalid((value as readonly Json[]).map((item) => [type.items, item]));
     case "map":
-      if (typeof value !== "object" || value === null || Array.isArray(value)) return no();
-      return firstWrong(Object.values(value).map((item) => [type.values, item]));
+      if (typeof value !== "object" || value === null || Array.isArray(value)) return mismatch();
+      return firstInvalid(Object.values(value).map((item) => [type.values, item]));
     case "union":
-      return type.branches.some((branch) => invalidDefault(branch, value) === null) ? null : no();
+      return type.branches.some((branch) => invalidDefault(branch, value) === null) ? null : mismatch();
     case "record": {
-      if (typeof value !== "object" || value === null || Array.isArray(value)) return no();
+      if (typeof value !== "object" || value === null || Array.isArray(value)) return mismatch();
       const members = new Map(Object.entries(value as { readonly [name: string]: Json }));
       const missing = type.fields.find((field) => !members.has(field.name) && field.defaultValue === undefined);
       if (missing !== undefined) return `${missing.name} of ${type.name} is missing`;
-      return firstWrong(
+      return firstInvalid(
         type.fields.flatMap((field) => {
           const member = members.get(field.name);
           return member === undefined ? [] : [[field.type, member] as const];
@@ -56,10 +56,10 @@ export function invalidDefault(type: AvroType, value: Json): string | null {
   }
 }
 
-function firstWrong(pairs: readonly (readonly [AvroType, Json])[]): string | null {
+function firstInvalid(pairs: readonly (readonly [AvroType, Json])[]): string | null {
   for (const [type, value] of pairs) {
-    const wrong = invalidDefault(type, value);
-    if (wrong !== null) return wrong;
+    const message = invalidDefault(type, value);
+    if (message !== null) return message;
   }
   return null;
 }
@@ -72,7 +72,7 @@ export function isLong(value: unknown): value is number | bigint {
   return typeof value === "number" && Number.isSafeInteger(value);
 }
 
-/** Text whose letters are bytes: U+0000 to U+00FF. */
+/** Whether the value is a string of bytes: U+0000 to U+00FF. */
 export function isBytes(value: unknown): value is string {
   if (typeof value !== "string") return false;
   for (let at = 0; at < value.length; at++) if (value.charCodeAt(at) > 0xff) return false;

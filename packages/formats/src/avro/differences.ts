@@ -12,7 +12,7 @@ import {
   shortName,
 } from "./types.ts";
 
-/** What a reader of the key takes from writers besides the same type. */
+/** For each reader type, the writer types that are promoted to it. */
 export const PROMOTIONS: Readonly<Record<string, readonly string[]>> = {
   long: ["int"],
   float: ["int", "long"],
@@ -21,16 +21,16 @@ export const PROMOTIONS: Readonly<Record<string, readonly string[]>> = {
   string: ["bytes"],
 };
 
-/** Nothing: every value that `writer` can write is readable. */
+/** Empty if `reader` can read every value of `writer`. */
 export function avroDifferences(reader: AvroType, writer: AvroType): readonly Difference[] {
   const found = new Comparison().compare(reader, writer, "");
-  // A type that is used in several places differs in each of them alike.
+  // A type that is used several times would repeat its differences.
   const first = new Map(found.toReversed().map((one) => [`${one.rule} ${one.path}`, one]));
   return found.filter((one) => first.get(`${one.rule} ${one.path}`) === one);
 }
 
 class Comparison {
-  /** Reader to writer to what was found. Types name themselves: while a pair is compared it counts as readable, and its own differences say if not. */
+  /** Results by reader and writer. A pair counts as compatible while it is being compared, which ends recursion. */
   readonly #known = new Map<AvroType, Map<AvroType, readonly Difference[]>>();
 
   compare(reader: AvroType, writer: AvroType, path: string): readonly Difference[] {
@@ -69,7 +69,7 @@ class Comparison {
     if (reader.kind === "map" && writer.kind === "map")
       return this.compare(reader.values, writer.values, `${path}/values`);
     if (!isNamed(reader) || !isNamed(writer)) return [];
-    if (!haveOneName(reader, writer))
+    if (!namesMatch(reader, writer))
       return [
         {
           rule: "NAME_MISMATCH",
@@ -94,7 +94,7 @@ class Comparison {
     return [];
   }
 
-  /** Against any branch of the reader, or the reader itself: nothing where one reads it. */
+  /** Empty if the reader, or any branch of its union, can read `writer`. */
   #branch(reader: AvroType, writer: AvroType, path: string): readonly Difference[] {
     if (reader.kind !== "union") return this.compare(reader, writer, path);
     let nearest: readonly Difference[] | null = null;
@@ -130,8 +130,8 @@ class Comparison {
   }
 }
 
-/** Namespaces may differ: what counts is the name in them, or the reader's alias. */
-export function haveOneName(reader: AvroNamed, writer: AvroNamed): boolean {
+/** Named types match by unqualified name, or by an alias of the reader. */
+export function namesMatch(reader: AvroNamed, writer: AvroNamed): boolean {
   return shortName(reader.name) === shortName(writer.name) || reader.aliases.includes(writer.name);
 }
 
@@ -149,9 +149,9 @@ function enums(reader: AvroEnum, writer: AvroEnum, path: string): readonly Diffe
   ];
 }
 
-function missingBranch(path: string, writer: AvroType, why: readonly Difference[]): Difference {
-  const reason = why[0]!;
-  // A record that differs in a field is told by that field.
+function missingBranch(path: string, writer: AvroType, differences: readonly Difference[]): Difference {
+  const reason = differences[0]!;
+  // For a matching named type, the inner difference is more specific.
   if (isNamed(writer) && reason.rule !== "TYPE_MISMATCH" && reason.rule !== "NAME_MISMATCH") return reason;
   return {
     rule: "MISSING_UNION_BRANCH",

@@ -18,12 +18,12 @@ import {
 import { BranchChooser, namedBranch } from "./union-branch.ts";
 
 /** A value that does not fit its type; the message has the path. */
-export class AvroValueFault extends Error {}
+export class AvroEncodeError extends Error {}
 
-/** Throws an AvroValueFault. */
+/** Throws an `AvroEncodeError`. */
 export function encodeAvro(type: AvroType, value: AvroInput, form: InputForm = "plain"): Uint8Array {
   const encoder = new Encoder(form);
-  // SR37
+  // Top-level bytes have no length prefix (SR37).
   if (type.kind === "bytes") return bytesOf(encoder.convert(type, value));
   encoder.write(type, value, 0);
   return encoder.bytes();
@@ -74,7 +74,7 @@ class Encoder {
         const entries = Object.entries(value);
         if (entries.length > 0) this.#long(entries.length);
         for (const [name, item] of entries) {
-          if (!name.isWellFormed()) throw this.#fault("a key has an unpaired surrogate, which UTF-8 cannot encode");
+          if (!name.isWellFormed()) throw this.#error("a key has an unpaired surrogate, which UTF-8 cannot encode");
           this.#string(name);
           this.#part(name, type.values, item, depth);
         }
@@ -144,7 +144,7 @@ class Encoder {
         continue;
       }
       if (defaultValue === undefined)
-        throw new AvroValueFault(
+        throw new AvroEncodeError(
           `${this.#pathTo(name)} is missing: ${type.name} requires it, as ${describeType(fieldType)}`,
         );
       const wasDefault = this.#isDefault;
@@ -156,7 +156,7 @@ class Encoder {
     if (given === names.length || this.#isDefault) return;
     const known = new Set(type.fields.map(({ name }) => name));
     const unknown = names.find((name) => !known.has(name) && ownValue(value, name) !== undefined);
-    if (unknown !== undefined) throw new AvroValueFault(`${this.#pathTo(unknown)}: ${type.name} has no such field`);
+    if (unknown !== undefined) throw new AvroEncodeError(`${this.#pathTo(unknown)}: ${type.name} has no such field`);
   }
 
   #union(type: AvroUnion, value: AvroInput, depth: number): void {
@@ -166,7 +166,7 @@ class Encoder {
     this.write(type.branches[index]!, inner, depth + 1);
   }
 
-  /** Where no branch fits but it is clear which was meant, that one: writing it reports the precise error. */
+  /** If no branch fits but the intended one is clear, returns it, so that encoding it reports the precise error. */
   #branch(type: AvroUnion, value: AvroInput, depth: number): { readonly index: number; readonly value: AvroInput } {
     const { branches } = type;
     if (value === null) return { index: branches.findIndex(({ kind }) => kind === "null"), value };
@@ -180,12 +180,12 @@ class Encoder {
     return choice ?? named ?? { index: -1, value };
   }
 
-  #mismatch(type: AvroType, value: AvroInput, mismatch = OTHER_TYPE): AvroValueFault {
-    return this.#fault(mismatch.describe(type, value));
+  #mismatch(type: AvroType, value: AvroInput, mismatch = OTHER_TYPE): AvroEncodeError {
+    return this.#error(mismatch.describe(type, value));
   }
 
-  #fault(reason: string): AvroValueFault {
-    return new AvroValueFault(`${this.#pathTo() || "the value"}: ${reason}`);
+  #error(reason: string): AvroEncodeError {
+    return new AvroEncodeError(`${this.#pathTo() || "the value"}: ${reason}`);
   }
 
   #pathTo(...last: readonly string[]): string {
@@ -198,7 +198,7 @@ class Encoder {
     this.#buffer[this.#length++] = value;
   }
 
-  /** Zigzag, then seven bits a byte. */
+  /** A zigzag varint. */
   #long(value: number | bigint): void {
     this.#reserve(10);
     if (typeof value === "number" && Math.abs(value) < 2 ** 30) {
@@ -234,6 +234,6 @@ class Encoder {
   }
 }
 
-function tooDeep(): AvroValueFault {
-  return new AvroValueFault(`the value is nested deeper than ${DEPTH_MAX}`);
+function tooDeep(): AvroEncodeError {
+  return new AvroEncodeError(`the value is nested deeper than ${DEPTH_MAX}`);
 }

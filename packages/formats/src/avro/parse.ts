@@ -16,11 +16,11 @@ import {
   shortName,
 } from "./types.ts";
 
-/** Types by full name, also those of schemas that were read before. */
+/** Named types by full name, including those of referenced schemas. */
 export type AvroNames = Map<string, AvroNamed>;
 
 /** A schema error with its path, such as `/fields/0/type`. */
-export class AvroFault extends Error {}
+export class AvroSchemaError extends Error {}
 
 type Members = { readonly [name: string]: Json };
 
@@ -30,13 +30,16 @@ const isPrimitiveName = (name: string): name is PrimitiveName => (PRIMITIVES as 
 const isMembers = (value: Json | undefined): value is Members =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 
-/** Throws an AvroFault. Adds the types that it defines to `names`; those in `taken` it must not define. */
+/**
+ * Adds the schema's named types to `names`. Throws an `AvroSchemaError` if it is invalid or redefines a name in
+ * `taken`.
+ */
 export function parseAvro(text: string, names: AvroNames, taken: Set<string>): AvroType {
   let json: Json;
   try {
     json = parseExact(text) as Json;
   } catch (error) {
-    throw new AvroFault(`the schema is not JSON: ${error instanceof Error ? error.message : String(error)}`);
+    throw new AvroSchemaError(`the schema is not JSON: ${error instanceof Error ? error.message : String(error)}`);
   }
   return new AvroReader(names, taken).type(json, "", "", 0);
 }
@@ -51,14 +54,14 @@ class AvroReader {
   }
 
   type(json: Json | undefined, namespace: string, path: string, depth: number): AvroType {
-    if (depth > DEPTH_MAX) throw new AvroFault(`${path}: types are nested deeper than ${DEPTH_MAX}`);
+    if (depth > DEPTH_MAX) throw new AvroSchemaError(`${path}: types are nested deeper than ${DEPTH_MAX}`);
     if (typeof json === "string") return this.#byName(json, namespace, path);
     if (Array.isArray(json)) return this.#union(json as readonly Json[], namespace, path, depth);
-    if (!isMembers(json)) throw fault(path, "a type must be a name, an object or an array");
+    if (!isMembers(json)) throw schemaError(path, "a type must be a name, an object or an array");
     const { type } = json;
     if (typeof type !== "string") {
-      // {"type": {"type": "string"}}: a type in a type is that type.
-      if (type === undefined) throw fault(path, "the type is missing");
+      // {"type": {"type": "string"}} is equivalent to the inner type.
+      if (type === undefined) throw schemaError(path, "the type is missing");
       return this.type(type, namespace, `${path}/type`, depth + 1);
     }
     switch (type) {
@@ -92,7 +95,7 @@ class AvroReader {
     const full = fullName(name, namespace);
     const known = this.#names.get(full) ?? this.#names.get(name);
     if (known === undefined)
-      throw fault(
+      throw schemaError(
         path,
         `unknown type ${full}; define it before it is used, or add a reference to the schema that defines it`,
       );
@@ -103,9 +106,10 @@ class AvroReader {
     const branches = json.map((item, at) => this.type(item, namespace, `${path}/${at}`, depth + 1));
     const kinds = new Set<string>();
     for (const [at, branch] of branches.entries()) {
-      if (branch.kind === "union") throw fault(`${path}/${at}`, "a union must not directly contain another union");
+      if (branch.kind === "union")
+        throw schemaError(`${path}/${at}`, "a union must not directly contain another union");
       const kind = "name" in branch ? branch.name : branch.kind;
-      if (kinds.has(kind)) throw fault(`${path}/${at}`, `the union has ${kind} twice`);
+      if (kinds.has(kind)) throw schemaError(`${path}/${at}`, `the union has ${kind} twice`);
       kinds.add(kind);
     }
     return { kind: "union", branches };
@@ -120,11 +124,12 @@ class AvroReader {
       ...named(json, namespace, path, ["fields"]),
     };
     this.#define(record, path);
-    if (!Array.isArray(json["fields"])) throw fault(path, `the record ${record.name} needs an array of fields`);
+    if (!Array.isArray(json["fields"])) throw schemaError(path, `the record ${record.name} needs an array of fields`);
     const seen = new Set<string>();
     for (const [at, item] of (json["fields"] as readonly Json[]).entries()) {
       const field = this.#field(item, namespaceOf(record.name), `${path}/fields/${at}`, depth);
-      if (seen.has(field.name)) throw fault(`${path}/fields/${at}`, `the record has the field ${field.name} twice`);
+      if (seen.has(field.name))
+        throw schemaError(`${path}/fields/${at}`, `the record has the field ${field.name} twice`);
       seen.add(field.name);
       fields.push(field);
     }
@@ -132,37 +137,38 @@ class AvroReader {
   }
 
   #field(json: Json, namespace: string, path: string, depth: number): AvroField {
-    if (!isMembers(json)) throw fault(path, "a field must be an object with a name and a type");
+    if (!isMembers(json)) throw schemaError(path, "a field must be an object with a name and a type");
     const { name, order = "ascending", doc } = json;
-    if (typeof name !== "string" || !NAME.test(name)) throw fault(path, `${shown(name)} is not a valid field name`);
+    if (typeof name !== "string" || !NAME.test(name))
+      throw schemaError(path, `${shown(name)} is not a valid field name`);
     if (order !== "ascending" && order !== "descending" && order !== "ignore")
-      throw fault(path, `the order must be ascending, descending or ignore, not ${shown(order)}`);
+      throw schemaError(path, `the order must be ascending, descending or ignore, not ${shown(order)}`);
     const type = this.type(json["type"], namespace, `${path}/type`, depth + 1);
     const defaultValue = json["default"];
-    const wrong = defaultValue === undefined ? null : invalidDefault(type, defaultValue);
-    if (wrong !== null) throw fault(path, `the default of ${name} does not fit its type: ${wrong}`);
+    const message = defaultValue === undefined ? null : invalidDefault(type, defaultValue);
+    if (message !== null) throw schemaError(path, `the default of ${name} does not fit its type: ${message}`);
     return {
       name,
       type,
       doc: typeof doc === "string" ? doc : null,
       defaultValue,
       order,
-      aliases: textsOf(json["aliases"], `${path}/aliases`),
+      aliases: stringsOf(json["aliases"], `${path}/aliases`),
       properties: propertiesOf(json, ["name", "type", "doc", "default", "order", "aliases"]),
     };
   }
 
   #enum(json: Members, namespace: string, path: string): AvroEnum {
-    const symbols = textsOf(json["symbols"], `${path}/symbols`);
+    const symbols = stringsOf(json["symbols"], `${path}/symbols`);
     const seen = new Set<string>();
     for (const [at, symbol] of symbols.entries()) {
-      if (!NAME.test(symbol)) throw fault(`${path}/symbols/${at}`, `${shown(symbol)} is not a valid symbol name`);
-      if (seen.has(symbol)) throw fault(`${path}/symbols/${at}`, `the enum has ${symbol} twice`);
+      if (!NAME.test(symbol)) throw schemaError(`${path}/symbols/${at}`, `${shown(symbol)} is not a valid symbol name`);
+      if (seen.has(symbol)) throw schemaError(`${path}/symbols/${at}`, `the enum has ${symbol} twice`);
       seen.add(symbol);
     }
     const defaultSymbol = json["default"] ?? null;
     if (defaultSymbol !== null && (typeof defaultSymbol !== "string" || !symbols.includes(defaultSymbol)))
-      throw fault(path, `the default ${shown(defaultSymbol)} is not one of the symbols`);
+      throw schemaError(path, `the default ${shown(defaultSymbol)} is not one of the symbols`);
     const type: AvroEnum = {
       kind: "enum",
       symbols,
@@ -176,14 +182,14 @@ class AvroReader {
   #fixed(json: Members, namespace: string, path: string): AvroNamed {
     const { size } = json;
     if (typeof size !== "number" || !Number.isSafeInteger(size) || size < 0)
-      throw fault(path, `the size of a fixed must be a number of bytes, not ${shown(size)}`);
+      throw schemaError(path, `the size of a fixed must be a number of bytes, not ${shown(size)}`);
     const type = { kind: "fixed", sizeBytes: size, ...named(json, namespace, path, ["size"]) } as const;
     this.#define(type, path);
     return type;
   }
 
   #define(type: AvroNamed, path: string): void {
-    if (this.#taken.has(type.name)) throw fault(path, `${type.name} is defined twice`);
+    if (this.#taken.has(type.name)) throw schemaError(path, `${type.name} is defined twice`);
     this.#taken.add(type.name);
     this.#names.set(type.name, type);
   }
@@ -191,31 +197,31 @@ class AvroReader {
 
 function named(json: Members, namespace: string, path: string, more: readonly string[]) {
   const { name, doc } = json;
-  const said = json["namespace"];
-  if (typeof name !== "string" || name === "") throw fault(path, `this ${shown(json["type"])} has no name`);
-  const full = fullName(name, typeof said === "string" ? said : namespace);
-  const wrong = full.split(".").find((part) => !NAME.test(part));
-  if (wrong !== undefined)
-    throw fault(path, `${shown(full)} is not a valid name; use letters, digits and _, separated by dots`);
-  if (isPrimitiveName(full)) throw fault(path, `${full} is the name of a built-in Avro type`);
+  const declared = json["namespace"];
+  if (typeof name !== "string" || name === "") throw schemaError(path, `this ${shown(json["type"])} has no name`);
+  const full = fullName(name, typeof declared === "string" ? declared : namespace);
+  const message = full.split(".").find((part) => !NAME.test(part));
+  if (message !== undefined)
+    throw schemaError(path, `${shown(full)} is not a valid name; use letters, digits and _, separated by dots`);
+  if (isPrimitiveName(full)) throw schemaError(path, `${full} is the name of a built-in Avro type`);
   return {
     name: full,
     doc: typeof doc === "string" ? doc : null,
-    aliases: textsOf(json["aliases"], `${path}/aliases`).map((alias) => fullName(alias, namespaceOf(full))),
+    aliases: stringsOf(json["aliases"], `${path}/aliases`).map((alias) => fullName(alias, namespaceOf(full))),
     properties: propertiesOf(json, ["type", "name", "namespace", "doc", "aliases", ...more]),
   };
 }
 
-/** A name with dots has its namespace with it. */
+/** A name with dots is already qualified. */
 function fullName(name: string, namespace: string): string {
   if (name.includes(".")) return name.startsWith(".") ? shortName(name) : name;
   return namespace === "" ? name : `${namespace}.${name}`;
 }
 
-function textsOf(json: Json | undefined, path: string): readonly string[] {
+function stringsOf(json: Json | undefined, path: string): readonly string[] {
   if (json === undefined) return [];
   if (!Array.isArray(json) || !json.every((item) => typeof item === "string"))
-    throw fault(path, "expected an array of names");
+    throw schemaError(path, "expected an array of names");
   return json as readonly string[];
 }
 
@@ -223,8 +229,8 @@ function propertiesOf(json: Members, known: readonly string[]): Properties {
   return new Map(Object.entries(json).filter(([name]) => !known.includes(name)));
 }
 
-function fault(path: string, why: string): AvroFault {
-  return new AvroFault(`${path === "" ? "the schema" : path}: ${why}`);
+function schemaError(path: string, message: string): AvroSchemaError {
+  return new AvroSchemaError(`${path === "" ? "the schema" : path}: ${message}`);
 }
 
 function shown(value: Json | undefined): string {

@@ -13,15 +13,15 @@ import {
 } from "./types.ts";
 
 export interface PrintOptions {
-  /** Types that are defined elsewhere: they are written by their names. */
+  /** Types that are defined elsewhere, and so printed by name. */
   readonly defined: Iterable<string>;
-  /** Members without a meaning of their own come in the order of their names. */
+  /** Whether custom properties and aliases are sorted. */
   readonly sorted: boolean;
 }
 
 type Member = readonly [name: string, text: string];
 
-/** The order of members is that of Apache Avro, so that a schema has the same text whoever wrote it down. */
+/** Members are in Apache Avro's order, so that equivalent spellings give the same text. */
 export function printAvro(type: AvroType, options: PrintOptions): string {
   const seen = new Set(options.defined);
   const text = (value: Json) => (options.sorted ? stableJson(value) : formatExact(value));

@@ -36,7 +36,7 @@ test("SR32 a reader takes other primitive types only where Avro promotes them", 
 interface Typed {
   readonly schema: Json;
   readonly value: fc.Arbitrary<Json>;
-  /** Of a union only its first branch has defaults. */
+  /** A union's default belongs to its first branch. */
   readonly defaultValue: fc.Arbitrary<Json>;
 }
 
@@ -52,22 +52,22 @@ const PLAIN = [
   of("boolean", fc.boolean()),
 ] as const;
 
-/** Types at the same place have the same name, as those of two versions of a schema have. */
-function typeAt(place: string, depth: number): fc.Arbitrary<Typed> {
+/** Types at the same path have the same name, as in two versions of a schema. */
+function typeAt(path: string, depth: number): fc.Arbitrary<Typed> {
   const enums = fc
     .tuple(fc.subarray(["A", "B", "C"], { minLength: 1 }), fc.boolean())
     .map(([symbols, hasDefault]) =>
       of(
-        { type: "enum", name: `Enum${place}`, symbols, ...(hasDefault ? { default: symbols[0]! } : {}) },
+        { type: "enum", name: `Enum${path}`, symbols, ...(hasDefault ? { default: symbols[0]! } : {}) },
         fc.constantFrom(...symbols),
       ),
     );
   const fixed = fc
     .constantFrom(1, 2)
-    .map((size) => of({ type: "fixed", name: `Fixed${place}`, size }, fc.constant("x".repeat(size))));
+    .map((size) => of({ type: "fixed", name: `Fixed${path}`, size }, fc.constant("x".repeat(size))));
   const simple = fc.oneof({ weight: 4, arbitrary: fc.constantFrom<Typed>(...PLAIN) }, enums, fixed);
   if (depth === 0) return simple;
-  const inside = typeAt(`${place}_`, depth - 1);
+  const inside = typeAt(`${path}_`, depth - 1);
   const lists = inside.map(({ schema, value }) =>
     of({ type: "array", items: schema }, fc.array(value, { maxLength: 2 })),
   );
@@ -85,12 +85,12 @@ function typeAt(place: string, depth: number): fc.Arbitrary<Typed> {
         defaultValue: branches[0]!.defaultValue,
       };
     });
-  return fc.oneof({ weight: 2, arbitrary: simple }, lists, maps, unions, recordAt(place, depth));
+  return fc.oneof({ weight: 2, arbitrary: simple }, lists, maps, unions, recordAt(path, depth));
 }
 
-function recordAt(place: string, depth: number): fc.Arbitrary<Typed> {
+function recordAt(path: string, depth: number): fc.Arbitrary<Typed> {
   const fieldAt = (name: string) =>
-    typeAt(`${place}${name}`, depth - 1).chain((typed) =>
+    typeAt(`${path}${name}`, depth - 1).chain((typed) =>
       fc.option(typed.defaultValue, { nil: undefined }).map((defaultValue) => ({ name, typed, defaultValue })),
     );
   return fc
@@ -103,11 +103,11 @@ function recordAt(place: string, depth: number): fc.Arbitrary<Typed> {
         ...(defaultValue === undefined ? {} : { default: defaultValue }),
       }));
       const value = fc.record(Object.fromEntries(fields.map(({ name, typed }) => [name, typed.value])));
-      return of({ type: "record", name: `Record${place}`, fields: written }, value);
+      return of({ type: "record", name: `Record${path}`, fields: written }, value);
     });
 }
 
-test("SR32 what counts as readable is read by another implementation, and nothing else is", () => {
+test("SR32 another implementation reads exactly the schemas that are compatible", () => {
   let readable = 0;
   fc.assert(
     fc.property(recordAt("", 2), recordAt("", 2), fc.gen(), (reader, writer, draw) => {

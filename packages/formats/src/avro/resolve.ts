@@ -2,8 +2,8 @@
 import { isUtf8 } from "node:buffer";
 import { objectOf, ownValue } from "@vitrine/core";
 import { decimalTypeOf } from "./decimal.ts";
-import { AvroBytesFault, decodeAvro } from "./decode-value.ts";
-import { haveOneName, PROMOTIONS } from "./differences.ts";
+import { AvroDecodeError, decodeAvro } from "./decode-value.ts";
+import { namesMatch, PROMOTIONS } from "./differences.ts";
 import { encodeAvro } from "./encode-value.ts";
 import { type AvroInput, type AvroMembers, ScaledBytes } from "./input.ts";
 import {
@@ -70,23 +70,23 @@ function record(reader: AvroRecord, writer: AvroRecord, value: AvroMembers): Avr
 function fromBytes(reader: AvroType, writer: AvroType, latin1: string): AvroInput {
   const bytes = Buffer.from(latin1, "latin1");
   if (reader.kind === "string") {
-    if (!isUtf8(bytes)) throw new AvroBytesFault("the reader expects a string, but the bytes are not valid UTF-8");
+    if (!isUtf8(bytes)) throw new AvroDecodeError("the reader expects a string, but the bytes are not valid UTF-8");
     return bytes.toString();
   }
   const [from, to] = [decimalTypeOf(writer), decimalTypeOf(reader)];
   if (from === null || to === null || from.scale === to.scale) return bytes;
-  if (from.scale === null) throw new AvroBytesFault("the reader expects a decimal, but the writer has a big-decimal");
+  if (from.scale === null) throw new AvroDecodeError("the reader expects a decimal, but the writer has a big-decimal");
   return new ScaledBytes(bytes, from.scale);
 }
 
 function isSameType(reader: AvroType, writer: AvroType): boolean {
-  return reader.kind === writer.kind && (!isNamed(reader) || !isNamed(writer) || haveOneName(reader, writer));
+  return reader.kind === writer.kind && (!isNamed(reader) || !isNamed(writer) || namesMatch(reader, writer));
 }
 
 function isPromoted(reader: AvroType, writer: AvroType): boolean {
   return PROMOTIONS[reader.kind]?.includes(writer.kind) ?? false;
 }
 
-function mismatch(reader: AvroType, writer: AvroType): AvroBytesFault {
-  return new AvroBytesFault(`the reader expects ${describeType(reader)}, but the writer has ${describeType(writer)}`);
+function mismatch(reader: AvroType, writer: AvroType): AvroDecodeError {
+  return new AvroDecodeError(`the reader expects ${describeType(reader)}, but the writer has ${describeType(writer)}`);
 }

@@ -70,7 +70,7 @@ export function scalarValue(type: AvroScalar, value: AvroInput, form: InputForm)
 export function isExact({ kind }: AvroScalar, value: AvroInput): boolean {
   if (kind === "int" || kind === "long") return !Object.is(value, -0);
   if (kind !== "float" && kind !== "double") return true;
-  // A string is a string wherever it can be one, even "NaN".
+  // A string prefers a string branch, even "NaN".
   if (typeof value === "string" || value instanceof Numeral) return false;
   return kind === "double" || Object.is(Math.fround(Number(value)), Number(value));
 }

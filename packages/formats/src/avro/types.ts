@@ -3,12 +3,12 @@
 export const PRIMITIVES = ["null", "boolean", "int", "long", "float", "double", "bytes", "string"] as const;
 export type PrimitiveName = (typeof PRIMITIVES)[number];
 
-/** Of values, when they are read and when they are written. */
+/** The nesting limit for encoding and decoding values. */
 export const DEPTH_MAX = 500;
 
 export type Json = null | boolean | number | bigint | string | readonly Json[] | { readonly [name: string]: Json };
 
-/** Members that Avro itself gives no meaning to, logical types among them. */
+/** Custom properties, including `logicalType`. */
 export type Properties = ReadonlyMap<string, Json>;
 
 export interface AvroPrimitive {
@@ -34,9 +34,9 @@ export interface AvroUnion {
 }
 
 interface Named {
-  /** With its namespace: `shop.Order`. */
+  /** The full name: `shop.Order`. */
   readonly name: string;
-  /** With their namespaces. */
+  /** Full names. */
   readonly aliases: readonly string[];
   readonly doc: string | null;
   readonly properties: Properties;
@@ -57,7 +57,7 @@ export interface AvroField {
   readonly name: string;
   readonly type: AvroType;
   readonly doc: string | null;
-  /** undefined: it has none. */
+  /** Undefined if the field has no default. */
   readonly defaultValue: Json | undefined;
   readonly order: "ascending" | "descending" | "ignore";
   readonly aliases: readonly string[];
@@ -67,7 +67,7 @@ export interface AvroField {
 export interface AvroRecord extends Named {
   readonly kind: "record";
   readonly isError: boolean;
-  /** Filled while it is read, because they may name the record itself. */
+  /** Filled in after the record is defined, because a field may refer to it. */
   readonly fields: readonly AvroField[];
 }
 
@@ -82,12 +82,12 @@ export function isNamed(type: AvroType): type is AvroNamed {
   return type.kind === "fixed" || type.kind === "enum" || type.kind === "record";
 }
 
-/** What Avro's own JSON calls a branch of a union. */
+/** The name of a union branch in Avro's JSON encoding. */
 export function branchName(branch: AvroType): string {
   return isNamed(branch) ? branch.name : branch.kind;
 }
 
-/** One: it is an optional value, and nobody has to say which it is. */
+/** The number of non-null branches. With only one, a value need not name its branch. */
 export function branchesWithValue({ branches }: AvroUnion): number {
   return branches.length - Number(branches.some(({ kind }) => kind === "null"));
 }
@@ -97,12 +97,12 @@ export function shortName(name: string): string {
   return name.slice(name.lastIndexOf(".") + 1);
 }
 
-/** `shop` of `shop.Order`; empty for a name without. */
+/** `shop` for `shop.Order`; empty for an unqualified name. */
 export function namespaceOf(name: string): string {
   return name.slice(0, Math.max(0, name.lastIndexOf(".")));
 }
 
-/** What a person calls it: `a long`, `an array of string`, `shop.Order`. */
+/** For error messages: `long`, `an array of string`, `shop.Order`. */
 export function describeType(type: AvroType): string {
   switch (type.kind) {
     case "array":

@@ -43,7 +43,7 @@ export function rethrowIfOutOfSteps(error: unknown): void {
   if (error === NEEDS_TIMER) throw error;
 }
 
-/** The same for work that does not count its steps. */
+/** As `bounded`, for work that does not count its steps. */
 export function timed<Result>(work: () => Result, onUnfinished: (unfinished: Unfinished) => Error): Result {
   let result!: Result;
   const unfinished = withinBudget((limitMs) => interruptAfter(limitMs, () => void (result = work())));

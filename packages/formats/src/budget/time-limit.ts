@@ -7,7 +7,7 @@ export const BUDGET_MS = 3_000;
 const ELAPSED_MARGIN = 1.25;
 const ELAPSED_MAX_MS = 15_000;
 
-/** Work that gave no result. It says nothing about whether a value is valid. */
+/** Work that was interrupted. Its input may or may not be valid. */
 export interface Unfinished {
   /** `budget`: the input needs too much time or memory. `busy`: a retry may succeed. */
   readonly unfinished: "budget" | "busy";
@@ -58,7 +58,7 @@ export function withinBudget(attempt: (limitMs: number) => number | null): Unfin
   return usedMs >= BUDGET_MS ? OVER_BUDGET : BUSY;
 }
 
-/** Of this thread. Before Node 22.19, only the whole process can be measured. */
+/** This thread's CPU time. Before Node 22.19, only the whole process can be measured. */
 export function cpuMs(): number {
   const { user, system } = typeof process.threadCpuUsage === "function" ? process.threadCpuUsage() : process.cpuUsage();
   return (user + system) / 1_000;

@@ -6,7 +6,7 @@ export type CellKind = "null" | "boolean" | "number" | "string" | "container";
 
 /** A schema as the columns of a table. */
 export interface Columns {
-  /** Of its fields. */
+  /** The names of the top-level fields. */
   readonly names: readonly string[];
   /** By name, by position in a row without names, or null for the whole value. */
   kindsOf(column: string | number | null): readonly CellKind[];

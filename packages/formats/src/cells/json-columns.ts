@@ -4,7 +4,7 @@ import { matches } from "../json-schema/pattern.ts";
 import type { CellKind, Columns } from "./columns.ts";
 
 const ANY: readonly CellKind[] = ["null", "boolean", "number", "string", "container"];
-/** References may form a ring. */
+/** References may form a cycle. */
 const DEPTH_MAX = 20;
 
 type Keywords = Readonly<Record<string, unknown>>;

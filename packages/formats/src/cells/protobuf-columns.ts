@@ -30,7 +30,7 @@ function kindsOf(field: DescField): readonly CellKind[] {
     case "scalar":
       if (field.scalar === ScalarType.BOOL) return ["boolean"];
       if (field.scalar !== ScalarType.STRING && field.scalar !== ScalarType.BYTES) return ["number"];
-      // Of a oneof's columns, all but one are empty.
+      // All but one of a oneof's columns are empty, so an empty cell means absent.
       return field.oneof === undefined ? ["string"] : [];
   }
 }

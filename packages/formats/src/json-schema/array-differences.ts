@@ -2,7 +2,7 @@
 import type { Difference } from "../schema.ts";
 import { isSchema, type JsonSchema, listOf } from "./documents.ts";
 import { boundDifference } from "./scalar-differences.ts";
-import { one, type Pair } from "./schema-pair.ts";
+import { difference, type Pair } from "./schema-pair.ts";
 
 export function arrayDifferences(pair: Pair): readonly Difference[] {
   const reader = itemsOf(pair.reader);
@@ -15,7 +15,7 @@ export function arrayDifferences(pair: Pair): readonly Difference[] {
   ];
   if (pair.reader["uniqueItems"] === true && pair.writer["uniqueItems"] !== true)
     found.push(
-      one("UNIQUE_ITEMS_ADDED", pair.path, "the reader requires unique items, but the writer allows duplicates"),
+      difference("UNIQUE_ITEMS_ADDED", pair.path, "the reader requires unique items, but the writer allows duplicates"),
     );
   for (let at = 0; at < first; at++)
     found.push(
@@ -24,7 +24,7 @@ export function arrayDifferences(pair: Pair): readonly Difference[] {
   return [...found, ...pair.inside(reader.rest, writer.rest, `${pair.path}/items`)];
 }
 
-/** How many items are what `contains` says; that itself is compared as a whole. */
+/** Compares `minContains` and `maxContains`. `contains` itself must be equal. */
 function containsDifferences(pair: Pair): readonly Difference[] {
   const { reader, writer } = pair;
   if (reader["contains"] === undefined) return [];

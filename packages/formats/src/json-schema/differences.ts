@@ -8,8 +8,8 @@ import { mergeSchemas } from "./merge.ts";
 import { arrayDifferences } from "./array-differences.ts";
 import { objectDifferences } from "./object-differences.ts";
 import { numberDifferences, stringDifferences } from "./scalar-differences.ts";
-import { Sameness } from "./sameness.ts";
-import { one, type Pair } from "./schema-pair.ts";
+import { SchemaEquality } from "./schema-equality.ts";
+import { difference, type Pair } from "./schema-pair.ts";
 import { listedValues, typesOf } from "./types-of.ts";
 
 export interface Sides {
@@ -19,10 +19,10 @@ export interface Sides {
 }
 
 const DEPTH_MAX = 100;
-/** Schemas whose comparison takes more are compared by hand. */
+/** A longer comparison is reported as TOO_COMPLEX. */
 const STEPS_MAX = 100_000;
-/** Without a way to tell whether one says less than the other, they have to be equal. */
-const COMPARED_WHOLE = [
+/** These keywords must be equal, because the comparison cannot determine which of two values is stricter. */
+const COMPARED_FOR_EQUALITY = [
   "not",
   "if",
   "then",
@@ -40,17 +40,17 @@ export function jsonDifferences(sides: Sides, reader: JsonSchema, writer: JsonSc
 
 class Comparison {
   readonly #sides: Sides;
-  /** A schema may refer to itself: while a pair is compared it counts as readable. */
+  /** Results by reader and writer. A pair counts as compatible while it is being compared, which ends recursion. */
   readonly #known = new Map<JsonSchema, Map<JsonSchema, readonly Difference[]>>();
-  readonly #sameness: Sameness;
-  /** Schemas that were put together here from parts of the writer's, with those parts: whatever is valid for one is valid for each of them. */
+  readonly #equality: SchemaEquality;
+  /** The parts of each merged writer schema. A value that is valid for the merged schema is valid for every part. */
   readonly #parts = new WeakMap<object, readonly Located[]>();
   readonly #alternatives = new Map<unknown, Alternatives>();
   #steps = 0;
 
   constructor(sides: Sides) {
     this.#sides = sides;
-    this.#sameness = new Sameness(sides.reader, sides.writer);
+    this.#equality = new SchemaEquality(sides.reader, sides.writer);
   }
 
   compare(toRead: Located, written: Located, path: string, depth: number): readonly Difference[] {
@@ -58,10 +58,10 @@ class Comparison {
     const writer = this.#sides.writer.resolved(written);
     if (reader.schema === true || writer.schema === false) return [];
     if (depth > DEPTH_MAX || ++this.#steps > STEPS_MAX)
-      return [one("TOO_COMPLEX", path, "the schemas are too deep or too large to be compared")];
+      return [difference("TOO_COMPLEX", path, "the schemas are too deep or too large to be compared")];
     if (this.#isInWriter(toRead, written)) return [];
     if (reader.schema === false)
-      return [one("NOT_ALLOWED", path, "the reader allows no value here, but the writer does")];
+      return [difference("NOT_ALLOWED", path, "the reader allows no value here, but the writer does")];
     const known = this.#known.get(reader.schema) ?? new Map<JsonSchema, readonly Difference[]>();
     this.#known.set(reader.schema, known);
     const before = known.get(writer.schema);
@@ -72,13 +72,15 @@ class Comparison {
     return found;
   }
 
-  /** Whether the writer has the very schema that the reader asks for, by itself or as a part of it. */
+  /** Whether the writer, or a part that it was merged from, is identical to the reader. */
   #isInWriter(reader: Located, writer: Located): boolean {
     const parts = typeof writer.schema === "object" ? this.#parts.get(writer.schema) : undefined;
-    return (parts ?? [writer]).some((part) => this.#sameness.isSame(reader, part));
+    return (parts ?? [writer]).some((part) => this.#equality.isSame(reader, part));
   }
 
-  /** `allOf`, `anyOf` and `oneOf`, of the writer first: each of its alternatives has to be readable by itself. */
+  /**
+   * Expands `allOf`, `anyOf` and `oneOf`, the writer's first, because the reader must accept each of its alternatives.
+   */
   #combined(reader: Located, writer: Located, path: string, depth: number): readonly Difference[] {
     const read = typeof reader.schema === "boolean" ? {} : reader.schema;
     const write = typeof writer.schema === "boolean" ? {} : writer.schema;
@@ -88,11 +90,11 @@ class Comparison {
     if ("allOf" in write) {
       const { allOf, ...rest } = write;
       const all = listOf(allOf).map((schema) => ({ schema, document: writer.document }));
-      const whole = all
+      const merged = all
         .map((part) => this.#sides.writer.resolved(part).schema)
         .reduce((a, b) => mergeSchemas(a, b), rest);
-      if (typeof whole === "object") this.#parts.set(whole, [...parts, ...all]);
-      return next(read, whole);
+      if (typeof merged === "object") this.#parts.set(merged, [...parts, ...all]);
+      return next(read, merged);
     }
     for (const keyword of ["anyOf", "oneOf"]) {
       if (!Object.hasOwn(write, keyword)) continue;
@@ -118,7 +120,7 @@ class Comparison {
       const [reason] = isAccepted ? [] : attempt(0);
       if (reason === undefined) return next(rest, write);
       const detail = `none of the reader's ${length} alternatives accepts all of the writer's values (${reason.detail})`;
-      return [...next(rest, write), one("SUM_TYPE_NARROWED", path, detail)];
+      return [...next(rest, write), difference("SUM_TYPE_NARROWED", path, detail)];
     }
     return this.#plain({
       reader: read,
@@ -133,7 +135,7 @@ class Comparison {
     let alternatives = this.#alternatives.get(branches);
     if (alternatives === undefined) {
       const resolve = (schema: JsonSchema) => this.#sides.reader.resolved({ schema, document }).schema;
-      alternatives = new Alternatives(listOf(branches), this.#sameness, resolve);
+      alternatives = new Alternatives(listOf(branches), this.#equality, resolve);
       this.#alternatives.set(branches, alternatives);
     }
     return alternatives;
@@ -142,16 +144,16 @@ class Comparison {
   #plain(pair: Pair): readonly Difference[] {
     const { reader, writer, path } = pair;
     const written = typesOf(writer);
-    // No value is valid for it.
+    // The writer allows no value.
     if (written.size === 0) return [];
     const types = typesOf(reader);
-    const strange = [...written].filter((type) => !types.has(type));
-    if (strange.length > 0)
+    const unaccepted = [...written].filter((type) => !types.has(type));
+    if (unaccepted.length > 0)
       return [
-        one(
+        difference(
           "TYPE_NARROWED",
           path,
-          `the reader accepts ${[...types].join(" or ") || "no type"}, but the writer allows ${strange.join(" or ")}`,
+          `the reader accepts ${[...types].join(" or ") || "no type"}, but the writer allows ${unaccepted.join(" or ")}`,
         ),
       ];
     const listed = enumDifferences(pair);
@@ -161,12 +163,12 @@ class Comparison {
       ...(written.has("integer") ? numberDifferences(pair, written.has("number")) : []),
       ...(written.has("array") ? arrayDifferences(pair) : []),
       ...(written.has("object") ? objectDifferences(pair) : []),
-      ...COMPARED_WHOLE.filter(
+      ...COMPARED_FOR_EQUALITY.filter(
         (keyword) =>
           ownValue(reader, keyword) !== undefined &&
           stableJson(ownValue(reader, keyword)) !== stableJson(ownValue(writer, keyword)),
       ).map((keyword) =>
-        one(
+        difference(
           "KEYWORD_CHANGED",
           path,
           `the reader's "${keyword}" differs from the writer's, and may reject the writer's values`,
@@ -176,19 +178,27 @@ class Comparison {
   }
 }
 
-/** null: the reader lists no values, so that the other keywords decide. */
+/** Null if the reader has neither `enum` nor `const`. */
 function enumDifferences({ reader, writer, path }: Pair): readonly Difference[] | null {
-  const taken = listedValues(reader);
-  if (taken === null) return null;
+  const accepted = listedValues(reader);
+  if (accepted === null) return null;
   const written = listedValues(writer);
   if (written === null)
     return [
-      one("ENUM_ARRAY_ADDED", path, `the reader accepts only ${taken.join(", ")}, but the writer allows other values`),
+      difference(
+        "ENUM_ARRAY_ADDED",
+        path,
+        `the reader accepts only ${accepted.join(", ")}, but the writer allows other values`,
+      ),
     ];
-  const known = new Set(taken);
+  const known = new Set(accepted);
   const missing = written.filter((value) => !known.has(value));
   if (missing.length === 0) return [];
   return [
-    one("ENUM_ARRAY_NARROWED", path, `the reader does not accept ${missing.join(", ")}, which the writer allows`),
+    difference(
+      "ENUM_ARRAY_NARROWED",
+      path,
+      `the reader does not accept ${missing.join(", ")}, which the writer allows`,
+    ),
   ];
 }

@@ -4,13 +4,13 @@ import { ownValue } from "@vitrine/core";
 
 export type JsonSchema = boolean | { readonly [keyword: string]: unknown };
 
-/** A schema, and the document whose names its references are in. */
+/** A schema, and the document in which its references are resolved. */
 export interface Located {
   readonly schema: JsonSchema;
   readonly document: string;
 }
 
-/** Steps from reference to reference: a ring of them leads nowhere. */
+/** Limits a chain of references, which may be a cycle. */
 const HOPS_MAX = 50;
 
 export class Documents {
@@ -21,10 +21,10 @@ export class Documents {
 
   constructor(documents: ReadonlyMap<string, JsonSchema>) {
     this.#documents = documents;
-    for (const [document, schema] of documents) this.#note(schema, document, 0);
+    for (const [document, schema] of documents) this.#indexNames(schema, document, 0);
   }
 
-  /** Where the reference leads; null: nowhere. */
+  /** The target of a reference, or null. */
   follow(reference: string, from: string): Located | null {
     const hash = reference.indexOf("#");
     const [name, pointer] = hash === -1 ? [reference, ""] : [reference.slice(0, hash), reference.slice(hash + 1)];
@@ -42,7 +42,7 @@ export class Documents {
     return isSchema(value) ? { schema: value, document } : null;
   }
 
-  /** The same schema without a reference in its place; where it leads nowhere, everything is allowed. */
+  /** Follows a top-level `$ref`. An unresolvable reference allows every value. */
   resolved(located: Located): Located {
     let at = located;
     for (let hops = 0; hops < HOPS_MAX; hops++) {
@@ -60,14 +60,14 @@ export class Documents {
 
   #documentOf(name: string): string | null {
     if (this.#documents.has(name)) return name;
-    // Relative to the `$id` of whoever says it: what counts is the file.
+    // The name may be relative to the referrer's `$id`, so only file names are compared.
     const file = name.slice(name.lastIndexOf("/") + 1);
     for (const known of this.#documents.keys())
       if (known !== "" && known.slice(known.lastIndexOf("/") + 1) === file) return known;
     return null;
   }
 
-  #note(schema: unknown, document: string, depth: number): void {
+  #indexNames(schema: unknown, document: string, depth: number): void {
     if (depth > 100 || typeof schema !== "object" || schema === null) return;
     if (!Array.isArray(schema)) {
       for (const keyword of ["$id", "id"]) {
@@ -77,11 +77,11 @@ export class Documents {
       const anchor = ownValue(schema as Record<string, unknown>, "$anchor");
       if (typeof anchor === "string") this.#named.set(`#${anchor}`, { schema: schema as JsonSchema, document });
     }
-    for (const member of Object.values(schema)) this.#note(member, document, depth + 1);
+    for (const member of Object.values(schema)) this.#indexNames(member, document, depth + 1);
   }
 }
 
-/** As it is where its percent signs mean themselves. */
+/** Invalid percent-encoding is taken literally. */
 export function decoded(part: string): string {
   try {
     return decodeURIComponent(part);
@@ -90,7 +90,7 @@ export function decoded(part: string): string {
   }
 }
 
-/** Keywords that say nothing about which values are valid. */
+/** Keywords that do not affect validation. */
 export const ANNOTATIONS: ReadonlySet<string> = new Set([
   "$schema",
   "$id",
@@ -120,7 +120,7 @@ export function isObject(value: unknown): value is { readonly [name: string]: un
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** The keyword where it is a text, else nothing. */
+/** Empty unless the keyword's value is a string. */
 export function textOf(schema: JsonSchema, keyword: string): string {
   const value = isObject(schema) ? ownValue(schema, keyword) : undefined;
   return typeof value === "string" ? value : "";

@@ -17,7 +17,7 @@ const closed = (properties: object, more: object = {}) => open(properties, { add
 const a = { a: { type: "string" } };
 const ab = { ...a, b: { type: "integer" } };
 
-test("SR40 only white space is taken out; the normal form has its members in order", () => {
+test("SR40 the stored text only loses white space, and the normalized text has sorted members", () => {
   const schema = parse('{ "type": "object", "maxProperties": 12345678901234567890 }');
   expect(schema.text).toBe('{"type":"object","maxProperties":12345678901234567890}');
   expect(schema.normalized()).toBe('{"maxProperties":12345678901234567890,"type":"object"}');
@@ -131,11 +131,11 @@ test.each([
   expect(rulesOf(reader, writer)).toEqual(rules);
 });
 
-test("SR41 LENIENT lets an open model grow", () => {
+test("SR41 LENIENT allows adding properties to an open content model", () => {
   expect(rulesOf(open(ab), open(a), "LENIENT")).toEqual([]);
 });
 
-test("SR42 references lead into the schema, into others, and back into themselves", () => {
+test("SR42 references may be local, external or recursive", () => {
   const tree = { $ref: "#/definitions/node", definitions: { node: open({ next: { $ref: "#/definitions/node" } }) } };
   expect(rulesOf(tree, tree)).toEqual([]);
   const item = { name: "item.json", text: '{"type":"integer"}' };
@@ -148,7 +148,7 @@ test("SR42 references lead into the schema, into others, and back into themselve
   ]);
 });
 
-test("SR41 what has not changed is readable, whatever it says, and what it refers to counts with it", () => {
+test("SR41 an unchanged schema is compatible with any keywords, unless its references changed", () => {
   const base = (type: string) => ({
     name: "base.json",
     text: JSON.stringify({ properties: { id: { $ref: "#/definitions/id" } }, definitions: { id: { type } } }),
@@ -183,7 +183,7 @@ test.each([
   "http://json-schema.org/draft/2019-09/schema",
   "http://json-schema.org/draft-03/schema#",
   "http://shop.example/our-own",
-])("SR43 a draft is known however it is spelled, and others count as draft 7: %s", ($schema) => {
+])("SR43 every spelling of a draft is recognized, and the default is draft 7: %s", ($schema) => {
   const item = { name: "item.json", text: JSON.stringify({ $schema, type: "integer" }) };
   const schema = parse({ $schema, properties: { item: { $ref: "item.json" } } }, [item]);
   expect(schema.text).toContain($schema);

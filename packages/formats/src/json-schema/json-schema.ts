@@ -108,8 +108,8 @@ export class JsonSchemaText implements ParsedSchema {
 
   #check(value: unknown): ValueFault | null {
     this.#validator ??= new Validator(this.#root, schemasOf(this.#references, parseJsonExactly));
-    const wrong = this.#validator.validate(value);
-    return wrong === null ? null : new ValueFault(wrong);
+    const message = this.#validator.validate(value);
+    return message === null ? null : new ValueFault(message);
   }
 }
 
@@ -123,8 +123,8 @@ export function parseJsonSchema(text: string, references: readonly ResolvedRefer
     return `the schema is not JSON: ${error.message}`;
   }
   if (typeof root !== "boolean" && !isJsonObject(root)) return "a JSON Schema must be an object, true or false";
-  const wrong = checkJsonSchema(root);
-  if (wrong !== null) return `the schema is not a valid JSON Schema: ${wrong}`;
+  const message = checkJsonSchema(root);
+  if (message !== null) return `the schema is not a valid JSON Schema: ${message}`;
   return new JsonSchemaText(compactJson(text), root, references);
 }
 

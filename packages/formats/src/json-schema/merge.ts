@@ -4,7 +4,7 @@ import { stableJson } from "../json/stable-json.ts";
 import { isObject, type JsonSchema, listOf } from "./documents.ts";
 import { typesOf } from "./types-of.ts";
 
-/** Valid is what is valid for both. Keywords that only say more in one of them are taken from there. */
+/** Approximates the intersection of two schemas. If a keyword cannot be combined, the value in `a` is used. */
 export function mergeSchemas(a: JsonSchema, b: JsonSchema): JsonSchema {
   if (a === false || b === false) return false;
   if (a === true) return b;

@@ -8,7 +8,7 @@ import { ANNOTATIONS, isObject, isSchema, type JsonSchema } from "./documents.ts
 import { matches } from "./pattern.ts";
 import { dependencyDifferences } from "./dependency-differences.ts";
 import { boundDifference } from "./scalar-differences.ts";
-import { one, type Pair } from "./schema-pair.ts";
+import { difference, type Pair } from "./schema-pair.ts";
 
 export function objectDifferences(pair: Pair): readonly Difference[] {
   const { path } = pair;
@@ -21,32 +21,32 @@ export function objectDifferences(pair: Pair): readonly Difference[] {
   ];
   for (const name of new Set([...reader.properties.keys(), ...writer.properties.keys()])) {
     const at = `${path}/properties/${name}`;
-    const taken = reader.schemaOf(name);
+    const accepted = reader.schemaOf(name);
     if (!writer.properties.has(name) && writer.others === true && !writer.hasPattern(name)) {
-      if (!pair.isLenient && !allowsAll(taken))
+      if (!pair.isLenient && !allowsAll(accepted))
         found.push(
-          one(
+          difference(
             "PROPERTY_ADDED_TO_OPEN_CONTENT_MODEL",
             at,
             `the reader constrains ${name}, but the writer's open content model allows any value for it; ` +
               'a writer with "additionalProperties": false never writes it',
           ),
         );
-    } else if (taken === false && writer.schemaOf(name) !== false)
+    } else if (accepted === false && writer.schemaOf(name) !== false)
       found.push(
-        one(
+        difference(
           "PROPERTY_REMOVED_FROM_CLOSED_CONTENT_MODEL",
           at,
           `the reader does not allow the property ${name}, but the writer does; ` +
             "a reader with an open content model ignores it",
         ),
       );
-    else found.push(...pair.inside(taken, writer.schemaOf(name), at));
+    else found.push(...pair.inside(accepted, writer.schemaOf(name), at));
   }
   for (const name of reader.required) {
     if (writer.required.has(name) || hasDefault(reader.properties.get(name))) continue;
     found.push(
-      one(
+      difference(
         "REQUIRED_PROPERTY_ADDED",
         `${path}/properties/${name}`,
         `the reader requires ${name}, but the writer does not; make it optional, or give it a default`,
@@ -59,7 +59,11 @@ export function objectDifferences(pair: Pair): readonly Difference[] {
     );
   if (reader.others === false && writer.others !== false)
     found.push(
-      one("ADDITIONAL_PROPERTIES_REMOVED", path, "the reader allows no additional properties, but the writer does"),
+      difference(
+        "ADDITIONAL_PROPERTIES_REMOVED",
+        path,
+        "the reader allows no additional properties, but the writer does",
+      ),
     );
   else found.push(...pair.inside(reader.others, writer.others, `${path}/additionalProperties`));
   return found;
@@ -69,7 +73,7 @@ class ObjectModel {
   readonly properties: ReadonlyMap<string, JsonSchema>;
   readonly patterns: ReadonlyMap<string, JsonSchema>;
   readonly required: ReadonlySet<string>;
-  /** What any other property has to be. */
+  /** The schema of additional properties. */
   readonly others: JsonSchema;
 
   constructor(schema: Pair["reader"]) {

@@ -1,6 +1,6 @@
 /**
- * Patterns mean what ECMA-262 says, with Unicode (SR45). They run in RE2 wherever it can express them, because its
- * time is linear; the others run in V8, which backtracks, under the time budget.
+ * Patterns follow ECMA-262, with Unicode (SR45). They run in RE2, in linear time, if it can express them. The others
+ * run in V8, which backtracks, under the time budget.
  */
 import { RE2JS } from "re2js";
 import { spend } from "../budget/bounded.ts";
@@ -12,14 +12,14 @@ const TOKENS = /\\u\{\w+\}|\\u\w{4}|\\[pP]\{[^}]*\}|\\.|\[\^?\]?|./gsu;
 /** Escapes that mean the same in both. */
 const SAME_ESCAPE = /^\\(?:[dDwWtnrfvx]|[^\w]|[pP]\{[LMNPSZ][a-z]?\})$/;
 
-const KEPT_MAX = 1_000;
-const kept = new Map<string, Pattern | null>();
+const CACHED_MAX = 1_000;
+const cache = new Map<string, Pattern | null>();
 
 /** For comparing schemas; false if the pattern is invalid. */
 export function matches(pattern: string, text: string): boolean {
-  if (kept.size >= KEPT_MAX) kept.clear();
-  if (!kept.has(pattern)) kept.set(pattern, compilePattern(pattern));
-  return kept.get(pattern)?.(text) ?? false;
+  if (cache.size >= CACHED_MAX) cache.clear();
+  if (!cache.has(pattern)) cache.set(pattern, compilePattern(pattern));
+  return cache.get(pattern)?.(text) ?? false;
 }
 
 /** null: it is not a regular expression. */

@@ -62,11 +62,11 @@ const schemas = fc.letrec<{ schema: Schema }>((tie) => ({
   ),
 })).schema;
 
-/** The schema with another one at some place in it, and how many places there are. */
-function graft(schema: Schema, piece: Schema, at: number): { readonly grafted: Schema; readonly places: number } {
-  let places = 0;
+/** Replaces the subschema at position `at` with `piece`, and counts the positions. */
+function graft(schema: Schema, piece: Schema, at: number): { readonly grafted: Schema; readonly positions: number } {
+  let positions = 0;
   const change = (one: Schema): Schema => {
-    if (places++ === at) return piece;
+    if (positions++ === at) return piece;
     if (typeof one === "boolean") return one;
     return Object.fromEntries(Object.entries(one).map(([keyword, member]) => [keyword, inside(keyword, member)]));
   };
@@ -87,13 +87,13 @@ function graft(schema: Schema, piece: Schema, at: number): { readonly grafted: S
     }
   };
   const grafted = change(schema);
-  return { grafted, places };
+  return { grafted, positions };
 }
 
 /** A schema and its next version. */
 const versions = fc.tuple(schemas, schemas, fc.nat()).map(([writer, piece, at]) => {
-  const { places } = graft(writer, piece, -1);
-  return { writer, reader: graft(writer, piece, at % places).grafted };
+  const { positions } = graft(writer, piece, -1);
+  return { writer, reader: graft(writer, piece, at % positions).grafted };
 });
 
 const SCALARS = ["", "x", "xyzy", -1, 0, 1, 2, 4, 0.5, null, true];
@@ -107,13 +107,13 @@ const VALUES: readonly unknown[] = [
   ["x", null],
   [2, "xyzy", 0.5],
   [["x"]],
-  // JSON leaves out what is undefined.
+  // JSON omits undefined members.
   ...MEMBERS.flatMap((a) =>
     MEMBERS.flatMap((b) => MEMBERS.map((c) => JSON.parse(JSON.stringify({ a, b, c })) as object)),
   ),
 ];
 
-test("SR41 what counts as readable is valid for the reader too", () => {
+test("SR41 a compatible reader accepts every value of the writer", () => {
   let [readable, written] = [0, 0];
   fc.assert(
     fc.property(versions, ({ reader, writer }) => {
@@ -132,7 +132,7 @@ test("SR41 what counts as readable is valid for the reader too", () => {
   expect(written).toBeGreaterThan(300);
 });
 
-test("SR41 every schema reads what was written with itself", () => {
+test("SR41 every schema is compatible with itself", () => {
   fc.assert(
     fc.property(schemas, (schema) => {
       expect(isReadable(schema, schema)).toBe(true);

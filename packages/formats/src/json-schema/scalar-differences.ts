@@ -2,11 +2,11 @@
 import { ownValue } from "@vitrine/core";
 import type { Difference } from "../schema.ts";
 import { isMultipleOf } from "../json/exact-number.ts";
-import { one, type Pair } from "./schema-pair.ts";
+import { difference, type Pair } from "./schema-pair.ts";
 
 type Keywords = Pair["reader"];
 
-/** A bound of the reader that the writer does not keep. `side` 1: an upper one. */
+/** Reports a bound of the reader that the writer may exceed. `side` is 1 for an upper bound. */
 export function boundDifference(pair: Pair, keyword: string, side: 1 | -1): readonly Difference[] {
   const bound = ownValue(pair.reader, keyword);
   const written = ownValue(pair.writer, keyword);
@@ -14,7 +14,7 @@ export function boundDifference(pair: Pair, keyword: string, side: 1 | -1): read
   if (typeof written === "number" && (written - bound) * side <= 0) return [];
   const writerLimit = typeof written === "number" ? `${keyword} ${written}` : "no such limit";
   const rule = `${keyword.replaceAll(/[A-Z]/g, (letter) => `_${letter}`).toUpperCase()}_${written === undefined ? "ADDED" : side === 1 ? "DECREASED" : "INCREASED"}`;
-  return [one(rule, pair.path, `the reader has ${keyword} ${bound}, but the writer has ${writerLimit}`)];
+  return [difference(rule, pair.path, `the reader has ${keyword} ${bound}, but the writer has ${writerLimit}`)];
 }
 
 export function stringDifferences(pair: Pair): readonly Difference[] {
@@ -26,7 +26,7 @@ export function stringDifferences(pair: Pair): readonly Difference[] {
     ...(pattern === undefined || pattern === writer["pattern"]
       ? []
       : [
-          one(
+          difference(
             "PATTERN_CHANGED",
             path,
             `the reader accepts only strings that match ${JSON.stringify(pattern)}, but the writer may allow others`,
@@ -50,13 +50,13 @@ export function numberDifferences(pair: Pair, mayHaveFraction: boolean): readonl
     const limit = limitOf(reader, name, side);
     const written = limitOf(writer, name, side);
     if (limit === null) continue;
-    const isKept =
+    const isWithinLimit =
       written !== null &&
       ((written.value - limit.value) * side < 0 ||
         (written.value === limit.value && (written.isExclusive || !limit.isExclusive)));
-    if (!isKept)
+    if (!isWithinLimit)
       found.push(
-        one(
+        difference(
           `${name.toUpperCase()}_${written === null ? "ADDED" : side === 1 ? "DECREASED" : "INCREASED"}`,
           path,
           `the reader accepts numbers ${side === 1 ? "up to" : "from"} ${limit.value}` +
@@ -68,7 +68,7 @@ export function numberDifferences(pair: Pair, mayHaveFraction: boolean): readonl
   const writtenStep = writer["multipleOf"] ?? (mayHaveFraction ? undefined : 1);
   if (typeof step === "number" && !(isFinite(writtenStep) && isFinite(step) && isMultipleOf(writtenStep, step)))
     found.push(
-      one(
+      difference(
         "MULTIPLE_OF_CHANGED",
         path,
         `the reader accepts only multiples of ${step}, but the writer allows other numbers`,
@@ -81,7 +81,7 @@ function isFinite(value: unknown): value is number {
   return Number.isFinite(value);
 }
 
-/** `exclusiveMaximum` is a number, or with draft 4 says how `maximum` is meant. */
+/** `exclusiveMaximum` is a number, or in draft 4 a flag that modifies `maximum`. */
 function limitOf(schema: Keywords, name: "maximum" | "minimum", side: 1 | -1): Limit | null {
   const exclusive = schema[name === "maximum" ? "exclusiveMaximum" : "exclusiveMinimum"];
   const plain = schema[name];

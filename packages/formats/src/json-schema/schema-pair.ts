@@ -2,7 +2,7 @@
 import type { Difference } from "../schema.ts";
 import type { JsonSchema } from "./documents.ts";
 
-/** An object schema with its keywords, and the means to compare what is in it. */
+/** The two schemas being compared. `inside` compares their subschemas. */
 export interface Pair {
   readonly reader: { readonly [keyword: string]: unknown };
   readonly writer: { readonly [keyword: string]: unknown };
@@ -11,6 +11,6 @@ export interface Pair {
   inside(reader: JsonSchema, writer: JsonSchema, path: string): readonly Difference[];
 }
 
-export function one(rule: string, path: string, detail: string): Difference {
+export function difference(rule: string, path: string, detail: string): Difference {
   return { rule, path, detail };
 }

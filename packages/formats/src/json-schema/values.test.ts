@@ -125,7 +125,7 @@ test("SR3 numbers that earlier releases normalized correctly keep their normal f
   );
 });
 
-test("SR44 what a consumer could read differently is not stored, and invalid UTF-8 is not decoded", () => {
+test("SR44 ambiguous JSON is not stored, and invalid UTF-8 is not decoded", () => {
   expect(write({ additionalProperties: { type: "number" } }, '{"a":"unchecked","a":1}')).toBe('{"a":1}');
   expect(write({ $schema: DRAFT_4, type: "integer" }, "1.0")).toBe("1");
   expect(write({ $schema: DRAFT_4, type: "integer" }, "1.00000000000000000000")).toBe("1");

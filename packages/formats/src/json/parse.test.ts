@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { exactNumber, parseExact } from "./parse.ts";
 
-test("whole numbers of any length come and go with all their digits", () => {
+test("integers of any length round-trip exactly", () => {
   const text = '{"id":9007199254740993,"near":9007199254740991,"text":"9007199254740993","part":0.12345678901234568}';
   const value = parseExact(text) as Record<string, unknown>;
   expect(value).toEqual({

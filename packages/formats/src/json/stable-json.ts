@@ -1,6 +1,6 @@
 import { ExactNumber } from "./exact-number.ts";
 
-/** JSON with the members of every object in the order of their names, so that equal things have equal texts. */
+/** JSON with sorted object keys, so that equal values give equal text. */
 export function stableJson(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map((item) => stableJson(item)).join(",")}]`;
   if (typeof value === "bigint") return String(value);
@@ -13,7 +13,7 @@ export function stableJson(value: unknown): string {
   return `{${members.join(",")}}`;
 }
 
-/** The same text without the white space between its parts; numbers stay as they were written. */
+/** Removes the white space between tokens. Numbers keep their spelling. */
 export function compactJson(text: string): string {
   return text.replaceAll(/("(?:[^"\\]|\\.)*")|\s+/gs, "$1");
 }

@@ -36,7 +36,7 @@ export function isPlainObject(value: unknown): value is object {
   return Object.prototype.toString.call(value) === "[object Object]";
 }
 
-/** The beginning, for sentences about it. */
+/** The start of the value's JSON, for error messages. */
 export function shortJson(value: unknown): string {
   try {
     return ((formatExact(value) as string | undefined) ?? typeof value).slice(0, 100);

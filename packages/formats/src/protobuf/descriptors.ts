@@ -1,4 +1,4 @@
-/** Facts about descriptors that the parser, the compiler and the printer share. */
+/** Constants and descriptor functions that the parser, the compiler and the printer share. */
 import { isFieldSet } from "@bufbuild/protobuf";
 import {
   type DescriptorProto,

@@ -6,8 +6,8 @@ import { type DescField, type DescFile, type DescMessage, ScalarType } from "@bu
 import { FeatureSet_FieldPresence as Presence } from "@bufbuild/protobuf/wkt";
 import type { Difference } from "../schema.ts";
 
-/** Types whose bytes mean the same to each other. */
-const ALIKE: ReadonlyMap<ScalarType, string> = new Map([
+/** Types with the same encoding are compatible. */
+const ENCODINGS: ReadonlyMap<ScalarType, string> = new Map([
   [ScalarType.INT32, "a varint"],
   [ScalarType.INT64, "a varint"],
   [ScalarType.UINT32, "a varint"],
@@ -70,7 +70,7 @@ class Comparison {
     for (const field of reader.fields)
       if (!written.has(field.number) && isRequired(field))
         found.push(
-          at(
+          fieldDifference(
             field,
             "REQUIRED_FIELD_ADDED",
             `the reader requires ${field.name}, but the writer does not have that field`,
@@ -82,18 +82,22 @@ class Comparison {
   #fields(reader: DescField, writer: DescField): readonly Difference[] {
     const [read, written] = [kindOf(reader), kindOf(writer)];
     const differ = (rule: string) => [
-      at(reader, rule, `the reader expects ${read} for field number ${reader.number}, but the writer has ${written}`),
+      fieldDifference(
+        reader,
+        rule,
+        `the reader expects ${read} for field number ${reader.number}, but the writer has ${written}`,
+      ),
     ];
     if ((reader.fieldKind === "map") !== (writer.fieldKind === "map")) return differ("FIELD_KIND_CHANGED");
     if (
       reader.fieldKind === "map" &&
       writer.fieldKind === "map" &&
-      ALIKE.get(reader.mapKey) !== ALIKE.get(writer.mapKey)
+      ENCODINGS.get(reader.mapKey) !== ENCODINGS.get(writer.mapKey)
     )
       return differ("FIELD_SCALAR_KIND_CHANGED");
     if (reader.message && writer.message) {
       if (nameInPackage(reader.message) !== nameInPackage(writer.message)) return differ("FIELD_NAMED_TYPE_CHANGED");
-      // What is nested or in the same file is compared there; what is imported may have changed by itself.
+      // An imported message may have changed too, and only its fields lead to it.
       return this.messages(reader.message, writer.message);
     }
     if (reader.message || writer.message) return differ("FIELD_KIND_CHANGED");
@@ -102,24 +106,27 @@ class Comparison {
   }
 }
 
-/** The same for fields with the same bytes: an enum is written as its number. */
+/** An enum is encoded as an int32. */
 function encodingOf({ enum: listed, scalar }: DescField): string | undefined {
-  return listed ? ALIKE.get(ScalarType.INT32) : scalar && ALIKE.get(scalar);
+  return listed ? ENCODINGS.get(ScalarType.INT32) : scalar && ENCODINGS.get(scalar);
 }
 
-/** A file that is imported may have another package than before. */
+/** The package of an imported file may change. */
 function nameInPackage({ typeName, file }: DescMessage): string {
   const { package: of } = file.proto;
   return of === "" ? typeName : typeName.slice(of.length + 1);
 }
 
-/** One or many, of what is no message: of texts the last one counts, numbers are packed. */
+/**
+ * Strings and bytes may change between singular and repeated, since the last value wins. Numbers may not: they are
+ * packed.
+ */
 function labels(reader: DescField, writer: DescField): readonly Difference[] {
   const isText = reader.scalar === ScalarType.STRING || reader.scalar === ScalarType.BYTES;
   if ((reader.fieldKind === "list") === (writer.fieldKind === "list") || isText) return [];
   const [read, written] = reader.fieldKind === "list" ? ["repeated", "singular"] : ["singular", "repeated"];
   return [
-    at(
+    fieldDifference(
       reader,
       "FIELD_NUMERIC_LABEL_CHANGED",
       `the reader's field ${reader.name} is ${read}, but the writer's is ${written}`,
@@ -129,17 +136,19 @@ function labels(reader: DescField, writer: DescField): readonly Difference[] {
 
 function removed(reader: DescMessage, field: DescField): readonly Difference[] {
   if (isRequired(field))
-    return [at(field, "REQUIRED_FIELD_REMOVED", `the reader lacks the writer's required field ${field.name}`)];
+    return [
+      fieldDifference(field, "REQUIRED_FIELD_REMOVED", `the reader lacks the writer's required field ${field.name}`),
+    ];
   const { oneof } = field;
   if (oneof === undefined) return [];
-  // Its name is for people: it is still there where any of its fields are in one.
+  // A oneof may be renamed, so it is also recognized by its fields.
   const isKept = reader.oneofs.some(
     ({ name, fields }) =>
       name === oneof.name || fields.some((kept) => oneof.fields.some(({ number }) => number === kept.number)),
   );
   if (!isKept) return [];
   return [
-    at(
+    fieldDifference(
       field,
       "ONEOF_FIELD_REMOVED",
       `the reader lacks the field ${field.name} of the oneof ${oneof.name}, and would read the oneof as unset`,
@@ -147,7 +156,7 @@ function removed(reader: DescMessage, field: DescField): readonly Difference[] {
   ];
 }
 
-/** Fields that exclude each other now, and may have been written together: they were by themselves, or in different oneofs. */
+/** Reports fields that share a oneof in the reader, but that the writer can set together. */
 function oneofs(reader: DescMessage, written: ReadonlyMap<number, DescField>): readonly Difference[] {
   return reader.oneofs.flatMap((oneof) => {
     const before = oneof.fields.flatMap(({ number }) => written.get(number) ?? []);
@@ -157,7 +166,7 @@ function oneofs(reader: DescMessage, written: ReadonlyMap<number, DescField>): r
     const rule = alone.length > 1 ? "MULTIPLE_FIELDS_MOVED_TO_ONEOF" : "FIELD_MOVED_TO_EXISTING_ONEOF";
     const names = before.map(({ name }) => name).join(" and ");
     return [
-      at(
+      fieldDifference(
         oneof.fields[0]!,
         rule,
         `the reader keeps only one field of the oneof ${oneof.name}, but the writer may set ${names} together`,
@@ -175,6 +184,6 @@ function kindOf(field: DescField): string {
   return field.fieldKind === "map" ? `a map of ${of}` : field.fieldKind === "list" ? `repeated ${of}` : of;
 }
 
-function at(field: DescField, rule: string, detail: string): Difference {
+function fieldDifference(field: DescField, rule: string, detail: string): Difference {
   return { rule, path: `/${field.parent.typeName}/${field.name}`, detail };
 }

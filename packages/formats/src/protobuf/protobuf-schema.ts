@@ -172,7 +172,7 @@ export function parseProtobufSchema(text: string, references: readonly ResolvedR
     validate(compiled.file, report);
     return new ProtobufSchema(compiled, violation, wasDescriptor);
   } catch (error) {
-    // Of the errors that are thrown for broken descriptors, an earlier violation is usually the cause.
+    // If a broken descriptor makes the library throw, an earlier violation is usually the cause.
     return error instanceof ProtoError ? error.message : (violation ?? messageOf(error));
   }
 }

@@ -55,7 +55,7 @@ service Orders {
 `;
 const ITEM = { name: "item.proto", text: 'syntax = "proto3"; package shop.items; message Item { string name = 1; }' };
 
-test("SR50 a file has one text, whatever it was written like, also as a descriptor in base64", () => {
+test("SR50 every spelling of a file, including its base64 descriptor, has the same canonical text", () => {
   const schema = parse(ORDER, [ITEM]);
   expect(schema.text).toBe(ORDER);
   const spelled = ORDER.replaceAll("\n", " // a comment\n").replaceAll("int64 id", "/* the\nid */ int64   id");
@@ -72,7 +72,7 @@ test("SR50 proto2 keeps its labels and defaults, and editions their features", (
   expect(parse(edition).text).toBe(edition);
 });
 
-test("SR50 texts keep their letters, and bytes their bytes", () => {
+test("SR50 string and bytes literals are preserved", () => {
   const item = { name: "größe.proto", text: 'syntax = "proto2"; message Size { optional int32 a = 1; }' };
   const text = `syntax = "proto2";
 
@@ -90,7 +90,7 @@ message A {
   expect(schema.decode(schema.encode({ straße: "x" }) as Uint8Array)).toMatchObject({ value: { b: "x" } });
 });
 
-test("SR50 common types are there without a reference, as serializers expect", () => {
+test("SR50 common types need no reference, as serializers expect", () => {
   const schema =
     parse(`syntax = "proto3"; import "confluent/meta.proto"; import "confluent/type/decimal.proto"; import "google/type/datetime.proto";
     import "google/type/money.proto"; import "google/type/month.proto"; import "google/type/phone_number.proto";
@@ -121,7 +121,7 @@ test("SR50 common types are there without a reference, as serializers expect", (
   expect(schema.decode(schema.encode(value) as Uint8Array)).toEqual({ value, name: "Bill" });
 });
 
-test("SR50 options of others are kept, also where they come in a descriptor as numbers", () => {
+test("SR50 custom options are preserved, also when encoded in a descriptor", () => {
   const text = `syntax = "proto3";
 
 import "confluent/meta.proto";
@@ -147,7 +147,7 @@ message Order {
   expect(parse(descriptor).text).toBe(text);
 });
 
-test("SR50 every common file is a schema by itself", () => {
+test("SR50 every common file is a valid schema", () => {
   for (const [name, text] of COMMON) expect(parseProtobufSchema(text, []), name).toBeInstanceOf(ProtobufSchema);
 });
 
@@ -156,11 +156,11 @@ test.each([
   ["message A { B b = 1; }", /shop\.A\.b: unknown type B/],
   ['import "x.proto";', /imports x\.proto/],
   ["message A { int32 a = 0; }", /expected an integer from 1 to .*"0"/],
-])("SR50 %s is rejected with its position", (body, why) => {
-  expect(parseProtobufSchema(proto(body), [])).toMatch(why);
+])("SR50 %s is rejected with its position", (body, message) => {
+  expect(parseProtobufSchema(proto(body), [])).toMatch(message);
 });
 
-test("SR50 a single word is no schema, and is told so", () => {
+test("SR50 a single word is rejected with an explanation", () => {
   expect(parseProtobufSchema("hello", [])).toMatch(/neither a \.proto file nor a descriptor/);
 });
 
@@ -284,7 +284,7 @@ test.each([
   expect(rulesOf(reader, writer)).toEqual(rules);
 });
 
-test("SR51 what proto2 requires can neither come nor go", () => {
+test("SR51 a required proto2 field cannot be added or removed", () => {
   const old = (fields: string) => parse(`syntax = "proto2"; message A { ${fields} }`);
   const rules = (reader: string, writer: string) =>
     old(reader)
@@ -295,13 +295,13 @@ test("SR51 what proto2 requires can neither come nor go", () => {
   expect(rules("optional int32 a = 1;", "")).toEqual([]);
 });
 
-test("SR51 another package is another schema", () => {
+test("SR51 changing the package is incompatible", () => {
   expect(parse('syntax = "proto3"; package a;').differencesFrom(parse('syntax = "proto3"; package b;'))).toMatchObject([
     { rule: "PACKAGE_CHANGED" },
   ]);
 });
 
-test("SR52 values are of the first message, and read as the one that they name", () => {
+test("SR52 values are encoded as the first message, and decoded by their message indexes", () => {
   const schema = parse(ORDER, [ITEM]);
   const value = { id: "9007199254740993", lines: { x: { count: 2 } }, placed_at: "2026-01-01T00:00:00Z", card: "4" };
   const bytes = schema.encode(value) as Uint8Array;

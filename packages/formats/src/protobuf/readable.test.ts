@@ -11,7 +11,7 @@ function parse(text: string): ProtobufSchema {
   return parsed;
 }
 
-/** Values as JSON has them. Bytes that are read as a text have to be one. */
+/** Values in JSON form. Bytes must be valid UTF-8, because a reader may decode them as a string. */
 const VALUES = {
   int32: [0, 7],
   int64: ["0", "7"],
@@ -43,10 +43,10 @@ const fields = fc
     }),
     { selector: ({ number }) => number, maxLength: 4 },
   )
-  // A map stands by itself.
+  // A map cannot have a label or be in a oneof.
   .map((all) => all.map((field): Field => (field.kind.startsWith("map") ? { ...field, place: "" } : field)));
 
-/** A message and its next version, of which some fields are as they were. */
+/** A message and its next version, which shares some of its fields. */
 const versions = fc.tuple(fields, fields, fc.subarray([1, 2, 3, 4])).map(([written, others, kept]) => ({
   written,
   known: [
@@ -66,7 +66,7 @@ function schemaOf(all: readonly Field[]): ProtobufSchema {
     message Line { int32 count = 1; } enum Colour { RED = 0; GREEN = 1; }`);
 }
 
-/** Of a oneof one field at most is written. */
+/** Sets at most one field of each oneof. */
 function valueOf(all: readonly Field[], pick: number): Record<string, unknown> {
   const chosen = all.filter(({ place }) => place === "oneof")[pick % 2];
   const written = all.filter((field) => field.place !== "oneof" || field === chosen);
@@ -79,7 +79,7 @@ function valueOf(all: readonly Field[], pick: number): Record<string, unknown> {
   );
 }
 
-test("SR51 what counts as readable is read, and what both schemas know keeps its value", () => {
+test("SR51 a compatible reader decodes the bytes, and shared fields keep their values", () => {
   let [readable, kept] = [0, 0];
   fc.assert(
     fc.property(versions, fc.nat({ max: 3 }), ({ known, written }, pick) => {
@@ -89,7 +89,7 @@ test("SR51 what counts as readable is read, and what both schemas know keeps its
       const bytes = writer.encode(valueOf(written, pick)) as Uint8Array;
       const [before, after] = [writer.decode(bytes), reader.decode(bytes)];
       expect(after).not.toHaveProperty("detail");
-      // Those that were kept are the same objects.
+      // Shared fields are the same objects.
       for (const field of written.filter((one) => known.includes(one))) {
         kept++;
         const valueIn = (read: typeof before) =>

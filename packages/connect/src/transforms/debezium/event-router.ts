@@ -93,10 +93,10 @@ export const eventRouter = defineTransform({
   create(config) {
     const route = topicRouter(config["route.topic.regex"], config["route.topic.replacement"]);
     const placements = config["table.fields.additional.placement"].map((item) => {
-      const [name = "", place = "", alias = name] = item.split(":").map((part) => part.trim());
-      return { name, place: place.toLowerCase(), alias };
+      const [name = "", target = "", alias = name] = item.split(":").map((part) => part.trim());
+      return { name, target: target.toLowerCase(), alias };
     });
-    const hasEnvelope = placements.some(({ place }) => place === "envelope");
+    const hasEnvelope = placements.some(({ target }) => target === "envelope");
     const ignoresMissing =
       config["table.field.additional.missing"] === "ignore" || !config["table.fields.additional.error.on.missing"];
     const shared = schemaCache();
@@ -118,7 +118,7 @@ export const eventRouter = defineTransform({
         );
       const placed = (wanted: string) =>
         placements
-          .filter(({ name, place }) => place === wanted && (!ignoresMissing || hasField(row, name)))
+          .filter(({ name, target }) => target === wanted && (!ignoresMissing || hasField(row, name)))
           .map(({ name, alias }): Named => [alias, column(row, name)]);
       const headers: Named[] = [["id", column(row, config["table.field.event.id"])], ...placed("header")];
       let value = payloadOf(row, config);

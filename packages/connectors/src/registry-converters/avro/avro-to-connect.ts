@@ -19,7 +19,7 @@ import {
   type Properties,
 } from "@vitrine/formats/codecs";
 import type { AvroOptions } from "./avro-options.ts";
-import { ENUM, FIXED_NAME, FIXED_SIZE, PRECISION, PRECISION_UNLESS_SAID, UNION, UNNAMED } from "./names.ts";
+import { ENUM, FIXED_NAME, FIXED_SIZE, PRECISION, DEFAULT_PRECISION, UNION, UNNAMED } from "./names.ts";
 
 const PLAIN: Readonly<Partial<Record<AvroType["kind"], SchemaType>>> = {
   int: "int32",
@@ -38,7 +38,7 @@ const LOGICAL: ReadonlyMap<string, string> = new Map([
 ]);
 
 export class ConnectReader {
-  /** A record may have itself in it. */
+  /** A record type may be recursive. */
   readonly #records = new Map<AvroRecord, Schema>();
   readonly #options: AvroOptions;
 
@@ -69,15 +69,20 @@ export class ConnectReader {
       case "record":
         return this.#record(type);
       case "array":
-        return { type: "array", items: this.schema(type.items), ...noted(type.properties) };
+        return { type: "array", items: this.schema(type.items), ...connectMetadata(type.properties) };
       case "map":
-        return { type: "map", keys: { type: "string" }, values: this.schema(type.values), ...noted(type.properties) };
+        return {
+          type: "map",
+          keys: { type: "string" },
+          values: this.schema(type.values),
+          ...connectMetadata(type.properties),
+        };
       case "enum": {
         const symbols = type.symbols.map((symbol) => [`${ENUM}.${symbol}`, symbol] as const);
         return {
           type: "string",
           ...(type.doc === null ? {} : { doc: type.doc }),
-          ...noted(type.properties),
+          ...connectMetadata(type.properties),
           parameters: Object.fromEntries([[ENUM, type.name], ...symbols]),
         };
       }
@@ -85,7 +90,7 @@ export class ConnectReader {
         const decimal = decimalOf(type.properties);
         if (decimal !== null) return { type: "bytes", ...decimal };
         const parameters = { [FIXED_SIZE]: String(type.sizeBytes) };
-        return { type: "bytes", name: type.name, ...noted(type.properties), parameters };
+        return { type: "bytes", name: type.name, ...connectMetadata(type.properties), parameters };
       }
       default: {
         const { kind, properties } = type;
@@ -95,7 +100,7 @@ export class ConnectReader {
           type: kind === "int" && (narrow === "int8" || narrow === "int16") ? narrow : PLAIN[kind]!,
           ...(logical === undefined ? {} : { name: logical, version: 1 }),
           ...(kind === "bytes" ? decimalOf(properties) : null),
-          ...noted(properties),
+          ...connectMetadata(properties),
         };
       }
     }
@@ -110,7 +115,7 @@ export class ConnectReader {
       ...(type.name.startsWith(UNNAMED) ? {} : { name: type.name }),
       ...(type.doc === null ? {} : { doc: type.doc }),
       fields,
-      ...noted(type.properties),
+      ...connectMetadata(type.properties),
     };
     this.#records.set(type, schema);
     for (const { name, type: of, doc, defaultValue } of type.fields) {
@@ -141,7 +146,7 @@ export class ConnectReader {
     return isUnique && !this.#options.qualifiesBranches ? short(branch) : nameOf(branch);
   }
 
-  /** `json` as the decoder's raw form has it, where a union names its branch. In a default it does not. */
+  /** `json` is in the decoder's `raw` form, where a union names its branch. A default value does not name it. */
   value(type: AvroType, json: Json, isDefault = false): ConnectValue {
     if (json === null) return null;
     switch (type.kind) {
@@ -185,8 +190,8 @@ export class ConnectReader {
 
 type Members = { readonly [name: string]: Json };
 
-/** What Connect's own converters have written beside the type. */
-function noted(properties: Properties): Partial<Schema> {
+/** The `connect.*` properties that converters add to a type. */
+function connectMetadata(properties: Properties): Partial<Schema> {
   const [name, version, doc, parameters] = ["name", "version", "doc", "parameters"].map((word) =>
     properties.get(`connect.${word}`),
   );
@@ -200,7 +205,7 @@ function noted(properties: Properties): Partial<Schema> {
   };
 }
 
-/** Empty: it is not there, or no word and no number. */
+/** Empty unless the property is a string or a number. */
 function textOf(properties: Properties, name: string): string {
   const value = properties.get(name);
   return typeof value === "string" || typeof value === "number" ? String(value) : "";
@@ -208,13 +213,13 @@ function textOf(properties: Properties, name: string): string {
 
 function decimalOf(properties: Properties): Pick<Schema, "name" | "version" | "parameters"> | null {
   if (properties.get("logicalType") !== "decimal") return null;
-  const precision = Number(properties.get("precision") ?? PRECISION_UNLESS_SAID);
+  const precision = Number(properties.get("precision") ?? DEFAULT_PRECISION);
   return {
     name: DECIMAL,
     version: 1,
     parameters: {
       scale: textOf(properties, "scale") || "0",
-      ...(precision === PRECISION_UNLESS_SAID ? {} : { [PRECISION]: String(precision) }),
+      ...(precision === DEFAULT_PRECISION ? {} : { [PRECISION]: String(precision) }),
     },
   };
 }

@@ -10,7 +10,7 @@ import {
   FIXED_NAME,
   FIXED_SIZE,
   PRECISION,
-  PRECISION_UNLESS_SAID,
+  DEFAULT_PRECISION,
   scrubbed,
   scrubbedFullName,
   UNION,
@@ -36,7 +36,7 @@ const LOGICAL: ReadonlyMap<string, string> = new Map([
   [TIMESTAMP, "timestamp-millis"],
 ]);
 
-/** Throws where Avro has nothing like it. */
+/** Throws if Avro cannot express the schema. */
 export function avroSchemaOf(schema: Schema, options: AvroOptions): Json {
   return new AvroWriter(options).type(schema, "");
 }
@@ -50,36 +50,36 @@ class AvroWriter {
     this.#options = options;
   }
 
-  type(schema: Schema, place: string): Json {
-    const type = this.#bare(schema, place);
+  type(schema: Schema, path: string): Json {
+    const type = this.#bare(schema, path);
     if (schema.optional !== true) return type;
     const branches = Array.isArray(type) ? (type as readonly Json[]) : [type];
     // The default of a field has to fit the first branch.
     return (schema.default ?? null) === null ? ["null", ...branches] : [...branches, "null"];
   }
 
-  #bare(schema: Schema, place: string): Json {
+  #bare(schema: Schema, path: string): Json {
     const { type, name, parameters = {} } = schema;
     switch (type) {
       case "struct":
         if (name === UNION)
-          return (schema.fields ?? []).map((field) => this.#bare(field.schema, `${place}/${field.field}`));
-        return this.#struct(schema, place);
+          return (schema.fields ?? []).map((field) => this.#bare(field.schema, `${path}/${field.field}`));
+        return this.#struct(schema, path);
       case "array":
         if (schema.items === undefined)
-          throw new Error(`${place || "the schema"}: an array schema must specify its item type`);
-        return { type: "array", items: this.type(schema.items, `${place}/items`), ...this.#notes(schema) };
+          throw new Error(`${path || "the schema"}: an array schema must specify its item type`);
+        return { type: "array", items: this.type(schema.items, `${path}/items`), ...this.#annotations(schema) };
       case "map":
         if (schema.values === undefined)
-          throw new Error(`${place || "the schema"}: a map schema must specify its value type`);
+          throw new Error(`${path || "the schema"}: a map schema must specify its value type`);
         if ((schema.keys?.type ?? "string") !== "string")
-          throw new Error(`${place || "the schema"}: Avro map keys must be strings, not ${schema.keys!.type}`);
-        return { type: "map", values: this.type(schema.values, `${place}/values`), ...this.#notes(schema) };
+          throw new Error(`${path || "the schema"}: Avro map keys must be strings, not ${schema.keys!.type}`);
+        return { type: "map", values: this.type(schema.values, `${path}/values`), ...this.#annotations(schema) };
       default:
     }
     const symbols = type === "string" ? ownValue(parameters, ENUM) : undefined;
     if (symbols !== undefined)
-      return this.#named(symbols, schema, place, (fullName) => ({
+      return this.#named(symbols, schema, path, (fullName) => ({
         type: "enum",
         name: fullName,
         symbols: Object.entries(parameters).flatMap(([key, symbol]) => (key.startsWith(`${ENUM}.`) ? [symbol] : [])),
@@ -87,13 +87,13 @@ class AvroWriter {
     const size = type === "bytes" ? ownValue(parameters, FIXED_SIZE) : undefined;
     const fixedName = name === DECIMAL ? ownValue(parameters, FIXED_NAME) : name;
     if (size !== undefined && fixedName !== undefined)
-      return this.#named(fixedName, schema, place, (fullName) => ({
+      return this.#named(fixedName, schema, path, (fullName) => ({
         type: "fixed",
         name: fullName,
         size: Number(size),
-        ...logical(schema, place),
+        ...logical(schema, path),
       }));
-    const properties = { ...this.#notes(schema), ...logical(schema, place) };
+    const properties = { ...this.#annotations(schema), ...logical(schema, path) };
     const plain = PLAIN[type];
     const narrow =
       (type === "int8" || type === "int16") && this.#options.writesMetadata ? { "connect.type": type } : {};
@@ -101,28 +101,28 @@ class AvroWriter {
     return Object.keys(all).length === 0 ? plain : { type: plain, ...all };
   }
 
-  #struct(schema: Schema, place: string): Json {
+  #struct(schema: Schema, path: string): Json {
     const name = schema.name ?? `${UNNAMED}${++this.#unnamed === 1 ? "" : this.#unnamed}`;
-    return this.#named(name, schema, place, (fullName) => ({
+    return this.#named(name, schema, path, (fullName) => ({
       type: "record",
       name: fullName,
       ...(schema.doc === undefined ? {} : { doc: schema.doc }),
       fields: (schema.fields ?? []).map(({ field, schema: of }) => {
         const value = of.default ?? (of.optional === true ? null : undefined);
         return {
-          name: this.#options.scrubsNames ? scrubbed(field) : identifier(field, `${place}/${field}`, "Avro"),
-          type: this.type(of, `${place}/${field}`),
+          name: this.#options.scrubsNames ? scrubbed(field) : identifier(field, `${path}/${field}`, "Avro"),
+          type: this.type(of, `${path}/${field}`),
           ...(value === undefined
             ? {}
             : { default: this.#default(of, value === null ? null : checked(of, value, "absent")) }),
         };
       }),
-      ...this.#notes({ ...schema, doc: "" }),
+      ...this.#annotations({ ...schema, doc: "" }),
     }));
   }
 
-  /** Avro defines a name once, and says only the name from then on. */
-  #named(name: string, schema: Schema, place: string, define: (fullName: string) => Json): Json {
+  /** Avro defines a named type at its first use, and refers to it by name afterwards. */
+  #named(name: string, schema: Schema, path: string, define: (fullName: string) => Json): Json {
     const fullName = this.#options.scrubsNames ? scrubbedFullName(name) : name;
     const known = this.#defined.get(name);
     if (known === undefined) {
@@ -131,11 +131,11 @@ class AvroWriter {
     }
     if (known.fields === schema.fields && schema.fields !== undefined) return fullName;
     if (isDeepStrictEqual([known.fields, known.parameters], [schema.fields, schema.parameters])) return fullName;
-    throw new Error(`${place || "the schema"}: ${name} is already the name of another type; type names must be unique`);
+    throw new Error(`${path || "the schema"}: ${name} is already the name of another type; type names must be unique`);
   }
 
-  #notes(schema: Schema): Notes {
-    return this.#options.writesMetadata ? notes(schema) : {};
+  #annotations(schema: Schema): Annotations {
+    return this.#options.writesMetadata ? annotations(schema) : {};
   }
 
   /** In a default, bytes are Latin-1 text, and a union is the value of its branch without the name. */
@@ -154,10 +154,10 @@ class AvroWriter {
   }
 }
 
-type Notes = { readonly [name: string]: Json };
+type Annotations = { readonly [name: string]: Json };
 
-/** What Avro has no word for. */
-function notes({ name, version, doc = "", parameters }: Schema): Notes {
+/** The `connect.*` properties for metadata that Avro cannot express. */
+function annotations({ name, version, doc = "", parameters }: Schema): Annotations {
   const isLogical = name === DECIMAL || LOGICAL.has(name ?? "");
   const shownVersion = version ?? (isLogical ? 1 : undefined);
   return {
@@ -168,14 +168,14 @@ function notes({ name, version, doc = "", parameters }: Schema): Notes {
   };
 }
 
-function logical(schema: Schema, place: string): Notes {
+function logical(schema: Schema, path: string): Annotations {
   const { name = "", parameters = {} } = schema;
   const logicalType = LOGICAL.get(name);
   if (logicalType !== undefined) return { logicalType };
   if (name !== DECIMAL) return {};
   // Avro readers reject a negative scale, or one above the precision. PostgreSQL allows both.
-  const scale = scaleOf(schema, place);
+  const scale = scaleOf(schema, path);
   if (scale < 0) return {};
-  const precision = Math.max(scale, Number(ownValue(parameters, PRECISION) ?? PRECISION_UNLESS_SAID));
+  const precision = Math.max(scale, Number(ownValue(parameters, PRECISION) ?? DEFAULT_PRECISION));
   return { logicalType: "decimal", precision, scale };
 }

@@ -1,14 +1,17 @@
 /** The annotations that Confluent's converters add to Avro schemas, so that the Connect schema can be restored. */
 
 export const UNION = "io.confluent.connect.avro.Union";
-/** A parameter with the name of the enum; below it, one for each symbol. */
+/** The parameter that holds an enum's name. It is also the prefix of one parameter per symbol. */
 export const ENUM = "io.confluent.connect.avro.Enum";
-/** Of a struct without a name. */
+/** The record name of an unnamed struct. */
 export const UNNAMED = "io.confluent.connect.avro.ConnectDefault";
 export const FIXED_SIZE = "connect.fixed.size";
 export const PRECISION = "connect.decimal.precision";
-export const PRECISION_UNLESS_SAID = 64;
-/** Of a fixed that is a Decimal, in a union: it may stand beside bytes, so it must stay a fixed. Not Confluent's. */
+export const DEFAULT_PRECISION = 64;
+/**
+ * The name of a fixed decimal in a union, which must stay distinct from a bytes branch. Confluent has no such
+ * parameter.
+ */
 export const FIXED_NAME = "connect.fixed.name";
 
 /** `scrub.invalid.names`: URL-encoded, then `_` for what Avro does not allow, and `x` before a leading non-letter. */

@@ -15,7 +15,7 @@ const LOGICAL_TYPES: ReadonlyMap<string, string> = new Map([
   ["io.debezium.time.NanoTimestamp", "timestamp-nanos"],
 ]);
 
-/** Throws at the first field whose units differ. Of a union, only an optional type is checked. */
+/** Throws at the first field whose units differ. A union is checked only if it has one non-null branch. */
 export function checkTimeUnits(schema: Schema, type: AvroType, path = "", seen = new Set<unknown>()): void {
   switch (type.kind) {
     case "union": {

@@ -20,16 +20,16 @@ const TYPES: Readonly<Record<Schema["type"], string>> = {
   map: "object",
   struct: "object",
 };
-/** Whose type says it all. */
+/** Types that need no `connect.type` annotation. */
 const PLAIN: ReadonlySet<Schema["type"]> = new Set(["boolean", "string", "array", "struct"]);
 
-/** Throws where JSON has nothing like it. */
+/** Throws if JSON Schema cannot express the schema. */
 export function jsonSchemaTextOf(schema: Schema, options: JsonOptions): string {
   return JSON.stringify(jsonSchemaOf(schema, options, ""));
 }
 
 /** `index`: the position of a field in its struct, which JSON does not keep. */
-function jsonSchemaOf(schema: Schema, options: JsonOptions, place: string, index: number | null = null): Keywords {
+function jsonSchemaOf(schema: Schema, options: JsonOptions, path: string, index: number | null = null): Keywords {
   const { type, name, version, doc, parameters, default: value = null, optional = false } = schema;
   const around = {
     ...(value === null ? {} : { default: parseJsonExactly(writeValue(schema, value, options)) }),
@@ -42,26 +42,26 @@ function jsonSchemaOf(schema: Schema, options: JsonOptions, place: string, index
     ...(PLAIN.has(type) ? {} : { "connect.type": type }),
     ...(version === undefined ? {} : { "connect.version": version }),
     ...(parameters === undefined ? {} : { "connect.parameters": parameters }),
-    ...partsOf(schema, options, place),
+    ...partsOf(schema, options, path),
   };
   return optional ? { oneOf: [{ type: "null" }, own], ...around } : { ...own, ...around };
 }
 
-function partsOf({ type, fields = [], items, keys, values }: Schema, options: JsonOptions, place: string): Keywords {
-  const odd = (what: string) => new Error(`${place || "the schema"}: ${what}`);
+function partsOf({ type, fields = [], items, keys, values }: Schema, options: JsonOptions, path: string): Keywords {
+  const invalid = (what: string) => new Error(`${path || "the schema"}: ${what}`);
   switch (type) {
     case "array":
-      if (items === undefined) throw odd("an array schema must specify its item type");
-      return { items: jsonSchemaOf(items, options, `${place}/items`) };
+      if (items === undefined) throw invalid("an array schema must specify its item type");
+      return { items: jsonSchemaOf(items, options, `${path}/items`) };
     case "map":
-      if (values === undefined) throw odd("a map schema must specify its value type");
-      if ((keys?.type ?? "string") !== "string") throw odd(`JSON map keys must be strings, not ${keys!.type}`);
-      return { additionalProperties: jsonSchemaOf(values, options, `${place}/values`) };
+      if (values === undefined) throw invalid("a map schema must specify its value type");
+      if ((keys?.type ?? "string") !== "string") throw invalid(`JSON map keys must be strings, not ${keys!.type}`);
+      return { additionalProperties: jsonSchemaOf(values, options, `${path}/values`) };
     case "struct": {
       const required = fields.flatMap(({ field, schema }) => (schema.optional === true ? [] : [field]));
       return {
         properties: Object.fromEntries(
-          fields.map(({ field, schema }, at) => [field, jsonSchemaOf(schema, options, `${place}/${field}`, at)]),
+          fields.map(({ field, schema }, at) => [field, jsonSchemaOf(schema, options, `${path}/${field}`, at)]),
         ),
         ...(required.length === 0 ? {} : { required }),
         ...(options.allowsAdditionalProperties ? {} : { additionalProperties: false }),

@@ -80,7 +80,7 @@ test.each<[object, string, ConnectValue]>([
   [{ type: "array", items: [{ type: "string" }] }, '{"a":["x",1]}', { a: ["x", 1] }],
   [{ type: "integer" }, '{"a":18446744073709551615}', { a: 18446744073709551615n }],
   [{ type: "number" }, '{"a":9007199254740993}', { a: 9007199254740993n }],
-])("IO97 what the Connect schema cannot hold comes without one: %j %s", async (schema, json, value) => {
+])("IO97 a value that the Connect schema cannot hold is schemaless: %j %s", async (schema, json, value) => {
   expect(await read(objectOf(schema), json)).toEqual({ schema: null, value });
 });
 

@@ -8,7 +8,7 @@ import { type Documents, isJsonObject, type JsonSchema, type Located } from "@vi
 import { readValue } from "./read-value.ts";
 
 const DEPTH_MAX = 50;
-/** References may lead to the same schema again and again. */
+/** Bounds the work when many references lead to the same schema. */
 const STEPS_MAX = 10_000;
 
 const TYPES: ReadonlyMap<unknown, SchemaType> = new Map([
@@ -17,14 +17,14 @@ const TYPES: ReadonlyMap<unknown, SchemaType> = new Map([
   ["boolean", "boolean"],
   ["string", "string"],
 ]);
-/** What may be noted beside a type of JSON. */
-const NOTED: ReadonlyMap<unknown, readonly string[]> = new Map([
+/** The valid values of `connect.type` for each JSON type. */
+const CONNECT_TYPES: ReadonlyMap<unknown, readonly string[]> = new Map([
   ["integer", ["int8", "int16", "int32", "int64"]],
   ["number", ["float32", "float64", "bytes"]],
   ["string", ["bytes"]],
 ]);
 
-/** null: it allows what no schema of Connect says, such as one of several types. */
+/** Null if no Connect schema is equivalent, as for a union of several types. */
 export function connectSchemaOf(documents: Documents): Schema | null {
   const root = documents.follow("#", "");
   return root && new ConnectReader(documents).schema(root, 0);
@@ -40,7 +40,7 @@ class ConnectReader {
 
   schema(located: Located, depth: number): Schema | null {
     const { schema, document } = this.#documents.resolved(located);
-    // One that has itself in it has no end here.
+    // The limits also stop at recursive schemas.
     if (typeof schema === "boolean" || depth > DEPTH_MAX || ++this.#steps > STEPS_MAX) return null;
     // A tuple, or an array that does not specify its items, has no schema there.
     const of = (part: unknown) => (isJsonObject(part) ? this.schema({ schema: part, document }, depth + 1) : null);
@@ -62,7 +62,7 @@ class ConnectReader {
 
   #plain(schema: Exclude<JsonSchema, boolean>, of: (part: unknown) => Schema | null): Schema | null {
     const { type, title, description, items, properties, additionalProperties, required } = schema;
-    const [noted, version, parameters] = ["type", "version", "parameters"].map((word) =>
+    const [connectType, version, parameters] = ["type", "version", "parameters"].map((word) =>
       ownValue(schema, `connect.${word}`),
     );
     const about = {
@@ -89,7 +89,7 @@ class ConnectReader {
       const values = schema["patternProperties"] === undefined ? of(additionalProperties) : null;
       return values && { type: "map", keys: { type: "string" }, values, ...about };
     }
-    const own = NOTED.get(type)?.find((name) => name === noted) as SchemaType | undefined;
+    const own = CONNECT_TYPES.get(type)?.find((name) => name === connectType) as SchemaType | undefined;
     const plain = own ?? TYPES.get(type);
     return plain === undefined ? null : { type: plain, ...about };
   }
@@ -105,7 +105,7 @@ function withDefault(schema: Schema, json: unknown): Schema {
   }
 }
 
-/** The one thing that a choice has besides null; null: it has more. */
+/** The schema of the only non-null alternative, or null if there are several. */
 function optional(
   choice: readonly unknown[],
   isNothing: (part: unknown) => boolean,
@@ -120,7 +120,7 @@ function isNull(part: unknown): boolean {
   return typeof part === "object" && part !== null && ownValue(part as Record<string, unknown>, "type") === "null";
 }
 
-/** Those that do not say it keep their order. */
+/** Properties without `connect.index` keep their order. */
 function indexOf(part: unknown): number {
   const index =
     typeof part === "object" && part !== null ? ownValue(part as Record<string, unknown>, "connect.index") : 0;

@@ -1,4 +1,4 @@
-/** JSON values as Connect's: exactly, or not at all (IO97). */
+/** Converts JSON values to Connect values. A value that would change is rejected (IO97). */
 import {
   checked,
   type ConnectValue,
@@ -20,7 +20,7 @@ const INTEGER_BITS = new Map([
   ["int64", 64],
 ]);
 
-/** `json` has exact numbers. It comes without a schema if it holds more than the Connect schema does. */
+/** `json` has exact numbers. The result is schemaless if the Connect schema cannot hold the value. */
 export function readValue(schema: Schema | null, json: unknown, replacesNull: boolean): SchemaAndValue {
   const reader = new ValueReader(replacesNull);
   const readAs = (of: Schema | null) => {
@@ -90,7 +90,7 @@ class ValueReader {
     const bits = INTEGER_BITS.get(schema.type);
     if (bits === undefined) {
       const number = doubleOf(json) ?? plainNumber(json);
-      // Only a float64 has a place for further digits, and not for those of an integer.
+      // Extra digits can be retained only for a fraction in a float64.
       if (typeof number === "bigint" || (schema.type === "float32" && doubleOf(json) === null)) this.fits = false;
       return ofType(schema, Number(number));
     }
@@ -121,7 +121,7 @@ function atScale(json: JsonNumber, scale: number): bigint | null {
   return decimal && rescaled(decimal, scale);
 }
 
-/** Node skips what is not base64. */
+/** `Buffer.from` silently skips invalid characters. */
 function bytesOf(text: string): Uint8Array {
   const bytes = Buffer.from(text, "base64");
   const unpadded = text

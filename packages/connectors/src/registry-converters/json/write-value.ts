@@ -1,4 +1,4 @@
-/** Connect values as JSON text: exactly, or not at all (IO97). */
+/** Writes Connect values as JSON text. A value that would change is rejected (IO97). */
 import {
   checked,
   type ConnectValue,
@@ -63,7 +63,7 @@ function writeScalar(
 ): string {
   let value = given;
   try {
-    // A bigint keeps its digits even where the schema says float.
+    // A bigint keeps its digits even in a float field.
     if (schema !== null && !(typeof given === "bigint" && schema.type.startsWith("float")))
       value = checked(schema, given, "null", digits);
   } catch (error) {

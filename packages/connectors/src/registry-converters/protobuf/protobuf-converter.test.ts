@@ -44,7 +44,7 @@ async function register(field: string, imports: readonly string[] = [], syntax =
   };
 }
 
-test("IO98 what Connect's types cannot hold is rejected with the setting that helps", async () => {
+test("IO98 a value that Connect's types cannot hold is rejected, and the error names the setting", async () => {
   const big = await register("uint64 v = 1");
   await expect(big.read({ v: 2n ** 63n })).rejects.toThrow(/Row\.v is 9223372036854775808.*uint64\.handling\.mode/);
   expect(await big.read({ v: 255 }, { "uint64.handling.mode": "decimal" })).toMatchObject({

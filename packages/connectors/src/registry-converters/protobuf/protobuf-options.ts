@@ -10,7 +10,7 @@ export interface ProtobufOptions {
   readonly wrapsNullables: boolean;
   /** Whether enums are read as numbers instead of names. */
   readonly numbersEnums: boolean;
-  /** Whether unknown fields and extensions, which a struct has no place for, are dropped instead of rejected. */
+  /** Whether unknown fields and extensions, which a struct cannot hold, are dropped instead of rejected. */
   readonly dropsUnknown: boolean;
   readonly uint64: "long" | "decimal";
   readonly timestamps: "exact" | "truncate" | "string";

@@ -2,7 +2,7 @@
 import { type DescField, type ProtobufSchema, ScalarType } from "@vitrine/formats/codecs";
 import { LOGICAL_NAME, WRAPPER } from "./names.ts";
 
-/** A reserved name in the first message. It tells that a field without a logical type really has none. */
+/** A reserved name in the first message. It marks schemas in which all logical types are annotated. */
 export const TYPED_MARK = "connect_logical_types";
 
 /** Protobuf keeps these numbers for itself. */
@@ -11,7 +11,7 @@ const [INTERNAL_FIRST, INTERNAL_LAST] = [19_000, 19_999];
 export class SubjectLayout {
   /** The subject has versions, and earlier releases or other writers registered them all. */
   readonly isLegacy: boolean;
-  /** Of the latest version. The registry rejects a version that lacks one. */
+  /** The messages of the latest version. The registry rejects a version that lacks one. */
   readonly messageNames: readonly string[];
   readonly #versions: readonly ProtobufSchema[];
 

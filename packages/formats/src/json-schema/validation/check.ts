@@ -16,7 +16,7 @@ export type Check<Value = unknown> = (value: Value, evaluated: Evaluated, scope:
 /** One schema object while it is compiled. */
 export interface Site {
   readonly draft: Draft;
-  /** The keyword's value; undefined if it is absent, or came with a later draft than `since`. */
+  /** The keyword's value; undefined if it is absent, or if the schema's draft is older than `since`. */
   keyword(name: string, since?: Draft): unknown;
   subschema(schema: unknown): Check;
   pattern(source: string): Pattern;

@@ -21,7 +21,7 @@ import { type JsonSchema, textOf } from "../documents.ts";
 
 export type Draft = 4 | 6 | 7 | 2019 | 2020;
 
-/** `part` is what all spellings of a draft's `$schema` have. */
+/** `part` occurs in every spelling of the draft's `$schema`. */
 const DRAFTS = [
   { draft: 4, part: "draft-04", meta: draft04 },
   { draft: 6, part: "draft-06", meta: draft06 },

@@ -55,7 +55,7 @@ export class Resources {
     return typeof schema === "boolean" ? outer : (this.#owners.get(schema) ?? outer);
   }
 
-  /** null: it leads nowhere. */
+  /** Null if the target does not exist. */
   resolve(reference: string, from: Resource): Target | null {
     const [address, fragment] = splitFragment(reference);
     let resource = address === "" ? from : this.#find(address, from);

@@ -30,7 +30,7 @@ export class Validator {
   readonly #compilePattern: typeof compilePattern;
   readonly #checks = new Map<JsonObject, Check>();
   readonly #patterns = new Map<string, Pattern | null>();
-  /** Of the current validation. */
+  /** Cleared for each validation. */
   readonly #memos = new Map<Check, Memo>();
   #followed = 0;
 
@@ -162,9 +162,9 @@ export function checkJsonSchema(schema: JsonSchema): string | null {
   const validator = metaValidators.get(draft) ?? new Validator(metaSchemaOf(draft), new Map(), () => () => true);
   // Taken out while it runs, because an interruption may leave it half compiled.
   metaValidators.delete(draft);
-  const wrong = validator.validate(schema);
+  const message = validator.validate(schema);
   metaValidators.set(draft, validator);
-  return wrong;
+  return message;
 }
 
 /** Keywords for one type accept all others. */

@@ -18,7 +18,7 @@ import {
   file_google_protobuf_wrappers,
 } from "@bufbuild/protobuf/wkt";
 
-/** Protobuf's own. */
+/** Protobuf's well-known types. */
 export const WELL_KNOWN: ReadonlyMap<string, DescFile> = new Map(
   [
     file_google_protobuf_any,
@@ -60,14 +60,14 @@ const DATE = ["int32 year", "int32 month", "int32 day"];
 const ADDRESS = "region_code language_code postal_code sorting_code administrative_area locality sublocality".split(
   " ",
 );
-/** Number of Confluent's options in those of Protobuf. */
+/** The extension number of Confluent's options. */
 const META = 1088;
 const OPTIONS = ["File", "Message", "Field", "Enum", "EnumValue"].map((of) => {
   const name = `${of.replace(/(?<=.)V/, "_v").toLowerCase()}_meta`;
   return `extend google.protobuf.${of}Options { Meta ${name} = ${META}; }`;
 });
 
-/** Google's common types and Confluent's, as names and numbers. */
+/** The source of Google's and Confluent's common types. */
 export const COMMON: ReadonlyMap<string, string> = new Map([
   ["google/type/calendar_period.proto", type(choice("CalendarPeriod", "CALENDAR_PERIOD_UNSPECIFIED", ...PERIODS))],
   [

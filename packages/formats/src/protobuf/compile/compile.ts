@@ -43,7 +43,7 @@ export function isDescriptor(text: string): boolean {
   return /^[A-Za-z0-9+/\s]+={0,2}\s*$/.test(text);
 }
 
-/** Throws where the file has no meaning. Violations in references are not reported: those are registered already. */
+/** Throws if the file is unusable. Violations in references are not reported, because those are already registered. */
 export function compile(text: string, references: readonly ResolvedReference[], report: Report): CompiledFile {
   const imports = new Imports(references);
   let name = OWN_NAME;

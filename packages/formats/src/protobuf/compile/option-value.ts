@@ -150,7 +150,7 @@ function isDefault(fields: Fields, field: Field): boolean {
   return item instanceof Uint8Array ? item.length === 0 : Object.is(item, zeroOf(field));
 }
 
-/** In the text format, a group may also go by the name of its type. */
+/** The text format also accepts a group's type name. */
 function groupName(field: Field): string | undefined {
   const isGroup = "delimitedEncoding" in field && field.delimitedEncoding;
   return isGroup && field.message?.name.toLowerCase() === field.name ? field.message.name : undefined;

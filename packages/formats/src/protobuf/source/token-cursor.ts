@@ -83,8 +83,8 @@ export class TokenCursor {
     return this.error(`expected ${expected}, found ${kind === "end" ? value : JSON.stringify(value.slice(0, 100))}`);
   }
 
-  error(why: string): ProtoError {
-    return new ProtoError(`line ${this.next.line}: ${why}`);
+  error(message: string): ProtoError {
+    return new ProtoError(`line ${this.next.line}: ${message}`);
   }
 
   report(violation: string): void {

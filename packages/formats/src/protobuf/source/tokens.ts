@@ -7,7 +7,7 @@ export interface Token {
   readonly line: number;
 }
 
-/** An error after which the file has no meaning. */
+/** An error that makes the file unusable. */
 export class ProtoError extends Error {}
 
 /** Records something that protoc rejects but that does not prevent using the file (SR53). */

@@ -219,9 +219,9 @@ class JsonReader {
     return this.#error(`expected ${what}, found ${shortJson(json)}`);
   }
 
-  #error(why: string): ValueError {
+  #error(message: string): ValueError {
     const path = this.#path.map((part) => `/${String(part).slice(0, 100)}`).join("");
-    return new ValueError(path === "" ? why : `${path}: ${why}`);
+    return new ValueError(path === "" ? message : `${path}: ${message}`);
   }
 }
 

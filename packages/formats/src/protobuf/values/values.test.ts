@@ -36,8 +36,8 @@ test.each<readonly [unknown, string]>([
   [{ f: 2 ** 24 + 1 }, "/f: expected an integer that the floating-point type can hold"],
   [{ "@unknown": "CA==" }, "/@unknown: expected encoded Protobuf fields"],
   [{ i: 1, "@unknown": "CAI=" }, "i is also set in @unknown"],
-])("SR56 %o is rejected", (value, why) => {
-  expect(schema.encode(value)).toEqual(new ValueFault(expect.stringContaining(why) as string));
+])("SR56 %o is rejected", (value, message) => {
+  expect(schema.encode(value)).toEqual(new ValueFault(expect.stringContaining(message) as string));
 });
 
 test("SR56 an integer may be written in any exact way", () => {
@@ -58,7 +58,7 @@ test("SR55 message indexes count map entries, unless only the other way fits", (
   expect(decode("0400020807")).toEqual({ name: "M.Sent", value: { count: 7 } });
 });
 
-test("SR56 what is nested too deep to be read is not written", () => {
+test("SR56 a value that is too deep to decode is not encoded", () => {
   const nested = (depth: number): object => (depth === 0 ? {} : { m: nested(depth - 1) });
   expect(schema.decode(schema.encode(nested(100)) as Uint8Array)).toHaveProperty("value");
   expect(schema.encode(nested(101))).toEqual(new ValueFault("messages are nested more than 100 deep"));

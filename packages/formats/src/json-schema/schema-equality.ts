@@ -7,46 +7,46 @@ import type { Documents, Located } from "./documents.ts";
 /** Equal structures have equal numbers. */
 interface Shape {
   readonly number: number;
-  /** Texts of the references in it; null: too many to follow. */
+  /** The references that it contains, or null if there are too many to follow. */
   readonly references: readonly string[] | null;
 }
 
 const REFERENCES_MAX = 50;
 
-export class Sameness {
+export class SchemaEquality {
   readonly #reader: Documents;
   readonly #writer: Documents;
   readonly #numbers = new Map<string, number>();
   readonly #shapes = new WeakMap<object, Shape>();
-  /** Whether references lead to the same, as earlier questions found out. */
-  readonly #answers = new Map<string, boolean>();
+  /** For each reference that was compared, whether its two targets are identical. */
+  readonly #results = new Map<string, boolean>();
 
   constructor(reader: Documents, writer: Documents) {
     this.#reader = reader;
     this.#writer = writer;
   }
 
-  /** Each part of a schema is looked through once, however often it is asked for. `followed`: references that this question has looked at. */
+  /** Each subschema is traversed only once. `followed` holds the references that this comparison has visited. */
   isSame(reader: Located, writer: Located, followed: Set<string> | null = null): boolean {
     const shape = this.#shapeOf(reader.schema);
     if (shape.references === null || shape.number !== this.#shapeOf(writer.schema).number) return false;
     if (shape.references.length === 0) return true;
     const seen = followed ?? new Set<string>();
     const areSame = shape.references.every((reference) => {
-      const place = JSON.stringify([reader.document, writer.document, reference]);
-      const known = this.#answers.get(place);
+      const key = JSON.stringify([reader.document, writer.document, reference]);
+      const known = this.#results.get(key);
       if (known !== undefined) return known;
-      if (seen.has(place)) return true;
-      // Where one of them differs, the answer is no at once.
-      seen.add(place);
+      if (seen.has(key)) return true;
+      // Assuming a visited reference to be identical is safe, because any difference fails the whole comparison.
+      seen.add(key);
       const read = this.#reader.follow(reference, reader.document);
       const written = this.#writer.follow(reference, writer.document);
       const leadsToSame = read === null || written === null ? read === written : this.isSame(read, written, seen);
-      if (!leadsToSame) this.#answers.set(place, false);
+      if (!leadsToSame) this.#results.set(key, false);
       return leadsToSame;
     });
-    // In a ring of references a yes counts only once all of it was looked at.
-    if (areSame && followed === null) for (const place of seen) this.#answers.set(place, true);
+    // References may form a cycle, so a positive result is final only at the top level.
+    if (areSame && followed === null) for (const key of seen) this.#results.set(key, true);
     return areSame;
   }
 

@@ -1,10 +1,10 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { type RecordCutter, csvCutter, lineCutter } from "./record-cutter.ts";
+import { type FileSplitter, csvSplitter, lineSplitter } from "./file-splitter.ts";
 
-function cut(cutter: RecordCutter, chunks: readonly Buffer[]) {
-  const records = chunks.flatMap((chunk) => cutter.push(chunk));
-  const last = cutter.last();
+function split(splitter: FileSplitter, chunks: readonly Buffer[]) {
+  const records = chunks.flatMap((chunk) => splitter.push(chunk));
+  const last = splitter.last();
   return (last === null ? records : [...records, last]).map(({ bytes, end }) => [bytes.toString(), end]);
 }
 
@@ -18,29 +18,27 @@ const chunked = (bytes: Buffer, sizes: readonly number[]): Buffer[] => {
   return [...chunks, bytes.subarray(from)];
 };
 
-test("IO10 lines end with LF or CRLF, and each knows where the next begins", () => {
-  expect(cut(lineCutter(10), [Buffer.from("a\r\n\nb")])).toEqual([
+test("IO10 lines end with LF or CRLF, and have the position of the next line", () => {
+  expect(split(lineSplitter(10), [Buffer.from("a\r\n\nb")])).toEqual([
     ["a", 13],
     ["", 14],
     ["b", 15],
   ]);
 });
 
-test("IO10 the same records come out however the bytes arrive", () => {
+test("IO10 records do not depend on chunk boundaries", () => {
   const text = fc.array(fc.constantFrom("a", "ü", "\n", "\r\n", "\r", '"', ",", '""')).map((parts) => parts.join(""));
   fc.assert(
     fc.property(text, fc.array(fc.integer({ min: 0, max: 5 })), (whole, sizes) => {
       const bytes = Buffer.from(whole);
-      expect(cut(lineCutter(0), chunked(bytes, sizes))).toEqual(cut(lineCutter(0), [bytes]));
-      expect(cut(csvCutter(0, [","]), chunked(bytes, sizes))).toEqual(cut(csvCutter(0, [","]), [bytes]));
+      expect(split(lineSplitter(0), chunked(bytes, sizes))).toEqual(split(lineSplitter(0), [bytes]));
+      expect(split(csvSplitter(0, [","]), chunked(bytes, sizes))).toEqual(split(csvSplitter(0, [","]), [bytes]));
     }),
   );
 });
 
 test("IO10 a line break between quotes belongs to the row of a CSV, a quote inside a cell is text", () => {
-  expect(cut(csvCutter(0, [","]), [Buffer.from('1,"a\nb ""c"""\n2,5" pipe\n3,x\n')]).map(([text]) => text)).toEqual([
-    '1,"a\nb ""c"""',
-    '2,5" pipe',
-    "3,x",
-  ]);
+  expect(split(csvSplitter(0, [","]), [Buffer.from('1,"a\nb ""c"""\n2,5" pipe\n3,x\n')]).map(([text]) => text)).toEqual(
+    ['1,"a\nb ""c"""', '2,5" pipe', "3,x"],
+  );
 });

@@ -1,4 +1,4 @@
-/** Splits the bytes of a file into records at LF, CR LF or CR. Each record knows where reading resumes after it. */
+/** Splits a file into records at LF, CR LF or CR, and tracks their byte positions. */
 import { CR, LF, RecordSplitter } from "@vitrine/formats/lines";
 
 export interface FileRecord {
@@ -14,14 +14,14 @@ export interface FileRecord {
   readonly endsWithCr?: true;
 }
 
-export interface RecordCutter {
+export interface FileSplitter {
   /** The records that this chunk completes. */
   push(chunk: Buffer): FileRecord[];
   /** Bytes held back because their record has no line break yet. */
   readonly openBytes: number;
   /** Whether anything is held back. */
   readonly isHolding: boolean;
-  /** The first record that is held back at the end of the file, or null. A new cutter must read what follows it. */
+  /** The first record that is held back at the end of the file, or null. Reading must continue with a new splitter. */
   last(): FileRecord | null;
 }
 
@@ -31,7 +31,7 @@ const BYTE_ORDER_MARK = [0xef, 0xbb, 0xbf];
 /** Returns the index of the CR or LF that ends a record at or after `from`, or -1. `at` is the chunk's position. */
 type FindBreak = (chunk: Uint8Array, from: number, at: number) => number;
 
-function cutterAt(position: number, findBreak: FindBreak): RecordCutter {
+function splitterAt(position: number, findBreak: FindBreak): FileSplitter {
   let chunkPosition = position;
   let end = position;
   const splitter = new RecordSplitter((chunk, from) => findBreak(chunk, from, chunkPosition));
@@ -61,10 +61,10 @@ function cutterAt(position: number, findBreak: FindBreak): RecordCutter {
   };
 }
 
-export function lineCutter(position: number): RecordCutter {
+export function lineSplitter(position: number): FileSplitter {
   // Most files have only one kind of line break, so the search for the other kind runs once per chunk.
   let [searchedAt, lf, cr] = [-1, -1, -1];
-  return cutterAt(position, (chunk, from, at) => {
+  return splitterAt(position, (chunk, from, at) => {
     const isNewChunk = at !== searchedAt;
     searchedAt = at;
     if (isNewChunk || (lf !== -1 && lf < from)) lf = chunk.indexOf(LF, from);
@@ -81,7 +81,7 @@ export interface CsvQuoting {
 }
 
 /** A line break between quotes belongs to its cell. `position` must be the start of a row. */
-export function csvCutter(position: number, separators: readonly string[], quoting: CsvQuoting = {}): RecordCutter {
+export function csvSplitter(position: number, separators: readonly string[], quoting: CsvQuoting = {}): FileSplitter {
   const quote = (quoting.quote ?? '"').charCodeAt(0);
   const isSpaced = quoting.isSpaced ?? false;
   const separates = new Uint8Array(256);
@@ -89,7 +89,7 @@ export function csvCutter(position: number, separators: readonly string[], quoti
   let isQuoted = false;
   /** A quote here would open a cell, or be the second of a doubled quote. */
   let mayOpen = true;
-  return cutterAt(position, (chunk, from, at) => {
+  return splitterAt(position, (chunk, from, at) => {
     for (let i = from; i < chunk.length; i++) {
       const byte = chunk[i]!;
       if (byte === quote) {
