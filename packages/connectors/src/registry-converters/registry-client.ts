@@ -77,17 +77,17 @@ export class RegistryClient {
   }
 
   #run<Result>(exchange: Exchange<Result>): Promise<Result> {
-    return runExchange(exchange, (request) => this.#ask(request));
+    return runExchange(exchange, (request) => this.#send(request));
   }
 
   /** Throws RegistryRejection if the registry rejects the request, and a retriable error if no address can serve it. */
-  async #ask({ method, path, body }: RegistryRequest): Promise<SchemaBody> {
+  async #send({ method, path, body }: RegistryRequest): Promise<SchemaBody> {
     const { urls, timeoutMs } = this.#address;
     let failure: unknown;
     for (const configured of urls)
       try {
         const { url, headers, fetch } = await endpointOf(configured, this.#address);
-        const answer = await httpCall({
+        const httpResponse = await httpCall({
           url: url + path,
           method,
           headers: { ...headers, Accept: "application/json", "Content-Type": "application/json" },
@@ -97,7 +97,7 @@ export class RegistryClient {
           signal: this.#signal,
           fetch,
         });
-        return bodyOf(url, answer);
+        return bodyOf(url, httpResponse);
       } catch (error) {
         if (!(error instanceof RetriableError)) throw error;
         failure = error;
@@ -107,16 +107,16 @@ export class RegistryClient {
 }
 
 /** Only the registry's own rejection is final; any other failure is retriable (IO100). */
-function bodyOf(url: string, answer: HttpAnswer): SchemaBody {
-  const response = readResponse(url, answer.status, answer.text);
+function bodyOf(url: string, httpResponse: HttpAnswer): SchemaBody {
+  const response = readResponse(url, httpResponse.status, httpResponse.text);
   switch (response.outcome) {
     case "ok":
       return response.body;
     case "rejected":
-      throw new RegistryRejection(answer.status, response.message);
+      throw new RegistryRejection(httpResponse.status, response.message);
     case "unavailable":
       throw new RetriableError(response.message);
     case "foreign":
-      throw new RetriableError(`${url} ${outcome(answer)}, which is not a schema registry's response`);
+      throw new RetriableError(`${url} ${outcome(httpResponse)}, which is not a schema registry's response`);
   }
 }

@@ -51,12 +51,12 @@ export interface SourceDefinition extends TopicLayout {
   readonly isReadOnly: boolean;
 }
 
-/** What planning needs to know of the catalog and the cluster. */
+/** The planner's view of the catalog and the cluster. */
 export interface Catalog {
   source(name: string): SourceDefinition | undefined;
   /** For suggestions in errors. */
   sourceNames(): Iterable<string>;
   customType(name: string): SqlType | undefined;
-  /** Of the topic of a source that the statement names. */
+  /** The partition count of the topic of a source that the statement names. */
   partitionCount(topic: string): number;
 }

@@ -11,7 +11,7 @@ import { checkMapKey } from "./compound.ts";
 import { literalText } from "./literals.ts";
 import { bind, type Bindings, instantiate } from "./type-variables.ts";
 
-/** Of a DECIMAL that a lambda accumulates, as in REDUCE. */
+/** The digits of a DECIMAL that a lambda accumulates, as in REDUCE. */
 const ACCUMULATED_DIGITS = 38;
 
 export interface LambdaArgument {

@@ -32,7 +32,7 @@ interface Guess {
   readonly columns: readonly Field[];
 }
 
-/** Of the keys, and of the values; inference runs without yielding. The latest record is always used. */
+/** Limits keys and values separately, because inference runs without yielding. The latest record is always used. */
 const SAMPLE_BYTES_MAX = 2 * 1024 * 1024;
 
 const NO_KEY: Guess = { format: { name: "NONE", isWrapped: false }, columns: [] };

@@ -15,12 +15,12 @@ import type { Shape } from "./shape.ts";
 type Reader = (json: unknown) => Value;
 
 const MAY_BE_RESPELLED = /(?:^|[:,[\s])(?:-0(?![.\d])|-?(?:\d[\d.]{15}|[\d.]+[eE]|\d+\.\d*0(?!\d)|0\.0{6}))/;
-/** Of the properties of one object, how many positions remember their last match. */
+/** How many property positions of an object cache their last match. */
 const POSITIONS_MAX = 4_096;
 const BYTE_ORDER_MARK = 0xfeff;
 
 /** Set by the readers of the current text: if the text matches, their results may be wrong. */
-let doubt: RegExp | null = null;
+let reparsePattern: RegExp | null = null;
 
 /** `wanted` selects fields of a struct; `shape` is the writer's JSON Schema, if there is one. */
 export function jsonReaderFor(type: SqlType, wanted?: readonly boolean[], shape?: Shape): (text: string) => Value {
@@ -30,14 +30,14 @@ export function jsonReaderFor(type: SqlType, wanted?: readonly boolean[], shape?
     if (json === null) return null;
     try {
       const value = read(json);
-      if (!isInDoubt(text)) return value;
+      if (!needsReparse(text)) return value;
     } catch (error) {
-      if (!isInDoubt(text)) throw error;
+      if (!needsReparse(text)) throw error;
     }
     return read(parseWithSource(text));
   };
   return (text) => {
-    doubt = null;
+    reparsePattern = null;
     try {
       return readExactly(text.charCodeAt(0) === BYTE_ORDER_MARK ? text.slice(1) : text);
     } catch (error) {
@@ -46,8 +46,8 @@ export function jsonReaderFor(type: SqlType, wanted?: readonly boolean[], shape?
   };
 }
 
-function isInDoubt(text: string): boolean {
-  return doubt !== null && doubt.test(text);
+function needsReparse(text: string): boolean {
+  return reparsePattern !== null && reparsePattern.test(text);
 }
 
 function mismatch(type: SqlType, json: unknown): ValueError {
@@ -79,7 +79,7 @@ function readerFor(type: SqlType, shape: Shape | undefined): Reader {
 
 function readString(json: unknown): string {
   if (typeof json === "string") return json;
-  if (typeof json !== "boolean") doubt = MAY_BE_RESPELLED;
+  if (typeof json !== "boolean") reparsePattern = MAY_BE_RESPELLED;
   return JSON.stringify(json);
 }
 
@@ -91,7 +91,7 @@ function scalarReader(type: SqlType): Reader {
     if (typeof json === "string") return parse(json);
     if (isNumber && isRawJson(json)) return parse(json.rawJSON);
     if (!isNumber || typeof json !== "number") throw mismatch(type, json);
-    doubt ??= MAY_BE_ROUNDED;
+    reparsePattern ??= MAY_BE_ROUNDED;
     return parse(String(json));
   };
   if (type.kind === "BOOLEAN") return (json) => (typeof json === "boolean" ? json : readOther(json));

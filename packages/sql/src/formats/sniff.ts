@@ -26,7 +26,7 @@ export function jsonIn(text: string | null): unknown {
   }
 }
 
-/** The format of a payload. Throws if it is no Protobuf message of a schema of that type. */
+/** The format of a payload. Throws if it is not a Protobuf message of a schema of that type. */
 export function formatOfPayload(schema: FetchedSchema, payload: Uint8Array | null): Format {
   const format = { name: FORMAT_NAMES[schema.type], isWrapped: true };
   if (schema.type !== "PROTOBUF" || payload === null) return format;

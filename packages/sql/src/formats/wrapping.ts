@@ -4,9 +4,9 @@ import { type Field, type SqlType, structType } from "../language/types.ts";
 import type { Row, Value } from "../values/value.ts";
 
 export interface Wrapping {
-  /** Of the serialized value. */
+  /** The type of the serialized value. */
   readonly type: SqlType;
-  /** Of the fields of `type`. */
+  /** Which fields of `type` are read. */
   readonly wanted: readonly boolean[] | undefined;
   readonly toRow: (value: Value) => Row;
   readonly toValue: (row: Row) => Value;

@@ -4,7 +4,7 @@ import { SUBQUERIES_MAX } from "./limits.ts";
 import type { Query, Relation } from "./statement.ts";
 
 export class QueryNesting {
-  /** Of the expression that is being read, including those of the enclosing queries. */
+  /** The depth of the expression that is being read, including those of the enclosing queries. */
   depth = 0;
   /** The greatest height of an expression so far, which bounds that of a subquery. */
   height = 0;

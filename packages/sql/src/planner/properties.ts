@@ -53,7 +53,7 @@ export class Properties {
     return this.#byName.get(name)?.value ?? null;
   }
 
-  /** Of the first of these properties that is set. */
+  /** The position of the first of these properties that is set. */
   positionOf(...names: string[]): Position {
     return names.map((name) => this.#byName.get(name)?.at).find((at) => at !== undefined) ?? this.#at;
   }

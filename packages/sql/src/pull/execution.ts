@@ -23,7 +23,7 @@ const SLICE_CHARS_MAX = 1024 ** 2;
 export class Execution {
   readonly plan: PullPlan;
   isDone = false;
-  /** Of the result so far. */
+  /** Rows in the result so far. */
   rowCount = 0;
   chars = 0;
   readonly #scheduler: ScanScheduler;

@@ -18,7 +18,7 @@ interface PullHost {
   readonly engine: Engine;
   readonly registry: RegistryAccess;
   readonly views: TableViews;
-  /** Of each query. */
+  /** The memory limit of each query. */
   readonly memoryBytes?: number;
 }
 

@@ -3,7 +3,7 @@ import { StreamsError } from "@vitrine/streams";
 import { ValueError } from "../language/errors.ts";
 import { CpuTimer } from "../values/work.ts";
 
-/** What a record takes in memory besides its values. */
+/** A record's memory overhead, in addition to its values. */
 const ROW_OVERHEAD_SIZE = 100;
 const EXPLODED_SIZE_MAX = 128_000_000;
 const EXPLODED_CPU_MAX_MS = 5_000;

@@ -9,7 +9,7 @@ import type { RestContext } from "./context.ts";
 import { type Entity, entityOf, warningEntity } from "./entities.ts";
 import { StatementError, toSqlError } from "./errors.ts";
 
-/** Of the results of one script, as JSON. */
+/** Limits the results of one script, as JSON. */
 const RESULT_CHARS_MAX = 32 * 1024 * 1024;
 
 export function isQuery({ text }: StatementText): boolean {

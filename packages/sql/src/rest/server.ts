@@ -44,7 +44,7 @@ const OWN_ROUTES: readonly Routes[] = [scriptRoutes, catalogRoutes, tableChangeR
 
 const PERMISSION = { checkedBy: "the service authorizes each topic and subject that a request uses" };
 const PROBLEM_TYPE = "application/problem+json";
-/** Of a topic, source or command name in a path. */
+/** Limits a topic, source or command name in a path. */
 const PARAMETER_CHARS_MAX = 4_096;
 /** Clients send nothing but control frames. */
 const WEBSOCKET_PAYLOAD_BYTES_MAX = 1_024;

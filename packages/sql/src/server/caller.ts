@@ -1,7 +1,7 @@
 import type { Actor, Principal } from "@vitrine/core";
 import type { Permissions } from "@vitrine/security";
 
-/** Who sends a statement. The service uses its own Kafka connections, so it authorizes each access itself. */
+/** The sender of a statement. The service uses its own Kafka connections, so it authorizes each access itself. */
 export interface Caller {
   readonly principal: Principal;
   readonly permissions: Permissions;

@@ -1,7 +1,7 @@
 /** The limits of the server. The manual states each. Those on concurrent queries are properties. */
 export const SOURCES_MAX = 10_000;
 export const TYPES_MAX = 1_000;
-/** Of a statement with its plan. It is below Kafka's default `message.max.bytes`. */
+/** Limits a statement with its plan. It is below Kafka's default `message.max.bytes`. */
 export const COMMAND_BYTES_MAX = 1_000_000;
 /** For a `commandSequenceNumber`. */
 export const COMMAND_WAIT_MS = 5_000;
@@ -9,7 +9,7 @@ export const COMMAND_WAIT_MS = 5_000;
 export const CATALOG_TIMEOUT_MS = 15_000;
 export const WAITING_CHANGES_MAX = 1_000;
 export const INSERT_TIMEOUT_MS = 30_000;
-/** Of one session. */
+/** Per session. */
 export const VARIABLES_MAX = 1_000;
 /** The columns of an undeclared topic are inferred from this many of its last records. */
 export const SAMPLE_RECORDS_MAX = 200;

@@ -76,7 +76,7 @@ export interface SourceDescription {
   readonly replicationFactor: number;
   /** The sinks of the queries that read it, which prevent a DROP without CASCADE. */
   readonly dependents: readonly string[];
-  /** Of the queries that write to it. Empty without EXTENDED. */
+  /** The offsets of the queries that write to it. Empty without EXTENDED. */
   readonly offsets: readonly GroupOffsets[];
 }
 

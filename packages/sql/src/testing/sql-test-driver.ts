@@ -67,7 +67,7 @@ export class SqlTestDriver {
   readonly #log: (readonly [topic: string, record: StoredRecord])[] = [];
   readonly #queries: RunningQuery[] = [];
 
-  /** `partitions` is what the planner is told, so it decides only which sides of a join are repartitioned. */
+  /** `partitions` is passed only to the planner, and decides which sides of a join are repartitioned. */
   constructor(script = "", options: { registry?: RegistryAccess; partitions?: ReadonlyMap<string, number> } = {}) {
     this.#registry = options.registry ?? null;
     this.catalog = {
@@ -100,7 +100,7 @@ export class SqlTestDriver {
     return { columns: plan.columns, rows };
   }
 
-  /** Writes to a stream or table, by its name in the catalog. What is omitted is null, 0 or empty. */
+  /** Writes to a stream or table, by its name in the catalog. Omitted fields are null, 0 or empty. */
   write(name: string, { key = null, window = null, value = null, ...rest }: Partial<TestRecord>): void {
     const source = this.#source(name);
     const { topic } = source;

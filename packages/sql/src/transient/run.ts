@@ -226,7 +226,7 @@ class TransientQuery {
         this.#task.input(topic, partition).add([], position);
   }
 
-  /** Those that have changed since they were last sent. */
+  /** The notices that have changed since they were last sent. */
   #dueNotices(): Notice[] {
     this.#hasRows ||= this.#rows.length > 0;
     const nowMs = performance.now();

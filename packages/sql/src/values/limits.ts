@@ -5,7 +5,7 @@ import { spend } from "./work.ts";
 
 /** In characters of a STRING or bytes of a BYTES value. */
 export const LENGTH_MAX = 16_000_000;
-/** Of an ARRAY or MAP. */
+/** The item limit of an ARRAY or MAP. */
 export const ITEMS_MAX = 1_000_000;
 /** The instructions of a pattern times the characters of the text. */
 const SEARCH_STEPS_MAX = 200_000_000;

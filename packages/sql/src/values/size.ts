@@ -3,7 +3,7 @@ import type { Big } from "big.js";
 import { LimitError } from "./limit-error.ts";
 import type { Row, Value } from "./value.ts";
 
-/** Of a row, and of a computed ARRAY, MAP or STRUCT. */
+/** The size limit of a row, and of a computed ARRAY, MAP or STRUCT. */
 export const SIZE_MAX = 64_000_000;
 export const ELEMENT_SIZE = 8;
 

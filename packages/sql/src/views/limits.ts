@@ -31,7 +31,7 @@ export const PULL_UNREAD_MAX_MS = 60_000;
 /** Disk space of one pull query for sorting, grouping and joining. */
 export const SCRATCH_BYTES_MAX = 2 * 1024 ** 3;
 
-/** Of one server. They do not count as push queries. */
+/** Per server. Subscriptions do not count as push queries. */
 export const SUBSCRIPTIONS_MAX = 10_000;
 /** A subscription reports that its view is stale after this time. */
 export const SUBSCRIPTION_STALENESS_MAX_MS = 10_000;

@@ -57,7 +57,7 @@ export interface Change {
   readonly partition: number;
   readonly offset: number;
   readonly timestampMs: number;
-  /** Of a tombstone, only the key and window have values. */
+  /** In a tombstone, only the key and window have values. */
   readonly row: Row;
   readonly isDeleted: boolean;
 }

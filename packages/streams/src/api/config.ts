@@ -25,7 +25,7 @@ export interface StreamsConfig extends ProcessingConfig, QueryServerConfig {
   readonly acceptableRecoveryLag?: number;
   /** Default: 2. */
   readonly maxWarmupReplicas?: number;
-  /** Of internal topics. Default: -1, the broker's default. */
+  /** The replication factor of internal topics. Default: -1, the broker's default. */
   readonly replicationFactor?: number;
   /** Where to start without a committed offset. Default: "earliest". */
   readonly autoOffsetReset?: "earliest" | "latest" | "none";

@@ -24,7 +24,7 @@ export class RecordError extends StreamsError {
   readonly stage: RecordErrorStage;
   readonly operator: string;
   readonly taskId: string;
-  /** Of the input record. Null for a record that a punctuator created. */
+  /** The topic of the input record. Null for a record that a punctuator created. */
   readonly topic: string | null;
   readonly partition: number | null;
   readonly offset: number | null;

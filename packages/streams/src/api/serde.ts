@@ -4,7 +4,7 @@ export interface SerdeContext {
   /** For a store, its changelog topic. */
   readonly topic: string;
   readonly isKey: boolean;
-  /** Of the record that is being deserialized; empty otherwise. */
+  /** The headers of the record that is being deserialized; empty otherwise. */
   readonly headers: readonly Header[];
 }
 

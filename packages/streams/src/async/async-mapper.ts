@@ -42,7 +42,7 @@ export class AsyncMapper implements BuiltInProcessor<unknown, unknown, unknown, 
   #windowCount = 0;
   /** Records received and not yet emitted. */
   #backlog = 0;
-  /** Of the unfinished calls in the window. */
+  /** The last unfinished call for each key in the window. */
   readonly #lastOfKey = new Map<unknown, Call>();
   readonly #ready: Call[] = [];
   readonly #running = new Map<Call, { readonly controller: AbortController; readonly timer: NodeJS.Timeout }>();

@@ -29,7 +29,7 @@ export class DeferredWork {
   #first: Step | null = null;
   /** The newest step of this turn. A step's own steps come before those that were already waiting. */
   #newest: Step | null = null;
-  /** Of the steps of this turn. */
+  /** The total weight of the steps of this turn. */
   #weight = 0;
   #countdown = EMITS_PER_CHECK;
   #isOverflowing = false;

@@ -94,7 +94,7 @@ describe("leader", () => {
   const json = (value: unknown) => new TextEncoder().encode(JSON.stringify(value));
   const both = ["a", "b"].map((topic) => ({ topic, partition: 0 }));
 
-  test("SG20, SG21 an incompatible member is told why, and the others are assigned", () => {
+  test("SG20, SG21 an incompatible member gets the reason, and the others are assigned", () => {
     const errorFor = (userData: Uint8Array | null) => {
       const { assignments, warnings } = assign(member("bad", { userData }), member("good"));
       expect(assignments.get("good")!.partitions).toEqual(both);

@@ -12,7 +12,7 @@ export const QUERY_PATH = "/v1/query";
 const MIN_SECRET_LENGTH = 16;
 
 export interface QueryRequest {
-  /** Of the intended instance, because another process may have taken over its port. */
+  /** Identifies the intended instance, because another process may have taken over its port. */
   readonly processId: string;
   readonly store: string;
   readonly partition: number;

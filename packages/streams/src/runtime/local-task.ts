@@ -53,7 +53,7 @@ export class LocalTask {
   task!: Task;
   database!: TaskDatabase;
   logs: readonly StateLog[] = [];
-  /** Of an active task, by topic. */
+  /** The inputs of an active task, by topic. */
   readonly inputs = new Map<string, Input>();
   /** Whether it has uncommitted effects. */
   isDirty = false;

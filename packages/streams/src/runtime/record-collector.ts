@@ -31,7 +31,7 @@ interface Route {
 }
 
 export class RecordCollector {
-  /** Of the collected records. */
+  /** The size of the collected records. */
   bytes = 0;
   readonly #engine: Engine;
   readonly #allowsAutoCreation: boolean;

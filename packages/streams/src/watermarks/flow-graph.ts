@@ -1,4 +1,4 @@
-/** Who writes the topics that time-based operators read (SM1). */
+/** The writers of the topics that time-based operators read (SM1). */
 import type { NodePlan, SourcePlan, Subtopology, TopologyPlan } from "../core/plan.ts";
 import { expiresByTime } from "../core/state.ts";
 

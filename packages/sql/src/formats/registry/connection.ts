@@ -27,7 +27,7 @@ export interface RegistryAddress {
   readonly tls?: { readonly ca: string; readonly servername?: string } | undefined;
   /** The same as `authorization`, for acting as another principal. Absent if the registry has no ACLs of the cluster. */
   readonly authorizationFor?: ((principal: Principal) => string) | undefined;
-  /** Who asks for the schemas that records name, in order, and their key in the cache (XF18). */
+  /** The principals that fetch the records' schemas, in order, and their key in the cache (XF18). */
   readonly readers?: { readonly principals: readonly Principal[]; readonly key: string };
   /** The address that this one is derived from, and whose cache it uses. */
   readonly shared?: RegistryAddress;

@@ -7,7 +7,7 @@ import { SIZE_MAX, sizeOf, tooLarge } from "../../values/size.ts";
 import type { Row, Value } from "../../values/value.ts";
 import type { Accumulator, AggregateFunction, Call } from "../definition.ts";
 
-/** Of HISTOGRAM and ATTR. */
+/** The size limit of HISTOGRAM and ATTR. */
 const COLLECTED_MAX = 1_000;
 /** From this length on, searching a set and measuring a list take noticeable time. */
 const LONG_ITEMS = 64;

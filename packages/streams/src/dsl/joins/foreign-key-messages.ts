@@ -16,7 +16,7 @@ const INSTRUCTIONS = ["unsubscribe", "unsubscribeAndRespond", "subscribeAndRespo
 export type Instruction = (typeof INSTRUCTIONS)[number];
 
 export interface Subscription {
-  /** Of the left row's value; null if the row was deleted. */
+  /** The hash of the left row's value; null if the row was deleted. */
   readonly hash: BinaryString | null;
   readonly instruction: Instruction;
   readonly primaryKey: BinaryString;

@@ -7,7 +7,7 @@ export type SideRows = TypedWindowStore<unknown, unknown>;
 
 /** 256 KB per store. With more keys than this in a window, the filter only becomes less effective. */
 const SLOT_BITS = 14;
-/** Of each of the two generations of recent records. */
+/** The size limit of each of the two generations of recent records. */
 const RECENT_BYTES_MAX = 384 << 10;
 const RECENT_OVERHEAD_BYTES = 100;
 const NOTHING: readonly [timestampMs: number, value: unknown][] = [];

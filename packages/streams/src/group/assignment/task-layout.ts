@@ -14,7 +14,7 @@ export interface TaskSpec {
 export interface TaskLayout {
   /** By id, ordered by sub-topology and partition. Global tasks are not included. */
   readonly tasks: ReadonlyMap<string, TaskSpec>;
-  /** Of source topics (global ones included), repartition topics and changelog topics. */
+  /** Covers source topics (global ones included), repartition topics and changelog topics. */
   readonly partitionCounts: ReadonlyMap<string, number>;
 }
 

@@ -89,12 +89,12 @@ export function writeUserData(data: SubscriptionData | AssignmentData | Rejectio
   return new TextEncoder().encode(JSON.stringify({ version: VERSION, ...data }));
 }
 
-/** A string says why the data is unusable. */
+/** Returns an error message if the data is unusable. */
 export function readSubscriptionData(bytes: Uint8Array | null): SubscriptionData | string {
   return checked(parse(bytes), isSubscription);
 }
 
-/** A string says why the data is unusable. */
+/** Returns an error message if the data is unusable. */
 export function readAssignmentData(bytes: Uint8Array | null): AssignmentData | Rejection | string {
   const data = parse(bytes);
   if (isRejection(data)) return data;

@@ -1,6 +1,6 @@
 /** A subscriber's position in a table. Clients store its text, so the format is versioned. */
 export interface Cursor {
-  /** Of the table's definition and topic. */
+  /** Identifies the table's definition and topic. */
   readonly identity: string;
   /** Wall clock: the changes that the subscriber lacks were written after this time. */
   readonly completeAtMs: number;

@@ -23,7 +23,7 @@ test.each([
   );
 });
 
-test("XV13 XV14 a subscriber is told when the view is stale, and reset when it falls behind the tombstones", () => {
+test("XV13 XV14 a subscriber is notified when the view is stale, and reset when it falls behind the tombstones", () => {
   const subscription = new Subscription(view, formatCursor(view), 0);
   const stale = { ...view, isCurrent: false };
   const pruned = { ...view, offsets: [20, 9], tombstonesFrom: [10, 0] };
