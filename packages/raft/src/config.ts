@@ -1,23 +1,29 @@
 import type { NodeId, Offset, Random, Uuid } from "@vitrine/core";
 import type { Batch, SnapshotFile } from "@vitrine/log";
 
-/** Timings of the quorum, milliseconds. Names follow Kafka's `controller.quorum.*`. */
+/** Quorum timings in milliseconds. Names follow Kafka's `controller.quorum.*` settings. */
 export interface RaftTimings {
-  /** `controller.quorum.election.timeout.ms`: how long an election may take, and how long a voter without a leader waits. Jitter of as much again is added. */
+  /**
+   * `controller.quorum.election.timeout.ms`: how long an election may take, and how long a voter without a leader waits
+   * before starting one. Random jitter extends it to at most twice this value.
+   */
   readonly electionTimeoutMs: number;
-  /** `controller.quorum.fetch.timeout.ms`: a follower without a successful fetch for so long starts a pre-vote; a leader resigns after 1.5 times this without a majority of fetches. */
+  /**
+   * `controller.quorum.fetch.timeout.ms`: a follower starts a pre-vote after this long without a successful fetch. A
+   * leader resigns if a majority has not fetched for 1.5 times this value.
+   */
   readonly fetchTimeoutMs: number;
   /** `controller.quorum.election.backoff.max.ms`. */
   readonly backoffMaxMs: number;
-  /** `controller.quorum.request.timeout.ms`; fetches get the time they may be parked in addition. */
+  /** `controller.quorum.request.timeout.ms`. A fetch's timeout also includes its maximum wait. */
   readonly requestTimeoutMs: number;
   /** How long a leader may park a fetch. */
   readonly fetchMaxWaitMs: number;
-  /** `controller.quorum.retry.backoff.ms`: pause after a request that failed. */
+  /** `controller.quorum.retry.backoff.ms`: the backoff after a failed request. */
   readonly retryBackoffMs: number;
   /**
-   * When the leader is known to be gone, the voter of rank k waits k times this, so that the first election usually
-   * succeeds.
+   * When the leader is known to be down, the voter of rank k delays its election by k times this value, which avoids
+   * most split votes.
    */
   readonly electionStaggerMs: number;
 }
@@ -32,7 +38,6 @@ export const DEFAULT_RAFT_TIMINGS: RaftTimings = {
   electionStaggerMs: 30,
 };
 
-/** Sizes, bytes or records. */
 export interface RaftLimits {
   /** Soft size limit of a fetch response, which contains at least one batch. */
   readonly fetchMaxBytes: number;
@@ -43,7 +48,7 @@ export interface RaftLimits {
   readonly snapshotMaxBytes: number;
   /** Maximum number of fetches parked at a leader. Further fetches get an immediate empty response. */
   readonly parkedFetchesMax: number;
-  /** Records kept below a snapshot, so that followers a little behind need no snapshot. */
+  /** Number of records retained below a snapshot, so that a slightly lagging follower need not download it. */
   readonly recordsKeptBelowSnapshot: number;
   /** Maximum number of tracked observers. The least recently seen is evicted first. */
   readonly observersMax: number;
@@ -66,14 +71,14 @@ export interface RaftConfig {
   readonly clusterId: string | null;
   /** Ids of the voters; a node that is not among them is an observer. */
   readonly voters: readonly NodeId[];
-  /** The cluster is known to exist, so an empty log is a loss (R60). Default false. */
+  /** The cluster is known to exist already, so an empty log indicates data loss (R60). Defaults to false. */
   readonly isEstablished?: boolean;
   readonly timings: RaftTimings;
   readonly limits: RaftLimits;
   readonly random: Random;
-  /** Bytes of the LeaderChange control record; raft itself builds no records. */
+  /** Builds the LeaderChange control batch. This package does not know the record format. */
   readonly makeLeaderChangeBatch: (change: LeaderChange) => Batch;
-  /** Unique among all reads of this store. */
+  /** Returns an id that is unique among all reads of this store. */
   readonly nextReadId: () => number;
   /** Verifies a downloaded snapshot's CRC and format. Returns the error message, or null. */
   readonly checkSnapshot: (snapshot: SnapshotFile) => string | null;

@@ -3,7 +3,7 @@ import { isWritten } from "./follower.ts";
 import { quorumLostAtMs } from "./leader.ts";
 import type { RaftCore } from "./raft-core.ts";
 
-/** When time alone will make this node act; Infinity = never. */
+/** The time of this node's next timeout or retry, or Infinity if it has none. */
 export function deadlineOf(core: RaftCore): number {
   const { state } = core;
   switch (state.role) {

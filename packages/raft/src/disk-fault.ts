@@ -1,17 +1,17 @@
-/** A leader whose disk has a fault hands over to a voter whose disk works (R51). */
+/** A leader with a faulty disk transfers leadership to a voter with a healthy disk (R51). */
 import type { NodeId } from "@vitrine/core";
 import type { Leader } from "./quorum-state.ts";
 import type { RaftCore } from "./raft-core.ts";
 
 /** Call on every tick of the leader. Fetches cause ticks, so this needs no deadline. */
-export function isHandOverDue(core: RaftCore, state: Leader, nowMs: number): boolean {
+export function shouldTransferLeadership(core: RaftCore, state: Leader, nowMs: number): boolean {
   if (core.disk.fault === null || !hasHealthySuccessor(core, state, nowMs)) {
     state.replaceableSinceMs = null;
     return false;
   }
   state.replaceableSinceMs ??= nowMs;
   const dueMs = state.replaceableSinceMs + core.disk.confirmMs;
-  // Only a fetch after the period shows that the successor has not noticed the same fault meanwhile.
+  // Only a fetch after the confirmation period proves that the successor has not detected the same fault.
   const successor = state.progress.replicas.get(state.progress.successors()[0]!)!;
   return !successor.avoidsLeadership && successor.lastFetchMs >= dueMs;
 }

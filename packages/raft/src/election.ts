@@ -8,33 +8,36 @@ import type { VoteRequest, VoteResponse } from "./messages.ts";
 import type { Ballot, Candidate, Prospective } from "./quorum-state.ts";
 import type { RaftCore } from "./raft-core.ts";
 import { voteRequestOf } from "./recovery.ts";
-import { becomeFollower, becomeUnattached, learn } from "./transitions.ts";
+import { becomeFollower, becomeUnattached, observeEpoch } from "./transitions.ts";
 
-/** Asks whether this node would win. The only voter need not ask. */
+/** Checks whether this node could win an election, without incrementing the epoch. A sole voter skips this step. */
 export function startPreVote(core: RaftCore, nowMs: number): void {
-  if (mayNotStand(core, nowMs)) return becomeUnattached(core, { epoch: core.epoch }, nowMs);
+  if (isIneligibleCandidate(core, nowMs)) return becomeUnattached(core, { epoch: core.epoch }, nowMs);
   if (core.config.voters.length === 1) return startVote(core, nowMs);
   const leaderId = core.state.role === "follower" ? core.state.leaderId : -1;
-  core.electionTries += 1;
+  core.electionAttempts += 1;
   core.enter({ role: "prospective", epoch: core.epoch, leaderId, ballot: newBallot(core, nowMs) });
-  askForVotes(core);
+  requestVotes(core);
 }
 
-/** Takes a new epoch, votes for itself and asks. */
+/** Increments the epoch, votes for this node and requests the other votes. */
 export function startVote(core: RaftCore, nowMs: number): void {
-  if (mayNotStand(core, nowMs)) return becomeUnattached(core, { epoch: core.epoch }, nowMs);
-  const tries = core.state.role === "prospective" ? core.electionTries : core.electionTries + 1;
-  core.electionTries = tries;
+  if (isIneligibleCandidate(core, nowMs)) return becomeUnattached(core, { epoch: core.epoch }, nowMs);
+  const attempts = core.state.role === "prospective" ? core.electionAttempts : core.electionAttempts + 1;
+  core.electionAttempts = attempts;
   core.enter({ role: "candidate", epoch: core.epoch + 1, ballot: newBallot(core, nowMs) });
   core.vote(core.selfId, core.config.directoryId);
-  if (!countBallot(core, nowMs)) askForVotes(core);
+  if (!tallyVotes(core, nowMs)) requestVotes(core);
 }
 
-/** Who has a part of the log that it lost would win over others that lack records as well (R40). */
-function mayNotStand(core: RaftCore, nowMs: number): boolean {
-  if (nowMs < core.standsAgainAtMs) return true;
+/**
+ * A voter that has recovered only part of a lost log must not be a candidate, because voters that also lack committed
+ * records could elect it (R40).
+ */
+function isIneligibleCandidate(core: RaftCore, nowMs: number): boolean {
+  if (nowMs < core.ineligibleUntilMs) return true;
   if (core.disk.fault === "stalled") return true; // R52
-  return core.abstainsUntil !== null && !core.hasNothing() && core.recovery === null && !core.hasOutrankedCandidate;
+  return core.abstainsUntil !== null && !core.isEmpty() && core.recovery === null && !core.hasOutrankedCandidate;
 }
 
 /** A voter that merely started empty still votes for an empty candidate, so that a new cluster can form (R40). */
@@ -54,7 +57,7 @@ function newBallot(core: RaftCore, nowMs: number): Ballot {
   };
 }
 
-function askForVotes(core: RaftCore): void {
+function requestVotes(core: RaftCore): void {
   const { state } = core;
   if (state.role !== "prospective" && state.role !== "candidate") return;
   state.ballot.retryAtMs = Number.POSITIVE_INFINITY;
@@ -66,24 +69,24 @@ function askForVotes(core: RaftCore): void {
   }
 }
 
-/** Time passed while asking. */
+/** Ends an election that has timed out, or retries its failed vote requests. */
 export function tickElection(core: RaftCore, state: Prospective | Candidate, nowMs: number): void {
   if (nowMs >= state.ballot.endsAtMs) loseElection(core, state, nowMs);
-  else if (nowMs >= state.ballot.retryAtMs) askForVotes(core);
+  else if (nowMs >= state.ballot.retryAtMs) requestVotes(core);
 }
 
-/** An answer to a vote request that this node sent in `sentInEpoch`. */
+/** Handles the response to a vote request that this node sent in `sentInEpoch`. */
 export function handleVoteResponse(
   core: RaftCore,
-  arrived: { readonly from: NodeId; readonly response: VoteResponse; readonly sentInEpoch: number },
+  inbound: { readonly from: NodeId; readonly response: VoteResponse; readonly sentInEpoch: number },
   nowMs: number,
 ): void {
-  const { from, response, sentInEpoch } = arrived;
+  const { from, response, sentInEpoch } = inbound;
   const before = core.state;
-  // A yes of this epoch may name the leader that both have lost: that is no reason to follow it again.
-  const isYes = response.voteGranted || response.isEndorsed === true;
-  const named = isYes && response.leaderEpoch === core.epoch ? -1 : response.leaderId;
-  learn(core, { epoch: response.leaderEpoch, leaderId: named }, nowMs);
+  // A voter that grants a pre-vote may still report the leader that both nodes have lost. Ignore that leader id.
+  const isSupported = response.voteGranted || response.isEndorsed === true;
+  const leaderId = isSupported && response.leaderEpoch === core.epoch ? -1 : response.leaderId;
+  observeEpoch(core, { epoch: response.leaderEpoch, leaderId }, nowMs);
   if (core.state !== before) return;
   const { state } = core;
   if (state.role !== "prospective" && state.role !== "candidate") return;
@@ -92,30 +95,30 @@ export function handleVoteResponse(
   if (response.error === "NONE" && response.voteGranted) state.ballot.granted.add(from);
   else if (response.error === "NONE" && response.isEndorsed) state.ballot.endorsed.add(from);
   else state.ballot.rejected.add(from);
-  countBallot(core, nowMs);
+  tallyVotes(core, nowMs);
 }
 
-/** A vote request got no answer: refused peers count as a no for now, others are asked again. */
-export function voteRequestFailed(core: RaftCore, to: NodeId, refused: boolean, nowMs: number): void {
+/** A voter that refused the connection counts against the candidate until it reconnects. Other failures are retried. */
+export function voteRequestFailed(core: RaftCore, to: NodeId, isUnreachable: boolean, nowMs: number): void {
   const { state } = core;
   if (state.role !== "prospective" && state.role !== "candidate") return;
-  if (refused) {
+  if (isUnreachable) {
     state.ballot.unreachable.add(to);
-    countBallot(core, nowMs);
+    tallyVotes(core, nowMs);
   } else {
     state.ballot.retryAtMs = Math.min(state.ballot.retryAtMs, nowMs + core.config.timings.retryBackoffMs);
   }
 }
 
-/** A peer came (back): it can be asked. */
-export function peerCanVote(core: RaftCore, nodeId: NodeId): void {
+/** Requests the vote of a previously unreachable voter that has just connected. */
+export function voterReconnected(core: RaftCore, nodeId: NodeId): void {
   const { state } = core;
   if (state.role !== "prospective" && state.role !== "candidate") return;
-  if (state.ballot.unreachable.delete(nodeId)) askForVotes(core);
+  if (state.ballot.unreachable.delete(nodeId)) requestVotes(core);
 }
 
-/** Wins or loses if the ballot is decided; says whether it was. */
-function countBallot(core: RaftCore, nowMs: number): boolean {
+/** Ends the election if its outcome is certain. Returns false while it is undecided. */
+function tallyVotes(core: RaftCore, nowMs: number): boolean {
   const { state } = core;
   if (state.role !== "prospective" && state.role !== "candidate") return true;
   const { granted, endorsed, rejected, unreachable } = state.ballot;
@@ -135,7 +138,7 @@ function countBallot(core: RaftCore, nowMs: number): boolean {
   return true;
 }
 
-/** Back to where it came from, to try again after a pause. */
+/** Returns to the follower or unattached state, and schedules another election after a backoff. */
 function loseElection(core: RaftCore, state: Prospective | Candidate, nowMs: number): void {
   const electionAtMs = nowMs + core.backoffMs();
   if (state.role === "prospective" && state.leaderId !== -1)
@@ -143,19 +146,19 @@ function loseElection(core: RaftCore, state: Prospective | Candidate, nowMs: num
   else becomeUnattached(core, { epoch: state.epoch, electionAtMs }, nowMs);
 }
 
-/** The voter's side. */
+/** Grants or rejects a vote or pre-vote (R2 to R5). */
 export function handleVoteRequest(core: RaftCore, replyTo: unknown, request: VoteRequest, nowMs: number): void {
   const error = checkVoteRequest(core, request);
-  if (error !== "NONE") return answer(core, replyTo, error, false);
-  if (request.candidateEpoch < core.epoch) return answer(core, replyTo, "FENCED_LEADER_EPOCH", false);
-  if (request.candidateEpoch > core.epoch) learn(core, { epoch: request.candidateEpoch, leaderId: -1 }, nowMs);
-  if (request.candidateEpoch > core.epoch) return answer(core, replyTo, "UNKNOWN_LEADER_EPOCH", false);
-  const isCovered = logIsCovered(core, request);
-  if (!isCovered && core.abstainsUntil !== null) core.hasOutrankedCandidate = true;
-  if (!isCovered || !(request.preVote ? grantsPreVote(core, nowMs) : grantsVote(core, request)))
-    return answer(core, replyTo, "NONE", false);
+  if (error !== "NONE") return respond(core, replyTo, error, false);
+  if (request.candidateEpoch < core.epoch) return respond(core, replyTo, "FENCED_LEADER_EPOCH", false);
+  if (request.candidateEpoch > core.epoch) observeEpoch(core, { epoch: request.candidateEpoch, leaderId: -1 }, nowMs);
+  if (request.candidateEpoch > core.epoch) return respond(core, replyTo, "UNKNOWN_LEADER_EPOCH", false);
+  const isUpToDate = isCandidateUpToDate(core, request);
+  if (!isUpToDate && core.abstainsUntil !== null) core.hasOutrankedCandidate = true;
+  if (!isUpToDate || !(request.preVote ? grantsPreVote(core, nowMs) : grantsVote(core, request)))
+    return respond(core, replyTo, "NONE", false);
   const isAbstaining = abstains(core, request.lastOffset);
-  if (request.preVote) standBack(core, nowMs);
+  if (request.preVote) yieldToCandidate(core, nowMs);
   else {
     if (!isAbstaining) core.vote(request.candidateId, request.candidateDirectoryId);
     postponeElection(core, nowMs);
@@ -171,21 +174,21 @@ function checkVoteRequest(core: RaftCore, request: VoteRequest): VoteResponse["e
   if (request.voterDirectoryId !== ZERO_UUID && request.voterDirectoryId !== config.directoryId)
     return "INVALID_VOTER_KEY";
   if (!core.isVoter || !config.voters.includes(request.candidateId)) return "INCONSISTENT_VOTER_SET";
-  const epochIsPast = request.preVote
+  const isLastEpochTooHigh = request.preVote
     ? request.lastEpoch > request.candidateEpoch
     : request.lastEpoch >= request.candidateEpoch;
-  if (request.lastEpoch < 0 || request.lastOffset < 0 || epochIsPast) return "INVALID_REQUEST";
+  if (request.lastEpoch < 0 || request.lastOffset < 0 || isLastEpochTooHigh) return "INVALID_REQUEST";
   return "NONE";
 }
 
-/** (last epoch, log end) of the candidate is not behind ours. */
-function logIsCovered(core: RaftCore, request: VoteRequest): boolean {
+/** Whether the candidate's log is at least as up to date as the local log, by last epoch and then end offset. */
+function isCandidateUpToDate(core: RaftCore, request: VoteRequest): boolean {
   const lastEpoch = core.lastEpoch();
   if (request.lastEpoch !== lastEpoch) return request.lastEpoch > lastEpoch;
   return request.lastOffset >= core.log.logEndOffset;
 }
 
-/** A leader that is alive is not disturbed: only nodes that have lost theirs say yes. */
+/** Only a node without a live leader grants a pre-vote, so a partitioned voter cannot disrupt a healthy quorum. */
 function grantsPreVote(core: RaftCore, nowMs: number): boolean {
   const { state } = core;
   switch (state.role) {
@@ -197,7 +200,7 @@ function grantsPreVote(core: RaftCore, nowMs: number): boolean {
     case "leader":
       return false;
     case "follower":
-      return nowMs >= state.freshUntilMs || core.isRefused(state.leaderId, nowMs);
+      return nowMs >= state.leaderAliveUntilMs || core.isUnreachable(state.leaderId, nowMs);
   }
 }
 
@@ -208,21 +211,21 @@ function grantsVote(core: RaftCore, request: VoteRequest): boolean {
   return state.role === "unattached" || (state.role === "prospective" && state.leaderId === -1);
 }
 
-/** Who has just voted gives the candidate time to win; a prospective stops asking. */
+/** After granting a vote, restarts the election timer and abandons any pre-vote, so the candidate has time to win. */
 function postponeElection(core: RaftCore, nowMs: number): void {
   const electionAtMs = nowMs + core.electionTimeoutMs();
   if (core.state.role === "unattached") core.state.electionAtMs = electionAtMs;
   else if (core.state.role === "prospective") becomeUnattached(core, { epoch: core.epoch, electionAtMs }, nowMs);
 }
 
-/** Who has just encouraged another does not run against it in the same moment: two candidates at once both lose. */
-function standBack(core: RaftCore, nowMs: number): void {
+/** After granting a pre-vote, briefly delays this node's own election to avoid a split vote. */
+function yieldToCandidate(core: RaftCore, nowMs: number): void {
   const { state } = core;
   if (state.role !== "unattached" && state.role !== "follower") return;
   state.electionAtMs = Math.max(state.electionAtMs, nowMs + 4 * core.config.timings.electionStaggerMs);
 }
 
-function answer(core: RaftCore, replyTo: unknown, error: VoteResponse["error"], voteGranted: boolean): void {
+function respond(core: RaftCore, replyTo: unknown, error: VoteResponse["error"], voteGranted: boolean): void {
   core.reply(replyTo, voteResponse(core, error, voteGranted));
 }
 

@@ -24,7 +24,7 @@ export type RaftEvent =
   /** The response to a `send` effect. It is ignored unless the request with this id is still in flight. */
   | { readonly type: "response"; readonly from: NodeId; readonly requestId: number; readonly response: RaftResponse }
   | { readonly type: "requestFailed"; readonly to: NodeId; readonly requestId: number; readonly reason: SendFailure }
-  /** The log moved its durable end, or a saved state reached the disk. */
+  /** The log's durable end offset advanced, or the quorum state was persisted. */
   | { readonly type: "committed" }
   | { readonly type: "disk"; readonly disk: RaftDisk }
   /** Fail-stop (T10): the state machine gives up leadership and produces no further output. The process must exit. */
@@ -41,8 +41,9 @@ export type RaftEvent =
   | { readonly type: "tick" };
 
 /**
- * The disk gate of T5: the effect may be released once `store.committedTicket >= gate`, or immediately for 0. The gate
- * of a turn's own writes is the ticket of that turn's hand-over. Gated effects of a failed store are never released.
+ * The disk gate (T5): the effect may be released once `store.committedTicket >= gate`, or immediately if the gate is 0.
+ * An effect that depends on the current turn's writes is gated on that turn's write batch. If the store fails, gated
+ * effects are never released.
  */
 export type Gate = Ticket;
 
@@ -57,19 +58,22 @@ export type RaftEffect =
       readonly gate: Gate;
     }
   | { readonly type: "reply"; readonly replyTo: unknown; readonly response: RaftResponse; readonly gate: Gate }
-  /** This node's view changed; leaderId -1 = none known. */
+  /** The known leader or epoch changed. `leaderId` is -1 if no leader is known. */
   | { readonly type: "leaderChanged"; readonly epoch: number; readonly leaderId: NodeId }
-  /** Won the election: `propose` works from now on. What is in the log below epochStartOffset may not be committed yet. */
+  /** This node won the election and accepts proposals. Records below `epochStartOffset` may still be uncommitted. */
   | { readonly type: "becameLeader"; readonly epoch: number; readonly epochStartOffset: Offset }
   /**
-   * The high watermark passed epochStartOffset: everything of earlier epochs is committed. A state machine acts as controller
-   * only after this and after it has applied the log up to epochStartOffset (KAFKA-15345).
+   * The high watermark passed `epochStartOffset`, so all records of earlier epochs are committed. The controller may
+   * activate only after this, and after it has applied the log up to that offset (KAFKA-15345).
    */
   | { readonly type: "leaderReady"; readonly epoch: number; readonly epochStartOffset: Offset }
   /** This node no longer leads that epoch. Uncommitted proposals may or may not survive. */
   | { readonly type: "lostLeadership"; readonly epoch: number }
   | { readonly type: "highWatermarkAdvanced"; readonly offset: Offset }
-  /** The log was emptied and begins at endOffset: load `store.latestSnapshot()`. Never on an active leader (KAFKA-12958). */
+  /**
+   * The log was emptied and now starts at `endOffset`, so the driver must load `store.latestSnapshot()`. Never emitted
+   * on a leader (KAFKA-12958).
+   */
   | { readonly type: "snapshotInstalled"; readonly endOffset: Offset; readonly epoch: number }
-  /** Uncommitted records at and above the offset are gone. */
+  /** Uncommitted records at and above `offset` were removed. */
   | { readonly type: "truncated"; readonly offset: Offset };

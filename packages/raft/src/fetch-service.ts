@@ -10,13 +10,17 @@ import type { ParkedFetch } from "./parked-fetches.ts";
 import type { Leader } from "./quorum-state.ts";
 import type { RaftCore } from "./raft-core.ts";
 
-/** What the leader's log says about a position. */
+/** The result of validating a fetch position against the leader's log. */
 export type PositionCheck =
   | { readonly kind: "valid" }
   | { readonly kind: "diverging"; readonly epoch: number; readonly endOffset: Offset }
   | { readonly kind: "snapshot"; readonly id: SnapshotId };
 
-/** Does a replica's log that ends at (fetchOffset, lastFetchedEpoch) begin ours? Else: cut there, or take the snapshot. */
+/**
+ * Checks whether the replica's log, which ends at `fetchOffset` in `lastFetchedEpoch`, is a prefix of the leader's log.
+ * If it is not, returns the epoch and offset to truncate to. Returns the latest snapshot instead if the leader has
+ * deleted the records that the replica or the comparison needs.
+ */
 export function checkPosition(core: RaftCore, request: FetchRequest): PositionCheck {
   const { log, store } = core;
   const { fetchOffset, lastFetchedEpoch } = request;
@@ -29,7 +33,7 @@ export function checkPosition(core: RaftCore, request: FetchRequest): PositionCh
   if (snapshot && fetchOffset === snapshot.endOffset && lastFetchedEpoch === snapshot.epoch) return { kind: "valid" };
   if (fetchOffset === 0 && log.logStartOffset === 0) return { kind: "valid" };
   const first = log.epochs.entries[0];
-  // Below the first epoch we know nothing of what was there: only a snapshot is certain.
+  // The epoch cache does not cover deleted records, so divergence before its first epoch cannot be ruled out.
   if (log.logStartOffset > 0 && asSnapshot && (!first || lastFetchedEpoch < first.epoch)) return asSnapshot;
   const end = log.epochs.endOffsetFor(lastFetchedEpoch, log.logEndOffset);
   if (end.epoch === -1) return { kind: "diverging", epoch: 0, endOffset: log.logStartOffset };
@@ -37,31 +41,31 @@ export function checkPosition(core: RaftCore, request: FetchRequest): PositionCh
   return { kind: "diverging", epoch: end.epoch, endOffset: Offset(end.endOffset) };
 }
 
-/** A fetch of the current epoch arrived at the leader. */
+/** Handles a fetch that has passed the cluster id, leadership and epoch checks. */
 export function serveFetch(
   core: RaftCore,
   state: Leader,
-  arrived: { replyTo: unknown; request: FetchRequest },
+  inbound: { replyTo: unknown; request: FetchRequest },
   nowMs: number,
 ): void {
-  const { replyTo, request } = arrived;
+  const { replyTo, request } = inbound;
   const isReplica = request.replicaId >= 0 && request.replicaId !== core.selfId;
   const check = checkPosition(core, request);
   if (check.kind !== "valid") {
-    if (isReplica) state.progress.heard(request.replicaId, nowMs);
-    const told = check.kind === "diverging" ? { divergingEpoch: check } : { snapshotId: check.id };
-    return core.reply(replyTo, fetchResponse(core, told));
+    if (isReplica) state.progress.recordContact(request.replicaId, nowMs);
+    const correction = check.kind === "diverging" ? { divergingEpoch: check } : { snapshotId: check.id };
+    return core.reply(replyTo, fetchResponse(core, correction));
   }
-  if (isReplica) noteProgress(core, state, request, nowMs);
+  if (isReplica) recordProgress(core, state, request, nowMs);
   const waitMs = Math.min(Math.max(0, request.maxWaitMs), core.config.timings.fetchMaxWaitMs);
   dropEarlierFetch(core, state, request);
   const parked: ParkedFetch = { replyTo, request, deadlineMs: nowMs + waitMs, readId: null };
-  if (state.parked.length >= core.config.limits.parkedFetchesMax) answerFetch(core, state, parked);
+  if (state.parked.length >= core.config.limits.parkedFetchesMax) completeFetch(core, state, parked);
   else state.parked.push(parked);
 }
 
-function noteProgress(core: RaftCore, state: Leader, request: FetchRequest, nowMs: number): void {
-  state.progress.fetched(request.replicaId, {
+function recordProgress(core: RaftCore, state: Leader, request: FetchRequest, nowMs: number): void {
+  state.progress.recordFetch(request.replicaId, {
     fetchOffset: request.fetchOffset,
     leaderEndOffset: core.log.logEndOffset,
     avoidsLeadership: request.avoidsLeadership === true,
@@ -69,7 +73,7 @@ function noteProgress(core: RaftCore, state: Leader, request: FetchRequest, nowM
   });
 }
 
-/** A replica has one fetch: an earlier one that is still parked is of a connection that is gone. */
+/** A replica has one fetch in flight, so an earlier one that is still parked belongs to a closed connection. */
 function dropEarlierFetch(core: RaftCore, state: Leader, request: FetchRequest): void {
   if (request.replicaId < 0) return;
   const at = state.parked.findIndex((parked) => parked.request.replicaId === request.replicaId);
@@ -78,27 +82,27 @@ function dropEarlierFetch(core: RaftCore, state: Leader, request: FetchRequest):
   if (earlier) core.reply(earlier.replyTo, fetchResponse(core, {}));
 }
 
-/** Answers what can be answered: at the end of each turn, and at deadlines. */
-export function answerParked(core: RaftCore, state: Leader, nowMs: number): void {
+/** Completes the parked fetches that have new data or have expired. Runs on every tick and at the end of each turn. */
+export function completeParkedFetches(core: RaftCore, state: Leader, nowMs: number): void {
   const waiting = state.parked.splice(0);
   for (const parked of waiting) {
-    if (parked.readId === null && (isWorthAnswering(core, parked.request) || nowMs >= parked.deadlineMs))
-      answerFetch(core, state, parked);
+    if (parked.readId === null && (hasNewData(core, parked.request) || nowMs >= parked.deadlineMs))
+      completeFetch(core, state, parked);
     else state.parked.push(parked);
   }
 }
 
-function isWorthAnswering(core: RaftCore, request: FetchRequest): boolean {
+function hasNewData(core: RaftCore, request: FetchRequest): boolean {
   if (request.fetchOffset < readableEnd(core, request)) return true;
   return request.highWatermark !== null && core.log.highWatermark > request.highWatermark;
 }
 
-/** Replicas read what is appended (T9); everybody else what is committed. */
+/** Replicas read up to the log end offset (T9). Other readers see only committed records. */
 function readableEnd(core: RaftCore, request: FetchRequest): Offset {
   return request.replicaId >= 0 ? core.log.logEndOffset : core.log.highWatermark;
 }
 
-function answerFetch(core: RaftCore, state: Leader, parked: ParkedFetch): void {
+function completeFetch(core: RaftCore, state: Leader, parked: ParkedFetch): void {
   const { request, replyTo } = parked;
   const upTo = readableEnd(core, request);
   if (request.fetchOffset >= upTo) return core.reply(replyTo, fetchResponse(core, {}));
@@ -114,12 +118,15 @@ function answerFetch(core: RaftCore, state: Leader, parked: ParkedFetch): void {
       return core.log.readCold(readId, spec);
     }
     case "out-of-range":
-      // The log start moved past it while it was parked; asked again, it gets the snapshot.
+      // The log start offset passed the fetch offset while the fetch was parked. The next fetch gets the snapshot id.
       return core.reply(replyTo, fetchResponse(core, {}));
   }
 }
 
-/** A cold read came back. Epoch and leadership are the same as when it was asked, or the fetch would not be parked any more. */
+/**
+ * Completes the fetch that waited for this disk read. The epoch needs no second check, because losing leadership
+ * completes all parked fetches.
+ */
 export function finishColdRead(
   core: RaftCore,
   id: number,
@@ -134,7 +141,7 @@ export function finishColdRead(
   core.reply(parked.replyTo, fetchResponse(core, result));
 }
 
-/** An answer of this node in its present state. */
+/** Builds a response from this node's current epoch, leader and offsets. */
 export function fetchResponse(core: RaftCore, parts: Partial<FetchResponse>): FetchResponse {
   return {
     type: "fetch",
@@ -150,7 +157,7 @@ export function fetchResponse(core: RaftCore, parts: Partial<FetchResponse>): Fe
   };
 }
 
-/** The answer that serves nothing and says why, and who leads. */
-export function refuseFetch(core: RaftCore, replyTo: unknown, error: ErrorName): void {
+/** Responds with an error. The response includes the current leader and epoch, so that the fetcher can redirect. */
+export function rejectFetch(core: RaftCore, replyTo: unknown, error: ErrorName): void {
   core.reply(replyTo, fetchResponse(core, { error, highWatermark: -1, logStartOffset: -1 }));
 }

@@ -9,43 +9,45 @@ import type { Follower, Unattached } from "./quorum-state.ts";
 import type { RaftCore } from "./raft-core.ts";
 import { nextFetcherId, requestEpochs } from "./recovery.ts";
 import { SnapshotDownload } from "./snapshot-download.ts";
-import { becomeUnattached, learn } from "./transitions.ts";
+import { becomeUnattached, observeEpoch } from "./transitions.ts";
 
-/** Deadlines of a follower, and its next fetch if one may go out. */
+/** Handles the fetch timeout, or sends the next fetch if one is due. */
 export function tickFollower(core: RaftCore, state: Follower, nowMs: number): void {
   if (nowMs >= state.electionAtMs) {
     if (core.isVoter) startPreVote(core, nowMs);
     else becomeUnattached(core, { epoch: state.epoch }, nowMs);
     return;
   }
-  fetchOn(core, state, nowMs);
+  maybeFetch(core, state, nowMs);
 }
 
-/** Whether the next fetch may leave: none is under way, no pause, and a voter's writes are on disk. */
+/** A fetch may be sent once none is in flight, any backoff has expired and a voter's earlier writes are durable. */
 export function mayFetch(core: RaftCore, state: Follower, nowMs: number): boolean {
   if (nowMs < state.fetchAtMs || core.inFlight.hasType("fetch") || core.inFlight.hasType("fetchSnapshot")) return false;
   return isWritten(core) || core.bypassesDisk;
 }
 
-/** Observers may fetch ahead: nobody counts them. */
+/** Whether a voter's writes are durable. Always true for an observer, whose offset never counts toward a majority. */
 export function isWritten(core: RaftCore): boolean {
   return !core.isVoter || core.store.committedTicket >= core.writtenTicket;
 }
 
-function fetchOn(core: RaftCore, state: Follower, nowMs: number): void {
+function maybeFetch(core: RaftCore, state: Follower, nowMs: number): void {
   if (!mayFetch(core, state, nowMs)) return;
   requestEpochs(core);
   if (state.download) return sendFetchSnapshot(core, state);
   sendFetch(core, state.leaderId, core.config.timings.fetchMaxWaitMs);
 }
 
-/** Asks a voter in turn who leads. */
+/**
+ * Starts a pre-vote on the election timeout. Until then, fetches from the voters in rotation to discover the leader.
+ */
 export function tickUnattached(core: RaftCore, state: Unattached, nowMs: number): void {
   if (nowMs >= state.electionAtMs) return startPreVote(core, nowMs);
   if (nowMs < state.discoverAtMs || core.inFlight.hasType("fetch")) return;
   const others = core.config.voters.filter((id) => id !== core.selfId);
   state.discoverAtMs = nowMs + 5 * core.config.timings.retryBackoffMs;
-  const reachable = others.filter((id) => !core.isRefused(id, nowMs));
+  const reachable = others.filter((id) => !core.isUnreachable(id, nowMs));
   const from = reachable.length > 0 ? reachable : others;
   const to = from[core.nextDiscovery() % Math.max(1, from.length)];
   if (to !== undefined) sendFetch(core, to, 0);
@@ -56,7 +58,7 @@ function sendFetch(core: RaftCore, to: NodeId, maxWaitMs: number): void {
   const request = {
     type: "fetch" as const,
     clusterId: config.clusterId,
-    // The search for a leader does not wait for the disk, and an offset that is not durable must not count (R17).
+    // Leader discovery does not wait for the disk, but a non-durable offset must not count as acknowledged (R17).
     replicaId: nextFetcherId(core, isWritten(core)),
     replicaDirectoryId: config.directoryId,
     ...(core.disk.avoidsLeadership && { avoidsLeadership: true }),
@@ -83,29 +85,29 @@ function sendFetchSnapshot(core: RaftCore, state: Follower): void {
   });
 }
 
-/** The answer to the one fetch under way. */
 export function handleFetchResponse(core: RaftCore, from: NodeId, response: FetchResponse, nowMs: number): void {
   const before = core.state;
-  learn(core, { epoch: response.leaderEpoch, leaderId: response.leaderId }, nowMs);
+  observeEpoch(core, { epoch: response.leaderEpoch, leaderId: response.leaderId }, nowMs);
   const { state } = core;
   if (state !== before || state.role !== "follower" || from !== state.leaderId) return;
   if (response.error === "NONE" && response.leaderEpoch === state.epoch)
-    return takeAnswer(core, state, response, nowMs);
-  if (response.leaderEpoch === state.epoch && response.leaderId === -1) return leaderGone(core, state, nowMs);
+    return applyFetchResponse(core, state, response, nowMs);
+  if (response.leaderEpoch === state.epoch && response.leaderId === -1) return handleLeaderLoss(core, state, nowMs);
   state.fetchAtMs = nowMs + core.config.timings.retryBackoffMs;
 }
 
-/** A word of the leader of this epoch: it lives. */
-export function refresh(core: RaftCore, state: Follower, nowMs: number): void {
-  state.freshUntilMs = nowMs + core.config.timings.fetchTimeoutMs;
-  state.electionAtMs = state.freshUntilMs + core.staggerMs(state.leaderId);
-  core.electionTries = 0;
+/** Restarts the fetch timeout after a successful response from the current leader. */
+export function resetFetchTimeout(core: RaftCore, state: Follower, nowMs: number): void {
+  state.leaderAliveUntilMs = nowMs + core.config.timings.fetchTimeoutMs;
+  state.electionAtMs = state.leaderAliveUntilMs + core.staggerMs(state.leaderId);
+  core.electionAttempts = 0;
 }
 
-function takeAnswer(core: RaftCore, state: Follower, response: FetchResponse, nowMs: number): void {
-  refresh(core, state, nowMs);
+function applyFetchResponse(core: RaftCore, state: Follower, response: FetchResponse, nowMs: number): void {
+  resetFetchTimeout(core, state, nowMs);
   state.leaderHighWatermark = response.highWatermark;
-  // Until it accepts a new position, the leader may commit records on the strength of a lost acknowledgement.
+  // Until the leader records this voter's new position, it may commit records based on an acknowledgement that predates
+  // the data loss.
   const isFinal =
     core.recovery === null || (core.recovery.isCounted && !response.snapshotId && !response.divergingEpoch);
   if (core.abstainsUntil !== null && isFinal) core.abstainsUntil = Math.min(core.abstainsUntil, response.highWatermark);
@@ -115,14 +117,15 @@ function takeAnswer(core: RaftCore, state: Follower, response: FetchResponse, no
     truncateToEpoch(core, response.divergingEpoch);
   } else {
     appendAll(core, response);
-    takeHighWatermark(core, response.highWatermark);
+    followHighWatermark(core, response.highWatermark);
     reviewAbstention(core);
   }
 }
 
 /**
- * The leader was elected without this node, so that its log has all that was committed before its epoch; what was committed since is below its high
- * watermark. Who has both can vote again (R40). A restart before that has to know.
+ * Lets an abstaining voter vote again once it has every record that it may have acknowledged (R40). The leader was
+ * elected without this voter, so records committed in earlier epochs precede the first record of the leader's epoch,
+ * and records committed since are below its high watermark. The abstention is persisted so that it survives a restart.
  */
 export function reviewAbstention(core: RaftCore): void {
   if (core.abstainsUntil === null) return;
@@ -145,15 +148,18 @@ function appendAll(core: RaftCore, response: FetchResponse): void {
   if (response.batches.length > 0) core.writtenTicket = core.store.nextTicket;
 }
 
-/** A follower knows of commits only what its own log holds. */
-function takeHighWatermark(core: RaftCore, told: number): void {
-  const offset = Math.min(told, core.log.logEndOffset);
+/** Adopts the leader's high watermark, capped at the local log end offset. */
+function followHighWatermark(core: RaftCore, leaderHighWatermark: number): void {
+  const offset = Math.min(leaderHighWatermark, core.log.logEndOffset);
   if (offset <= core.log.highWatermark) return;
   core.log.setHighWatermark(Offset(offset));
   core.emit({ type: "highWatermarkAdvanced", offset: core.log.highWatermark });
 }
 
-/** Cuts to the smaller of both ends of the epoch (KIP-101, KIP-279); never below what is committed (KAFKA-12460). */
+/**
+ * Truncates to the smaller of the leader's and the local end offset of the diverging epoch (KIP-101, KIP-279). Never
+ * truncates below the high watermark (KAFKA-12460).
+ */
 function truncateToEpoch(core: RaftCore, diverging: { readonly epoch: number; readonly endOffset: Offset }): void {
   const { log } = core;
   const own = log.epochs.endOffsetFor(diverging.epoch, log.logEndOffset);
@@ -169,12 +175,15 @@ function truncateToEpoch(core: RaftCore, diverging: { readonly epoch: number; re
   core.emit({ type: "truncated", offset: target });
 }
 
-/** The leader ended or gave up: its freshness is void, the first voter in line asks for pre-votes at once (R21). */
-export function leaderGone(core: RaftCore, state: Follower, nowMs: number): void {
-  state.freshUntilMs = -1;
+/**
+ * Handles a leader that has exited or resigned. This node grants pre-votes from now on, and the first-ranked voter
+ * starts its own immediately (R21).
+ */
+export function handleLeaderLoss(core: RaftCore, state: Follower, nowMs: number): void {
+  state.leaderAliveUntilMs = -1;
   state.fetchAtMs = nowMs + core.config.timings.retryBackoffMs;
   if (!core.isVoter) return becomeUnattached(core, { epoch: state.epoch }, nowMs);
-  const pauseMs = core.electionTries === 0 ? core.staggerMs(state.leaderId) : core.backoffMs();
+  const pauseMs = core.electionAttempts === 0 ? core.staggerMs(state.leaderId) : core.backoffMs();
   state.electionAtMs = Math.min(state.electionAtMs, nowMs + pauseMs);
 }
 
@@ -189,15 +198,17 @@ export function handleBeginQuorumEpoch(
   nowMs: number,
 ): void {
   const { config } = core;
-  const isForeign = request.clusterId !== null && config.clusterId !== null && request.clusterId !== config.clusterId;
+  const isOtherCluster =
+    request.clusterId !== null && config.clusterId !== null && request.clusterId !== config.clusterId;
   const isMisdirected =
     (request.voterId !== -1 && request.voterId !== core.selfId) ||
     (request.voterDirectoryId !== ZERO_UUID && request.voterDirectoryId !== config.directoryId);
-  if (isForeign) return answerQuorum(core, replyTo, "beginQuorumEpoch", "INCONSISTENT_CLUSTER_ID");
-  if (isMisdirected) return answerQuorum(core, replyTo, "beginQuorumEpoch", "INVALID_VOTER_KEY");
-  if (request.leaderEpoch < core.epoch) return answerQuorum(core, replyTo, "beginQuorumEpoch", "FENCED_LEADER_EPOCH");
-  learn(core, { epoch: request.leaderEpoch, leaderId: request.leaderId }, nowMs);
-  answerQuorum(core, replyTo, "beginQuorumEpoch", "NONE");
+  if (isOtherCluster) return respondWithLeader(core, replyTo, "beginQuorumEpoch", "INCONSISTENT_CLUSTER_ID");
+  if (isMisdirected) return respondWithLeader(core, replyTo, "beginQuorumEpoch", "INVALID_VOTER_KEY");
+  if (request.leaderEpoch < core.epoch)
+    return respondWithLeader(core, replyTo, "beginQuorumEpoch", "FENCED_LEADER_EPOCH");
+  observeEpoch(core, { epoch: request.leaderEpoch, leaderId: request.leaderId }, nowMs);
+  respondWithLeader(core, replyTo, "beginQuorumEpoch", "NONE");
 }
 
 export function handleEndQuorumEpoch(
@@ -207,24 +218,26 @@ export function handleEndQuorumEpoch(
   nowMs: number,
 ): void {
   const { config } = core;
-  const isForeign = request.clusterId !== null && config.clusterId !== null && request.clusterId !== config.clusterId;
-  if (isForeign) return answerQuorum(core, replyTo, "endQuorumEpoch", "INCONSISTENT_CLUSTER_ID");
-  if (request.leaderEpoch < core.epoch) return answerQuorum(core, replyTo, "endQuorumEpoch", "FENCED_LEADER_EPOCH");
-  learn(core, { epoch: request.leaderEpoch, leaderId: request.leaderId }, nowMs);
-  answerQuorum(core, replyTo, "endQuorumEpoch", "NONE");
+  const isOtherCluster =
+    request.clusterId !== null && config.clusterId !== null && request.clusterId !== config.clusterId;
+  if (isOtherCluster) return respondWithLeader(core, replyTo, "endQuorumEpoch", "INCONSISTENT_CLUSTER_ID");
+  if (request.leaderEpoch < core.epoch)
+    return respondWithLeader(core, replyTo, "endQuorumEpoch", "FENCED_LEADER_EPOCH");
+  observeEpoch(core, { epoch: request.leaderEpoch, leaderId: request.leaderId }, nowMs);
+  respondWithLeader(core, replyTo, "endQuorumEpoch", "NONE");
   const { state } = core;
   if (state.role !== "follower" || state.leaderId !== request.leaderId) return;
   const rank = request.preferredSuccessors.indexOf(core.selfId);
-  // The leader itself says that it is gone: no pre-vote has to find that out.
+  // The leader has announced its resignation, so its preferred successor skips the pre-vote.
   if (core.isVoter && rank === 0 && core.recovery === null) return startVote(core, nowMs);
-  leaderGone(core, state, nowMs);
+  handleLeaderLoss(core, state, nowMs);
   if (state === core.state && rank > 0) {
     const { electionStaggerMs } = config.timings;
     state.electionAtMs = Math.max(state.electionAtMs, nowMs + (rank + 1) * 2 * electionStaggerMs);
   }
 }
 
-function answerQuorum(
+function respondWithLeader(
   core: RaftCore,
   replyTo: unknown,
   type: "beginQuorumEpoch" | "endQuorumEpoch",

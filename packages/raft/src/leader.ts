@@ -5,17 +5,17 @@
  */
 import { invariant, type NodeId, Offset, ZERO_UUID } from "@vitrine/core";
 import type { Batch } from "@vitrine/log";
-import { answerParked } from "./fetch-service.ts";
+import { completeParkedFetches } from "./fetch-service.ts";
 import type { Candidate, Leader } from "./quorum-state.ts";
 import type { RaftCore } from "./raft-core.ts";
 import { VoterProgress } from "./voter-progress.ts";
-import { isHandOverDue } from "./disk-fault.ts";
+import { shouldTransferLeadership } from "./disk-fault.ts";
 
-/** A majority voted for it: the first record of the epoch goes into the log, and everybody is told. */
+/** Appends the new epoch's LeaderChange record and sends BeginQuorumEpoch to the other voters. */
 export function becomeLeader(core: RaftCore, won: Candidate, nowMs: number): void {
   const { config, log } = core;
   const epochStartOffset = log.logEndOffset;
-  core.electionTries = 0;
+  core.electionAttempts = 0;
   core.endAbstention();
   core.enter({
     role: "leader",
@@ -46,7 +46,7 @@ export function becomeLeader(core: RaftCore, won: Candidate, nowMs: number): voi
   tickLeader(core, nowMs);
 }
 
-/** A batch of ours must continue the log in this epoch. */
+/** Asserts that a proposed batch starts at `baseOffset` and carries the current epoch. */
 export function checkBatch(core: RaftCore, batch: Batch, baseOffset: Offset): void {
   const { facts } = batch;
   invariant(
@@ -56,37 +56,38 @@ export function checkBatch(core: RaftCore, batch: Batch, baseOffset: Offset): vo
   invariant(facts.leaderEpoch === core.epoch, `proposed a batch of epoch ${facts.leaderEpoch} in epoch ${core.epoch}`);
 }
 
-/** Deadlines of the leader: quorum, voters that do not fetch, parked fetches. */
+/** Runs check-quorum, sends BeginQuorumEpoch to voters that are not fetching, and completes parked fetches. */
 export function tickLeader(core: RaftCore, nowMs: number): void {
   const { state } = core;
   if (state.role !== "leader") return;
-  if (nowMs >= quorumLostAtMs(core, state) || isHandOverDue(core, state, nowMs)) return resign(core, nowMs);
+  if (nowMs >= quorumLostAtMs(core, state) || shouldTransferLeadership(core, state, nowMs)) return resign(core, nowMs);
   if (nowMs >= state.beginAtMs) beginQuorumEpoch(core, state, nowMs);
-  answerParked(core, state, nowMs);
+  completeParkedFetches(core, state, nowMs);
 }
 
-/** When the check-quorum fails, unless somebody fetches (1.5 fetch timeouts). */
+/** The check-quorum deadline: 1.5 fetch timeouts after the last contact with a majority. */
 export function quorumLostAtMs(core: RaftCore, state: Leader): number {
-  return state.progress.majorityHeardMs() + 1.5 * core.config.timings.fetchTimeoutMs;
+  return state.progress.majorityContactMs() + 1.5 * core.config.timings.fetchTimeoutMs;
 }
 
 function beginQuorumEpoch(core: RaftCore, state: Leader, nowMs: number): void {
   const intervalMs = core.config.timings.fetchTimeoutMs / 2;
   state.beginAtMs = nowMs + intervalMs;
   for (const [voterId, replica] of state.progress.replicas) {
-    const isHeard = replica.lastFetchMs >= 0 && nowMs - replica.lastFetchMs < intervalMs;
-    if (replica.isVoter && !isHeard && !core.inFlight.has(voterId, "beginQuorumEpoch")) sendBegin(core, voterId);
+    const isFetching = replica.lastFetchMs >= 0 && nowMs - replica.lastFetchMs < intervalMs;
+    if (replica.isVoter && !isFetching && !core.inFlight.has(voterId, "beginQuorumEpoch"))
+      sendBeginQuorumEpoch(core, voterId);
   }
 }
 
-/** Tells one voter at once: it has just connected. */
-export function greetVoter(core: RaftCore, nodeId: NodeId): void {
+/** Sends BeginQuorumEpoch to a voter that has just connected. */
+export function announceLeadership(core: RaftCore, nodeId: NodeId): void {
   const { state } = core;
   if (state.role !== "leader" || !state.progress.replicas.get(nodeId)?.isVoter) return;
-  if (!core.inFlight.has(nodeId, "beginQuorumEpoch")) sendBegin(core, nodeId);
+  if (!core.inFlight.has(nodeId, "beginQuorumEpoch")) sendBeginQuorumEpoch(core, nodeId);
 }
 
-function sendBegin(core: RaftCore, voterId: NodeId): void {
+function sendBeginQuorumEpoch(core: RaftCore, voterId: NodeId): void {
   core.send(voterId, {
     type: "beginQuorumEpoch",
     clusterId: core.config.clusterId,
@@ -97,7 +98,10 @@ function sendBegin(core: RaftCore, voterId: NodeId): void {
   });
 }
 
-/** Moves the high watermark to what a majority has on disk, past the epoch's first record only, and never back (KAFKA-16530). */
+/**
+ * Advances the high watermark to the offset that is durable on a majority, provided that this commits the epoch's first
+ * record. The high watermark never decreases (KAFKA-16530).
+ */
 export function advanceHighWatermark(core: RaftCore): void {
   const { state, log } = core;
   if (state.role !== "leader") return;
@@ -111,7 +115,7 @@ export function advanceHighWatermark(core: RaftCore): void {
   }
 }
 
-/** Gives up leadership and names successors, the most caught up first. What was not committed may or may not survive. */
+/** Steps down and announces the preferred successors, most caught up first. Uncommitted records may be lost. */
 export function resign(core: RaftCore, nowMs: number): void {
   const { state } = core;
   if (state.role !== "leader") return;
@@ -122,16 +126,16 @@ export function resign(core: RaftCore, nowMs: number): void {
     preferredSuccessors,
     electionAtMs: nowMs + core.electionTimeoutMs(),
   });
-  for (const voterId of preferredSuccessors) sendEnd(core, voterId, preferredSuccessors);
+  for (const voterId of preferredSuccessors) sendEndQuorumEpoch(core, voterId, preferredSuccessors);
 }
 
-/** Tells a voter again that had not answered. */
-export function retryEnd(core: RaftCore, voterId: NodeId): void {
+/** Retries a failed EndQuorumEpoch request. */
+export function retryEndQuorumEpoch(core: RaftCore, voterId: NodeId): void {
   const { state } = core;
-  if (state.role === "resigned") sendEnd(core, voterId, state.preferredSuccessors);
+  if (state.role === "resigned") sendEndQuorumEpoch(core, voterId, state.preferredSuccessors);
 }
 
-function sendEnd(core: RaftCore, voterId: NodeId, preferredSuccessors: readonly NodeId[]): void {
+function sendEndQuorumEpoch(core: RaftCore, voterId: NodeId, preferredSuccessors: readonly NodeId[]): void {
   core.send(voterId, {
     type: "endQuorumEpoch",
     clusterId: core.config.clusterId,

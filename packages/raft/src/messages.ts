@@ -12,7 +12,10 @@ export interface SnapshotId {
   readonly epoch: number;
 }
 
-/** KIP-595, KIP-996: one message for pre-vote and vote. A pre-vote carries the sender's current epoch, a vote the epoch it wants. */
+/**
+ * Requests a vote or a pre-vote (KIP-595, KIP-996). A pre-vote carries the sender's current epoch, and a vote request
+ * carries the new epoch.
+ */
 export interface VoteRequest {
   readonly type: "vote";
   readonly clusterId: string | null;
@@ -21,7 +24,7 @@ export interface VoteRequest {
   readonly candidateEpoch: number;
   readonly candidateId: NodeId;
   readonly candidateDirectoryId: Uuid;
-  /** The voter that is asked; -1 if unspecified. */
+  /** The recipient; -1 if unspecified. */
   readonly voterId: NodeId;
   /** ZERO_UUID if unspecified. */
   readonly voterDirectoryId: Uuid;
@@ -117,7 +120,7 @@ export interface FetchResponse {
    * again.
    */
   readonly divergingEpoch: { readonly epoch: number; readonly endOffset: Offset } | null;
-  /** The offset is gone: fetch this snapshot. */
+  /** Set if the leader has deleted the requested records. The follower must download this snapshot. */
   readonly snapshotId: SnapshotId | null;
 }
 
@@ -138,7 +141,7 @@ export interface FetchSnapshotResponse {
   readonly leaderEpoch: number;
   readonly leaderId: NodeId;
   readonly snapshotId: SnapshotId;
-  /** Whole snapshot, in bytes. */
+  /** The total size of the snapshot. */
   readonly sizeBytes: number;
   readonly position: number;
   readonly bytes: Uint8Array;

@@ -37,14 +37,14 @@ export interface Unattached {
   readonly epoch: number;
   /** Infinity for observers. */
   electionAtMs: number;
-  /** When to ask the next voter for the leader. */
+  /** When to query the next voter for the leader. */
   discoverAtMs: number;
 }
 
 export interface Prospective {
   readonly role: "prospective";
   readonly epoch: number;
-  /** The leader this node lost sight of, or -1. */
+  /** The leader that this node followed before the pre-vote, or -1. */
   readonly leaderId: NodeId;
   readonly ballot: Ballot;
 }
@@ -55,16 +55,16 @@ export interface Candidate {
   readonly ballot: Ballot;
 }
 
-/** Who said what in one election. A voter is in at most one of the sets. */
+/** The voters' responses in one election. */
 export interface Ballot {
   readonly granted: Set<NodeId>;
   /** Abstaining voters whose logs are not ahead of the candidate's (R62). */
   readonly endorsed: Set<NodeId>;
   readonly rejected: Set<NodeId>;
-  /** Connection refused: counts as a refusal until it connects. */
+  /** Voters that refused the connection. They count as rejections until they reconnect. */
   readonly unreachable: Set<NodeId>;
   readonly endsAtMs: number;
-  /** When to ask again those who have not answered. */
+  /** When to retry the failed vote requests. */
   retryAtMs: number;
 }
 
@@ -77,7 +77,7 @@ export interface Leader {
   ready: boolean;
   readonly progress: VoterProgress;
   readonly parked: ParkedFetch[];
-  /** When to look for voters that do not fetch, and send them BeginQuorumEpoch. */
+  /** When to send the next BeginQuorumEpoch to voters that are not fetching. */
   beginAtMs: number;
   /** Since when this node has had both a disk fault and a healthy successor (R51). */
   replaceableSinceMs: number | null;
@@ -94,20 +94,23 @@ export interface Follower {
   readonly role: "follower";
   readonly epoch: number;
   readonly leaderId: NodeId;
-  /** A successful fetch keeps it fresh until then; -1: none yet. Pre-votes of others are denied while fresh. */
-  freshUntilMs: number;
+  /**
+   * The leader counts as alive, and pre-votes are denied, until this time. Each successful fetch extends it; -1 before
+   * the first.
+   */
+  leaderAliveUntilMs: number;
   /** When to start a pre-vote (voter) or to look for another leader (observer). */
   electionAtMs: number;
-  /** Not before, after a failure. */
+  /** The earliest time for the next fetch, which implements the retry backoff. */
   fetchAtMs: number;
   download: SnapshotDownload | null;
-  /** From the leader's last response; it may lie beyond this log's end. null: no response yet. */
+  /** The high watermark in the leader's last response, which may exceed the local log end. Null before the first. */
   leaderHighWatermark: number | null;
 }
 
 export type QuorumState = Unattached | Prospective | Candidate | Leader | Resigned | Follower;
 
-/** Leader of the state's epoch as this node would name it to others; -1: none. */
+/** The leader that this node reports to other nodes, or -1. */
 export function leaderIdOf(state: QuorumState, nodeId: NodeId): NodeId {
   switch (state.role) {
     case "leader":

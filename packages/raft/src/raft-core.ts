@@ -15,7 +15,7 @@ const NO_TICKET = 0 as Ticket;
 
 interface Recovery {
   /** The other voters that have not reported their epoch since the loss. */
-  readonly unheard: Set<NodeId>;
+  readonly pendingVoters: Set<NodeId>;
   /** Whether the leader counts the latest fetch. */
   isCounted: boolean;
 }
@@ -26,24 +26,24 @@ export class RaftCore {
   readonly log: PartitionLog;
   readonly isVoter: boolean;
   readonly inFlight = new RequestsInFlight();
-  /** When a connection attempt was last refused, for nodes of whom nothing was heard since. */
-  readonly refusedAtMs = new Map<NodeId, number>();
+  /** When each node last refused a connection. Any contact with the node clears its entry. */
+  readonly connectionRefusedAtMs = new Map<NodeId, number>();
   state: QuorumState;
   votedId: NodeId = -1;
   votedDirectoryId: Uuid = ZERO_UUID;
-  /** Elections tried since a leader was last followed: the exponent of the backoff. */
-  electionTries = 0;
+  /** Election attempts since the last contact with a leader. Used as the backoff exponent. */
+  electionAttempts = 0;
   /**
-   * This voter's disk may have been lost, and with it what others count on: until its log reaches here, it helps nobody to be elected who has records
-   * (R40). Infinity: no leader has told it yet; null: it votes.
+   * Set if this voter may have lost records that it acknowledged. Until its log reaches this offset, it votes for no
+   * candidate with a non-empty log (R40). Infinity until a leader reports its high watermark; null if not abstaining.
    */
   abstainsUntil: number | null;
   /** Set while this voter abstains because of a known loss, not merely because it started empty (R60). */
   recovery: Recovery | null = null;
-  /** It has rejected a candidate with a shorter log while abstaining, so it may hold the best copy (R63). */
+  /** While abstaining, this voter rejected a candidate with a shorter log, so it may hold the best copy (R63). */
   hasOutrankedCandidate = false;
-  /** It does not stand for election before this time (R65). */
-  standsAgainAtMs = -Infinity;
+  /** This voter starts no election before this time (R65). */
+  ineligibleUntilMs = -Infinity;
   /** A voter's next fetch waits for this ticket (KAFKA-13884). */
   writtenTicket: Ticket = NO_TICKET;
   failed = false;
@@ -62,10 +62,10 @@ export class RaftCore {
     this.state = initial;
     const saved = store.quorumState;
     const mayLackRecords = saved !== null && isAbstention(saved, config.nodeId);
-    const abstains = this.isVoter && needsAbstention(config.voters) && (mayLackRecords || this.hasNothing());
+    const abstains = this.isVoter && needsAbstention(config.voters) && (mayLackRecords || this.isEmpty());
     this.abstainsUntil = abstains ? Number.POSITIVE_INFINITY : null;
     // Partition logs are created from metadata, so they prove that an empty metadata log once had records.
-    const isEmptied = this.hasNothing() && (mayLackRecords || store.logs.size > 1 || config.isEstablished === true);
+    const isEmptied = this.isEmpty() && (mayLackRecords || store.logs.size > 1 || config.isEstablished === true);
     if (store.lostMetadata || isEmptied || (mayLackRecords && !abstains)) this.beginRecovery();
     if (saved && !mayLackRecords) {
       this.votedId = saved.votedId;
@@ -78,7 +78,7 @@ export class RaftCore {
   beginRecovery(): void {
     if (!this.isVoter || this.config.voters.length === 1) return;
     this.abstainsUntil = Number.POSITIVE_INFINITY;
-    this.recovery = { unheard: new Set(this.config.voters.filter((id) => id !== this.selfId)), isCounted: false };
+    this.recovery = { pendingVoters: new Set(this.config.voters.filter((id) => id !== this.selfId)), isCounted: false };
   }
 
   endAbstention(): void {
@@ -102,7 +102,7 @@ export class RaftCore {
     return Math.floor(this.config.voters.length / 2) + 1;
   }
 
-  /** Enters a state of the same or a higher epoch. Requests of the state before are forgotten: their answers come too late. */
+  /** Enters a state of the same or a higher epoch. Responses to the previous state's requests are then ignored. */
   enter(state: QuorumState): void {
     invariant(state.epoch >= this.state.epoch, `the epoch would decrease from ${this.state.epoch} to ${state.epoch}`);
     invariant(
@@ -117,11 +117,11 @@ export class RaftCore {
     this.inFlight.clear();
     this.state = state;
     this.save();
-    if (before.role === "leader") this.#giveUp(before.epoch, before.parked);
+    if (before.role === "leader") this.#onLeadershipLost(before.epoch, before.parked);
     this.announce();
   }
 
-  /** Notes a vote in the current epoch. At most one. */
+  /** Persists this node's vote. Asserts that it has not voted for another candidate in this epoch. */
   vote(candidateId: NodeId, directoryId: Uuid): void {
     invariant(
       this.votedId === -1 || (this.votedId === candidateId && this.votedDirectoryId === directoryId),
@@ -132,14 +132,14 @@ export class RaftCore {
     this.save();
   }
 
-  /** Writes epoch, leader and vote if they changed. A leader once known for an epoch stays written. */
+  /** Persists the epoch, leader and vote if they changed. A stored leader id is never cleared within its epoch. */
   save(): void {
     const { epoch } = this.state;
     const known = this.leaderId;
     const before = this.store.quorumState;
     const leaderId = known === -1 && before?.leaderEpoch === epoch ? before.leaderId : known;
-    // A disk that has nothing says so by itself.
-    const hasPartialLog = this.abstainsUntil !== null && !this.hasNothing();
+    // An empty log needs no abstention marker, because it already causes abstention at startup.
+    const hasPartialLog = this.abstainsUntil !== null && !this.isEmpty();
     const isMarked = this.recovery !== null || (hasPartialLog && (this.votedId === -1 || this.votedId === this.selfId));
     const votedId = isMarked ? this.selfId : this.votedId;
     const votedDirectoryId = isMarked ? ZERO_UUID : this.votedDirectoryId;
@@ -150,7 +150,7 @@ export class RaftCore {
     this.#stateTicket = this.store.nextTicket;
   }
 
-  /** What leaves must not be ahead of the disk in epoch or vote (T5). */
+  /** The ticket that outgoing messages wait for, so that no message reveals an unpersisted epoch or vote (T5). */
   gate(): Ticket {
     return this.store.committedTicket >= this.#stateTicket ? NO_TICKET : this.#stateTicket;
   }
@@ -164,7 +164,7 @@ export class RaftCore {
   /** Whether this node follows the log in memory only, because its writes are stuck on a stalled disk (R50). */
   get bypassesDisk(): boolean {
     if (this.disk.fault !== "stalled" || !this.awaitsDisk) return false;
-    // Partitions stop at the limit, which leaves as much again for metadata.
+    // Partition writes stop at the limit, so doubling it reserves the same amount for metadata.
     const { uncommittedBytes, uncommittedBytesMax } = this.store.health;
     return uncommittedBytes < 2 * uncommittedBytesMax;
   }
@@ -200,51 +200,51 @@ export class RaftCore {
     this.emit({ type: "leaderChanged", epoch: this.epoch, leaderId: this.leaderId });
   }
 
-  /** Kafka's election timeout with its jitter. */
+  /** A random timeout between one and two times the configured election timeout. */
   electionTimeoutMs(): number {
     const { electionTimeoutMs } = this.config.timings;
     return electionTimeoutMs + randomBelow(this.config.random, electionTimeoutMs + 1);
   }
 
-  /** Pause after a lost election: doubles, at random, up to the maximum. */
+  /** Exponential backoff with full jitter after a lost election. */
   backoffMs(): number {
-    const ceiling = Math.min(this.config.timings.backoffMaxMs, 50 * 2 ** Math.min(this.electionTries, 10));
+    const ceiling = Math.min(this.config.timings.backoffMaxMs, 50 * 2 ** Math.min(this.electionAttempts, 10));
     return 1 + randomBelow(this.config.random, ceiling);
   }
 
-  /** Head start of other voters when a leader is gone: 0 for the first in line. */
-  staggerMs(goneLeaderId: NodeId): number {
-    const line = this.config.voters.filter((id) => id !== goneLeaderId).sort((a, b) => a - b);
-    const rank = Math.max(0, line.indexOf(this.selfId)) + (this.disk.avoidsLeadership ? line.length : 0);
+  /** This voter's election delay after losing the leader. Voters are ranked by id, with unhealthy disks last. */
+  staggerMs(lostLeaderId: NodeId): number {
+    const ranking = this.config.voters.filter((id) => id !== lostLeaderId).sort((a, b) => a - b);
+    const rank = Math.max(0, ranking.indexOf(this.selfId)) + (this.disk.avoidsLeadership ? ranking.length : 0);
     return rank * this.config.timings.electionStaggerMs;
   }
 
-  /** No record, and no snapshot of any. */
-  hasNothing(): boolean {
+  /** Whether this node has neither records nor a snapshot. */
+  isEmpty(): boolean {
     return this.log.logEndOffset === 0 && this.store.latestSnapshot() === null;
   }
 
-  /** Epoch of the last record, 0 when there is none; after a snapshot was installed, the snapshot's. */
+  /** The epoch of the last record. For an empty log, the epoch of the snapshot that precedes it, or 0. */
   lastEpoch(): number {
     if (this.log.epochs.latestEpoch >= 0) return this.log.epochs.latestEpoch;
     const snapshot = this.store.latestSnapshot();
     return snapshot && snapshot.endOffset === this.log.logEndOffset ? snapshot.epoch : 0;
   }
 
-  /** Nobody listens there, as of the last second: a refusal grows old, because a host may refuse for a moment only. */
-  isRefused(nodeId: NodeId, nowMs: number): boolean {
-    const atMs = this.refusedAtMs.get(nodeId);
+  /** Whether the node refused a connection within the last election timeout. Older failures may have been transient. */
+  isUnreachable(nodeId: NodeId, nowMs: number): boolean {
+    const atMs = this.connectionRefusedAtMs.get(nodeId);
     return atMs !== undefined && nowMs < atMs + this.config.timings.electionTimeoutMs;
   }
 
-  /** Counts up, so that discovery asks voters in turn. */
+  /** A counter for querying the voters round-robin. */
   nextDiscovery(): number {
     this.#discoveries += 1;
     return this.#discoveries - 1;
   }
 
-  /** Parked fetches of a leader that is none any more are answered at once, so that followers look for the next. */
-  #giveUp(epoch: number, parked: readonly { readonly replyTo: unknown }[]): void {
+  /** Fails the parked fetches immediately, so that followers start searching for the new leader. */
+  #onLeadershipLost(epoch: number, parked: readonly { readonly replyTo: unknown }[]): void {
     for (const { replyTo } of parked) {
       this.reply(replyTo, {
         type: "fetch",
@@ -262,12 +262,18 @@ export class RaftCore {
   }
 }
 
-/** With an even number of voters a majority is one more than half: it finds what is committed also where one of them has lost it. */
+/**
+ * With an even number of voters, any two majorities share at least two voters. An election therefore preserves
+ * committed records even if one voter has lost them.
+ */
 function needsAbstention(voters: readonly NodeId[]): boolean {
   return voters.length > 1 && voters.length % 2 === 1;
 }
 
-/** Written as a vote for itself without a directory, which is never cast: versions that do not know it vote for nobody in that epoch. */
+/**
+ * Abstention is stored as a self-vote without a directory id, which no real vote has. Older versions read it as a vote
+ * already cast, and so grant none in that epoch.
+ */
 function isAbstention(saved: QuorumStateRecord, nodeId: NodeId): boolean {
   return saved.votedId === nodeId && saved.votedDirectoryId === ZERO_UUID;
 }

@@ -1,10 +1,10 @@
 /**
- * KRaft as a step machine (KIP-595, KIP-630, KIP-996). It takes events and the current time and returns effects; it
+ * KRaft as a state machine (KIP-595, KIP-630, KIP-996). It takes events and the current time and returns effects; it
  * uses no clock, timer, socket or promise. The log and the quorum state are stored through the log interface, and an
  * effect that depends on the disk carries a gate. See quorum-state.ts for the states.
  *
  * The driver calls `step` for every event and `propose` for records. It calls `drainEffects` once at the end of the
- * turn, before or after the store's hand-over, and sends a tick at `nextDeadlineMs`.
+ * turn, before or after it submits the store's writes, and sends a tick at `nextDeadlineMs`.
  */
 import { type ErrorName, invariant, type NodeId, Offset, unreachable, type Uuid } from "@vitrine/core";
 import type { Batch, LogStore, PartitionLog } from "@vitrine/log";
@@ -12,38 +12,38 @@ import type { RaftConfig } from "./config.ts";
 import {
   handleVoteRequest,
   handleVoteResponse,
-  peerCanVote,
+  voterReconnected,
   startPreVote,
   tickElection,
   voteRequestFailed,
 } from "./election.ts";
 import { deadlineOf } from "./deadline.ts";
 import type { RaftEffect, RaftEvent, SendFailure } from "./events.ts";
-import { answerParked, finishColdRead, refuseFetch, serveFetch } from "./fetch-service.ts";
+import { completeParkedFetches, finishColdRead, rejectFetch, serveFetch } from "./fetch-service.ts";
 import {
   fetchFailed,
   handleBeginQuorumEpoch,
   handleEndQuorumEpoch,
   handleFetchResponse,
-  leaderGone,
+  handleLeaderLoss,
   tickFollower,
   tickUnattached,
 } from "./follower.ts";
 import {
   advanceHighWatermark,
   checkBatch,
-  greetVoter,
+  announceLeadership,
   quorumLostAtMs,
   resign,
-  retryEnd,
+  retryEndQuorumEpoch,
   tickLeader,
 } from "./leader.ts";
 import type { FetchRequest, FetchSnapshotRequest, RaftRequest, RaftResponse } from "./messages.ts";
 import type { QuorumState } from "./quorum-state.ts";
 import { RaftCore } from "./raft-core.ts";
 import { discardFrom } from "./recovery.ts";
-import { handleSnapshotResponse, moveLogStart, refuseSnapshot, serveSnapshot } from "./snapshots.ts";
-import { learn } from "./transitions.ts";
+import { handleSnapshotResponse, moveLogStart, rejectFetchSnapshot, serveSnapshot } from "./snapshots.ts";
+import { observeEpoch } from "./transitions.ts";
 
 export type RaftRole = QuorumState["role"];
 
@@ -62,7 +62,7 @@ export interface RaftView {
   readonly votedId: NodeId;
   readonly votedDirectoryId: Uuid;
   readonly highWatermark: Offset;
-  /** The current leader's, as far as this node knows it; null: unknown. */
+  /** The last known high watermark of the current leader; null if unknown. */
   readonly leaderHighWatermark: number | null;
   /** Offset of the LeaderChange record while leading, else null. */
   readonly epochStartOffset: Offset | null;
@@ -86,7 +86,7 @@ export class Raft {
   readonly #core: RaftCore;
   #nowMs: number;
 
-  /** Starts from what the store holds. `nowMs` is monotonic, as everywhere here. */
+  /** Restores the state from the store. All times in this package are monotonic. */
   constructor(config: RaftConfig, store: LogStore, log: PartitionLog, nowMs: number) {
     invariant(config.voters.length > 0, "a quorum needs at least one voter");
     this.#nowMs = nowMs;
@@ -111,7 +111,7 @@ export class Raft {
     const { state } = this.#core;
     if (state.role === "leader" && !this.#core.failed) {
       advanceHighWatermark(this.#core);
-      answerParked(this.#core, state, this.#nowMs);
+      completeParkedFetches(this.#core, state, this.#nowMs);
     }
     return this.#core.drain();
   }
@@ -138,7 +138,7 @@ export class Raft {
     return { ok: true, firstOffset, lastOffset: Offset(end - 1), epoch: core.epoch };
   }
 
-  /** Hands over leadership for a graceful shutdown. Does nothing if this node is not the leader. */
+  /** Transfers leadership for a graceful shutdown. Does nothing if this node is not the leader. */
   resign(nowMs: number): void {
     this.#nowMs = Math.max(this.#nowMs, nowMs);
     if (!this.#core.failed) resign(this.#core, this.#nowMs);
@@ -147,11 +147,11 @@ export class Raft {
   /** Resigns, and stays out of elections for long enough that each other voter gets a chance (R65). */
   standAside(nowMs: number): void {
     const { voters, timings } = this.#core.config;
-    this.#core.standsAgainAtMs = nowMs + 2 * voters.length * timings.electionTimeoutMs;
+    this.#core.ineligibleUntilMs = nowMs + 2 * voters.length * timings.electionTimeoutMs;
     this.resign(nowMs);
   }
 
-  /** The driver saved a snapshot of everything below endOffset, which is the end of a batch: the log start may move. */
+  /** Advances the log start offset after the driver has saved a snapshot. `endOffset` must be a batch boundary. */
   snapshotTaken(snapshot: { readonly endOffset: Offset; readonly epoch: number }): void {
     invariant(snapshot.endOffset <= this.#core.log.highWatermark, "a snapshot may contain only committed records");
     moveLogStart(this.#core, snapshot.endOffset);
@@ -216,19 +216,20 @@ export class Raft {
   }
 
   /**
-   * Whether a majority is reachable, as far as this node knows. A leader judges by the fetches it receives, and a
-   * follower by its leader.
+   * Whether a majority appears reachable. A leader infers this from the fetches it receives, and a follower from its
+   * leader's responses.
    */
   hasQuorum(nowMs: number): boolean {
     const core = this.#core;
     const { state } = core;
-    if (state.role === "follower") return nowMs < state.freshUntilMs && !core.isRefused(state.leaderId, nowMs);
+    if (state.role === "follower")
+      return nowMs < state.leaderAliveUntilMs && !core.isUnreachable(state.leaderId, nowMs);
     if (state.role !== "leader") return false;
-    const refused = core.config.voters.filter((id) => core.isRefused(id, nowMs)).length;
-    return nowMs < quorumLostAtMs(core, state) && core.config.voters.length - refused >= core.majority;
+    const unreachableCount = core.config.voters.filter((id) => core.isUnreachable(id, nowMs)).length;
+    return nowMs < quorumLostAtMs(core, state) && core.config.voters.length - unreachableCount >= core.majority;
   }
 
-  /** When the next tick is due, monotonic; null = never. May lie in the past. */
+  /** When the next tick is due, possibly in the past. Null if none is needed. */
   nextDeadlineMs(): number | null {
     const core = this.#core;
     if (core.failed) return null;
@@ -236,7 +237,7 @@ export class Raft {
     return Number.isFinite(at) ? at : null;
   }
 
-  /** Whether a `committed` event is outstanding. The commits of other logs can be left out. */
+  /** Whether a `committed` event is outstanding. While this is false, the driver need not report commits. */
   get awaitsDisk(): boolean {
     return this.#core.awaitsDisk;
   }
@@ -278,9 +279,9 @@ export class Raft {
       case "readFailed":
         return finishColdRead(core, event.id, { error: event.error });
       case "peerRefused":
-        return this.#peerRefused(event.nodeId, nowMs);
+        return this.#onConnectionRefused(event.nodeId, nowMs);
       case "peerConnected":
-        return this.#peerConnected(event.nodeId, nowMs);
+        return this.#onConnected(event.nodeId, nowMs);
       case "storeFailed":
         if (core.state.role === "leader") resign(core, nowMs);
         core.failed = true;
@@ -298,7 +299,7 @@ export class Raft {
 
   #handleRequest(replyTo: unknown, request: RaftRequest, nowMs: number): void {
     const core = this.#core;
-    core.refusedAtMs.delete(senderOf(request));
+    core.connectionRefusedAtMs.delete(senderOf(request));
     switch (request.type) {
       case "vote":
         return handleVoteRequest(core, replyTo, request, nowMs);
@@ -308,13 +309,13 @@ export class Raft {
         return handleEndQuorumEpoch(core, replyTo, request, nowMs);
       case "fetch": {
         const error = this.#checkFetch(request, nowMs);
-        if (error !== null) return refuseFetch(core, replyTo, error);
+        if (error !== null) return rejectFetch(core, replyTo, error);
         if (core.state.role === "leader") serveFetch(core, core.state, { replyTo, request }, nowMs);
         return;
       }
       case "fetchSnapshot": {
         const error = this.#checkFetch(request, nowMs);
-        if (error !== null) return refuseSnapshot(core, replyTo, request, error);
+        if (error !== null) return rejectFetchSnapshot(core, replyTo, request, error);
         if (core.state.role === "leader") serveSnapshot(core, core.state, { replyTo, request }, nowMs);
         return;
       }
@@ -323,14 +324,14 @@ export class Raft {
     }
   }
 
-  /** What both fetches have in common: cluster, leadership, epoch. null = go on. */
+  /** Validates the cluster id, epoch and leadership for Fetch and FetchSnapshot. Returns null if they are valid. */
   #checkFetch(request: FetchRequest | FetchSnapshotRequest, nowMs: number): ErrorName | null {
     const core = this.#core;
     const { clusterId } = core.config;
     if (request.clusterId !== null && clusterId !== null && request.clusterId !== clusterId)
       return "INCONSISTENT_CLUSTER_ID";
     if (request.currentLeaderEpoch > core.epoch) {
-      learn(core, { epoch: request.currentLeaderEpoch, leaderId: -1 }, nowMs);
+      observeEpoch(core, { epoch: request.currentLeaderEpoch, leaderId: -1 }, nowMs);
       return "UNKNOWN_LEADER_EPOCH";
     }
     if (core.state.role !== "leader") return "NOT_LEADER_OR_FOLLOWER";
@@ -340,16 +341,16 @@ export class Raft {
 
   #handleResponse(from: NodeId, requestId: number, response: RaftResponse, nowMs: number): void {
     const core = this.#core;
-    core.refusedAtMs.delete(from);
+    core.connectionRefusedAtMs.delete(from);
     const sent = core.inFlight.close(requestId, from, response.type);
     if (!sent) return;
-    if (response.leaderEpoch >= 0) core.recovery?.unheard.delete(from);
+    if (response.leaderEpoch >= 0) core.recovery?.pendingVoters.delete(from);
     switch (response.type) {
       case "vote":
         return handleVoteResponse(core, { from, response, sentInEpoch: sent.epoch }, nowMs);
       case "beginQuorumEpoch":
       case "endQuorumEpoch":
-        return learn(core, { epoch: response.leaderEpoch, leaderId: response.leaderId }, nowMs);
+        return observeEpoch(core, { epoch: response.leaderEpoch, leaderId: response.leaderId }, nowMs);
       case "fetch":
         return handleFetchResponse(core, from, response, nowMs);
       case "fetchSnapshot":
@@ -362,33 +363,33 @@ export class Raft {
   #handleFailure(to: NodeId, requestId: number, reason: SendFailure, nowMs: number): void {
     const core = this.#core;
     const sent = core.inFlight.fail(requestId, to);
-    if (reason === "refused") this.#peerRefused(to, nowMs);
+    if (reason === "refused") this.#onConnectionRefused(to, nowMs);
     if (!sent) return;
     if (sent.type === "vote") voteRequestFailed(core, to, reason === "refused", nowMs);
-    if (sent.type === "endQuorumEpoch" && reason !== "refused") retryEnd(core, to);
+    if (sent.type === "endQuorumEpoch" && reason !== "refused") retryEndQuorumEpoch(core, to);
     const { state } = core;
     if (state.role === "follower" && (sent.type === "fetch" || sent.type === "fetchSnapshot"))
       fetchFailed(core, state, nowMs);
   }
 
-  #peerRefused(nodeId: NodeId, nowMs: number): void {
+  #onConnectionRefused(nodeId: NodeId, nowMs: number): void {
     const core = this.#core;
-    core.refusedAtMs.set(nodeId, nowMs);
+    core.connectionRefusedAtMs.set(nodeId, nowMs);
     const { state } = core;
-    if (state.role === "follower" && state.leaderId === nodeId) leaderGone(core, state, nowMs);
+    if (state.role === "follower" && state.leaderId === nodeId) handleLeaderLoss(core, state, nowMs);
     else voteRequestFailed(core, nodeId, true, nowMs);
   }
 
-  #peerConnected(nodeId: NodeId, nowMs: number): void {
+  #onConnected(nodeId: NodeId, nowMs: number): void {
     const core = this.#core;
-    core.refusedAtMs.delete(nodeId);
-    peerCanVote(core, nodeId);
-    greetVoter(core, nodeId);
+    core.connectionRefusedAtMs.delete(nodeId);
+    voterReconnected(core, nodeId);
+    announceLeadership(core, nodeId);
     const { state } = core;
     if (state.role !== "unattached" || !core.config.voters.includes(nodeId)) return;
     state.discoverAtMs = nowMs;
     if (!core.isVoter) return;
-    // A cluster that is starting does not wait out the pause of an election held before anybody was there.
+    // Speeds up cluster startup by shortening the backoff of an election that failed before the other voters were up.
     if (core.votedId === -1 || core.votedId === core.selfId)
       state.electionAtMs = Math.min(
         state.electionAtMs,
@@ -397,7 +398,7 @@ export class Raft {
   }
 }
 
-/** A restarted node leads nothing, whatever it led (KAFKA-10527); it goes on following the leader it knew. */
+/** A restarted follower resumes following its leader. A restarted leader never resumes leadership (KAFKA-10527). */
 function initialState(config: RaftConfig, store: LogStore, nowMs: number): QuorumState {
   const saved = store.quorumState;
   const epoch = saved?.leaderEpoch ?? 0;
@@ -408,7 +409,7 @@ function initialState(config: RaftConfig, store: LogStore, nowMs: number): Quoru
       role: "follower",
       epoch,
       leaderId: saved.leaderId,
-      freshUntilMs: -1,
+      leaderAliveUntilMs: -1,
       electionAtMs,
       fetchAtMs: nowMs,
       download: null,

@@ -1,4 +1,4 @@
-/** A voter that has lost part of its log or its vote (R60 to R64). */
+/** Recovery of a voter that has lost part of its log or its vote (R60 to R64). */
 import { type NodeId, type Offset, ZERO_UUID } from "@vitrine/core";
 import type { VoteRequest } from "./messages.ts";
 import type { RaftCore } from "./raft-core.ts";
@@ -24,17 +24,17 @@ export function voteRequestOf(core: RaftCore, voterId: NodeId, preVote: boolean)
  */
 export function nextFetcherId({ recovery, selfId, bypassesDisk }: RaftCore, isDurable: boolean): NodeId {
   if (recovery === null) return isDurable ? selfId : -1;
-  recovery.isCounted = isDurable && !bypassesDisk && recovery.unheard.size === 0;
+  recovery.isCounted = isDurable && !bypassesDisk && recovery.pendingVoters.size === 0;
   return recovery.isCounted ? selfId : -1;
 }
 
-/** A pre-vote changes no state, and its response carries the epoch. */
+/** Queries the epochs of the remaining voters with pre-votes, which change no state. */
 export function requestEpochs(core: RaftCore): void {
-  for (const voterId of core.recovery?.unheard ?? [])
+  for (const voterId of core.recovery?.pendingVoters ?? [])
     if (!core.inFlight.has(voterId, "vote")) core.send(voterId, voteRequestOf(core, voterId, true));
 }
 
-/** Drops a follower's log from an unreadable batch on, so that it is fetched again (R64). */
+/** Truncates a follower's log at an unreadable batch, so that the records are fetched again (R64). */
 export function discardFrom(core: RaftCore, offset: Offset): void {
   core.beginRecovery();
   core.inFlight.clear();

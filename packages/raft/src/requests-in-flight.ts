@@ -1,7 +1,6 @@
 import type { NodeId } from "@vitrine/core";
 import type { RaftRequest } from "./messages.ts";
 
-/** A request that waits for its answer. */
 export interface InFlight {
   readonly requestId: number;
   readonly to: NodeId;
@@ -26,7 +25,7 @@ export class RequestsInFlight {
     return requestId;
   }
 
-  /** Takes the request out if this answers it. */
+  /** Removes and returns the request that this response matches, or returns null. */
   close(requestId: number, from: NodeId, type: RaftRequest["type"]): InFlight | null {
     const request = this.#byId.get(requestId);
     if (!request || request.to !== from || request.type !== type) return null;
@@ -34,7 +33,7 @@ export class RequestsInFlight {
     return request;
   }
 
-  /** Takes out a request that failed. */
+  /** Removes and returns a failed request, or returns null if it is no longer tracked. */
   fail(requestId: number, to: NodeId): InFlight | null {
     const request = this.#byId.get(requestId);
     if (!request || request.to !== to) return null;

@@ -13,16 +13,19 @@ export class SnapshotDownload {
     this.id = id;
   }
 
-  /** Where the next chunk begins. */
+  /** The byte position of the next chunk. */
   get position(): number {
     return this.#position;
   }
 
   /**
-   * Takes a chunk. Gives "more", "done", or "restart" when it does not continue what is there (another size or position, nothing new):
-   * then the download must begin anew.
+   * Appends a chunk. Returns "restart" if the chunk is empty or has an unexpected position or total size, or if the
+   * snapshot exceeds `maxBytes`.
    */
-  take(chunk: { readonly sizeBytes: number; readonly position: number; readonly bytes: Uint8Array }, maxBytes: number) {
+  addChunk(
+    chunk: { readonly sizeBytes: number; readonly position: number; readonly bytes: Uint8Array },
+    maxBytes: number,
+  ) {
     this.#sizeBytes ??= chunk.sizeBytes;
     if (chunk.sizeBytes !== this.#sizeBytes || chunk.position !== this.#position) return "restart" as const;
     if (chunk.sizeBytes > maxBytes || this.#position + chunk.bytes.length > chunk.sizeBytes) return "restart" as const;
@@ -32,7 +35,7 @@ export class SnapshotDownload {
     return this.#position === chunk.sizeBytes ? ("done" as const) : ("more" as const);
   }
 
-  /** The whole; only after `take` said "done". */
+  /** The assembled snapshot. Valid only after `addChunk` has returned "done". */
   file(): SnapshotFile {
     invariant(this.#position === this.#sizeBytes, "a snapshot was used before it was complete");
     const bytes = new Uint8Array(this.#position);

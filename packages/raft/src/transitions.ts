@@ -5,7 +5,7 @@
 import { invariant, type NodeId } from "@vitrine/core";
 import type { RaftCore } from "./raft-core.ts";
 
-/** Follows a leader of this or a higher epoch. Without a time for the next election, a fetch timeout is granted first. */
+/** Follows a leader of this or a higher epoch. By default, the next election is due after one fetch timeout. */
 export function becomeFollower(
   core: RaftCore,
   to: { readonly epoch: number; readonly leaderId: NodeId; readonly electionAtMs?: number },
@@ -16,7 +16,7 @@ export function becomeFollower(
     role: "follower",
     epoch: to.epoch,
     leaderId: to.leaderId,
-    freshUntilMs: -1,
+    leaderAliveUntilMs: -1,
     electionAtMs: to.electionAtMs ?? nowMs + core.config.timings.fetchTimeoutMs + core.staggerMs(to.leaderId),
     fetchAtMs: nowMs,
     download: null,
@@ -24,7 +24,7 @@ export function becomeFollower(
   });
 }
 
-/** No leader known. Voters stand for election after a while; everybody asks around meanwhile. */
+/** Enters the state without a known leader. The node starts leader discovery, and a voter schedules an election. */
 export function becomeUnattached(
   core: RaftCore,
   to: { readonly epoch: number; readonly electionAtMs?: number },
@@ -34,45 +34,45 @@ export function becomeUnattached(
   core.enter({ role: "unattached", epoch: to.epoch, electionAtMs, discoverAtMs: nowMs });
 }
 
-/** Takes another node's word about epoch and leader (-1: it knows none). Older epochs are nothing. */
-export function learn(
+/** Applies the epoch and leader (-1 if unknown) that another node reported. Older epochs are ignored. */
+export function observeEpoch(
   core: RaftCore,
-  told: { readonly epoch: number; readonly leaderId: NodeId },
+  reported: { readonly epoch: number; readonly leaderId: NodeId },
   nowMs: number,
 ): void {
-  if (told.epoch < core.epoch) return;
-  if (told.epoch > core.epoch) return learnHigherEpoch(core, told, nowMs);
-  if (told.leaderId === -1 || told.leaderId === core.selfId) return;
+  if (reported.epoch < core.epoch) return;
+  if (reported.epoch > core.epoch) return adoptHigherEpoch(core, reported, nowMs);
+  if (reported.leaderId === -1 || reported.leaderId === core.selfId) return;
   const { state } = core;
   switch (state.role) {
     case "candidate":
-      return becomeFollower(core, told, nowMs);
+      return becomeFollower(core, reported, nowMs);
     case "unattached":
-      // Hearsay about a leader whose port refused us: it was told before its process ended.
-      if (!core.isRefused(told.leaderId, nowMs)) becomeFollower(core, told, nowMs);
+      // If that leader has just refused a connection, the report predates its exit.
+      if (!core.isUnreachable(reported.leaderId, nowMs)) becomeFollower(core, reported, nowMs);
       return;
     case "prospective":
-      invariant(state.leaderId === -1 || state.leaderId === told.leaderId, twoLeaders(told, state.leaderId));
-      if (!core.isRefused(told.leaderId, nowMs)) becomeFollower(core, told, nowMs);
+      invariant(state.leaderId === -1 || state.leaderId === reported.leaderId, twoLeaders(reported, state.leaderId));
+      if (!core.isUnreachable(reported.leaderId, nowMs)) becomeFollower(core, reported, nowMs);
       return;
     case "follower":
-      return invariant(state.leaderId === told.leaderId, twoLeaders(told, state.leaderId));
+      return invariant(state.leaderId === reported.leaderId, twoLeaders(reported, state.leaderId));
     case "leader":
     case "resigned":
-      return invariant(false, twoLeaders(told, core.selfId));
+      return invariant(false, twoLeaders(reported, core.selfId));
   }
 }
 
-function learnHigherEpoch(
+function adoptHigherEpoch(
   core: RaftCore,
-  told: { readonly epoch: number; readonly leaderId: NodeId },
+  reported: { readonly epoch: number; readonly leaderId: NodeId },
   nowMs: number,
 ): void {
-  // A leader id that is ours comes from an epoch whose memory we lost: we are not its leader any more.
-  if (told.leaderId !== -1 && told.leaderId !== core.selfId) becomeFollower(core, told, nowMs);
-  else becomeUnattached(core, told, nowMs);
+  // If the reported leader is this node, it has lost its state for that epoch and must not resume leadership.
+  if (reported.leaderId !== -1 && reported.leaderId !== core.selfId) becomeFollower(core, reported, nowMs);
+  else becomeUnattached(core, reported, nowMs);
 }
 
-function twoLeaders(told: { readonly epoch: number; readonly leaderId: NodeId }, known: NodeId): string {
-  return `two leaders in epoch ${told.epoch}: ${known} is known, but ${told.leaderId} was reported`;
+function twoLeaders(reported: { readonly epoch: number; readonly leaderId: NodeId }, known: NodeId): string {
+  return `two leaders in epoch ${reported.epoch}: ${known} is known, but ${reported.leaderId} was reported`;
 }

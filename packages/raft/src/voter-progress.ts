@@ -6,12 +6,12 @@ import type { NodeId, Offset } from "@vitrine/core";
 
 export interface ReplicaProgress {
   readonly isVoter: boolean;
-  /** -1: has not passed the divergence check in this epoch. For a voter this end is on its disk. */
+  /** -1 until a fetch passes the divergence check in this epoch. A voter's log is durable up to this offset. */
   fetchOffset: number;
   /** -1: never. */
   lastFetchMs: number;
   lastCaughtUpMs: number;
-  /** The leader's log end when it last fetched: reaching it later means it was caught up then. */
+  /** The leader's log end offset at the last fetch. A replica that reaches it was caught up as of that fetch. */
   leaderEndAtLastFetch: number;
   avoidsLeadership: boolean;
 }
@@ -35,8 +35,11 @@ export class VoterProgress {
     return this.#replicas;
   }
 
-  /** A fetch that passed the divergence check (KAFKA-13141). Stale duplicates may lower an end: the high watermark never follows down. */
-  fetched(
+  /**
+   * Records a fetch that passed the divergence check (KAFKA-13141). A stale duplicate may lower the replica's offset,
+   * but never lowers the high watermark.
+   */
+  recordFetch(
     nodeId: NodeId,
     at: { fetchOffset: Offset; leaderEndOffset: Offset; avoidsLeadership: boolean; nowMs: number },
   ): void {
@@ -50,20 +53,23 @@ export class VoterProgress {
     replica.leaderEndAtLastFetch = at.leaderEndOffset;
   }
 
-  /** It lives, but its position does not count: diverging, or downloading a snapshot. */
-  heard(nodeId: NodeId, nowMs: number): void {
+  /** Records liveness without progress, for a replica that has diverged or is downloading a snapshot. */
+  recordContact(nodeId: NodeId, nowMs: number): void {
     this.#replica(nodeId).lastFetchMs = nowMs;
   }
 
-  /** Element floor(n/2) of the voters' durable ends sorted descending: held by a majority. -1: some majority has none yet. */
+  /** The largest offset that is durable on a majority of voters, or -1 until a majority has reported one. */
   majorityEnd(selfDurableEnd: Offset): number {
     const ends = this.#voters.map((id) => (id === this.#selfId ? selfDurableEnd : this.#replicas.get(id)!.fetchOffset));
     ends.sort((a, b) => b - a);
     return ends[Math.floor(this.#voters.length / 2)] ?? -1;
   }
 
-  /** Since when a majority, this node included, has been heard of: the check-quorum's clock. Infinity for a single voter (KAFKA-16144). */
-  majorityHeardMs(): number {
+  /**
+   * The latest time since which a majority, including this node, has been in contact. Infinity for a sole voter, which
+   * never fails check-quorum (KAFKA-16144).
+   */
+  majorityContactMs(): number {
     if (this.#voters.length === 1) return Number.POSITIVE_INFINITY;
     const times = this.#voters.map((id) =>
       id === this.#selfId ? Number.POSITIVE_INFINITY : Math.max(this.#since, this.#replicas.get(id)!.lastFetchMs),

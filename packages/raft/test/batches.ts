@@ -1,7 +1,7 @@
 import { Offset } from "@vitrine/core";
 import type { Batch } from "@vitrine/log";
 
-/** A batch whose payload is one text; only its facts matter here. */
+/** Builds a batch with a string as its payload. Raft reads only the header fields. */
 export function makeBatch(options: {
   baseOffset: number;
   epoch: number;

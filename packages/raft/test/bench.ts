@@ -3,25 +3,25 @@ import { Offset, ZERO_UUID, type ErrorName, type Uuid } from "@vitrine/core";
 import { expect } from "vitest";
 import type { FetchRequest, RaftEffect, RaftRequest, RaftResponse, VoteRequest } from "../src/index.ts";
 import { makeBatch } from "./batches.ts";
-import { TestNode, type Answer, type Envelope, type NodeOptions, type Wire } from "./test-node.ts";
+import { TestNode, type Reply, type Envelope, type NodeOptions, type Wire } from "./test-node.ts";
 
-/** Collects what leaves the node. */
+/** Records the node's outgoing messages and effects. */
 class Recorder implements Wire {
   sent: Envelope[] = [];
-  answers: Answer[] = [];
+  replies: Reply[] = [];
   effects: RaftEffect[] = [];
   send(envelope: Envelope): void {
     this.sent.push(envelope);
   }
-  answer(answer: Answer): void {
-    this.answers.push(answer);
+  reply(response: Reply): void {
+    this.replies.push(response);
   }
-  noted(_node: TestNode, effect: RaftEffect): void {
+  onEffect(_node: TestNode, effect: RaftEffect): void {
     this.effects.push(effect);
   }
 }
 
-export class Bench {
+export class ScriptedNode {
   readonly wire = new Recorder();
   readonly node: TestNode;
   nowMs = 0;
@@ -44,16 +44,16 @@ export class Bench {
     while (this.node.commit(this.nowMs));
   }
 
-  /** Asks; gives the answer once the disk has what it depends on. */
-  ask(request: RaftRequest, from = 2): RaftResponse | undefined {
-    const envelope: Envelope = { from, to: 1, requestId: 0, life: 1, timeoutMs: 1000, request };
-    const before = this.wire.answers.length;
+  /** Sends a request, commits the resulting writes and returns the response. */
+  request(request: RaftRequest, from = 2): RaftResponse | undefined {
+    const envelope: Envelope = { from, to: 1, requestId: 0, incarnation: 1, timeoutMs: 1000, request };
+    const before = this.wire.replies.length;
     this.node.step({ type: "request", replyTo: envelope, request }, this.nowMs);
     this.commit();
-    return this.wire.answers.slice(before).find((answer) => answer.envelope === envelope)?.response;
+    return this.wire.replies.slice(before).find((response) => response.envelope === envelope)?.response;
   }
 
-  /** Answers the newest request of the type to a node. */
+  /** Responds to the latest request of this type that was sent to node `to`. */
   respond(to: number, response: RaftResponse): void {
     const sent = this.wire.sent.findLast((envelope) => envelope.to === to && envelope.request.type === response.type)!;
     this.node.step({ type: "response", from: to, requestId: sent.requestId, response }, this.nowMs);
@@ -63,7 +63,7 @@ export class Bench {
     return this.wire.sent.findLast((envelope) => envelope.request.type === type);
   }
 
-  /** Wins an election with 2's help. */
+  /** Wins an election with node 2's vote. */
   lead(): this {
     this.tick();
     this.respond(2, vote({ granted: true, epoch: this.view.epoch }));
@@ -74,9 +74,9 @@ export class Bench {
     return this;
   }
 
-  /** Follows 2 in an epoch, with a fresh answer. */
+  /** Becomes a follower of node 2 and completes one fetch. */
   follow(epoch = 1): this {
-    this.ask(begin({ leaderId: 2, epoch }));
+    this.request(begin({ leaderId: 2, epoch }));
     this.respond(2, fetched({ epoch, leaderId: 2 }));
     expect(this.view).toMatchObject({ role: "follower", leaderId: 2, epoch });
     return this;

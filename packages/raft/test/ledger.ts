@@ -15,7 +15,7 @@ interface Entry {
 export class Ledger {
   readonly #voters: readonly NodeId[];
   readonly #leaders = new Map<number, NodeId>();
-  /** Committed batches in order: what was once here never changes (R35). */
+  /** Committed batches in order. An entry never changes (R35). */
   readonly #entries: Entry[] = [];
   readonly #atBase = new Map<number, number>();
   /** How far each node's log was compared with the ledger. */
@@ -24,7 +24,7 @@ export class Ledger {
   readonly #leading = new Map<NodeId, { epoch: number; highWatermark: number }>();
   readonly #disks = new Map<NodeId, TestNode>();
   #accepted: { text: string; offset: number; epoch: number }[] = [];
-  /** It had on it what was committed, and does not have all of it yet. */
+  /** The voter that lost its disk and has not yet recovered all committed records. */
   #lostDisk: NodeId | null = null;
   committedAtHeal = 0;
   snapshots = 0;
@@ -42,7 +42,7 @@ export class Ledger {
     this.#accepted.push({ text, ...at });
   }
 
-  noted(node: TestNode, effect: RaftEffect): void {
+  onEffect(node: TestNode, effect: RaftEffect): void {
     if (effect.type === "snapshotInstalled") {
       invariant(node.raft!.view().role !== "leader", `R37 leader ${node.id} loaded a snapshot`);
       const bytes = node.store!.latestSnapshot()!.bytes;
@@ -61,7 +61,8 @@ export class Ledger {
   crashed(node: TestNode): void {
     this.#leading.delete(node.id);
     this.#checkedTo.delete(node.id);
-    // The only voter leads before its epoch is on disk (nobody else hears of it before): a crash may take epoch and records back.
+    // A sole voter leads before its epoch is durable, so a crash may undo the epoch and its records. No other node has
+    // seen them by then.
     if (this.#voters.length === 1)
       this.#accepted = this.#accepted.filter(({ offset }) => offset < node.disk.durableEnd());
   }
@@ -72,7 +73,7 @@ export class Ledger {
     this.#lostDisk = node.id;
   }
 
-  /** Whether every voter runs in one epoch and has its first record, and all that is committed, on its disk. */
+  /** Whether all voters are running in the same epoch, with its first record and all committed records on disk. */
   isOnAllDisks(): boolean {
     const epoch = Math.max(...this.#leaders.keys());
     return this.#voters.every((id) => {
@@ -133,11 +134,14 @@ export class Ledger {
       .join(",")}`;
   }
 
-  #oneLeader(epoch: number, leaderId: NodeId, saidBy: NodeId): void {
+  #oneLeader(epoch: number, leaderId: NodeId, reportedBy: NodeId): void {
     const known = this.#leaders.get(epoch);
     if (known === undefined) this.#leaders.set(epoch, leaderId);
     else
-      invariant(known === leaderId, `R31 node ${saidBy} names ${leaderId} leader of epoch ${epoch}, others ${known}`);
+      invariant(
+        known === leaderId,
+        `R31 node ${reportedBy} names ${leaderId} leader of epoch ${epoch}, others ${known}`,
+      );
   }
 
   #leaderHighWatermark(node: TestNode, role: string, epoch: number): void {
@@ -152,7 +156,7 @@ export class Ledger {
     this.#leading.set(node.id, { epoch, highWatermark });
   }
 
-  /** Compares what this node newly calls committed with what was committed before. */
+  /** Compares this node's newly committed records with the ledger. */
   #committed(node: TestNode): void {
     const log = node.log!;
     const from = this.#checkedTo.get(node.id) ?? log.logStartOffset;
@@ -192,7 +196,7 @@ export class Ledger {
         invariant(accepted.text === text, "R38 another text at an accepted offset");
   }
 
-  /** R34: at least a majority of voters has it on disk, running or not. */
+  /** R34: committed records are on the disks of a majority of voters, running or not. */
   #onMajority(end: number): void {
     const ends = this.#voters.map((id) => this.#disks.get(id)?.disk.durableEnd() ?? 0);
     const holding = this.#voters.filter((id, at) => id === this.#lostDisk || ends[at]! >= end).length;

@@ -9,15 +9,15 @@ import type { RaftEffect, RaftEvent, RaftRequest } from "../src/index.ts";
 type FetchRequest = Extract<RaftRequest, { readonly type: "fetch" }>;
 
 export type RaftBug =
-  /** Any fetch response of the leader is taken, late and duplicated ones too (R18). */
+  /** Late and duplicate fetch responses are accepted (R18). */
   | "no-request-correlation"
   /** Epoch and vote are kept in memory only (R2). */
   | "vote-not-persisted"
-  /** The leader counts its memory, not its disk (R10, KAFKA-10533). */
+  /** The leader counts its log end offset instead of its durable end offset (R10, KAFKA-10533). */
   | "leader-counts-before-commit"
-  /** A voter fetches on before its commit event (R17, KAFKA-13884). */
+  /** A voter sends its next fetch before its writes are durable (R17, KAFKA-13884). */
   | "voter-fetches-before-commit"
-  /** Log comparison in votes looks at the length only (R3). */
+  /** Votes compare only log lengths, not epochs (R3). */
   | "vote-compares-length-only"
   /** Fetch offsets count before the divergence check (R11, KAFKA-13141). */
   | "progress-before-divergence-check"
@@ -27,19 +27,19 @@ export type RaftBug =
   | "no-own-epoch-rule"
   /** Commits at the epoch start instead of past it (R10, KAFKA-12619). */
   | "own-epoch-rule-off-by-one"
-  /** Takes the high watermark of an answer that says "diverged" (R19, KAFKA-14704). */
-  | "high-watermark-from-diverging-answer"
+  /** Adopts the high watermark of a diverging response (R19, KAFKA-14704). */
+  | "high-watermark-from-diverging-response"
   /** The leader does not compare epochs at all (R19). */
   | "no-divergence-check";
 
-/** Stands for a sender that does not exist: what is answered to it goes nowhere. */
-export const NOBODY = Symbol("nobody");
+/** The sender of injected requests. Responses to it are discarded. */
+export const INJECTED_SENDER = Symbol("nobody");
 
 /** The bugs injected into one incarnation of a node. */
 export class PlantedBugs {
   readonly #bugs: ReadonlySet<RaftBug>;
   readonly #voters: readonly NodeId[];
-  /** The true ones; `store` and `log` are what the machine is given. */
+  /** The real store and log. The state machine gets the wrappers `store` and `log`. */
   readonly #store: LogStore;
   readonly #log: PartitionLog;
   readonly store: LogStore;
@@ -47,7 +47,7 @@ export class PlantedBugs {
   /** The newest request of each type to each node. */
   readonly #newest = new Map<string, number>();
   #stateTicket = 0;
-  /** While it leads: where its epoch begins, and how far each voter says to be. */
+  /** While this node leads: the epoch's start offset and each voter's reported end offset. */
   #leading: { readonly epochStart: number; readonly ends: Map<NodeId, number> } | null = null;
 
   constructor(bugs: ReadonlySet<RaftBug>, voters: readonly NodeId[], store: LogStore, log: PartitionLog) {
@@ -61,18 +61,18 @@ export class PlantedBugs {
       : log;
   }
 
-  /** What leaves the machine. Gives the gate that holds it. */
-  leaving(effect: RaftEffect): number {
+  /** Observes an outgoing effect and returns its gate. */
+  onEffect(effect: RaftEffect): number {
     if (effect.type === "becameLeader") this.#leading = { epochStart: effect.epochStartOffset, ends: new Map() };
     if (effect.type === "lostLeadership") this.#leading = null;
     if (effect.type === "send") this.#newest.set(`${effect.to} ${effect.request.type}`, effect.requestId);
     if (effect.type !== "send" && effect.type !== "reply") return 0;
-    // For this one mistake the machine is told that all is written; what it votes is held back nevertheless.
+    // This bug reports all writes as durable to the state machine, so votes must be gated here instead.
     return this.#bugs.has("voter-fetches-before-commit") ? this.#stateTicket : effect.gate;
   }
 
-  /** What the machine gets for an event that arrives. */
-  arriving(event: RaftEvent): readonly RaftEvent[] {
+  /** Maps an incoming event to the events that the state machine receives. */
+  mapEvent(event: RaftEvent): readonly RaftEvent[] {
     if (this.#bugs.size === 0) return [event];
     if (event.type === "response") return [this.#response(event)];
     if (event.type !== "request") return [event];
@@ -83,7 +83,7 @@ export class PlantedBugs {
     this.#countWithoutOwnEpoch(request);
     if (this.#bugs.has("no-divergence-check")) return [{ ...event, request: this.#neverDiverging(request) }];
     if (this.#bugs.has("progress-before-divergence-check"))
-      return [{ ...event, replyTo: NOBODY, request: this.#neverDiverging(request) }, event];
+      return [{ ...event, replyTo: INJECTED_SENDER, request: this.#neverDiverging(request) }, event];
     return [event];
   }
 
@@ -97,21 +97,21 @@ export class PlantedBugs {
     if (
       response.type === "fetch" &&
       response.divergingEpoch &&
-      this.#bugs.has("high-watermark-from-diverging-answer") &&
+      this.#bugs.has("high-watermark-from-diverging-response") &&
       newest === event.requestId
     )
       this.#raiseHighWatermark(response.highWatermark);
     return event;
   }
 
-  /** The same fetch by somebody whose log agrees with ours. */
+  /** Rewrites a fetch so that it passes the divergence check. */
   #neverDiverging(request: FetchRequest): FetchRequest {
     const fetchOffset = Offset(Math.min(request.fetchOffset, this.#log.logEndOffset));
     if (fetchOffset <= this.#log.logStartOffset) return request;
     return { ...request, fetchOffset, lastFetchedEpoch: this.#log.epochs.epochAt(fetchOffset - 1) };
   }
 
-  /** The high watermark as it would be if what a majority has were enough. */
+  /** Advances the high watermark to the majority's offset, ignoring the current-epoch rule. */
   #countWithoutOwnEpoch(request: FetchRequest): void {
     const offByOne = this.#bugs.has("own-epoch-rule-off-by-one");
     if (!this.#leading || !(offByOne || this.#bugs.has("no-own-epoch-rule"))) return;
@@ -125,8 +125,8 @@ export class PlantedBugs {
     if (!offByOne || end >= epochStart) this.#raiseHighWatermark(end);
   }
 
-  #raiseHighWatermark(told: number): void {
-    const offset = Math.min(told, this.#log.logEndOffset);
+  #raiseHighWatermark(reported: number): void {
+    const offset = Math.min(reported, this.#log.logEndOffset);
     if (offset > this.#log.highWatermark) this.#log.setHighWatermark(Offset(offset));
   }
 
@@ -151,14 +151,14 @@ export class PlantedBugs {
   }
 }
 
-/** An object that answers for another, but for what `instead` has. */
+/** A proxy for `target` whose properties can be overridden. */
 function overlay<T extends object>(
   target: T,
-  instead: (key: string | symbol) => { readonly value: unknown } | null,
+  override: (key: string | symbol) => { readonly value: unknown } | null,
 ): T {
   return new Proxy(target, {
     get(_target, key) {
-      const own = instead(key);
+      const own = override(key);
       if (own) return own.value;
       const value: unknown = Reflect.get(target, key, target);
       return typeof value === "function" ? value.bind(target) : value;

@@ -9,7 +9,7 @@
  *   again 1>2                   delivers a copy of the first queued message
  *   drop 1>2|all                drops the queued messages
  *   hold 1>2, release 1>2       excludes the link from `settle`, or includes it again
- *   commit 1|all, commit-one 1  commits hand-overs to disk
+ *   commit 1|all, commit-one 1  commits write batches to disk
  *   settle                      delivers and commits until nothing changes, without advancing time
  *   spread                      the same without committing
  *   refused 2 1, connected 2 1  node 1 refuses or accepts node 2's connection
@@ -20,7 +20,7 @@ import { invariant, seededRandom, type NodeId } from "@vitrine/core";
 import type { RaftEffect, RaftRequest, RaftResponse } from "../src/index.ts";
 import { textOf } from "./batches.ts";
 import type { RaftBug } from "./planted-bugs.ts";
-import { type Answer, type Envelope, TestNode, type Wire } from "./test-node.ts";
+import { type Reply, type Envelope, TestNode, type Wire } from "./test-node.ts";
 
 type Message = { readonly envelope: Envelope; readonly response: RaftResponse | null };
 
@@ -31,7 +31,7 @@ export class Scenario implements Wire {
   #out: string[] = [];
   #nowMs = 0;
 
-  /** Runs one command; gives the lines it printed. */
+  /** Runs one command and returns its output lines. */
   run(command: string): string[] {
     this.#out = [];
     const [word = "", ...args] = command.split(" ").filter((part) => part !== "");
@@ -49,12 +49,12 @@ export class Scenario implements Wire {
     this.#print(`  ${envelope.from}>${envelope.to} ${showRequest(envelope.request)}`);
   }
 
-  answer({ envelope, response }: Answer): void {
+  reply({ envelope, response }: Reply): void {
     this.#link(envelope.to, envelope.from).push({ envelope, response });
     this.#print(`  ${envelope.to}>${envelope.from} ${showResponse(response)}`);
   }
 
-  noted(node: TestNode, effect: RaftEffect): void {
+  onEffect(node: TestNode, effect: RaftEffect): void {
     switch (effect.type) {
       case "leaderChanged":
         return this.#print(`${node.id} sees leader ${effect.leaderId} of epoch ${effect.epoch}`);
@@ -154,11 +154,11 @@ export class Scenario implements Wire {
     const options = new Map(args.map((arg) => arg.split("=") as [string, string]));
     const ids = (key: string) => (options.get(key) ?? "").split(",").filter(Boolean).map(Number);
     const voters = ids("voters");
-    const kept = Number(options.get("kept") ?? 0);
+    const retained = Number(options.get("kept") ?? 0);
     const bugs = new Set((options.get("bugs") ?? "").split(",").filter(Boolean) as RaftBug[]);
     for (const id of [...voters, ...ids("observers")]) {
       const limits = {
-        recordsKeptBelowSnapshot: kept,
+        recordsKeptBelowSnapshot: retained,
         snapshotChunkBytes: Number(options.get("chunk") ?? 1000),
         fetchMaxBytes: Number(options.get("fetch") ?? 1000),
       };
@@ -183,7 +183,7 @@ export class Scenario implements Wire {
     const { envelope, response } = message;
     if (response) {
       const node = this.#node(String(envelope.from));
-      if (node.life === envelope.life)
+      if (node.incarnation === envelope.incarnation)
         node.step({ type: "response", from: envelope.to, requestId: envelope.requestId, response }, this.#nowMs);
       return;
     }
@@ -260,21 +260,21 @@ function showRequest(request: RaftRequest): string {
 }
 
 function showResponse(response: RaftResponse): string {
-  const said = `${response.error === "NONE" ? "" : `${response.error} `}epoch=${response.leaderEpoch} leader=${response.leaderId}`;
+  const summary = `${response.error === "NONE" ? "" : `${response.error} `}epoch=${response.leaderEpoch} leader=${response.leaderId}`;
   switch (response.type) {
     case "vote":
-      return `${response.voteGranted ? "yes" : "no"} ${said}`;
+      return `${response.voteGranted ? "yes" : "no"} ${summary}`;
     case "beginQuorumEpoch":
     case "endQuorumEpoch":
-      return `noted ${said}`;
+      return `noted ${summary}`;
     case "fetch": {
       const { divergingEpoch, snapshotId, batches } = response;
-      if (divergingEpoch) return `diverging ${said} end=${divergingEpoch.endOffset}@${divergingEpoch.epoch}`;
-      if (snapshotId) return `take snapshot ${snapshotId.endOffset}@${snapshotId.epoch} ${said}`;
+      if (divergingEpoch) return `diverging ${summary} end=${divergingEpoch.endOffset}@${divergingEpoch.epoch}`;
+      if (snapshotId) return `take snapshot ${snapshotId.endOffset}@${snapshotId.epoch} ${summary}`;
       const texts = batches.map((batch) => textOf(batch)).join(",");
-      return `fetched ${said} hw=${response.highWatermark}${texts ? ` [${texts}]` : ""}`;
+      return `fetched ${summary} hw=${response.highWatermark}${texts ? ` [${texts}]` : ""}`;
     }
     case "fetchSnapshot":
-      return `chunk ${said} ${response.position}+${response.bytes.length}/${response.sizeBytes}`;
+      return `chunk ${summary} ${response.position}+${response.bytes.length}/${response.sizeBytes}`;
   }
 }

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { Scenario } from "./scenario.ts";
 
-/** Golden output: `UPDATE_SCENARIOS=1` rewrites the files; the difference is then read by a person. */
+/** Golden files. `UPDATE_SCENARIOS=1` rewrites them; review the diff afterwards. */
 const folder = join(import.meta.dirname, "../testdata");
 
 for (const file of readdirSync(folder).filter((name) => name.endsWith(".txt"))) {
@@ -16,17 +16,17 @@ for (const file of readdirSync(folder).filter((name) => name.endsWith(".txt"))) 
   });
 }
 
-/** Two mistakes that random runs hardly ever show: the scenario written for them must. */
+/** Random runs rarely expose these two bugs, so each has a dedicated scenario. */
 test.each([
   ["figure-8.txt", "no-own-epoch-rule"],
   ["kafka-12619.txt", "own-epoch-rule-off-by-one"],
-])("scenario %s shows the planted bug %s", (file, bug) => {
+])("scenario %s detects the planted bug %s", (file, bug) => {
   const text = readFileSync(join(folder, file), "utf8");
   const played = play(text.replace(/^cluster /m, `cluster bugs=${bug} `)).replace(`bugs=${bug} `, "");
   expect(played).not.toBe(text);
 });
 
-/** Runs every block: `# comment` lines stay, command lines up to `----` run, the output behind it is replaced. */
+/** Runs each block's commands and replaces the output after `----`. Comment lines are preserved. */
 function play(text: string): string {
   const scenario = new Scenario();
   const blocks = text.trimEnd().split(/\n\n+/);

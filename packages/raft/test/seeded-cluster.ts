@@ -7,14 +7,14 @@ import { invariant, randomBelow, seededRandom, type NodeId, type Random } from "
 import type { RaftLimits } from "../src/index.ts";
 import { Ledger } from "./ledger.ts";
 import type { RaftBug } from "./planted-bugs.ts";
-import { type Answer, type Envelope, TestNode, type Wire } from "./test-node.ts";
+import { type Reply, type Envelope, TestNode, type Wire } from "./test-node.ts";
 
 export interface RunOptions {
   readonly seed: number;
   readonly bugs?: ReadonlySet<RaftBug>;
   readonly faultMs?: number;
   readonly healMs?: number;
-  /** "leader" aims crashes at the leader, mostly right after it was elected; "disks" takes a voter's disk away now and then. */
+  /** "leader" crashes the leader, usually just after its election. "disks" occasionally wipes a voter's disk. */
   readonly profile?: "uniform" | "leader" | "disks" | "calm";
   readonly trace?: (line: string) => void;
 }
@@ -24,7 +24,7 @@ export interface RunReport {
   readonly commits: number;
   readonly elections: number;
   readonly snapshots: number;
-  /** FNV-1a over all (time, what): the same seed gives the same. */
+  /** An FNV-1a hash of all events and their times, for checking determinism. */
   readonly hash: number;
 }
 
@@ -50,7 +50,7 @@ class SeededCluster implements Wire {
   readonly #committing = new Set<NodeId>();
   readonly #voters: NodeId[];
   readonly #lossPercent: number;
-  readonly #twicePercent: number;
+  readonly #duplicatePercent: number;
   readonly #slowDisk: NodeId;
   #nowMs = 0;
   #seq = 0;
@@ -68,7 +68,7 @@ class SeededCluster implements Wire {
     this.#voters = Array.from({ length: voterCount }, (_, i) => i + 1);
     const observers = this.#below(2) === 0 ? [] : [101];
     this.#lossPercent = calm ? 0 : [0, 2, 10][this.#below(3)]!;
-    this.#twicePercent = calm ? 0 : [0, 5][this.#below(2)]!;
+    this.#duplicatePercent = calm ? 0 : [0, 5][this.#below(2)]!;
     this.#slowDisk = this.#below(2) === 0 ? this.#voters[this.#below(voterCount)]! : -1;
     this.#ledger = new Ledger(this.#voters);
     const limits: Partial<RaftLimits> = {
@@ -110,24 +110,24 @@ class SeededCluster implements Wire {
     this.#at(this.#nowMs + envelope.timeoutMs, () => this.#fail(envelope, "timeout"));
   }
 
-  answer({ envelope, response }: Answer): void {
+  reply({ envelope, response }: Reply): void {
     this.#deliver(envelope.to, envelope.from, () => {
       const node = this.#nodes.get(envelope.from)!;
-      if (!node.isUp || node.life !== envelope.life) return;
-      this.#act(node, `${envelope.to}>${envelope.from} answer ${response.type} ${response.error}`, () =>
+      if (!node.isUp || node.incarnation !== envelope.incarnation) return;
+      this.#runOnNode(node, `${envelope.to}>${envelope.from} answer ${response.type} ${response.error}`, () =>
         node.step({ type: "response", from: envelope.to, requestId: envelope.requestId, response }, this.#nowMs),
       );
     });
   }
 
-  noted(node: TestNode, effect: Parameters<Wire["noted"]>[1]): void {
+  onEffect(node: TestNode, effect: Parameters<Wire["onEffect"]>[1]): void {
     if (effect.type === "becameLeader") {
       this.#elections += 1;
       if (this.#options.profile === "leader" && !this.#healed && this.#below(3) === 0)
         this.#at(this.#nowMs + this.#below(60), () => this.#crash(node));
     }
-    this.#note(`${node.id} ${JSON.stringify(effect)}`);
-    this.#ledger.noted(node, effect);
+    this.#trace(`${node.id} ${JSON.stringify(effect)}`);
+    this.#ledger.onEffect(node, effect);
   }
 
   #arrive(envelope: Envelope): void {
@@ -137,23 +137,25 @@ class SeededCluster implements Wire {
       this.#at(this.#nowMs + 1, () => this.#fail(envelope, "refused"));
       return;
     }
-    this.#act(node, `${from}>${to} ${request.type}`, () =>
+    this.#runOnNode(node, `${from}>${to} ${request.type}`, () =>
       node.step({ type: "request", replyTo: envelope, request }, this.#nowMs),
     );
   }
 
   #fail(envelope: Envelope, reason: "refused" | "timeout"): void {
     const node = this.#nodes.get(envelope.from)!;
-    this.#act(node, `${envelope.from} ${reason} by ${envelope.to}`, () => node.failed(envelope, reason, this.#nowMs));
+    this.#runOnNode(node, `${envelope.from} ${reason} by ${envelope.to}`, () =>
+      node.failed(envelope, reason, this.#nowMs),
+    );
   }
 
-  /** Loss, delay with a long tail, doubling. A lost request times out at its sender. */
+  /** Injects loss, long-tailed delay and duplication. A lost request times out at its sender. */
   #deliver(from: NodeId, to: NodeId, run: () => void): void {
     const isCut = this.#cuts.has(`${from}>${to}`);
     const isLost = !this.#healed && this.#below(100) < this.#lossPercent;
     if (isCut || isLost) return;
     this.#at(this.#nowMs + this.#delayMs(), run);
-    if (!this.#healed && this.#below(100) < this.#twicePercent) this.#at(this.#nowMs + this.#delayMs() * 3, run);
+    if (!this.#healed && this.#below(100) < this.#duplicatePercent) this.#at(this.#nowMs + this.#delayMs() * 3, run);
   }
 
   #delayMs(): number {
@@ -163,13 +165,13 @@ class SeededCluster implements Wire {
   #start(node: TestNode): void {
     if (node.isUp) return;
     this.#paused.delete(node.id);
-    // A timer of the life before is nothing to this one.
+    // Discard the previous incarnation's timer.
     this.#armed.delete(node.id);
-    this.#act(node, `${node.id} starts`, () => node.start(this.#nowMs));
+    this.#runOnNode(node, `${node.id} starts`, () => node.start(this.#nowMs));
     for (const other of this.#nodes.values()) {
       if (other === node || !other.isUp || this.#cuts.has(`${other.id}>${node.id}`)) continue;
       this.#at(this.#nowMs + 1 + this.#below(50), () =>
-        this.#act(other, `${other.id} connects to ${node.id}`, () =>
+        this.#runOnNode(other, `${other.id} connects to ${node.id}`, () =>
           other.step({ type: "peerConnected", nodeId: node.id }, this.#nowMs),
         ),
       );
@@ -177,12 +179,12 @@ class SeededCluster implements Wire {
   }
 
   /**
-   * One at a time: the next disk goes when everybody has everything again. It takes a while to bring a new one, so that no answer is on its way
-   * to whoever asked the old one.
+   * Wipes one disk at a time, and only when all voters are caught up. The restart is delayed until no response from the
+   * previous incarnation is still in flight.
    */
   #loseDisk(node: TestNode): void {
     if (!node.isUp || this.#voters.length === 1 || !this.#ledger.isOnAllDisks()) return;
-    this.#note(`${node.id} loses its disk`);
+    this.#trace(`${node.id} loses its disk`);
     node.crash(0);
     node.disk.lose();
     this.#paused.delete(node.id);
@@ -192,21 +194,21 @@ class SeededCluster implements Wire {
 
   #crash(node: TestNode): void {
     if (!node.isUp) return;
-    const kept = this.#below(node.disk.pending + 1);
-    this.#note(`${node.id} crashes, keeps ${kept} of ${node.disk.pending}`);
-    node.crash(kept);
+    const surviving = this.#below(node.disk.pending + 1);
+    this.#trace(`${node.id} crashes, keeps ${surviving} of ${node.disk.pending}`);
+    node.crash(surviving);
     this.#paused.delete(node.id);
     this.#ledger.crashed(node);
-    if (this.#below(3) > 0) this.#tellRefused(node.id);
+    if (this.#below(3) > 0) this.#reportConnectionRefused(node.id);
     this.#at(this.#nowMs + 20 + this.#below(this.#below(3) === 0 ? 6000 : 600), () => this.#start(node));
   }
 
-  #tellRefused(nodeId: NodeId): void {
+  #reportConnectionRefused(nodeId: NodeId): void {
     for (const other of this.#nodes.values()) {
       if (other.id === nodeId || !other.isUp) continue;
       this.#at(this.#nowMs + 1 + this.#below(10), () => {
         if (this.#nodes.get(nodeId)!.isUp) return;
-        this.#act(other, `${other.id} is refused by ${nodeId}`, () =>
+        this.#runOnNode(other, `${other.id} is refused by ${nodeId}`, () =>
           other.step({ type: "peerRefused", nodeId }, this.#nowMs),
         );
       });
@@ -227,7 +229,7 @@ class SeededCluster implements Wire {
         return this.#crash(node);
       case 2: {
         if (!node.isUp) return;
-        this.#note(`${node.id} is paused`);
+        this.#trace(`${node.id} is paused`);
         this.#paused.add(node.id);
         return this.#at(this.#nowMs + this.#below(4000), () => this.#paused.delete(node.id));
       }
@@ -241,12 +243,12 @@ class SeededCluster implements Wire {
       }
       default:
         if (node.raft?.view().role === "leader")
-          this.#act(node, `${node.id} resigns`, () => node.raft?.resign(this.#nowMs));
+          this.#runOnNode(node, `${node.id} resigns`, () => node.raft?.resign(this.#nowMs));
     }
   }
 
   #cutFor(links: readonly string[], ms: number): void {
-    this.#note(`cut ${links.join(" ")}`);
+    this.#trace(`cut ${links.join(" ")}`);
     for (const link of links) this.#cuts.add(link);
     this.#at(this.#nowMs + ms, () => {
       for (const link of links) this.#cuts.delete(link);
@@ -254,7 +256,7 @@ class SeededCluster implements Wire {
   }
 
   #heal(): void {
-    this.#note("healed");
+    this.#trace("healed");
     this.#healed = true;
     this.#cuts.clear();
     this.#paused.clear();
@@ -266,23 +268,23 @@ class SeededCluster implements Wire {
     for (const node of this.#nodes.values()) {
       if (node.raft?.view().role !== "leader" || this.#paused.has(node.id)) continue;
       const text = `v${++this.#value}`;
-      this.#act(node, `${node.id} proposes ${text}`, () => {
+      this.#runOnNode(node, `${node.id} proposes ${text}`, () => {
         const result = node.propose(text, this.#nowMs, 1 + this.#below(3));
         if (typeof result === "object") this.#ledger.proposed(node, text, result);
       });
       const { log } = node;
       if (log && this.#below(6) === 0 && this.#ledger.snapshotDue(node))
-        this.#act(node, `${node.id} takes a snapshot`, () => this.#ledger.takeSnapshot(node));
+        this.#runOnNode(node, `${node.id} takes a snapshot`, () => this.#ledger.takeSnapshot(node));
     }
   }
 
-  /** Something happens to a node: then its disk and clock are armed, and everything is checked. */
-  #act(node: TestNode, what: string, run: () => void): void {
+  /** Runs an action on a node, schedules its next commit and tick, and checks the invariants. */
+  #runOnNode(node: TestNode, description: string, run: () => void): void {
     if (this.#paused.has(node.id)) {
-      this.#at(this.#nowMs + 50, () => this.#act(node, what, run));
+      this.#at(this.#nowMs + 50, () => this.#runOnNode(node, description, run));
       return;
     }
-    this.#note(what);
+    this.#trace(description);
     run();
     node.drain();
     this.#events += 1;
@@ -298,7 +300,7 @@ class SeededCluster implements Wire {
       const slow = node.id === this.#slowDisk && !this.#healed ? 1 + this.#below(150) : 1 + this.#below(6);
       this.#at(this.#nowMs + slow, () => {
         this.#committing.delete(node.id);
-        if (node.isUp) this.#act(node, `${node.id} commits`, () => node.commit(this.#nowMs));
+        if (node.isUp) this.#runOnNode(node, `${node.id} commits`, () => node.commit(this.#nowMs));
       });
     }
     const due = node.raft?.nextDeadlineMs() ?? null;
@@ -307,11 +309,11 @@ class SeededCluster implements Wire {
     const armed = this.#armed.get(node.id);
     if (armed !== undefined && armed <= atMs && armed > this.#nowMs) return;
     this.#armed.set(node.id, atMs);
-    const { life } = node;
+    const { incarnation } = node;
     this.#at(atMs, () => {
       if (this.#armed.get(node.id) === atMs) this.#armed.delete(node.id);
-      if (node.isUp && node.life === life)
-        this.#act(node, `${node.id} tick`, () => node.step({ type: "tick" }, this.#nowMs));
+      if (node.isUp && node.incarnation === incarnation)
+        this.#runOnNode(node, `${node.id} tick`, () => node.step({ type: "tick" }, this.#nowMs));
     });
   }
 
@@ -350,8 +352,8 @@ class SeededCluster implements Wire {
     return randomBelow(this.#random, end);
   }
 
-  #note(what: string): void {
-    const line = `${this.#nowMs} ${what}`;
+  #trace(description: string): void {
+    const line = `${this.#nowMs} ${description}`;
     for (let i = 0; i < line.length; i++) this.#hash = Math.imul(this.#hash ^ line.charCodeAt(i), 0x01000193);
     this.#options.trace?.(line);
   }

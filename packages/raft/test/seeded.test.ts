@@ -33,7 +33,7 @@ test("R27 the same seed gives the same run", () => {
   expect(runSeed({ seed: 42 })).toEqual(runSeed({ seed: 42 }));
 });
 
-/** Found in at most so many seeds; the rest of the planted bugs needs a scenario (below) or a rule. */
+/** The number of seeds within which each bug must be detected. Scenario and rule tests cover the other bugs. */
 const BUDGETS: readonly (readonly [RaftBug, number])[] = [
   ["no-divergence-check", 10],
   ["no-request-correlation", 10],
@@ -42,7 +42,7 @@ const BUDGETS: readonly (readonly [RaftBug, number])[] = [
   ["vote-not-persisted", 10],
   ["vote-compares-length-only", 40],
   ["progress-before-divergence-check", 40],
-  ["high-watermark-from-diverging-answer", 20],
+  ["high-watermark-from-diverging-response", 20],
   ["stale-votes-counted", 40],
 ];
 

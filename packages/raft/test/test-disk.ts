@@ -1,6 +1,6 @@
 /**
- * A disk that survives crashes. It commits hand-overs one at a time, on command. A crash keeps all reported hand-overs
- * and a specified number of the others.
+ * A disk that survives crashes. It commits write batches one at a time, on command. A crash preserves all reported
+ * write batches and a specified number of the others.
  */
 import { Offset, type NodeId, type Uuid } from "@vitrine/core";
 import {
@@ -13,7 +13,7 @@ import {
   type ReadSpec,
 } from "@vitrine/log";
 
-/** Reads of the test itself; raft's own ids begin at 1. */
+/** The id for the test's own reads. Raft's read ids start at 1. */
 const OWN_READ = -1;
 
 export class TestDisk {
@@ -43,17 +43,17 @@ export class TestDisk {
     return this.#store?.disk.commitNext() ?? false;
   }
 
-  /** Cold reads that were asked for are answered. */
+  /** Completes all pending cold reads. */
   answerReads(): void {
     while (this.#store?.disk.answerRead());
   }
 
-  crash(kept: number): void {
-    if (this.#store) this.#state = this.#store.disk.crash(kept);
+  crash(surviving: number): void {
+    if (this.#store) this.#state = this.#store.disk.crash(surviving);
     this.#store = null;
   }
 
-  /** There is another disk in its place, with nothing on it. */
+  /** Replaces the disk with an empty one. */
   lose(): void {
     this.#state = emptyDisk(this.#state.directoryId);
   }
@@ -63,13 +63,13 @@ export class TestDisk {
     this.#state = { ...this.#state, lostMetadata: true };
   }
 
-  /** End of what would be there after a crash now. */
+  /** The log end offset that would survive a crash now. */
   durableEnd(): number {
     if (this.#store) return this.#store.logs.get(METADATA_LOG)?.durableEndOffset ?? 0;
     return this.#state.logs.get(METADATA_LOG)?.logEndOffset ?? 0;
   }
 
-  /** Whatever the log holds from an offset on, in memory or on disk. */
+  /** All batches from this offset on, in memory or on disk. */
   batchesFrom(from: number): readonly Batch[] {
     const log = this.#store?.logs.get(METADATA_LOG);
     if (!log) return [];

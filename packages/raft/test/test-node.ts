@@ -14,7 +14,7 @@ import {
   type SendFailure,
 } from "../src/index.ts";
 import { makeBatch } from "./batches.ts";
-import { NOBODY, PlantedBugs, type RaftBug } from "./planted-bugs.ts";
+import { INJECTED_SENDER, PlantedBugs, type RaftBug } from "./planted-bugs.ts";
 import { TestDisk } from "./test-disk.ts";
 
 export interface NodeOptions {
@@ -31,24 +31,24 @@ export interface Envelope {
   readonly from: NodeId;
   readonly to: NodeId;
   readonly requestId: number;
-  /** Which life of the sender sent it: an answer to an earlier life is lost with its connection. */
-  readonly life: number;
+  /** The sender's incarnation. A response to an earlier incarnation is lost with its connection. */
+  readonly incarnation: number;
   /** How long the sender waits. */
   readonly timeoutMs: number;
   readonly request: RaftRequest;
 }
 
-export interface Answer {
+export interface Reply {
   readonly envelope: Envelope;
   readonly response: RaftResponse;
 }
 
-/** What the world does with what leaves a node. */
+/** Receives a node's output. */
 export interface Wire {
   send(envelope: Envelope): void;
-  answer(answer: Answer): void;
-  /** Everything that is not a message. */
-  noted(node: TestNode, effect: RaftEffect): void;
+  reply(response: Reply): void;
+  /** Receives the effects other than messages. */
+  onEffect(node: TestNode, effect: RaftEffect): void;
 }
 
 export class TestNode {
@@ -60,7 +60,7 @@ export class TestNode {
   raft: Raft | null = null;
   store: LogStore | null = null;
   log: PartitionLog | null = null;
-  life = 0;
+  incarnation = 0;
   #readId = 0;
   #planted: PlantedBugs | null = null;
 
@@ -77,7 +77,7 @@ export class TestNode {
 
   start(nowMs: number): void {
     const { id, voters } = this.options;
-    this.life += 1;
+    this.incarnation += 1;
     const store = this.disk.open((event) => {
       if (event.type === "read") this.step({ type: "read", id: event.id, batches: event.batches }, this.#lastMs);
       if (event.type === "read-failed")
@@ -91,7 +91,7 @@ export class TestNode {
       topicName: "__cluster_metadata",
       retentionClass: "metadata",
     });
-    // The log was made when the disk was formatted.
+    // Commit the log's creation, as if the disk had been formatted earlier.
     store.handOver();
     this.disk.commitNext();
     this.#planted = new PlantedBugs(this.options.bugs ?? new Set(), voters, store, this.log);
@@ -116,13 +116,13 @@ export class TestNode {
     this.drain();
   }
 
-  /** The process is gone; of what was handed over and not yet reported, the first `kept` hand-overs happen to be on disk. */
-  crash(kept: number): void {
+  /** Kills the process. The first `surviving` unreported write batches reach the disk. */
+  crash(surviving: number): void {
     this.raft = null;
     this.store = null;
     this.log = null;
     this.#held.length = 0;
-    this.disk.crash(kept);
+    this.disk.crash(surviving);
   }
 
   #lastMs = 0;
@@ -130,11 +130,11 @@ export class TestNode {
   step(event: RaftEvent, nowMs: number): void {
     if (!this.raft) return;
     this.#lastMs = nowMs;
-    for (const planted of this.#planted?.arriving(event) ?? []) this.raft.step(planted, nowMs);
+    for (const planted of this.#planted?.mapEvent(event) ?? []) this.raft.step(planted, nowMs);
     this.drain();
   }
 
-  /** One more hand-over reaches the disk. Says whether there was one. */
+  /** Commits the next write batch. Returns false if there was none. */
   commit(nowMs: number): boolean {
     if (!this.raft || !this.disk.commitNext()) return false;
     this.#release();
@@ -150,7 +150,7 @@ export class TestNode {
     return result.ok ? { offset: result.firstOffset, epoch: result.epoch } : result.error;
   }
 
-  /** The driver's part of a snapshot: everything below endOffset, as one text. */
+  /** Saves a snapshot at `endOffset` with `text` as its content, as the driver would. */
   snapshot(endOffset: number, text: string): void {
     if (!this.raft || !this.store || !this.log) return;
     const snapshot = {
@@ -172,24 +172,24 @@ export class TestNode {
     if (!this.raft || !this.store) return;
     const effects = this.raft.drainEffects();
     this.store.handOver();
-    const { life } = this;
+    const { incarnation } = this;
     for (const effect of effects) {
-      const gate = this.#planted?.leaving(effect) ?? 0;
+      const gate = this.#planted?.onEffect(effect) ?? 0;
       if (effect.type === "send") {
         const { to, requestId, request, timeoutMs } = effect;
-        this.#gated(gate, () => this.#wire.send({ from: this.id, to, requestId, life, timeoutMs, request }));
+        this.#gated(gate, () => this.#wire.send({ from: this.id, to, requestId, incarnation, timeoutMs, request }));
       } else if (effect.type === "reply") {
-        if (effect.replyTo === NOBODY) continue;
+        if (effect.replyTo === INJECTED_SENDER) continue;
         const { response } = effect;
         const envelope = effect.replyTo as Envelope;
-        this.#gated(gate, () => this.#wire.answer({ envelope, response }));
-      } else this.#wire.noted(this, effect);
+        this.#gated(gate, () => this.#wire.reply({ envelope, response }));
+      } else this.#wire.onEffect(this, effect);
     }
     this.disk.answerReads();
   }
 
   failed(envelope: Envelope, reason: SendFailure, nowMs: number): void {
-    if (envelope.life === this.life)
+    if (envelope.incarnation === this.incarnation)
       this.step({ type: "requestFailed", to: envelope.to, requestId: envelope.requestId, reason }, nowMs);
   }
 

@@ -4,27 +4,26 @@
  */
 import type { CommitSpan } from "@vitrine/log";
 
-/** Commits that take longer are waited for: a disk that is quicker has stored all before much more has come. */
+/** The average commit latency from which the disk counts as slow. Few records arrive during a faster commit. */
 const SLOW_COMMIT_MS = 1.5;
-/** Of the newest commit in the averages. */
+/** The weight of the latest commit in the moving averages. */
 const WEIGHT = 1 / 8;
 
-export class DiskPace {
+export class DiskLatency {
   #commitMs = 0;
-  /** From the end of a commit until the broker has heard of it. */
-  #toldMs = 0;
+  /** The average delay between the end of a commit and its notification to the broker. */
+  #notificationDelayMs = 0;
 
-  /** The broker hears of a commit. */
   committed({ beganMs, endedMs }: CommitSpan, nowMs: number): void {
     this.#commitMs += (endedMs - beganMs - this.#commitMs) * WEIGHT;
-    this.#toldMs += (nowMs - endedMs - this.#toldMs) * WEIGHT;
+    this.#notificationDelayMs += (nowMs - endedMs - this.#notificationDelayMs) * WEIGHT;
   }
 
   /**
-   * Whether it is worth more requests to have what comes in go with the next commit. Where news of a commit waits for long, processors are busy: there
-   * commits are long for the same reason, and more requests would make everything later.
+   * Whether extra requests are worthwhile to get incoming records into the next commit. A long notification delay means
+   * that the CPUs are saturated. That also lengthens commits, and extra requests would only add latency.
    */
   get isSlow(): boolean {
-    return this.#commitMs >= SLOW_COMMIT_MS && this.#toldMs < this.#commitMs / 2;
+    return this.#commitMs >= SLOW_COMMIT_MS && this.#notificationDelayMs < this.#commitMs / 2;
   }
 }

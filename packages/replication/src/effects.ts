@@ -6,7 +6,7 @@ import type { NodeId, Offset } from "@vitrine/core";
 import type { AlterPartitionItem } from "./types.ts";
 
 export type PartitionEffect =
-  /** The high watermark moved: settle parked produces and fetches of this partition. */
+  /** The high watermark advanced. Recheck this partition's parked produce and fetch requests. */
   | { readonly type: "highWatermark"; readonly highWatermark: Offset }
   /**
    * Request an ISR change from the controller, and pass the result to `partition.onAlterPartition(requestId, outcome,
@@ -27,7 +27,7 @@ export type PartitionEffect =
       readonly added: readonly NodeId[];
       readonly removed: readonly NodeId[];
     }
-  /** Leader, follower or offline, in a new leader epoch. Parked work of the old epoch must be answered NOT_LEADER_OR_FOLLOWER. */
+  /** The partition has a new role or leader epoch. Fail the old epoch's parked requests with NOT_LEADER_OR_FOLLOWER. */
   | {
       readonly type: "roleChanged";
       readonly role: "leader" | "follower" | "offline";

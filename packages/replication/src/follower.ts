@@ -24,7 +24,7 @@ export class Follower {
   failedReason: string | null = null;
   readonly #context: PartitionContext;
   #inFlight: FollowerFetchPosition | null = null;
-  /** The leader's high watermark as last heard; ours follows it as far as our disk goes. */
+  /** The leader's last reported high watermark. The local one follows it, capped at the durable end offset. */
   #leaderHighWatermark = 0;
   #leaderLogStart = 0;
 
@@ -65,32 +65,35 @@ export class Follower {
     if (this.#inFlight !== forFetch || forFetch.fetchOffset !== this.#context.log.logEndOffset)
       return { kind: "stale" };
     this.#inFlight = null;
-    if (data.error === "OFFSET_OUT_OF_RANGE") return this.#restartAt(data.logStartOffset);
+    if (data.error === "OFFSET_OUT_OF_RANGE") return this.#handleOutOfRange(data.logStartOffset);
     if (data.error !== "NONE") return { kind: "retry", error: data.error };
-    // Nothing else of a diverging answer counts: its high watermark speaks of records that we do not have (KAFKA-14704).
+    // Ignore the rest of a diverging response: its high watermark covers records that this replica lacks (KAFKA-14704).
     if (data.divergingEpoch && data.divergingEpoch.epoch >= 0) {
       return this.#truncate(data.divergingEpoch.epoch, data.divergingEpoch.endOffset);
     }
     const before = this.#context.log.logEndOffset;
-    const refused = data.records && data.records.length > 0 ? this.#appendAll(data.records, verifyCrc) : null;
+    const failure = data.records && data.records.length > 0 ? this.#appendAll(data.records, verifyCrc) : null;
     if (this.failedReason !== null) return { kind: "failed", reason: this.failedReason };
-    // Neither goes back within a leader epoch; an answer that was overtaken may come last.
+    // Neither offset decreases within a leader epoch, but responses may arrive out of order.
     this.#leaderHighWatermark = Math.max(this.#leaderHighWatermark, data.highWatermark);
     this.#leaderLogStart = Math.max(this.#leaderLogStart, data.logStartOffset);
-    this.#followLeaderMarks();
-    return refused ?? { kind: "applied", advanced: this.#context.log.logEndOffset > before };
+    this.#followLeaderOffsets();
+    return failure ?? { kind: "applied", advanced: this.#context.log.logEndOffset > before };
   }
 
   /** The durable end advanced, so the high watermark may advance too. */
   onCommitted(): void {
-    this.#followLeaderMarks();
+    this.#followLeaderOffsets();
   }
 
-  /** Truncate to where our history and the leader's part: min(own end of that epoch, leader's end of it); repeated until they agree. */
+  /**
+   * Truncates to the smaller of the local and the leader's end offset for the epoch. Finding the point of divergence
+   * may take several fetches.
+   */
   #truncate(epoch: number, leaderEndOffset: number): FetchOutcome {
     const { log } = this.#context;
     const own = endOfEpoch(log, epoch);
-    // Where we lack that epoch, our nearest older one ends where the histories may part.
+    // If the local log lacks that epoch, `own` is the end of the closest earlier epoch.
     const target = Math.max(Math.min(own.endOffset, leaderEndOffset), log.logStartOffset);
     return this.#truncateTo(Offset(target));
   }
@@ -104,14 +107,14 @@ export class Follower {
       );
     }
     const from = log.logEndOffset;
-    // Also when the offset is our log end: epochs noted there without records must go (KAFKA-10706).
+    // Truncate even at the log end offset, to remove epoch entries that have no records (KAFKA-10706).
     log.truncateTo(offset, { unclean: this.unclean });
     this.#context.push({ type: "truncated", from, to: offset });
     return { kind: "truncated" };
   }
 
-  /** Our position lies outside the leader's log. */
-  #restartAt(leaderLogStart: number): FetchOutcome {
+  /** Handles OFFSET_OUT_OF_RANGE by restarting at the leader's log start offset, if that is safe. */
+  #handleOutOfRange(leaderLogStart: number): FetchOutcome {
     const { log } = this.#context;
     const belowLeader = log.logEndOffset < leaderLogStart;
     const empty = log.logStartOffset === log.logEndOffset;
@@ -122,10 +125,10 @@ export class Follower {
           `offset ${log.logEndOffset}`,
       );
     }
-    return this.#startAnewAt(Offset(leaderLogStart));
+    return this.#resetLogTo(Offset(leaderLogStart));
   }
 
-  #startAnewAt(offset: Offset): FetchOutcome {
+  #resetLogTo(offset: Offset): FetchOutcome {
     const { log } = this.#context;
     const from = log.logEndOffset;
     log.truncateFullyAndStartAt(offset);
@@ -134,13 +137,13 @@ export class Follower {
     return { kind: "truncated" };
   }
 
-  /** Takes whole batches in order; stops at the first that is not sound. Returns why it stopped, or null. */
+  /** Appends complete batches in order, stopping at the first invalid one. Returns the failure, or null. */
   #appendAll(records: Uint8Array, verifyCrc: (batch: Uint8Array) => boolean): FetchOutcome | null {
     const { log } = this.#context;
     let at = 0;
     while (at < records.length) {
       const facts = readBatchFacts(records, at);
-      // A batch that was cut at the end of an answer comes again with the next one.
+      // A partial batch at the end of a response is fetched again by the next request.
       if ("reason" in facts) return facts.reason === "truncated" ? null : RETRY_CORRUPT;
       const bytes = records.subarray(at, at + facts.sizeBytes);
       at += facts.sizeBytes;
@@ -149,26 +152,27 @@ export class Follower {
       if (facts.leaderEpoch > this.leaderEpoch || facts.leaderEpoch < latestEpoch(log)) return RETRY_CORRUPT;
       if (facts.lastOffset < log.logEndOffset) continue;
       if (facts.baseOffset < log.logEndOffset) {
-        // The leader's log starts inside its first batch (DeleteRecords): an empty log takes that batch whole.
+        // After DeleteRecords, the leader's log may start inside a batch. An empty log restarts at that batch's base
+        // offset.
         if (log.logStartOffset < log.logEndOffset) return RETRY_CORRUPT;
-        this.#startAnewAt(facts.baseOffset);
+        this.#resetLogTo(facts.baseOffset);
       }
       log.append({ facts, bytes });
     }
     return null;
   }
 
-  /** An epoch noted at our log end has no records here; the leader's records say that it began later, or never. */
+  /** Removes epoch entries at the log end offset, after a batch of an older epoch has shown that they are wrong. */
   #forgetEmptyEpochs(): void {
     this.#context.log.truncateTo(this.#context.log.logEndOffset);
   }
 
-  /** High watermark and log start follow the leader's, as far as our own log has come. */
-  #followLeaderMarks(): void {
+  /** Adopts the leader's high watermark and log start offset, as far as the local log is durable. */
+  #followLeaderOffsets(): void {
     const { log } = this.#context;
-    const mark = Math.min(this.#leaderHighWatermark, log.durableEndOffset);
-    if (mark > log.highWatermark) {
-      log.setHighWatermark(Offset(mark));
+    const highWatermark = Math.min(this.#leaderHighWatermark, log.durableEndOffset);
+    if (highWatermark > log.highWatermark) {
+      log.setHighWatermark(Offset(highWatermark));
       this.#context.highWatermarkMoved();
     }
     const start = Math.min(this.#leaderLogStart, log.highWatermark);

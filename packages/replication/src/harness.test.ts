@@ -1,20 +1,20 @@
 import { expect, test } from "vitest";
 import { Harness, type HarnessOptions } from "../test/harness.ts";
 
-const calm = { lostPerMille: 0, doubledPerMille: 0, troublesPerSecond: 0, troubledMs: 2_000 };
-const rough = { lostPerMille: 20, doubledPerMille: 20, troublesPerSecond: 2, troubledMs: 5_000 };
+const calm = { lostPerMille: 0, duplicatedPerMille: 0, faultsPerSecond: 0, faultPhaseMs: 2_000 };
+const rough = { lostPerMille: 20, duplicatedPerMille: 20, faultsPerSecond: 2, faultPhaseMs: 5_000 };
 const SEEDS = 8;
 
 const cases: [string, Omit<HarnessOptions, "seed">][] = [
   ["two replicas, nothing goes wrong", { ...calm, replicas: 2, minIsr: 2 }],
-  ["three replicas, messages are lost and doubled", { ...rough, troublesPerSecond: 0, replicas: 3, minIsr: 2 }],
+  ["three replicas, messages are lost and doubled", { ...rough, faultsPerSecond: 0, replicas: 3, minIsr: 2 }],
   ["two replicas, one may serve alone", { ...rough, replicas: 2, minIsr: 1 }],
   ["three replicas, one may serve alone", { ...rough, replicas: 3, minIsr: 1 }],
   ["three replicas, two must have everything", { ...rough, replicas: 3, minIsr: 2 }],
-  ["three replicas, crash upon crash", { ...rough, replicas: 3, minIsr: 2, troublesPerSecond: 8 }],
+  ["three replicas, crash upon crash", { ...rough, replicas: 3, minIsr: 2, faultsPerSecond: 8 }],
 ];
 
-test.each(cases)("the invariants of the whole hold, and all heals: %s", (_name, options) => {
+test.each(cases)("the invariants hold and all replicas recover: %s", (_name, options) => {
   let acked = 0;
   for (let seed = 1; seed <= SEEDS; seed++) {
     const harness = new Harness({ ...options, seed });
@@ -24,11 +24,11 @@ test.each(cases)("the invariants of the whole hold, and all heals: %s", (_name, 
   expect(acked).toBeGreaterThan(SEEDS * 20);
 });
 
-test("a seed gives the same story again", () => {
-  const tell = () => {
+test("the same seed gives the same run", () => {
+  const run = () => {
     const harness = new Harness({ ...rough, replicas: 3, minIsr: 2, seed: 7 });
     harness.run();
     return [harness.counts, [...harness.committed]];
   };
-  expect(tell()).toEqual(tell());
+  expect(run()).toEqual(run());
 });

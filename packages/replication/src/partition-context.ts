@@ -64,7 +64,7 @@ export class PartitionContext<Owner extends ContextOwner = ContextOwner> {
     return this.#partition.localId;
   }
 
-  /** `topic-3`, for messages to people. */
+  /** The partition's name in messages, such as `topic-3`. */
   get label(): string {
     return this.#partition.label;
   }
@@ -77,12 +77,11 @@ export class PartitionContext<Owner extends ContextOwner = ContextOwner> {
     this.#effects.push({ ...effect, partition: this.#partition });
   }
 
-  /** Wants `tick` at that time, though nothing happens. */
+  /** Schedules a call of `tick`. */
   wake(deadlineMs: number): void {
     this.#timers?.wake(this.#partition, deadlineMs);
   }
 
-  /** The log's high watermark is new. */
   highWatermarkMoved(): void {
     const { highWatermark } = this.log;
     this.#effects.push({ type: "highWatermark", partition: this.#partition, highWatermark });

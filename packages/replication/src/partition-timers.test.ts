@@ -36,14 +36,14 @@ function led(count: number, leaderRecoveryState = 0) {
   return { timers, partitions, fetched, commit };
 }
 
-test("P14 once every replica has everything, no partition asks to be looked at", () => {
+test("P14 no timer is scheduled once all replicas are caught up", () => {
   const { timers, partitions, fetched } = led(50);
   for (const partition of partitions) fetched(partition, 1);
   expect(timers.tick(LAG_CHECK_MS)).toBe(50);
   expect([timers.nextDeadlineMs, timers.tick(10 * LAG_CHECK_MS)]).toEqual([Infinity, 0]);
 });
 
-test("P14 of many partitions only the one that was written is looked at, and its replica has the whole lag time from that write on", () => {
+test("P14 only the written partition is checked, and its replica gets the full lag time from that write", () => {
   const { timers, partitions, fetched, commit } = led(50);
   for (const partition of partitions) fetched(partition, 1);
   timers.tick(LAG_CHECK_MS);
@@ -59,13 +59,13 @@ test("P14 of many partitions only the one that was written is looked at, and its
   expect([timers.tick(writtenMs + 3 * LAG_CHECK_MS), proposed()]).toEqual([1, true]);
 });
 
-test("P14 thousands whose time comes at once are looked at in several turns", () => {
+test("P14 thousands of simultaneous deadlines are spread over several turns", () => {
   const { timers } = led(2_500);
-  const looked = [1, 2, 3].map(() => timers.tick(LAG_CHECK_MS));
-  expect(looked).toEqual([1_000, 1_000, 500]);
+  const visited = [1, 2, 3].map(() => timers.tick(LAG_CHECK_MS));
+  expect(visited).toEqual([1_000, 1_000, 500]);
 });
 
-test("P16 a recovery that was refused is proposed again a little later, and takes nobody's turn until then", () => {
+test("P16 a rejected recovery proposal is retried after a backoff, without busy-looping", () => {
   const { timers, partitions } = led(2, 1);
   const pending = partitions.map(({ state }) => (state.role === "leader" ? state.isr.pending : null));
   for (const [index, partition] of partitions.entries())

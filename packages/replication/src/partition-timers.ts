@@ -7,43 +7,43 @@ export interface TimedPartition {
   tick(nowMs: number): void;
 }
 
-/** Partitions called at once; the others follow in the next turn, so that a broker that became leader of thousands does not stand still later on. */
-const CALLED_MAX = 1_000;
+/** Maximum partitions visited per turn, so that thousands of simultaneous deadlines do not block the event loop. */
+const TICKS_PER_TURN_MAX = 1_000;
 
-interface Wake extends Deadline {
+interface Timer extends Deadline {
   readonly partition: TimedPartition;
 }
 
 export class PartitionTimers {
-  readonly #heap: Wake[] = [];
+  readonly #heap: Timer[] = [];
   /**
    * Each partition's current timer. An earlier deadline replaces it, and the replaced timer is discarded when it fires.
    */
-  readonly #next = new Map<TimedPartition, Wake>();
+  readonly #next = new Map<TimedPartition, Timer>();
 
   /** A deadline later than the scheduled one is picked up when the scheduled one fires. */
   wake(partition: TimedPartition, deadlineMs: number): void {
     const known = this.#next.get(partition);
     if (known && known.deadlineMs <= deadlineMs) return;
-    const wake = { partition, deadlineMs };
-    this.#next.set(partition, wake);
-    heapPush(this.#heap, wake);
+    const timer = { partition, deadlineMs };
+    this.#next.set(partition, timer);
+    heapPush(this.#heap, timer);
   }
 
   /** Calls the partitions that are due. Returns how many were visited. */
   tick(nowMs: number): number {
-    let looked = 0;
-    for (; looked < CALLED_MAX && this.nextDeadlineMs <= nowMs; looked++) {
-      const wake = heapPop(this.#heap)!;
-      const { partition } = wake;
-      if (this.#next.get(partition) !== wake) continue;
+    let visited = 0;
+    for (; visited < TICKS_PER_TURN_MAX && this.nextDeadlineMs <= nowMs; visited++) {
+      const timer = heapPop(this.#heap)!;
+      const { partition } = timer;
+      if (this.#next.get(partition) !== timer) continue;
       this.#next.delete(partition);
       const deadlineMs = partition.nextDeadlineMs;
       if (deadlineMs !== null && deadlineMs <= nowMs) partition.tick(nowMs);
       const nextMs = partition.nextDeadlineMs;
       if (nextMs !== null) this.wake(partition, nextMs);
     }
-    return looked;
+    return visited;
   }
 
   /** Infinity = never. */

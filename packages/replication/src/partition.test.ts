@@ -9,7 +9,7 @@ import { DEFAULT_REPLICATION_SETTINGS as settings } from "./settings.ts";
 
 const TOPIC = Uuid("AAAAAAAAAAAAAAAAAAAAAQ");
 
-test("P22 a partition that was removed does not take up later what it was told of the past", () => {
+test("P22 a removed partition never applies its deferred assignment", () => {
   const descriptor = { topicId: TOPIC, partition: 0, topicName: "t", retentionClass: "d" };
   const log = new Disk(1).open().create({ ...descriptor, key: `${TOPIC}-0` as LogKey });
   const own = { topicId: TOPIC, topicName: "t", index: 0, localId: 1, log, settings, markerBatch: makeMarker };
@@ -22,7 +22,7 @@ test("P22 a partition that was removed does not take up later what it was told o
   expect(partition.state.role).toBe("offline");
 });
 
-test("P1 a leader whose replica is removed says that it leads no more: its coordinators hear of it in whatever turn that is", () => {
+test("P1 removing a leader's replica emits a role change, so that its coordinators are notified", () => {
   const descriptor = { topicId: TOPIC, partition: 0, topicName: "t", retentionClass: "d" };
   const log = new Disk(1).open().create({ ...descriptor, key: `${TOPIC}-0` as LogKey });
   const own = { topicId: TOPIC, topicName: "t", index: 0, localId: 1, log, settings, markerBatch: makeMarker };

@@ -28,7 +28,7 @@ import type {
   FollowerFetchPosition,
   LeaderAppend,
   Liveness,
-  OffsetAnswer,
+  OffsetResult,
   PartitionAssignment,
   ProduceStatus,
   ReadCandidate,
@@ -84,7 +84,7 @@ export class Partition {
   #mayBeUnclean = false;
   #assignment: PartitionAssignment | null = null;
   #current: Leader | Follower | Offline = { role: "offline" };
-  /** Told while metadata was still of the past; taken up when it is of the present. */
+  /** An assignment received while replaying old metadata. It is applied once the metadata is current. */
   #deferred: PartitionAssignment | null = null;
 
   constructor(options: PartitionOptions) {
@@ -98,12 +98,11 @@ export class Partition {
     this.#context = new PartitionContext(this, options);
   }
 
-  /** `topic-3`. */
+  /** The partition's name in messages, such as `topic-3`. */
   get label(): string {
     return `${this.topicName}-${this.index}`;
   }
 
-  /** Narrow on `.role` to get at the role's own members. */
   get state(): Leader | Follower | Offline {
     return this.#current;
   }
@@ -125,7 +124,7 @@ export class Partition {
     return this.#assignment?.replicas ?? [];
   }
 
-  /** The leader's committed ISR, else what metadata says. */
+  /** The committed ISR on the leader, and the ISR from metadata on other replicas. */
   get isr(): readonly NodeId[] {
     return this.#current.role === "leader" ? this.#current.isr.committed : (this.#assignment?.isr ?? []);
   }
@@ -135,14 +134,14 @@ export class Partition {
     this.#context.liveness = view.liveness;
     this.#context.minIsr = view.minIsr;
     this.#mayBeUnclean = view.uncleanLeaderElection === true;
-    this.#deferred = this.#isPast(view) ? assignment : null;
+    this.#deferred = this.#isReplayingMetadata(view) ? assignment : null;
     if (this.#deferred) return;
     const known = this.#assignment;
-    const isNews =
+    const isCurrent =
       !known ||
       assignment.leaderEpoch > known.leaderEpoch ||
       (assignment.leaderEpoch === known.leaderEpoch && assignment.partitionEpoch >= known.partitionEpoch);
-    if (isNews) this.#assignment = assignment;
+    if (isCurrent) this.#assignment = assignment;
     if (!known || assignment.leaderEpoch > known.leaderEpoch) this.#changeRole(assignment, view.nowMs);
     else if (this.#current.role === "leader") this.#current.applyMetadata(this.#assignment ?? assignment, view.nowMs);
   }
@@ -151,7 +150,7 @@ export class Partition {
   updateView(view: MetadataView): void {
     this.#context.liveness = view.liveness;
     this.#context.minIsr = view.minIsr;
-    if (this.#deferred && !this.#isPast(view)) this.applyMetadata(this.#deferred, view);
+    if (this.#deferred && !this.#isReplayingMetadata(view)) this.applyMetadata(this.#deferred, view);
     else if (this.#current.role === "leader") this.#current.settle(view.nowMs);
   }
 
@@ -194,10 +193,10 @@ export class Partition {
     return current.produceStatus(requiredOffset);
   }
 
-  /** A replica fetches from us. `ok`: read from its fetchOffset up to readableEnd (the log end). */
+  /** Handles a follower's fetch. On `ok`, read from its fetch offset up to `readableEnd`, the log end offset. */
   onFollowerFetch(fetch: FollowerFetch, nowMs: number): FetchCheck {
-    const refused = this.checkLeaderEpoch(fetch.currentLeaderEpoch);
-    if (refused) return { kind: "error", error: refused };
+    const error = this.checkLeaderEpoch(fetch.currentLeaderEpoch);
+    if (error) return { kind: "error", error };
     return this.#current.role === "leader" ? this.#current.onFollowerFetch(fetch, nowMs) : NOT_LEADER;
   }
 
@@ -212,8 +211,8 @@ export class Partition {
     fromFollower?: boolean;
     readsCommitted?: boolean;
   }): FetchCheck {
-    const refused = this.#checkEpoch(fetch.currentLeaderEpoch);
-    if (refused) return { kind: "error", error: refused };
+    const error = this.#checkEpoch(fetch.currentLeaderEpoch);
+    if (error) return { kind: "error", error };
     if (this.#current.role === "leader") return this.#current.onConsumerFetch(fetch);
     if (this.#current.role !== "follower" || fetch.fromFollower !== true) return NOT_LEADER;
     return checkFetch(this.log, fetch, readableEnd(this.log, fetch.readsCommitted));
@@ -253,22 +252,22 @@ export class Partition {
     asReplica: boolean;
     currentLeaderEpoch: number;
     readsCommitted?: boolean;
-  }): OffsetAnswer {
-    const refused = this.checkLeaderEpoch(currentLeaderEpoch);
-    if (refused) return { ok: false, error: refused };
+  }): OffsetResult {
+    const error = this.checkLeaderEpoch(currentLeaderEpoch);
+    if (error) return { ok: false, error };
     if (asReplica) return { ok: true, offset: this.log.logEndOffset };
     if (this.#current.role === "leader" && !this.#current.knowsLatest)
       return { ok: false, error: "OFFSET_NOT_AVAILABLE" };
     return { ok: true, offset: readableEnd(this.log, readsCommitted) };
   }
 
-  /** OffsetForLeaderEpoch: the largest epoch at or below the asked one, and its end. */
+  /** OffsetForLeaderEpoch: the largest epoch at or below the requested one, and its end offset. */
   endOffsetForEpoch(epoch: number): DivergingEpoch {
     return endOfEpoch(this.log, epoch);
   }
 
   /** DeleteRecords at the leader; -1 means the high watermark. Replicas follow with their next fetch (`lowWatermark`). */
-  deleteRecordsBefore(offset: number): OffsetAnswer {
+  deleteRecordsBefore(offset: number): OffsetResult {
     if (!this.isLeader) return { ok: false, error: "NOT_LEADER_OR_FOLLOWER" };
     const target = offset === -1 ? this.log.highWatermark : offset;
     if (target < 0 || target > this.log.highWatermark) return { ok: false, error: "OFFSET_OUT_OF_RANGE" };
@@ -294,7 +293,7 @@ export class Partition {
     return this.#current.role === "follower" ? this.#current.position() : null;
   }
 
-  /** `verifyCrc` gets one whole batch. */
+  /** `verifyCrc` is called once for each complete batch. */
   onFetchResponse(
     data: FetchedData,
     forFetch: FollowerFetchPosition,
@@ -304,7 +303,7 @@ export class Partition {
     return this.#current.onFetchResponse(data, forFetch, verifyCrc);
   }
 
-  /** Call after each `committed` event of the store; cheap when nothing of this partition was in it. */
+  /** Call after each `committed` event of the store. It is cheap if the commit did not include this partition. */
   onCommitted(nowMs: number): void {
     if (this.#current.role === "leader") this.#current.onCommitted(nowMs);
     else if (this.#current.role === "follower") this.#current.onCommitted();
@@ -354,8 +353,8 @@ export class Partition {
     return currentLeaderEpoch > this.leaderEpoch ? "UNKNOWN_LEADER_EPOCH" : null;
   }
 
-  #isPast({ liveness, localBrokerEpoch }: MetadataView): boolean {
-    // Once it plays a role, a partition stays in the present: being registered anew in the same life takes nothing back.
+  #isReplayingMetadata({ liveness, localBrokerEpoch }: MetadataView): boolean {
+    // Once an assignment has been applied, the metadata counts as current, even if this process registers again.
     if (localBrokerEpoch === undefined || this.#assignment) return false;
     return localBrokerEpoch < 0 || liveness.get(this.localId)?.epoch !== localBrokerEpoch;
   }
@@ -368,8 +367,8 @@ export class Partition {
   }
 
   #roleFor(assignment: PartitionAssignment, nowMs: number): Leader | Follower | Offline {
-    // An epoch that the log has seen already was led in an earlier life. It is never led again: (epoch, offset) would stop being unique
-    // (KAFKA-10527).
+    // If the log already has this epoch, this broker led it before a restart. Leading it again could assign the same
+    // epoch and offset to different records (KAFKA-10527).
     const wasLed = assignment.leaderEpoch <= latestEpoch(this.log);
     if (assignment.leader === this.localId && wasLed) return { role: "offline" };
     if (assignment.leader === this.localId) return new Leader(this.#context, assignment, nowMs);

@@ -5,7 +5,10 @@ import { Scenario } from "../test/scenario.ts";
 
 const directory = join(import.meta.dirname, "../testdata");
 
-/** The first comment of a file names its rules. `REWRITE=1 vitest run packages/replication` writes the answers anew; read the difference. */
+/**
+ * Each file's first comment lists its rules. `REWRITE=1 vitest run packages/replication` regenerates the expected
+ * output; review the diff afterwards.
+ */
 const files = readdirSync(directory).map((file) => {
   const text = readFileSync(join(directory, file), "utf8");
   return [text.split("\n")[0]!.slice(2), file, text] as const;

@@ -1,4 +1,4 @@
-/** The Kafka settings that this package uses, all in milliseconds. */
+/** The replication settings, named after Kafka's. */
 export interface ReplicationSettings {
   /** `replica.lag.time.max.ms`: how long a replica may stay behind before it leaves the ISR. */
   readonly replicaLagTimeMaxMs: number;
@@ -10,7 +10,7 @@ export interface ReplicationSettings {
   readonly replicaFetchMaxBytes: number;
   /** `replica.fetch.response.max.bytes`: per request. */
   readonly replicaFetchResponseMaxBytes: number;
-  /** Backoff before an unanswered AlterPartition is retried. */
+  /** The initial backoff before a failed AlterPartition request is retried. */
   readonly alterPartitionRetryMs: number;
 }
 

@@ -1,7 +1,7 @@
 /** Types shared within this package: the inputs and outputs of a partition. */
 import type { BatchFacts, ErrorName, NodeId, Offset, PartitionIndex, Uuid } from "@vitrine/core";
 
-/** What the metadata image says about one partition (PartitionRegistration in Kafka). */
+/** A partition's state in the metadata image (PartitionRegistration in Kafka). */
 export interface PartitionAssignment {
   /** -1: no leader. */
   readonly leader: NodeId;
@@ -15,7 +15,7 @@ export interface PartitionAssignment {
   readonly leaderRecoveryState: number;
 }
 
-/** What the metadata image says about one broker; decides who may join an ISR (KIP-841, KIP-903). */
+/** A broker's state in the metadata image, which determines whether it may join an ISR (KIP-841, KIP-903). */
 export interface BrokerLiveness {
   readonly epoch: number;
   readonly fenced: boolean;
@@ -50,8 +50,8 @@ export type AlterPartitionOutcome =
       readonly partitionEpoch: number;
       readonly leaderRecoveryState: number;
     }
-  /** An error of the controller (top level or of the partition), or "no-answer" when the request was lost, refused or timed out. */
-  | { readonly ok: false; readonly error: ErrorName | "no-answer" };
+  /** A top-level or partition error from the controller, or "no-response" if the request failed or timed out. */
+  | { readonly ok: false; readonly error: ErrorName | "no-response" };
 
 export interface LeaderAppend {
   /** One whole batch. Base offset and leader epoch are patched in place. */
@@ -65,14 +65,14 @@ export interface LeaderAppend {
   readonly nowMs: number;
 }
 
-/** What a transaction coordinator asks a partition's leader to write (WriteTxnMarkers). */
+/** A marker that a transaction coordinator sends to a partition leader (WriteTxnMarkers). */
 export interface TransactionMarkerSpec {
   readonly producerId: number;
   readonly producerEpoch: number;
   readonly coordinatorEpoch: number;
-  /** False: aborts. */
+  /** True for a commit marker, false for an abort marker. */
   readonly commits: boolean;
-  /** `transaction.version` of the coordinator: from 2 on a marker has a newer epoch than the records it ends (KIP-890). */
+  /** The coordinator's `transaction.version`. From version 2, a marker bumps the producer epoch (KIP-890). */
   readonly transactionVersion: number;
   /** Monotonic. */
   readonly nowMs: number;
@@ -106,7 +106,7 @@ export interface FollowerFetch {
   /** The follower's broker epoch; -1 if unspecified. */
   readonly brokerEpoch: number;
   readonly fetchOffset: Offset;
-  /** Everything below is on the follower's disk; absent = the fetch offset, as in Kafka. */
+  /** The follower's log is durable up to this offset. Defaults to the fetch offset, as in Kafka. */
   readonly durableEndOffset?: Offset;
   /** Epoch of the last record below fetchOffset; -1 = empty log. */
   readonly lastFetchedEpoch: number;
@@ -115,7 +115,7 @@ export interface FollowerFetch {
   readonly logStartOffset: Offset;
 }
 
-/** A leader epoch and where it ends, exclusive; both -1 when the log knows of no epoch. */
+/** A leader epoch and its exclusive end offset. Both are -1 if the log has no epochs. */
 export interface DivergingEpoch {
   readonly epoch: number;
   readonly endOffset: number;
@@ -143,19 +143,19 @@ export interface FetchedData {
   readonly logStartOffset: number;
   /** Null or epoch -1: not diverging. */
   readonly divergingEpoch: { readonly epoch: number; readonly endOffset: number } | null;
-  /** Whole batches one after another; null or empty = none. */
+  /** Concatenated record batches; null or empty if there are none. */
   readonly records: Uint8Array | null;
 }
 
 /** How a follower handled a response. */
 export type FetchOutcome =
-  /** `advanced`: batches were appended, so more may wait at the leader. */
+  /** `advanced` is true if batches were appended, in which case the leader may have more. */
   | { readonly kind: "applied"; readonly advanced: boolean }
-  /** Position changed by truncation; fetch again at once. */
+  /** The log was truncated. Fetch again immediately. */
   | { readonly kind: "truncated" }
   /** The response is stale, because the epoch, position or role has changed. It was ignored. */
   | { readonly kind: "stale" }
-  /** Fetch again after a back-off; the error says why. */
+  /** Fetch again after a backoff. */
   | { readonly kind: "retry"; readonly error: ErrorName }
   /** The partition cannot keep following without losing committed records; see the `failed` effect. */
   | { readonly kind: "failed"; readonly reason: string };
@@ -179,6 +179,6 @@ export interface ReadCandidate {
   readonly behindMs: number;
 }
 
-export type OffsetAnswer =
+export type OffsetResult =
   | { readonly ok: true; readonly offset: Offset }
   | { readonly ok: false; readonly error: ErrorName };

@@ -13,7 +13,7 @@ import {
 } from "@vitrine/log";
 
 export class Disk {
-  /** A commit is under way. */
+  /** A commit is in progress. */
   isBusy = false;
   #state: DurableState;
   #store: MemoryLogStore | null = null;
@@ -23,14 +23,14 @@ export class Disk {
     this.#state = emptyDisk(randomUuid(seededRandom(id)));
   }
 
-  /** The next life, from what is on disk. */
+  /** Opens the store for a new incarnation. */
   open(): MemoryLogStore {
     this.#store = new MemoryLogStore(this.#state);
     const { disk } = this.#store;
-    // What is handed over is a copy, as it is where a thread lies between: later changes in memory must not reach it.
+    // Copy each write batch, as posting it to a thread would, so that later changes in memory cannot affect it.
     const write = disk.write.bind(disk);
     disk.write = (handOver) => write({ ...handOver, ops: handOver.ops.map(copied) });
-    // The harness commits by itself and runs a turn after it, so only answers to reads are of interest.
+    // The harness triggers commits and runs a turn after each, so it needs only read results.
     this.#store.onEvent((event) => (this.#lastEvent = event));
     return this.#store;
   }
@@ -43,12 +43,12 @@ export class Disk {
     return (this.#store?.disk.pendingTickets.length ?? 0) > 0;
   }
 
-  /** Where the log on disk ends; of a machine that is down too. */
+  /** The durable end offset. Also available while the node is down. */
   endOf(key: LogKey): number {
     return this.#store?.logs.get(key)?.durableEndOffset ?? this.#state.logs.get(key)?.logEndOffset ?? 0;
   }
 
-  /** A cold read, answered at once: how long reads take is not what the harness tries. */
+  /** A synchronous cold read. The harness does not model read latency. */
   readNow(log: PartitionLog, spec: ReadSpec): readonly Batch[] {
     log.readCold(0, spec);
     this.#store?.disk.answerRead();
@@ -57,13 +57,13 @@ export class Disk {
     return this.#lastEvent.batches;
   }
 
-  /** All that waits becomes one transaction. */
+  /** Commits all pending write batches as one transaction. */
   commit(): void {
     const waiting = this.#store?.disk.pendingTickets.length ?? 0;
     for (let at = 0; at < waiting; at++) this.#store?.disk.commitNext();
   }
 
-  /** What was not committed is lost, but for the first `extra` hand-overs, whose commit nobody heard of. */
+  /** Drops uncommitted write batches, except the first `extra`, which reach the disk without being reported. */
   crash(extra: number): void {
     this.#state = this.#store?.disk.crash(extra) ?? this.#state;
     this.#store = null;

@@ -8,7 +8,7 @@ import { type AlterPartitionItem, DEFAULT_REPLICATION_SETTINGS, type Replication
 import { Disk } from "./disk.ts";
 import { Invariants } from "./invariants.ts";
 import { makeBatch } from "./test-batch.ts";
-import { type Outside, TestNode } from "./test-node.ts";
+import { type Environment, TestNode } from "./test-node.ts";
 import { TinyController } from "./tiny-controller.ts";
 import { VirtualTime } from "./virtual-time.ts";
 
@@ -16,21 +16,21 @@ export interface HarnessOptions {
   readonly seed: number;
   readonly replicas: number;
   readonly minIsr: number;
-  /** Out of a thousand messages. */
+  /** Lost messages per thousand. */
   readonly lostPerMille: number;
-  readonly doubledPerMille: number;
-  /** Crashes, leader moves and stalls per virtual second, about. */
-  readonly troublesPerSecond: number;
-  /** Virtual time with load and trouble; after it everything heals. */
-  readonly troubledMs: number;
+  readonly duplicatedPerMille: number;
+  /** The approximate number of crashes, leader changes and stalls per virtual second. */
+  readonly faultsPerSecond: number;
+  /** How long load and faults are injected, in virtual time. The cluster then recovers. */
+  readonly faultPhaseMs: number;
 }
 
-interface Machine {
+interface Host {
   readonly id: NodeId;
   readonly disk: Disk;
   node: TestNode | null;
-  /** Grows with each life: what was meant for an earlier one is dropped. */
-  life: number;
+  /** Incremented on restart. Events for an earlier incarnation are dropped. */
+  incarnation: number;
   stalledUntilMs: number;
 }
 
@@ -39,15 +39,15 @@ const HEAL_MS = 20_000;
 export class Harness {
   readonly options: HarnessOptions;
   readonly random: Random;
-  readonly machines: Machine[];
+  readonly hosts: Host[];
   readonly controller: TinyController;
-  /** Value to base offset, of acknowledged acks=all writes. */
+  /** The base offsets of acknowledged acks=all writes, by value. */
   readonly acked = new Map<number, number>();
   readonly counts = { events: 0, crashes: 0, elections: 0, truncations: 0, acked: 0, refused: 0 };
   readonly #invariants: Invariants;
   readonly #waiting: {
-    machine: Machine;
-    life: number;
+    host: Host;
+    incarnation: number;
     value: number;
     baseOffset: number;
     requiredOffset: Offset;
@@ -62,8 +62,8 @@ export class Harness {
     this.random = seededRandom(options.seed);
     const ids = Array.from({ length: options.replicas }, (_, at) => at + 1);
     this.controller = new TinyController(ids);
-    this.machines = ids.map((id) => ({ id, disk: new Disk(id), node: null, life: 0, stalledUntilMs: 0 }));
-    this.#invariants = new Invariants(this.machines, this.controller, options.minIsr);
+    this.hosts = ids.map((id) => ({ id, disk: new Disk(id), node: null, incarnation: 0, stalledUntilMs: 0 }));
+    this.#invariants = new Invariants(this.hosts, this.controller, options.minIsr);
   }
 
   /** Values below the high watermark, by base offset. */
@@ -71,17 +71,17 @@ export class Harness {
     return this.#invariants.committed;
   }
 
-  /** Runs the whole story; throws at the first broken invariant, with the seed. */
+  /** Runs the simulation. Throws at the first invariant violation, reporting the seed. */
   run(): void {
     try {
-      for (const machine of this.machines) this.#boot(machine);
+      for (const host of this.hosts) this.#boot(host);
       this.#at(5, () => this.#produce());
-      this.#at(50, () => this.#trouble());
-      this.#runUntil(this.options.troubledMs);
+      this.#at(50, () => this.#injectFault());
+      this.#runUntil(this.options.faultPhaseMs);
       this.#healing = true;
-      for (const machine of this.machines) if (!machine.node) this.#boot(machine);
+      for (const host of this.hosts) if (!host.node) this.#boot(host);
       this.#announce();
-      this.#runUntil(this.options.troubledMs + HEAL_MS);
+      this.#runUntil(this.options.faultPhaseMs + HEAL_MS);
       this.#invariants.checkHealed(this.acked);
     } catch (error) {
       const text = error instanceof Error ? error.message : String(error);
@@ -99,176 +99,172 @@ export class Harness {
     this.counts.events += this.#time.runUntil(endMs);
   }
 
-  // ---- nodes ------------------------------------------------------------------------------------------------------------------------
-
-  #boot(machine: Machine): void {
-    machine.life++;
+  #boot(host: Host): void {
+    host.incarnation++;
     const past = [...this.controller.history];
-    const brokerEpoch = this.controller.register(machine.id);
-    machine.node = new TestNode({
-      id: machine.id,
+    const brokerEpoch = this.controller.register(host.id);
+    host.node = new TestNode({
+      id: host.id,
       brokerEpoch,
-      disk: machine.disk,
+      disk: host.disk,
       settings: { ...DEFAULT_REPLICATION_SETTINGS, replicaLagTimeMaxMs: 2_000, replicaFetchWaitMaxMs: 100 },
       minIsr: this.options.minIsr,
       random: this.random,
-      outside: this.#outside(machine),
+      environment: this.#environment(host),
     });
-    this.#invariants.onStart(machine.node);
-    // A node that starts reads the metadata log from its beginning: what it led long ago is news to it.
+    this.#invariants.onStart(host.node);
+    // A starting node replays the metadata log from the beginning, including its own former leaderships.
     for (const version of past) {
-      machine.node.onMetadata(version);
-      if (this.#chance(200)) this.#turn(machine);
+      host.node.onMetadata(version);
+      if (this.#occurs(200)) this.#turn(host);
     }
     this.#announce();
-    this.#heartbeat(machine, machine.life);
+    this.#heartbeat(host, host.incarnation);
   }
 
-  #crash(machine: Machine): void {
+  #crash(host: Host): void {
     this.counts.crashes++;
-    machine.life++;
-    machine.node = null;
-    machine.disk.crash(randomBelow(this.random, 3));
-    // Found out by a refused connection, or only after a while.
-    const { id, life } = machine;
+    host.incarnation++;
+    host.node = null;
+    host.disk.crash(randomBelow(this.random, 3));
+    // The crash is detected either by a refused connection or after a delay.
+    const { id, incarnation } = host;
     this.#at(5 + randomBelow(this.random, 400), () => {
-      if (machine.life === life) this.controller.fence(id);
+      if (host.incarnation === incarnation) this.controller.fence(id);
       this.#announce();
     });
     this.#at(20 + randomBelow(this.random, 1_500), () => {
-      if (machine.life === life && !this.#healing) this.#boot(machine);
+      if (host.incarnation === incarnation && !this.#healing) this.#boot(host);
     });
   }
 
-  /** Turns happen for their own sake too: ticks, fetches whose pause is over. */
-  #heartbeat(machine: Machine, life: number): void {
-    if (machine.life !== life) return;
-    this.#turn(machine);
-    this.#at(10, () => this.#heartbeat(machine, life));
+  /** Runs periodic turns for ticks and for fetches whose backoff has expired. */
+  #heartbeat(host: Host, incarnation: number): void {
+    if (host.incarnation !== incarnation) return;
+    this.#turn(host);
+    this.#at(10, () => this.#heartbeat(host, incarnation));
   }
 
-  #turn(machine: Machine): void {
-    const { node } = machine;
+  #turn(host: Host): void {
+    const { node } = host;
     if (!node) return;
     node.partition.onCommitted(this.#nowMs);
     node.plans.onCommitted(node.partition);
     node.settle();
-    this.#scheduleCommit(machine);
+    this.#scheduleCommit(host);
     this.#acknowledge();
     this.#invariants.check(node);
   }
 
-  #scheduleCommit(machine: Machine): void {
-    const { life } = machine;
-    if (machine.disk.isBusy || !machine.disk.hasWork) return;
-    machine.disk.isBusy = true;
-    const stall = Math.max(0, machine.stalledUntilMs - this.#nowMs);
+  #scheduleCommit(host: Host): void {
+    const { incarnation } = host;
+    if (host.disk.isBusy || !host.disk.hasWork) return;
+    host.disk.isBusy = true;
+    const stall = Math.max(0, host.stalledUntilMs - this.#nowMs);
     this.#at(1 + randomBelow(this.random, 8) + stall, () => {
-      machine.disk.isBusy = false;
-      if (machine.life !== life || !machine.node) return;
-      machine.disk.commit();
-      this.#turn(machine);
+      host.disk.isBusy = false;
+      if (host.incarnation !== incarnation || !host.node) return;
+      host.disk.commit();
+      this.#turn(host);
     });
   }
 
-  // ---- the world --------------------------------------------------------------------------------------------------------------------
-
-  #outside(machine: Machine): Outside {
-    const { life } = machine;
+  #environment(host: Host): Environment {
+    const { incarnation } = host;
     return {
       nowMs: () => this.#nowMs,
       fetch: (from, to, request, requestId) => {
         this.#send(to, (node) => node.onFetch(from, request, requestId), false);
-        this.#timeOut(machine, life, to, requestId);
+        this.#timeOut(host, incarnation, to, requestId);
       },
       answer: (from, to, response, requestId) =>
         this.#send(to, (node) => node.onAnswer(from, response, requestId), true),
-      alterPartition: (_from, item, requestId) => this.#alterPartition(machine, life, item, requestId),
+      alterPartition: (_from, item, requestId) => this.#alterPartition(host, incarnation, item, requestId),
       later: (_node, ms, run) =>
         this.#at(ms + 1, () => {
-          if (machine.life !== life) return;
+          if (host.incarnation !== incarnation) return;
           run();
-          this.#turn(machine);
+          this.#turn(host);
         }),
       onEffect: (node, effect) => this.#onEffect(node, effect),
     };
   }
 
   #send(to: NodeId, deliver: (node: TestNode) => void, maybeTwice: boolean): void {
-    const machine = this.machines[to - 1]!;
-    const { life } = machine;
+    const host = this.hosts[to - 1]!;
+    const { incarnation } = host;
     const arrive = () => {
-      if (machine.life !== life || !machine.node) return;
-      deliver(machine.node);
-      this.#turn(machine);
+      if (host.incarnation !== incarnation || !host.node) return;
+      deliver(host.node);
+      this.#turn(host);
     };
-    if (this.#chance(this.options.lostPerMille)) return;
+    if (this.#occurs(this.options.lostPerMille)) return;
     this.#at(this.#delay(), arrive);
-    if (maybeTwice && this.#chance(this.options.doubledPerMille)) this.#at(this.#delay(), arrive);
+    if (maybeTwice && this.#occurs(this.options.duplicatedPerMille)) this.#at(this.#delay(), arrive);
   }
 
-  /** Ends a request whose answer did not come; one that was answered is not in flight any more, and nothing happens. */
-  #timeOut(machine: Machine, life: number, leader: NodeId, requestId: number): void {
+  /** Times out a request. Has no effect if its response has already arrived. */
+  #timeOut(host: Host, incarnation: number, leader: NodeId, requestId: number): void {
     this.#at(800, () => {
-      if (machine.life !== life || !machine.node) return;
-      machine.node.onAnswer(leader, null, requestId);
-      this.#turn(machine);
+      if (host.incarnation !== incarnation || !host.node) return;
+      host.node.onAnswer(leader, null, requestId);
+      this.#turn(host);
     });
   }
 
-  #alterPartition(machine: Machine, life: number, item: AlterPartitionItem, requestId: number): void {
-    const answer = (outcome: Parameters<TestNode["partition"]["onAlterPartition"]>[1]) =>
+  #alterPartition(host: Host, incarnation: number, item: AlterPartitionItem, requestId: number): void {
+    const respond = (outcome: Parameters<TestNode["partition"]["onAlterPartition"]>[1]) =>
       this.#at(this.#delay(), () => {
-        if (machine.life !== life || !machine.node) return;
-        machine.node.partition.onAlterPartition(requestId, outcome, this.#nowMs);
-        this.#turn(machine);
+        if (host.incarnation !== incarnation || !host.node) return;
+        host.node.partition.onAlterPartition(requestId, outcome, this.#nowMs);
+        this.#turn(host);
       });
-    if (this.#chance(this.options.lostPerMille)) {
-      answer({ ok: false, error: "no-answer" });
+    if (this.#occurs(this.options.lostPerMille)) {
+      respond({ ok: false, error: "no-response" });
       return;
     }
     this.#at(this.#delay(), () => {
-      const outcome = this.controller.alter(machine.id, item);
+      const outcome = this.controller.alter(host.id, item);
       this.#announce();
-      answer(this.#chance(this.options.lostPerMille) ? { ok: false, error: "no-answer" } : outcome);
+      respond(this.#occurs(this.options.lostPerMille) ? { ok: false, error: "no-response" } : outcome);
     });
   }
 
-  /** Metadata reaches each node in its own time; a newer version may overtake an older one. */
+  /** Delivers metadata to each node with a random delay, so versions may be reordered. */
   #announce(): void {
     const metadata = this.controller.current;
-    for (const machine of this.machines) {
-      const { life } = machine;
+    for (const host of this.hosts) {
+      const { incarnation } = host;
       this.#at(this.#delay(), () => {
-        if (machine.life !== life || !machine.node) return;
-        machine.node.onMetadata(metadata);
-        this.#turn(machine);
+        if (host.incarnation !== incarnation || !host.node) return;
+        host.node.onMetadata(metadata);
+        this.#turn(host);
       });
     }
   }
 
   #produce(): void {
-    for (const machine of this.machines) {
-      const { node } = machine;
+    for (const host of this.hosts) {
+      const { node } = host;
       if (!node?.partition.isLeader) continue;
       const value = ++this.#value;
       const { bytes, facts } = makeBatch({ value, records: 1 + randomBelow(this.random, 3) });
-      const result = node.partition.append({ bytes, facts, acks: this.#chance(300) ? 1 : -1, nowMs: this.#nowMs });
+      const result = node.partition.append({ bytes, facts, acks: this.#occurs(300) ? 1 : -1, nowMs: this.#nowMs });
       if (result.ok) {
         const { baseOffset, requiredOffset, leaderEpoch } = result;
-        this.#waiting.push({ machine, life: machine.life, value, baseOffset, requiredOffset, leaderEpoch });
+        this.#waiting.push({ host, incarnation: host.incarnation, value, baseOffset, requiredOffset, leaderEpoch });
       } else this.counts.refused++;
-      this.#turn(machine);
+      this.#turn(host);
     }
     if (!this.#healing) this.#at(1 + randomBelow(this.random, 20), () => this.#produce());
   }
 
   #acknowledge(): void {
     for (let at = this.#waiting.length - 1; at >= 0; at--) {
-      const { machine, life, value, baseOffset, requiredOffset, leaderEpoch } = this.#waiting[at]!;
+      const { host, incarnation, value, baseOffset, requiredOffset, leaderEpoch } = this.#waiting[at]!;
       const status =
-        machine.life === life && machine.node
-          ? machine.node.partition.produceStatus({ requiredOffset, leaderEpoch })
+        host.incarnation === incarnation && host.node
+          ? host.node.partition.produceStatus({ requiredOffset, leaderEpoch })
           : null;
       if (status?.kind === "waiting") continue;
       this.#waiting.splice(at, 1);
@@ -278,29 +274,29 @@ export class Harness {
     }
   }
 
-  #trouble(): void {
-    if (this.#healing || this.options.troublesPerSecond === 0) return;
-    const machine = this.machines[randomBelow(this.random, this.machines.length)]!;
+  #injectFault(): void {
+    if (this.#healing || this.options.faultsPerSecond === 0) return;
+    const host = this.hosts[randomBelow(this.random, this.hosts.length)]!;
     const kind = randomBelow(this.random, 4);
-    if (kind === 0 && machine.node) this.#crash(machine);
-    else if (kind === 1) machine.stalledUntilMs = this.#nowMs + randomBelow(this.random, 3_000);
-    else if (kind === 2) this.controller.moveLeader(machine.id);
-    else if (machine.node) this.#suspect(machine);
+    if (kind === 0 && host.node) this.#crash(host);
+    else if (kind === 1) host.stalledUntilMs = this.#nowMs + randomBelow(this.random, 3_000);
+    else if (kind === 2) this.controller.moveLeader(host.id);
+    else if (host.node) this.#suspect(host);
     this.#announce();
-    this.#at(1 + randomBelow(this.random, 2_000 / this.options.troublesPerSecond), () => this.#trouble());
+    this.#at(1 + randomBelow(this.random, 2_000 / this.options.faultsPerSecond), () => this.#injectFault());
   }
 
-  /** Fenced though it lives (a false alarm), registered anew a little later under the same roof. */
-  #suspect(machine: Machine): void {
-    this.controller.fence(machine.id);
-    const { life } = machine;
+  /** Fences a live broker, which registers again shortly afterwards without restarting. */
+  #suspect(host: Host): void {
+    this.controller.fence(host.id);
+    const { incarnation } = host;
     this.#at(randomBelow(this.random, 500), () => {
-      if (machine.life !== life || !machine.node) return;
-      machine.life++;
-      machine.node.store.handOver();
-      machine.disk.crash(randomBelow(this.random, 3));
-      machine.node = null;
-      this.#boot(machine);
+      if (host.incarnation !== incarnation || !host.node) return;
+      host.incarnation++;
+      host.node.store.handOver();
+      host.disk.crash(randomBelow(this.random, 3));
+      host.node = null;
+      this.#boot(host);
     });
   }
 
@@ -324,14 +320,12 @@ export class Harness {
     }
   }
 
-  // ---- chance and time --------------------------------------------------------------------------------------------------------------
-
-  #chance(perMille: number): boolean {
+  #occurs(perMille: number): boolean {
     return !this.#healing && randomBelow(this.random, 1000) < perMille;
   }
 
   #delay(): number {
-    return this.#chance(30) ? 50 + randomBelow(this.random, 400) : 1 + randomBelow(this.random, 4);
+    return this.#occurs(30) ? 50 + randomBelow(this.random, 400) : 1 + randomBelow(this.random, 4);
   }
 
   #at(inMs: number, run: () => void): void {

@@ -5,26 +5,26 @@ import { valueOf } from "./test-batch.ts";
 import { LOG_KEY, type TestNode } from "./test-node.ts";
 import type { TinyController } from "./tiny-controller.ts";
 
-export interface WatchedMachine {
+export interface WatchedHost {
   readonly disk: Disk;
-  /** null: it is down. */
+  /** Null while the node is down. */
   readonly node: TestNode | null;
 }
 
 export class Invariants {
-  /** What was ever seen below a high watermark: values by base offset. */
+  /** Every value ever observed below a high watermark, by base offset. */
   readonly committed = new Map<number, number>();
   #committedEnd = 0;
-  readonly #machines: readonly WatchedMachine[];
+  readonly #hosts: readonly WatchedHost[];
   readonly #controller: TinyController;
   readonly #minIsr: number;
   readonly #leaderOfEpoch = new Map<number, NodeId>();
-  /** The high watermark that each life has shown. */
+  /** The last high watermark of each incarnation. */
   readonly #seen = new Map<TestNode, number>();
 
-  /** Machines in order of their ids, from 1. */
-  constructor(machines: readonly WatchedMachine[], controller: TinyController, minIsr: number) {
-    this.#machines = machines;
+  /** `hosts` are ordered by node id, starting at 1. */
+  constructor(hosts: readonly WatchedHost[], controller: TinyController, minIsr: number) {
+    this.#hosts = hosts;
     this.#controller = controller;
     this.#minIsr = minIsr;
   }
@@ -34,17 +34,17 @@ export class Invariants {
     const known = this.#leaderOfEpoch.get(leaderEpoch) ?? node.id;
     if (known !== node.id) throw new Error(`S35 epoch ${leaderEpoch} has two leaders, ${known} and ${node.id}`);
     this.#leaderOfEpoch.set(leaderEpoch, node.id);
-    // S21: everything ever committed is in a new leader's log, at its place. Old news may name a leader that is none any more.
+    // S21: a new leader has every committed record at its original offset. Leaders from stale metadata are exempt.
     if (leaderEpoch < this.#controller.current.assignment.leaderEpoch) return;
     this.#compare(node, node.log.logStartOffset, this.#committedEnd, "S21 leader");
   }
 
-  /** A node begins a life: from here on its high watermark may only grow. */
+  /** Starts tracking a new incarnation, whose high watermark must never decrease. */
   onStart(node: TestNode): void {
     this.#seen.set(node, node.log.highWatermark);
   }
 
-  /** S23, S25, S30 to S33, S35: what a node says after a turn. */
+  /** Checks S23, S25, S30 to S33 and S35 after a node's turn. */
   check(node: TestNode): void {
     const { log } = node;
     const before = this.#seen.get(node) ?? 0;
@@ -56,7 +56,7 @@ export class Invariants {
     if (highWatermark === before) return;
     this.#seen.set(node, highWatermark);
     if (node.partition.isLeader) this.#checkLeaderAdvance(node);
-    // S23, S25, S35: whatever anyone calls committed is the same for all, for ever; a stale leader's writes never get here.
+    // S23, S25, S35: committed records are identical on all replicas and never change. A stale leader commits nothing.
     let epoch = -1;
     for (const batch of node.batches(before, highWatermark)) {
       const { baseOffset, lastOffset, leaderEpoch } = batch.facts;
@@ -73,14 +73,14 @@ export class Invariants {
     }
   }
 
-  /** S30: enough replicas, each with everything on its disk. */
+  /** S30: the ISR is large enough, and each member has all committed records on disk. */
   #checkLeaderAdvance(node: TestNode): void {
     const { state } = node.partition;
     if (state.role !== "leader") return;
     if (state.isr.committed.length < this.#minIsr)
       throw new Error(`S30 leader ${node.id}: advanced with ISR ${state.isr.committed.join()}`);
     for (const id of state.isr.maximal) {
-      const end = this.#machines[id - 1]!.disk.endOf(LOG_KEY);
+      const end = this.#hosts[id - 1]!.disk.endOf(LOG_KEY);
       if (end < node.log.highWatermark)
         throw new Error(
           `S30 leader ${node.id}: ${node.log.highWatermark} is committed, the disk of ${id} ends at ${end}`,
@@ -100,19 +100,19 @@ export class Invariants {
     }
   }
 
-  /** S26 and liveness: once the trouble is over, everybody is in sync and has everything. */
+  /** S26 and liveness: after the faults stop, all replicas are in sync and have every acknowledged record. */
   checkHealed(acked: ReadonlyMap<number, number>): void {
-    const leader = this.#machines.find(
+    const leader = this.#hosts.find(
       ({ node }) =>
         node?.partition.isLeader && node.partition.leaderEpoch === this.#controller.current.assignment.leaderEpoch,
     )?.node;
     if (!leader) throw new Error("no leader after the trouble was over");
     const { isr } = this.#controller.current.assignment;
-    if (isr.length !== this.#machines.length) throw new Error(`ISR ${isr.join()} after the trouble was over`);
+    if (isr.length !== this.#hosts.length) throw new Error(`ISR ${isr.join()} after the trouble was over`);
     const end = leader.log.logEndOffset;
     if (leader.log.highWatermark !== end)
       throw new Error(`high watermark ${leader.log.highWatermark} of ${end} after the trouble was over`);
-    for (const { node } of this.#machines) if (node) this.#compare(node, 0, end, "end");
+    for (const { node } of this.#hosts) if (node) this.#compare(node, 0, end, "end");
     for (const [value, offset] of acked) {
       if (this.committed.get(offset) !== value) throw new Error(`S26 acknowledged ${value} at ${offset} is lost`);
     }

@@ -18,10 +18,10 @@ import {
   type ReplicationEffect,
 } from "../src/index.ts";
 import { Disk } from "./disk.ts";
-import { isSound, makeBatch, makeMarker } from "./test-batch.ts";
+import { hasValidCrc, makeBatch, makeMarker } from "./test-batch.ts";
 
 const TOPIC_ID = Uuid("AAAAAAAAAAAAAAAAAAAAAQ");
-type Words = ReadonlyMap<string, string>;
+type Arguments = ReadonlyMap<string, string>;
 
 export class Scenario {
   readonly #disk = new Disk(1);
@@ -48,7 +48,7 @@ export class Scenario {
     this.#partition = this.#open();
   }
 
-  /** The answers of all commands, in the form in which the file must have them. */
+  /** Runs all commands and returns the scenario with their actual output. */
   play(text: string): string {
     const out: string[] = [];
     for (const line of text.split("\n")) {
@@ -57,7 +57,7 @@ export class Scenario {
       out.push(
         line,
         ...this.#command(line.slice(2)),
-        ...this.#effects.splice(0).map((effect) => `  * ${this.#tell(effect)}`),
+        ...this.#effects.splice(0).map((effect) => `  * ${this.#formatEffect(effect)}`),
       );
     }
     return `${out.join("\n").trimEnd()}\n`;
@@ -65,23 +65,25 @@ export class Scenario {
 
   #command(line: string): string[] {
     const [name = "", ...rest] = line.trim().split(/\s+/);
-    const words: Words = new Map(rest.map((word) => [word.split("=")[0]!, word.slice(word.indexOf("=") + 1)]));
-    const said = this.#run(name, words);
-    return said === null ? [] : [`  ${said}`];
+    const args: Arguments = new Map(
+      rest.map((argument) => [argument.split("=")[0]!, argument.slice(argument.indexOf("=") + 1)]),
+    );
+    const output = this.#run(name, args);
+    return output === null ? [] : [`  ${output}`];
   }
 
-  #run(name: string, words: Words): string | null {
-    const number = (word: string, fallback: number) => Number(words.get(word) ?? fallback);
+  #run(name: string, args: Arguments): string | null {
+    const number = (argument: string, fallback: number) => Number(args.get(argument) ?? fallback);
     const partition = this.#partition;
     switch (name) {
       // leader=1 epoch=3 version=5 isr=1,2 replicas=1,2,3 min=2 fenced=3 stopping=2 registered=2:205 recovering=1 mine=101
       case "metadata":
-        this.#metadata(words);
+        this.#metadata(args);
         return null;
-      // Brokers changed, the partition did not; the words are those of metadata.
+      // Changes only broker state. Takes the same arguments as `metadata`.
       case "brokers":
-        this.#brokers(words);
-        partition.updateView(this.#view(words));
+        this.#brokers(args);
+        partition.updateView(this.#view(args));
         return null;
       // producer=9 of=0 (its epoch) coordinator=3 commits=1 version=2
       case "marker":
@@ -97,8 +99,8 @@ export class Scenario {
         );
       // value=7 records=2 acks=all|1 epoch=3 producer=9 of=0 sequence=0 transaction=1
       case "append":
-        return this.#append(words);
-      // Everything handed over so far is on disk.
+        return this.#append(args);
+      // Commits all submitted writes.
       case "commit":
         partition.log.setHighWatermark(partition.log.highWatermark);
         this.#disk.handOver();
@@ -124,8 +126,8 @@ export class Scenario {
           ),
         );
       }
-      // What this follower asks.
-      case "ask": {
+      // Prints the follower's next fetch position.
+      case "next-fetch": {
         this.#inFlight = partition.nextFetch();
         const at = this.#inFlight;
         return at
@@ -133,17 +135,17 @@ export class Scenario {
           : "nothing";
       }
       // hw=5 start=0 diverging=3:10 error=X records=5@3:71,6@3:72 (offset@epoch:value) corrupt=1
-      case "answer":
-        return this.#answer(words);
+      case "response":
+        return this.#respond(args);
       // ok=2,1 version=6 | error=INVALID_UPDATE_VERSION
       case "alter":
-        this.#alter(words);
+        this.#alter(args);
         return null;
       case "wait":
         this.#nowMs += number("ms", 0);
         partition.tick(this.#nowMs);
         return null;
-      // The process starts again with what its disk has.
+      // Restarts the node from its disk.
       case "crash":
         this.#disk.crash(0);
         this.#partition = this.#open();
@@ -158,12 +160,12 @@ export class Scenario {
           partition.log.epochs.entries.map(({ epoch, startOffset }) => `${epoch}@${startOffset}`).join(" ") || "none"
         );
       case "latest": {
-        const answer = partition.latestOffset({ asReplica: false, currentLeaderEpoch: number("epoch", -1) });
-        return answer.ok ? String(answer.offset) : answer.error;
+        const response = partition.latestOffset({ asReplica: false, currentLeaderEpoch: number("epoch", -1) });
+        return response.ok ? String(response.offset) : response.error;
       }
       case "delete": {
-        const answer = partition.deleteRecordsBefore(number("before", -1));
-        return answer.ok ? `low watermark ${answer.offset}` : answer.error;
+        const response = partition.deleteRecordsBefore(number("before", -1));
+        return response.ok ? `low watermark ${response.offset}` : response.error;
       }
       // required=5 epoch=3
       case "parked": {
@@ -200,49 +202,50 @@ export class Scenario {
     });
   }
 
-  #metadata(words: Words): void {
+  #metadata(args: Arguments): void {
     const assignment = this.#assignment;
-    const ids = (word: string, fallback: readonly number[]) => words.get(word)?.split(",").map(Number) ?? fallback;
+    const ids = (argument: string, fallback: readonly number[]) =>
+      args.get(argument)?.split(",").map(Number) ?? fallback;
     this.#assignment = {
-      leader: Number(words.get("leader") ?? assignment.leader),
-      leaderEpoch: Number(words.get("epoch") ?? assignment.leaderEpoch),
-      partitionEpoch: Number(words.get("version") ?? assignment.partitionEpoch + 1),
+      leader: Number(args.get("leader") ?? assignment.leader),
+      leaderEpoch: Number(args.get("epoch") ?? assignment.leaderEpoch),
+      partitionEpoch: Number(args.get("version") ?? assignment.partitionEpoch + 1),
       replicas: ids("replicas", assignment.replicas),
       isr: ids("isr", assignment.isr),
       elr: [],
-      leaderRecoveryState: Number(words.get("recovering") ?? 0),
+      leaderRecoveryState: Number(args.get("recovering") ?? 0),
     };
-    this.#brokers(words);
-    this.#partition.applyMetadata(this.#assignment, this.#view(words));
+    this.#brokers(args);
+    this.#partition.applyMetadata(this.#assignment, this.#view(args));
   }
 
-  #brokers(words: Words): void {
-    const named = (word: string, id: NodeId) => words.get(word)?.split(",").map(Number).includes(id) ?? false;
-    const registered = words.get("registered")?.split(":").map(Number);
+  #brokers(args: Arguments): void {
+    const named = (argument: string, id: NodeId) => args.get(argument)?.split(",").map(Number).includes(id) ?? false;
+    const registered = args.get("registered")?.split(":").map(Number);
     for (const [id, broker] of this.#liveness) {
       const epoch = registered?.[0] === id ? registered[1]! : broker.epoch;
       this.#liveness.set(id, { epoch, fenced: named("fenced", id), shuttingDown: named("stopping", id) });
     }
   }
 
-  #view(words: Words): MetadataView {
-    const mine = words.get("mine");
-    const view = { liveness: new Map(this.#liveness), minIsr: Number(words.get("min") ?? 2), nowMs: this.#nowMs };
+  #view(args: Arguments): MetadataView {
+    const mine = args.get("mine");
+    const view = { liveness: new Map(this.#liveness), minIsr: Number(args.get("min") ?? 2), nowMs: this.#nowMs };
     return mine === undefined ? view : { ...view, localBrokerEpoch: Number(mine) };
   }
 
-  #append(words: Words): string {
-    const producer = words.get("producer");
-    const sequence = words.get("sequence");
+  #append(args: Arguments): string {
+    const producer = args.get("producer");
+    const sequence = args.get("sequence");
     const { bytes, facts } = makeBatch({
-      value: Number(words.get("value") ?? ++this.#sequence),
-      records: Number(words.get("records") ?? 1),
-      producerEpoch: Number(words.get("of") ?? (producer === undefined ? -1 : 0)),
-      isTransactional: words.get("transaction") === "1",
+      value: Number(args.get("value") ?? ++this.#sequence),
+      records: Number(args.get("records") ?? 1),
+      producerEpoch: Number(args.get("of") ?? (producer === undefined ? -1 : 0)),
+      isTransactional: args.get("transaction") === "1",
       ...(producer === undefined ? {} : { producerId: Number(producer), baseSequence: Number(sequence) }),
     });
-    const epoch = words.get("epoch");
-    const acks = words.get("acks") === "1" ? 1 : -1;
+    const epoch = args.get("epoch");
+    const acks = args.get("acks") === "1" ? 1 : -1;
     const result = this.#partition.append({
       bytes,
       facts,
@@ -253,19 +256,19 @@ export class Scenario {
     return appended(result);
   }
 
-  #answer(words: Words): string {
+  #respond(args: Arguments): string {
     if (!this.#inFlight) throw new Error("ask first");
-    const [epoch, endOffset] = (words.get("diverging") ?? "-1:-1").split(":").map(Number);
+    const [epoch, endOffset] = (args.get("diverging") ?? "-1:-1").split(":").map(Number);
     const outcome = this.#partition.onFetchResponse(
       {
-        error: (words.get("error") ?? "NONE") as "NONE",
-        highWatermark: Number(words.get("hw") ?? 0),
-        logStartOffset: Number(words.get("start") ?? 0),
+        error: (args.get("error") ?? "NONE") as "NONE",
+        highWatermark: Number(args.get("hw") ?? 0),
+        logStartOffset: Number(args.get("start") ?? 0),
         divergingEpoch: { epoch: epoch!, endOffset: endOffset! },
-        records: words.has("records") ? recordsOf(words.get("records")!, words.get("corrupt")) : null,
+        records: args.has("records") ? recordsOf(args.get("records")!, args.get("corrupt")) : null,
       },
       this.#inFlight,
-      isSound,
+      hasValidCrc,
     );
     switch (outcome.kind) {
       case "applied":
@@ -279,23 +282,23 @@ export class Scenario {
     }
   }
 
-  #alter(words: Words): void {
-    const error = words.get("error");
+  #alter(args: Arguments): void {
+    const error = args.get("error");
     const outcome: AlterPartitionOutcome =
       error === undefined
         ? {
             ok: true,
             leaderId: 1,
             leaderEpoch: this.#partition.leaderEpoch,
-            isr: words.get("ok")!.split(",").map(Number),
-            partitionEpoch: Number(words.get("version")),
+            isr: args.get("ok")!.split(",").map(Number),
+            partitionEpoch: Number(args.get("version")),
             leaderRecoveryState: 0,
           }
-        : { ok: false, error: error as "no-answer" };
-    this.#partition.onAlterPartition(Number(words.get("request") ?? this.#requestId), outcome, this.#nowMs);
+        : { ok: false, error: error as "no-response" };
+    this.#partition.onAlterPartition(Number(args.get("request") ?? this.#requestId), outcome, this.#nowMs);
   }
 
-  #tell(effect: ReplicationEffect): string {
+  #formatEffect(effect: ReplicationEffect): string {
     switch (effect.type) {
       case "highWatermark":
         return `high watermark ${effect.highWatermark}`;

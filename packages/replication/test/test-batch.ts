@@ -1,4 +1,6 @@
-/** Test batches: a real v2 header, an arbitrary payload, and a checksum in the CRC field that `isSound` verifies. */
+/**
+ * Test batches: a real v2 header, an arbitrary payload, and a checksum in the CRC field that `hasValidCrc` verifies.
+ */
 import { type BatchFacts, Offset } from "@vitrine/core";
 import type { TransactionMarkerSpec } from "../src/index.ts";
 import {
@@ -19,7 +21,7 @@ export interface BatchSpec {
   readonly isTransactional?: boolean;
   readonly baseOffset?: number;
   readonly leaderEpoch?: number;
-  /** Payload; 4 bytes unless told. */
+  /** The payload size. Defaults to 4 bytes. */
   readonly sizeBytes?: number;
 }
 
@@ -36,7 +38,7 @@ export function makeBatch(spec: BatchSpec): { bytes: Uint8Array; facts: BatchFac
 /** The control batch that ends a transaction. */
 export function makeMarker(marker: Omit<TransactionMarkerSpec, "transactionVersion" | "nowMs">): Uint8Array {
   const { producerId, producerEpoch, coordinatorEpoch, commits } = marker;
-  // Lengths of the record, its key and its value, twice each (zigzag); key and value begin with a version.
+  // The record, key and value lengths are zigzag-encoded, which doubles them. Key and value start with a version.
   const payload = Uint8Array.of(32, 0, 0, 0, 8, 0, 0, 0, commits ? 1 : 0, 12, 0, 0, 0, 0, 0, coordinatorEpoch, 0);
   return sealed(payload, { producerId, producerEpoch }, ATTRIBUTE.transactional | ATTRIBUTE.control);
 }
@@ -60,7 +62,7 @@ function sealed(payload: Uint8Array, spec: Omit<BatchSpec, "value">, attributes:
   return bytes;
 }
 
-export function isSound(batch: Uint8Array): boolean {
+export function hasValidCrc(batch: Uint8Array): boolean {
   return new DataView(batch.buffer, batch.byteOffset).getUint32(BATCH_AT.crc) === checksum(batch);
 }
 

@@ -1,6 +1,6 @@
 /**
  * One broker of the harness: a store, a partition, its fetch plans and its session cache. All output goes through
- * `Outside`.
+ * `Environment`.
  */
 import { errorCode, type NodeId, Offset, type Random, randomBelow, Uuid } from "@vitrine/core";
 import type { Batch, LogKey, LogStore } from "@vitrine/log";
@@ -28,18 +28,18 @@ import {
   toPlannedAnswer,
 } from "../src/index.ts";
 import type { Disk } from "./disk.ts";
-import { isSound, makeMarker } from "./test-batch.ts";
+import { hasValidCrc, makeMarker } from "./test-batch.ts";
 import type { MetadataVersion } from "./tiny-controller.ts";
 
 export const TOPIC_ID = Uuid("AAAAAAAAAAAAAAAAAAAAAQ");
 export const LOG_KEY = `${TOPIC_ID}-0` as LogKey;
 
-export interface Outside {
+export interface Environment {
   nowMs(): number;
   fetch(from: NodeId, to: NodeId, request: FetchRequest, requestId: number): void;
   answer(from: NodeId, to: NodeId, response: FetchResponse, requestId: number): void;
   alterPartition(from: NodeId, item: AlterPartitionItem, requestId: number): void;
-  /** After `ms`, unless the node has died meanwhile. */
+  /** Runs a callback after `ms`, unless the node has crashed by then. */
   later(node: TestNode, ms: number, run: () => void): void;
   onEffect(node: TestNode, effect: ReplicationEffect): void;
 }
@@ -60,7 +60,7 @@ export class TestNode {
   readonly effects: ReplicationEffect[] = [];
   readonly plans: FetchPlans;
   readonly #sessions: FetchSessions;
-  readonly #outside: Outside;
+  readonly #environment: Environment;
   readonly #minIsr: number;
   #metadataVersion = -1;
   #parked: ParkedFetch[] = [];
@@ -72,13 +72,13 @@ export class TestNode {
     settings: ReplicationSettings;
     minIsr: number;
     random: Random;
-    outside: Outside;
+    environment: Environment;
   }) {
     this.id = options.id;
     this.brokerEpoch = options.brokerEpoch;
     this.#disk = options.disk;
     this.store = options.disk.open();
-    this.#outside = options.outside;
+    this.#environment = options.environment;
     this.#minIsr = options.minIsr;
     this.plans = new FetchPlans(options.settings);
     this.#sessions = new FetchSessions({ newSessionId: () => 1 + randomBelow(options.random, 0x7fff_fff0) });
@@ -113,46 +113,46 @@ export class TestNode {
       liveness: metadata.liveness,
       minIsr: this.#minIsr,
       localBrokerEpoch: this.brokerEpoch,
-      nowMs: this.#outside.nowMs(),
+      nowMs: this.#environment.nowMs(),
     });
     this.plans.sync(this.partition);
   }
 
   onFetch(from: NodeId, request: FetchRequest, requestId: number): void {
-    const opened = this.#sessions.begin(toFetchOpening(request), this.#outside.nowMs());
+    const opened = this.#sessions.begin(toFetchOpening(request), this.#environment.nowMs());
     if (!opened.ok) {
-      this.#outside.answer(this.id, from, newFetchResponse({ errorCode: errorCode(opened.error) }), requestId);
+      this.#environment.answer(this.id, from, newFetchResponse({ errorCode: errorCode(opened.error) }), requestId);
       return;
     }
     const brokerEpoch = request.replicaState.replicaEpoch;
     const replicaId = fetcherId(request);
     for (const spec of opened.context.partitions) opened.context.watch(spec, LOG_KEY);
     const results = opened.context.partitions.map((spec) => this.#read(spec, replicaId, brokerEpoch));
-    const somethingToSay = results.some(
+    const hasContent = results.some(
       (data) => data.errorCode !== 0 || data.divergingEpoch.epoch >= 0 || data.records !== null,
     );
-    if (somethingToSay || request.maxWaitMs === 0) {
+    if (hasContent || request.maxWaitMs === 0) {
       this.#reply(from, requestId, opened.context, results);
       return;
     }
-    const deadlineMs = this.#outside.nowMs() + request.maxWaitMs;
+    const deadlineMs = this.#environment.nowMs() + request.maxWaitMs;
     this.#parked.push({ from, requestId, context: opened.context, deadlineMs });
-    this.#outside.later(this, request.maxWaitMs, () => {});
+    this.#environment.later(this, request.maxWaitMs, () => {});
   }
 
   onAnswer(leader: NodeId, response: FetchResponse | null, requestId: number): void {
-    const nowMs = this.#outside.nowMs();
-    if (response) this.plans.onAnswer({ leader, requestId }, toPlannedAnswer(response), isSound, nowMs);
+    const nowMs = this.#environment.nowMs();
+    if (response) this.plans.onAnswer({ leader, requestId }, toPlannedAnswer(response), hasValidCrc, nowMs);
     else this.plans.onFailure({ leader, requestId }, nowMs);
   }
 
-  /** The end of a turn: effects, parked fetches, new fetches, hand-over. */
+  /** Ends a turn: drains effects, completes parked fetches, sends new fetches and submits writes. */
   settle(): void {
-    const nowMs = this.#outside.nowMs();
+    const nowMs = this.#environment.nowMs();
     this.partition.tick(nowMs);
     for (const effect of this.effects.splice(0)) {
-      this.#outside.onEffect(this, effect);
-      if (effect.type === "alterPartition") this.#outside.alterPartition(this.id, effect.item, effect.requestId);
+      this.#environment.onEffect(this, effect);
+      if (effect.type === "alterPartition") this.#environment.alterPartition(this.id, effect.item, effect.requestId);
     }
     this.#sessions.touch(LOG_KEY);
     const parked = this.#parked;
@@ -160,7 +160,7 @@ export class TestNode {
     for (const fetch of parked) this.#unpark(fetch, nowMs);
     for (const planned of this.plans.next(nowMs)) {
       const identity = { replicaId: this.id, brokerEpoch: this.brokerEpoch, directoryId: this.store.directoryId };
-      this.#outside.fetch(this.id, planned.leader, toFetchRequest(planned, identity), planned.requestId);
+      this.#environment.fetch(this.id, planned.leader, toFetchRequest(planned, identity), planned.requestId);
     }
     this.store.handOver();
   }
@@ -189,7 +189,7 @@ export class TestNode {
   }
 
   #reply(to: NodeId, requestId: number, context: FetchContext, results: readonly FetchResponsePartitionData[]): void {
-    const answered = context.answer(results, (data) => ({
+    const responded = context.answer(results, (data) => ({
       topicId: TOPIC_ID,
       topicName: "",
       partitionIndex: data.partitionIndex,
@@ -201,11 +201,11 @@ export class TestNode {
       highWatermark: data.highWatermark,
       logStartOffset: data.logStartOffset,
     }));
-    const topic = newFetchResponseFetchableTopicResponse({ topicId: TOPIC_ID, partitions: answered.results });
-    this.#outside.answer(
+    const topic = newFetchResponseFetchableTopicResponse({ topicId: TOPIC_ID, partitions: responded.results });
+    this.#environment.answer(
       this.id,
       to,
-      newFetchResponse({ sessionId: answered.sessionId, responses: [topic] }),
+      newFetchResponse({ sessionId: responded.sessionId, responses: [topic] }),
       requestId,
     );
   }
@@ -221,7 +221,7 @@ export class TestNode {
         currentLeaderEpoch: spec.currentLeaderEpoch,
         logStartOffset: Offset(spec.logStartOffset),
       },
-      this.#outside.nowMs(),
+      this.#environment.nowMs(),
     );
     if (checked.kind === "error") return this.#data({ errorCode: errorCode(checked.error) });
     if (checked.kind === "diverging")

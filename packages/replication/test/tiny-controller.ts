@@ -12,7 +12,7 @@ export interface MetadataVersion {
 }
 
 export class TinyController {
-  /** Every version there ever was, as the metadata log has them. */
+  /** All metadata versions, in log order. */
   readonly history: MetadataVersion[] = [];
   #nextBrokerEpoch = 100;
   #assignment: PartitionAssignment;
@@ -34,10 +34,10 @@ export class TinyController {
     return { version: this.history.length, assignment: this.#assignment, liveness: new Map(this.#brokers) };
   }
 
-  /** A new life of a broker; it comes up unfenced. */
+  /** Registers a new incarnation of a broker, unfenced. */
   register(id: NodeId): number {
     const epoch = this.#nextBrokerEpoch++;
-    // A restart nobody noticed: the old life ends here, and with it its leadership.
+    // After an undetected restart, fence the previous incarnation so that it loses leadership.
     if (this.#brokers.get(id)?.fenced === false) this.fence(id);
     this.#brokers.set(id, { epoch, fenced: false, shuttingDown: false });
     this.#elect();
@@ -51,13 +51,13 @@ export class TinyController {
     this.#brokers.set(id, { ...broker, fenced: true });
     const { isr, leader } = this.#assignment;
     const left = isr.filter((member) => member !== id);
-    // The last member stays: nobody else may hold all that is committed.
+    // The last ISR member is retained, because it may be the only replica with all committed records.
     if (isr.includes(id)) this.#change({ isr: left.length > 0 ? left : isr, ...(leader === id ? { leader: -1 } : {}) });
     this.#elect();
     this.history.push(this.current);
   }
 
-  /** Another leader though nobody died: what an operator or a rebalance does. */
+  /** Moves leadership without a failure, as an operator or a rebalance would. */
   moveLeader(to: NodeId): void {
     if (this.#assignment.leader === to || !this.#assignment.isr.includes(to) || this.#brokers.get(to)?.fenced !== false)
       return;
@@ -67,19 +67,19 @@ export class TinyController {
 
   alter(sender: NodeId, item: AlterPartitionItem): AlterPartitionOutcome {
     const assignment = this.#assignment;
-    const refuse = (error: ErrorName): AlterPartitionOutcome => ({ ok: false, error });
+    const reject = (error: ErrorName): AlterPartitionOutcome => ({ ok: false, error });
     if (item.leaderEpoch > assignment.leaderEpoch || item.partitionEpoch > assignment.partitionEpoch)
-      return refuse("NOT_CONTROLLER");
-    if (item.leaderEpoch < assignment.leaderEpoch) return refuse("FENCED_LEADER_EPOCH");
-    if (sender !== assignment.leader) return refuse("INVALID_REQUEST");
-    if (item.partitionEpoch < assignment.partitionEpoch) return refuse("INVALID_UPDATE_VERSION");
+      return reject("NOT_CONTROLLER");
+    if (item.leaderEpoch < assignment.leaderEpoch) return reject("FENCED_LEADER_EPOCH");
+    if (sender !== assignment.leader) return reject("INVALID_REQUEST");
+    if (item.partitionEpoch < assignment.partitionEpoch) return reject("INVALID_UPDATE_VERSION");
     const members = item.newIsrWithEpochs;
-    if (!members.some(({ brokerId }) => brokerId === sender)) return refuse("INVALID_REQUEST");
+    if (!members.some(({ brokerId }) => brokerId === sender)) return reject("INVALID_REQUEST");
     const eligible = members.every(({ brokerId, brokerEpoch }) => {
       const broker = this.#brokers.get(brokerId);
       return broker && !broker.fenced && !broker.shuttingDown && broker.epoch === brokerEpoch;
     });
-    if (!eligible) return refuse("INELIGIBLE_REPLICA");
+    if (!eligible) return reject("INELIGIBLE_REPLICA");
     this.#change({ isr: members.map(({ brokerId }) => brokerId) });
     this.history.push(this.current);
     const { leader, leaderEpoch, isr, partitionEpoch, leaderRecoveryState } = this.#assignment;

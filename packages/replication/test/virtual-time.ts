@@ -26,7 +26,7 @@ export class VirtualTime {
     this.#heap[at] = event;
   }
 
-  /** Runs everything up to a moment; returns how many events that were. */
+  /** Runs all events up to `endMs` and returns their number. */
   runUntil(endMs: number): number {
     let count = 0;
     for (let event = this.#heap[0]; event && event.atMs <= endMs; event = this.#heap[0]) {

@@ -4,7 +4,10 @@ import type { PartitionLog } from "@vitrine/log";
 import { endOfEpoch } from "../log-epochs.ts";
 import type { FetchCheck } from "../types.ts";
 
-/** Divergence before range: a position below our log start may diverge as well, and must truncate first (KAFKA-12996). */
+/**
+ * Divergence is checked before the offset range, because a fetcher below the log start offset may also have diverged
+ * and must truncate first (KAFKA-12996).
+ */
 export function checkFetch(
   log: PartitionLog,
   fetch: { readonly fetchOffset: Offset; readonly lastFetchedEpoch: number },
@@ -20,7 +23,7 @@ export function checkFetch(
   return { kind: "ok", readableEnd };
 }
 
-/** How far consumers read: what is committed, and with `read_committed` also decided. */
+/** The limit for consumers: the high watermark, or the last stable offset with `read_committed`. */
 export function readableEnd(log: PartitionLog, readsCommitted = false): Offset {
   return readsCommitted ? log.lastStableOffset : log.highWatermark;
 }

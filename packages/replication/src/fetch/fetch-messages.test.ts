@@ -19,7 +19,7 @@ const position = {
   logStartOffset: Offset(2),
 };
 
-test("F1 both positions of a follower travel in one request: the durable end in a private tag", () => {
+test("F1 a fetch carries both follower positions, with the durable end offset in a private tag", () => {
   const planned = {
     leader: 1,
     requestId: 1,
@@ -43,7 +43,7 @@ test("F1 both positions of a follower travel in one request: the durable end in 
   });
 });
 
-test("F2 an answer is taken apart by partition", () => {
+test("F2 a response is split by partition", () => {
   const records = new Uint8Array([1]);
   const data = newFetchResponsePartitionData({
     partitionIndex: 6,
@@ -56,8 +56,8 @@ test("F2 an answer is taken apart by partition", () => {
     sessionId: 7,
     responses: [newFetchResponseFetchableTopicResponse({ topicId: TOPIC, partitions: [data] })],
   });
-  const [answer] = toPlannedAnswer(response).partitions;
-  expect(answer).toEqual({
+  const [reply] = toPlannedAnswer(response).partitions;
+  expect(reply).toEqual({
     key: partitionKey({ topicId: TOPIC, index: 6 }),
     error: "OFFSET_OUT_OF_RANGE",
     highWatermark: 8,
@@ -67,7 +67,7 @@ test("F2 an answer is taken apart by partition", () => {
   });
 });
 
-test("P15 the changes of many partitions go in one AlterPartition, and a partition without an answer counts as unanswered", () => {
+test("P15 one AlterPartition request carries many partitions, and an omitted partition has no response", () => {
   const item = (partitionIndex: number) => ({
     topicId: TOPIC,
     partitionIndex,
@@ -82,12 +82,12 @@ test("P15 the changes of many partitions go in one AlterPartition, and a partiti
   ]);
   expect(alterPartitionOutcomes(null)({ topicId: TOPIC, partitionIndex: 0 })).toEqual({
     ok: false,
-    error: "no-answer",
+    error: "no-response",
   });
   const empty = { throttleTimeMs: 0, errorCode: 0, topics: [] };
   expect(alterPartitionOutcomes(empty)({ topicId: TOPIC, partitionIndex: 0 })).toEqual({
     ok: false,
-    error: "no-answer",
+    error: "no-response",
   });
   expect(alterPartitionOutcomes({ ...empty, errorCode: 41 })({ topicId: TOPIC, partitionIndex: 0 })).toEqual({
     ok: false,

@@ -10,17 +10,17 @@ import {
   numberTag,
   tagNumber,
 } from "@vitrine/protocol/types";
-import type { PlannedFetchAnswer } from "./fetch-plan.ts";
+import type { PlannedFetchResponse } from "./fetch-plan.ts";
 import type { FetchOpening, FetchSpec } from "./fetch-session.ts";
 import { type PlannedFetch, type PlannedPartition, partitionKey } from "./planned-fetch.ts";
 
 /** Private tag on a partition of a Fetch request: the follower's durable end (F1). */
 export const DURABLE_END_OFFSET_TAG = FIRST_PRIVATE_TAG;
 
-/** Fetch version between our own brokers: topic ids, replica epoch, directory ids. */
+/** The Fetch version used between Vitrine brokers. It carries topic ids, the replica epoch and directory ids. */
 export const REPLICA_FETCH_VERSION = 17;
 
-/** The default of a field that Fetch has from v18. */
+/** The default value of the HighWatermark field, added in Fetch v18. */
 const NO_HIGH_WATERMARK = 2n ** 63n - 1n;
 
 export interface FollowerIdentity {
@@ -64,8 +64,8 @@ function toWirePartition(partition: PlannedPartition, replicaDirectoryId: Uuid):
 }
 
 /** Converts a leader's response to the form that the plan accepts. */
-export function toPlannedAnswer(response: FetchResponse): PlannedFetchAnswer {
-  const partitions: PlannedFetchAnswer["partitions"][number][] = [];
+export function toPlannedAnswer(response: FetchResponse): PlannedFetchResponse {
+  const partitions: PlannedFetchResponse["partitions"][number][] = [];
   for (const topic of response.responses)
     for (const data of topic.partitions)
       partitions.push({
@@ -99,7 +99,7 @@ export function toFetchOpening(request: FetchRequest): FetchOpening {
   };
 }
 
-/** Id of the replica that fetches, -1 for a consumer: moved into a struct with v15. */
+/** The fetching replica's id, or -1 for a consumer. Fetch v15 moved this field into ReplicaState. */
 export function fetcherId(request: FetchRequest): NodeId {
   return request.replicaState.replicaId >= 0 ? request.replicaState.replicaId : request.replicaId;
 }
@@ -125,8 +125,8 @@ function byTopic<Item extends { readonly topicId: Uuid }>(items: readonly Item[]
   if (items.every(({ topicId }) => topicId === first.topicId)) return [[first.topicId, items]];
   const topics = new Map<Uuid, Item[]>();
   for (const item of items) {
-    const of = topics.get(item.topicId);
-    if (of) of.push(item);
+    const topicItems = topics.get(item.topicId);
+    if (topicItems) topicItems.push(item);
     else topics.set(item.topicId, [item]);
   }
   return [...topics];

@@ -10,7 +10,7 @@
  * on another connection overtakes the waiting one, because a new leader cannot commit anything before our first fetch.
  */
 import type { NodeId } from "@vitrine/core";
-import type { DiskPace } from "../disk-pace.ts";
+import type { DiskLatency } from "../disk-pace.ts";
 import type { Partition } from "../partition.ts";
 import type { ReplicationSettings } from "../settings.ts";
 import type { FetchedData, FollowerFetchPosition } from "../types.ts";
@@ -25,33 +25,37 @@ import { UnstoredFetches } from "./unstored-fetches.ts";
 
 const BACKOFF_MIN_MS = 20;
 /**
- * An answer of so many bytes may have left something behind, so the next question does not wait for our disk. After less it does: to ask ahead would
- * mostly be answered with nothing, and then be asked again with the new durable end. Nearly half of all fetches of small writes went so.
+ * After a response of this size the leader may have more data, so the next fetch does not wait for the local disk.
+ * After a smaller one, fetching ahead would usually return nothing and need a second fetch to report the durable end
+ * offset, which nearly doubles the number of fetches for small writes.
  */
-const ASK_AHEAD_BYTES = 16_384;
+const FETCH_AHEAD_BYTES = 16_384;
 const SESSION_EPOCH_LAST = 0x7fff_ffff;
-/** Thousands at once, as after a start, would keep the leader from everything else for seconds. */
+/** Maximum partitions per request. Thousands at once, as after a restart, would block the leader for seconds. */
 const PARTITIONS_MAX = 1_000;
-/** Partitions that join the session in one request. Those already in it, which may have writes waiting, pass the rest. */
+/**
+ * Maximum partitions that join the session per request. Partitions already in the session, which may have pending
+ * writes, do not queue behind the remainder.
+ */
 const JOINING_MAX = 250;
 
 interface Entry {
   readonly partition: Partition;
-  /** 0 = no error lately. */
+  /** The current retry backoff; 0 after a successful fetch. */
   backoffMs: number;
-  /** Above 0 it pauses: it is asked for again from then on. */
+  /** The partition is paused until this time; 0 if it is not paused. */
   notBeforeMs: number;
-  /** The question that stands at the leader; null = not in the session. */
-  known: FollowerFetchPosition | null;
-  /** The request that put it. */
-  askedIn: number;
+  /** The fetch position stored in the leader's session; null if the partition is not in the session. */
+  sessionPosition: FollowerFetchPosition | null;
+  /** The id of the request that sent that position. */
+  sentInRequestId: number;
 }
 
 interface InFlight {
   readonly requestId: number;
   readonly full: boolean;
-  /** Until then the leader may hold it; 0 = it is answered at once. */
-  readonly heldUntilMs: number;
+  /** The leader may park the request until this time; 0 if it responds immediately. */
+  readonly parkedUntilMs: number;
 }
 
 type PartitionName = Pick<PlannedPartition, "topicId" | "topicName" | "partitionIndex">;
@@ -67,7 +71,7 @@ export interface FollowerThrottle {
 }
 
 /** The response to one request. */
-export interface PlannedFetchAnswer {
+export interface PlannedFetchResponse {
   /** The top-level error. */
   readonly error: FetchedData["error"];
   readonly sessionId: number;
@@ -77,37 +81,42 @@ export interface PlannedFetchAnswer {
 export class FetchPlan {
   readonly leader: NodeId;
   readonly #settings: ReplicationSettings;
-  readonly #disk: DiskPace;
+  readonly #disk: DiskLatency;
   readonly #throttle: FollowerThrottle | null;
   readonly #entries = new Map<PartitionKey, Entry>();
-  /** Where the leader's session may not know our position. */
+  /** Partitions whose position may differ from the one in the leader's session. */
   readonly #changed = new Set<Entry>();
   readonly #paused = new Set<Entry>();
-  /** When the first of them ends. */
+  /** When the earliest pause ends. */
   #pauseEndsMs = Infinity;
-  /** Partitions that leave the session with the next request, unless it names them anew. */
+  /** Partitions that the next request removes from the session, unless it adds them again. */
   readonly #forgotten = new Map<PartitionKey, PartitionName>();
   #sessionId = 0;
-  /** Of the next request. */
+  /** The session epoch of the next request. */
   #sessionEpoch = 0;
-  /** The next request is a full one; it names the old session, so that the leader can close it. */
-  #restart = true;
-  /** The leader has no room for a session: every request is a full one, and may wait there like any other. */
-  #isWithoutSession = false;
+  /** The next request is a full fetch. It carries the old session id, so that the leader can close that session. */
+  #needsFullFetch = true;
+  /** The leader's session cache is full, so every request is a full fetch and may be parked. */
+  #isSessionless = false;
   #inFlight: InFlight | null = null;
-  /** A request that the one in flight has overtaken. The leader ends it, and its answer counts. */
+  /** The request that the in-flight one has overtaken. The leader completes it, and its response is still applied. */
   #overtakenId: number | null = null;
   #requestIds = 0;
   #backoffMs = 0;
   #notBeforeMs = 0;
-  /** Much came with the last answer, or partitions came in: do not wait for the disk before asking again. */
+  /** Send the next fetch without waiting for the disk, for example after a large response or added partitions. */
   #eager = true;
-  #newcomers = false;
+  #hasNewPartitions = false;
   readonly #unstored = new UnstoredFetches();
-  /** News of our disk that travels alone; the next waits for its answer. */
+  /** The in-flight request that only reports durable end offsets. There is at most one. */
   #reportId: number | null = null;
 
-  constructor(leader: NodeId, settings: ReplicationSettings, disk: DiskPace, throttle: FollowerThrottle | null = null) {
+  constructor(
+    leader: NodeId,
+    settings: ReplicationSettings,
+    disk: DiskLatency,
+    throttle: FollowerThrottle | null = null,
+  ) {
     this.leader = leader;
     this.#disk = disk;
     this.#settings = settings;
@@ -128,14 +137,14 @@ export class FetchPlan {
     this.remove(partition);
     this.#unstored.appended(partition);
     const { key } = partition;
-    const entry = { partition, backoffMs: 0, notBeforeMs: 0, known: null, askedIn: 0 };
+    const entry = { partition, backoffMs: 0, notBeforeMs: 0, sessionPosition: null, sentInRequestId: 0 };
     this.#entries.set(key, entry);
     this.#changed.add(entry);
-    // A leader that metadata names anew is worth asking at once.
+    // New metadata confirms this leader, so cancel any backoff.
     this.#backoffMs = 0;
     this.#notBeforeMs = 0;
     this.#eager = true;
-    this.#newcomers = true;
+    this.#hasNewPartitions = true;
   }
 
   remove(partition: Partition): void {
@@ -156,28 +165,28 @@ export class FetchPlan {
     if (entry && entry.notBeforeMs === 0) this.#changed.add(entry);
   }
 
-  /** The next request, if it is time for one. */
+  /** Returns the next request, or null if none is due. */
   next(nowMs: number): PlannedFetch | null {
     if (nowMs < this.#notBeforeMs) return null;
     this.#notBeforeMs = 0;
     this.#endPauses(nowMs);
     if (this.#inFlight) {
-      if (this.#inFlight.heldUntilMs === 0) return null;
-      if (!this.#newcomers || this.#overtakenId !== null) return this.#report();
-      if (this.#inFlight.full) this.#restart = true;
+      if (this.#inFlight.parkedUntilMs === 0) return null;
+      if (!this.#hasNewPartitions || this.#overtakenId !== null) return this.#buildDurableReport();
+      if (this.#inFlight.full) this.#needsFullFetch = true;
       else this.#overtakenId = this.#inFlight.requestId;
       this.#inFlight = null;
     }
-    this.#holdBack(nowMs);
+    this.#pauseThrottled(nowMs);
     if (this.#entries.size === this.#paused.size) return null;
-    if (this.#disk.isSlow || this.#unstored.isAllStored()) return this.#compose(this.#waitMs(nowMs), nowMs);
-    return this.#eager || this.#unstored.news.size > 0 ? this.#compose(0, nowMs) : null;
+    if (this.#disk.isSlow || this.#unstored.isAllStored()) return this.#buildRequest(this.#waitMs(nowMs), nowMs);
+    return this.#eager || this.#unstored.unreported.size > 0 ? this.#buildRequest(0, nowMs) : null;
   }
 
   /** Handles the response to the request with this id. Responses to abandoned requests are dropped. */
   onAnswer(
     requestId: number,
-    answer: PlannedFetchAnswer,
+    response: PlannedFetchResponse,
     verifyCrc: (batch: Uint8Array) => boolean,
     nowMs: number,
   ): void {
@@ -187,33 +196,33 @@ export class FetchPlan {
     const inFlight = this.#inFlight;
     if (!isOvertaken && inFlight?.requestId !== requestId) return;
     if (!isOvertaken) this.#inFlight = null;
-    if (answer.error !== "NONE") {
-      // The one that overtook it is told the same.
+    if (response.error !== "NONE") {
+      // The overtaking request gets the same error, which is handled then.
       if (isOvertaken) return;
-      this.#restart = true;
-      // A leader that has dropped our session answers a full request at once; other errors deserve a pause.
-      if (!isSessionError(answer.error)) this.#pause(nowMs);
+      this.#needsFullFetch = true;
+      // After a session error, a full fetch can succeed immediately. Other errors need a backoff.
+      if (!isSessionError(response.error)) this.#pause(nowMs);
       this.#eager = true;
       return;
     }
     this.#backoffMs = 0;
     if (inFlight?.full && !isOvertaken) {
-      this.#sessionId = answer.sessionId;
+      this.#sessionId = response.sessionId;
       this.#sessionEpoch = 1;
-      this.#isWithoutSession = answer.sessionId === 0;
-      if (this.#isWithoutSession) this.#restart = true;
+      this.#isSessionless = response.sessionId === 0;
+      if (this.#isSessionless) this.#needsFullFetch = true;
     }
-    for (const data of answer.partitions) this.#take(data, requestId, verifyCrc, nowMs);
+    for (const data of response.partitions) this.#applyPartitionData(data, requestId, verifyCrc, nowMs);
   }
 
-  /** The request got no response: it was lost, refused or timed out. */
+  /** Handles a request that got no response, because the connection failed or the request timed out. */
   onFailure(requestId: number, nowMs: number): void {
     if (requestId === this.#reportId) this.#reportId = null;
-    // What the leader said in an answer that was lost, it will not say again in this session.
+    // An incremental session does not repeat the contents of a lost response, so the session must be restarted.
     if (requestId !== this.#overtakenId && requestId !== this.#inFlight?.requestId) return;
     this.#overtakenId = null;
     this.#inFlight = null;
-    this.#restart = true;
+    this.#needsFullFetch = true;
     this.#pause(nowMs);
     this.#eager = true;
   }
@@ -221,31 +230,31 @@ export class FetchPlan {
   get nextDeadlineMs(): number | null {
     if (this.#entries.size === 0) return null;
     const pauseEndsMs = this.#paused.size > 0 ? this.#pauseEndsMs : null;
-    // One that the leader ends at about that time is not worth overtaking.
-    if (this.#inFlight) return (pauseEndsMs ?? Infinity) + 1 < this.#inFlight.heldUntilMs ? pauseEndsMs : null;
+    // Overtake the parked request only if a pause ends before the leader would respond anyway.
+    if (this.#inFlight) return (pauseEndsMs ?? Infinity) + 1 < this.#inFlight.parkedUntilMs ? pauseEndsMs : null;
     if (this.#notBeforeMs === 0) return pauseEndsMs;
     return this.#entries.size > this.#paused.size
       ? this.#notBeforeMs
       : Math.max(this.#notBeforeMs, pauseEndsMs ?? this.#notBeforeMs);
   }
 
-  #take(
-    data: PlannedFetchAnswer["partitions"][number],
+  #applyPartitionData(
+    data: PlannedFetchResponse["partitions"][number],
     requestId: number,
     verifyCrc: (batch: Uint8Array) => boolean,
     nowMs: number,
   ): void {
     const entry = this.#entries.get(data.key);
-    // What was asked since will be answered by itself.
-    if (!entry?.known || entry.askedIn > requestId) return;
+    // A later request has changed this partition's position and will get its own response.
+    if (!entry?.sessionPosition || entry.sentInRequestId > requestId) return;
     if (this.#throttle?.isActive) this.#throttle.took(entry.partition, data.records?.byteLength ?? 0, nowMs);
-    const outcome = entry.partition.onFetchResponse(data, entry.known, verifyCrc);
+    const outcome = entry.partition.onFetchResponse(data, entry.sessionPosition, verifyCrc);
     this.#changed.add(entry);
     switch (outcome.kind) {
       case "applied":
         entry.backoffMs = 0;
         this.#unstored.appended(entry.partition);
-        if (outcome.advanced && (data.records?.byteLength ?? 0) >= ASK_AHEAD_BYTES) this.#eager = true;
+        if (outcome.advanced && (data.records?.byteLength ?? 0) >= FETCH_AHEAD_BYTES) this.#eager = true;
         return;
       case "truncated":
         this.#eager = true;
@@ -258,7 +267,7 @@ export class FetchPlan {
         this.remove(entry.partition);
         return;
       case "stale":
-        // Its marks were not taken, so it must be told of them again.
+        // The high watermark and log start offset were ignored. Rejoining the session makes the leader resend them.
         this.#leaveSession(entry);
         return;
     }
@@ -269,16 +278,16 @@ export class FetchPlan {
     this.#paused.add(entry);
     this.#pauseEndsMs = Math.min(this.#pauseEndsMs, untilMs);
     this.#changed.delete(entry);
-    this.#unstored.told(entry.partition);
+    this.#unstored.reported(entry.partition);
     this.#leaveSession(entry);
   }
 
   #leaveSession(entry: Entry): void {
-    if (entry.known) this.#forgotten.set(entry.partition.key, nameOf(entry.partition));
-    entry.known = null;
+    if (entry.sessionPosition) this.#forgotten.set(entry.partition.key, nameOf(entry.partition));
+    entry.sessionPosition = null;
   }
 
-  /** Those whose pause is over come in like new ones. */
+  /** Partitions whose pause has expired rejoin the session like new ones. */
   #endPauses(nowMs: number): void {
     if (nowMs < this.#pauseEndsMs) return;
     this.#pauseEndsMs = Infinity;
@@ -290,12 +299,12 @@ export class FetchPlan {
       entry.notBeforeMs = 0;
       this.#paused.delete(entry);
       this.#changed.add(entry);
-      this.#newcomers = true;
+      this.#hasNewPartitions = true;
     }
   }
 
-  /** Partitions that are throttled are left out like those that pause after an error. */
-  #holdBack(nowMs: number): void {
+  /** Pauses throttled partitions, with the same mechanism as the error backoff. */
+  #pauseThrottled(nowMs: number): void {
     const throttle = this.#throttle;
     if (!throttle?.isActive) return;
     for (const entry of this.#entries.values()) {
@@ -304,38 +313,38 @@ export class FetchPlan {
     }
   }
 
-  #compose(maxWaitMs: number, nowMs: number): PlannedFetch {
-    const full = this.#restart;
-    if (full) this.#beginAnew();
+  #buildRequest(maxWaitMs: number, nowMs: number): PlannedFetch {
+    const full = this.#needsFullFetch;
+    if (full) this.#resetSession();
     const requestId = ++this.#requestIds;
     const partitions: PlannedPartition[] = [];
-    // Without a session the others would be forgotten again.
-    const partitionsMax = this.#isWithoutSession ? Infinity : PARTITIONS_MAX;
-    let joiningLeft = this.#isWithoutSession ? Infinity : JOINING_MAX;
+    // Without a session, every request must list all partitions.
+    const partitionsMax = this.#isSessionless ? Infinity : PARTITIONS_MAX;
+    let joiningLeft = this.#isSessionless ? Infinity : JOINING_MAX;
     for (const entry of this.#changed) {
       if (partitions.length === partitionsMax) break;
-      if (entry.known === null && joiningLeft-- <= 0) continue;
+      if (entry.sessionPosition === null && joiningLeft-- <= 0) continue;
       this.#changed.delete(entry);
-      const { partition, known } = entry;
+      const { partition, sessionPosition } = entry;
       const position = partition.nextFetch();
       if (!position) continue;
-      this.#unstored.told(partition);
-      entry.known = position;
+      this.#unstored.reported(partition);
+      entry.sessionPosition = position;
       this.#forgotten.delete(partition.key);
-      if (known && samePosition(known, position)) continue;
-      entry.askedIn = requestId;
+      if (sessionPosition && samePosition(sessionPosition, position)) continue;
+      entry.sentInRequestId = requestId;
       partitions.push(plannedPartition(partition, position, this.#settings.replicaFetchMaxBytes));
     }
-    const isPart = this.#changed.size > 0;
+    const isPartial = this.#changed.size > 0;
     const forgotten = this.#forgotten.size > 0 ? [...this.#forgotten.values()] : [];
     if (forgotten.length > 0) this.#forgotten.clear();
-    this.#eager = isPart;
-    this.#newcomers = false;
+    this.#eager = isPartial;
+    this.#hasNewPartitions = false;
     const sessionEpoch = this.#sessionEpoch;
     this.#sessionEpoch = sessionEpoch === SESSION_EPOCH_LAST ? 1 : sessionEpoch + 1;
-    // What begins a session is answered at once: only then can partitions come in without naming all the others again.
-    const waitMs = isPart || (full && !this.#isWithoutSession) ? 0 : maxWaitMs;
-    this.#inFlight = { requestId, full, heldUntilMs: waitMs > 0 ? nowMs + waitMs : 0 };
+    // The request that opens a session is not parked, because adding partitions incrementally needs the session id.
+    const waitMs = isPartial || (full && !this.#isSessionless) ? 0 : maxWaitMs;
+    this.#inFlight = { requestId, full, parkedUntilMs: waitMs > 0 ? nowMs + waitMs : 0 };
     return {
       leader: this.leader,
       requestId,
@@ -349,37 +358,40 @@ export class FetchPlan {
     };
   }
 
-  /** All partitions are named. */
-  #beginAnew(): void {
-    this.#restart = false;
+  /** Marks all unpaused partitions as changed, so that the new session includes them. */
+  #resetSession(): void {
+    this.#needsFullFetch = false;
     this.#sessionEpoch = 0;
     this.#overtakenId = null;
     this.#forgotten.clear();
     for (const entry of this.#entries.values()) {
-      entry.known = null;
+      entry.sessionPosition = null;
       if (entry.notBeforeMs === 0) this.#changed.add(entry);
     }
   }
 
-  /** A partition that pauses after an error must not wait behind a quiet one. */
+  /** Caps the wait at the end of the earliest pause, so that idle partitions do not delay a retry. */
   #waitMs(nowMs: number): number {
     return Math.max(1, Math.ceil(Math.min(this.#settings.replicaFetchWaitMaxMs, this.#pauseEndsMs - nowMs)));
   }
 
-  /** The news of our disk alone, because the request that could carry it waits at the leader; outside the session, whose next request that one is. */
-  #report(): PlannedFetch | null {
-    const { news } = this.#unstored;
-    if (news.size === 0 || this.#reportId !== null) return null;
+  /**
+   * Builds a request that only reports durable end offsets, for use while the regular fetch is parked at the leader. It
+   * is sessionless, so that it does not supersede the parked fetch.
+   */
+  #buildDurableReport(): PlannedFetch | null {
+    const { unreported } = this.#unstored;
+    if (unreported.size === 0 || this.#reportId !== null) return null;
     const partitions: PlannedPartition[] = [];
-    for (const partition of news) {
+    for (const partition of unreported) {
       const position = partition.fetchPosition();
       if (position) partitions.push(plannedPartition(partition, position, 0));
-      this.#unstored.told(partition);
+      this.#unstored.reported(partition);
     }
     this.#reportId = ++this.#requestIds;
     const { leader } = this;
-    const nothing = { maxWaitMs: 0, minBytes: 0, maxBytes: 0, sessionId: 0, sessionEpoch: -1, forgotten: [] };
-    return { leader, requestId: this.#reportId, partitions, ...nothing };
+    const noData = { maxWaitMs: 0, minBytes: 0, maxBytes: 0, sessionId: 0, sessionEpoch: -1, forgotten: [] };
+    return { leader, requestId: this.#reportId, partitions, ...noData };
   }
 
   #pause(nowMs: number): void {
@@ -388,7 +400,7 @@ export class FetchPlan {
   }
 }
 
-/** Short first pauses, because most errors end when metadata arrives; doubling up to the setting. */
+/** Exponential backoff up to the configured maximum. It starts low, because a metadata update resolves most errors. */
 function nextBackoff(backoffMs: number, settings: ReplicationSettings): number {
   return Math.min(settings.replicaFetchBackoffMs, backoffMs === 0 ? BACKOFF_MIN_MS : backoffMs * 2);
 }

@@ -4,19 +4,19 @@
  */
 import type { NodeId } from "@vitrine/core";
 import { earliest } from "../deadline.ts";
-import { DiskPace } from "../disk-pace.ts";
-import { FetchPlan, type FollowerThrottle, type PlannedFetchAnswer } from "./fetch-plan.ts";
+import { DiskLatency } from "../disk-pace.ts";
+import { FetchPlan, type FollowerThrottle, type PlannedFetchResponse } from "./fetch-plan.ts";
 import type { Partition } from "../partition.ts";
 import type { PlannedFetch } from "./planned-fetch.ts";
 import type { ReplicationSettings } from "../settings.ts";
 
 export class FetchPlans {
   /** The broker reports every commit to it. */
-  readonly disk = new DiskPace();
+  readonly disk = new DiskLatency();
   readonly #settings: ReplicationSettings;
   readonly #throttle: FollowerThrottle | null;
   readonly #plans = new Map<NodeId, FetchPlan>();
-  readonly #homes = new Map<Partition, { leader: NodeId; leaderEpoch: number }>();
+  readonly #leaders = new Map<Partition, { leader: NodeId; leaderEpoch: number }>();
 
   constructor(settings: ReplicationSettings, throttle: FollowerThrottle | null = null) {
     this.#settings = settings;
@@ -28,29 +28,30 @@ export class FetchPlans {
    * all plans.
    */
   sync(partition: Partition): void {
-    const home = this.#homes.get(partition);
+    const followed = this.#leaders.get(partition);
     const { state } = partition;
-    if (state.role === "follower" && home?.leader === state.leader && home.leaderEpoch === state.leaderEpoch) return;
+    if (state.role === "follower" && followed?.leader === state.leader && followed.leaderEpoch === state.leaderEpoch)
+      return;
     this.remove(partition);
     if (state.role !== "follower") return;
-    // A fetch would bring it back into the ISR. While it is still a member, writes wait for its fetches (DR6).
+    // Fetching would return a damaged replica to the ISR. While it is still a member, writes need its fetches (DR6).
     if (partition.isRepairing && !partition.isr.includes(partition.localId)) return;
     const { leader, leaderEpoch } = state;
-    this.#homes.set(partition, { leader, leaderEpoch });
+    this.#leaders.set(partition, { leader, leaderEpoch });
     this.#planOf(leader).add(partition);
   }
 
   /** Stops fetching a partition until its next `sync`. */
   remove(partition: Partition): void {
-    const home = this.#homes.get(partition);
-    if (home) this.#plans.get(home.leader)?.remove(partition);
-    this.#homes.delete(partition);
+    const followed = this.#leaders.get(partition);
+    if (followed) this.#plans.get(followed.leader)?.remove(partition);
+    this.#leaders.delete(partition);
   }
 
   /** This partition's durable end advanced. */
   onCommitted(partition: Partition): void {
-    const home = this.#homes.get(partition);
-    if (home) this.#plans.get(home.leader)?.onCommitted(partition);
+    const followed = this.#leaders.get(partition);
+    if (followed) this.#plans.get(followed.leader)?.onCommitted(partition);
   }
 
   /** The requests to send now. Do not call it while the store has too much uncommitted data (T12). */
@@ -65,11 +66,11 @@ export class FetchPlans {
 
   onAnswer(
     to: { leader: NodeId; requestId: number },
-    answer: PlannedFetchAnswer,
+    response: PlannedFetchResponse,
     verifyCrc: (batch: Uint8Array) => boolean,
     nowMs: number,
   ): void {
-    this.#plans.get(to.leader)?.onAnswer(to.requestId, answer, verifyCrc, nowMs);
+    this.#plans.get(to.leader)?.onAnswer(to.requestId, response, verifyCrc, nowMs);
   }
 
   onFailure(to: { leader: NodeId; requestId: number }, nowMs: number): void {
@@ -83,7 +84,7 @@ export class FetchPlans {
     return deadline;
   }
 
-  /** Plans stay when they run empty (their request ids must not begin again); there are never more than brokers. */
+  /** Empty plans are retained so that request ids are never reused. There is at most one plan per broker. */
   #planOf(leader: NodeId): FetchPlan {
     const plan = this.#plans.get(leader) ?? new FetchPlan(leader, this.#settings, this.disk, this.#throttle);
     this.#plans.set(leader, plan);

@@ -57,17 +57,17 @@ function begun(cache: FetchSessions, request: Partial<FetchOpening>, nowMs = 0):
   return result.context;
 }
 
-const answered = (context: FetchContext, ...results: FetchMarks[]) => context.answer(results, (result) => result);
+const responded = (context: FetchContext, ...results: FetchMarks[]) => context.answer(results, (result) => result);
 const indexes = (context: FetchContext) => context.partitions.map(({ partitionIndex }) => partitionIndex);
 
-test("F16 a session goes on with what changed, and answers only what is new (KIP-227)", () => {
+test("F16 incremental requests and responses contain only changes (KIP-227)", () => {
   const cache = sessions();
-  const first = answered(begun(cache, { partitions: [spec(0), spec(1)] }), marks(0), marks(1));
+  const first = responded(begun(cache, { partitions: [spec(0), spec(1)] }), marks(0), marks(1));
   expect([first.sessionId, first.results.length]).toEqual([101, 2]);
 
   const second = begun(cache, { sessionId: 101, sessionEpoch: 1, partitions: [spec(1, 7)] });
-  expect(second.partitions.map((asked) => [asked.partitionIndex, asked.fetchOffset])).toEqual([[1, 7]]);
-  expect(answered(second, marks(1)).results).toEqual([]);
+  expect(second.partitions.map((requested) => [requested.partitionIndex, requested.fetchOffset])).toEqual([[1, 7]]);
+  expect(responded(second, marks(1)).results).toEqual([]);
 });
 
 test.each([
@@ -77,23 +77,23 @@ test.each([
   ["divergence", { isDiverging: true }],
   ["another replica to read from", { isRedirected: true }],
   ["an error", { isError: true }],
-] as const)("F17 a partition with %s is answered", (_what, fields) => {
+] as const)("F17 a partition with %s is included in the response", (_what, fields) => {
   const cache = sessions();
-  answered(begun(cache, { partitions: [spec(0)] }), marks(0));
+  responded(begun(cache, { partitions: [spec(0)] }), marks(0));
   const next = begun(cache, { sessionId: 101, sessionEpoch: 1 });
-  expect(answered(next, marks(0, fields)).results.length).toBe(1);
+  expect(responded(next, marks(0, fields)).results.length).toBe(1);
 });
 
-test("F17 after an error the next success is told, though nothing else changed", () => {
+test("F17 the first success after an error is reported even if nothing else changed", () => {
   const cache = sessions();
-  answered(begun(cache, { partitions: [spec(0)] }), marks(0));
-  answered(begun(cache, { sessionId: 101, sessionEpoch: 1 }), marks(0, { isError: true }));
-  expect(answered(begun(cache, { sessionId: 101, sessionEpoch: 2 }), marks(0)).results.length).toBe(1);
+  responded(begun(cache, { partitions: [spec(0)] }), marks(0));
+  responded(begun(cache, { sessionId: 101, sessionEpoch: 1 }), marks(0, { isError: true }));
+  expect(responded(begun(cache, { sessionId: 101, sessionEpoch: 2 }), marks(0)).results.length).toBe(1);
 });
 
-test("F17 partitions that gave records are served last next time, so that none starves", () => {
+test("F17 partitions that returned records are served last next time, which prevents starvation", () => {
   const cache = sessions();
-  answered(
+  responded(
     begun(cache, { partitions: [spec(0), spec(1), spec(2)] }),
     marks(0, { hasRecords: true }),
     marks(1, { hasUnread: true }),
@@ -104,15 +104,15 @@ test("F17 partitions that gave records are served last next time, so that none s
 
 test("F16 forgotten partitions leave the session", () => {
   const cache = sessions();
-  answered(begun(cache, { partitions: [spec(0), spec(1)] }), marks(0), marks(1));
+  responded(begun(cache, { partitions: [spec(0), spec(1)] }), marks(0), marks(1));
   const forgotten = [{ topicId: TOPIC, topicName: "", partitionIndex: 0 }];
   begun(cache, { sessionId: 101, sessionEpoch: 1, forgotten });
   expect(indexes(begun(cache, { sessionId: 101, sessionEpoch: 2, partitions: [spec(1)] }))).toEqual([1]);
 });
 
-test("F16 unknown sessions, epochs out of turn and a change from names to ids are refused", () => {
+test("F16 unknown sessions, unexpected epochs and a switch from topic names to ids are rejected", () => {
   const cache = sessions();
-  answered(begun(cache, { partitions: [spec(0)] }), marks(0));
+  responded(begun(cache, { partitions: [spec(0)] }), marks(0));
   const error = (request: Partial<FetchOpening>) => {
     const result = cache.begin(opening(request), 0);
     return result.ok ? null : result.error;
@@ -130,38 +130,38 @@ test("F16 a full request that names its old session replaces it; epoch -1 closes
   begun(cache, { sessionId: 101, sessionEpoch: 0, partitions: [spec(0)] });
   expect(cache.size).toBe(1);
   const last = begun(cache, { sessionId: 102, sessionEpoch: -1, partitions: [spec(0)] });
-  expect([cache.size, answered(last, marks(0)).sessionId]).toEqual([0, 0]);
+  expect([cache.size, responded(last, marks(0)).sessionId]).toEqual([0, 0]);
 });
 
-test("F18 at the bound a follower takes the place of a consumer, a consumer only that of an idle session", () => {
+test("F18 in a full cache, a follower evicts a consumer's session, and a consumer only an idle one", () => {
   const cache = sessions({ slots: 1 });
   begun(cache, { isFollower: false, partitions: [spec(0)] });
-  const other = answered(begun(cache, { isFollower: false, partitions: [spec(0)] }, 500), marks(0));
+  const other = responded(begun(cache, { isFollower: false, partitions: [spec(0)] }, 500), marks(0));
   expect(other.sessionId).toBe(0);
-  expect(answered(begun(cache, { isFollower: true, partitions: [spec(0)] }, 600), marks(0)).sessionId).toBe(102);
-  expect(answered(begun(cache, { isFollower: false, partitions: [spec(0)] }, 700), marks(0)).sessionId).toBe(0);
-  expect(answered(begun(cache, { isFollower: false, partitions: [spec(0)] }, 1600), marks(0)).sessionId).toBe(103);
+  expect(responded(begun(cache, { isFollower: true, partitions: [spec(0)] }, 600), marks(0)).sessionId).toBe(102);
+  expect(responded(begun(cache, { isFollower: false, partitions: [spec(0)] }, 700), marks(0)).sessionId).toBe(0);
+  expect(responded(begun(cache, { isFollower: false, partitions: [spec(0)] }, 1600), marks(0)).sessionId).toBe(103);
   expect(cache.size).toBe(1);
 });
 
-test("F19 of a session with thousands of partitions only those are looked at in which something happened", () => {
+test("F19 only changed partitions are visited in a session with thousands", () => {
   const woken: string[] = [];
   const cache = sessions({ onNews: (newsKey) => void woken.push(newsKey) });
   const all = Array.from({ length: 10_000 }, (_, index) => index);
   const first = begun(cache, { partitions: all.map((index) => spec(index)) });
-  for (const asked of first.partitions) first.watch(asked, `log ${asked.partitionIndex}`);
-  expect(answered(first, ...all.map((index) => marks(index))).results.length).toBe(10_000);
+  for (const requested of first.partitions) first.watch(requested, `log ${requested.partitionIndex}`);
+  expect(responded(first, ...all.map((index) => marks(index))).results.length).toBe(10_000);
   const idle = begun(cache, { sessionId: 101, sessionEpoch: 1 });
   expect([indexes(idle), idle.isEmpty]).toEqual([[], false]);
   woken.length = 0;
   cache.touch("log 7000");
   cache.touch("log of nobody");
   expect([indexes(idle), woken]).toEqual([[7000], [idle.newsKey]]);
-  // Until there is nothing more to say of it.
-  expect(answered(idle, marks(7000, { hasRecords: true })).results.length).toBe(1);
+  // The partition stays marked until it has nothing left to report.
+  expect(responded(idle, marks(7000, { hasRecords: true })).results.length).toBe(1);
   const next = begun(cache, { sessionId: 101, sessionEpoch: 2, partitions: [spec(7000, 1)] });
   expect(indexes(next)).toEqual([7000]);
-  answered(next, marks(7000));
+  responded(next, marks(7000));
   expect(indexes(begun(cache, { sessionId: 101, sessionEpoch: 3 }))).toEqual([]);
 });
 
@@ -173,33 +173,33 @@ test.each([
   const cache = sessions({ onNews: (newsKey) => void woken.push(newsKey) });
   const first = begun(cache, { isFollower, partitions: [spec(0)] });
   first.watch(first.partitions[0]!, "log");
-  answered(first, marks(0));
+  responded(first, marks(0));
   const waiting = begun(cache, { isFollower, sessionId: 101, sessionEpoch: 1 });
   woken.length = 0;
   cache.touch("log", true);
   expect([indexes(waiting), woken.length]).toEqual([[0], wakeUps]);
 });
 
-test("F13 a request that waits is over when the next one of its session comes, or the session ends", () => {
+test("F13 a parked request is superseded when its session gets another request or is closed", () => {
   const cache = sessions();
   const first = begun(cache, { partitions: [spec(0), spec(1)] });
-  const asked = first.partitions;
+  const requested = first.partitions;
   const second = begun(cache, { sessionId: 101, sessionEpoch: 1, partitions: [spec(1)] });
   expect([first.isOver, second.isOver]).toEqual([true, false]);
-  expect(asked.map((spec) => first.stands(spec))).toEqual([true, false]);
-  const askedSince = second.partitions;
+  expect(requested.map((spec) => first.stands(spec))).toEqual([true, false]);
+  const laterRequest = second.partitions;
   begun(cache, { sessionId: 101, sessionEpoch: 0, partitions: [spec(0)] });
-  expect([second.isOver, askedSince.some((spec) => second.stands(spec))]).toEqual([true, false]);
+  expect([second.isOver, laterRequest.some((spec) => second.stands(spec))]).toEqual([true, false]);
 });
 
-test("F16 a partition that our follower names again is told again: it may not have taken what it was told", () => {
+test("F16 a partition that a Vitrine follower lists again is reported again, in case it discarded the response", () => {
   const cache = sessions();
-  answered(begun(cache, { partitions: [spec(0)] }), marks(0));
+  responded(begun(cache, { partitions: [spec(0)] }), marks(0));
   const again = begun(cache, { sessionId: 101, sessionEpoch: 1, partitions: [{ ...spec(0), durableEndOffset: 0 }] });
-  expect(answered(again, marks(0)).results.length).toBe(1);
+  expect(responded(again, marks(0)).results.length).toBe(1);
 });
 
-test("F13 a request that is over answers no question of the next one, and watches nothing for a session that has ended", () => {
+test("F13 a superseded request serves no position of its successor, and watches nothing in a closed session", () => {
   const woken: string[] = [];
   const cache = sessions({ onNews: (newsKey) => void woken.push(newsKey) });
   const first = begun(cache, { partitions: [spec(0)] });

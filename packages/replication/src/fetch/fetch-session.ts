@@ -65,18 +65,18 @@ export interface FetchContext {
   /** The request has no partitions to wait for. */
   readonly isEmpty: boolean;
   /**
-   * In a session, the key that `onNews` reports when partitions are added. If null, the waiter watches each partition
+   * In a session, the key passed to `onChange` when partitions are added. If null, the waiter watches each partition
    * itself.
    */
   readonly newsKey: string | null;
   /**
-   * The session has ended or continued with another request. Respond to this one now, for the partitions for which
-   * `stands` is true.
+   * The session was closed or has received a later request. Respond to this one now, including only the partitions
+   * whose session entry is still current.
    */
   readonly isOver: boolean;
   /** Whether no later request has changed the session's entry for this partition. */
   stands(spec: FetchSpec): boolean;
-  /** The key that `touch` uses for this partition. */
+  /** Registers the key by which `touch` refers to this partition. */
   watch(spec: FetchSpec, key: string): void;
   /**
    * Selects the partitions for the response, which in a session are those with new information. Call it once, when
@@ -103,10 +103,10 @@ export type FetchSessionResult =
 interface CachedPartition {
   readonly session: Session;
   spec: FetchSpec;
-  /** As last answered; -1 = tell anew. */
+  /** The value in the last response; -1 forces it to be sent again. */
   highWatermark: number;
   logStartOffset: number;
-  /** What `touch` calls it; null = not known yet. */
+  /** The key that `touch` uses for this partition; null until it is registered. */
   watched: string | null;
 }
 
@@ -117,8 +117,8 @@ interface Session {
   readonly isFollower: boolean;
   readonly usesTopicIds: boolean;
   readonly partitions: PartitionMap<CachedPartition>;
-  /** Those of which there may be something to say, next to be served first. */
-  readonly news: Set<CachedPartition>;
+  /** Partitions that may have something to report, in serving order. */
+  readonly changed: Set<CachedPartition>;
   brokerEpoch: number;
   nextEpoch: number;
   lastUsedMs: number;
@@ -132,7 +132,7 @@ export interface FetchSessionOptions {
   readonly minEvictionMs?: number;
   /** Returns a random integer in [1, 2^31), so that ids do not repeat after a restart. */
   readonly newSessionId: () => number;
-  /** A session changed, so requests that wait on its `newsKey` should be rechecked. */
+  /** A session changed, so requests that wait on its key should be rechecked. */
   readonly onNews?: (newsKey: string) => void;
 }
 
@@ -142,7 +142,7 @@ export class FetchSessions {
   readonly #slots: number;
   readonly #minEvictionMs: number;
   readonly #newSessionId: () => number;
-  readonly #onNews: (newsKey: string) => void;
+  readonly #onChange: (newsKey: string) => void;
   /** Least recently used first. */
   readonly #sessions = new Map<number, Session>();
   readonly #watchers = new Map<string, CachedPartition[]>();
@@ -159,7 +159,7 @@ export class FetchSessions {
     this.#slots = options.slots ?? 1000;
     this.#minEvictionMs = options.minEvictionMs ?? 120_000;
     this.#newSessionId = options.newSessionId;
-    this.#onNews = options.onNews ?? (() => {});
+    this.#onChange = options.onNews ?? (() => {});
   }
 
   get size(): number {
@@ -175,8 +175,8 @@ export class FetchSessions {
     if (watchers === undefined) return;
     for (const cached of watchers) {
       const { session } = cached;
-      session.news.add(cached);
-      if (!isProgress || !session.isFollower) this.#onNews(session.newsKey);
+      session.changed.add(cached);
+      if (!isProgress || !session.isFollower) this.#onChange(session.newsKey);
     }
   }
 
@@ -184,8 +184,8 @@ export class FetchSessions {
   touchConsumers(): void {
     for (const session of this.#sessions.values()) {
       if (session.isFollower) continue;
-      for (const cached of session.partitions.values()) session.news.add(cached);
-      this.#onNews(session.newsKey);
+      for (const cached of session.partitions.values()) session.changed.add(cached);
+      this.#onChange(session.newsKey);
     }
   }
 
@@ -209,14 +209,15 @@ export class FetchSessions {
     }
     this.#use(session, nowMs);
     if (session.brokerEpoch !== opening.brokerEpoch) {
-      // What a follower said under its last registration does not bring it into an ISR (KIP-903): it says all of it again.
+      // Progress reported under an earlier broker epoch does not qualify for the ISR (KIP-903), so revisit all
+      // partitions.
       session.brokerEpoch = opening.brokerEpoch;
-      for (const cached of session.partitions.values()) session.news.add(cached);
+      for (const cached of session.partitions.values()) session.changed.add(cached);
     }
-    for (const spec of partitions) ask(session, spec);
+    for (const spec of partitions) updatePartition(session, spec);
     for (const name of opening.forgotten) this.#forget(session, name);
-    // A request before this one that still waits is over.
-    this.#onNews(session.newsKey);
+    // Wakes the session's previous request, if it is still parked, because this one supersedes it.
+    this.#onChange(session.newsKey);
     return { ok: true, context: new SessionContext(session, false, this.#watch) };
   }
 
@@ -231,13 +232,13 @@ export class FetchSessions {
       isFollower: opening.isFollower,
       usesTopicIds: opening.partitions.some(usesTopicId),
       partitions: new PartitionMap(),
-      news: new Set(),
+      changed: new Set(),
       brokerEpoch: opening.brokerEpoch,
       nextEpoch: 1,
       lastUsedMs: nowMs,
       isClosed: false,
     };
-    for (const spec of opening.partitions) ask(session, spec);
+    for (const spec of opening.partitions) updatePartition(session, spec);
     this.#sessions.set(id, session);
     return session;
   }
@@ -264,14 +265,14 @@ export class FetchSessions {
     session.isClosed = true;
     this.#sessions.delete(session.id);
     for (const cached of session.partitions.values()) this.#unwatch(cached);
-    this.#onNews(session.newsKey);
+    this.#onChange(session.newsKey);
   }
 
   #forget(session: Session, name: FetchOpening["forgotten"][number]): void {
     const cached = session.partitions.get(name);
     if (!cached) return;
     session.partitions.delete(name);
-    session.news.delete(cached);
+    session.changed.delete(cached);
     this.#unwatch(cached);
   }
 
@@ -308,7 +309,7 @@ class SessionContext implements FetchContext {
 
   get partitions(): readonly FetchSpec[] {
     const specs: FetchSpec[] = [];
-    if (!this.isOver) for (const cached of this.#session.news) specs.push(cached.spec);
+    if (!this.isOver) for (const cached of this.#session.changed) specs.push(cached.spec);
     return specs;
   }
 
@@ -330,19 +331,19 @@ class SessionContext implements FetchContext {
     marksOf: (result: Result) => FetchMarks,
   ): { sessionId: number; results: Result[] } {
     const session = this.#session;
-    const news = results.filter((result) => isNews(session, marksOf(result)));
-    return { sessionId: session.id, results: this.#isFull ? [...results] : news };
+    const changed = results.filter((result) => mustRespond(session, marksOf(result)));
+    return { sessionId: session.id, results: this.#isFull ? [...results] : changed };
   }
 }
 
-function ask(session: Session, spec: FetchSpec): void {
+function updatePartition(session: Session, spec: FetchSpec): void {
   const known = session.partitions.get(spec);
   const cached = known ?? { session, spec, highWatermark: -1, logStartOffset: -1, watched: null };
   if (!known) session.partitions.set(spec, cached);
   cached.spec = spec;
-  // Our followers name a partition also where they did not take what they were told of it.
+  // A Vitrine follower may list a partition because it discarded the last response, so resend the high watermark.
   if (spec.durableEndOffset !== null) cached.highWatermark = -1;
-  session.news.add(cached);
+  session.changed.add(cached);
 }
 
 function sessionlessContext(partitions: readonly FetchSpec[]): FetchContext {
@@ -358,19 +359,22 @@ function sessionlessContext(partitions: readonly FetchSpec[]): FetchContext {
   };
 }
 
-/** Whether the fetcher must hear of it; remembers what it will know. Partitions that gave records go to the back, so that none starves. */
-function isNews(session: Session, marks: FetchMarks): boolean {
+/**
+ * Returns whether the response must include this partition, and records the offsets that it reports. Partitions that
+ * return records move to the back of the queue, which prevents starvation.
+ */
+function mustRespond(session: Session, marks: FetchMarks): boolean {
   const cached = session.partitions.get(marks);
   if (!cached) return true;
   const moved = cached.highWatermark !== marks.highWatermark || cached.logStartOffset !== marks.logStartOffset;
-  // A follower that is told to truncate does not take the high watermark of the same answer.
+  // A follower ignores the high watermark of an error or diverging response, so it must be sent again.
   cached.highWatermark = marks.isError || marks.isDiverging ? -1 : marks.highWatermark;
   cached.logStartOffset = marks.logStartOffset;
-  const isTold = marks.isError || marks.isDiverging || marks.isRedirected || marks.hasRecords;
-  // Records count as given when the fetcher names the offset behind them.
-  if (marks.hasRecords || !(isTold || marks.hasUnread)) session.news.delete(cached);
-  if (marks.hasRecords) session.news.add(cached);
-  return moved || isTold;
+  const hasContent = marks.isError || marks.isDiverging || marks.isRedirected || marks.hasRecords;
+  // A partition that returned records stays marked until the fetcher advances past them.
+  if (marks.hasRecords || !(hasContent || marks.hasUnread)) session.changed.delete(cached);
+  if (marks.hasRecords) session.changed.add(cached);
+  return moved || hasContent;
 }
 
 function usesTopicId(spec: Pick<FetchSpec, "topicId">): boolean {

@@ -21,8 +21,8 @@ export interface PlannedFetch {
   /** Pass it back with the response. */
   readonly requestId: number;
   /**
-   * 0: respond immediately. Above 0 the request may wait at the leader, so send it on a connection that no other
-   * request shares (lane "poll").
+   * With 0, the leader responds immediately. Otherwise it may park the request, so send it on the dedicated "poll"
+   * connection.
    */
   readonly maxWaitMs: number;
   readonly minBytes: number;

@@ -1,15 +1,15 @@
 /**
  * Tracks which data fetched from one leader is not yet on the local disk, and which is on disk but not yet reported to
- * the leader, so that idle partitions are never visited. Also tracks recent disk latency.
+ * the leader, so that idle partitions are never visited.
  */
 import type { Partition } from "../partition.ts";
 
 export class UnstoredFetches {
   readonly #unstored = new Set<Partition>();
-  /** More of them is durable than the leader was told. */
-  readonly #news = new Set<Partition>();
+  /** Partitions whose durable end offset has advanced since it was last reported to the leader. */
+  readonly #unreported = new Set<Partition>();
 
-  /** Whether nothing waits for the disk. What was cut off needs no commit any more. */
+  /** Whether all fetched data is durable. Also drops partitions whose pending records were truncated. */
   isAllStored(): boolean {
     for (const partition of this.#unstored) {
       if (!isStored(partition)) return false;
@@ -18,29 +18,29 @@ export class UnstoredFetches {
     return true;
   }
 
-  get news(): ReadonlySet<Partition> {
-    return this.#news;
+  get unreported(): ReadonlySet<Partition> {
+    return this.#unreported;
   }
 
   appended(partition: Partition): void {
     if (!isStored(partition)) this.#unstored.add(partition);
   }
 
-  /** Our disk went on in this partition. */
+  /** Call when the partition's durable end offset advances. */
   committed(partition: Partition): void {
     if (!this.#unstored.has(partition)) return;
     if (isStored(partition)) this.#unstored.delete(partition);
-    this.#news.add(partition);
+    this.#unreported.add(partition);
   }
 
-  /** The leader is told of it now. */
-  told(partition: Partition): void {
-    this.#news.delete(partition);
+  /** Call when the partition's durable end offset is sent to the leader. */
+  reported(partition: Partition): void {
+    this.#unreported.delete(partition);
   }
 
   remove(partition: Partition): void {
     this.#unstored.delete(partition);
-    this.#news.delete(partition);
+    this.#unreported.delete(partition);
   }
 }
 

@@ -17,16 +17,16 @@ export function toAlterPartitionRequest(
 ): AlterPartitionRequest {
   const topics = new Map<Uuid, AlterPartitionItem[]>();
   for (const item of items) {
-    const ofTopic = topics.get(item.topicId);
-    if (ofTopic) ofTopic.push(item);
+    const topicItems = topics.get(item.topicId);
+    if (topicItems) topicItems.push(item);
     else topics.set(item.topicId, [item]);
   }
   return newAlterPartitionRequest({
     ...broker,
-    topics: [...topics].map(([topicId, ofTopic]) =>
+    topics: [...topics].map(([topicId, topicItems]) =>
       newAlterPartitionRequestTopicData({
         topicId,
-        partitions: ofTopic.map((item) =>
+        partitions: topicItems.map((item) =>
           newAlterPartitionRequestPartitionData({
             partitionIndex: item.partitionIndex,
             leaderEpoch: item.leaderEpoch,
@@ -40,14 +40,11 @@ export function toAlterPartitionRequest(
   });
 }
 
-/**
- * The outcome for each partition. A partition that the response omits counts as unanswered, as do all partitions if the
- * response is `null`.
- */
+/** Returns a lookup of each partition's outcome. It is "no-response" if `response` is null or omits the partition. */
 export function alterPartitionOutcomes(
   response: AlterPartitionResponse | null,
 ): (item: Pick<AlterPartitionItem, "topicId" | "partitionIndex">) => AlterPartitionOutcome {
-  if (!response) return () => NO_ANSWER;
+  if (!response) return () => NO_RESPONSE;
   if (response.errorCode !== 0) return () => ({ ok: false, error: errorFromCode(response.errorCode).name });
   const topics = new Map(
     response.topics.map(({ topicId, partitions }) => [
@@ -57,11 +54,11 @@ export function alterPartitionOutcomes(
   );
   return ({ topicId, partitionIndex }) => {
     const data = topics.get(topicId)?.get(partitionIndex);
-    if (!data) return NO_ANSWER;
+    if (!data) return NO_RESPONSE;
     if (data.errorCode !== 0) return { ok: false, error: errorFromCode(data.errorCode).name };
     const { leaderId, leaderEpoch, isr, partitionEpoch, leaderRecoveryState } = data;
     return { ok: true, leaderId, leaderEpoch, isr, partitionEpoch, leaderRecoveryState };
   };
 }
 
-const NO_ANSWER: AlterPartitionOutcome = { ok: false, error: "no-answer" };
+const NO_RESPONSE: AlterPartitionOutcome = { ok: false, error: "no-response" };

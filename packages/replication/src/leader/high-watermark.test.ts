@@ -21,7 +21,7 @@ test.each([
   expect(highWatermark(input)).toBe(expected);
 });
 
-test("P8 it never goes back and never passes the leader's disk or log", () => {
+test("P8 the high watermark never decreases or passes the leader's durable or log end offset", () => {
   const offset = fc.nat(100);
   fc.assert(
     fc.property(

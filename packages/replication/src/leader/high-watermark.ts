@@ -2,16 +2,16 @@
 export interface HighWatermarkInput {
   readonly highWatermark: number;
   readonly logEndOffset: number;
-  /** The leader's own disk. */
+  /** The leader's durable end offset. */
   readonly ownDurableEndOffset: number;
-  /** The committed ISR: while it is smaller than minIsr nothing moves, whatever the acks. */
+  /** The size of the committed ISR. Below `minIsr`, the high watermark does not advance, regardless of `acks`. */
   readonly isrSize: number;
   readonly minIsr: number;
-  /** Durable ends of everybody else who counts: the maximal ISR, and replicas about to join. 0 = not heard of in this epoch. */
+  /** Durable end offsets of the followers in the maximal ISR or about to join it; 0 before a follower's first fetch. */
   readonly followerDurableEndOffsets: Iterable<number>;
 }
 
-/** The new high watermark; never below the old one, never past the leader's own disk. */
+/** Returns the new high watermark, which never decreases and never passes the leader's durable end offset. */
 export function highWatermark(input: HighWatermarkInput): number {
   if (input.isrSize < input.minIsr) return input.highWatermark;
   let lowest = Math.min(input.ownDurableEndOffset, input.logEndOffset);

@@ -17,13 +17,13 @@ export interface PendingIsr {
   readonly requestId: number;
   readonly isr: readonly NodeId[];
   readonly change: "expand" | "shrink" | "recover";
-  /** When to ask again; null = an answer or metadata will come. */
+  /** When to retry; null while waiting for a response or for metadata. */
   retryAtMs: number | null;
   attempts: number;
 }
 
-/** What an answer meant for the ISR. */
-export type IsrVerdict = "committed" | "rolled-back" | "retry" | "await-metadata" | "ignored";
+/** The effect of an AlterPartition response on the ISR. */
+export type ProposalResult = "committed" | "rolled-back" | "retry" | "await-metadata" | "ignored";
 
 export class IsrState {
   committed: readonly NodeId[];
@@ -38,7 +38,7 @@ export class IsrState {
     this.recoveryState = recoveryState;
   }
 
-  /** Committed and proposed together. */
+  /** The union of the committed and the proposed ISR. */
   get maximal(): readonly NodeId[] {
     if (!this.pending || this.pending.change === "shrink") return this.committed;
     return this.pending.isr;
@@ -50,7 +50,7 @@ export class IsrState {
     return this.pending;
   }
 
-  /** Metadata has the last word; a partition epoch we know already is old news. Returns whether anything was taken. */
+  /** Metadata with a newer partition epoch overrides the ISR and any proposal. Returns whether it was applied. */
   applyMetadata(isr: readonly NodeId[], partitionEpoch: number, recoveryState: number): boolean {
     if (partitionEpoch <= this.partitionEpoch) return false;
     this.committed = isr;
@@ -60,13 +60,13 @@ export class IsrState {
     return true;
   }
 
-  answer(
+  onResponse(
     requestId: number,
     outcome: AlterPartitionOutcome,
     leaderEpoch: number,
     nowMs: number,
     retryMs: number,
-  ): IsrVerdict {
+  ): ProposalResult {
     const pending = this.pending;
     if (!pending || pending.requestId !== requestId) return "ignored";
     if (outcome.ok) {
@@ -90,7 +90,7 @@ export class IsrState {
       case "NEW_LEADER_ELECTED":
         return "await-metadata";
       default:
-        // Up to 32 times the first pause: without a quorum this would otherwise be asked twenty times a second for every partition.
+        // Back off up to 32-fold. Without a quorum, every partition would otherwise retry twenty times a second.
         pending.retryAtMs = nowMs + retryMs * 2 ** Math.min(pending.attempts - 1, 5);
         return "retry";
     }

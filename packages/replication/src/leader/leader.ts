@@ -8,7 +8,7 @@
 import { type BatchFacts, type ErrorName, type NodeId, Offset, invariant } from "@vitrine/core";
 import { isBatchError, patchBatch, readBatchFacts } from "@vitrine/protocol/batch";
 import { highWatermark } from "./high-watermark.ts";
-import { type IsrVerdict, IsrState } from "./isr.ts";
+import { type ProposalResult, IsrState } from "./isr.ts";
 import { earliest } from "../deadline.ts";
 import { checkFetch, readableEnd } from "../fetch/check-fetch.ts";
 import type { PartitionContext } from "../partition-context.ts";
@@ -25,7 +25,7 @@ import type {
   TransactionMarkerSpec,
 } from "../types.ts";
 
-const refuse = (error: ErrorName, message: string): AppendResult => ({ ok: false, error, message });
+const reject = (error: ErrorName, message: string): AppendResult => ({ ok: false, error, message });
 
 export class Leader {
   readonly role = "leader";
@@ -38,11 +38,13 @@ export class Leader {
   readonly isr: IsrState;
   readonly #context: PartitionContext;
   readonly #followers = new Map<NodeId, ReplicaProgress>();
-  /** null: nobody is behind, so time changes nothing. */
+  /** When to check for lagging replicas; null while all are caught up. */
   #nextIsrCheckMs: number | null = null;
   /** The log end when that check was scheduled. */
   #watchedEndOffset = 0;
-  /** After a refusal, wait a little: every fetch would otherwise ask again. null = nothing was refused. */
+  /**
+   * The end of the backoff after a rejected proposal, without which every fetch would repeat it. Null if there is none.
+   */
   #expandNotBeforeMs: number | null = null;
   /** A retry repeats these broker epochs, because a replica that has restarted since may have lost its log (P16). */
   #proposed: AlterPartitionItem["newIsrWithEpochs"] = [];
@@ -52,10 +54,10 @@ export class Leader {
     this.leaderEpoch = assignment.leaderEpoch;
     this.epochStartOffset = context.log.logEndOffset;
     this.isr = new IsrState(assignment.isr, assignment.partitionEpoch, assignment.leaderRecoveryState);
-    // Noted also when nothing was ever written: followers find divergence by it (KAFKA-7415).
+    // Record the epoch even if it never gets a record, because followers need it to detect divergence (KAFKA-7415).
     context.log.assignEpochStart(assignment.leaderEpoch, this.epochStartOffset);
     this.#setReplicas(assignment, nowMs);
-    this.#watchLag(nowMs);
+    this.#scheduleLagCheck(nowMs);
   }
 
   /** Applies metadata within the same leader epoch. Replicas, ISR, liveness or configs may have changed. */
@@ -63,7 +65,7 @@ export class Leader {
     this.#setReplicas(assignment, nowMs);
     const before = this.isr.committed;
     if (this.isr.applyMetadata(assignment.isr, assignment.partitionEpoch, assignment.leaderRecoveryState)) {
-      this.#isrMoved(before);
+      this.#emitIsrChanged(before);
     }
     this.settle(nowMs);
   }
@@ -78,11 +80,11 @@ export class Leader {
     }
     if (checked.kind === "error") {
       const { producerId, producerEpoch, baseSequence } = request.facts;
-      const how =
+      const problem =
         checked.error === "INVALID_TXN_STATE"
           ? `sent a non-transactional batch to ${this.#context.label} while it has a transaction open there`
           : `sent sequence ${baseSequence} to ${this.#context.label} out of order`;
-      return refuse(checked.error, `producer ${producerId} (epoch ${producerEpoch}) ${how}`);
+      return reject(checked.error, `producer ${producerId} (epoch ${producerEpoch}) ${problem}`);
     }
     return this.#write(request.bytes, request.facts, request.nowMs);
   }
@@ -93,8 +95,8 @@ export class Leader {
     const checked = log.producers.checkMarker(marker);
     if (checked !== "ok") {
       const { producerId, producerEpoch, coordinatorEpoch } = marker;
-      const of = `producer ${producerId} (epoch ${producerEpoch}, coordinator epoch ${coordinatorEpoch})`;
-      return refuse(checked, `a transaction marker of ${of} is older than that producer's state in ${label}`);
+      const producer = `producer ${producerId} (epoch ${producerEpoch}, coordinator epoch ${coordinatorEpoch})`;
+      return reject(checked, `a transaction marker of ${producer} is older than that producer's state in ${label}`);
     }
     const bytes = this.#context.markerBatch(marker);
     const facts = readBatchFacts(bytes);
@@ -103,7 +105,7 @@ export class Leader {
   }
 
   #notEnoughReplicas(): AppendResult {
-    return refuse(
+    return reject(
       "NOT_ENOUGH_REPLICAS",
       `${this.#context.label} has ISR [${this.isr.committed.join(", ")}], min.insync.replicas is ` +
         `${this.minIsr}: acks=all writes are rejected`,
@@ -112,13 +114,13 @@ export class Leader {
 
   #write(bytes: Uint8Array, asSent: BatchFacts, nowMs: number): AppendResult {
     const { log } = this.#context;
-    for (const progress of this.#followers.values()) progress.leaderGrows(log.logEndOffset, nowMs);
+    for (const progress of this.#followers.values()) progress.beforeLeaderAppend(log.logEndOffset, nowMs);
     const baseOffset = log.logEndOffset;
     const lastOffset = Offset(baseOffset + (asSent.lastOffset - asSent.baseOffset));
     patchBatch(bytes, baseOffset, this.leaderEpoch);
     const facts: BatchFacts = { ...asSent, baseOffset, lastOffset, leaderEpoch: this.leaderEpoch };
     log.append({ facts, bytes });
-    this.#watchLag(nowMs);
+    this.#scheduleLagCheck(nowMs);
     return this.#accepted({ baseOffset, lastOffset, maxTimestampMs: facts.maxTimestampMs, duplicate: false });
   }
 
@@ -165,11 +167,11 @@ export class Leader {
     });
     this.#maybeExpand(nowMs);
     this.#advanceHighWatermark(nowMs);
-    this.#watchLag(nowMs);
+    this.#scheduleLagCheck(nowMs);
     return checked;
   }
 
-  /** A consumer's fetch: committed records only. */
+  /** Validates a consumer's fetch, which may read only committed records. */
   onConsumerFetch(fetch: { fetchOffset: Offset; lastFetchedEpoch: number; readsCommitted?: boolean }): FetchCheck {
     const { log } = this.#context;
     return checkFetch(log, fetch, readableEnd(log, fetch.readsCommitted));
@@ -206,7 +208,7 @@ export class Leader {
       this.#send(pending.requestId);
     }
     if (this.#expandNotBeforeMs !== null && nowMs >= this.#expandNotBeforeMs) {
-      // Over also where nothing can be proposed now: a deadline that stays in the past would be called for again and again.
+      // Clear the deadline even if nothing can be proposed now. Otherwise it would fire in a busy loop.
       this.#expandNotBeforeMs = null;
       this.#maybeRecover();
       this.#maybeExpand(nowMs);
@@ -221,15 +223,15 @@ export class Leader {
     return earliest(this.#nextIsrCheckMs, earliest(this.isr.pending?.retryAtMs ?? null, this.#expandNotBeforeMs));
   }
 
-  onAlterPartition(requestId: number, outcome: AlterPartitionOutcome, nowMs: number): IsrVerdict {
+  onAlterPartition(requestId: number, outcome: AlterPartitionOutcome, nowMs: number): ProposalResult {
     const before = this.isr.committed;
     const retryMs = this.#context.settings.alterPartitionRetryMs;
-    const verdict = this.isr.answer(requestId, outcome, this.leaderEpoch, nowMs, retryMs);
-    if (verdict === "committed" || verdict === "rolled-back") {
-      this.#isrMoved(before);
-      // After a shrink the slow replica no longer counts: without this look acks=all would hang (KAFKA-13091).
+    const result = this.isr.onResponse(requestId, outcome, this.leaderEpoch, nowMs, retryMs);
+    if (result === "committed" || result === "rolled-back") {
+      this.#emitIsrChanged(before);
+      // A shrink may unblock the high watermark. Without this check, acks=all writes would hang (KAFKA-13091).
       this.#advanceHighWatermark(nowMs);
-      if (verdict === "committed") this.#maybeExpand(nowMs);
+      if (result === "committed") this.#maybeExpand(nowMs);
       else {
         this.#expandNotBeforeMs = nowMs + retryMs * 4;
         this.#context.wake(this.#expandNotBeforeMs);
@@ -237,10 +239,10 @@ export class Leader {
     }
     const retryAtMs = this.isr.pending?.retryAtMs ?? null;
     if (retryAtMs !== null) this.#context.wake(retryAtMs);
-    return verdict;
+    return result;
   }
 
-  /** min.insync.replicas, but never more than there are replicas. */
+  /** `min.insync.replicas`, capped at the number of replicas. */
   get minIsr(): number {
     return Math.min(this.#context.minIsr, this.#followers.size + 1);
   }
@@ -250,18 +252,18 @@ export class Leader {
     this.#maybeRecover();
     this.#maybeExpand(nowMs);
     this.#advanceHighWatermark(nowMs);
-    this.#watchLag(nowMs);
+    this.#scheduleLagCheck(nowMs);
   }
 
-  /** A replica that has everything cannot fall behind by the passing of time alone: an idle partition asks for no look. */
-  #watchLag(nowMs: number): void {
+  /** Schedules the lag check if a replica is behind. An idle partition whose replicas are caught up needs no timer. */
+  #scheduleLagCheck(nowMs: number): void {
     if (this.#nextIsrCheckMs !== null || !this.#isAnyBehind()) return;
     this.#nextIsrCheckMs = nowMs + this.#context.settings.replicaLagTimeMaxMs / 2;
     this.#watchedEndOffset = this.#context.log.logEndOffset;
     this.#context.wake(this.#nextIsrCheckMs);
   }
 
-  /** Of those whose lag matters: the ISR, and replicas that may hold the high watermark back (P18). */
+  /** Considers only ISR members and other replicas that can hold back the high watermark (P18). */
   #isAnyBehind(): boolean {
     const { logEndOffset } = this.#context.log;
     for (const progress of this.#followers.values()) {
@@ -276,7 +278,7 @@ export class Leader {
     for (const id of this.#followers.keys()) if (!assignment.replicas.includes(id)) this.#followers.delete(id);
     for (const id of assignment.replicas) {
       if (id === this.#context.localId || this.#followers.has(id)) continue;
-      // In-sync members get the full lag time to show themselves; others have to earn their place.
+      // ISR members get the full lag time for their first fetch. Other replicas must catch up first.
       const since = assignment.isr.includes(id) ? nowMs : Number.NEGATIVE_INFINITY;
       this.#followers.set(id, new ReplicaProgress(id, since));
     }
@@ -301,7 +303,10 @@ export class Leader {
     this.#context.highWatermarkMoved();
   }
 
-  /** Besides the maximal ISR, wait for a replica that keeps up and may join: else it could chase the high watermark for ever under load. */
+  /**
+   * The high watermark waits for the maximal ISR, and also for caught-up replicas that are eligible to join. Under
+   * constant load they might otherwise never reach it.
+   */
   #countsForHighWatermark(progress: ReplicaProgress, nowMs: number): boolean {
     return this.isr.maximal.includes(progress.replicaId) || this.#isCandidate(progress, nowMs);
   }
@@ -313,7 +318,7 @@ export class Leader {
     return progress.isCaughtUp({ leaderEndOffset, nowMs, lagMaxMs: this.#context.settings.replicaLagTimeMaxMs });
   }
 
-  /** Neither fenced nor stopping (KIP-841), and the incarnation that fetched is the registered one (KIP-903). */
+  /** The broker must not be fenced or shutting down (KIP-841), and must fetch with its registered epoch (KIP-903). */
   #isEligible(progress: ReplicaProgress): boolean {
     const broker = this.#context.liveness.get(progress.replicaId);
     if (!broker || broker.fenced || broker.shuttingDown) return false;
@@ -352,7 +357,7 @@ export class Leader {
     if (staying.length < this.isr.committed.length) this.#propose(staying, "shrink");
   }
 
-  /** An unclean leader tells the controller that it has taken over; only then may others join. */
+  /** After an unclean election, reports recovery to the controller. The ISR cannot expand until that is committed. */
   #maybeRecover(): void {
     if (this.isr.recoveryState === 1 && !this.isr.pending) this.#propose(this.isr.committed, "recover");
   }
@@ -363,7 +368,7 @@ export class Leader {
     this.isr.propose(requestId, isr, change);
     this.#proposed = isr.map((brokerId) => ({ brokerId, brokerEpoch: this.#brokerEpochOf(brokerId) }));
     this.#send(requestId);
-    this.#isrMoved(this.isr.committed);
+    this.#emitIsrChanged(this.isr.committed);
   }
 
   #send(requestId: number): void {
@@ -383,7 +388,7 @@ export class Leader {
     return fetched >= 0 ? fetched : (this.#context.liveness.get(id)?.epoch ?? -1);
   }
 
-  #isrMoved(before: readonly NodeId[]): void {
+  #emitIsrChanged(before: readonly NodeId[]): void {
     const isr = this.isr.committed;
     this.#context.push({
       type: "isrChanged",

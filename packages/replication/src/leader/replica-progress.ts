@@ -16,7 +16,7 @@ export interface ProgressReport {
 
 export class ReplicaProgress {
   readonly replicaId: NodeId;
-  /** -1 until the first fetch of this leader epoch, or when the follower does not say. */
+  /** -1 until the first fetch of this leader epoch, or if the follower does not send it. */
   brokerEpoch = -1;
   /** Whether a fetch of this leader epoch has passed the divergence check. */
   hasFetched = false;
@@ -24,11 +24,14 @@ export class ReplicaProgress {
   /** Invariant: durableEndOffset <= fetchOffset. Never decreases within one broker epoch. */
   durableEndOffset = 0;
   logStartOffset = 0;
-  /** When it last had everything the leader had at some moment. -Infinity = never. */
+  /** The latest time as of which the follower has all of the leader's records; -Infinity if there is none. */
   lastCaughtUpMs: number;
   lastFetchMs: number;
-  /** The next mark to reach: once its disk has `end`, it was caught up at `atMs`. A mark stays until it is reached, so a slow disk under steady load is measured rightly. */
-  #mark: { end: number; atMs: number } | null = null;
+  /**
+   * Once the follower's durable end offset reaches `end`, it counts as caught up as of `atMs`. The target is fixed
+   * until it is reached, so a slow disk under constant load still makes measurable progress.
+   */
+  #catchUpTarget: { end: number; atMs: number } | null = null;
 
   constructor(replicaId: NodeId, lastCaughtUpMs: number) {
     this.replicaId = replicaId;
@@ -36,12 +39,15 @@ export class ReplicaProgress {
     this.lastFetchMs = Number.NEGATIVE_INFINITY;
   }
 
-  /** Takes a report that passed the divergence check. Reports that overtook each other never lower it; a new broker epoch starts it anew. */
+  /**
+   * Records a fetch that passed the divergence check. Reordered fetches never lower the progress, but a new broker
+   * epoch resets it.
+   */
   record(report: ProgressReport): void {
     if (report.brokerEpoch > this.brokerEpoch && this.hasFetched) {
       this.fetchOffset = 0;
       this.durableEndOffset = 0;
-      this.#mark = null;
+      this.#catchUpTarget = null;
     }
     this.brokerEpoch = Math.max(this.brokerEpoch, report.brokerEpoch);
     this.hasFetched = true;
@@ -52,17 +58,17 @@ export class ReplicaProgress {
     this.#measure(report.leaderEndOffset, report.nowMs);
   }
 
-  /** The leader is about to append behind `leaderEndOffset`: who had everything had it until now, however long ago it last said so. */
-  leaderGrows(leaderEndOffset: Offset, nowMs: number): void {
-    if (this.#hasAll(leaderEndOffset)) this.lastCaughtUpMs = nowMs;
+  /** Call before an append. A follower at `leaderEndOffset` was caught up until now, however old its last fetch is. */
+  beforeLeaderAppend(leaderEndOffset: Offset, nowMs: number): void {
+    if (this.#isAtLogEnd(leaderEndOffset)) this.lastCaughtUpMs = nowMs;
   }
 
-  /** How long ago it had everything; 0 = it has. */
+  /** The time since the follower was last caught up, or 0 if it is caught up now. */
   behindMs(leaderEndOffset: Offset, nowMs: number): number {
-    return this.#hasAll(leaderEndOffset) ? 0 : nowMs - this.lastCaughtUpMs;
+    return this.#isAtLogEnd(leaderEndOffset) ? 0 : nowMs - this.lastCaughtUpMs;
   }
 
-  /** Whether it has everything, or had everything at some moment less than `lagMaxMs` ago. */
+  /** Whether the follower was caught up within the last `lagMaxMs`. */
   isCaughtUp({
     leaderEndOffset,
     nowMs,
@@ -75,20 +81,20 @@ export class ReplicaProgress {
     return this.behindMs(leaderEndOffset, nowMs) <= lagMaxMs;
   }
 
-  #hasAll(leaderEndOffset: Offset): boolean {
+  #isAtLogEnd(leaderEndOffset: Offset): boolean {
     return this.hasFetched && this.durableEndOffset >= leaderEndOffset;
   }
 
   #measure(leaderEndOffset: number, nowMs: number): void {
     if (this.durableEndOffset >= leaderEndOffset) {
       this.lastCaughtUpMs = Math.max(this.lastCaughtUpMs, nowMs);
-      this.#mark = null;
+      this.#catchUpTarget = null;
       return;
     }
-    if (this.#mark && this.durableEndOffset >= this.#mark.end) {
-      this.lastCaughtUpMs = Math.max(this.lastCaughtUpMs, this.#mark.atMs);
-      this.#mark = null;
+    if (this.#catchUpTarget && this.durableEndOffset >= this.#catchUpTarget.end) {
+      this.lastCaughtUpMs = Math.max(this.lastCaughtUpMs, this.#catchUpTarget.atMs);
+      this.#catchUpTarget = null;
     }
-    this.#mark ??= { end: leaderEndOffset, atMs: nowMs };
+    this.#catchUpTarget ??= { end: leaderEndOffset, atMs: nowMs };
   }
 }
