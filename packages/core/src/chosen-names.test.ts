@@ -12,7 +12,7 @@ const INHERITED = [
   "__defineGetter__",
 ];
 
-test("an object holds exactly what was put there, whatever it is called", () => {
+test("an object has exactly the given properties, whatever their names", () => {
   const names = fc.oneof(fc.constantFrom(...INHERITED, "1", "", " "), fc.string());
   fc.assert(
     fc.property(fc.uniqueArray(names), names, (held, other) => {
@@ -22,7 +22,7 @@ test("an object holds exactly what was put there, whatever it is called", () => 
         expect(ownValue(object, name)).toBe(at);
       }
       if (!held.includes(other)) expect(object[other]).toBeUndefined();
-      // JSON keeps it, and what JSON.parse makes of it is read the same way, though that has a prototype.
+      // The properties survive a JSON round trip, although JSON.parse creates an object with a prototype.
       const parsed = JSON.parse(JSON.stringify(object)) as Record<string, number>;
       expect(Object.keys(parsed).toSorted()).toEqual(held.toSorted());
       for (const [at, name] of held.entries()) expect(ownValue(parsed, name)).toBe(at);
@@ -31,7 +31,7 @@ test("an object holds exactly what was put there, whatever it is called", () => 
   );
 });
 
-test("of equal names the last one stays", () => {
+test("the last value of a duplicate name wins", () => {
   expect(
     objectOf([
       ["a", 1],

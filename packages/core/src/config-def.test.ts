@@ -9,7 +9,7 @@ const def = (type: ConfigDef["type"], more: Partial<ConfigDef> = {}): ConfigDef 
   ...more,
 });
 
-/** What Apache Kafka 4.3 answered and showed when these were set on a topic; null: refused. */
+/** The values that Apache Kafka 4.3 reported after these were set on a topic; null if it rejected them. */
 const POLICY = def("list", { oneOf: ["compact", "delete"] });
 test.each<[ConfigDef, string, string | null]>([
   [def("boolean"), "True", "true"],
@@ -47,22 +47,22 @@ test.each<[ConfigDef, string, string | null]>([
   [POLICY, "", ""],
   [POLICY, "compact,", null],
   [POLICY, "Delete", null],
-])("%j, typed as %j, is %j", (setting, typed, value) => {
-  const parsed = parseConfigValue(setting, typed);
+])("%j, typed as %j, is %j", (setting, input, value) => {
+  const parsed = parseConfigValue(setting, input);
   expect(parsed.ok ? parsed.value : null).toBe(value);
-  expect(checkConfigValue(setting, typed) === null).toBe(value !== null);
+  expect(checkConfigValue(setting, input) === null).toBe(value !== null);
   if (value !== null) {
     expect(parseConfigValue(setting, value)).toEqual(parsed);
-    expect(isConfigValueKept(value, typed)).toBe(true);
+    expect(isConfigValueKept(value, input)).toBe(true);
   }
 });
 
-test("an answer has room for the sentence about a value, however long the value is", () => {
-  const typed = "x".repeat(32_767);
-  expect(checkConfigValue(def("long"), typed)!.length).toBeLessThan(400);
+test("the error message fits in a response, however long the value is", () => {
+  const input = "x".repeat(32_767);
+  expect(checkConfigValue(def("long"), input)!.length).toBeLessThan(400);
 });
 
-test("what is kept is told from what was typed by what it means", () => {
+test("a stored value is compared with the input in canonical form", () => {
   expect(isConfigValueKept("60000", "60001")).toBe(false);
   expect(isConfigValueKept("true", "false")).toBe(false);
   expect(isConfigValueKept("", " ")).toBe(true);

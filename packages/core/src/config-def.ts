@@ -40,10 +40,10 @@ const VALUE_SHOWN_MAX = 200;
  */
 export function parseConfigValue(def: ConfigDef, text: string): ParsedConfigValue {
   const parsed = parseByType(def, trimmed(text));
-  const why = parsed.ok ? (def.check?.(parsed.value) ?? null) : parsed.message;
-  if (why === null) return parsed;
+  const problem = parsed.ok ? (def.check?.(parsed.value) ?? null) : parsed.message;
+  if (problem === null) return parsed;
   const shown = text.length > VALUE_SHOWN_MAX ? `${text.slice(0, VALUE_SHOWN_MAX)}...` : text;
-  return { ok: false, message: `Invalid value ${shown} for configuration ${def.name}: ${why}` };
+  return { ok: false, message: `Invalid value ${shown} for configuration ${def.name}: ${problem}` };
 }
 
 /** Checks a value against its definition. Returns the error message, or null. */
@@ -59,12 +59,12 @@ const SPELLINGS = (["boolean", "long", "double", "list"] as const).map((type): C
   doc: "",
 }));
 
-/** Whether `kept` is the canonical form of `typed`, for callers that do not have the definition. */
-export function isConfigValueKept(kept: string, typed: string): boolean {
-  if (kept === typed) return true;
+/** Whether `canonical` is the canonical form of `input`, for callers that do not have the definition. */
+export function isConfigValueKept(canonical: string, input: string): boolean {
+  if (canonical === input) return true;
   return SPELLINGS.some((def) => {
-    const parsed = parseConfigValue(def, typed);
-    return parsed.ok && parsed.value === kept;
+    const parsed = parseConfigValue(def, input);
+    return parsed.ok && parsed.value === canonical;
   });
 }
 
@@ -77,57 +77,57 @@ function trimmed(text: string): string {
   return text.slice(from, to);
 }
 
-const taken = (value: string): ParsedConfigValue => ({ ok: true, value });
-const wrong = (message: string): ParsedConfigValue => ({ ok: false, message });
+const valid = (value: string): ParsedConfigValue => ({ ok: true, value });
+const invalid = (message: string): ParsedConfigValue => ({ ok: false, message });
 
 function parseByType(def: ConfigDef, text: string): ParsedConfigValue {
   switch (def.type) {
     case "boolean": {
       const word = text.toLowerCase();
-      return word === "true" || word === "false" ? taken(word) : wrong("expected true or false");
+      return word === "true" || word === "false" ? valid(word) : invalid("expected true or false");
     }
     case "int":
     case "short":
     case "long":
-      return parseWhole(def, text, BITS[def.type]);
+      return parseInteger(def, text, BITS[def.type]);
     case "double":
       return parseDouble(def, text);
     case "string":
-      return !def.oneOf || def.oneOf.includes(text) ? taken(text) : wrong(`must be one of ${def.oneOf.join(", ")}`);
+      return !def.oneOf || def.oneOf.includes(text) ? valid(text) : invalid(`must be one of ${def.oneOf.join(", ")}`);
     case "list": {
       const items = text === "" ? [] : text.split(",").map(trimmed);
-      if (items.includes("")) return wrong("the list contains an empty item");
-      const odd = def.oneOf && items.find((item) => !def.oneOf!.includes(item));
-      if (odd !== undefined) return wrong(`${odd} is not one of ${def.oneOf!.join(", ")}`);
-      return taken([...new Set(items)].join(","));
+      if (items.includes("")) return invalid("the list contains an empty item");
+      const unknownItem = def.oneOf && items.find((item) => !def.oneOf!.includes(item));
+      if (unknownItem !== undefined) return invalid(`${unknownItem} is not one of ${def.oneOf!.join(", ")}`);
+      return valid([...new Set(items)].join(","));
     }
     case "password":
     case "class":
-      return taken(text);
+      return valid(text);
   }
 }
 
 const BITS = { short: 16, int: 32, long: 64 } as const;
 
-function parseWhole(def: ConfigDef, text: string, bits: number): ParsedConfigValue {
+function parseInteger(def: ConfigDef, text: string, bits: number): ParsedConfigValue {
   if (!/^[+-]?\d+$/.test(text))
-    return wrong(text === "" || Number.isNaN(Number(text)) ? "not a number" : "not an integer");
+    return invalid(text === "" || Number.isNaN(Number(text)) ? "not a number" : "not an integer");
   // A value with far more digits than a long is out of range, so it is not worth parsing.
   const number = text.length > 100 ? null : BigInt(text);
-  const beyond = 2n ** BigInt(bits - 1);
-  if (number === null || number >= beyond || number < -beyond) return wrong(`must be a ${bits}-bit integer`);
-  return outOfBounds(def, Number(number)) ?? taken(String(number));
+  const limit = 2n ** BigInt(bits - 1);
+  if (number === null || number >= limit || number < -limit) return invalid(`must be a ${bits}-bit integer`);
+  return outOfBounds(def, Number(number)) ?? valid(String(number));
 }
 
 function parseDouble(def: ConfigDef, text: string): ParsedConfigValue {
-  if (!/^[+-]?(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?[dDfF]?$/.test(text)) return wrong("not a number");
+  if (!/^[+-]?(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?[dDfF]?$/.test(text)) return invalid("not a number");
   const number = Number.parseFloat(text);
-  return outOfBounds(def, number) ?? taken(doubleText(number));
+  return outOfBounds(def, number) ?? valid(doubleText(number));
 }
 
 function outOfBounds({ min, max }: ConfigDef, number: number): ParsedConfigValue | null {
-  if (min !== undefined && number < min) return wrong(`must be at least ${min}`);
-  return max !== undefined && number > max ? wrong(`must be at most ${max}`) : null;
+  if (min !== undefined && number < min) return invalid(`must be at least ${min}`);
+  return max !== undefined && number > max ? invalid(`must be at most ${max}`) : null;
 }
 
 /** Formats a double as Java does: `1.0`, or `1.0E-5` for very small or large numbers. */

@@ -19,7 +19,7 @@ const fail = (text: string) => () => {
   throw new TypeError(text);
 };
 
-test("an error is contained, told with what and where, and counted by kind", () => {
+test("an error is contained, logged with its context and stack, and counted by kind", () => {
   const { errors, lines } = contained();
   expect(errors.run("view", "the view groups", () => 7)).toBe(7);
   expect(errors.run("view", "the view groups", fail("push is no function"))).toBeUndefined();
@@ -34,7 +34,7 @@ test("an error is contained, told with what and where, and counted by kind", () 
   ]);
 });
 
-test("the same error is told once a minute, with how many were not told; of all errors twenty are", () => {
+test("each error is logged once a minute with a suppressed count, up to twenty distinct errors", () => {
   const { at, errors, lines, untold } = contained();
   for (let round = 0; round < 1_000; round++) errors.run("view", "a view", fail("again"));
   expect(lines).toHaveLength(1);

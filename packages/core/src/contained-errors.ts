@@ -25,9 +25,9 @@ const TEXT_MAX = 500;
 export class ContainedErrors {
   readonly #options: ContainedErrorsOptions;
   readonly #counts = new Map<ContainedKind, number>();
-  readonly #told = new Set<string>();
+  readonly #logged = new Set<string>();
   #spanEndMs = -Infinity;
-  #untold = 0;
+  #suppressed = 0;
 
   constructor(options: ContainedErrorsOptions) {
     this.#options = options;
@@ -39,14 +39,14 @@ export class ContainedErrors {
   }
 
   /**
-   * Runs code that only reports state. Returns undefined if it throws. `what` completes the message "an error was
-   * contained in ...".
+   * Runs code that only reports state. Returns undefined if it throws. `context` completes the message "unexpected
+   * error in ...".
    */
-  run<Result>(kind: ContainedKind, what: string, act: () => Result): Result | undefined {
+  run<Result>(kind: ContainedKind, context: string, fn: () => Result): Result | undefined {
     try {
-      return act();
+      return fn();
     } catch (error) {
-      this.take(kind, what, error);
+      this.take(kind, context, error);
       return undefined;
     }
   }
@@ -55,21 +55,21 @@ export class ContainedErrors {
    * Counts an error that was caught elsewhere, and logs it with the extra fields unless it was logged within the last
    * minute.
    */
-  take(kind: ContainedKind, what: string, error: unknown, more: Readonly<Record<string, unknown>> = {}): void {
+  take(kind: ContainedKind, context: string, error: unknown, more: Readonly<Record<string, unknown>> = {}): void {
     this.#counts.set(kind, (this.#counts.get(kind) ?? 0) + 1);
     const nowMs = this.#options.nowMs();
     if (nowMs >= this.#spanEndMs) {
-      this.#told.clear();
+      this.#logged.clear();
       this.#spanEndMs = nowMs + SPAN_MS;
     }
-    const text = `${what.slice(0, TEXT_MAX)}: ${textOf(error).slice(0, TEXT_MAX)}`;
-    if (this.#told.has(text) || this.#told.size >= LINES_MAX) {
-      this.#untold += 1;
+    const text = `${context.slice(0, TEXT_MAX)}: ${textOf(error).slice(0, TEXT_MAX)}`;
+    if (this.#logged.has(text) || this.#logged.size >= LINES_MAX) {
+      this.#suppressed += 1;
       return;
     }
-    this.#told.add(text);
-    const fields = { ...more, kind, untold: this.#untold, stack: error instanceof Error ? error.stack : undefined };
-    this.#untold = 0;
+    this.#logged.add(text);
+    const fields = { ...more, kind, untold: this.#suppressed, stack: error instanceof Error ? error.stack : undefined };
+    this.#suppressed = 0;
     this.#options.logger?.("error", `unexpected error in ${text}`, fields);
   }
 }

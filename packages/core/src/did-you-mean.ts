@@ -1,4 +1,4 @@
-/** The candidate nearest to a misspelt word, or undefined when none is near (distance over a third of its length). */
+/** The candidate closest to a misspelt word, or undefined if every edit distance exceeds a third of its length. */
 export function closest(word: string, candidates: Iterable<string>): string | undefined {
   // Only short words are compared: the work grows with the square of the length.
   if (word === "" || word.length > 64) return undefined;

@@ -2,7 +2,7 @@
 export const DISK_FAULTS = ["stalled", "unreadable", "full"] as const;
 export type DiskFault = (typeof DISK_FAULTS)[number];
 
-/** Completes the sentence "The disk is ...". */
+/** Completes the message "The disk is ...". */
 export function describeDiskFault(fault: DiskFault): string {
   return fault === "full" ? "nearly full" : fault;
 }

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { errorMessageOf } from "./error-message.ts";
 
-test("an error's words end without a full stop, whoever wrote them", () => {
+test("the final period of an error message is removed", () => {
   expect(errorMessageOf(new Error("You are not allowed to do this to the group."))).toBe(
     "You are not allowed to do this to the group",
   );

@@ -1,4 +1,4 @@
-/** An error's message, for use at the end of a sentence. Kafka's messages end with a period; ours do not. */
+/** An error's message without its final period, for embedding in another message. */
 export function errorMessageOf(error: unknown): string {
   return (error instanceof Error ? error.message : String(error)).replace(/(?<!\.)\.$/, "");
 }

@@ -288,7 +288,7 @@ export interface ErrorInfo {
   readonly retriable: boolean;
   /** The HTTP status of its problem document. Special cases such as 410 are decided where they arise. */
   readonly httpStatus: number;
-  /** One sentence: what happened. */
+  /** A description for users. */
   readonly message: string;
 }
 

@@ -13,7 +13,7 @@ test.each([
   expect(javaStringHash(text)).toBe(hash);
 });
 
-test("my-group lives in partition 12 of 50; the smallest hash, which has no positive twin, in partition 0", () => {
+test("my-group maps to partition 12 of 50, and the smallest 32-bit hash to partition 0", () => {
   expect(groupPartition("my-group", 50)).toBe(12);
   expect(groupPartition("polygenelubricants", 50)).toBe(0);
   expect(groupPartition("a", 50)).toBe(47);

@@ -28,11 +28,11 @@ test.each([
   ["::1.2.3.4:1"],
   ["12345::"],
   [":1:2:3:4:5:6:7"],
-])("%j is no address", (text) => {
+])("%j is not an address", (text) => {
   expect(canonicalAddress(text)).toBeNull();
 });
 
-test("an address has one spelling, whatever spelling it came in", () => {
+test("every notation of an address has the same canonical form", () => {
   fc.assert(
     fc.property(fc.ipV6(), (text) => {
       const address = canonicalAddress(text)!;

@@ -48,7 +48,7 @@ function groupsOf(text: string): readonly number[] | null {
   return groups;
 }
 
-/** Takes a host as a setting or a URL writes it. Other names are not resolved. */
+/** Accepts a host as written in a setting or URL. Names other than localhost are not resolved. */
 export function isLoopback(host: string): boolean {
   return ["localhost", "::1", "[::1]"].includes(host) || /^127(\.\d{1,3}){3}$/.test(host);
 }

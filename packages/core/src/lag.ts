@@ -4,19 +4,19 @@
  * lag (`CommittedTimes`).
  */
 
-/** Ends of a partition as its leader says them; null: not known. */
+/** A partition's start and end offsets as reported by its leader; null if unknown. */
 export interface Ends {
   readonly logStart: number | null;
   readonly end: number | null;
 }
 
-/** Where the first record is that waits for a reader at `position` (null: it has none). What was deleted does not wait any more. */
+/** The offset of a reader's next record, skipping deleted records. `position` is null if the reader has no offset. */
 export function firstWaiting(position: number | null, { logStart }: Pick<Ends, "logStart">): number | null {
   if (position === null || logStart === null) return position ?? logStart;
   return Math.max(position, logStart);
 }
 
-/** How much waits for a reader at `position`: from there, or from the start of the log where that has passed it, to the end. null: not known. */
+/** The number of offsets from a reader's next record to the end of the partition; null if unknown. */
 export function lagOf(position: number | null, ends: Ends): number | null {
   const from = firstWaiting(position, ends);
   return from === null || ends.end === null ? null : Math.max(0, ends.end - from);

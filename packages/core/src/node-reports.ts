@@ -5,7 +5,7 @@ import type { NodeId, Uuid } from "./ids.ts";
 export interface ReplicaPositions {
   readonly node: NodeId;
   readonly logEnd: number;
-  /** End of what is on its disk. */
+  /** The end offset of the records on its disk. */
   readonly durableEnd: number;
 }
 
@@ -24,7 +24,7 @@ export interface PartitionPositions {
   readonly bytesIn: number;
 }
 
-/** An idempotent producer as a partition's log remembers it; -1 where only a marker of a transaction is known. */
+/** An idempotent producer's state in a partition. Fields are -1 if only a transaction marker is known. */
 export interface ProducerReport {
   readonly producerId: number;
   readonly epoch: number;
@@ -33,7 +33,7 @@ export interface ProducerReport {
   readonly lastTimestampMs: number;
 }
 
-/** What the active controller knows of another voter or observer. */
+/** The active controller's view of another voter or observer. */
 export interface QuorumPeer {
   readonly node: NodeId;
   readonly voter: boolean;
@@ -68,11 +68,11 @@ export interface CompactionReport {
   readonly cleanBytes: number;
   /** Closed segments that the next compaction will process. */
   readonly dirtyBytes: number;
-  /** `min.cleanable.dirty.ratio`: the dirty share above which it begins. */
+  /** `min.cleanable.dirty.ratio`: the dirty ratio above which compaction starts. */
   readonly dueRatio: number;
-  /** Removed since the process began. */
+  /** Bytes reclaimed since the process started. */
   readonly wonBytes: number;
-  /** Wall clock at the end of the last one; null: none since the process began. */
+  /** The wall-clock end time of the last compaction; null if none has run since the process started. */
   readonly lastRunMs: number | null;
   /** Partitions that cannot be compacted, because a batch is damaged or cannot be decompressed. */
   readonly uncleanable: number;

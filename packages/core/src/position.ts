@@ -1,21 +1,21 @@
 /** A reader's position in a partition. */
 export interface Position {
   readonly offset: number;
-  /** Leader epoch of the record before `offset`; -1: not known, so truncation cannot be told. */
+  /** The leader epoch of the record before `offset`. If it is -1 (unknown), truncation cannot be detected. */
   readonly epoch: number;
-  /** Beginning of the id of the topic that this is a position in; absent: in whichever has the name now. */
+  /** A prefix of the topic id. If absent, the position applies to whichever topic currently has the name. */
   readonly topic?: string;
 }
 
-/** The start of the zero id, in stored cursors of topics on brokers without topic ids: it names no topic. */
+/** The prefix of the zero UUID, stored in cursors for brokers without topic ids. It matches any topic. */
 export const NO_TOPIC_ID = "AAAAAA";
 
-/** Whether a position may be in the topic with this id: false only where it says that it is in another. */
+/** Whether a position applies to this topic. False only if it carries a different topic id. */
 export function isInTopic({ topic }: Position, topicId: string): boolean {
   return topic === undefined || topic === NO_TOPIC_ID || topicId.startsWith(topic);
 }
 
-/** Key of a partition where several topics meet. */
+/** A map key for a topic partition. */
 export function partitionKey(topic: string, partition: number): string {
   return `${topic}/${partition}`;
 }

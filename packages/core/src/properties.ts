@@ -14,17 +14,17 @@ export function parseProperties(text: string): Map<string, string> {
 
 /** A comment always ends with its line. Two trailing backslashes are an escaped backslash, not a continuation. */
 function* logicalLines(text: string): Iterable<string> {
-  let begun = "";
+  let pending = "";
   for (const line of text.split(/\r\n|\r|\n/)) {
     const trimmed = line.trimStart();
-    if (begun === "" && /^[#!]/.test(trimmed)) continue;
-    const goesOn = /\\*$/.exec(trimmed)![0].length % 2 === 1;
-    begun += goesOn ? trimmed.slice(0, -1) : trimmed;
-    if (goesOn) continue;
-    if (begun !== "") yield begun;
-    begun = "";
+    if (pending === "" && /^[#!]/.test(trimmed)) continue;
+    const isContinued = /\\*$/.exec(trimmed)![0].length % 2 === 1;
+    pending += isContinued ? trimmed.slice(0, -1) : trimmed;
+    if (isContinued) continue;
+    if (pending !== "") yield pending;
+    pending = "";
   }
-  if (begun !== "") yield begun;
+  if (pending !== "") yield pending;
 }
 
 function unescaped(text: string): string {

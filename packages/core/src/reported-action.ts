@@ -9,27 +9,27 @@ type Unchecked<Shape> = { readonly [Name in keyof Shape]?: unknown };
 export function readActor(json: unknown): Actor | null {
   const { principal, via, address, software } = (json ?? {}) as Unchecked<Actor>;
   if (typeof principal !== "string" || (via !== "kafka" && via !== "http" && via !== "console")) return null;
-  return { principal: cut(principal), via, address: cutOrNull(address), software: cutOrNull(software) };
+  return { principal: truncate(principal), via, address: truncateOrNull(address), software: truncateOrNull(software) };
 }
 
 export function readActionChange(json: unknown): ActionChange | null {
   const { of, name, field, before, after, isCut, topic } = (json ?? {}) as Unchecked<ActionChange>;
   if (typeof of !== "string" || typeof name !== "string" || typeof field !== "string") return null;
-  const values = { before: cutOrNull(before), after: cutOrNull(after) };
+  const values = { before: truncateOrNull(before), after: truncateOrNull(after) };
   return {
-    of: cut(of),
-    name: cut(name),
-    field: cut(field),
+    of: truncate(of),
+    name: truncate(name),
+    field: truncate(field),
     ...values,
     ...((isCut === true || values.before !== before || values.after !== after) && { isCut: true }),
-    ...(typeof topic === "string" && { topic: cut(topic) }),
+    ...(typeof topic === "string" && { topic: truncate(topic) }),
   };
 }
 
-function cut(text: string): string {
+function truncate(text: string): string {
   return text.length <= CHARACTERS_MAX ? text : `${text.slice(0, CHARACTERS_MAX)}…`;
 }
 
-function cutOrNull(value: unknown): string | null {
-  return typeof value === "string" ? cut(value) : null;
+function truncateOrNull(value: unknown): string | null {
+  return typeof value === "string" ? truncate(value) : null;
 }

@@ -32,7 +32,7 @@ export function releaseMemory(buffer: ArrayBufferLike): void {
   if (--count.references === 0) count.onUnused();
 }
 
-/** The references of one user, such as a fetch or a hand-over. They are released together. */
+/** The references held by one owner, such as a fetch or a write batch. They are released together. */
 export class MemoryHolds {
   #buffers: ArrayBufferLike[] | null = null;
 

@@ -2,7 +2,7 @@
 
 export const SCHEMA_ID_HEADERS = { key: "__key_schema_id", value: "__value_schema_id" } as const;
 
-/** The last one counts, as in Confluent's Java deserializers. */
+/** If the header is repeated, the last one wins, as in Confluent's Java deserializers. */
 export function schemaIdHeader(
   headers: readonly { readonly key: string; readonly value: Uint8Array | null }[],
   part: "key" | "value",

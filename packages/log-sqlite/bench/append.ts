@@ -1,5 +1,5 @@
 /**
- * Measures append throughput in a closed loop, with one batch per hand-over and at most 32 MB in flight. Prints one
+ * Measures append throughput in a closed loop, with one batch per write batch and at most 32 MB in flight. Prints one
  * JSON line per result.
  *
  * Usage: node packages/log-sqlite/bench/append.ts [fsync|os] [seconds per result]

@@ -44,7 +44,7 @@ for (const { perBatch, compression } of ROWS) {
       const batch = buildBatch(
         Array.from({ length: perBatch }, (_, i) => ({
           key: Buffer.from(`customer-${(at + i) * 7}`),
-          value: Buffer.from(`{"id":${at + i},"total":12.5,"note":"something of a usual length, as orders have it"}`),
+          value: Buffer.from(`{"id":${at + i},"total":12.5,"record":"something of a usual length, as orders have it"}`),
           timestampMs: 1e12 + at + i,
         })),
         { baseOffset: at, compression },
@@ -54,22 +54,22 @@ for (const { perBatch, compression } of ROWS) {
   })();
   db.close();
   const files = new ReadFiles();
-  const places = [
+  const extents = [
     { fileNo: 1, fromOffset: 0, untilOffset: Infinity, maxTimestampMs: 1, sizeBytes: 0, abortedFrom: Infinity, path },
   ];
   const find = (n: number) => {
     const search = { hash: hashOfKeyText(`customer-${n * 7}`), order: "newest", from: Offset(0) } as const;
     for (let upTo = Offset(records); upTo > 0;) {
-      const answer = findKey(files, {
+      const result = findKey(files, {
         type: "find-key",
         id: 1,
         key: "k",
         partitionId: 1,
-        places,
+        extents,
         search: { ...search, upTo },
       });
-      if (answer.spans.length > 0) return;
-      upTo = answer.reached;
+      if (result.spans.length > 0) return;
+      upTo = result.reached;
     }
     throw new Error(`${n} was not found`);
   };

@@ -44,7 +44,7 @@ const whenFiles = async (done: () => boolean) => {
   while (!done()) await new Promise((resolve) => setTimeout(resolve, 20));
 };
 
-test("survivors leave files that are not written any more, which are unlinked when nothing lives there", async () => {
+test("survivors move out of sealed files, which are deleted once they have no live batches", async () => {
   const store = await open({ segmentBytes: 160_000, copyForwardBelow: 0, maintenanceIntervalMs: 500 });
   for (let at = 0; at < 60; at++) await store.append(COMPACT, put(at, `k${at % 3}`));
   const before = dataFiles();
@@ -61,23 +61,23 @@ test("survivors leave files that are not written any more, which are unlinked wh
   expect(again.store.logs.get(COMPACT.key)).toMatchObject({ cleanedTo: 50, cleanings: 1 });
 });
 
-test("a reader that was given places before they changed gets the records of before or of after", async () => {
+test("a read planned before a layout change returns either the old or the new records", async () => {
   const store = await open({ segmentBytes: 160_000, copyForwardBelow: 0, maintenanceIntervalMs: 500 });
   for (let at = 0; at < 40; at++) await store.append(COMPACT, put(at, `k${at % 2}`));
   const log = store.store.logs.get(COMPACT.key)!;
   const spec = { from: Offset(0), upTo: Offset(40), maxBytes: 1e9 };
   const reads = [];
   const cleaning = compact(store, log, 30);
-  for (let i = 0; i < 20; i++) reads.push(store.ask((id) => log.readCold(id, spec)));
+  for (let i = 0; i < 20; i++) reads.push(store.query((id) => log.readCold(id, spec)));
   await cleaning;
-  for (const answer of await Promise.all(reads)) {
-    const offsets = answer.type === "read" ? answer.batches.map(({ facts }) => facts.baseOffset as number) : [];
+  for (const result of await Promise.all(reads)) {
+    const offsets = result.type === "read" ? result.batches.map(({ facts }) => facts.baseOffset as number) : [];
     for (const offset of [28, 29, 30]) expect(offsets).toContain(offset);
     expect(offsets).toEqual(offsets.toSorted((a, b) => a - b));
   }
 });
 
-test("a damaged batch ends the compaction with its place, and nothing is changed", async () => {
+test("a damaged batch fails the compaction with its location, and nothing is changed", async () => {
   const store = await open();
   await store.append(COMPACT, ...[0, 1, 2, 3].map((at) => put(at, "k")));
   await store.append(OTHER, put(0, "other"));
@@ -89,7 +89,7 @@ test("a damaged batch ends the compaction with its place, and nothing is changed
   expect(log).toMatchObject({ cleanedTo: 0, cleanings: 0 });
 });
 
-test("files of before compaction are taken as they are", async () => {
+test("files from a version without compaction are accepted", async () => {
   const store = await open();
   await store.append(COMPACT, put(0, "a"), put(1, "a"));
   await store.close();
@@ -105,7 +105,7 @@ test("files of before compaction are taken as they are", async () => {
   expect(await keysOf(again)).toEqual(["a@1"]);
 });
 
-test("L64 a batch that cannot be unpacked is not taken for a damaged one", async () => {
+test("L64 an undecodable batch is not reported as damaged", async () => {
   const store = await open();
   const { bytes } = put(0, "a");
   new DataView(bytes.buffer, bytes.byteOffset).setInt16(BATCH_AT.attributes, 1);
@@ -115,7 +115,7 @@ test("L64 a batch that cannot be unpacked is not taken for a damaged one", async
   await expect(failure).rejects.toThrow(/"INVALID_RECORD".*the batch at offset 0 cannot be decoded: the gzip payload/);
 });
 
-test("L76 L77 aborted records and then their marker go, wherever the index says that they were aborted", async () => {
+test("L76 L77 aborted records and then their marker are removed, whichever file lists the transaction", async () => {
   const store = await open({ segmentBytes: 1, maintenanceIntervalMs: 2 });
   const by = { leaderEpoch: 0, producerId: 7, isTransactional: true };
   const record = (baseOffset: number, key: string) =>
@@ -133,7 +133,7 @@ test("L76 L77 aborted records and then their marker go, wherever the index says 
   expect(await left()).toEqual([0, 3, 4, 5, 6]);
   const readAborted = async () => {
     const spec = { from: Offset(0), upTo: Offset(7), maxBytes: 1e6, tellsAborted: true };
-    const read = await store.ask((id) => log.readCold(id, spec));
+    const read = await store.query((id) => log.readCold(id, spec));
     return read.type === "read" ? read.aborted?.map(({ firstOffset }) => firstOffset) : read;
   };
   expect(await readAborted()).toEqual([2]);

@@ -90,14 +90,14 @@ export async function takeConsistentCut(dirs: readonly string[], options: CutOpt
 
 /** Returns the directories whose node confirmed the step in time. */
 async function request(dirs: readonly string[], message: BackupMessage, withinMs: number): Promise<string[]> {
-  const asked = dirs.filter((dir) => writeBackupMessage(join(dir, BACKUP_REQUEST_FILE), message));
+  const requested = dirs.filter((dir) => writeBackupMessage(join(dir, BACKUP_REQUEST_FILE), message));
   const deadlineMs = performance.now() + withinMs;
   for (;;) {
-    const confirmed = asked.filter((dir) => {
+    const confirmed = requested.filter((dir) => {
       const reply = readBackupMessage(join(dir, BACKUP_REPLY_FILE));
       return reply?.id === message.id && reply.step === message.step;
     });
-    if (confirmed.length === asked.length || performance.now() >= deadlineMs) return confirmed;
+    if (confirmed.length === requested.length || performance.now() >= deadlineMs) return confirmed;
     await delay(1);
   }
 }

@@ -16,7 +16,7 @@ const SMALL: TestOptions = { segmentBytes: 160_000, maintenanceIntervalMs: 20 };
 const dataFiles = () => readdirSync(dir).filter((name) => /^data-.*\.db$/.test(name));
 const logOf = (store: TestStore, partition = 0) => store.store.logs.get(descriptor(partition).key)!;
 
-/** Takes away what a file knows of its batches by offset, as a broken sector would. */
+/** Corrupts a file's offset index, as a bad sector would. */
 function damage(name: string): void {
   const path = join(dir, name);
   const db = new Database(path, { readonly: true });
@@ -42,17 +42,17 @@ beforeEach(async () => {
   expect(await store.offsets(descriptor())).toEqual(["CORRUPT_MESSAGE"]);
 });
 
-test("L82 the log start moves into it, and the store goes on", async () => {
+test("L82 the log start offset can move into a damaged file without failing the store", async () => {
   logOf(store).setLogStartOffset(Offset(2));
   await store.append(descriptor(), makeBatch({ baseOffset: 30 }));
   expect(store.store.health.state).toBe("online");
-  expect(store.logger.filter((sentence) => sentence.includes("damaged pages"))).toHaveLength(1);
+  expect(store.logger.filter((message) => message.includes("damaged pages"))).toHaveLength(1);
   logOf(store).setLogStartOffset(Offset(20));
   await store.commit();
   expect(logOf(store).sizeBytes).toBe(10 * SIZE + 200);
 });
 
-test("L82 nothing is copied out of it, and it goes when nothing in it is needed", async () => {
+test("L82 a damaged file is not copied forward, and is deleted once it has no live batches", async () => {
   logOf(store).setLogStartOffset(Offset(30));
   await store.commit();
   await expect.poll(() => store.logger.join()).toMatch(/damaged pages/);
@@ -64,12 +64,12 @@ test("L82 nothing is copied out of it, and it goes when nothing in it is needed"
   await expect.poll(dataFiles).not.toContain(oldest);
 });
 
-test("L82 retention passes it by age and by size", async () => {
-  const young = async (sinceMs: number) => await store.ask((id) => logOf(store).findYoung(id, sinceMs));
+test("L82 time-based and size-based retention advance past a damaged file", async () => {
+  const young = async (sinceMs: number) => await store.query((id) => logOf(store).findYoung(id, sinceMs));
   expect(await young(1_000_025)).toMatchObject({ type: "kept", offset: 25 });
-  // Something in it may be young enough.
+  // The damaged file may contain unexpired records.
   expect(await young(1_000_001)).toMatchObject({ type: "kept", offset: null });
-  const kept = async (bytes: number) => await store.ask((id) => logOf(store).findKept(id, bytes));
-  expect(await kept(5 * SIZE)).toMatchObject({ type: "kept", offset: 25 });
-  expect(await kept(29 * SIZE)).toMatchObject({ type: "kept", offset: null });
+  const retained = async (bytes: number) => await store.query((id) => logOf(store).findKept(id, bytes));
+  expect(await retained(5 * SIZE)).toMatchObject({ type: "kept", offset: 25 });
+  expect(await retained(29 * SIZE)).toMatchObject({ type: "kept", offset: null });
 });

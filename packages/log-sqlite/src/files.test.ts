@@ -27,17 +27,17 @@ const dataFiles = () =>
 const dataBytes = () => dataFiles().reduce((sum, name) => sum + statSync(join(dir, name)).size, 0);
 const logOf = (store: TestStore, partition = 0) => store.store.logs.get(descriptor(partition).key)!;
 
-/** Appends one batch per hand-over, so that files are rotated in between. */
+/** Appends one batch per write batch, so that files are rotated in between. */
 async function fill(store: TestStore, from: number, until: number, partition = 0): Promise<void> {
   for (const batch of batches(from, until)) await store.append(descriptor(partition), batch);
 }
 
-/** Commits small things until the storage thread has done its housekeeping. */
+/** Waits until file maintenance has satisfied the condition. */
 async function whenFiles(done: () => boolean): Promise<void> {
   while (!done()) await new Promise((resolve) => setTimeout(resolve, 20));
 }
 
-test("B59 a report that cannot be taken in makes the log directory fail", async () => {
+test("B59 a report that cannot be processed fails the log directory", async () => {
   const store = await open();
   const events: string[] = [];
   store.store.onEvent((event) => {
@@ -52,7 +52,7 @@ test("B59 a report that cannot be taken in makes the log directory fail", async 
 });
 
 describe("files", () => {
-  test("a shard is rotated by size; reads go on across files, also after a restart", async () => {
+  test("a shard is rotated by size, and reads span files, even after a restart", async () => {
     const store = await open(SMALL);
     await fill(store, 0, 40);
     expect(dataFiles().length).toBeGreaterThan(2);
@@ -61,7 +61,7 @@ describe("files", () => {
     const again = await open(SMALL);
     expect(logOf(again).sizeBytes).toBe(40 * SIZE);
     expect(await again.offsets(descriptor(), 7)).toEqual(range(7, 40));
-    const read = await again.ask((id) =>
+    const read = await again.query((id) =>
       logOf(again).readCold(id, { from: Offset(0), upTo: Offset(40), maxBytes: 25 * SIZE }),
     );
     expect(read).toHaveProperty("batches.length", 25);
@@ -72,7 +72,7 @@ describe("files", () => {
   test.each([
     { sizeBytes: 100_000, pageBytes: 16_384 },
     { sizeBytes: 300_000, pageBytes: 32_768 },
-  ])("batches of $sizeBytes bytes move on to a file with large pages, once", async ({ sizeBytes, pageBytes }) => {
+  ])("batches of $sizeBytes bytes cause one rotation to a file with large pages", async ({ sizeBytes, pageBytes }) => {
     const store = await open();
     for (let baseOffset = 0; baseOffset < 90; baseOffset++)
       await store.append(descriptor(), makeBatch({ baseOffset, sizeBytes }));
@@ -89,12 +89,12 @@ describe("files", () => {
     expect(await again.offsets(descriptor(), 44)).toEqual(range(44, 90));
   });
 
-  test("the WAL is moved into the file beside the commits, long before a commit does it itself", async () => {
+  test("the WAL is checkpointed in the background, long before a commit would checkpoint it", async () => {
     const store = await open();
     const log = store.store.create(descriptor());
     await store.commit();
     const size = () => statSync(join(dir, dataFiles()[0]!)).size;
-    // A commit checkpoints when 16 MB wait; these are 12 MB at most.
+    // A commit checkpoints at 16 MB, and this writes at most 12 MB.
     for (let i = 0; i < 120 && size() < 1_000_000; i++) {
       for (let k = 0; k < 16; k++) log.append(makeBatch({ baseOffset: i * 16 + k, sizeBytes: 6_000 }));
       await store.commit();
@@ -104,7 +104,7 @@ describe("files", () => {
     expect(readdirSync(dir).filter((name) => name.endsWith("-wal"))).toEqual([]);
   });
 
-  test("the log start is exact at once, and files below it are unlinked", async () => {
+  test("the log start offset moves immediately, and files below it are deleted", async () => {
     const store = await open(SMALL);
     await fill(store, 0, 40);
     const before = dataBytes();
@@ -113,7 +113,7 @@ describe("files", () => {
     expect(logOf(store).sizeBytes).toBe(11 * SIZE);
     expect(await store.offsets(descriptor())).toEqual(range(29, 40));
     expect(
-      await store.ask((id) => logOf(store).readCold(id, { from: Offset(28), upTo: Offset(40), maxBytes: 1 })),
+      await store.query((id) => logOf(store).readCold(id, { from: Offset(28), upTo: Offset(40), maxBytes: 1 })),
     ).toMatchObject({
       error: "OFFSET_OUT_OF_RANGE",
     });
@@ -125,14 +125,14 @@ describe("files", () => {
     expect(await again.offsets(descriptor())).toEqual(range(29, 40));
   });
 
-  test("a removed topic leaves no bytes behind, and its name may come again", async () => {
+  test("a deleted topic's space is freed, and its name can be reused", async () => {
     const store = await open(SMALL);
     await fill(store, 0, 30, 0);
     await fill(store, 0, 3, 1);
     store.store.remove(descriptor(0).key);
     await store.commit();
     await fill(store, 3, 20, 1);
-    // 370 KB of 500 KB are dead; what is left is one full file, one that is being written, and what is not worth copying.
+    // 370 KB of 500 KB are dead. One full file, the active file and data that is not worth copying remain.
     await whenFiles(() => dataBytes() < 42 * SIZE);
     expect(await store.offsets(descriptor(1))).toEqual(range(0, 20));
     await fill(store, 0, 2, 0);
@@ -143,7 +143,7 @@ describe("files", () => {
     expect(await again.offsets(descriptor(1))).toEqual(range(0, 20));
   });
 
-  test("a file that is mostly dead is copied forward and goes", async () => {
+  test("a mostly dead file is copied forward and deleted", async () => {
     const store = await open(SMALL);
     // One batch of a quiet partition among those of a busy one.
     await fill(store, 0, 1, 1);
@@ -162,7 +162,7 @@ describe("files", () => {
     expect(logOf(again, 1).sizeBytes).toBe(12 * SIZE);
   });
 
-  test("a truncation across files, then other batches at the same offsets", async () => {
+  test("a truncation spans files, and new batches reuse its offsets", async () => {
     const store = await open(SMALL);
     await fill(store, 0, 30);
     logOf(store).truncateTo(Offset(4), { unclean: true });
@@ -182,7 +182,7 @@ describe("files", () => {
     ]);
   });
 
-  test("a log that begins anew forgets what lay at the same offsets", async () => {
+  test("a fully truncated log does not return its old batches at the same offsets", async () => {
     const store = await open(SMALL);
     await fill(store, 0, 20);
     logOf(store).truncateFullyAndStartAt(Offset(10));
@@ -225,14 +225,14 @@ describe("files", () => {
       log.setHighWatermark(Offset(1));
     }
     await store.commit();
-    // The last word counts.
+    // The last change wins.
     for (const retentionClass of ["delete:1:1", "compact", "delete:2:2"])
       for (const partition of partitions.slice(1)) store.store.create(descriptor(partition, retentionClass));
     await store.commit();
     for (const partition of partitions) expect(await store.offsets(descriptor(partition))).toEqual([0]);
     const name = dataFiles().find((it) => it.startsWith("data-delete_2_2-"))!;
     const db = new Database(join(dir, name), { readonly: true });
-    // Made, filled, and written to.
+    // The commits that create the file, move the logs and write to it.
     expect(db.prepare("SELECT commits FROM meta").pluck().get()).toBeLessThanOrEqual(4);
     db.close();
     await store.disk.abandon();
@@ -242,11 +242,11 @@ describe("files", () => {
     for (const partition of partitions) expect(await again.offsets(descriptor(partition))).toEqual([0]);
   });
 
-  test("searches by timestamp and by size answer across files", async () => {
+  test("searches by timestamp and by size span files", async () => {
     const store = await open(SMALL);
     await fill(store, 0, 30);
     const find = async (timestampMs: number, upTo: number) => {
-      const found = await store.ask((id) => logOf(store).findTimestamp(id, timestampMs, Offset(upTo)));
+      const found = await store.query((id) => logOf(store).findTimestamp(id, timestampMs, Offset(upTo)));
       return found.type === "found" ? (found.batch?.facts.baseOffset ?? null) : found.type;
     };
     expect(await Promise.all([find(0, 30), find(1_000_000, 30), find(1_000_013, 30), find(1_000_029, 30)])).toEqual([
@@ -256,16 +256,23 @@ describe("files", () => {
     logOf(store).setLogStartOffset(Offset(15));
     await store.commit();
     expect(await find(0, 30)).toBe(15);
-    const kept = async (bytes: number) => {
-      const found = await store.ask((id) => logOf(store).findKept(id, bytes));
+    const retained = async (bytes: number) => {
+      const found = await store.query((id) => logOf(store).findKept(id, bytes));
       return found.type === "kept" ? found.offset : found.type;
     };
     expect(
-      await Promise.all([kept(1), kept(SIZE), kept(SIZE + 1), kept(14 * SIZE), kept(15 * SIZE), kept(99 * SIZE)]),
+      await Promise.all([
+        retained(1),
+        retained(SIZE),
+        retained(SIZE + 1),
+        retained(14 * SIZE),
+        retained(15 * SIZE),
+        retained(99 * SIZE),
+      ]),
     ).toEqual([29, 29, 28, 16, null, null]);
   });
 
-  test("the metadata log has a file of its own, whose prefix goes", async () => {
+  test("the metadata log has its own file, from which its prefix is deleted", async () => {
     const store = await open(SMALL);
     const metadata = {
       ...descriptor(),
@@ -286,7 +293,7 @@ describe("files", () => {
 });
 
 describe("a full disk", () => {
-  test("gives up the ballast, commits what was handed over, and refuses more until there is room", async () => {
+  test("deletes the ballast, commits the submitted writes, and rejects more until there is space", async () => {
     const store = await open({ pagesMax: 40, freeSpacePollMs: 20 });
     await fill(store, 0, 20);
     expect(store.logger.join()).toMatch(/is full: produce requests are rejected/);
@@ -295,7 +302,7 @@ describe("a full disk", () => {
     expect(store.store.health).toMatchObject({ state: "online", nearlyFull: false });
   });
 
-  test("that stays full fails the directory: nothing is acknowledged any more, and a restart finds what was", async () => {
+  test("that stays full fails the directory, and a restart recovers all acknowledged writes", async () => {
     const store = await open({ pagesMax: -40, fullRetryMs: 50 });
     let acknowledged = 0;
     for (; store.store.health.state === "online"; acknowledged++) await fill(store, acknowledged, acknowledged + 1);
@@ -309,35 +316,35 @@ describe("a full disk", () => {
     expect(await again.readAll(descriptor())).toEqual(batches(0, acknowledged - 1));
   });
 
-  test("at a start costs the ballast, where there is one", async () => {
+  test("at startup causes the ballast to be deleted", async () => {
     writeFileSync(join(dir, "ballast"), "room");
     const store = await open({ ballastBytes: Number.MAX_SAFE_INTEGER });
     expect(readdirSync(dir)).not.toContain("ballast");
     expect(store.logger.join()).toMatch(/deleting the ballast file so that the node can start/);
   });
 
-  // The device that is always full.
-  test("at a start is told as that: nobody is told to give up the data", async ({ skip }) => {
+  // Uses /dev/full.
+  test("at startup is reported as full, without advice to discard the data", async ({ skip }) => {
     skip(!existsSync("/dev/full"), "this system has no /dev/full");
     await (await open()).close();
     symlinkSync("/dev/full", join(dir, "durable-marker.new"));
     await expect(open()).rejects.toThrow(/its disk is full\. Free space on that disk without changing this directory/);
   });
 
-  test("a directory that cannot be written to is no damaged one", async () => {
+  test("an unwritable directory is not reported as damaged", async () => {
     mkdirSync(join(dir, "directory.lock"));
     await expect(open()).rejects.toThrow(/SQLITE_CANTOPEN.*Give the user of this process write access/);
   });
 
-  test("a disk that plays full refuses as a full one, until it is told to end", async () => {
+  test("a simulated full disk rejects writes until the simulation ends", async () => {
     const store = await open();
-    store.disk.playFull(60_000);
+    store.disk.simulateFull(60_000);
     expect(store.store.health.nearlyFull).toBe(true);
-    store.disk.playFull(0);
+    store.disk.simulateFull(0);
     expect(store.store.health.nearlyFull).toBe(false);
   });
 
-  test("nearly full is told before it happens", async () => {
+  test("low space is reported before the disk is full", async () => {
     const store = await open({ freeBytesMin: Number.MAX_SAFE_INTEGER });
     expect(store.store.health.nearlyFull).toBe(true);
     expect(store.logger.join()).toMatch(/produce requests are rejected; reads still work/);

@@ -17,7 +17,7 @@ let dir: string;
 const open = openInFreshDir((fresh) => (dir = fresh));
 
 const LARGE_BYTES = 1_100_000;
-/** A quarter of it must be written before a file is left, and sixteen commits are judged. */
+/** A journal change needs sixteen commits and a quarter of the file size limit. */
 const OPTIONS = { segmentBytes: 40_000_000, maintenanceIntervalMs: 5 };
 const offsetsUntil = (end: number) => Array.from({ length: end }, (_, offset) => offset);
 
@@ -26,7 +26,7 @@ function newestFile(): string {
   return join(dir, names.toSorted().at(-1)!);
 }
 
-/** What the header of the file says (https://www.sqlite.org/fileformat2.html, 1.3.2). */
+/** Reads the file header (https://www.sqlite.org/fileformat2.html, 1.3.2). */
 function hasWal(path: string): boolean {
   const fd = openSync(path, "r");
   try {
@@ -51,7 +51,7 @@ async function openWithLargeCommits(): Promise<{ store: TestStore; end: number; 
   await append(store, end, ++end);
   do {
     path = newestFile();
-    // With the end of this commit that file is whole.
+    // Once this commit completes, the new file is fully created.
     await append(store, end, ++end);
   } while (hasWal(path));
   return { store, end, path };
@@ -79,7 +79,7 @@ test("L83: with small commits the same file has a write-ahead log again", async 
   expect(await store.offsets(descriptor())).toEqual(offsetsUntil(end));
 });
 
-test("L83: whoever reads such a file for long does not hold up the commits", async () => {
+test("L83: a long-running reader of a rollback-journal file does not block commits", async () => {
   const { store, end: from, path } = await openWithLargeCommits();
   const end = from + 3;
   await append(store, from, end);
@@ -95,7 +95,7 @@ test("L83: whoever reads such a file for long does not hold up the commits", asy
   expect(await store.offsets(descriptor())).toEqual(offsetsUntil(end + 2));
 });
 
-/** Leaves the file as a crash in the middle of a commit does: the journal is whole, and the file is partly written. */
+/** Simulates a crash during a commit: the journal is complete, and the file is partly written. */
 function tearCommit(path: string): void {
   const torn = new Database(path);
   torn.pragma("journal_mode=PERSIST");
@@ -128,7 +128,7 @@ test("L85: a node that crashed during a commit is backed up without that commit"
   expect(await (await open({ dir: copy })).offsets(descriptor())).toEqual(offsetsUntil(end));
 });
 
-test("L83: a commit that a crash cut short is undone at the next start", async () => {
+test("L83: a commit interrupted by a crash is rolled back at the next start", async () => {
   const { store, end, path } = await openWithLargeCommits();
   await store.disk.abandon();
   tearCommit(path);
@@ -137,7 +137,7 @@ test("L83: a commit that a crash cut short is undone at the next start", async (
   expect(await after.offsets(descriptor())).toEqual(offsetsUntil(end));
 });
 
-test("L83: whoever reads such a file does not keep a node from starting", async () => {
+test("L83: a reader of a rollback-journal file does not prevent startup", async () => {
   const { store, end, path } = await openWithLargeCommits();
   await store.disk.abandon();
   const other = new Database(path, { readonly: true });

@@ -17,7 +17,7 @@ export interface SqliteDiskOptions {
   readonly durability: "fsync" | "os";
   /** The data need not outlive this process, so nothing waits for the disk and no space is reserved. Default false. */
   readonly ephemeral?: boolean;
-  /** False for a node that cannot fetch lost data from another. It then refuses to start after a loss. Default true. */
+  /** False if there is no other node to recover lost data from. Startup then fails after a loss. Default true. */
   readonly hasPeers?: boolean;
   /** The scrub's rate limit; 0 disables it. Default 8 MB, or 0 if the data is ephemeral. */
   readonly scrubBytesPerSecond?: number;
@@ -46,14 +46,14 @@ export interface SqliteDiskOptions {
   readonly indexIntervalMs?: number;
   /** Threads for cold reads. Default 1. */
   readonly readers?: number;
-  /** A transaction includes further hand-overs until it reaches this size. Default 4 MB. */
+  /** A transaction includes further write batches until it reaches this size. Default 4 MB. */
   readonly transactionBytesMax?: number;
   /**
    * The number of 4 KB WAL pages that triggers the checkpoint thread. At ten times as many, the commit itself
    * checkpoints. Default 400 (1.6 MB).
    */
   readonly checkpointPages?: number;
-  /** How long a hand-over is retried on a full disk before the store fails. Default 10 s. */
+  /** How long a write batch is retried on a full disk before the store fails. Default 10 s. */
   readonly fullRetryMs?: number;
   /** A sealed file with a smaller share of live bytes is emptied by copying forward. Default 0.25. */
   readonly copyForwardBelow?: number;
@@ -80,12 +80,12 @@ export interface SqliteDiskOptions {
   readonly logger?: Logger;
 }
 
-export type SettledOptions = Required<Omit<SqliteDiskOptions, "logger" | "idleShare">>;
+export type ResolvedOptions = Required<Omit<SqliteDiskOptions, "logger" | "idleShare">>;
 
 const MEBIBYTE = 1024 * 1024;
 
 /** Fills in the defaults. */
-export function settleOptions(options: SqliteDiskOptions): SettledOptions {
+export function resolveOptions(options: SqliteDiskOptions): ResolvedOptions {
   return {
     dir: options.dir,
     durability: options.durability,

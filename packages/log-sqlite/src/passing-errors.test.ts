@@ -8,7 +8,7 @@ import { makeBatch } from "../test/batches.ts";
 import { descriptor, openInFreshDir } from "../test/open-store.ts";
 import type { FromStorage } from "./transfer/messages.ts";
 import { openDirectory } from "./recovery/open-directory.ts";
-import { settleOptions } from "./options.ts";
+import { resolveOptions } from "./options.ts";
 import { ShardFile } from "./files/shard-file.ts";
 
 let dir: string;
@@ -18,7 +18,7 @@ const dataFiles = () =>
     .filter((name) => /^data-.*\.db$/.test(name))
     .toSorted();
 
-test("a log whose retention class changes waits for whoever holds the file, as every write does", async () => {
+test("a change of retention class waits for a locked file, like any write", async () => {
   const store = await open();
   await store.append(descriptor(), makeBatch({ baseOffset: 0 }));
   const other = new Database(join(dir, dataFiles()[0]!));
@@ -31,7 +31,7 @@ test("a log whose retention class changes waits for whoever holds the file, as e
   expect(dataFiles()).toHaveLength(2);
 });
 
-test("files are cared for later where somebody holds the one that is written", async () => {
+test("maintenance is postponed while the active file is locked", async () => {
   const options = { segmentBytes: 160_000, maintenanceIntervalMs: 1_000_000 };
   const store = await open(options);
   await store.append(descriptor(1), makeBatch({ baseOffset: 0, sizeBytes: 10_000 }));
@@ -41,8 +41,8 @@ test("files are cared for later where somebody holds the one that is written", a
   await store.commit();
   await store.close();
   const posted: FromStorage[] = [];
-  const settled = settleOptions({ dir, durability: "fsync", ballastBytes: 0, freeBytesMin: 0, ...options });
-  const { storage, lock } = openDirectory(settled, (message) => posted.push(message));
+  const resolved = resolveOptions({ dir, durability: "fsync", ballastBytes: 0, freeBytesMin: 0, ...options });
+  const { storage, lock } = openDirectory(resolved, (message) => posted.push(message));
   const other = new Database(join(dir, dataFiles().at(-1)!));
   other.exec("BEGIN IMMEDIATE");
   expect(storage.maintain()).toBe(false);
@@ -55,12 +55,12 @@ test("files are cared for later where somebody holds the one that is written", a
   lock.close();
 });
 
-test("an orderly stop on a full disk leaves the WALs, which hold all that was committed", async () => {
+test("a clean shutdown on a full disk leaves the WALs, which contain all commits", async () => {
   const store = await open();
   await store.append(descriptor(), makeBatch({ baseOffset: 0 }));
   await store.disk.abandon();
-  const settled = settleOptions({ dir, durability: "fsync", ballastBytes: 0, freeBytesMin: 0 });
-  const { storage, lock } = openDirectory(settled, () => {});
+  const resolved = resolveOptions({ dir, durability: "fsync", ballastBytes: 0, freeBytesMin: 0 });
+  const { storage, lock } = openDirectory(resolved, () => {});
   const checkpoint = vi.spyOn(ShardFile.prototype, "checkpoint").mockImplementation(() => {
     throw new Database.SqliteError("database or disk is full", "SQLITE_FULL");
   });
@@ -71,8 +71,8 @@ test("an orderly stop on a full disk leaves the WALs, which hold all that was co
   expect(await (await open()).offsets(descriptor())).toEqual([0]);
 });
 
-// The device that is always full.
-test("an orderly stop that cannot be noted is no failure", async ({ skip }) => {
+// Uses /dev/full.
+test("failing to record a clean shutdown is not fatal", async ({ skip }) => {
   skip(!existsSync("/dev/full"), "this system has no /dev/full");
   const store = await open();
   await store.append(descriptor(), makeBatch({ baseOffset: 0 }));
@@ -82,7 +82,7 @@ test("an orderly stop that cannot be noted is no failure", async ({ skip }) => {
   expect(store.logger.join()).toMatch(/could not be recorded: Error: ENOSPC/);
 });
 
-test("a file that found no room to be made keeps none", ({ skip }) => {
+test("a file whose creation failed on a full disk is not left open", ({ skip }) => {
   skip(!existsSync("/proc/self/fd"), "this system has no /proc/self/fd");
   const path = join(dir, "data-compact-000001.db");
   const options = { durability: "fsync", ephemeral: false, checkpointPages: 100, pagesMax: 5 } as const;
@@ -92,7 +92,7 @@ test("a file that found no room to be made keeps none", ({ skip }) => {
     try {
       return readlinkSync(join("/proc/self/fd", fd));
     } catch {
-      // That of this very look.
+      // The descriptor used for this listing is already closed.
       return "";
     }
   });

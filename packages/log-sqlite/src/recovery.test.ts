@@ -20,7 +20,7 @@ import { Offset, ZERO_UUID } from "@vitrine/core";
 import Database from "better-sqlite3";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { makeBatch } from "../test/batches.ts";
-import { whySqliteRefused } from "./files/shard-file.ts";
+import { checkSqliteVersion } from "./files/shard-file.ts";
 import { descriptor, freshDir, removeDir, type TestOptions, TestStore } from "../test/open-store.ts";
 import { FORMAT_VERSION } from "./files/file-names.ts";
 import { checkedJson } from "./files/json-file.ts";
@@ -47,23 +47,23 @@ const dataFiles = () =>
 const batches = (from: number, until: number, sizeBytes = 300) =>
   Array.from({ length: until - from }, (_, i) => makeBatch({ baseOffset: from + i, sizeBytes }));
 
-/** Starts a process that appends and prints each ticket it was told of; kills it after so many. */
+/** Starts a process that appends and prints each committed ticket, and kills it after `tickets` commits. */
 async function killedWriter(durability: "fsync" | "os", tickets: number, sizeBytes: number): Promise<number> {
   const writer = fileURLToPath(new URL("../test/child-writer.ts", import.meta.url));
   const child = spawn(process.execPath, [writer, dir, durability, String(sizeBytes)], {
     stdio: ["ignore", "pipe", "inherit"],
   });
-  let told = 0;
+  let acknowledged = 0;
   for await (const line of createInterface({ input: child.stdout })) {
-    told = Number(line);
-    if (told >= tickets && !child.killed) child.kill("SIGKILL");
+    acknowledged = Number(line);
+    if (acknowledged >= tickets && !child.killed) child.kill("SIGKILL");
   }
   if (child.exitCode === null && child.signalCode === null) await once(child, "exit");
-  return told;
+  return acknowledged;
 }
 
 describe("restart", () => {
-  test("everything that was acknowledged is there: batches, offsets, epochs, producers, vote, snapshot", async () => {
+  test("restores all acknowledged state: batches, offsets, epochs, producers, vote and snapshot", async () => {
     const first = await open();
     const producer = { producerId: 9, records: 2 };
     await first.append(
@@ -106,17 +106,17 @@ describe("restart", () => {
     // By then its file has a rollback journal (L83).
     ["fsync", 60, 600_000],
   ] as const)(
-    "a process killed while it commits keeps all it was told of (%s, after %i commits of batches of %i bytes)",
+    "a process killed during a commit loses no acknowledged write (%s, after %i commits of batches of %i bytes)",
     async (durability, tickets, sizeBytes) => {
-      const told = await killedWriter(durability, tickets, sizeBytes);
+      const acknowledged = await killedWriter(durability, tickets, sizeBytes);
       expect(readdirSync(dir).some((name) => name.endsWith(".db-journal"))).toBe(sizeBytes > 500_000);
       const after = await open({ durability });
-      // With the page cache as the only promise, no more than an orderly stop is trusted.
+      // Without fsync, only a clean shutdown proves that nothing was lost.
       expect(after.store.cleanShutdown).toBe(durability === "fsync");
       for (const partition of [0, 1]) {
         const log = after.store.logs.get(descriptor(partition).key)!;
-        // One batch per ticket and partition; the first hand-over also makes the logs.
-        expect(log.logEndOffset).toBeGreaterThanOrEqual(told);
+        // One batch per ticket and partition. The first ticket also creates the logs.
+        expect(log.logEndOffset).toBeGreaterThanOrEqual(acknowledged);
         expect(await after.offsets(descriptor(partition))).toEqual(
           Array.from({ length: log.logEndOffset }, (_, offset) => offset),
         );
@@ -130,7 +130,7 @@ describe("restart", () => {
     expect((await open({ durability: "os" })).store.cleanShutdown).toBe(true);
   });
 
-  test("a directory in use, or written by a newer version, is refused with a sentence", async () => {
+  test("a directory that is in use or from a newer version fails to open, with an explanation", async () => {
     const first = await open();
     await expect(TestStore.open(dir)).rejects.toThrow(/in use by another process/);
     await first.close();
@@ -139,12 +139,12 @@ describe("restart", () => {
     await expect(TestStore.open(dir)).rejects.toThrow(/newer Vitrine/);
   });
 
-  test("a directory whose identity cannot be read gets no other one", async () => {
+  test("an unreadable directory identity is not replaced", async () => {
     const { directoryId } = (await open()).store;
     await opened[0]!.close();
     const path = join(dir, "directory.json");
     renameSync(path, `${path}.aside`);
-    // No file is found behind it, and yet there is something.
+    // A symlink loop exists but cannot be read.
     symlinkSync(path, path);
     await expect(TestStore.open(dir)).rejects.toThrow(/cannot be opened \(ELOOP.*Check the disk/);
     renameSync(`${path}.aside`, path);
@@ -158,8 +158,8 @@ describe("restart", () => {
     ["3.51.3", false],
     ["3.53.0", false],
     ["4.0.0", false],
-  ])("SQLite %s is refused: %s", (version, isRefused) => {
-    expect(whySqliteRefused(version) !== null).toBe(isRefused);
+  ])("SQLite %s is rejected: %s", (version, isRejected) => {
+    expect(checkSqliteVersion(version) !== null).toBe(isRejected);
   });
 
   test("a stop before the first data file was finished leaves nothing behind", async () => {
@@ -190,14 +190,14 @@ describe("damage", () => {
   }
   const walPath = () => join(dir, `${dataFiles()[0]}-wal`);
 
-  test("a whole image loses nothing and is clean", async () => {
+  test("an intact crash image loses nothing and counts as clean", async () => {
     await crashImage();
     const after = await open();
     expect(after.store.cleanShutdown).toBe(true);
     expect(await after.offsets(descriptor())).toHaveLength(60);
   });
 
-  test("a WAL cut to 70 % is noticed; what is left is a prefix", async () => {
+  test("a WAL truncated to 70 % is detected, and a prefix of the log remains", async () => {
     await crashImage();
     truncateSync(walPath(), Math.floor(statSync(walPath()).size * 0.7));
     const after = await open();
@@ -215,7 +215,7 @@ describe("damage", () => {
     expect((await open()).store.cleanShutdown).toBe(true);
   });
 
-  test("a deleted WAL is noticed, not taken for a new database", async () => {
+  test("a deleted WAL is detected, and not mistaken for a new database", async () => {
     await crashImage();
     rmSync(walPath());
     const after = await open();
@@ -223,7 +223,7 @@ describe("damage", () => {
     expect(after.logger.join()).toMatch(/-wal file is missing/);
   });
 
-  test("a marker that cannot be read is not taken for one that misses nothing", async () => {
+  test("an unreadable marker counts as possible data loss", async () => {
     const store = await open();
     await store.append(descriptor(), ...batches(0, 3));
     await store.close();
@@ -236,7 +236,7 @@ describe("damage", () => {
     expect(await after.offsets(descriptor())).toEqual([0, 1, 2]);
   });
 
-  test("a deleted data file is noticed", async () => {
+  test("a deleted data file is detected", async () => {
     const store = await open();
     await store.append(descriptor(), ...batches(0, 3));
     await store.close();
@@ -247,7 +247,7 @@ describe("damage", () => {
     expect(after.store.logs.size).toBe(0);
   });
 
-  test("a flipped byte in a payload is CORRUPT_MESSAGE with its place; its neighbours are fine", async () => {
+  test("a flipped payload byte gives CORRUPT_MESSAGE with its location, and adjacent batches remain readable", async () => {
     const store = await open();
     const written = batches(0, 9, 6000);
     await store.append(descriptor(), ...written);
@@ -260,7 +260,7 @@ describe("damage", () => {
     expect(after.store.cleanShutdown).toBe(true);
     expect(await after.offsets(descriptor())).toEqual([0, 1, 2, 3, "CORRUPT_MESSAGE"]);
     expect(await after.offsets(descriptor(), 5)).toEqual([5, 6, 7, 8]);
-    const found = await after.ask((id) =>
+    const found = await after.query((id) =>
       after.store.logs.get(descriptor().key)!.findTimestamp(id, 1_000_004, Offset(9)),
     );
     expect(found).toMatchObject({ type: "read-failed", error: "CORRUPT_MESSAGE" });
@@ -270,7 +270,7 @@ describe("damage", () => {
     );
   });
 
-  test("the files are what the README says: people read them with sqlite3", async () => {
+  test("the files can be queried with sqlite3 as the README describes", async () => {
     const store = await open();
     await store.append(descriptor(), ...batches(0, 3));
     await store.close();

@@ -1,4 +1,4 @@
-/** The broker-thread side of the SQLite LogDisk (packages/log). It posts hand-overs, plans reads and never blocks. */
+/** The broker-thread side of the SQLite LogDisk (packages/log). It posts write batches, plans reads and never blocks. */
 import { mkdirSync } from "node:fs";
 import { Worker } from "node:worker_threads";
 import { type Uuid } from "@vitrine/core";
@@ -25,7 +25,7 @@ import { directoryFailure } from "./disk/disk-errors.ts";
 import { FreeSpace } from "./disk/free-space.ts";
 import { KeyIndexer } from "./key-index/key-indexer.ts";
 import type { CommitStats, FromStorage, OpenedDirectory, StorageThreadData, ToStorage } from "./transfer/messages.ts";
-import { type Logger, settleOptions, type SettledOptions, type SqliteDiskOptions } from "./options.ts";
+import { type Logger, resolveOptions, type ResolvedOptions, type SqliteDiskOptions } from "./options.ts";
 import { postedFrom } from "./transfer/posted-hand-over.ts";
 import { IdleCpu } from "./key-index/idle-cpu.ts";
 import { EXPIRY_INTERVAL_MS, ReadAhead } from "./reading/read-ahead.ts";
@@ -44,34 +44,34 @@ const HELD_BYTES_MAX = 256 * 1024;
  * corrupt.
  */
 export async function openSqliteDisk(options: SqliteDiskOptions): Promise<SqliteDisk> {
-  const settled = settleOptions(options);
+  const resolved = resolveOptions(options);
   const logger = options.logger ?? (() => {});
-  mkdirSync(settled.dir, { recursive: true, mode: 0o700 });
-  const { directoryId } = readDirectoryIdentity(settled.dir, logger);
-  const turns = new FileAccess().memory;
-  const reads = new ReadPool(settled.readers, turns);
-  const cleaner = new ReadPool(1, turns, "cleaner");
+  mkdirSync(resolved.dir, { recursive: true, mode: 0o700 });
+  const { directoryId } = readDirectoryIdentity(resolved.dir, logger);
+  const fileAccess = new FileAccess().memory;
+  const reads = new ReadPool(resolved.readers, fileAccess);
+  const cleaner = new ReadPool(1, fileAccess, "cleaner");
   const ring = new Ring();
-  const data: StorageThreadData = { options: settled, turns, ring: ring.memory };
+  const data: StorageThreadData = { options: resolved, fileAccess, ring: ring.memory };
   const worker = new Worker(new URL("./storage-thread.ts", import.meta.url), {
     workerData: data,
     name: "vitrine storage",
   });
-  const free = new FreeSpace(settled, logger);
+  const free = new FreeSpace(resolved, logger);
   try {
-    const looked = free.look();
-    // Nothing may be awaited between the two: a message that found no listener would be lost.
+    const spaceChecked = free.check();
+    // Do not await between `whenOpened` and the constructor, because a message without a listener would be lost.
     const disk = new SqliteDisk(
-      settled,
+      resolved,
       { logger, idleShare: options.idleShare ?? idleShareOfMachine() },
       { worker, ring },
-      { reads, cleaner, scrub: new ReadPool(1, turns) },
+      { reads, cleaner, scrub: new ReadPool(1, fileAccess) },
       free,
       directoryId,
       await whenOpened(worker, logger),
     );
-    await looked;
-    if (settled.staging === "always") await disk.startStaging();
+    await spaceChecked;
+    if (resolved.staging === "always") await disk.startStaging();
     return disk;
   } catch (error) {
     free.stop();
@@ -91,7 +91,7 @@ function whenOpened(worker: Worker, logger: Logger): Promise<OpenedDirectory> {
     worker.on("exit", () => reject(new Error("The storage thread exited before the log directory was opened.")));
     const listen = (message: FromStorage) => {
       if (message.type === "log") logger(message.level, message.message, message.fields);
-      else if (message.type === "refused") reject(new Error(message.reason));
+      else if (message.type === "open-failed") reject(new Error(message.reason));
       else if (message.type === "opened") {
         worker.removeAllListeners("error").removeAllListeners("exit").off("message", listen);
         resolve(message.opened);
@@ -103,7 +103,7 @@ function whenOpened(worker: Worker, logger: Logger): Promise<OpenedDirectory> {
 
 export class SqliteDisk implements LogDisk {
   readonly loaded: LoadedDisk;
-  readonly #options: SettledOptions;
+  readonly #options: ResolvedOptions;
   readonly #logger: Logger;
   readonly #worker: Worker;
   readonly #reads: ReadPool;
@@ -135,7 +135,7 @@ export class SqliteDisk implements LogDisk {
   #whenClosed: (() => void) | null = null;
 
   constructor(
-    options: SettledOptions,
+    options: ResolvedOptions,
     { logger, idleShare }: Required<Pick<SqliteDiskOptions, "logger" | "idleShare">>,
     { worker, ring }: { readonly worker: Worker; readonly ring: Ring },
     { reads, cleaner, scrub }: Readonly<Record<"reads" | "cleaner" | "scrub", ReadPool>>,
@@ -154,7 +154,7 @@ export class SqliteDisk implements LogDisk {
     const { logs, quorumState, snapshot, cleanShutdown, lostMetadata } = opened;
     this.loaded = { directoryId, logs, quorumState, snapshot, cleanShutdown, lostMetadata };
     for (const pool of this.#pools) {
-      pool.learn(opened.layouts, opened.files);
+      pool.update(opened.layouts, opened.files);
       pool.onReport((report) => (pool === reads ? this.#readAhead.onReport(report) : this.#listener(report)));
       pool.onDamage({
         refreshLayout: (key, fileNo, then) => {
@@ -172,7 +172,7 @@ export class SqliteDisk implements LogDisk {
       settledAfterMs: options.maintenanceIntervalMs,
       hasRoom: () => !free.nearlyFull,
     });
-    if (options.indexesKeys) this.#keyIndexer.learn(opened.files);
+    if (options.indexesKeys) this.#keyIndexer.update(opened.files);
     this.#stager = new Stager(options, ring, opened.baseline, {
       logger,
       requestIndexing: () => this.#post({ type: "index" }),
@@ -206,15 +206,15 @@ export class SqliteDisk implements LogDisk {
   }
 
   /**
-   * While a direct commit is in flight, later hand-overs wait here: they cannot be staged before it (L91), and one
+   * While a direct commit is in flight, later write batches wait here: they cannot be staged before it (L91), and one
    * message costs less than many. The store's limit on uncommitted bytes bounds them.
    */
-  write(handOver: HandOver): void {
-    this.#readAhead.onHandOver(handOver);
+  write(writeBatch: HandOver): void {
+    this.#readAhead.onWrite(writeBatch);
     if (this.#state === "offline" || this.#closed) return;
-    this.#stager.note(handOver);
-    this.#held.push(handOver);
-    this.#heldBytes += handOver.bytes;
+    this.#stager.record(writeBatch);
+    this.#held.push(writeBatch);
+    this.#heldBytes += writeBatch.bytes;
     if (this.#lastPosted <= this.#lastCommitted || this.#heldBytes >= HELD_BYTES_MAX) this.#submitHeld();
   }
 
@@ -239,7 +239,7 @@ export class SqliteDisk implements LogDisk {
   }
 
   indexKeys(key: LogKey, isWanted: boolean): void {
-    this.#keyIndexer.want(key, isWanted);
+    this.#keyIndexer.setEnabled(key, isWanted);
   }
 
   survey(id: number, key: LogKey, spec: SurveySpec): void {
@@ -260,8 +260,8 @@ export class SqliteDisk implements LogDisk {
   }
 
   /** Simulates a full disk for this long. */
-  playFull(forMs: number): void {
-    this.#free.playFull(forMs);
+  simulateFull(forMs: number): void {
+    this.#free.simulateFull(forMs);
   }
 
   flipBit(key: LogKey, upTo: number): void {
@@ -321,7 +321,7 @@ export class SqliteDisk implements LogDisk {
   }
 
   #submitHeld(): void {
-    // Staged data is acknowledged before it has its place in a data file, so that place must not be in doubt.
+    // Staged data is acknowledged before it reaches a data file, so staging requires enough free space for that.
     if (this.#lastPosted <= this.#lastCommitted && !this.#free.countsAsFull) {
       const held = this.#held;
       while (held[0] && this.#stager.tryStage(held[0])) this.#heldBytes -= held.shift()!.bytes;
@@ -342,19 +342,19 @@ export class SqliteDisk implements LogDisk {
     switch (message.type) {
       case "committed":
         for (const pool of this.#pools) {
-          pool.learn(message.layouts, []);
+          pool.update(message.layouts, []);
           pool.forgetLogs(message.removed);
         }
-        for (const key of message.removed) this.#keyIndexer.want(key as LogKey, true);
+        for (const key of message.removed) this.#keyIndexer.setEnabled(key as LogKey, true);
         this.#stager.onIndexed(message.baseline, message.stats);
         if (message.ticket > 0) this.#reportCommit(message.ticket as Ticket, message.stats, message.sizes);
         return;
       case "moved":
         for (const pool of this.#pools) {
-          pool.learn(message.layouts, message.added);
+          pool.update(message.layouts, message.added);
           pool.forgetFiles(message.unlinked);
         }
-        if (this.#options.indexesKeys) this.#keyIndexer.learn(message.added);
+        if (this.#options.indexesKeys) this.#keyIndexer.update(message.added);
         this.#keyIndexer.forget(message.unlinked);
         return;
       case "layout-current":
@@ -367,7 +367,7 @@ export class SqliteDisk implements LogDisk {
         void this.#reads.check(message.key, { from: message.offset, upTo: message.offset + 1, maxBytes: 1 });
         return;
       case "full":
-        this.#free.noteFull();
+        this.#free.markFull();
         return;
       case "failed":
         this.#fail(message.reason);
@@ -377,17 +377,17 @@ export class SqliteDisk implements LogDisk {
         return;
       case "closed":
       case "opened":
-      case "refused":
+      case "open-failed":
         return;
     }
   }
 
   #reportCommit(ticket: Ticket, stats: CommitStats, sizes: readonly SizeReport[]): void {
     if (this.#state === "offline") return;
-    this.#times.note(stats, ticket - this.#lastCommitted);
+    this.#times.record(stats, ticket - this.#lastCommitted);
     this.#lastCommitted = ticket;
     this.#readAhead.onCommitted(ticket);
-    if (stats.bytes > 0) this.#keyIndexer.noteCommit(stats.bytes);
+    if (stats.bytes > 0) this.#keyIndexer.recordCommit(stats.bytes);
     this.#submitHeld();
     const span = { beganMs: fromSharedMs(stats.beganMs), endedMs: fromSharedMs(stats.endedMs) };
     this.#listener({ type: "committed", ticket, sizes, span });
@@ -397,7 +397,7 @@ export class SqliteDisk implements LogDisk {
     try {
       processReport();
     } catch (error) {
-      // From here on memory and disk may differ (fail-stop).
+      // Memory and disk may now be inconsistent, so fail the directory.
       this.#fail(
         `A message from the storage thread of ${this.#options.dir} could not be processed: ${String(error)}. ` +
           "Restart the node.",

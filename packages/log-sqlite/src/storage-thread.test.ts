@@ -4,7 +4,7 @@ import type { Ticket } from "@vitrine/log";
 import { expect, onTestFinished, test } from "vitest";
 import { descriptor, freshDir, removeDir } from "../test/open-store.ts";
 import { FileAccess } from "./files/file-access.ts";
-import { settleOptions } from "./options.ts";
+import { resolveOptions } from "./options.ts";
 import { readDirectoryIdentity } from "./recovery/directory-identity.ts";
 import { Ring } from "./staging/ring.ts";
 import type { FromStorage, StorageThreadData, ToStorage } from "./transfer/messages.ts";
@@ -16,8 +16,8 @@ test("requests for indexing that arrive during the shutdown do not disturb it", 
   onTestFinished(() => removeDir(dir));
   readDirectoryIdentity(dir);
   // The first commit starts the checkpoint thread, for which the shutdown then waits.
-  const options = settleOptions({ dir, durability: "fsync", ballastBytes: 0, checkpointPages: 1 });
-  const workerData: StorageThreadData = { options, turns: new FileAccess().memory, ring: new Ring().memory };
+  const options = resolveOptions({ dir, durability: "fsync", ballastBytes: 0, checkpointPages: 1 });
+  const workerData: StorageThreadData = { options, fileAccess: new FileAccess().memory, ring: new Ring().memory };
   const worker = new Worker(new URL("./storage-thread.ts", import.meta.url), { workerData });
   const post = (message: ToStorage) => worker.postMessage(message);
   const types: FromStorage["type"][] = [];

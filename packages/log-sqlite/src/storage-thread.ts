@@ -1,45 +1,45 @@
 /**
- * Entry point of the storage thread. It writes the data files: the staged entries in the ring, and the hand-overs that
+ * Entry point of the storage thread. It writes the data files: the staged entries in the ring, and the write batches that
  * it receives directly.
  */
 import { parentPort, workerData } from "node:worker_threads";
 import { BackupPause } from "./backup/backup-pause.ts";
 import { flipBit } from "./damage/flip-bit.ts";
-import { whyNotOpened } from "./disk/disk-errors.ts";
+import { describeOpenFailure } from "./disk/disk-errors.ts";
 import { FileAccess } from "./files/file-access.ts";
-import type { FromStorage, PostedHandOver, StorageThreadData, ToStorage } from "./transfer/messages.ts";
+import type { FromStorage, PostedWrites, StorageThreadData, ToStorage } from "./transfer/messages.ts";
 import { Ring } from "./staging/ring.ts";
 import { commitAfterRing } from "./staging/ring-indexer.ts";
 import { removeStagingFile } from "./staging/staging-file.ts";
 import { hasOldTimes } from "./recovery/timestamp-repair.ts";
-import { describeDirectory, DirectoryRefused, openDirectory, type OpenStorage } from "./recovery/open-directory.ts";
+import { describeDirectory, DirectoryOpenError, openDirectory, type OpenStorage } from "./recovery/open-directory.ts";
 import { collectPeriodically } from "./transfer/shared-garbage.ts";
 import { recordCleanShutdown } from "./recovery/clean-shutdown.ts";
 
-/** The durable marker is synced at every so manieth look at the files. */
+/** Number of maintenance passes between syncs of the durable marker. */
 const MARKER_SYNC_INTERVAL_PASSES = 10;
 
 const port = parentPort!;
-const { options, turns, ring: ringMemory } = workerData as StorageThreadData;
+const { options, fileAccess, ring: ringMemory } = workerData as StorageThreadData;
 const ring = new Ring(ringMemory);
 const post = (message: FromStorage) => port.postMessage(message);
 
-const queue: PostedHandOver[] = [];
+const queue: PostedWrites[] = [];
 let drainDue = false;
 let closing: number | null = null;
 let idleTimer: NodeJS.Timeout | null = null;
 
 async function start(): Promise<OpenStorage | null> {
   try {
-    const open = openDirectory(options, post, new FileAccess(turns));
-    // The record format is loaded only for the sake of a directory that needs it.
+    const open = openDirectory(options, post, new FileAccess(fileAccess));
+    // Load the record format only if this directory needs the repair.
     if (hasOldTimes(open.storage.shards))
       open.storage.repairTimestamps((await import("@vitrine/protocol")).newestTimestamp);
     post({ type: "opened", opened: describeDirectory(open) });
     return open;
   } catch (error) {
-    const reason = error instanceof DirectoryRefused ? error.message : whyNotOpened(options.dir, error);
-    post({ type: "refused", reason });
+    const reason = error instanceof DirectoryOpenError ? error.message : describeOpenFailure(options.dir, error);
+    post({ type: "open-failed", reason });
     return null;
   }
 }
@@ -67,7 +67,7 @@ if (open) {
   }, options.maintenanceIntervalMs);
   const drain = () => {
     drainDue = false;
-    const group: PostedHandOver[] = [];
+    const group: PostedWrites[] = [];
     let bytes = 0;
     while (queue.length > 0 && (group.length === 0 || bytes < options.transactionBytesMax)) {
       const next = queue.shift()!;
@@ -82,7 +82,7 @@ if (open) {
       idleTimer.refresh();
     }
   };
-  // One immediate later, so that everything that has arrived meanwhile shares the transaction.
+  // Deferred with setImmediate, so that all messages received by then share one transaction.
   const schedule = () => {
     if (drainDue) return;
     drainDue = true;
@@ -116,16 +116,16 @@ if (open) {
     if (closing !== null) return;
     if (message.type === "refresh-layout")
       return post({ type: "layout-current", logEnd: storage.refreshLayout(message.key, message.fileNo) });
-    if (message.type === "damage") return storage.noteDamage(message.key, message.damage);
+    if (message.type === "damage") return storage.recordDamage(message.key, message.damage);
     if (message.type === "acknowledge-loss") return record("The recovery", () => open.losses.acknowledge(message.kind));
     if (message.type === "flip-bit") return post(flipBit(storage, message));
     if (message.type === "close") closing = message.brokerEpoch;
-    else if (message.type === "hand-over") queue.push(message);
+    else if (message.type === "writes") queue.push(message);
     schedule();
   });
 }
 
-/** Without such a record, the next start is only more cautious. */
+/** Only logs a failure, because a missing record merely makes the next start more cautious. */
 function record(subject: string, write: () => void): void {
   try {
     write();

@@ -40,7 +40,7 @@ async function contents(store: TestStore, partition: number) {
   };
 }
 
-test("a directory of the first release opens whole, and so again after this version has had it", async () => {
+test("a directory of the first release opens without loss, before and after its upgrade", async () => {
   unpackDirectory();
   for (let start = 0; start < 2; start++) {
     const store = await open();
@@ -77,7 +77,7 @@ test("a directory of the first release becomes format 3, and then stages commits
   expect((await contents(await open(), 1)).values).toEqual(["0 other", "1 otherother", "2 staged"]);
 });
 
-test("a killed node's directory of format 2 opens whole, with every kind of staged operation", async () => {
+test("a killed node's directory of format 2 opens without loss, with every kind of staged operation", async () => {
   unpackDirectory("format-2.json");
   const store = await open();
   expect(store.store.cleanShutdown).toBe(true);
@@ -90,12 +90,12 @@ test("a killed node's directory of format 2 opens whole, with every kind of stag
   const log = store.store.logs.get(descriptor(0).key)!;
   expect(log.producers.get(9)).toMatchObject({ transactionFirstOffset: null, coordinatorEpoch: 1 });
   const spec = { from: Offset(0), upTo: Offset(4), maxBytes: 10_000, tellsAborted: true };
-  expect(await store.ask((id) => log.readCold(id, spec))).toMatchObject({
+  expect(await store.query((id) => log.readCold(id, spec))).toMatchObject({
     aborted: [{ producerId: 9, firstOffset: 2 }],
   });
 });
 
-test("transactions are kept in a directory of the first release, and found over its older files", async () => {
+test("transactions can be stored in a directory of the first release, and are found across its older files", async () => {
   unpackDirectory();
   const by = { producerId: 9, isTransactional: true };
   const record = buildBatch([{ key: null, value: null, timestampMs: 1 }], { ...by, baseOffset: 8, leaderEpoch: 3 });
@@ -112,7 +112,7 @@ test("transactions are kept in a directory of the first release, and found over 
   expect(log.producers.get(9)).toMatchObject({ transactionFirstOffset: null, coordinatorEpoch: 1 });
   const aborted = async (from: number) => {
     const spec = { from: Offset(from), upTo: Offset(10), maxBytes: 10_000, tellsAborted: true };
-    const read = await store.ask((id) => log.readCold(id, spec));
+    const read = await store.query((id) => log.readCold(id, spec));
     return read.type === "read" ? read.aborted : read;
   };
   expect(await aborted(2)).toMatchObject([{ producerId: 9, firstOffset: 8 }]);
@@ -127,7 +127,7 @@ test("DF13 an upgrade that was interrupted between two columns is finished", asy
   expect([store.store.cleanShutdown, await store.offsets(descriptor(0))]).toEqual([true, [2, 4, 6]]);
 });
 
-test("a killed node's directory of format 3 opens whole, and every kind of row matches its checksum", async () => {
+test("a killed node's directory of format 3 opens without loss, and every kind of row matches its checksum", async () => {
   unpackDirectory("format-3.json");
   const store = await open({ hasPeers: false });
   expect(store.disk.loaded).toMatchObject({
@@ -142,7 +142,7 @@ test("a killed node's directory of format 3 opens whole, and every kind of row m
     values: ["0 aborted", "1 \0\0\0\0\0\u0001", "2 indexed", "3 staged"],
   });
   const spec = { from: Offset(0), upTo: Offset(4), maxBytes: 10_000, tellsAborted: true };
-  expect(await store.ask((id) => store.store.logs.get(descriptor(0).key)!.readCold(id, spec))).toMatchObject({
+  expect(await store.query((id) => store.store.logs.get(descriptor(0).key)!.readCold(id, spec))).toMatchObject({
     aborted: [{ producerId: 9, firstOffset: 0 }],
   });
   expect(store.logger).toEqual([]);

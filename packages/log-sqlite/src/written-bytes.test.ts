@@ -14,7 +14,7 @@ function writesPerCommit(batchBytes: number, commits: number): { readonly bytes:
   }
 }
 
-test("a batch of 1 MB is written to the WAL and from there to the file, with little beside it", ({ skip }) => {
+test("a batch of 1 MB is written to the WAL and then to the file, with little overhead", ({ skip }) => {
   skip(process.platform !== "linux", "counting written bytes needs Linux");
   const writtenPerByte = writesPerCommit(1_000_000, 40).bytes / 1_000_000;
   expect(writtenPerByte).toBeGreaterThan(1);

@@ -6,7 +6,7 @@ import { batchOf } from "../src/writing/batch-header.ts";
 export interface BatchSpec {
   readonly baseOffset: number;
   readonly records?: number;
-  /** Of the whole batch; at least its header. */
+  /** The total size, including the header. */
   readonly sizeBytes?: number;
   readonly epoch?: number;
   readonly timestampMs?: number;

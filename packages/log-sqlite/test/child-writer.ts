@@ -35,5 +35,5 @@ store.onEvent((event) => {
   writeSync(1, `${event.ticket}\n`);
   append();
 });
-// Three on their way at any time, so that the kill falls into a commit.
+// Three writes are always in flight, so that the kill interrupts a commit.
 for (let i = 0; i < 3; i++) append();

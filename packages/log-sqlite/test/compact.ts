@@ -2,7 +2,7 @@ import { Offset } from "@vitrine/core";
 import type { PartitionLog } from "@vitrine/log";
 import type { TestStore } from "./open-store.ts";
 
-/** Compacts [log start, upTo) as the broker does: piece by piece, each committed before the next is asked for. */
+/** Compacts [log start, upTo) as the broker does, committing each step before requesting the next. */
 export async function compact(store: TestStore, log: PartitionLog, upTo: number, run = 1, nowMs = 5000): Promise<void> {
   const plan = {
     dirtyFrom: log.cleanedTo,
@@ -14,9 +14,9 @@ export async function compact(store: TestStore, log: PartitionLog, upTo: number,
     producers: new Map(),
   };
   for (let from = log.logStartOffset; ;) {
-    const answer = await store.ask((id) => log.clean(id, { run, plan, from }));
-    if (answer.type !== "cleaned") throw new Error(JSON.stringify(answer));
-    const { step } = answer;
+    const result = await store.query((id) => log.clean(id, { run, plan, from }));
+    if (result.type !== "cleaned") throw new Error(JSON.stringify(result));
+    const { step } = result;
     if (step.kind === "noted") continue;
     if (step.batches) log.replace(step.from, step.upTo, step.batches);
     if (step.upTo >= step.end) log.setCleanedTo(step.end, true);

@@ -11,7 +11,7 @@ import { descriptor, freshDir, removeDir, TestStore } from "./open-store.ts";
 export type Image = ReadonlyMap<string, Buffer>;
 
 export const PLAIN = descriptor(0);
-/** As a follower has it after copying a compacted log. */
+/** A log with offset gaps, as on a follower that has copied a compacted log. */
 export const SPARSE = descriptor(1);
 export const METADATA = { ...descriptor(0, "metadata"), key: METADATA_LOG };
 export const VOTE = { leaderEpoch: 4, leaderId: 1, votedId: 2, votedDirectoryId: ZERO_UUID };
@@ -98,7 +98,7 @@ export async function readOrReport(store: TestStore, described: LogDescriptor): 
   const skipped: OffsetRange[] = [];
   for (let from = log.logStartOffset; from < log.logEndOffset;) {
     const spec = { from, upTo: log.logEndOffset, maxBytes: 20_000 };
-    const result = await store.ask((id) => log.readCold(id, spec));
+    const result = await store.query((id) => log.readCold(id, spec));
     if (result.type === "read") {
       read.push(...result.batches);
       from = Offset((result.batches.at(-1)?.facts.lastOffset ?? log.logEndOffset) + 1);

@@ -29,7 +29,7 @@ export function descriptor(partition = 0, retentionClass = "delete:604800000:-1"
   };
 }
 
-/** Memory where the system has a file system of it: the tests are about files, not about how long a disk takes to sync. */
+/** Uses a memory file system if there is one, because these tests do not depend on sync latency. */
 const TEMP = existsSync("/dev/shm") ? "/dev/shm" : tmpdir();
 
 export function freshDir(): string {
@@ -51,9 +51,9 @@ export class TestStore {
   readonly disk: SqliteDisk;
   readonly events: LogEvent[] = [];
   readonly logger: string[];
-  /** Questions without an answer; hand-overs are known by their tickets, because one report may be about many. */
-  #questions = 0;
-  #handedOver = 0;
+  /** Queries in flight. Writes are tracked by ticket instead, because one report may cover several. */
+  #pendingQueries = 0;
+  #submitted = 0;
   #reported = 0;
   #waiting: (() => void)[] = [];
   #lastId = 0;
@@ -74,7 +74,7 @@ export class TestStore {
       ballastBytes: 0,
       freeBytesMin: 0,
       scrubBytesPerSecond: 0,
-      // Other tests need the processors, too, and an index that is waited for must come.
+      // Ignore the CPU load of other tests, so that indexing finishes promptly.
       idleShare: () => 1,
       // With "auto", the files' contents would depend on how fast the commit thread starts.
       staging: "never",
@@ -85,9 +85,9 @@ export class TestStore {
     return new TestStore(disk, logger, options.tailBytesMax ?? 0);
   }
 
-  /** Waits for the next report; at once when none is due. */
+  /** Waits for the next report, or returns immediately if none is pending. */
   async step(): Promise<void> {
-    if (this.#questions > 0 || this.#handedOver > this.#reported) await this.#nextReport();
+    if (this.#pendingQueries > 0 || this.#submitted > this.#reported) await this.#nextReport();
   }
 
   async until(done: () => boolean): Promise<void> {
@@ -106,7 +106,7 @@ export class TestStore {
     await this.commit();
   }
 
-  /** All batches from an offset on that the disk and the tail hold; the name of the error where a read failed. */
+  /** Reads all batches from an offset on, from disk and memory. A failed read yields its error name. */
   async readAll(log: LogDescriptor, from = 0): Promise<(Batch | string)[]> {
     const target = this.store.logs.get(log.key)!;
     const all: (Batch | string)[] = [];
@@ -114,7 +114,7 @@ export class TestStore {
       const spec = { from: Offset(at), upTo: target.logEndOffset, maxBytes: 1000 };
       const tail = target.readTail(spec);
       if (tail.kind === "batches" && tail.batches.length === 0) break;
-      const piece = tail.kind === "batches" ? tail : await this.ask((id) => target.readCold(id, spec));
+      const piece = tail.kind === "batches" ? tail : await this.query((id) => target.readCold(id, spec));
       if ("batches" in piece && piece.batches.length > 0) {
         all.push(...piece.batches);
         at = piece.batches.at(-1)!.facts.lastOffset + 1;
@@ -130,12 +130,12 @@ export class TestStore {
     return (await this.readAll(log, from)).map((batch) => (typeof batch === "string" ? batch : batch.facts.baseOffset));
   }
 
-  async ask(request: (id: number) => void): Promise<LogEvent> {
+  async query(request: (id: number) => void): Promise<LogEvent> {
     const id = ++this.#lastId;
     request(id);
-    const isAnswer = (event: LogEvent) => "id" in event && event.id === id;
-    await this.until(() => this.events.some(isAnswer));
-    return this.events.find(isAnswer)!;
+    const isResult = (event: LogEvent) => "id" in event && event.id === id;
+    await this.until(() => this.events.some(isResult));
+    return this.events.find(isResult)!;
   }
 
   close(brokerEpoch = 7): Promise<void> {
@@ -149,7 +149,7 @@ export class TestStore {
   #counted(disk: SqliteDisk): LogDisk {
     const counted = <Args extends readonly unknown[]>(call: (...args: Args) => void) => {
       return (...args: Args) => {
-        this.#questions++;
+        this.#pendingQueries++;
         call(...args);
       };
     };
@@ -157,9 +157,9 @@ export class TestStore {
       loaded: disk.loaded,
       allocate: (sizeBytes) => disk.allocate(sizeBytes),
       adopt: (bytes) => disk.adopt(bytes),
-      write: (handOver) => {
-        this.#handedOver = handOver.ticket;
-        disk.write(handOver);
+      write: (writeBatch) => {
+        this.#submitted = writeBatch.ticket;
+        disk.write(writeBatch);
       },
       read: counted((id, key, spec) => disk.read(id, key, spec)),
       findTimestamp: counted((id, key, timestampMs, range) => disk.findTimestamp(id, key, timestampMs, range)),
@@ -173,7 +173,7 @@ export class TestStore {
         disk.onReport((report) => {
           if (report.type === "committed") this.#reported = report.ticket;
           else if (report.type === "failed") this.#reported = Infinity;
-          else if (report.type !== "damaged") this.#questions--;
+          else if (report.type !== "damaged") this.#pendingQueries--;
           listener(report);
           for (const wake of this.#waiting.splice(0)) wake();
         }),
@@ -184,7 +184,7 @@ export class TestStore {
   }
 }
 
-/** For a test file: each test has a directory of its own, told before it begins; stores that it opened there are given up after it. */
+/** Gives each test a new directory, passed to `onFresh` before it starts, and abandons its stores afterwards. */
 export function openInFreshDir(onFresh: (dir: string) => void): (options?: TestOptions) => Promise<TestStore> {
   let dir = "";
   const opened: TestStore[] = [];

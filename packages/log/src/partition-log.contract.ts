@@ -45,7 +45,7 @@ export function describeLogStoreContract(name: string, openStore: OpenStore, opt
       driver = null;
     });
 
-    test("L1 a batch comes back byte for byte, and belongs to the log from the moment it is appended", async () => {
+    test("L1 an appended batch is readable immediately, byte for byte", async () => {
       const { driver: broker, log } = await open();
       const batch = testBatch({ baseOffset: 0, records: 3 });
       const sent = { facts: batch.facts, bytes: batch.bytes.slice() };
@@ -60,7 +60,7 @@ export function describeLogStoreContract(name: string, openStore: OpenStore, opt
       expect(Buffer.compare(read!.bytes, batch.bytes)).toBe(0);
     });
 
-    test("L2 offsets and epochs of appended batches never go back; holes are kept", async () => {
+    test("L2 offsets and epochs of appended batches never decrease, and gaps are preserved", async () => {
       const { driver: broker, log } = await open();
       appendAll(log, { baseOffset: 0, records: 2, epoch: 3 }, { baseOffset: 7, epoch: 3 });
       expect(() => appendAll(log, { baseOffset: 7, epoch: 3 })).toThrow(/InvariantViolation|below/);
@@ -87,7 +87,7 @@ export function describeLogStoreContract(name: string, openStore: OpenStore, opt
       expect(store.committedTicket).toBe(3);
     });
 
-    test("L4 the commit of a batch that was cut off and replaced never makes its successor durable (T7)", async () => {
+    test("L4 the commit of a truncated batch never makes its replacement count as durable (T7)", async () => {
       const { driver: broker, log } = await open();
       appendAll(log, { baseOffset: 0 });
       await broker.commit();
@@ -108,7 +108,7 @@ export function describeLogStoreContract(name: string, openStore: OpenStore, opt
       expect(new TextDecoder().decode(read!.bytes.subarray(61))).toBe("second");
     });
 
-    test("L4 what a cut takes away, the epochs and producers forget", async () => {
+    test("L4 truncation also rolls back the epoch cache and producer state", async () => {
       const { driver: broker, log } = await open();
       appendAll(
         log,
@@ -125,7 +125,7 @@ export function describeLogStoreContract(name: string, openStore: OpenStore, opt
       expect(broker.log(log.descriptor.key).epochs.entries).toEqual([{ epoch: 1, startOffset: 0 }]);
     });
 
-    test("L5 a log is not cut below its high watermark, unless the election was unclean", async () => {
+    test("L5 a log is not truncated below its high watermark, unless the election was unclean", async () => {
       const { driver: broker, log } = await open();
       appendAll(log, { baseOffset: 0 }, { baseOffset: 1 }, { baseOffset: 2 });
       await broker.commit();
@@ -147,7 +147,7 @@ export function describeLogStoreContract(name: string, openStore: OpenStore, opt
     );
 
     test.each([0, 4])(
-      "L6 a cut %i beyond the log end still forgets epochs that begin there (KAFKA-10706)",
+      "L6 a truncation %i beyond the log end still removes epochs that start there (KAFKA-10706)",
       async (beyond) => {
         const { log } = await open();
         appendAll(log, { baseOffset: 0, epoch: 1 });
@@ -158,17 +158,17 @@ export function describeLogStoreContract(name: string, openStore: OpenStore, opt
       },
     );
 
-    test("L7 a full truncation begins anew at an offset: start, high watermark and end, also after a restart (KAFKA-9491)", async () => {
+    test("L7 a full truncation durably resets the start, high watermark and end offsets (KAFKA-9491)", async () => {
       const { driver: broker, log } = await open();
       appendAll(log, { baseOffset: 0, epoch: 1 }, { baseOffset: 1, epoch: 1 });
       await broker.commit();
       log.truncateFullyAndStartAt(Offset(40));
-      const anew = { start: 40, highWatermark: 40, durable: 40, end: 40 };
-      expect(offsets(log)).toEqual(anew);
+      const reopened = { start: 40, highWatermark: 40, durable: 40, end: 40 };
+      expect(offsets(log)).toEqual(reopened);
       expect([log.sizeBytes, log.epochs.latestEpoch]).toEqual([0, -1]);
       await broker.restart();
       const again = broker.log(log.descriptor.key);
-      expect(offsets(again)).toEqual(anew);
+      expect(offsets(again)).toEqual(reopened);
       appendAll(again, { baseOffset: 40, epoch: 2 });
       expect(await broker.readAll(again, 40, 41)).toHaveLength(1);
     });
@@ -195,7 +195,7 @@ export function describeLogStoreContract(name: string, openStore: OpenStore, opt
       expect(broker.log(log.descriptor.key).logStartOffset).toBe(7);
     });
 
-    test("L9 what left memory is read cold: whole batches, at least one, as many as fit, up to the bound", async () => {
+    test("L9 evicted batches are read from disk: at least one, then as many as fit below the end offset", async () => {
       const { driver: broker, log } = await open(SMALL_TAIL);
       const batches = Array.from({ length: 20 }, (_, i) =>
         testBatch({ baseOffset: i * 2, records: 2, payload: "x".repeat(i * 5) }),
@@ -212,7 +212,7 @@ export function describeLogStoreContract(name: string, openStore: OpenStore, opt
       expect(await broker.readAll(log, 0, 40)).toEqual(batches);
     });
 
-    test("L62 other batches in place of a range: atomic, exact in size and time, also after a restart", async () => {
+    test("L62 replacing a range is atomic and durable, and updates the size and max timestamp exactly", async () => {
       const { driver: broker, log } = await open(SMALL_TAIL);
       const batches = Array.from({ length: 8 }, (_, i) => testBatch({ baseOffset: i * 2, records: 2, timestampMs: i }));
       for (const batch of batches) log.append(batch);
@@ -239,7 +239,7 @@ export function describeLogStoreContract(name: string, openStore: OpenStore, opt
       await check(broker.log(log.descriptor.key));
     });
 
-    test("L62 only what is committed and durable is replaced, by batches of the range in their order", async () => {
+    test("L62 a replacement must be ordered and within a committed, durable range", async () => {
       const { driver: broker, log } = await open();
       const batches = [0, 1, 2].map((baseOffset) => testBatch({ baseOffset }));
       for (const batch of batches) log.append(batch);
@@ -252,7 +252,7 @@ export function describeLogStoreContract(name: string, openStore: OpenStore, opt
       expect(() => log.replace(Offset(0), Offset(2), batches.slice(0, 2).reverse())).toThrow(/order/);
     });
 
-    test("L12 a crash keeps what was committed and takes what was never handed over", async () => {
+    test("L12 a crash preserves committed writes and loses unsubmitted ones", async () => {
       const { driver: broker, log } = await open();
       appendAll(log, { baseOffset: 0 });
       await broker.commit();
@@ -263,7 +263,7 @@ export function describeLogStoreContract(name: string, openStore: OpenStore, opt
       expect(await broker.readAll(again, 0, 1)).toHaveLength(1);
     });
 
-    test("L13 epochs, producers, high watermark, vote and snapshot come back with the batches they belong to", async () => {
+    test("L13 epochs, producers, high watermark, vote and snapshot are restored together with their batches", async () => {
       const { driver: broker, store, log } = await open();
       const metadata = store.create(metadataDescriptor);
       const vote = { leaderEpoch: 4, leaderId: -1, votedId: 2, votedDirectoryId: Uuid("d0000000000000000000aA") };
@@ -295,15 +295,15 @@ export function describeLogStoreContract(name: string, openStore: OpenStore, opt
       expect(broker.log(metadataDescriptor.key).logEndOffset).toBe(1);
     });
 
-    test("L14 a removed log is gone, and one made anew under its key begins empty", async () => {
+    test("L14 a removed log is gone, and a new log with the same key starts empty", async () => {
       const { driver: broker, store, log } = await open(SMALL_TAIL);
       appendAll(log, ...Array.from({ length: 10 }, (_, i) => ({ baseOffset: i })));
       await broker.commit();
       store.remove(log.descriptor.key);
       expect(store.logs.has(log.descriptor.key)).toBe(false);
-      const anew = store.create(descriptorOf(0));
-      expect(offsets(anew)).toEqual({ start: 0, highWatermark: 0, durable: 0, end: 0 });
-      appendAll(anew, { baseOffset: 0, payload: "new" });
+      const reopened = store.create(descriptorOf(0));
+      expect(offsets(reopened)).toEqual({ start: 0, highWatermark: 0, durable: 0, end: 0 });
+      appendAll(reopened, { baseOffset: 0, payload: "new" });
       await broker.commit();
       await broker.crash();
       const again = broker.log(log.descriptor.key);
@@ -315,7 +315,7 @@ export function describeLogStoreContract(name: string, openStore: OpenStore, opt
       expect(broker.store.logs.has(log.descriptor.key)).toBe(false);
     });
 
-    test("L15 a log whose topic changed its retention goes on as it was", async () => {
+    test("L15 changing a log's retention class preserves its contents", async () => {
       const { driver: broker, store, log } = await open(SMALL_TAIL);
       appendAll(log, { baseOffset: 0 }, { baseOffset: 1 }, { baseOffset: 2 });
       await broker.commit();
@@ -328,7 +328,7 @@ export function describeLogStoreContract(name: string, openStore: OpenStore, opt
       expect(await broker.readAll(again, 0, 5)).toHaveLength(5);
     });
 
-    test("L16 handed-over bytes count as uncommitted until their commit", async () => {
+    test("L16 submitted bytes count as uncommitted until their commit", async () => {
       const { driver: broker, store, log } = await open();
       const batch = testBatch({ baseOffset: 0 });
       log.append(batch);
@@ -344,7 +344,7 @@ export function describeLogStoreContract(name: string, openStore: OpenStore, opt
     testTransactions(async (tailBytesMax) => open(tailBytesMax));
 
     test(
-      "L17 any history of appends, cuts, reads, commits, crashes and restarts agrees with an array",
+      "L17 any history of appends, truncations, reads, commits, crashes and restarts matches an array model",
       { timeout: 60_000 },
       async () => {
         await checkAgainstModel(openStore, options.runs ?? 100);

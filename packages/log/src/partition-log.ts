@@ -14,7 +14,7 @@ import type { ProducerState } from "./producers/producer-state.ts";
 import type { Survey, SurveySpec } from "./compaction/virtual-segments.ts";
 import type { AbortedTransaction, Batch, OffsetRange } from "./types.ts";
 
-/** The sequence number of a hand-over to the storage thread; 0 = nothing has been handed over yet. */
+/** The sequence number of a write batch; 0 = none has been submitted yet. */
 export type Ticket = Brand<number, "Ticket">;
 
 /** Names a log on this node: `<topicId>-<partition>`, or METADATA_LOG. Files and rows are keyed by it, never by topic name. */
@@ -90,7 +90,7 @@ export interface PartitionLog {
   readonly epochs: EpochCache;
   readonly producers: ProducerState;
   /**
-   * The largest record timestamp, or a negative value if no record has one. It answers ListOffsets(max timestamp)
+   * The largest record timestamp, or a negative value if no record has one. It serves ListOffsets(max timestamp)
    * without a read.
    */
   readonly maxTimestampMs: number;
@@ -112,7 +112,7 @@ export interface PartitionLog {
    * Appends a batch whose offsets and leader epoch are already patched. Throws InvariantViolation unless
    * `facts.baseOffset >= logEndOffset` (compaction leaves gaps) and the leader epoch does not decrease. The bytes are
    * copied once, or adopted if they are already in the store's memory; the caller must not modify them afterwards. The
-   * epoch cache and producer state are updated in the same hand-over.
+   * epoch cache and producer state are updated in the same write batch.
    */
   append(batch: Batch): void;
   /**
@@ -125,7 +125,7 @@ export interface PartitionLog {
    * and after installing a snapshot.
    */
   truncateFullyAndStartAt(offset: Offset): void;
-  /** Checkpointed with the next hand-over that carries anything for this log, or at latest with a periodic one. Never decreases except by truncation. */
+  /** Persisted with the next write batch, or by the periodic checkpoint. Only truncation can lower it. */
   setHighWatermark(offset: Offset): void;
   /**
    * For DeleteRecords and retention. It takes effect immediately and exactly; disk space is freed later by unlinking
@@ -175,7 +175,7 @@ export interface PartitionLog {
    */
   clean(id: number, request: CleanRequest): void;
   /**
-   * Atomically replaces the batches whose last offset is in [from, upTo), in hand-over order. The range must be below
+   * Atomically replaces the batches whose last offset is in [from, upTo), in write batch order. The range must be below
    * the high watermark and the durable end. A remaining batch keeps its first and last offset. Batches below the log
    * start are omitted.
    */
@@ -189,7 +189,7 @@ export interface PartitionLog {
   setCleanedTo(offset: Offset, changed: boolean): void;
 }
 
-/** Raft's own durable state; saved in the same hand-over as the appends of its turn. */
+/** Raft's own durable state; saved in the same write batch as the appends of its turn. */
 export interface QuorumStateRecord {
   readonly leaderEpoch: number;
   readonly leaderId: NodeId;
@@ -213,7 +213,10 @@ export interface CommitSpan {
 }
 
 export type LogEvent =
-  /** Everything handed over up to and including this ticket is on disk. In ticket order. Logs have already moved their durableEndOffset when it is delivered. */
+  /**
+   * All write batches up to and including this ticket are on disk. Delivered in ticket order, after the logs have
+   * advanced their durable end offsets.
+   */
   | {
       readonly type: "committed";
       readonly ticket: Ticket;
@@ -245,7 +248,7 @@ export type LogEvent =
    */
   | { readonly type: "damaged"; readonly key: LogKey; readonly range: OffsetRange; readonly reason: string }
   | { readonly type: "found"; readonly id: number; readonly batch: Batch | null }
-  /** Base offset of that batch; null = everything is needed. */
+  /** The first offset that retention must preserve; null if nothing can be deleted. */
   | { readonly type: "kept"; readonly id: number; readonly offset: Offset | null }
   | { readonly type: "key-found"; readonly id: number; readonly places: KeyPlaces }
   | { readonly type: "surveyed"; readonly id: number; readonly survey: Survey }
@@ -264,14 +267,14 @@ export interface StoreHealth {
   readonly totalBytes: number;
   /** While true, produce requests are rejected with KAFKA_STORAGE_ERROR. The store applies hysteresis. */
   readonly nearlyFull: boolean;
-  /** Handed over or queued and not yet committed (T12). */
+  /** Bytes that are queued or submitted, but not yet committed (T12). */
   readonly uncommittedBytes: number;
   /** At or above this the listener stops reading produce sockets. */
   readonly uncommittedBytesMax: number;
   readonly durability: "fsync" | "os" | "memory";
 }
 
-export interface HandOverOptions {
+export interface SubmitOptions {
   /**
    * High watermarks are normally written together with other writes. This flag writes them on their own, which a broker
    * does once per second.
@@ -295,7 +298,7 @@ export interface LogStore {
    * broker then registers without its previous epoch.
    */
   readonly cleanShutdown: boolean;
-  /** As of the start: this node may have lost its vote, or metadata records that it has acknowledged. */
+  /** Determined at startup: this node may have lost its vote, or metadata records that it acknowledged. */
   readonly lostMetadata: boolean;
   readonly health: StoreHealth;
 
@@ -317,22 +320,22 @@ export interface LogStore {
   saveSnapshot(snapshot: SnapshotFile): void;
   /** The newest snapshot, held in memory or read back at open; null if none. */
   latestSnapshot(): SnapshotFile | null;
-  /** The ticket that the next handOver() will carry. */
+  /** The ticket of the next write batch. */
   readonly nextTicket: Ticket;
   /** Last ticket that was committed. */
   readonly committedTicket: Ticket;
-  /** Whether high watermarks have changed that no hand-over has included yet. */
+  /** Whether high watermarks have changed that no write batch has included yet. */
   readonly checkpointPending: boolean;
   /**
-   * Step 3 of the turn: submits everything queued since the last call as one message. Returns its ticket, or the
-   * previous ticket if nothing was queued.
+   * Step 3 of the turn: submits all operations queued since the last call as one write batch. Returns its ticket, or
+   * the previous ticket if nothing was queued.
    */
-  handOver(options?: HandOverOptions): Ticket;
+  handOver(options?: SubmitOptions): Ticket;
   /**
-   * Sets the event listener, once, before the first handOver. It is called outside any turn, and the broker queues the
+   * Sets the event listener, once, before the first write. It is called outside any turn, and the broker queues the
    * events in its inbox.
    */
   onEvent(listener: (event: LogEvent) => void): void;
-  /** Waits for pending hand-overs, writes the clean-shutdown marker with the broker epoch, and closes the files. */
+  /** Waits for pending write batches, writes the clean-shutdown marker with the broker epoch, and closes the files. */
   close(brokerEpoch: number): Promise<void>;
 }

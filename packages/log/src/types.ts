@@ -3,7 +3,7 @@ import type { BatchFacts, Offset } from "@vitrine/core";
 
 export interface Batch {
   readonly facts: BatchFacts;
-  /** The batch byte for byte; read-only for the receiver, valid until it is dropped. */
+  /** The encoded batch. The receiver must not modify it. */
   readonly bytes: Uint8Array;
 }
 

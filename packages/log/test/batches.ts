@@ -3,7 +3,7 @@ import type { PartitionLog } from "../src/partition-log.ts";
 import type { TransactionMarker } from "../src/producers/transaction-marker.ts";
 import type { Batch } from "../src/types.ts";
 
-/** Sizes of the header of a record batch, format v2; and where its CRC begins to count. */
+/** The size of a v2 record batch header, and the first byte that the CRC covers. */
 const HEADER_BYTES = 61;
 const CRC_FROM = 21;
 
@@ -24,7 +24,7 @@ export interface BatchOptions {
   readonly marker?: TransactionMarker;
 }
 
-/** A batch with a true header and CRC32C, so that stores which check what they read back accept it. The payload is no real record. */
+/** A batch with a valid header and CRC32C, so that stores accept it on read. The payload is arbitrary. */
 export function testBatch(options: BatchOptions): Batch {
   const payload = options.marker
     ? markerRecord(options.marker)
@@ -42,7 +42,7 @@ export function appendAll(log: PartitionLog, ...batches: readonly BatchOptions[]
   for (const options of batches) log.append(testBatch(options));
 }
 
-/** Lengths of the record, its key and its value are written twice as large (zigzag); key and value begin with a version. */
+/** The record, key and value lengths are zigzag-encoded, which doubles them. Key and value start with a version. */
 function markerRecord({ commits, coordinatorEpoch }: TransactionMarker): Uint8Array {
   return Uint8Array.of(32, 0, 0, 0, 8, 0, 0, 0, commits ? 1 : 0, 12, 0, 0, 0, 0, 0, coordinatorEpoch, 0);
 }

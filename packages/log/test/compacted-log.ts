@@ -15,12 +15,12 @@ export const RETENTION_MS = 100;
 export class TestLog {
   readonly store = new MemoryLogStore(DIRECTORY, { format: jsonFormat, tailBytesMax: 1 });
   readonly log: PartitionLog;
-  #answer: LogEvent | null = null;
+  #result: LogEvent | null = null;
   #runs = 0;
 
   constructor(batches: readonly KeyedBatch[] = []) {
     this.store.onEvent((event) => {
-      if ("id" in event) this.#answer = event;
+      if ("id" in event) this.#result = event;
     });
     this.log = this.store.create(descriptorOf(0, "compact:-1:-1"));
     for (const batch of batches) this.log.append(keyedBatch(batch));
@@ -39,8 +39,8 @@ export class TestLog {
     if (tail.kind === "batches") return tail.batches;
     const found: Batch[] = [];
     for (let from = spec.from; from < spec.upTo;) {
-      const answer = this.#ask((id) => this.log.readCold(id, { ...spec, from }));
-      const piece = answer.type === "read" ? answer.batches : [];
+      const result = this.#query((id) => this.log.readCold(id, { ...spec, from }));
+      const piece = result.type === "read" ? result.batches : [];
       if (piece.length === 0) break;
       found.push(...piece);
       from = Offset(piece.at(-1)!.facts.lastOffset + 1);
@@ -51,9 +51,9 @@ export class TestLog {
   /** One read, from memory or from disk. */
   read(spec: ReadSpec): Omit<TailRead & { readonly kind: "batches" }, "kind"> {
     const read = this.log.readTail(spec);
-    const answer = read.kind === "cold" ? this.#ask((id) => this.log.readCold(id, spec)) : read;
-    if (!("batches" in answer)) throw new Error(`unexpected ${JSON.stringify(answer)}`);
-    return answer;
+    const result = read.kind === "cold" ? this.#query((id) => this.log.readCold(id, spec)) : read;
+    if (!("batches" in result)) throw new Error(`unexpected ${JSON.stringify(result)}`);
+    return result;
   }
 
   records(): TestRecord[] {
@@ -65,7 +65,7 @@ export class TestLog {
     return this.records().map(({ key, value, offset }) => `${key}=${value}@${offset}`);
   }
 
-  /** Compacts [log start, upTo) and puts the pieces in place, at most so many of them. */
+  /** Compacts [log start, upTo), installing at most `piecesMax` steps. */
   clean(plan: Partial<CompactionPlan> = {}, piecesMax = Infinity): CleanStep & { readonly kind: "filtered" } {
     const { log } = this;
     const run = ++this.#runs;
@@ -82,9 +82,9 @@ export class TestLog {
     };
     let from = log.logStartOffset;
     for (let pieces = 0; ;) {
-      const answer = this.#ask((id) => log.clean(id, { run, plan: whole, from }));
-      if (answer.type !== "cleaned") throw new Error(`unexpected ${JSON.stringify(answer)}`);
-      const { step } = answer;
+      const result = this.#query((id) => log.clean(id, { run, plan: whole, from }));
+      if (result.type !== "cleaned") throw new Error(`unexpected ${JSON.stringify(result)}`);
+      const { step } = result;
       if (step.kind === "noted") continue;
       if (step.batches) log.replace(step.from, step.upTo, step.batches);
       from = step.upTo;
@@ -96,11 +96,11 @@ export class TestLog {
     }
   }
 
-  #ask(question: (id: number) => void): LogEvent {
-    this.#answer = null;
-    question(1);
+  #query(query: (id: number) => void): LogEvent {
+    this.#result = null;
+    query(1);
     this.store.disk.settle();
-    return this.#answer!;
+    return this.#result!;
   }
 }
 
@@ -112,7 +112,7 @@ export const puts = (
   records: pairs.map(([key, value]) => ({ key, value })),
 });
 
-/** What a reader of the whole log ends with. */
+/** The final value of each key after reading the entire log. */
 export function valuesOf(records: readonly TestRecord[]): Record<string, string> {
   const values: Record<string, string> = {};
   for (const { key, value } of records) {

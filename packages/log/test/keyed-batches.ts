@@ -22,7 +22,7 @@ export interface KeyedBatch {
   readonly producerEpoch?: number;
   readonly isControl?: boolean;
   readonly isTransactional?: boolean;
-  /** Then it has no records of ours. */
+  /** If set, the batch contains this marker instead of JSON records. */
   readonly marker?: TransactionMarker;
 }
 
@@ -68,7 +68,7 @@ function factsIn(bytes: Uint8Array): BatchFacts {
   };
 }
 
-/** A marker as it is, but for what its header says. */
+/** Copies a marker and sets the delete horizon in its header. */
 function withHorizon(marker: Uint8Array, horizonMs: number | null): Uint8Array {
   const bytes = marker.slice();
   const view = new DataView(bytes.buffer);
@@ -77,7 +77,7 @@ function withHorizon(marker: Uint8Array, horizonMs: number | null): Uint8Array {
   return bytes;
 }
 
-/** The batch with other records; the header says what is asked for. */
+/** Rebuilds a batch with these records and this delete horizon. */
 function rebuilt(batch: Uint8Array, records: readonly TestRecord[], horizonMs: number | null): Uint8Array {
   const payload = records.length === 0 ? new Uint8Array(0) : encoder.encode(JSON.stringify(records));
   const bytes = new Uint8Array(HEADER_BYTES + payload.length);
@@ -103,10 +103,10 @@ export const jsonFormat: RecordFormat = {
         key: key === null ? null : encoder.encode(key),
         hasValue: value !== null,
       })),
-      keep: (kept, horizonMs) =>
+      keep: (retained, horizonMs) =>
         rebuilt(
           batch,
-          kept.map((index) => records[index]!),
+          retained.map((index) => records[index]!),
           horizonMs,
         ),
     };

@@ -4,7 +4,7 @@ import type { PartitionLog } from "../src/partition-log.ts";
 import type { ProducerEntry } from "../src/producers/producer-state.ts";
 import type { AbortedTransaction, Batch } from "../src/types.ts";
 
-/** A log as an array; epochs and producers are what the real classes said (they have tests of their own). */
+/** A log modelled as an array. Epochs and producers are copied from the real classes, which have their own tests. */
 export interface ModelLog {
   readonly batches: readonly Batch[];
   readonly logStart: number;
@@ -17,7 +17,7 @@ export interface ModelLog {
   readonly aborted: readonly Aborted[];
 }
 
-/** A transaction that was aborted; last is its marker. */
+/** An aborted transaction. `lastOffset` is the offset of its marker. */
 export type Aborted = Pick<AbortedTransaction, "producerId" | "firstOffset" | "lastOffset">;
 
 export const EMPTY: ModelLog = {
@@ -32,7 +32,7 @@ export const EMPTY: ModelLog = {
   aborted: [],
 };
 
-/** Whether a log that was loaded from disk is this one. */
+/** Whether a log loaded from disk matches the model. */
 export function matches(expected: ModelLog | undefined, log: PartitionLog | undefined): boolean {
   if (!expected || !log) return !expected && !log;
   return (
@@ -41,7 +41,7 @@ export function matches(expected: ModelLog | undefined, log: PartitionLog | unde
     expected.cleanedTo === log.cleanedTo &&
     expected.cleanings === log.cleanings &&
     JSON.stringify(expected.epochs) === JSON.stringify(log.epochs.entries) &&
-    // What was cut off and what took its place may be of the same length.
+    // Truncated batches and their replacements may have the same offsets and size.
     isDeepStrictEqual(producersOf(expected.producers), producersOf(log.producers.entries)) &&
     sizeOf(expected) === log.sizeBytes
   );
@@ -62,7 +62,7 @@ export function sizeOf(log: ModelLog): number {
 }
 
 export function keptFrom(log: ModelLog, keepBytes: number): number | null {
-  let kept = 0;
-  const first = log.batches.findLast((batch) => (kept += batch.bytes.byteLength) >= keepBytes);
+  let retained = 0;
+  const first = log.batches.findLast((batch) => (retained += batch.bytes.byteLength) >= keepBytes);
   return first && first !== log.batches[0] ? first.facts.baseOffset : null;
 }

@@ -26,7 +26,7 @@ export function testSearches(open: () => Promise<{ driver: StoreDriver; log: Par
     expect(await found(0)).toBe(2);
   });
 
-  test("L10 a search goes on behind a batch that held nothing after all", async () => {
+  test("L10 a search can continue after a batch that had no matching record", async () => {
     const { driver: broker, log } = await open();
     appendAll(log, ...[300, 100, 300, 100, 300].map((timestampMs, i) => ({ baseOffset: i, timestampMs })));
     await broker.commit();
@@ -35,7 +35,7 @@ export function testSearches(open: () => Promise<{ driver: StoreDriver; log: Par
     expect(await broker.findTimestamp(log, 200, 4, 3)).toBe(null);
   });
 
-  test("L60 a log is looked through for segments, wherever its batches lie", async () => {
+  test("L60 a survey computes segments wherever the batches are stored", async () => {
     const { driver: broker, log } = await open();
     const payload = "x".repeat(39);
     appendAll(log, ...Array.from({ length: 9 }, (_, baseOffset) => ({ baseOffset, payload, timestampMs: baseOffset })));
@@ -51,7 +51,7 @@ export function testSearches(open: () => Promise<{ driver: StoreDriver; log: Par
     expect(survey.upTo).toBe(8);
   });
 
-  test("L11 by size, what remains is never less than asked for", async () => {
+  test("L11 size-based retention never leaves less than the requested size", async () => {
     const { driver: broker, log } = await open();
     const batches = Array.from({ length: 6 }, (_, i) => testBatch({ baseOffset: i, payload: "x".repeat(39) }));
     for (const batch of batches) log.append(batch);
@@ -64,7 +64,7 @@ export function testSearches(open: () => Promise<{ driver: StoreDriver; log: Par
     expect(await broker.findKept(log, 10_000)).toBe(null);
   });
 
-  test("L65 by age, what is as young as a time stays with all that follows it; without a time a batch is as old as its append", async () => {
+  test("L65 time-based retention stops at the first unexpired batch, using the append time if it has no timestamp", async () => {
     const { driver: broker, log } = await open();
     expect(await broker.findYoung(log, 0)).toBe(null);
     appendAll(log, { baseOffset: 0, timestampMs: 300 }, { baseOffset: 1, records: 2, timestampMs: 100 });
@@ -75,7 +75,7 @@ export function testSearches(open: () => Promise<{ driver: StoreDriver; log: Par
     await broker.commit(600);
     const young = () => Promise.all([300, 301, 500, 501, 600, 601].map((sinceMs) => broker.findYoung(log, sinceMs)));
     expect(await young()).toEqual([null, 3, 3, 4, 4, 6]);
-    // Searches by time see times of records alone.
+    // Timestamp searches ignore append times.
     expect(log.maxTimestampMs).toBe(300);
     expect(await broker.findTimestamp(log, 301, 6)).toBe(null);
     await broker.restart();

@@ -34,7 +34,7 @@ export const commands = fc.array(
       arbitrary: fc.record({ ...part, do: fc.constant("compact" as const), fates: fc.nat(), last: fc.nat() }),
     },
     { weight: 1, arbitrary: fc.record({ ...part, do: fc.constantFrom("epoch-start" as const, "vote" as const) }) },
-    { weight: 10, arbitrary: fc.record({ ...part, do: fc.constantFrom("hand-over" as const, "step" as const) }) },
+    { weight: 10, arbitrary: fc.record({ ...part, do: fc.constantFrom("writes" as const, "step" as const) }) },
     { weight: 5, arbitrary: fc.record({ ...part, do: fc.constantFrom("read" as const, "find" as const) }) },
     { weight: 2, arbitrary: fc.record({ ...part, do: fc.constant("commit" as const) }) },
     { weight: 1, arbitrary: fc.record({ ...part, do: fc.constantFrom("crash" as const, "restart" as const) }) },

@@ -13,16 +13,16 @@ import type {
 import type { Survey, SurveySpec } from "../src/compaction/virtual-segments.ts";
 import type { AbortedTransaction, Batch } from "../src/types.ts";
 
-/** One life of a store under test. */
+/** One incarnation of a store under test. */
 export interface LogStoreHarness {
   readonly store: LogStore;
-  /** Brings about, or waits for, the next event that is due (a commit, an answer); returns at once when none is. */
+  /** Triggers or awaits the next commit or query result. Returns immediately if none is pending. */
   step(): Promise<void>;
-  /** Ends this life without warning and opens what the disk kept: all that was reported as committed, perhaps more. */
+  /** Crashes and reopens the store. All reported commits survive, and later writes may. */
   crash(): Promise<LogStoreHarness>;
   /** Opens the directory again after `store.close()`. */
   reopen(): Promise<LogStoreHarness>;
-  /** Ends this life for good and removes what it left. */
+  /** Closes the store and deletes its data. */
   dispose(): Promise<void>;
 }
 
@@ -43,14 +43,14 @@ export const metadataDescriptor: LogDescriptor = {
   retentionClass: "metadata",
 };
 
-/** Stands in for the broker: collects a store's events across restarts and waits for them. */
+/** Replaces the broker in tests: collects a store's events across restarts and waits for them. */
 export class StoreDriver {
   #harness: LogStoreHarness;
   #lastTicket: number;
   #lastId = 0;
-  readonly #answers = new Map<number, LogEvent>();
+  readonly #results = new Map<number, LogEvent>();
   events: LogEvent[] = [];
-  /** Last ticket that was reported in the life before this one. */
+  /** The last ticket reported by the previous incarnation. */
   committedBeforeCrash = 0;
 
   constructor(harness: LogStoreHarness) {
@@ -87,7 +87,7 @@ export class StoreDriver {
     return this.#harness.step();
   }
 
-  /** Hands over and waits until all of it is committed. */
+  /** Submits the queued writes and waits for their commit. */
   async commit(wallMs?: number): Promise<void> {
     this.handOver(wallMs);
     await this.#until(() => this.store.committedTicket >= this.#lastTicket, "everything to be committed");
@@ -98,7 +98,7 @@ export class StoreDriver {
     this.#adopt(await this.#harness.crash());
   }
 
-  /** An orderly stop and a start. */
+  /** Shuts down cleanly and reopens. */
   async restart(brokerEpoch = 5): Promise<void> {
     this.handOver();
     await this.store.close(brokerEpoch);
@@ -114,24 +114,24 @@ export class StoreDriver {
     const tail = log.readTail(spec);
     if (tail.kind === "batches") return tail.batches;
     if (tail.kind === "out-of-range") return "OFFSET_OUT_OF_RANGE";
-    const answer = await this.ask((id) => log.readCold(id, spec));
-    if (answer.type === "read") return answer.batches;
-    return answer.type === "read-failed" ? answer.error : `unexpected ${answer.type}`;
+    const result = await this.query((id) => log.readCold(id, spec));
+    if (result.type === "read") return result.batches;
+    return result.type === "read-failed" ? result.error : `unexpected ${result.type}`;
   }
 
-  /** The same, with the aborted transactions that concern it. */
+  /** Like `read`, and also returns the overlapping aborted transactions. */
   async readCommitted(
     log: PartitionLog,
     spec: ReadSpec,
   ): Promise<{ readonly batches: readonly Batch[]; readonly aborted: readonly AbortedTransaction[] }> {
-    const asked = { ...spec, tellsAborted: true };
-    const tail = log.readTail(asked);
-    const read = tail.kind === "cold" ? await this.ask((id) => log.readCold(id, asked)) : tail;
+    const requested = { ...spec, tellsAborted: true };
+    const tail = log.readTail(requested);
+    const read = tail.kind === "cold" ? await this.query((id) => log.readCold(id, requested)) : tail;
     if (!("batches" in read) || !read.aborted) throw new Error(`unexpected ${JSON.stringify(read)}`);
     return { batches: read.batches, aborted: read.aborted };
   }
 
-  /** Every batch in [from, upTo), read piece by piece; a piece that brings nothing before the end is an error. */
+  /** Reads every batch in [from, upTo) in pieces. An empty piece before the end is an error. */
   async readAll(log: PartitionLog, from: number, upTo: number, maxBytes = 300): Promise<Batch[]> {
     const all: Batch[] = [];
     for (let at = from; at < upTo;) {
@@ -145,37 +145,37 @@ export class StoreDriver {
   }
 
   async findTimestamp(log: PartitionLog, timestampMs: number, upTo: number, from?: number): Promise<Batch | null> {
-    const answer = await this.ask((id) =>
+    const result = await this.query((id) =>
       log.findTimestamp(id, timestampMs, Offset(upTo), from === undefined ? undefined : Offset(from)),
     );
-    expect(answer.type).toBe("found");
-    return answer.type === "found" ? answer.batch : null;
+    expect(result.type).toBe("found");
+    return result.type === "found" ? result.batch : null;
   }
 
   async findKept(log: PartitionLog, bytes: number): Promise<number | null> {
-    const answer = await this.ask((id) => log.findKept(id, bytes));
-    expect(answer.type).toBe("kept");
-    return answer.type === "kept" ? answer.offset : null;
+    const result = await this.query((id) => log.findKept(id, bytes));
+    expect(result.type).toBe("kept");
+    return result.type === "kept" ? result.offset : null;
   }
 
   async findYoung(log: PartitionLog, sinceMs: number): Promise<number | null> {
-    const answer = await this.ask((id) => log.findYoung(id, sinceMs));
-    expect(answer.type).toBe("kept");
-    return answer.type === "kept" ? answer.offset : null;
+    const result = await this.query((id) => log.findYoung(id, sinceMs));
+    expect(result.type).toBe("kept");
+    return result.type === "kept" ? result.offset : null;
   }
 
   async survey(log: PartitionLog, spec: SurveySpec): Promise<Survey> {
-    const answer = await this.ask((id) => log.survey(id, spec));
-    if (answer.type !== "surveyed") throw new Error(`unexpected ${answer.type}`);
-    return answer.survey;
+    const result = await this.query((id) => log.survey(id, spec));
+    if (result.type !== "surveyed") throw new Error(`unexpected ${result.type}`);
+    return result.survey;
   }
 
-  async ask(request: (id: number) => void): Promise<LogEvent> {
+  async query(request: (id: number) => void): Promise<LogEvent> {
     const id = ++this.#lastId;
     request(id);
-    expect(this.#answers.has(id), "an answer must not come inside the call").toBe(false);
-    await this.#until(() => this.#answers.has(id), "an answer");
-    return this.#answers.get(id)!;
+    expect(this.#results.has(id), "an answer must not come inside the call").toBe(false);
+    await this.#until(() => this.#results.has(id), "an answer");
+    return this.#results.get(id)!;
   }
 
   async #until(done: () => boolean, what: string): Promise<void> {
@@ -191,7 +191,7 @@ export class StoreDriver {
     harness.store.onEvent((event) => {
       if (harness !== this.#harness) return;
       this.events.push(event);
-      if ("id" in event) this.#answers.set(event.id, event);
+      if ("id" in event) this.#results.set(event.id, event);
     });
   }
 }

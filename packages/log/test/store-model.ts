@@ -8,14 +8,17 @@ import { EMPTY, identityOf, keptFrom, matches, producersOf, sizeOf, type Aborted
 import { commands, DESCRIPTORS, type Command } from "./store-commands.ts";
 import { type OpenStore, StoreDriver } from "./store-driver.ts";
 
-/** What one hand-over left behind, were it the last that is committed. */
+/** The expected state if this ticket is the last one committed. */
 interface Snapshot {
   readonly ticket: number;
   readonly logs: ReadonlyMap<LogKey, ModelLog>;
   readonly quorumState: QuorumStateRecord | null;
 }
 
-/** Random histories over three logs with a tiny tail: whatever happens, the store answers as the array does, and a crash keeps a whole prefix. */
+/**
+ * Runs random histories over three logs with a tiny tail. The store must match the array model, and a crash must
+ * preserve a prefix of the write batches.
+ */
 export async function checkAgainstModel(openStore: OpenStore, runs: number): Promise<void> {
   await fc.assert(
     fc.asyncProperty(commands, async (history) => {
@@ -41,9 +44,9 @@ class StoreModel {
   #quorumState: QuorumStateRecord | null = null;
   #snapshots: Snapshot[] = [{ ticket: 0, logs: new Map(), quorumState: null }];
   #serial = 0;
-  /** What a batch was before compaction changed it: until that is committed the disk holds this. */
+  /** The original of each compacted batch, which the disk holds until the compaction is committed. */
   readonly #originOf = new Map<string, string>();
-  /** Hand-over with which the last compaction of a log went out. */
+  /** The ticket of each log's last compaction. */
   readonly #compactedIn = new Map<LogKey, number>();
 
   constructor(driver: StoreDriver) {
@@ -127,26 +130,26 @@ class StoreModel {
         this.#driver.store.saveQuorumState(this.#quorumState);
         return;
       }
-      case "hand-over":
-        this.#handOver();
+      case "writes":
+        this.#submitWrites();
         return;
       case "step":
         return this.#driver.step();
       case "read":
-        this.#handOver();
+        this.#submitWrites();
         return this.#read(key, log, command.pick);
       case "find":
-        // As in a turn: what was asked for is handed over before any answer comes.
-        this.#handOver();
+        // As in a turn, queued writes are submitted before any result is delivered.
+        this.#submitWrites();
         return this.#find(key, log, command.pick);
       case "commit":
-        this.#handOver();
+        this.#submitWrites();
         return this.#driver.commit();
       case "crash":
         await this.#driver.crash();
         return this.#adoptAfterCrash();
       case "restart":
-        this.#handOver();
+        this.#submitWrites();
         await this.#driver.restart();
         this.#snapshots = [
           { ticket: this.#driver.store.committedTicket, logs: new Map(this.#logs), quorumState: this.#quorumState },
@@ -157,7 +160,9 @@ class StoreModel {
     }
   }
 
-  /** After every command: the words of T8, the array's figures, and that what counts as durable is on disk (T7). */
+  /**
+   * Checks the offset invariants (T8), the model's values, and that all records below the durable end are on disk (T7).
+   */
   checkNow(): void {
     const { store } = this.#driver;
     const onDisk = this.#snapshots.findLast((snapshot) => snapshot.ticket <= store.committedTicket)!;
@@ -180,7 +185,7 @@ class StoreModel {
   }
 
   async checkAtRest(): Promise<void> {
-    this.#handOver();
+    this.#submitWrites();
     await this.#driver.commit();
     for (const [key, expected] of this.#logs) {
       const log = this.#driver.log(key);
@@ -236,7 +241,9 @@ class StoreModel {
     });
   }
 
-  /** Batches of a settled range go, change or stay, as the bits of `fates` say; offsets never change. */
+  /**
+   * Removes, changes or retains the batches of a committed range, as the bits of `fates` specify. Offsets never change.
+   */
   #compact(key: LogKey, log: PartitionLog, { pick, fates, last }: Command & { readonly do: "compact" }): void {
     const before = this.#logs.get(key)!;
     const end = Math.min(log.highWatermark, log.durableEndOffset);
@@ -282,7 +289,7 @@ class StoreModel {
     return identities;
   }
 
-  /** Until a compaction is committed a reader may see either: what is read is compared after that. */
+  /** Reads may return old or new batches until a compaction is committed, so comparisons wait for that. */
   async #whenCompacted(key: LogKey): Promise<void> {
     if ((this.#compactedIn.get(key) ?? 0) > this.#driver.store.committedTicket) await this.#driver.commit();
   }
@@ -305,7 +312,7 @@ class StoreModel {
     this.#logs.set(key, { ...this.#logs.get(key)!, ...change, epochs, producers: log.producers.entries });
   }
 
-  #handOver(): void {
+  #submitWrites(): void {
     const before = this.#driver.lastTicket;
     const ticket = this.#driver.handOver();
     const snapshot = { ticket, logs: new Map(this.#logs), quorumState: this.#quorumState };
@@ -343,7 +350,7 @@ class StoreModel {
     expect(found && identityOf(found)).toEqual((wanted && identityOf(wanted)) ?? null);
   }
 
-  /** Each log stands where some hand-over left it, not before the last one that was reported; so does the vote. */
+  /** Each log and the vote must match the state at the last reported ticket or a later one. */
   #adoptAfterCrash(): void {
     const { store } = this.#driver;
     const reported = this.#snapshots.findLastIndex((snapshot) => snapshot.ticket <= this.#reportedBeforeCrash());
@@ -354,7 +361,7 @@ class StoreModel {
       const match = candidates.find((snapshot) => matches(snapshot.logs.get(key), log));
       expect(
         match,
-        `${key} after a crash is at no hand-over's end: [${log?.logStartOffset}, ${log?.logEndOffset})`,
+        `${key} after a crash is at no write batch's end: [${log?.logStartOffset}, ${log?.logEndOffset})`,
       ).toBeDefined();
       const expected = match!.logs.get(key);
       if (!log || !expected) continue;

@@ -8,7 +8,7 @@ import type { StoreDriver } from "./store-driver.ts";
 /** What a producer wrote at an offset: a record of a transaction, or how it ended. */
 type Written = readonly [producerId: number, what: "record" | "commit" | "abort"];
 
-/** Appends one batch after the other, each transaction with an epoch of its own (KIP-890). */
+/** Appends the batches in order, with a new epoch for each transaction (KIP-890). */
 function write(log: PartitionLog, written: readonly Written[]): void {
   for (const [producerId, what] of written) {
     const { producerEpoch, batches = [] } = log.producers.get(producerId) ?? { producerEpoch: 0 };
@@ -38,7 +38,7 @@ export function testTransactions(open: (tailBytesMax: number) => Promise<{ drive
   };
 
   test.each([200, 1 << 20])(
-    "L74 reads tell which aborted transactions concern them, in memory, on disk and after a restart (tail of %i bytes)",
+    "L74 reads return the overlapping aborted transactions from memory, disk and after a restart (tail of %i bytes)",
     async (tailBytesMax) => {
       const { driver, log } = await open(tailBytesMax);
       write(log, [
@@ -73,7 +73,7 @@ export function testTransactions(open: (tailBytesMax: number) => Promise<{ drive
     },
   );
 
-  test("L71 L73 the last stable offset comes back after a crash, and goes back with a marker that is cut off", async () => {
+  test("L71 L73 the last stable offset survives a crash, and moves back when a marker is truncated", async () => {
     const { driver, log } = await open(200);
     write(log, [
       [1, "record"],

@@ -29,7 +29,7 @@ export class Disk {
     const { disk } = this.#store;
     // Copy each write batch, as posting it to a thread would, so that later changes in memory cannot affect it.
     const write = disk.write.bind(disk);
-    disk.write = (handOver) => write({ ...handOver, ops: handOver.ops.map(copied) });
+    disk.write = (writeBatch) => write({ ...writeBatch, ops: writeBatch.ops.map(copied) });
     // The harness triggers commits and runs a turn after each, so it needs only read results.
     this.#store.onEvent((event) => (this.#lastEvent = event));
     return this.#store;

@@ -51,7 +51,7 @@ export function writeBackupMessage(path: string, message: BackupMessage | null):
 export interface BackupHooks {
   /** Makes the open files ready for readers. It is called repeatedly until the pause. */
   prepare(): void;
-  /** The pause is over, or will not happen. */
+  /** Called when the pause has ended or was abandoned. */
   finish(): void;
 }
 

@@ -1,6 +1,6 @@
 /** Verifies a log's stored data in bounded steps. The scrub, the start-up and offline checks share it. */
 import { unlessDamaged } from "../disk/disk-errors.ts";
-import { DamagedRange, type Place } from "../reading/place-reader.ts";
+import { DamagedRange, type FileExtent } from "../reading/place-reader.ts";
 import type { ReadFiles } from "../reading/read-files.ts";
 import type { ReadFile } from "../reading/read-statements.ts";
 import type { CheckRequest, CheckStep } from "../transfer/messages.ts";
@@ -13,16 +13,16 @@ const abortedTables = new WeakMap<ReadFile, boolean>();
 /** Checks from `from` until it finds damage or has read `maxBytes`. The range is done when `next` reaches `upTo`. */
 export function checkRange(
   files: ReadFiles,
-  request: Pick<CheckRequest, "partitionId" | "places" | "from" | "upTo" | "maxBytes">,
+  request: Pick<CheckRequest, "partitionId" | "extents" | "from" | "upTo" | "maxBytes">,
 ): CheckStep {
-  const { partitionId, places, from, maxBytes } = request;
-  const last = places.at(-1);
+  const { partitionId, extents, from, maxBytes } = request;
+  const last = extents.at(-1);
   const upTo = last ? Math.min(request.upTo, files.reader(partitionId, last).endOffset) : from;
   let bytes = 0;
   try {
-    for (const place of places) {
-      const reader = files.reader(partitionId, place);
-      const start = Math.max(from, place.fromOffset);
+    for (const extent of extents) {
+      const reader = files.reader(partitionId, extent);
+      const start = Math.max(from, extent.fromOffset);
       let next = start;
       for (const row of reader.batches(from, upTo)) {
         bytes += row.size_bytes;
@@ -30,8 +30,8 @@ export function checkRange(
         if (bytes >= maxBytes) break;
       }
       reader.aborted(start, next).forEach(() => {});
-      if (start === place.fromOffset && next > start && !hasIntactAbortedTable(files, place))
-        throw new DamagedRange(place, start, reader.endOffset, "the table of aborted transactions is corrupt");
+      if (start === extent.fromOffset && next > start && !hasIntactAbortedTable(files, extent))
+        throw new DamagedRange(extent, start, reader.endOffset, "the table of aborted transactions is corrupt");
       if (bytes >= maxBytes) return { next, upTo, bytes };
     }
     return { next: upTo, upTo, bytes };
@@ -42,7 +42,7 @@ export function checkRange(
 }
 
 /** A row with a damaged key is not found by a search for its range. */
-function hasIntactAbortedTable(files: ReadFiles, { path, abortedFrom }: Place): boolean {
+function hasIntactAbortedTable(files: ReadFiles, { path, abortedFrom }: FileExtent): boolean {
   const file = files.open(path);
   if (abortedFrom === Infinity || !file.aborted) return true;
   const check = () => {

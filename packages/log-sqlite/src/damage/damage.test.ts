@@ -123,13 +123,13 @@ test("DF2 fields outside the CRC are checked, and the exact batches are reported
   expect(logOf(await open()).damaged).toEqual([range(8, 10), range(12, 14)]);
 });
 
-test("DF3 DF6 vanished rows never become a gap, even if their segment is cut", async () => {
+test("DF3 DF6 missing rows are never treated as a gap, even if their segment is trimmed", async () => {
   execute(pathOf(1), "DELETE FROM batches WHERE base_offset = 6");
   const store = await open();
   logOf(store).setLogStartOffset(Offset(2));
   logOf(store).truncateTo(Offset(14), { unclean: true });
   await repair(store, PLAIN, 10, 12);
-  expect(await store.ask((id) => logOf(store).findTimestamp(id, 1_000_006, Offset(14)))).toMatchObject({
+  expect(await store.query((id) => logOf(store).findTimestamp(id, 1_000_006, Offset(14)))).toMatchObject({
     error: "CORRUPT_MESSAGE",
   });
   expect(await readOrReport(store, PLAIN)).toEqual([range(6, 8)]);
@@ -141,7 +141,7 @@ test("DF5 retention does not trust a flipped timestamp, and passes a missing fil
   editRootPage(pathOf(2), "batches_by_offset", (page) => (page[page.indexOf("0f4254", 0, "hex")] = 0x07));
   rmSync(pathOf(1));
   const store = await open();
-  expect(await store.ask((id) => logOf(store).findYoung(id, 1_000_020))).toMatchObject({ offset: 20 });
+  expect(await store.query((id) => logOf(store).findYoung(id, 1_000_020))).toMatchObject({ offset: 20 });
   expect(logOf(store).damaged).toEqual([range(0, 16), range(20, 22)]);
 });
 
@@ -149,15 +149,15 @@ test("L111 DF2 a repair stores aborted transactions, and damage to them is repor
   const aborted = [{ producerId: 7, firstOffset: Offset(0), lastOffset: Offset(3), lastStableOffset: Offset(4) }];
   const spec = { from: Offset(0), upTo: Offset(4), maxBytes: 1, tellsAborted: true };
   const store = await open();
-  const read = () => store.ask((id) => logOf(store).readCold(id, spec));
+  const read = () => store.query((id) => logOf(store).readCold(id, spec));
   for (let round = 0; round < 2; round++) {
     logOf(store).repair(spec, WRITTEN.get(PLAIN)!.slice(0, 2), aborted);
     await store.commit();
     expect(await read()).toMatchObject({ aborted });
     const withMarker = { ...spec, maxBytes: 20_000, isForRepair: true };
-    expect(await store.ask((id) => logOf(store).readCold(id, withMarker))).toMatchObject({ aborted });
+    expect(await store.query((id) => logOf(store).readCold(id, withMarker))).toMatchObject({ aborted });
     execute(pathOf(3 + round), "UPDATE aborted_transactions SET producer_id = 6");
-    const copy = await store.ask((id) => logOf(store).readCold(id, { ...spec, isForRepair: true }));
+    const copy = await store.query((id) => logOf(store).readCold(id, { ...spec, isForRepair: true }));
     expect(copy).toMatchObject({ type: "read", aborted: [] });
     expect(await read()).toMatchObject({ error: "CORRUPT_MESSAGE" });
   }
@@ -202,7 +202,7 @@ test("DF8 DF11 after unreadable state, the previous file counts, and the lost on
 });
 
 test.each([dataFile(3), "metadata.db"])(
-  "DF9 without peers, the loss of %s is refused until it is accepted",
+  "DF9 without peers, the loss of %s blocks startup until it is accepted",
   async (name) => {
     const contents = () => Array.from(imageOf(dir), ([file, bytes]) => [file, bytes.toString("base64")]);
     for (const bytes of [null, images.earlier.get(name)!, Buffer.alloc(8192)]) {
@@ -255,8 +255,8 @@ test("DF12 the scrub resumes its pass, and then finds damage that nothing has re
 test("DF3 a search checks only the part of the index that it skips", () => {
   execute(pathOf(1), "DELETE FROM batches WHERE base_offset = 6");
   const files = new ReadFiles();
-  const place = { fileNo: 1, path: pathOf(1), fromOffset: 0, untilOffset: 16, sizeBytes: 40_000 };
-  const reader = files.reader(1, { ...place, maxTimestampMs: Infinity, abortedFrom: Infinity, fileCommits: 0 });
+  const extent = { fileNo: 1, path: pathOf(1), fromOffset: 0, untilOffset: 16, sizeBytes: 40_000 };
+  const reader = files.reader(1, { ...extent, maxTimestampMs: Infinity, abortedFrom: Infinity, fileCommits: 0 });
   expect([reader.maySkip(1, 6), reader.maySkip(1, 8), reader.maySkip(8, 16)]).toEqual([true, false, true]);
   files.forgetAll();
 });

@@ -12,7 +12,7 @@ export function flipBit(storage: Storage, { key, upTo }: ToStorage & { type: "fl
   const log = storage.writer.logs.get(key);
   if (!log || storage.failed) return skipped("the log is not open");
   try {
-    const { db } = storage.shards.truth(log.fileNo);
+    const { db } = storage.shards.activeFile(log.fileNo);
     const batch = db
       .prepare<[number, number, number], { id: number; last_offset: number; bytes: Buffer }>(NEWEST_BATCH)
       .get(log.id, Math.max(log.tailFrom, log.logStart), upTo);

@@ -11,7 +11,7 @@ import { ReadFiles } from "../reading/read-files.ts";
 import { layoutOf, type LogState } from "../writing/log-state.ts";
 import { checkRange } from "./check-range.ts";
 
-/** For each log. The scrub finds the others again. */
+/** Maximum ranges stored per log. The scrub rediscovers the others. */
 const RANGES_MAX = 256;
 /** A range that starts with this much intact data is left to the scrub. */
 const RECHECK_BYTES = 1024 * 1024;
@@ -83,11 +83,11 @@ export class KnownDamage {
   #check(files: ReadFiles, log: LogState, range: OffsetRange): void {
     const { key } = log.descriptor;
     const upTo = Math.min(range.upTo, log.logEnd);
-    const places = layoutOf(log).places.map((place) => ({ ...place, path: this.#shards.pathOf(place.fileNo) }));
+    const extents = layoutOf(log).extents.map((extent) => ({ ...extent, path: this.#shards.pathOf(extent.fileNo) }));
     for (let from: number = range.from; from < upTo;) {
-      const { damage, next } = checkRange(files, { partitionId: log.id, places, from, upTo, maxBytes: RECHECK_BYTES });
+      const { damage, next } = checkRange(files, { partitionId: log.id, extents, from, upTo, maxBytes: RECHECK_BYTES });
       if (!damage) return;
-      this.#shards.noteDamaged(damage.fileNo, damage.cause);
+      this.#shards.markDamaged(damage.fileNo, damage.cause);
       const found = { from: damage.range.from, upTo: Offset(Math.min(next, log.logEnd)) };
       this.#ranges.set(key, withRange(this.#ranges.get(key) ?? [], found));
       from = next;

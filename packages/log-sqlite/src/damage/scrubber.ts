@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { SCRUB_FILE } from "../files/file-names.ts";
 import { checkedJson, readJsonFile } from "../files/json-file.ts";
-import type { Logger, SettledOptions } from "../options.ts";
+import type { Logger, ResolvedOptions } from "../options.ts";
 import type { ReadPool } from "../reading/read-pool.ts";
 
 const STEP_BYTES = 1024 * 1024;
@@ -30,7 +30,7 @@ interface Progress {
 }
 
 export class Scrubber {
-  readonly #options: SettledOptions;
+  readonly #options: ResolvedOptions;
   readonly #pool: ReadPool;
   readonly #logger: Logger;
   readonly #path: string;
@@ -43,7 +43,7 @@ export class Scrubber {
   #bytes = 0;
   #passes = 0;
 
-  constructor(options: SettledOptions, pool: ReadPool, logger: Logger) {
+  constructor(options: ResolvedOptions, pool: ReadPool, logger: Logger) {
     this.#options = options;
     this.#pool = pool;
     this.#logger = logger;
@@ -90,7 +90,7 @@ export class Scrubber {
     await this.#save();
   }
 
-  /** Returns the reason if a step failed. The first step fixes the end, which could otherwise outrun the scrub. */
+  /** Returns an error message if a step failed. The end offset is fixed first, so appends cannot outrun the scrub. */
   async #checkLog(key: string, start: number): Promise<string | null> {
     const { scrubBytesPerSecond, scrubTimeShare } = this.#options;
     for (let from = start, upTo = Infinity; from < upTo;) {

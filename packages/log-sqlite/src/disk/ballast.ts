@@ -7,12 +7,12 @@ import { BALLAST_FILE } from "../files/file-names.ts";
 
 const CHUNK_BYTES = 1024 * 1024;
 /**
- * Between chunks, each of which is synced: a large write at once would hold up the commits of this disk, and so may one that the system puts off and
- * makes in one go half a minute later.
+ * The pause between synced chunks. One large write would delay commits, whether it is synced immediately or flushed
+ * later by the operating system.
  */
 const CHUNK_PAUSE_MS = 50;
 
-/** Gives the ballast up; true when there was one. */
+/** Deletes the ballast file. Returns false if there was none. */
 export function releaseBallast(dir: string): boolean {
   try {
     unlinkSync(join(dir, BALLAST_FILE));
@@ -22,15 +22,15 @@ export function releaseBallast(dir: string): boolean {
   }
 }
 
-/** Writes the ballast little by little, unless it is there. Gives up without a word when the disk is full or the signal says so. */
-export async function layBallast(dir: string, sizeBytes: number, signal: AbortSignal): Promise<void> {
+/** Writes the ballast file in chunks, unless it exists. Stops silently on an error or when the signal aborts. */
+export async function writeBallast(dir: string, sizeBytes: number, signal: AbortSignal): Promise<void> {
   const path = join(dir, BALLAST_FILE);
   try {
-    const there = await stat(path).catch(() => null);
-    if (there && there.size >= sizeBytes) return;
+    const existing = await stat(path).catch(() => null);
+    if (existing && existing.size >= sizeBytes) return;
     const file = await open(path, "w", 0o600);
     try {
-      // Not zeros: a file system that compresses would store nothing.
+      // Pseudo-random bytes, because zeros take no space on a compressing file system.
       const chunk = new Uint8Array(Math.min(CHUNK_BYTES, sizeBytes));
       for (let i = 0, x = 1; i < chunk.length; i++) {
         x = (x * 1103515245 + 12345) & 0x7fffffff;

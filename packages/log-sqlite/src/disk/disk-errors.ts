@@ -1,13 +1,13 @@
 /**
  * Turns a disk error into a message with the fix, which differs for a full disk, missing permissions and corruption.
  */
-/** The code of an error of SQLite, such as SQLITE_FULL; null for any other error. */
+/** The SQLite error code, such as SQLITE_FULL; null for other errors. */
 export function sqliteCode(error: unknown): string | null {
-  // By its name: SQLite itself is loaded by the threads that use it.
+  // Checked by name, so that importing this module does not load SQLite.
   return error instanceof Error && error.name === "SqliteError" && "code" in error ? String(error.code) : null;
 }
 
-/** Nothing was written for want of room. SQLite has a word of its own where the index of a WAL cannot grow. */
+/** Whether a write failed for lack of space. SQLite uses a separate code when the WAL index cannot grow. */
 export function isFull(error: unknown): boolean {
   const code = sqliteCode(error);
   return code === "SQLITE_FULL" || code === "SQLITE_IOERR_SHMSIZE";
@@ -16,9 +16,7 @@ export function isFull(error: unknown): boolean {
 /** Stored data fails a check that SQLite does not make. */
 export class CorruptData extends Error {}
 
-/**
- * A page is not what was written, or cannot be read. All statements are fixed, so an SQL error means a damaged schema.
- */
+/** Whether a page is corrupt or unreadable. All statements are fixed, so an SQL error means a damaged schema. */
 export function isDamage(error: unknown): error is Error {
   if (
     error instanceof CorruptData ||
@@ -42,12 +40,12 @@ export function unlessDamaged<Result>(read: () => Result): Result | null {
   }
 }
 
-/** Another connection is in the way: for moments, unless somebody holds a transaction open. */
+/** Whether another connection holds a lock. This is brief unless that connection leaves a transaction open. */
 export function isBusy(error: unknown): boolean {
   return /^SQLITE_(?:BUSY|LOCKED)/.test(sqliteCode(error) ?? "");
 }
 
-/** There is no such file. Any other error says nothing of that. */
+/** Only ENOENT proves that a file does not exist. */
 export function isMissing(error: unknown): boolean {
   return error instanceof Error && "code" in error && error.code === "ENOENT";
 }
@@ -61,9 +59,9 @@ export function directoryFailure(dir: string, reason: string): string {
   return `The log directory ${dir} failed (${reason}) and accepts no more writes. Check the disk, then restart the node.`;
 }
 
-/** Why a directory cannot be opened, in one sentence, and what to do, in another. Only damage is worth giving up what is there. */
-export function whyNotOpened(dir: string, error: unknown): string {
-  const why = error instanceof Error ? error.message : String(error);
+/** Explains why a directory cannot be opened and how to fix it. Suggests discarding the data only for corruption. */
+export function describeOpenFailure(dir: string, error: unknown): string {
+  const detail = error instanceof Error ? error.message : String(error);
   const code = sqliteCode(error);
   const systemCode = error instanceof Error && "syscall" in error && "code" in error ? String(error.code) : null;
   if (isFull(error) || systemCode === "ENOSPC" || systemCode === "EDQUOT")
@@ -71,9 +69,10 @@ export function whyNotOpened(dir: string, error: unknown): string {
       `${dir} cannot be opened because its disk is full. Free space on that disk without changing this ` +
       "directory, then restart the node."
     );
-  const told = `${dir} cannot be opened (${code ? `${code}: ` : ""}${why}).`;
+  const summary = `${dir} cannot be opened (${code ? `${code}: ` : ""}${detail}).`;
   if (/^(?:EACCES|EPERM|EROFS)$/.test(systemCode ?? "") || /^SQLITE_(?:CANTOPEN|READONLY|PERM)/.test(code ?? ""))
-    return `${told} Give the user of this process write access to the directory and its files, then restart the node.`;
-  if (systemCode !== null || code?.startsWith("SQLITE_IOERR")) return `${told} Check the disk, then restart the node.`;
-  return `${told} Restore it from a replica: move the directory away and restart the node.`;
+    return `${summary} Give the user of this process write access to the directory and its files, then restart the node.`;
+  if (systemCode !== null || code?.startsWith("SQLITE_IOERR"))
+    return `${summary} Check the disk, then restart the node.`;
+  return `${summary} Restore it from a replica: move the directory away and restart the node.`;
 }

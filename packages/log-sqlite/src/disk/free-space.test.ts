@@ -1,20 +1,24 @@
 import { expect, test } from "vitest";
 import { FreeSpace } from "./free-space.ts";
-import { settleOptions } from "../options.ts";
+import { resolveOptions } from "../options.ts";
 
-test("a disk that hangs is asked once how much room it has", async () => {
-  const answers: (() => void)[] = [];
-  const ask = () =>
+test("a hung disk gets only one free space query", async () => {
+  const results: (() => void)[] = [];
+  const queryBlocks = () =>
     new Promise<{ blocks: number; bavail: number; bsize: number }>((resolve) => {
-      answers.push(() => resolve({ blocks: 100, bavail: 50, bsize: 4096 }));
+      results.push(() => resolve({ blocks: 100, bavail: 50, bsize: 4096 }));
     });
-  const free = new FreeSpace(settleOptions({ dir: "/data", durability: "fsync", ballastBytes: 0 }), () => {}, ask);
-  const looks = [free.look(), free.look()];
-  free.noteFull();
-  expect(answers).toHaveLength(1);
-  answers[0]!();
-  await Promise.all(looks);
+  const free = new FreeSpace(
+    resolveOptions({ dir: "/data", durability: "fsync", ballastBytes: 0 }),
+    () => {},
+    queryBlocks,
+  );
+  const checks = [free.check(), free.check()];
+  free.markFull();
+  expect(results).toHaveLength(1);
+  results[0]!();
+  await Promise.all(checks);
   expect(free.freeBytes).toBe(50 * 4096);
-  void free.look();
-  expect(answers).toHaveLength(2);
+  void free.check();
+  expect(results).toHaveLength(2);
 });

@@ -4,45 +4,49 @@
  */
 import { statfs } from "node:fs/promises";
 import { type FileSystemBlocks, RESUME_FACTOR, spaceOf } from "@vitrine/log";
-import { layBallast } from "./ballast.ts";
-import type { Logger, SettledOptions } from "../options.ts";
+import { writeBallast } from "./ballast.ts";
+import type { Logger, ResolvedOptions } from "../options.ts";
 
 const MEBIBYTE = 1024 * 1024;
-/** The ballast waits so long after a start: its writes would hold up the first commits. */
+/** Delay before writing the ballast at startup, so that it does not slow down the first commits. */
 const BALLAST_AFTER_MS = 2_000;
-/** Nobody may take a disk for full longer than this by one word. */
-const PLAY_FULL_MS_MAX = 30_000;
+/** The longest full-disk simulation that one call can request. */
+const SIMULATION_MS_MAX = 30_000;
 
 export class FreeSpace {
   freeBytes = Number.MAX_SAFE_INTEGER;
   totalBytes = Number.MAX_SAFE_INTEGER;
   nearlyFull = false;
-  readonly #options: SettledOptions;
+  readonly #options: ResolvedOptions;
   readonly #logger: Logger;
   readonly #stopped = new AbortController();
   #timer: NodeJS.Timeout | null = null;
   #ballastTimer: NodeJS.Timeout | null = null;
-  #laying = false;
-  #playsUntilMs = 0;
-  /** A transaction met the full disk: stays until the disk has clearly more room than then. */
+  #isWritingBallast = false;
+  #simulatedUntilMs = 0;
+  /** The free space when a transaction failed on a full disk, or -1. Cleared at the resume threshold. */
   #fullAtBytes = -1;
 
-  readonly #ask: (dir: string) => Promise<FileSystemBlocks>;
-  /** The question that is under way. */
-  #looking: Promise<void> | null = null;
+  readonly #statfs: (dir: string) => Promise<FileSystemBlocks>;
+  /** The check in progress. */
+  #checking: Promise<void> | null = null;
 
-  constructor(options: SettledOptions, logger: Logger, ask: (dir: string) => Promise<FileSystemBlocks> = statfs) {
+  constructor(
+    options: ResolvedOptions,
+    logger: Logger,
+    queryBlocks: (dir: string) => Promise<FileSystemBlocks> = statfs,
+  ) {
     this.#options = options;
     this.#logger = logger;
-    this.#ask = ask;
+    this.#statfs = queryBlocks;
   }
 
   start(): void {
-    this.#timer = setInterval(() => void this.look(), this.#options.freeSpacePollMs);
+    this.#timer = setInterval(() => void this.check(), this.#options.freeSpacePollMs);
     this.#timer.unref();
     this.#ballastTimer = setTimeout(() => {
       this.#ballastTimer = null;
-      this.#layBallast();
+      this.#writeBallast();
     }, BALLAST_AFTER_MS);
     this.#ballastTimer.unref();
   }
@@ -53,21 +57,21 @@ export class FreeSpace {
     if (this.#timer) clearInterval(this.#timer);
   }
 
-  /** Whether produce must be refused, for want of room or because it was asked to play that. */
+  /** Whether produce requests must be rejected, because the disk is nearly full or simulates it. */
   get countsAsFull(): boolean {
-    return this.nearlyFull || (this.#playsUntilMs > 0 && performance.now() < this.#playsUntilMs);
+    return this.nearlyFull || (this.#simulatedUntilMs > 0 && performance.now() < this.#simulatedUntilMs);
   }
 
-  /** For people who want to see what a full disk does: nothing is filled, and it ends by itself. 0 ends it now. */
-  playFull(forMs: number): void {
-    this.#playsUntilMs = performance.now() + Math.min(forMs, PLAY_FULL_MS_MAX);
+  /** Reports the disk as full for `forMs`, without filling it. 0 ends the simulation. */
+  simulateFull(forMs: number): void {
+    this.#simulatedUntilMs = performance.now() + Math.min(forMs, SIMULATION_MS_MAX);
     this.#logger(
       "warn",
       forMs > 0 ? "Simulating a full disk: produce requests are rejected." : "No longer simulating a full disk.",
     );
   }
 
-  noteFull(): void {
+  markFull(): void {
     if (this.#fullAtBytes < 0)
       this.#logger(
         "error",
@@ -75,25 +79,25 @@ export class FreeSpace {
       );
     this.#fullAtBytes = this.freeBytes;
     this.nearlyFull = true;
-    void this.look();
+    void this.check();
   }
 
   /**
-   * Asks the file system, one question at a time: each takes one of the few threads that also look up addresses and pack answers, and a disk that hangs gives
-   * none back.
+   * Queries the file system, with at most one call in flight. Each call occupies a libuv pool thread, so a hung disk
+   * could otherwise starve DNS lookups and compression.
    */
-  look(): Promise<void> {
-    this.#looking ??= this.#look().finally(() => {
-      this.#looking = null;
+  check(): Promise<void> {
+    this.#checking ??= this.#check().finally(() => {
+      this.#checking = null;
     });
-    return this.#looking;
+    return this.#checking;
   }
 
-  /** A file system that cannot say counts as having room. */
-  async #look(): Promise<void> {
+  /** If the query fails, the previous state stands. Initially the disk counts as having space. */
+  async #check(): Promise<void> {
     const { dir, freeBytesMin, ballastBytes } = this.#options;
     try {
-      const { freeBytes, totalBytes } = spaceOf(await this.#ask(dir));
+      const { freeBytes, totalBytes } = spaceOf(await this.#statfs(dir));
       this.freeBytes = freeBytes;
       this.totalBytes = totalBytes;
     } catch {
@@ -114,16 +118,21 @@ export class FreeSpace {
       this.#logger("info", `Disk space is available again for ${dir}: produce requests are accepted.`);
     }
     if (this.#timer && !this.nearlyFull && this.freeBytes > freeBytesMin * RESUME_FACTOR + ballastBytes)
-      this.#layBallast();
+      this.#writeBallast();
   }
 
-  #layBallast(): void {
+  #writeBallast(): void {
     const { dir, ballastBytes, freeBytesMin } = this.#options;
-    if (this.#ballastTimer || this.#laying || ballastBytes === 0 || this.freeBytes < freeBytesMin + ballastBytes)
+    if (
+      this.#ballastTimer ||
+      this.#isWritingBallast ||
+      ballastBytes === 0 ||
+      this.freeBytes < freeBytesMin + ballastBytes
+    )
       return;
-    this.#laying = true;
-    void layBallast(dir, ballastBytes, this.#stopped.signal).then(() => {
-      this.#laying = false;
+    this.#isWritingBallast = true;
+    void writeBallast(dir, ballastBytes, this.#stopped.signal).then(() => {
+      this.#isWritingBallast = false;
     });
   }
 }

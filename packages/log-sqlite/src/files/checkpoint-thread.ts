@@ -30,17 +30,17 @@ port.on("message", (message: ToCheckpoint) => {
   }
 });
 
-/** PASSIVE: waits for nobody. What it finds busy, or has no room for, is done next time. */
+/** A PASSIVE checkpoint never blocks. If the file is locked or the disk is full, the next checkpoint retries. */
 function checkpoint(path: string): FromCheckpoint {
   try {
     open(path).pragma("wal_checkpoint(PASSIVE)");
     return { type: "done", path };
   } catch (error) {
-    // Sealed files are unlinked some time after they were asked for.
+    // The file may have been sealed and deleted since the request.
     if (isBusy(error) || isFull(error) || !existsSync(path)) return { type: "done", path };
     const code = sqliteCode(error);
-    const why = error instanceof Error ? error.message : String(error);
-    return { type: "failed", path, reason: code === null ? why : `${code}: ${why}` };
+    const detail = error instanceof Error ? error.message : String(error);
+    return { type: "failed", path, reason: code === null ? detail : `${code}: ${detail}` };
   }
 }
 
@@ -61,6 +61,6 @@ function release(path: string): void {
   try {
     db?.close();
   } catch {
-    // Closing moves what is left of the WAL if it can; the file itself is sealed and whole.
+    // Closing attempts a final checkpoint. The sealed file is complete even if that fails.
   }
 }

@@ -6,49 +6,48 @@
  */
 import { Worker } from "node:worker_threads";
 import type { FromCheckpoint, ToCheckpoint } from "../transfer/messages.ts";
-import type { SettledOptions } from "../options.ts";
+import type { ResolvedOptions } from "../options.ts";
 
-/** Pages that a commit writes beside its batches: counters, rows of logs, the ends of table and index. */
+/** Estimated pages per commit in addition to its batches: counters, partition rows, and table and index leaves. */
 const PAGES_PER_COMMIT = 8;
 const PAGE_BYTES = 4096;
 
-/** What it needs of a file. */
 export interface Checkpointed {
   readonly path: string;
 }
 
 export class Checkpointer {
-  readonly #options: SettledOptions;
+  readonly #options: ResolvedOptions;
   readonly #onFailed: (reason: string) => void;
-  /** Bytes of WAL since the file was last asked for, by path: estimated. */
+  /** Estimated WAL bytes since each file's last checkpoint request, by path. */
   readonly #walBytes = new Map<string, number>();
   #worker: Worker | null = null;
-  #isAsked = false;
+  #isRequested = false;
   #closed = false;
 
-  /** `onFailed`: the disk failed while a WAL was being moved. */
-  constructor(options: SettledOptions, onFailed: (reason: string) => void) {
+  /** `onFailed` is called if the disk fails during a checkpoint. */
+  constructor(options: ResolvedOptions, onFailed: (reason: string) => void) {
     this.#options = options;
     this.#onFailed = onFailed;
   }
 
-  /** Tells of a commit in a file; asks for a checkpoint when it is time for one. The thread is started with the first one. */
-  noteCommit({ path }: Checkpointed, batchBytes: number): void {
+  /** Counts a commit and requests a checkpoint if one is due. The first request starts the thread. */
+  recordCommit({ path }: Checkpointed, batchBytes: number): void {
     const walBytes = (this.#walBytes.get(path) ?? 0) + batchBytes + PAGES_PER_COMMIT * PAGE_BYTES;
     this.#walBytes.set(path, walBytes);
-    if (this.#isAsked || this.#closed || walBytes < this.#options.checkpointPages * PAGE_BYTES) return;
-    this.#isAsked = true;
+    if (this.#isRequested || this.#closed || walBytes < this.#options.checkpointPages * PAGE_BYTES) return;
+    this.#isRequested = true;
     this.#walBytes.set(path, 0);
     this.#post({ type: "checkpoint", path });
   }
 
-  /** The file is written no more. */
+  /** Closes the checkpoint connection of a sealed file. */
   release(path: string): void {
     this.#walBytes.delete(path);
     if (this.#worker) this.#post({ type: "release", path });
   }
 
-  /** Ends the thread; resolves when its connections are closed. */
+  /** Stops the thread, and resolves when its connections are closed. */
   async close(): Promise<void> {
     this.#closed = true;
     const worker = this.#worker;
@@ -70,7 +69,7 @@ export class Checkpointer {
       name: "vitrine checkpoint",
     });
     worker.on("message", (message: FromCheckpoint) => {
-      this.#isAsked = false;
+      this.#isRequested = false;
       if (message.type === "failed") this.#onFailed(`the WAL checkpoint of ${message.path} failed: ${message.reason}`);
     });
     worker.on("error", (error) => this.#onFailed(`the checkpoint thread exited: ${String(error)}`));

@@ -4,14 +4,14 @@
  * continuously would starve the readers.
  */
 
-/** Places in the shared memory. */
+/** Indexes in the shared array. */
 const COMMITS = 0;
 const READERS = 1;
-/** A commit waits for those who read, and a reader for a commit, at most so long; then SQLite's locks decide. */
+/** The longest wait on either side. After it, SQLite's own locks apply. */
 const WAIT_MS = 100;
 
 export class FileAccess {
-  /** What another thread needs to take part. */
+  /** Pass this to the other threads' instances. */
   readonly memory: SharedArrayBuffer;
   readonly #shared: Int32Array;
 
@@ -20,7 +20,7 @@ export class FileAccess {
     this.#shared = new Int32Array(memory);
   }
 
-  /** Who wants to read from now on waits for this commit, which waits for those who read already. */
+  /** Blocks new readers, waits for the current ones, and then runs the commit. */
   commit<Result>(work: () => Result): Result {
     Atomics.store(this.#shared, COMMITS, 1);
     this.#awaitReaders();
@@ -60,7 +60,7 @@ export class FileAccess {
       const leftMs = giveUpMs - performance.now();
       if (leftMs > 0) Atomics.wait(this.#shared, READERS, readers, leftMs);
       else {
-        // A thread that ended while it read never says that it is done.
+        // A thread that exited during a read never decrements the count.
         Atomics.store(this.#shared, READERS, 0);
         return;
       }

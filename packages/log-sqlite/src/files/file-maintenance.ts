@@ -5,54 +5,58 @@
 import type { LogDescriptor } from "@vitrine/log";
 import { floorOf } from "../writing/truncate-log.ts";
 import { METADATA_SHARD } from "./file-names.ts";
-import type { Leftovers } from "./leftovers.ts";
+import type { SpaceReclaimer } from "./leftovers.ts";
 import { loadSideTables } from "../recovery/load-logs.ts";
 import {
   type LogState,
   mergeSegments,
   NO_SIDE_TABLES,
-  placeOf,
+  extentOf,
   type Segment,
   tailAsSegment,
 } from "../writing/log-state.ts";
-import type { SettledOptions } from "../options.ts";
+import type { ResolvedOptions } from "../options.ts";
 import { type OpWriter, removeRows, saveWholeLog } from "../writing/op-writer.ts";
 import { copyBatch, saveAborted } from "../writing/replace-batches.ts";
 import type { ShardFile } from "./shard-file.ts";
 import type { FileEntry, Shards } from "./shards.ts";
 import { type AbortedRow, prepareStatements } from "./statements.ts";
-import { DamagedRange, type PlaceReader } from "../reading/place-reader.ts";
+import { DamagedRange, type ExtentReader } from "../reading/place-reader.ts";
 import { ReadFiles } from "../reading/read-files.ts";
 import type { BatchRow } from "../reading/read-statements.ts";
 import type { Damage } from "../transfer/messages.ts";
 
-/** Bound on what one step of copying forward moves, so that no commit waits long behind it. */
+/** Maximum bytes per copy-forward step, which bounds the delay for commits. */
 const COPY_STEP_BYTES = 1024 * 1024;
 
 /**
  * A file is rotated to change its journal mode only once it has reached this share of its size limit, to keep the
  * number of files low.
  */
-const LEFT_FILE_SHARE = 1 / 4;
-/** A file that is written is worth emptying when it has grown to this share of its bound. */
+const JOURNAL_CHANGE_SHARE = 1 / 4;
+/** An active file is sealed early for its dead rows only once it reaches this share of the size limit. */
 const DEAD_FILE_SHARE = 1 / 8;
 
-/** Whether a shard is to go on in its next file: this one is large or old, or another kind of file suits what comes by now. */
-export function isOutgrown(file: ShardFile, { segmentBytes, segmentMs }: SettledOptions): boolean {
+/** Whether to rotate the file, because of its size or age, or because the load needs another page size or journal. */
+export function shouldRotate(file: ShardFile, { segmentBytes, segmentMs }: ResolvedOptions): boolean {
   if (file.sizeBytes >= segmentBytes || Date.now() - file.createdMs >= segmentMs || file.hasOutgrownPages) return true;
   const wantsRollback = file.journal === "wal" && file.wantedJournal === "rollback";
-  return wantsRollback && file.sizeBytes >= segmentBytes * LEFT_FILE_SHARE;
+  return wantsRollback && file.sizeBytes >= segmentBytes * JOURNAL_CHANGE_SHARE;
 }
 
-/** Files that are written and hold little that is needed, as when a large topic was deleted: they are sealed early, so that they can be emptied. */
-export function deadActiveFiles(shards: Shards, live: ReadonlyMap<number, number>, leftovers: Leftovers): ShardFile[] {
+/** Active files with little live data, as after a topic deletion. They are sealed early so that they can be emptied. */
+export function deadActiveFiles(
+  shards: Shards,
+  live: ReadonlyMap<number, number>,
+  reclaimer: SpaceReclaimer,
+): ShardFile[] {
   const { segmentBytes, copyForwardBelow } = shards.options;
   return shards.active.filter((file) => {
     if (file.shard === METADATA_SHARD || file.sizeBytes < segmentBytes * DEAD_FILE_SHARE) return false;
     const liveBytes = live.get(file.fileNo) ?? 0;
     return (
       liveBytes < file.sizeBytes * copyForwardBelow ||
-      leftovers.isWorthSealing(file.createdMs, file.sizeBytes, liveBytes)
+      reclaimer.isWorthSealing(file.createdMs, file.sizeBytes, liveBytes)
     );
   });
 }
@@ -67,14 +71,14 @@ export function liveBytesByFile(logs: ReadonlyMap<string, LogState>): Map<number
   return live;
 }
 
-/** Begins the next file of a shard: it starts with a copy of everything known of the shard's logs, and from then on it tells the truth about them. */
+/** Starts a shard's next file with a copy of its logs' state. The new file is authoritative from then on. */
 export function rotate(shards: Shards, writer: OpWriter, old: ShardFile): void {
-  const mine = [...writer.logs.values()].filter((log) => log.fileNo === old.fileNo);
+  const logs = [...writer.logs.values()].filter((log) => log.fileNo === old.fileNo);
   const side = loadSideTables(old);
   const moved = new Map<LogState, LogState>();
   shards.create(old.shard, { nextPartitionId: writer.nextPartitionId }, (db, fileNo) => {
     const statements = prepareStatements(db);
-    for (const log of mine) {
+    for (const log of logs) {
       const next = inFile(log, fileNo, old);
       moved.set(log, next);
       saveWholeLog({ statements }, next, side.get(log.id) ?? NO_SIDE_TABLES);
@@ -87,8 +91,9 @@ export function rotate(shards: Shards, writer: OpWriter, old: ShardFile): void {
 }
 
 /**
- * Moves the truth about logs to the file of another shard; their batches stay where they are. A crash in between leaves two rows of each, of which the newer
- * generation wins. All at once: a changed setting of the broker may concern thousands, and each commit is synced.
+ * Moves the state of logs to another shard's active file; their batches stay in place. A crash midway leaves two rows
+ * per log, and the higher generation wins. The logs move together, because a broker setting may affect thousands and
+ * every commit is synced.
  */
 export function moveLogs(
   shards: Shards,
@@ -99,16 +104,16 @@ export function moveLogs(
   const moved = new Map<LogState, LogState>();
   transact(shards, target, writer.nextPartitionId, () => {
     for (const [log, descriptor] of logs) {
-      const source = shards.truth(log.fileNo);
+      const source = shards.activeFile(log.fileNo);
       const next = { ...inFile(log, target.fileNo, source), descriptor };
-      // Rows that were cut off while the log lived elsewhere must not come back to life in its tail.
+      // Delete rows that were truncated while the log was in another shard, or they would reappear in its tail.
       target.statements.truncateBatches.all(log.id, floorOf(target, log.id, log.logEnd), log.logEnd);
       target.statements.removeAborted.run(log.id, log.logEnd, Number.MAX_SAFE_INTEGER);
       saveWholeLog(target, next, loadSideTables(source, log.id).get(log.id) ?? NO_SIDE_TABLES);
       moved.set(log, next);
     }
   });
-  for (const source of new Set(Array.from(moved.keys(), ({ fileNo }) => shards.truth(fileNo))))
+  for (const source of new Set(Array.from(moved.keys(), ({ fileNo }) => shards.activeFile(fileNo))))
     transact(shards, source, writer.nextPartitionId, () => {
       for (const { fileNo, id } of moved.keys()) if (fileNo === source.fileNo) removeRows(source, id);
     });
@@ -118,7 +123,10 @@ export function moveLogs(
   }
 }
 
-/** Copies up to COPY_STEP_BYTES of live batches out of a sealed file that is mostly dead, or the one that is to be emptied. False when there is none. */
+/**
+ * Copies up to COPY_STEP_BYTES of live batches out of a sealed file that is mostly dead or is selected as `emptied`.
+ * Returns false if there is no such file.
+ */
 export function copyForwardStep(
   shards: Shards,
   writer: OpWriter,
@@ -138,13 +146,13 @@ export function copyForwardStep(
       const segment = log.segments[at];
       if (!segment) continue;
       try {
-        const batches = batchesOf(files.reader(log.id, { ...placeOf(segment), path: entry.path }), segment, budget);
+        const batches = batchesOf(files.reader(log.id, { ...extentOf(segment), path: entry.path }), segment, budget);
         writer.markChanged(log);
         copySegment(shards, log, at, batches);
         budget -= batches.sizeBytes;
       } catch (error) {
         if (!(error instanceof DamagedRange)) throw error;
-        // The next step takes another file.
+        // The next step skips this file.
         onDamage(log.descriptor.key, error.damage);
         break;
       }
@@ -157,17 +165,17 @@ export function copyForwardStep(
   return true;
 }
 
-/** The beginning of a segment, as it lies in a file. */
+/** The first batches of a segment. */
 interface SegmentStart {
   readonly rows: readonly BatchRow[];
   readonly sizeBytes: number;
-  /** Exclusive: the end of the segment where all of it is here. */
+  /** The exclusive end offset, which equals the segment's if all of its batches fit. */
   readonly until: number;
   readonly aborted: readonly AbortedRow[];
 }
 
 /** As much of a segment as the budget allows, and at least one batch. */
-function batchesOf(source: PlaceReader, segment: Segment, budget: number): SegmentStart {
+function batchesOf(source: ExtentReader, segment: Segment, budget: number): SegmentStart {
   const { fromOffset, untilOffset } = segment;
   const rows: BatchRow[] = [];
   let sizeBytes = 0;
@@ -184,7 +192,7 @@ function batchesOf(source: PlaceReader, segment: Segment, budget: number): Segme
   return { rows, sizeBytes, until, aborted };
 }
 
-/** Puts the beginning of a segment into the file of the log's tail. */
+/** Copies the start of a segment into the log's active file. */
 function copySegment(
   shards: Shards,
   log: LogState,
@@ -192,7 +200,7 @@ function copySegment(
   { rows, sizeBytes, until, aborted }: SegmentStart,
 ): void {
   const segment = log.segments[at]!;
-  const target = shards.truth(log.fileNo);
+  const target = shards.activeFile(log.fileNo);
   const { statements } = target;
   let newest = -1;
   if (rows[0]) {
@@ -203,7 +211,7 @@ function copySegment(
       until,
       until,
     );
-    // The index of aborted transactions goes with the markers.
+    // Aborted transactions are stored in the same file as their markers.
     statements.removeAborted.run(log.id, segment.fromOffset, until);
   }
   for (const row of rows) {
@@ -238,7 +246,7 @@ function worthEmptying(shards: Shards, live: ReadonlyMap<number, number>, emptie
   return null;
 }
 
-/** The log as another file will tell of it: what was its tail becomes a segment. */
+/** The log's state for a new active file, in which its former tail is a segment. */
 export function inFile(log: LogState, fileNo: number, before: Pick<ShardFile, "commits" | "abortedIn">): LogState {
   return {
     ...log,
@@ -258,7 +266,7 @@ function transact(shards: Shards, file: ShardFile, nextPartitionId: number, work
   try {
     work();
     file.commit(nextPartitionId, shards.stagedSequence);
-    shards.marker.note(file);
+    shards.marker.record(file);
   } finally {
     file.rollback();
   }

@@ -40,7 +40,10 @@ export const LOG_FILE_GLOBS = [
 /** On-disk format that this version writes. Format 2 adds staging.db, and format 3 adds row checksums. */
 export const FORMAT_VERSION = 3;
 
-/** Bound on shards that a node writes at once: each costs an fsync per commit and three descriptors. More classes than this share the last. */
+/**
+ * Maximum active shards, each of which costs an fsync per commit and three file descriptors. Further retention classes
+ * share MIXED_SHARD.
+ */
 export const SHARDS_MAX = 16;
 export const MIXED_SHARD = "mixed";
 
@@ -50,7 +53,7 @@ export function dataFileName(shard: string, fileNo: number): string {
   return `data-${shard}-${String(fileNo).padStart(6, "0")}.db`;
 }
 
-/** Stands for the path of a missing file, whose shard is unknown. */
+/** A placeholder name for a missing file, whose shard is unknown. */
 export function missingFileName(fileNo: number): string {
   return dataFileName("*", fileNo);
 }
@@ -60,27 +63,26 @@ export function parseDataFileName(name: string): { shard: string; fileNo: number
   return match ? { shard: match[1]!, fileNo: Number(match[2]) } : null;
 }
 
-/** Where SQLite keeps what a commit writes over, beside a file that has no write-ahead log. */
 export function rollbackJournalPath(dataPath: string): string {
   return `${dataPath}-journal`;
 }
 
-/** The index of the keys in a data file that is not written any more. */
+/** The key index of a sealed data file. */
 export function keyIndexPath(dataPath: string): string {
   return `${dataPath}-keys`;
 }
 
-/** While it is made. */
+/** The temporary file in which a key index is built. */
 export function unfinishedKeyIndexPath(dataPath: string): string {
   return `${dataPath}-keys-new`;
 }
 
-/** The data file to which the index of keys belongs that has this name; null for other files. */
+/** The name of the data file that a key index belongs to; null if `name` is not a key index. */
 export function dataFileOfKeyIndex(name: string): string | null {
   return /^(data-.+-\d{6,}\.db)-keys(?:-new)?$/.exec(name)?.[1] ?? null;
 }
 
-/** Retention class to the part of a file name that it stands for. Two classes that give the same name share files, which harms nothing. */
+/** Converts a retention class to a shard name for file names. A collision is harmless: the classes share files. */
 export function shardOfClass(retentionClass: string): string {
   return retentionClass.replaceAll(/[^A-Za-z0-9.-]+/g, "_").slice(0, 80) || "none";
 }

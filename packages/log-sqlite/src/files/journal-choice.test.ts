@@ -4,11 +4,11 @@ import { JournalChoice } from "./journal-choice.ts";
 const MEBIBYTE = 1024 * 1024;
 
 function after(choice: JournalChoice, commits: number, batchBytes: number): string {
-  for (let i = 0; i < commits; i++) choice.note(batchBytes);
+  for (let i = 0; i < commits; i++) choice.record(batchBytes);
   return choice.wanted;
 }
 
-test("L83: a file's latest sixteen commits say together which journal suits it", () => {
+test("L83: the last sixteen commits determine the journal mode", () => {
   const choice = new JournalChoice("wal");
   expect(after(choice, 15, MEBIBYTE)).toBe("wal");
   expect(after(choice, 1, 0)).toBe("rollback");
@@ -16,7 +16,7 @@ test("L83: a file's latest sixteen commits say together which journal suits it",
   expect(after(choice, 1, MEBIBYTE)).toBe("wal");
 });
 
-test("L83: what came before counts no more where readers must not wait", () => {
+test("L83: preferring the WAL for readers discards the earlier samples", () => {
   const choice = new JournalChoice("rollback");
   after(choice, 15, 4 * MEBIBYTE);
   choice.preferWal();

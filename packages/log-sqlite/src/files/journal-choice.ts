@@ -5,10 +5,10 @@
  */
 export type JournalKind = "wal" | "rollback";
 
-/** Commits that carry this on average are large: about there both cost the same, with one broker on a disk and with three. */
+/** The mean commit size at which both modes cost about the same, measured with one and three brokers per disk. */
 const LARGE_BYTES = 400 * 1024;
-/** So many commits are looked at together. */
-const JUDGED_COMMITS = 16;
+/** The number of commits that are averaged for each decision. */
+const SAMPLE_COMMITS = 16;
 
 /** Chooses the journal mode from the sizes of one file's commits (L83). */
 export class JournalChoice {
@@ -24,15 +24,14 @@ export class JournalChoice {
     return this.#wanted;
   }
 
-  /** Tells of a commit and the bytes of the batches in it. */
-  note(batchBytes: number): void {
+  record(batchBytes: number): void {
     this.#bytes += batchBytes;
-    if (++this.#commits < JUDGED_COMMITS) return;
+    if (++this.#commits < SAMPLE_COMMITS) return;
     this.#wanted = this.#bytes / this.#commits >= LARGE_BYTES ? "rollback" : "wal";
     this.#begin();
   }
 
-  /** Whatever came before: somebody reads the file for long. */
+  /** Selects the WAL regardless of earlier commits, because the file has a long-running reader. */
   preferWal(): void {
     this.#wanted = "wal";
     this.#begin();

@@ -8,91 +8,93 @@
 import { statfsSync } from "node:fs";
 import { RESUME_FACTOR, spaceOf } from "@vitrine/log";
 import { METADATA_SHARD } from "./file-names.ts";
-import type { BatchPlace } from "./shard-file.ts";
+import type { BatchKey } from "./shard-file.ts";
 import type { Shards } from "./shards.ts";
 
-/** Not needed: so large a share is worth it. */
+/** The share of dead bytes from which a file is worth emptying. */
 const DEAD_SHARE_MIN = 1 / 4;
-/** How often files are looked at while leftovers stay. */
-const LOOKS = 20;
-const LOOK_AFTER_CUT_MS = 1_000;
+/** The number of checks per `leftoverMs` while there are candidates. */
+const CHECKS_PER_PERIOD = 20;
+const CHECK_AFTER_DELETION_MS = 1_000;
 
-/** A file that seems worth it, and since when as much in it is needed. */
+/** A file that may be worth emptying. Its live size has not changed since `sinceMs`. */
 interface Candidate {
   readonly liveBytes: number;
   readonly sinceMs: number;
 }
 
-/** All batches of a sealed file, needed or not, as far as they are added up: in steps, so that no commit waits for it. */
-interface Weight {
+/** The total size of a sealed file's live and dead batches. It is summed in steps, to avoid delaying commits. */
+interface BatchTotal {
   readonly storedBytes: number;
-  /** null: this is all. */
-  readonly next: BatchPlace | null;
+  /** Where summing continues; null once the total is complete. */
+  readonly next: BatchKey | null;
 }
 
-export class Leftovers {
+export class SpaceReclaimer {
   readonly #shards: Shards;
-  /** By file, and so is the other; bounded by them. */
+  /** Both maps are keyed by file number. */
   #candidates = new Map<number, Candidate>();
-  readonly #weights = new Map<number, Weight>();
+  readonly #totals = new Map<number, BatchTotal>();
   #emptied: number | null = null;
-  /** As long as produce may be refused for want of room. */
-  #isRoomShort = false;
-  #lookedMs = 0;
-  /** Infinity: there is nothing to come back for. */
-  #nextLookMs = 0;
+  /** Free space is below the threshold at which produce requests resume. */
+  #isSpaceLow = false;
+  #checkedMs = 0;
+  /** Infinity while there are no candidates. */
+  #nextCheckMs = 0;
 
   constructor(shards: Shards) {
     this.#shards = shards;
   }
 
-  /** The sealed file that is emptied now, one at a time. */
+  /** The one sealed file that is currently being emptied. */
   get emptied(): number | null {
     return this.#emptied;
   }
 
-  /** Something was cut or removed. */
-  noteCut(): void {
-    this.#nextLookMs = Math.min(this.#nextLookMs, this.#lookedMs + Math.min(LOOK_AFTER_CUT_MS, this.#pauseMs));
+  /** Schedules an early check after records were deleted. */
+  onDeletion(): void {
+    this.#nextCheckMs = Math.min(this.#nextCheckMs, this.#checkedMs + Math.min(CHECK_AFTER_DELETION_MS, this.#pauseMs));
   }
 
   isDue(nowMs: number): boolean {
-    return nowMs >= this.#nextLookMs || (this.#emptied !== null && !this.#shards.files.has(this.#emptied));
+    return nowMs >= this.#nextCheckMs || (this.#emptied !== null && !this.#shards.files.has(this.#emptied));
   }
 
   /**
-   * Whether a file that is written is to be sealed, so that it can be emptied: half of it is not needed. Or its batches are tiny, and their rows take as
-   * much room as they do; then it costs a file and nothing else, which is why it does not come at once.
+   * Whether to seal an active file that is at least half dead, so that it can be emptied. The row overhead of tiny
+   * batches also looks like dead space. Sealing such a file only adds a file, so a minimum age limits how often that
+   * happens.
    */
   isWorthSealing(createdMs: number, sizeBytes: number, liveBytes: number): boolean {
     if (liveBytes >= sizeBytes / 2) return false;
-    const waitMs = this.#isRoomShort ? this.#pauseMs : this.#shards.options.leftoverMs;
+    const waitMs = this.#isSpaceLow ? this.#pauseMs : this.#shards.options.leftoverMs;
     if (Date.now() - createdMs >= waitMs) return true;
-    this.#nextLookMs = Math.min(this.#nextLookMs, this.#lookedMs + this.#pauseMs);
+    this.#nextCheckMs = Math.min(this.#nextCheckMs, this.#checkedMs + this.#pauseMs);
     return false;
   }
 
-  /** `live`: needed bytes by file. */
-  look(live: ReadonlyMap<number, number>, nowMs: number): void {
+  /** Updates the candidates and selects a file to empty. `live` maps file numbers to live bytes. */
+  check(live: ReadonlyMap<number, number>, nowMs: number): void {
     const { dir, freeBytesMin, leftoverMs } = this.#shards.options;
     const freeBytes = freeBytesOf(dir);
-    this.#isRoomShort = freeBytes < freeBytesMin * RESUME_FACTOR;
-    this.#lookedMs = nowMs;
+    this.#isSpaceLow = freeBytes < freeBytesMin * RESUME_FACTOR;
+    this.#checkedMs = nowMs;
     this.#findCandidates(live, nowMs);
     if (this.#emptied !== null && !this.#candidates.has(this.#emptied)) this.#emptied = null;
-    /** There may be another one that is worth it. */
+    /** Set if the selection is unfinished, so the next check is due immediately. */
     let isChoosing = false;
     if (this.#emptied === null) {
-      const waitMs = this.#isRoomShort ? 0 : leftoverMs;
-      // What is copied needs its room twice for a while.
+      const waitMs = this.#isSpaceLow ? 0 : leftoverMs;
+      // Copying temporarily needs the live data's space twice.
       const ready = [...this.#candidates].filter(
         ([, { liveBytes, sinceMs }]) => nowMs - sinceMs >= waitMs && liveBytes < freeBytes / 2,
       );
       const [first] = ready.toSorted(([, a], [, b]) => a.liveBytes - b.liveBytes);
-      if (first && this.#weigh(first[0]) && this.#isWorthIt(first[0], first[1].liveBytes)) this.#emptied = first[0];
+      if (first && this.#sumBatches(first[0]) && this.#isWorthEmptying(first[0], first[1].liveBytes))
+        this.#emptied = first[0];
       isChoosing = first !== undefined && this.#emptied === null;
     }
-    this.#nextLookMs = isChoosing ? nowMs : this.#candidates.size > 0 ? nowMs + this.#pauseMs : Infinity;
+    this.#nextCheckMs = isChoosing ? nowMs : this.#candidates.size > 0 ? nowMs + this.#pauseMs : Infinity;
   }
 
   #findCandidates(live: ReadonlyMap<number, number>, nowMs: number): void {
@@ -101,43 +103,44 @@ export class Leftovers {
     for (const { fileNo, shard } of this.#shards.sealedFiles) {
       const liveBytes = live.get(fileNo) ?? 0;
       if (shard === METADATA_SHARD || liveBytes === 0 || this.#shards.isDamaged(fileNo)) continue;
-      // Its size is at hand, and more than that of its batches.
+      // The file size is a cheap upper bound on the size of its batches.
       const isWorthIt =
         fileNo === this.#emptied ||
-        (liveBytes <= this.#shards.sealedBytes(fileNo) * (1 - DEAD_SHARE_MIN) && this.#isWorthIt(fileNo, liveBytes));
+        (liveBytes <= this.#shards.sealedBytes(fileNo) * (1 - DEAD_SHARE_MIN) &&
+          this.#isWorthEmptying(fileNo, liveBytes));
       if (!isWorthIt) continue;
       const known = before.get(fileNo);
       this.#candidates.set(fileNo, known?.liveBytes === liveBytes ? known : { liveBytes, sinceMs: nowMs });
     }
-    for (const fileNo of this.#weights.keys()) if (!this.#shards.files.has(fileNo)) this.#weights.delete(fileNo);
+    for (const fileNo of this.#totals.keys()) if (!this.#shards.files.has(fileNo)) this.#totals.delete(fileNo);
   }
 
-  /** As far as is known. */
-  #isWorthIt(fileNo: number, liveBytes: number): boolean {
-    const weight = this.#weights.get(fileNo);
-    return !weight || weight.next !== null || liveBytes <= weight.storedBytes * (1 - DEAD_SHARE_MIN);
+  /** Assumed true until the file's batches have been summed. */
+  #isWorthEmptying(fileNo: number, liveBytes: number): boolean {
+    const total = this.#totals.get(fileNo);
+    return !total || total.next !== null || liveBytes <= total.storedBytes * (1 - DEAD_SHARE_MIN);
   }
 
-  /** False while there is more to add up. */
-  #weigh(fileNo: number): boolean {
-    const { storedBytes, next } = this.#weights.get(fileNo) ?? {
+  /** Runs one summing step. Returns true once the total is complete. */
+  #sumBatches(fileNo: number): boolean {
+    const { storedBytes, next } = this.#totals.get(fileNo) ?? {
       storedBytes: 0,
       next: { partitionId: 0, baseOffset: 0 },
     };
     if (next === null) return true;
-    const more = this.#shards.ask(fileNo, (file) => file.sumFrom(next));
-    // A damaged one is no candidate any more.
+    const more = this.#shards.query(fileNo, (file) => file.sumFrom(next));
+    // The file is damaged, so the next check drops it.
     if (!more) return false;
-    this.#weights.set(fileNo, { storedBytes: storedBytes + more.sizeBytes, next: more.next });
+    this.#totals.set(fileNo, { storedBytes: storedBytes + more.sizeBytes, next: more.next });
     return more.next === null;
   }
 
   get #pauseMs(): number {
-    return this.#shards.options.leftoverMs / LOOKS;
+    return this.#shards.options.leftoverMs / CHECKS_PER_PERIOD;
   }
 }
 
-/** A file system that cannot say counts as having room. */
+/** Assumes unlimited space if the query fails. */
 function freeBytesOf(dir: string): number {
   try {
     return spaceOf(statfsSync(dir)).freeBytes;

@@ -8,7 +8,7 @@ import { CommitSync } from "../writing/commit-sync.ts";
 import { CorruptData, isBusy } from "../disk/disk-errors.ts";
 import { FORMAT_VERSION, rollbackJournalPath } from "./file-names.ts";
 import { JournalChoice, type JournalKind } from "./journal-choice.ts";
-import type { SettledOptions } from "../options.ts";
+import type { ResolvedOptions } from "../options.ts";
 import {
   type AbortedRow,
   type MetaRow,
@@ -22,40 +22,41 @@ import { TIMES_VERSION } from "../recovery/times-version.ts";
 import { checksumOf } from "../damage/row-checksums.ts";
 import { openReadOnly, requireContents } from "./open-existing.ts";
 
-/** Older ones may lose commits when a WAL is reset (two connections checkpoint or write one file at once). */
+/** Versions up to this one may lose commits when a WAL is reset while another connection writes or checkpoints. */
 const SQLITE_NEWER_THAN: readonly [number, number, number] = [3, 51, 2];
-/** Pages of a new file. Small ones where batches are small: every commit writes whole pages. */
+/** The default page size. Commits write whole pages, so small pages suit small batches. */
 const PAGE_BYTES = 4096;
 /**
- * Large ones where batches are, by their mean size, largest first: 16 KB batches cost a third less processor time with them, with a quarter of the system
- * calls (packages/log-sqlite/bench/append.ts), and batches of 1 MB a tenth less with the largest. 64 KB would cost an eighth more bytes, and save nothing.
+ * Larger page sizes by mean batch size, in descending order. With them, 16 KB batches take a third less CPU and a
+ * quarter of the system calls, and 1 MB batches take a tenth less CPU (packages/log-sqlite/bench/append.ts). 64 KB
+ * pages would write an eighth more bytes for no gain.
  */
 const LARGE_PAGES = [
   { batchBytes: 128 * 1024, pageBytes: 32_768 },
   { batchBytes: 8192, pageBytes: 16_384 },
 ] as const;
-/** So much is looked at before a file is judged. */
-const JUDGED_BYTES = 4 * 1024 * 1024;
+/** The batch bytes to observe before choosing a page size. */
+const SAMPLE_BYTES = 4 * 1024 * 1024;
 const CACHE_KIB = 4096;
-/** With a rollback journal pages that have no room in the cache are written before their time, and nobody reads from then on: a whole transaction fits. */
+/** Holds an entire transaction. With a rollback journal, a cache spill would lock out readers before the commit. */
 const ROLLBACK_CACHE_KIB = 8192;
-/** So long a commit waits for whoever reads a file with a rollback journal, outside of this process too. */
+/** How long a commit waits for readers of a rollback-journal file, including other processes. */
 const ROLLBACK_BUSY_MS = 100;
-/** A WAL is checkpointed after a commit when it has grown to so many times `checkpointPages`: until then it is left to the checkpoint thread. */
+/** A commit runs the checkpoint itself once the WAL reaches this multiple of `checkpointPages`. */
 const INLINE_CHECKPOINT_FACTOR = 10;
 const JOURNAL_SIZE_LIMIT = 32 * 1024 * 1024;
-/** Takes a few milliseconds. */
+/** Rows per `sumFrom` call, which takes a few milliseconds. */
 const SUMMED_ROWS = 10_000;
 
-export type FileOptions = Pick<SettledOptions, "durability" | "ephemeral" | "checkpointPages" | "pagesMax">;
+export type FileOptions = Pick<ResolvedOptions, "durability" | "ephemeral" | "checkpointPages" | "pagesMax">;
 
-/** Says in one sentence why this SQLite must not be used, or null. */
-export function whySqliteRefused(version: string): string | null {
+/** Returns an error message if this SQLite version is unsafe, or null. */
+export function checkSqliteVersion(version: string): string | null {
   const parts = version.split(".").map(Number);
-  for (const [i, refused] of SQLITE_NEWER_THAN.entries()) {
+  for (const [i, lastUnsafe] of SQLITE_NEWER_THAN.entries()) {
     const part = parts[i] ?? 0;
-    if (part > refused) return null;
-    if (part < refused) break;
+    if (part > lastUnsafe) return null;
+    if (part < lastUnsafe) break;
   }
   return (
     `SQLite ${version} may lose acknowledged records (a write-ahead log bug in versions up to 3.51.2); ` +
@@ -74,13 +75,13 @@ export class ShardFile {
   readonly #options: FileOptions;
   readonly #choice: JournalChoice;
   #journal: JournalKind;
-  /** Commits in this file, as its meta row says. */
+  /** The commit count in the file's meta row. */
   commits: number;
   nextPartitionId: number;
   /** This file contains its part of all staged entries up to this one. */
   stagedSequence: number;
   readonly #pageBytes: number;
-  /** Batches that came since it was opened, and their bytes. */
+  /** The number and size of the batches inserted since the file was opened. */
   #batches = 0;
   #batchBytes = 0;
   #committedBatchBytes = 0;
@@ -118,42 +119,42 @@ export class ShardFile {
     return this.queries.selectAborted.all(id, from, upTo);
   }
 
-  /** Tells of a batch that was put in. */
-  noteBatch(sizeBytes: number): void {
+  recordBatch(sizeBytes: number): void {
     this.#batches++;
     this.#batchBytes += sizeBytes;
   }
 
-  /** Which pages the next file of this shard should have: as this one's batches say, or those that it has itself where too few came. */
+  /** The page size for the shard's next file, based on this file's batches. Unchanged if there were too few. */
   get wantedPageBytes(): number {
-    if (this.#batchBytes < JUDGED_BYTES) return this.#pageBytes;
+    if (this.#batchBytes < SAMPLE_BYTES) return this.#pageBytes;
     const meanBytes = this.#batchBytes / this.#batches;
     return LARGE_PAGES.find(({ batchBytes }) => meanBytes >= batchBytes)?.pageBytes ?? PAGE_BYTES;
   }
 
-  /** Whether it is worth a file of its own to have larger pages now. Never the other way round, so that files do not become many. */
+  /**
+   * Whether to rotate now for larger pages. Smaller pages never trigger a rotation, which limits the number of files.
+   */
   get hasOutgrownPages(): boolean {
     return this.#pageBytes === PAGE_BYTES && this.wantedPageBytes > PAGE_BYTES;
   }
 
-  /** Which journal it has now. */
   get journal(): JournalKind {
     return this.#journal;
   }
 
-  /** Which one its latest commits ask for, and so the next file of this shard has. */
+  /** The journal mode that suits the recent commits. The shard's next file uses it. */
   get wantedJournal(): JournalKind {
     return this.#choice.wanted;
   }
 
-  /** Has the next file begin with a write-ahead log, which lets others read for as long as they like. */
+  /** Makes the next file use a write-ahead log, which allows long-running readers. */
   preferWal(): void {
     this.#choice.preferWal();
   }
 
   /**
-   * Goes over to a write-ahead log. Where somebody reads just now it comes to nothing, and is to be tried again. There is no way back but the next file:
-   * whoever has this one open would have to close it.
+   * Switches to a write-ahead log. Does nothing if a reader holds a lock, so the caller must retry. Switching back
+   * needs a new file, because all other connections would have to close.
    */
   beginWal(): void {
     if (this.#journal === "wal") return;
@@ -167,7 +168,7 @@ export class ShardFile {
     rmSync(rollbackJournalPath(this.path), { force: true });
   }
 
-  /** Opens a file that exists. Throws what SQLite throws, or an Error when the file was never finished. */
+  /** Opens an existing file for writing. Throws on a SQLite error or if the file's creation never finished. */
   static open(path: string, options: FileOptions): ShardFile {
     const file = ShardFile.openSealed(path, options);
     try {
@@ -182,7 +183,7 @@ export class ShardFile {
     }
   }
 
-  /** The same for one that is not written any more: it stays as it is. */
+  /** Opens a sealed file, preserving its journal mode and format version. */
   static openSealed(path: string, options: FileOptions): ShardFile {
     requireContents(path);
     return connect(path, options, {}, (db) => {
@@ -203,7 +204,9 @@ export class ShardFile {
     }
   }
 
-  /** Makes a file; `fill` adds its first rows in the transaction that makes it. It is wholly in the database file, not only in its WAL, when this returns. */
+  /**
+   * Creates a file. `fill` inserts its first rows in the same transaction, which is checkpointed before this returns.
+   */
   static create(
     path: string,
     options: FileOptions,
@@ -252,30 +255,29 @@ export class ShardFile {
     [this.commits, this.nextPartitionId, this.stagedSequence] = counts;
     const bytes = this.#batchBytes - this.#committedBatchBytes;
     this.#committedBatchBytes = this.#batchBytes;
-    this.#choice.note(bytes);
+    this.#choice.record(bytes);
     return bytes;
   }
 
-  /** Puts on disk what was committed and left to the page cache: nothing, where SQLite syncs each commit itself. */
+  /** Flushes committed transactions to disk. With a rollback journal, SQLite has already done so. */
   sync(): void {
     if (this.#journal === "wal") this.#sync.sync();
   }
 
-  /** SQLite may have rolled back by itself (full disk). */
+  /** SQLite may already have rolled back, as it does on a full disk. */
   rollback(): void {
     if (this.db.inTransaction) this.db.exec("ROLLBACK");
   }
 
-  /** Asked after every commit, so it is prepared once. */
   get sizeBytes(): number {
     this.#pageCount ??= this.db.prepare<[], number>("PRAGMA page_count").pluck();
     return (this.#pageCount.get() ?? 0) * this.#pageBytes;
   }
 
-  /** Adds up the next batches, needed or not, by their index. `next`: null when there are no more. */
-  sumFrom({ partitionId, baseOffset }: BatchPlace): { readonly sizeBytes: number; readonly next: BatchPlace | null } {
+  /** Sums the sizes of the next live and dead batches, using only the index. `next` is null at the end. */
+  sumFrom({ partitionId, baseOffset }: BatchKey): { readonly sizeBytes: number; readonly next: BatchKey | null } {
     const next = this.db
-      .prepare<[number, number, number], BatchPlace>(
+      .prepare<[number, number, number], BatchKey>(
         `SELECT partition_id AS partitionId, base_offset AS baseOffset FROM batches
          WHERE (partition_id, base_offset) >= (?, ?) ORDER BY partition_id, base_offset LIMIT 1 OFFSET ?`,
       )
@@ -290,7 +292,7 @@ export class ShardFile {
     return { sizeBytes: sizeBytes ?? 0, next: next ?? null };
   }
 
-  /** Moves the WAL into the file, where there is one. True when all of it was: a reader may be in the way. */
+  /** Checkpoints the WAL, if any. Returns false if a reader prevented a complete checkpoint. */
   checkpoint(mode: "PASSIVE" | "TRUNCATE"): boolean {
     const rows = this.db
       .prepare<[], { busy: number; log: number; checkpointed: number }>(`PRAGMA wal_checkpoint(${mode})`)
@@ -322,13 +324,13 @@ export class ShardFile {
   #commitStatement: Database.Statement | null = null;
 }
 
-/** Where a batch stands in the index of its file. */
-export interface BatchPlace {
+/** A batch's key in the file's index. */
+export interface BatchKey {
   readonly partitionId: number;
   readonly baseOffset: number;
 }
 
-/** What a new file is told of itself. */
+/** The initial metadata and settings of a new file. */
 interface FileIdentity {
   readonly fileNo: number;
   readonly shard: string;
@@ -340,17 +342,20 @@ interface FileIdentity {
   readonly journal?: JournalKind;
 }
 
-/** `made`: of a file that is made. A connection that comes to nothing is closed: it would keep the room of a file that is removed, when there is least of it. */
+/**
+ * `creation` has the settings for a new file. The connection is closed on failure, because it would otherwise pin a
+ * deleted file's space while the disk is full.
+ */
 function connect(
   path: string,
   options: FileOptions,
-  made: { readonly pageBytes?: number; readonly journal?: JournalKind },
+  creation: { readonly pageBytes?: number; readonly journal?: JournalKind },
   use: (db: Database.Database) => ShardFile,
 ): ShardFile {
-  const db = new Database(path, { timeout: 0, fileMustExist: made.journal === undefined });
+  const db = new Database(path, { timeout: 0, fileMustExist: creation.journal === undefined });
   try {
-    if (made.pageBytes !== undefined) db.pragma(`page_size=${made.pageBytes}`);
-    if (made.journal !== undefined) setJournal(db, options, made.journal);
+    if (creation.pageBytes !== undefined) db.pragma(`page_size=${creation.pageBytes}`);
+    if (creation.journal !== undefined) setJournal(db, options, creation.journal);
     setUp(db, options);
     return use(db);
   } catch (error) {
@@ -359,13 +364,13 @@ function connect(
   }
 }
 
-/** PERSIST: the journal is written over, not made and removed again for each commit. */
+/** PERSIST overwrites the rollback journal, instead of creating and deleting it for each commit. */
 function setJournal(db: Database.Database, { ephemeral }: FileOptions, journal: JournalKind): void {
   const isWal = journal === "wal";
-  // Before the first write of all, which the change to WAL is.
+  // Set first, because switching to WAL is already a write.
   if (ephemeral) db.pragma("synchronous=OFF");
   db.pragma(`journal_mode=${isWal ? "WAL" : "PERSIST"}`);
-  // Of a WAL, FULL would sync each commit with fsync; `commit` does it with less (CommitSync). Checkpoints sync in NORMAL as well.
+  // With a WAL, FULL would fsync each commit; CommitSync uses the cheaper fdatasync. NORMAL still syncs checkpoints.
   if (!ephemeral) db.pragma(`synchronous=${isWal ? "NORMAL" : "FULL"}`);
   db.pragma(`busy_timeout=${isWal ? 0 : ROLLBACK_BUSY_MS}`);
   db.pragma(`cache_size=-${isWal ? CACHE_KIB : ROLLBACK_CACHE_KIB}`);

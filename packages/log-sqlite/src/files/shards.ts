@@ -23,12 +23,12 @@ import {
   shardOfClass,
   unfinishedKeyIndexPath,
 } from "./file-names.ts";
-import type { SettledOptions } from "../options.ts";
+import type { ResolvedOptions } from "../options.ts";
 import { type FileOptions, ShardFile } from "./shard-file.ts";
 import type { Database } from "better-sqlite3";
 import { setAside } from "./set-aside.ts";
 
-/** Bound on sealed files kept open for sums and copying. */
+/** Maximum sealed files that stay open for size queries and copying. */
 const SEALED_OPEN_MAX = 8;
 
 export interface FileEntry {
@@ -39,9 +39,9 @@ export interface FileEntry {
 
 export class Shards {
   readonly dir: string;
-  readonly options: SettledOptions;
+  readonly options: ResolvedOptions;
   readonly marker: DurableMarker;
-  /** Every database file there is, metadata.db included. */
+  /** All database files, including metadata.db. */
   readonly files = new Map<number, FileEntry>();
   /** The active files contain all staged entries up to this one. */
   stagedSequence = 0;
@@ -56,7 +56,7 @@ export class Shards {
   #onDamaged: (message: string) => void = () => {};
   readonly #damaged = new Set<number>();
 
-  constructor(options: SettledOptions, marker: DurableMarker, onAdded: (file: FileEntry) => void) {
+  constructor(options: ResolvedOptions, marker: DurableMarker, onAdded: (file: FileEntry) => void) {
     this.dir = options.dir;
     this.options = options;
     this.marker = marker;
@@ -64,17 +64,17 @@ export class Shards {
     this.#onAdded = onAdded;
   }
 
-  /** Who else has a file open that is written lets go of it when it is sealed. */
+  /** Lets other users of an active file close their connections when it is sealed. */
   whenSealed(listener: (path: string) => void): void {
     this.#onSealed = listener;
   }
 
-  /** A sealed file could not be removed: the disk is broken. */
+  /** Failing to delete a sealed file indicates a broken disk. */
   whenRemovalFails(listener: (error: Error) => void): void {
     this.#onRemovalFailed = listener;
   }
 
-  /** A sealed file was found to be damaged; one sentence, once for each. */
+  /** The listener gets one message for each damaged file. */
   whenDamaged(listener: (message: string) => void): void {
     this.#onDamaged = listener;
   }
@@ -111,12 +111,14 @@ export class Shards {
 
   /** The commit count of a sealed file, or -1 if it cannot be opened normally. */
   sealedCommits(fileNo: number): number {
-    const commits = this.ask(fileNo, (file) => (file.db.readonly ? null : file.commits)) ?? -1;
+    const commits = this.query(fileNo, (file) => (file.db.readonly ? null : file.commits)) ?? -1;
     this.#closeSealed(fileNo);
     return commits;
   }
 
-  /** Of files that are gone, of files that are written (a lost successor), and those that were never finished. */
+  /**
+   * Removes unfinished indexes, and those of files that are deleted or are active again after losing their successor.
+   */
   #removeStaleKeyIndexes(): void {
     const sealed = new Set(this.sealedFiles.map(({ path }) => path));
     for (const name of readdirSync(this.dir)) {
@@ -134,7 +136,7 @@ export class Shards {
     return file;
   }
 
-  /** Files that are written, metadata.db first: the order of commits. */
+  /** The active files in commit order, starting with metadata.db. */
   get active(): ShardFile[] {
     return [...this.#active.values()].toSorted((a, b) => a.fileNo - b.fileNo);
   }
@@ -150,12 +152,14 @@ export class Shards {
     return this.#active.has(shard) || this.#active.size < SHARDS_MAX ? shard : MIXED_SHARD;
   }
 
-  /** The file that a shard writes; made when there is none. */
+  /** Returns the shard's active file, creating it if necessary. */
   writable(shard: string, nextPartitionId: number): ShardFile {
     return this.#active.get(shard) ?? this.create(shard, { nextPartitionId });
   }
 
-  /** Makes the next file of a shard and makes it the one that is written. The caller has moved or moves everything that the old one told. */
+  /**
+   * Creates the shard's next active file and seals the previous one. `fill` must copy the state of the shard's logs.
+   */
   create(
     shard: string,
     { nextPartitionId, stagedSequence = 0 }: { readonly nextPartitionId: number; readonly stagedSequence?: number },
@@ -180,7 +184,7 @@ export class Shards {
       throw error;
     }
     this.#activate(file);
-    this.marker.note(file);
+    this.marker.record(file);
     const entry = { fileNo, shard, path };
     this.files.set(fileNo, entry);
     this.#onAdded(entry);
@@ -188,7 +192,7 @@ export class Shards {
     return file;
   }
 
-  /** A file by its number, for reading what it holds; null when there is no such file. */
+  /** Opens a file for queries. Returns null if it does not exist. */
   file(fileNo: number): ShardFile | null {
     const open = this.#activeByNo.get(fileNo) ?? this.#sealed.get(fileNo);
     if (open) return open;
@@ -207,22 +211,22 @@ export class Shards {
   }
 
   /**
-   * What a file says of its batches. null: there is none, or it is sealed and damaged. Nothing depends on a sealed file but its own batches, so all others go
-   * on; it stays as it is until nothing in it is needed.
+   * Runs a query on a file. Returns null if the file is missing, or is sealed and damaged. Damage to a sealed file
+   * affects only its own batches, so it does not fail the directory.
    */
-  ask<Answer>(fileNo: number, question: (file: ShardFile) => Answer): Answer | null {
+  query<Result>(fileNo: number, query: (file: ShardFile) => Result): Result | null {
     try {
       const file = this.file(fileNo);
-      return file && question(file);
+      return file && query(file);
     } catch (error) {
       if (this.isActive(fileNo) || !isDamage(error)) throw error;
-      this.noteDamaged(fileNo, error.message);
+      this.markDamaged(fileNo, error.message);
       return null;
     }
   }
 
   /** Nothing is copied out of a damaged file. It is deleted once its records are repaired or have expired. */
-  noteDamaged(fileNo: number, cause: string): void {
+  markDamaged(fileNo: number, cause: string): void {
     // The file may be replaced with a good copy.
     this.#closeSealed(fileNo);
     if (this.#damaged.has(fileNo)) return;
@@ -238,8 +242,8 @@ export class Shards {
     return this.#damaged.has(fileNo);
   }
 
-  /** The file that tells the truth about a log. */
-  truth(fileNo: number): ShardFile {
+  /** Returns an active file. A log's active file holds its authoritative state. */
+  activeFile(fileNo: number): ShardFile {
     const file = this.#activeByNo.get(fileNo);
     invariant(file, `file ${fileNo} must be open for writing`);
     return file;
@@ -252,8 +256,8 @@ export class Shards {
   }
 
   /**
-   * Removes a sealed file, beside the commits: the file system takes some 50 ms to free 256 MB. What a crash leaves of it is dead at the next
-   * start, and removed then.
+   * Deletes a sealed file asynchronously, because freeing 256 MB takes about 50 ms. After a crash, the next start finds
+   * it dead and deletes it.
    */
   unlink(fileNo: number): void {
     const entry = this.files.get(fileNo);
@@ -284,7 +288,7 @@ export class Shards {
       .toSorted((a, b) => a.fileNo - b.fileNo);
   }
 
-  /** The bound of tests goes with the ballast. */
+  /** Lifts the page limit with which tests simulate a full disk, as deleting the ballast would free space. */
   liftPageLimit(): void {
     if (this.#pagesMax <= 0) return;
     this.#pagesMax = 0;
@@ -294,7 +298,7 @@ export class Shards {
   closeAll(): void {
     for (const file of this.#sealed.values()) file.close();
     for (const file of this.#active.values()) {
-      if (!isMoved(file)) file.sync();
+      if (!checkpointFully(file)) file.sync();
       file.close();
     }
     this.#sealed.clear();
@@ -313,14 +317,15 @@ export class Shards {
   }
 
   /**
-   * The file is written no more. Its WAL is small (checkpoints are), so that nobody waits long. Where it stays, the marker goes on to watch over it.
+   * Checkpoints and closes a file, which is quick because its WAL is small. If the checkpoint is incomplete, the
+   * durable marker keeps tracking the file.
    */
   #seal(file: ShardFile): void {
     this.#activeByNo.delete(file.fileNo);
     this.#onSealed(file.path);
-    if (isMoved(file)) this.marker.forget(file.fileNo);
+    if (checkpointFully(file)) this.marker.forget(file.fileNo);
     file.close();
-    // There is nothing in it between two commits.
+    // The rollback journal holds no data between commits.
     rmSync(rollbackJournalPath(file.path), { force: true });
   }
 
@@ -339,8 +344,8 @@ export function listDataFiles(dir: string): FileEntry[] {
   return files.toSorted((a, b) => b.fileNo - a.fileNo);
 }
 
-/** Moves all of a WAL into its file. False: a reader, a full disk or damage is in the way, and the WAL stays. */
-function isMoved(file: ShardFile): boolean {
+/** Checkpoints the entire WAL. Returns false if a reader, a full disk or damage prevents that. */
+function checkpointFully(file: ShardFile): boolean {
   try {
     return file.checkpoint("TRUNCATE");
   } catch (error) {
@@ -353,10 +358,10 @@ function sizeOfFile(path: string): number {
   return statSync(path, { throwIfNoEntry: false })?.size ?? 0;
 }
 
-/** Windows refuses while a scanner has the file open. Node tries again only with `recursive`, which means nothing for files. */
+/** On Windows, deletion fails while a virus scanner has the file open. Node retries only with `recursive`. */
 const REMOVAL = { force: true, recursive: true, maxRetries: 10, retryDelay: 100 };
 
-/** A database and what is kept beside it. */
+/** The paths of a database, its journals and its key index. */
 function pathsOf(path: string): string[] {
   const journals = [`${path}-wal`, `${path}-shm`, rollbackJournalPath(path)];
   return [path, ...journals, keyIndexPath(path), unfinishedKeyIndexPath(path)];

@@ -61,7 +61,7 @@ export interface ProducerRow {
 
 /** The storage thread's queries, which work on every format. */
 export interface Queries {
-  /** With markers in [second, third). */
+  /** Parameters: the partition id and the range [from, upTo) of marker offsets. */
   readonly selectAborted: Statement<[number, number, number], AbortedRow>;
   readonly floorBatch: Statement<[number, number], { base_offset: number; last_offset: number }>;
   readonly sumBytes: Statement<
@@ -71,7 +71,7 @@ export interface Queries {
   readonly findNewest: Statement<[number, number, number, number, number], { max_timestamp_ms: number }>;
 }
 
-/** Its writes to an active file, prepared once. */
+/** The storage thread's prepared writes to an active file. */
 export interface Statements {
   readonly insertBatch: Statement<Value[]>;
   readonly savePartition: RowWriter;
@@ -98,11 +98,10 @@ export interface Statements {
   readonly removeSnapshots: Statement<[]>;
 }
 
-/** Of one log, with markers in a range. */
+/** Selects one log's aborted transactions whose markers are in a range. */
 export const SELECT_ABORTED = `SELECT * FROM aborted_transactions
   WHERE partition_id = +? AND last_offset >= +? AND last_offset < +? ORDER BY last_offset`;
 
-/** Prepares the statements of one file. */
 export function prepareStatements(db: Database): Statements {
   return {
     insertBatch: db.prepare(
@@ -149,7 +148,7 @@ export function prepareQueries(db: Database): Queries {
     floorBatch: db.prepare(
       "SELECT base_offset, last_offset FROM batches WHERE partition_id = ? AND base_offset <= ? ORDER BY base_offset DESC LIMIT 1",
     ),
-    // Live batches of a range: those whose last offset lies in [third, fourth), looked for from base offset second on.
+    // Totals the batches with last offset in [from, until). Parameters: id, lowest base offset, from, until, until.
     sumBytes: db.prepare(
       `SELECT sum(size_bytes) AS bytes, max(max_timestamp_ms) AS newest,
        sum(last_offset - base_offset + 1) AS offsets FROM batches

@@ -8,15 +8,15 @@ import { findDamage } from "../reading/find-damage.ts";
 import { DamagedKeyIndex, KeyIndex } from "./key-index.ts";
 import type { KeyMessage } from "../transfer/messages.ts";
 import { CorruptData, isDamage } from "../disk/disk-errors.ts";
-import type { Place } from "../reading/place-reader.ts";
+import type { FileExtent } from "../reading/place-reader.ts";
 import type { ReadFiles } from "../reading/read-files.ts";
 import { type BatchRow, floorOf } from "../reading/read-statements.ts";
 
-/** What one answer looks through at most, so that compaction and others wait no longer. */
-const LOOKED_BYTES_MAX = 16 * 1024 * 1024;
+/** Maximum bytes scanned per request, which bounds the delay for compaction and other searches. */
+const SCANNED_BYTES_MAX = 16 * 1024 * 1024;
 const SPANS_MAX = 1_000;
 
-interface PlacedRow {
+interface OffsetRow {
   readonly partition_id: number;
   readonly base_offset: number;
   readonly last_offset: number;
@@ -26,37 +26,37 @@ export function findKey(files: ReadFiles, message: KeyMessage): KeyPlaces {
   const { partitionId, search } = message;
   const isNewest = search.order === "newest";
   const found = new FoundSpans(message);
-  let lookedBytes = 0;
-  const scanUntilFull = (place: Place) => {
-    for (const row of batchesOf(files, message, place)) {
+  let scannedBytes = 0;
+  const scanUntilFull = (extent: FileExtent) => {
+    for (const row of batchesOf(files, message, extent)) {
       if (mayHold(row, search.hash)) found.add(row);
       found.reach(row, false);
-      lookedBytes += row.size_bytes;
-      if (found.isFull || lookedBytes >= LOOKED_BYTES_MAX) return true;
+      scannedBytes += row.size_bytes;
+      if (found.isFull || scannedBytes >= SCANNED_BYTES_MAX) return true;
     }
     return false;
   };
-  for (const place of isNewest ? message.places.toReversed() : message.places) {
-    if (place.untilOffset <= search.from || place.fromOffset >= search.upTo) continue;
-    const rows = indexedRows(place.path, partitionId, search.hash);
-    const reader = files.reader(partitionId, place);
+  for (const extent of isNewest ? message.extents.toReversed() : message.extents) {
+    if (extent.untilOffset <= search.from || extent.fromOffset >= search.upTo) continue;
+    const rows = indexedRows(extent.path, partitionId, search.hash);
+    const reader = files.reader(partitionId, extent);
     if (rows !== null) {
-      for (const row of reader.locating(search.from, search.upTo, () => placed(files, message, place, rows))) {
+      for (const row of reader.locating(search.from, search.upTo, () => liveRows(files, message, extent, rows))) {
         found.add(row);
         found.reach(row, true);
-        if (found.isFull) return found.places;
+        if (found.isFull) return found.result;
       }
-      found.reachEndOf(place, true);
+      found.reachEndOf(extent, true);
       continue;
     }
     if (!reader.isComplete) reader.entries(search.from, search.upTo).forEach(() => {});
-    if (reader.locating(search.from, search.upTo, () => scanUntilFull(place))) return found.places;
-    found.reachEndOf(place, false);
+    if (reader.locating(search.from, search.upTo, () => scanUntilFull(extent))) return found.result;
+    found.reachEndOf(extent, false);
   }
-  return found.wholePlaces;
+  return found.completeResult;
 }
 
-/** null: the file has no index. One that is damaged goes, and is made again after the next start. */
+/** Returns null if the file has no usable index. A damaged index is deleted, and rebuilt after the next start. */
 function indexedRows(path: string, partitionId: number, hash: number): number[] | null {
   let index: KeyIndex | null = null;
   try {
@@ -71,24 +71,24 @@ function indexedRows(path: string, partitionId: number, hash: number): number[] 
   }
 }
 
-/** Those that are live there, in the order of the search. The data file is only opened where there are any. */
-function placed(
+/** Resolves row ids to the extent's live batches, in search order. Opens the data file only if there are any ids. */
+function liveRows(
   files: ReadFiles,
   { partitionId, search }: KeyMessage,
-  place: Place,
+  extent: FileExtent,
   rows: readonly number[],
-): PlacedRow[] {
+): OffsetRow[] {
   if (rows.length === 0) return [];
   const statement = files
-    .open(place.path)
-    .db.prepare<[number], PlacedRow>("SELECT partition_id, base_offset, last_offset FROM batches WHERE id = +?");
+    .open(extent.path)
+    .db.prepare<[number], OffsetRow>("SELECT partition_id, base_offset, last_offset FROM batches WHERE id = +?");
   const live = rows.flatMap((id) => {
     const row = statement.get(id);
     if (!row) throw new CorruptData("a batch in the key index is missing from the file");
     const isLive =
       row.partition_id === partitionId &&
-      row.last_offset >= Math.max(place.fromOffset, search.from) &&
-      row.last_offset < place.untilOffset &&
+      row.last_offset >= Math.max(extent.fromOffset, search.from) &&
+      row.last_offset < extent.untilOffset &&
       row.base_offset < search.upTo;
     return isLive ? [row] : [];
   });
@@ -96,19 +96,23 @@ function placed(
   return live.toSorted((a, b) => sign * (a.base_offset - b.base_offset));
 }
 
-function batchesOf(files: ReadFiles, { partitionId, search }: KeyMessage, place: Place): IterableIterator<BatchRow> {
-  const file = files.open(place.path);
-  const from = Math.max(place.fromOffset, search.from);
+function batchesOf(
+  files: ReadFiles,
+  { partitionId, search }: KeyMessage,
+  extent: FileExtent,
+): IterableIterator<BatchRow> {
+  const file = files.open(extent.path);
+  const from = Math.max(extent.fromOffset, search.from);
   const statement = file.db.prepare<[number, number, number, number, number], BatchRow>(
     `SELECT base_offset, last_offset, size_bytes, max_timestamp_ms, leader_epoch, bytes FROM batches
      WHERE partition_id = +? AND base_offset >= +? AND base_offset < +? AND last_offset >= +? AND last_offset < +?
      ORDER BY base_offset ${search.order === "newest" ? "DESC" : "ASC"}`,
   );
-  const until = Math.min(place.untilOffset, Number.MAX_SAFE_INTEGER);
+  const until = Math.min(extent.untilOffset, Number.MAX_SAFE_INTEGER);
   return statement.iterate(partitionId, floorOf(file, partitionId, from), search.upTo, from, until);
 }
 
-/** Who cannot be looked into may hold any key: the reader finds out what is wrong with it. */
+/** A batch that cannot be decoded counts as a match, so that reading it reports the error. */
 function mayHold({ bytes, base_offset }: BatchRow, wanted: number): boolean {
   if (findDamage(bytes, base_offset) !== null) return true;
   let holds = false;
@@ -141,17 +145,17 @@ class FoundSpans {
     return this.#spans.length >= SPANS_MAX;
   }
 
-  get places(): KeyPlaces {
+  get result(): KeyPlaces {
     return { spans: this.#spans, reached: Offset(this.#reached), indexed: this.#indexed };
   }
 
-  /** Where nothing is left to be looked at. */
-  get wholePlaces(): KeyPlaces {
-    return { ...this.places, reached: this.#isNewest ? this.#search.from : this.#search.upTo };
+  /** The result once the entire range has been searched. */
+  get completeResult(): KeyPlaces {
+    return { ...this.result, reached: this.#isNewest ? this.#search.from : this.#search.upTo };
   }
 
-  /** Neighbours become one. */
-  add({ base_offset, last_offset }: Pick<PlacedRow, "base_offset" | "last_offset">): void {
+  /** Adjacent spans are merged. */
+  add({ base_offset, last_offset }: Pick<OffsetRow, "base_offset" | "last_offset">): void {
     const from = Offset(Math.max(base_offset, this.#search.from));
     const upTo = Offset(Math.min(last_offset + 1, this.#search.upTo));
     const last = this.#spans.at(-1);
@@ -160,11 +164,11 @@ class FoundSpans {
     else this.#spans.push({ from, upTo });
   }
 
-  reach({ base_offset, last_offset }: Pick<PlacedRow, "base_offset" | "last_offset">, isIndexed: boolean): void {
+  reach({ base_offset, last_offset }: Pick<OffsetRow, "base_offset" | "last_offset">, isIndexed: boolean): void {
     this.#reach(this.#isNewest ? base_offset : last_offset + 1, isIndexed);
   }
 
-  reachEndOf({ fromOffset, untilOffset }: Place, isIndexed: boolean): void {
+  reachEndOf({ fromOffset, untilOffset }: FileExtent, isIndexed: boolean): void {
     this.#reach(this.#isNewest ? fromOffset : untilOffset, isIndexed);
   }
 

@@ -1,7 +1,7 @@
 /** Measures the host's idle CPU capacity, which other nodes and programs may also need. */
 import { type CpuInfo, cpus } from "node:os";
 
-/** The system counts in steps of 10 ms, so a share of less time than this says nothing. */
+/** The shortest measurement window. The operating system counts CPU time in steps of 10 ms. */
 const WINDOW_MS = 100;
 
 export class IdleCpu {
@@ -13,11 +13,13 @@ export class IdleCpu {
   constructor(times: () => readonly Pick<CpuInfo, "times">[] = cpus) {
     this.#times = times;
     this.idleShare();
-    // What was before somebody asked counts for nothing.
+    // Discard the first measurement, which covers the time since boot.
     this.#share = 0;
   }
 
-  /** 0 to 1, since the last time that it was measured: a tenth of a second or more. 0 until then; 1 where the system does not say. */
+  /**
+   * The idle share, from 0 to 1, in the last complete window. It is 0 before the first, and 1 without CPU statistics.
+   */
   idleShare(): number {
     const processors = this.#times();
     if (processors.length === 0) return 1;

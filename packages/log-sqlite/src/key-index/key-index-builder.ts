@@ -6,7 +6,7 @@ import { KeyIndexWriter } from "./key-index.ts";
 import type { ReadFiles } from "../reading/read-files.ts";
 
 const STEP_BYTES = 4 * 1024 * 1024;
-/** An index that would be larger than this share of its data is not kept: those records are so small that all are soon looked at. */
+/** An index larger than this share of its data file is discarded, because scanning such small records is fast. */
 const SHARE_MAX = 0.5;
 
 interface KeyedRow {
@@ -30,7 +30,7 @@ export class KeyIndexBuilder {
     this.#writer = new KeyIndexWriter(path, statSync(path).size * SHARE_MAX, omitted);
   }
 
-  /** True when the index is there. */
+  /** Returns true once the index is complete. */
   step(): boolean {
     const rows = this.#files
       .open(this.path)

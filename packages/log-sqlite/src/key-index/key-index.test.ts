@@ -12,7 +12,7 @@ import { descriptor, freshDir, openInFreshDir, removeDir, TestStore } from "../.
 
 const LOG = descriptor(0, "compact:-1:-1");
 const OTHER = descriptor(1, "compact:-1:-1");
-/** As they are written, and the text by which people know them. */
+/** Each key's stored bytes, and the text that users search for. */
 const KEYS = [
   ["a", "a"],
   ['"a"', "a"],
@@ -46,7 +46,7 @@ function put(baseOffset: number, keys: readonly (string | null)[], isCompressed 
 const isIndex = (name: string) => name.endsWith(".db-keys");
 const indexes = (of = dir) => readdirSync(of).filter(isIndex);
 
-/** All but the newest file, which is written, are indexed. */
+/** Waits until all sealed files are indexed. */
 async function whenIndexed(of = dir): Promise<void> {
   for (;;) {
     const names = readdirSync(of);
@@ -59,7 +59,7 @@ async function whenIndexed(of = dir): Promise<void> {
   }
 }
 
-/** Question by question, as a search does. */
+/** Repeats the query until the range is exhausted, as a search does. */
 async function findAll(
   store: TestStore,
   text: string,
@@ -72,18 +72,18 @@ async function findAll(
   let indexed = 0;
   while (from < upTo) {
     const search = { hash: hashOfKeyText(text), from, upTo, order };
-    const answer = await store.ask((id) => log.findKey(id, search));
-    if (answer.type !== "key-found") throw new Error(JSON.stringify(answer));
-    const places: KeyPlaces = answer.places;
-    spans.push(...places.spans);
-    indexed += places.indexed;
-    if (order === "newest") upTo = places.reached;
-    else from = places.reached;
+    const result = await store.query((id) => log.findKey(id, search));
+    if (result.type !== "key-found") throw new Error(JSON.stringify(result));
+    const extents: KeyPlaces = result.places;
+    spans.push(...extents.spans);
+    indexed += extents.indexed;
+    if (order === "newest") upTo = extents.reached;
+    else from = extents.reached;
   }
   return { spans, indexed };
 }
 
-/** Each record with the key lies in a span, each batch in a span has one, and spans come in order. */
+/** Checks that the spans are ordered, cover every record with the key, and contain only batches with the key. */
 async function check(store: TestStore): Promise<void> {
   const log = store.store.logs.get(LOG.key);
   if (!log) return;
@@ -128,7 +128,7 @@ const steps = fc.array(
   { minLength: 5, maxLength: 20, size: "max" },
 );
 
-test("L80 the places of a key are those where a reader finds it, through appends, cuts, compaction, retention and crashes", async () => {
+test("L80 key lookups match a full read across appends, truncation, compaction, retention and crashes", async () => {
   await fc.assert(
     fc.asyncProperty(steps, async (history) => {
       const at = freshDir();
@@ -171,7 +171,7 @@ test("L80 the places of a key are those where a reader finds it, through appends
   );
 }, 120_000);
 
-test("L81 files of a version without an index get one, and a damaged one is thrown away", async () => {
+test("L81 files of a version without key indexes are indexed, and a damaged index is discarded", async () => {
   const before = await open({ ...FILE_PER_COMMIT, indexesKeys: false });
   for (let at = 0; at < 300; at += 30)
     await before.append(LOG, ...Array.from({ length: 30 }, (_, i) => put(at + i, [KEYS[(at + i) % 3]![0]])));
@@ -199,7 +199,7 @@ test("L81 files of a version without an index get one, and a damaged one is thro
   expect(damaged.filter((name) => existsSync(join(dir, name))).length).toBeLessThan(damaged.length);
 });
 
-test("L81 a log whose keys are not wanted is left out, and looked through", async () => {
+test("L81 a log with indexing disabled is omitted from the index and scanned instead", async () => {
   const store = await open({ ...FILE_PER_COMMIT, maintenanceIntervalMs: 2 });
   store.store.indexKeys(LOG.key, false);
   for (let at = 0; at < 100; at += 20) {
@@ -213,7 +213,7 @@ test("L81 a log whose keys are not wanted is left out, and looked through", asyn
   expect(other.indexed).toBe(100);
 });
 
-test("L81 an index goes with its file, and one without a file, or of the file that is written, goes at the next start", async () => {
+test("L81 an index is deleted with its file, and startup deletes those of missing or active files", async () => {
   const store = await open({ ...FILE_PER_COMMIT, maintenanceIntervalMs: 2 });
   for (let at = 0; at < 200; at += 20)
     await store.append(LOG, ...Array.from({ length: 20 }, (_, i) => put(at + i, ["a"])));

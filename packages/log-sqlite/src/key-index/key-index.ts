@@ -15,17 +15,17 @@ import { keyIndexPath, unfinishedKeyIndexPath } from "../files/file-names.ts";
 const PAGE_BYTES = 4096;
 const PAGE_ENTRIES = PAGE_BYTES / 8 - 1;
 const CHECKED_BYTES = PAGE_ENTRIES * 8;
-/** "VKEY", and the format's number. */
+/** The magic number "VKEY" and the format version. */
 const HEAD = [0x564b_4559, 1] as const;
-/** Then follow the number of runs, of partitions left out, and the page where these begin. */
+/** The header continues with the run count, the number of omitted partitions and the first page of their list. */
 const RUNS_AT = HEAD.length + 3;
 const RUN_NUMBERS = 3;
 const RUNS_MAX = Math.floor((PAGE_ENTRIES - RUNS_AT) / RUN_NUMBERS);
-/** Numbers of a run: 8 MB of memory while it is made. */
+/** Maximum entries per run, which take 8 MB while it is built. */
 const RUN_ENTRIES_MAX = 2 ** 20;
 const ROWS = 2 ** 23;
 const HASHES = 2 ** 30;
-/** Stands for a batch that cannot be looked into: it may hold any key. */
+/** The hash for a batch that cannot be decoded. It matches every key. */
 const ANY_KEY = HASHES - 1;
 const WRITE_PAGES = 64;
 
@@ -49,7 +49,7 @@ export class KeyIndexWriter {
   readonly #runs: Run[] = [];
   #pages = 1;
 
-  /** More than `bytesMax` are not worth it: then the index says that there is none. Of partitions that are omitted it knows nothing. */
+  /** An index that exceeds `bytesMax` is marked as unusable. Partitions in `omitted` are not indexed. */
   constructor(dataPath: string, bytesMax: number, omitted: readonly number[]) {
     this.#dataPath = dataPath;
     this.#bytesMax = bytesMax;
@@ -57,7 +57,10 @@ export class KeyIndexWriter {
     this.#fd = openSync(unfinishedKeyIndexPath(dataPath), "w", 0o600);
   }
 
-  /** Before the keys of a batch; rows ascend. False: they are not wanted, or too many, and it counts as one that may hold any. */
+  /**
+   * Starts a batch; rows must ascend. Returns false if its keys must not be added, because its partition is omitted or
+   * it has too many records. In the latter case it matches every key.
+   */
   begin(row: number, partitionId: number, recordCount: number): boolean {
     if (this.#omitted.has(partitionId)) return false;
     const isLarge = recordCount >= RUN_ENTRIES_MAX;
@@ -68,15 +71,15 @@ export class KeyIndexWriter {
   }
 
   add(row: number, partitionId: number, hash: number): void {
-    this.#entries[this.#count++] = placeOf(partitionId, hash) * ROWS + row - this.#firstRow;
+    this.#entries[this.#count++] = entryHashOf(partitionId, hash) * ROWS + row - this.#firstRow;
   }
 
-  /** For a batch that cannot be looked into. */
+  /** Marks a batch as matching every key. */
   addAny(row: number): void {
     this.#entries[this.#count++] = ANY_KEY * ROWS + row - this.#firstRow;
   }
 
-  /** From now on lookups find it. */
+  /** Writes the header and makes the index visible to lookups. */
   finish(): void {
     this.#endRun();
     const isWorthIt = this.#runs.length <= RUNS_MAX && this.#pages * PAGE_BYTES <= this.#bytesMax;
@@ -87,7 +90,7 @@ export class KeyIndexWriter {
     this.#write(Float64Array.from(head), 0);
     this.#close();
     renameSync(unfinishedKeyIndexPath(this.#dataPath), keyIndexPath(this.#dataPath));
-    // The data file may have gone meanwhile.
+    // The data file may have been deleted in the meantime.
     if (!existsSync(this.#dataPath)) rmSync(keyIndexPath(this.#dataPath), { force: true });
   }
 
@@ -105,13 +108,13 @@ export class KeyIndexWriter {
     if (this.#count === 0) return;
     const sorted = this.#entries.subarray(0, this.#count).sort();
     let entries = 0;
-    // A key that a batch has several times stands there once.
+    // Deduplicate keys that occur several times in one batch.
     for (const entry of sorted) if (entries === 0 || sorted[entries - 1] !== entry) sorted[entries++] = entry;
     this.#count = 0;
     const firstPage = this.#pages;
     this.#pages += Math.ceil(entries / PAGE_ENTRIES);
     this.#runs.push({ firstRow: this.#firstRow, entries, firstPage });
-    // What is given up takes no more room.
+    // Stop writing once the index is too large to be used.
     if (this.#pages * PAGE_BYTES <= this.#bytesMax) this.#write(sorted.subarray(0, entries), firstPage);
   }
 
@@ -144,7 +147,7 @@ export class KeyIndex {
     this.#omitted = omitted;
   }
 
-  /** null: there is none, or it was not worth it. Throws DamagedKeyIndex. */
+  /** Returns null if the index is missing or marked as unusable. Throws DamagedKeyIndex. */
   static open(dataPath: string): KeyIndex | null {
     let fd: number;
     try {
@@ -171,23 +174,23 @@ export class KeyIndex {
     return null;
   }
 
-  /** Rows of the batches that may hold the key; null: the partition was left out. */
+  /** The row ids of the batches that may contain the key; null if the partition is not indexed. */
   rowsOf(partitionId: number, hash: number): number[] | null {
     if (this.#omitted.has(partitionId)) return null;
-    const place = placeOf(partitionId, hash);
-    return this.#runs.flatMap((run) => [...new Set([...this.#rowsAt(run, place), ...this.#rowsAt(run, ANY_KEY)])]);
+    const entryHash = entryHashOf(partitionId, hash);
+    return this.#runs.flatMap((run) => [...new Set([...this.#rowsAt(run, entryHash), ...this.#rowsAt(run, ANY_KEY)])]);
   }
 
   close(): void {
     closeSync(this.#fd);
   }
 
-  #rowsAt({ firstRow, entries, firstPage }: Run, place: number): number[] {
-    const first = place * ROWS;
+  #rowsAt({ firstRow, entries, firstPage }: Run, entryHash: number): number[] {
+    const first = entryHash * ROWS;
     const pages = Math.ceil(entries / PAGE_ENTRIES);
     const lengthOf = (page: number) => Math.min(PAGE_ENTRIES, entries - page * PAGE_ENTRIES);
-    // Hashes are spread evenly, so that the first guess is mostly right or next to it.
-    const guess = Math.floor(((place / HASHES) * entries) / PAGE_ENTRIES);
+    // Hashes are uniformly distributed, so interpolation usually finds the right page or its neighbour.
+    const guess = Math.floor(((entryHash / HASHES) * entries) / PAGE_ENTRIES);
     let low = 0;
     let high = pages - 1;
     for (let page = guess; low < high; page = (low + high) >> 1) {
@@ -227,11 +230,11 @@ function readNumbers(fd: number, firstPage: number, count: number): number[] {
   return numbers.slice(0, count);
 }
 
-/** Partition and key in 30 bits: Murmur3's last steps, because the keys of one partition have much in common. */
-function placeOf(partitionId: number, hash: number): number {
+/** Hashes the partition and key to 30 bits. Murmur3's finalizer spreads the correlated key hashes of one partition. */
+function entryHashOf(partitionId: number, hash: number): number {
   let mixed = hash ^ Math.imul(partitionId, 0x9e37_79b1);
   mixed = Math.imul(mixed ^ (mixed >>> 16), 0x85eb_ca6b);
   mixed = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2_ae35);
-  const place = (mixed ^ (mixed >>> 16)) >>> 2;
-  return place === ANY_KEY ? 0 : place;
+  const entryHash = (mixed ^ (mixed >>> 16)) >>> 2;
+  return entryHash === ANY_KEY ? 0 : entryHash;
 }

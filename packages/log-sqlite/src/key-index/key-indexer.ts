@@ -10,12 +10,12 @@ import type { IndexStep } from "../transfer/messages.ts";
 import type { Logger } from "../options.ts";
 import type { ReadPool } from "../reading/read-pool.ts";
 
-/** Pause after a step, in times of what it took: a fiftieth of one processor while records are written or others need the machine, else half of it. */
+/** The pause after a step, as a multiple of its duration: 2% of one CPU during writes or on a busy host, else 50%. */
 const PAUSES = { busy: 49, idle: 1 } as const;
 const PAUSE_MS_MAX = 5_000;
-/** With less than this share of the processors idle, others need them. */
+/** The host counts as busy below this idle CPU share. */
 const IDLE_SHARE_MIN = 1 / 3;
-/** Where more was written since the last look, the processors belong to the writers, and soon to those who read it: the index waits. */
+/** Indexing is postponed if more was written since the last step, to leave the CPU to producers and consumers. */
 const WRITTEN_BYTES_MAX = 4 * 1024 * 1024;
 const QUIET_MS = 10_000;
 
@@ -27,23 +27,25 @@ interface DataFile {
 export interface KeyIndexerPorts {
   readonly cleaner: Pick<ReadPool, "indexKeys">;
   readonly logger: Logger;
-  /** The storage thread closes a file first: a reader would be in its way. */
+  /** Delay before indexing a newly sealed file, so that a reader does not block its final checkpoint. */
   readonly settledAfterMs: number;
-  /** Share of the machine's processors that nobody used lately. */
+  /** The host's recent idle CPU share. */
   readonly idleShare: () => number;
-  /** Nothing is added to a disk that is nearly full. */
+  /** No index is built while the disk is nearly full. */
   readonly hasRoom: () => boolean;
 }
 
 export class KeyIndexer {
   readonly #ports: KeyIndexerPorts;
-  /** The file that each shard writes. */
-  readonly #written = new Map<string, DataFile>();
-  /** By number. The newest comes first, where people look first; one that was begun is finished. */
+  /** Each shard's active file. */
+  readonly #activeFiles = new Map<string, DataFile>();
+  /**
+   * Files to index, by number. The newest goes first, because searches start there, but never preempts a started one.
+   */
   readonly #due = new Map<number, string>();
   #current: number | null = null;
-  /** Logs whose keys are not wanted. */
-  readonly #unwanted = new Set<LogKey>();
+  /** Logs for which key indexing is disabled. */
+  readonly #disabled = new Set<LogKey>();
   #isBusy = false;
   #writtenBytes = 0;
   #timer: NodeJS.Timeout | null = null;
@@ -53,32 +55,31 @@ export class KeyIndexer {
     this.#ports = ports;
   }
 
-  /** A shard writes its newest file alone. */
-  learn(files: readonly DataFile[]): void {
+  /** Queues all files except each shard's newest, which is still active. */
+  update(files: readonly DataFile[]): void {
     for (const file of files.toSorted((a, b) => a.fileNo - b.fileNo)) {
       const shard = file.fileNo === METADATA_FILE_NO ? null : parseDataFileName(basename(file.path))?.shard;
       if (shard === undefined || shard === null) continue;
-      const before = this.#written.get(shard);
+      const before = this.#activeFiles.get(shard);
       // A sealed file that was put back may still be being copied, so it is indexed after the next start.
       if (before && before.fileNo > file.fileNo) continue;
-      this.#written.set(shard, file);
+      this.#activeFiles.set(shard, file);
       if (before) this.#due.set(before.fileNo, before.path);
     }
-    this.#goOn(this.#ports.settledAfterMs);
+    this.#schedule(this.#ports.settledAfterMs);
   }
 
   forget(fileNos: readonly number[]): void {
     for (const fileNo of fileNos) this.#due.delete(fileNo);
   }
 
-  /** For files whose index is not begun yet. */
-  want(log: LogKey, isWanted: boolean): void {
-    if (isWanted) this.#unwanted.delete(log);
-    else this.#unwanted.add(log);
+  /** Applies only to files whose indexing has not started. */
+  setEnabled(log: LogKey, isWanted: boolean): void {
+    if (isWanted) this.#disabled.delete(log);
+    else this.#disabled.add(log);
   }
 
-  /** Records are being written. */
-  noteCommit(bytes: number): void {
+  recordCommit(bytes: number): void {
     this.#isBusy = true;
     this.#writtenBytes += bytes;
   }
@@ -88,7 +89,7 @@ export class KeyIndexer {
     if (this.#timer) clearTimeout(this.#timer);
   }
 
-  #goOn(afterMs: number): void {
+  #schedule(afterMs: number): void {
     if (this.#isStopped || this.#timer || this.#due.size === 0) return;
     this.#timer = setTimeout(() => this.#step(), afterMs);
     this.#timer.unref();
@@ -108,15 +109,15 @@ export class KeyIndexer {
       return this.#pause(0);
     }
     this.#isBusy = false;
-    this.#ports.cleaner.indexKeys(path, this.#unwanted, (step) => this.#onStep(fileNo, path, step));
+    this.#ports.cleaner.indexKeys(path, this.#disabled, (step) => this.#onStep(fileNo, path, step));
   }
 
   #onStep(fileNo: number, path: string, step: IndexStep | null): void {
-    if (step === null || step.isDone || step.fault !== null) this.#due.delete(fileNo);
-    if (step?.fault && existsSync(path) && !this.#isStopped)
+    if (step === null || step.isDone || step.failure !== null) this.#due.delete(fileNo);
+    if (step?.failure && existsSync(path) && !this.#isStopped)
       this.#ports.logger(
         "warn",
-        `The key index of ${path} could not be built (${step.fault}); key searches will scan the file.`,
+        `The key index of ${path} could not be built (${step.failure}); key searches will scan the file.`,
       );
     const isBusy = this.#ports.idleShare() < IDLE_SHARE_MIN || this.#isBusy;
     this.#pause(Math.min(PAUSE_MS_MAX, (step?.tookMs ?? 0) * (isBusy ? PAUSES.busy : PAUSES.idle)));
@@ -124,6 +125,6 @@ export class KeyIndexer {
 
   #pause(ms: number): void {
     this.#timer = null;
-    this.#goOn(ms);
+    this.#schedule(ms);
   }
 }

@@ -4,42 +4,42 @@
  */
 import { parentPort } from "node:worker_threads";
 import { Offset } from "@vitrine/core";
-import { type Batch, CleaningRun, type CleanStep, NO_TIME_MS, SegmentCutter, type Survey } from "@vitrine/log";
+import { type Batch, CleaningRun, type CleanStep, NO_TIME_MS, SegmentSplitter, type Survey } from "@vitrine/log";
 import { newestTimestamp, ProtocolError, recordFormat } from "@vitrine/protocol";
 import { batchOf } from "../writing/batch-header.ts";
-import { answerQuestions } from "./file-requests.ts";
+import { serveRequests } from "./file-requests.ts";
 import { findKey } from "../key-index/find-key.ts";
 import { KeyIndexBuilder } from "../key-index/key-index-builder.ts";
 import type { CleanMessage, FromReader, IndexMessage, IndexStep, SurveyMessage } from "../transfer/messages.ts";
 import { ReadFiles } from "./read-files.ts";
 import { inSharedMemory } from "../transfer/shared-batches.ts";
-import { PassingGarbage } from "../transfer/shared-garbage.ts";
+import { ShortLivedGarbage } from "../transfer/shared-garbage.ts";
 
-/** A log in more places than this is put anew as a whole, so that they become one: each piece of a compaction writes down all places. */
-const PLACES_MAX = 256;
+/** A log with more extents is rewritten entirely to merge them, because every compaction step stores the full list. */
+const EXTENTS_MAX = 256;
 
 const files = new ReadFiles();
-const garbage = new PassingGarbage();
-/** The compaction under way; the map of keys is its memory. */
+const garbage = new ShortLivedGarbage();
+/** The compaction in progress, which holds the key map. */
 let current: { readonly number: number; readonly run: CleaningRun } | null = null;
 let indexing: KeyIndexBuilder | null = null;
 
-answerQuestions(
+serveRequests(
   parentPort!,
   files,
-  (question) => {
-    if (question.type === "survey") return { type: "surveyed", id: question.id, survey: survey(question) };
-    if (question.type === "find-key") return { type: "key-found", id: question.id, places: findKey(files, question) };
-    return question.type === "clean" ? stepAnswer(question.id, clean(question)) : null;
+  (request) => {
+    if (request.type === "survey") return { type: "surveyed", id: request.id, survey: survey(request) };
+    if (request.type === "find-key") return { type: "key-found", id: request.id, places: findKey(files, request) };
+    return request.type === "clean" ? stepResponse(request.id, clean(request)) : null;
   },
-  (error) => (error instanceof ProtocolError ? { type: "no-records", reason: `${error.message}.` } : null),
+  (error) => (error instanceof ProtocolError ? { type: "undecodable", reason: `${error.message}.` } : null),
   indexKeys,
 );
 
 function indexKeys({ path, omitted }: IndexMessage): IndexStep {
   const beganMs = performance.now();
   let isDone = true;
-  let fault: string | null = null;
+  let failure: string | null = null;
   try {
     if (indexing?.path !== path) {
       indexing?.abandon();
@@ -49,13 +49,13 @@ function indexKeys({ path, omitted }: IndexMessage): IndexStep {
     isDone = indexing.step();
   } catch (error) {
     indexing?.abandon();
-    fault = error instanceof Error ? error.message : String(error);
+    failure = error instanceof Error ? error.message : String(error);
   }
-  if (isDone || fault !== null) indexing = null;
-  return { isDone, tookMs: performance.now() - beganMs, fault };
+  if (isDone || failure !== null) indexing = null;
+  return { isDone, tookMs: performance.now() - beganMs, failure };
 }
 
-/** What cannot be unpacked is told with its place. */
+/** Adds the batch's offset to a decoding error. */
 function openStored(batch: Uint8Array): ReturnType<typeof recordFormat.open> {
   try {
     return recordFormat.open(batch);
@@ -66,22 +66,22 @@ function openStored(batch: Uint8Array): ReturnType<typeof recordFormat.open> {
   }
 }
 
-/** No batch is loaded. */
-function survey({ partitionId, places, spec }: SurveyMessage): Survey {
-  const cutter = new SegmentCutter(spec);
-  for (const row of files.places(partitionId, places, spec.from, spec.upTo)) {
-    const place = {
+/** Reads only index entries, not batch contents. */
+function survey({ partitionId, extents, spec }: SurveyMessage): Survey {
+  const splitter = new SegmentSplitter(spec);
+  for (const row of files.entries(partitionId, extents, spec.from, spec.upTo)) {
+    const batch = {
       baseOffset: row.base_offset,
       lastOffset: row.last_offset,
       sizeBytes: row.size_bytes,
       maxTimestampMs: row.max_timestamp_ms,
     };
-    if (!cutter.add(place)) break;
+    if (!splitter.add(batch)) break;
   }
-  return cutter.result();
+  return splitter.result();
 }
 
-function clean({ partitionId, places, run, plan, from }: CleanMessage): CleanStep {
+function clean({ partitionId, extents, run, plan, from }: CleanMessage): CleanStep {
   if (current?.number !== run) {
     if (!plan) throw new Error("this step belongs to a compaction run that no longer exists");
     current = { number: run, run: new CleaningRun(plan, { ...recordFormat, open: openStored }) };
@@ -89,28 +89,32 @@ function clean({ partitionId, places, run, plan, from }: CleanMessage): CleanSte
   const read = (readFrom: Offset, upTo: Offset, maxBytes: number, maxBatches: number) => {
     const found: Batch[] = [];
     let bytes = 0;
-    for (const [row] of files.batches(partitionId, places, readFrom, upTo)) {
+    for (const [row] of files.batches(partitionId, extents, readFrom, upTo)) {
       bytes += row.size_bytes;
       if (found.length > 0 && (bytes > maxBytes || found.length >= maxBatches)) break;
       const { facts } = batchOf(row.bytes);
-      // In a file of an earlier version a header without a time may hide that of the records.
+      // In files of earlier versions, a header may lack the max timestamp although its records have timestamps.
       const ownMs = facts.maxTimestampMs < 0 ? newestTimestamp(row.bytes) : NO_TIME_MS;
       const maxTimestampMs = ownMs >= 0 ? ownMs : row.max_timestamp_ms;
       found.push({ bytes: row.bytes, facts: { ...facts, maxTimestampMs } });
     }
     return found;
   };
-  const aborted = (start: Offset, end: Offset) => files.aborted(partitionId, places, start, end);
-  const step = current.run.step(Offset(from), { batches: read, aborted }, { putsAllAnew: places.length > PLACES_MAX });
+  const aborted = (start: Offset, end: Offset) => files.aborted(partitionId, extents, start, end);
+  const step = current.run.step(
+    Offset(from),
+    { batches: read, aborted },
+    { rewritesAll: extents.length > EXTENTS_MAX },
+  );
   if (step.kind === "filtered" && step.upTo >= step.end) current = null;
   return step;
 }
 
-/** Batches cross as bytes in shared memory and the times they are filed under. */
-function stepAnswer(id: number, step: CleanStep): FromReader {
+/** Batches are sent as bytes in shared memory, together with their indexed timestamps. */
+function stepResponse(id: number, step: CleanStep): FromReader {
   if (step.kind === "noted" || step.batches === null) return { type: "cleaned", id, step, survivors: null };
   const { memory, ends } = inSharedMemory(step.batches.map(({ bytes }) => bytes));
-  garbage.note(memory.byteLength);
+  garbage.record(memory.byteLength);
   const timesMs = step.batches.map(({ facts }) => facts.maxTimestampMs);
   return { type: "cleaned", id, step: { ...step, batches: null }, survivors: { memory, ends, timesMs } };
 }

@@ -17,7 +17,7 @@ test("L9 a read continues past its byte limit through a bounded number of empty 
   const store = await open();
   const count = async (from: number) => {
     const spec = { from: Offset(from), upTo: Offset(1_004), maxBytes: 1 };
-    const read = await store.ask((id) => store.store.logs.get(LOG.key)!.readCold(id, spec));
+    const read = await store.query((id) => store.store.logs.get(LOG.key)!.readCold(id, spec));
     return read.type === "read" ? read.batches.length : read;
   };
   expect([await count(0), await count(1_000)]).toEqual([1_000, 3]);

@@ -4,23 +4,26 @@
  */
 import { type MessagePort, workerData } from "node:worker_threads";
 import { FileAccess } from "../files/file-access.ts";
-import type { Fault, FromReader, IndexMessage, IndexStep, ReadPlace, ToReader } from "../transfer/messages.ts";
+import type { DecodeFailure, FromReader, IndexMessage, IndexStep, Extent, ToReader } from "../transfer/messages.ts";
 import { collectPeriodically } from "../transfer/shared-garbage.ts";
 import type { ReadFiles } from "./read-files.ts";
 import { DamagedRange } from "./place-reader.ts";
 
-type Question = Exclude<ToReader, { readonly type: "forget" | "close" | "index-keys" }>;
+type FileRequest = Exclude<ToReader, { readonly type: "forget" | "close" | "index-keys" }>;
 
-/** `answerTo` and `indexKeys` give null for what is another thread's; `faultOf` says what is wrong with a batch where an error means that. */
-export function answerQuestions(
+/**
+ * `handle` and `indexKeys` return null for requests that this thread does not serve. `decodeFailureOf` recognizes
+ * errors caused by an undecodable batch.
+ */
+export function serveRequests(
   port: MessagePort,
   files: ReadFiles,
-  answerTo: (question: Question) => FromReader | null,
-  faultOf: (error: unknown) => Fault | null = () => null,
+  handle: (request: FileRequest) => FromReader | null,
+  decodeFailureOf: (error: unknown) => DecodeFailure | null = () => null,
   indexKeys: (message: IndexMessage) => IndexStep | null = () => null,
 ): void {
   collectPeriodically();
-  const turns = new FileAccess(workerData as SharedArrayBuffer);
+  const fileAccess = new FileAccess(workerData as SharedArrayBuffer);
   port.on("message", (message: ToReader) => {
     switch (message.type) {
       case "forget":
@@ -37,18 +40,18 @@ export function answerQuestions(
         port.close();
         return;
       default: {
-        const reply = answerOr(message, () => answerTo(message));
+        const reply = runRequest(message, () => handle(message));
         if (reply) port.postMessage(reply, "buffers" in reply ? reply.buffers : []);
       }
     }
   });
 
-  function answerOr({ id, places }: Question, answer: () => FromReader | null): FromReader | null {
+  function runRequest({ id, extents }: FileRequest, run: () => FromReader | null): FromReader | null {
     try {
-      return places.some(isWritten) ? turns.read(answer) : answer();
+      return extents.some(isTail) ? fileAccess.read(run) : run();
     } catch (error) {
-      const fault = faultOf(error);
-      if (fault !== null) return { ...fault, id };
+      const failure = decodeFailureOf(error);
+      if (failure !== null) return { ...failure, id };
       // The file may be replaced with a good copy.
       files.forgetAll();
       if (error instanceof DamagedRange) return { type: "corrupt", id, damage: error.damage };
@@ -57,7 +60,7 @@ export function answerQuestions(
   }
 }
 
-/** Whether new batches may come to a place: the end of a log. */
-function isWritten({ untilOffset }: ReadPlace): boolean {
+/** Whether the extent is the log's tail, which is still being appended to. */
+function isTail({ untilOffset }: Extent): boolean {
   return untilOffset === Infinity;
 }

@@ -9,7 +9,7 @@ const MAGIC_AT = 16;
 const CRC_AT = 17;
 const CRC_FROM = 21;
 
-/** What is wrong with a row, or null. This includes the header fields that the CRC does not cover. */
+/** Describes a row's damage, or returns null. Also checks the header fields that the CRC does not cover. */
 export function findRowDamage(row: EntryRow | BatchRow): string | null {
   if (row.leader_epoch === null) return "its row does not match its index entry";
   if (!("bytes" in row)) return null;
@@ -21,7 +21,7 @@ export function findRowDamage(row: EntryRow | BatchRow): string | null {
     : `its header specifies leader epoch ${epoch} instead of ${row.leader_epoch}`;
 }
 
-/** What is wrong with stored bytes, or null: they must be the batch of that offset, whole, and match their CRC32C. */
+/** Checks a stored batch's length, base offset, format and CRC32C. Describes the damage, or returns null. */
 export function findDamage(bytes: Buffer, baseOffset: number): string | null {
   // A damaged row can have any type in any column.
   if (!Buffer.isBuffer(bytes)) return "its bytes are missing";

@@ -4,11 +4,11 @@ import type { Statement } from "better-sqlite3";
 import { isIntact, verifiedRow } from "../damage/row-checksums.ts";
 import { CorruptData, isDamage, unlessDamaged } from "../disk/disk-errors.ts";
 import type { AbortedRow, PartitionRow } from "../files/statements.ts";
-import type { Damage, ReadPlace } from "../transfer/messages.ts";
+import type { Damage, Extent } from "../transfer/messages.ts";
 import { findRowDamage } from "./find-damage.ts";
 import { type BatchRow, type EntryRow, floorOf, type RangeParameters, type ReadFile } from "./read-statements.ts";
 
-export type Place = ReadPlace & { readonly path: string };
+export type FileExtent = Extent & { readonly path: string };
 
 /** A successful count is reused for this multiple of its duration, which bounds its share of a reader's time. */
 const COUNT_REUSE_FACTOR = 20;
@@ -17,29 +17,29 @@ const REUSED_COUNTS_MAX = 1_000;
 const SEPARATE_GAPS_MAX = 16;
 const NO_END = Number.MAX_SAFE_INTEGER;
 
-/** For each connection and place: until when its last count is valid. */
+/** The expiry time of the last successful count, by connection and extent. */
 const countedUntilMs = new WeakMap<ReadFile, Map<string, number>>();
 
 export class DamagedRange extends Error {
   readonly damage: Damage;
 
-  constructor({ fileNo, path }: Place, from: number, upTo: number, cause: string) {
+  constructor({ fileNo, path }: FileExtent, from: number, upTo: number, cause: string) {
     super(cause);
     this.damage = { fileNo, path, range: { from: Offset(from), upTo: Offset(upTo) }, cause };
   }
 }
 
-/** Serves one query. Ranges select batches by their last offset, and are clipped to the place. */
-export class PlaceReader {
+/** Serves one query. Ranges select batches by their last offset, and are clipped to the extent. */
+export class ExtentReader {
   readonly #open: (path: string) => ReadFile;
   readonly #id: number;
-  readonly #place: Place;
+  readonly #extent: FileExtent;
   #isCounted = false;
 
-  constructor(open: (path: string) => ReadFile, partitionId: number, place: Place) {
+  constructor(open: (path: string) => ReadFile, partitionId: number, extent: FileExtent) {
     this.#open = open;
     this.#id = partitionId;
-    this.#place = place;
+    this.#extent = extent;
   }
 
   /** Yields verified batches in order, and throws DamagedRange at the first damage. */
@@ -47,14 +47,14 @@ export class PlaceReader {
     return this.#scan((file) => file.batches, from, upTo);
   }
 
-  /** The same without reading their bytes. */
+  /** Like `batches`, without reading their bytes. */
   entries(from: number, upTo: number): Generator<EntryRow> {
     return this.#scan((file) => file.entries, from, upTo);
   }
 
   /** The aborted transactions whose markers are in the range. Throws DamagedRange. */
   *aborted(from: number, upTo: number): Generator<AbortedRow> {
-    const { fromOffset, untilOffset, abortedFrom } = this.#place;
+    const { fromOffset, untilOffset, abortedFrom } = this.#extent;
     let next = Math.max(from, fromOffset);
     const until = Math.min(upTo, untilOffset, NO_END);
     if (abortedFrom === Infinity || next >= until) return;
@@ -70,7 +70,7 @@ export class PlaceReader {
     } catch (error) {
       if (!isDamage(error)) throw error;
       if (next < Math.min(until, this.endOffset))
-        throw new DamagedRange(this.#place, next, this.endOffset, error.message);
+        throw new DamagedRange(this.#extent, next, this.endOffset, error.message);
     }
   }
 
@@ -81,7 +81,7 @@ export class PlaceReader {
     } catch (error) {
       if (!isDamage(error)) throw error;
       this.batches(from, upTo).forEach(() => {});
-      throw new DamagedRange(this.#place, Math.max(from, this.#place.fromOffset), this.endOffset, error.message);
+      throw new DamagedRange(this.#extent, Math.max(from, this.#extent.fromOffset), this.endOffset, error.message);
     }
   }
 
@@ -90,7 +90,7 @@ export class PlaceReader {
     return unlessDamaged(() => this.#trustedUntil() === Infinity && this.#addsUp(0, 0)) ?? false;
   }
 
-  /** Whether the index has all the batches in a range. The whole place is counted only if the range has a gap. */
+  /** Whether the index has all the batches in a range. The whole extent is counted only if the range has a gap. */
   maySkip(from: number, upTo: number): boolean {
     if (from >= upTo) return true;
     const isGapless = () =>
@@ -100,21 +100,21 @@ export class PlaceReader {
 
   /** Infinity for a tail whose file cannot be read. */
   get endOffset(): number {
-    if (!this.#isTail) return this.#place.untilOffset;
+    if (!this.#isTail) return this.#extent.untilOffset;
     return unlessDamaged(() => this.#state().log_end) ?? Infinity;
   }
 
   /** Null for a tail whose file cannot be read. */
   get sizeBytes(): number | null {
-    return this.#isTail ? unlessDamaged(() => this.#state().tail_bytes) : this.#place.sizeBytes;
+    return this.#isTail ? unlessDamaged(() => this.#state().tail_bytes) : this.#extent.sizeBytes;
   }
 
   get #file(): ReadFile {
-    return this.#open(this.#place.path);
+    return this.#open(this.#extent.path);
   }
 
   get #isTail(): boolean {
-    return this.#place.untilOffset === Infinity;
+    return this.#extent.untilOffset === Infinity;
   }
 
   *#scan<Row extends EntryRow>(
@@ -122,7 +122,7 @@ export class PlaceReader {
     from: number,
     upTo: number,
   ): Generator<Row> {
-    const start = Math.max(from, this.#place.fromOffset);
+    const start = Math.max(from, this.#extent.fromOffset);
     if (start >= upTo) return;
     const until = Math.min(upTo, this.endOffset, NO_END);
     if (start >= until) return;
@@ -146,7 +146,7 @@ export class PlaceReader {
     } catch (error) {
       if (!isDamage(error)) throw error;
       throw new DamagedRange(
-        this.#place,
+        this.#extent,
         next === start ? this.#startOfBatch(start) : next,
         unlessDamaged(() => this.#endOfDamage(next)) ?? this.endOffset,
         error.message,
@@ -156,8 +156,8 @@ export class PlaceReader {
 
   /** A read may start inside a batch. */
   #startOfBatch(offset: number): number {
-    const row = unlessDamaged(() => this.#file.firstPlace.get(this.#id, this.#floor(offset), offset, NO_END));
-    return row && row.base_offset < offset ? Math.max(this.#place.fromOffset, row.base_offset) : offset;
+    const row = unlessDamaged(() => this.#file.firstEntry.get(this.#id, this.#floor(offset), offset, NO_END));
+    return row && row.base_offset < offset ? Math.max(this.#extent.fromOffset, row.base_offset) : offset;
   }
 
   /** The preceding index page may be damaged although the batches from `offset` on are not. */
@@ -167,7 +167,7 @@ export class PlaceReader {
 
   /** A batch whose indexed last offset is too low would look like a gap to a read that starts inside it. */
   #checkSkipped(baseOffset: number, start: number): void {
-    if (baseOffset < this.#place.fromOffset) return;
+    if (baseOffset < this.#extent.fromOffset) return;
     const row = this.#file.entries.get(this.#id, baseOffset, -NO_END, start);
     const problem = row ? findRowDamage(row) : null;
     if (problem !== null) throw new CorruptData(problem);
@@ -181,7 +181,7 @@ export class PlaceReader {
   #addsUp(gapFrom: number, gapUpTo: number): boolean {
     if (this.#isCounted) return true;
     const file = this.#file;
-    const { fromOffset, untilOffset, sizeBytes } = this.#place;
+    const { fromOffset, untilOffset, sizeBytes } = this.#extent;
     const name = `${this.#id} ${fromOffset} ${untilOffset} ${sizeBytes}`;
     const counts = countedUntilMs.get(file) ?? new Map<string, number>();
     const beganMs = performance.now();
@@ -198,7 +198,7 @@ export class PlaceReader {
       )!;
       if (totals.bytes !== (tail?.tail_bytes ?? sizeBytes) || totals.between > 0) return false;
       if (counts.size >= REUSED_COUNTS_MAX) counts.clear();
-      // A place that has no gaps is counted only for searches. Its first gap must get a count of its own.
+      // Do not cache a count made for a search. The first gap that a read meets must trigger a fresh count.
       if (gapFrom === gapUpTo) return true;
       countedUntilMs.set(file, counts.set(name, beganMs + (performance.now() - beganMs) * COUNT_REUSE_FACTOR));
     }
@@ -208,7 +208,7 @@ export class PlaceReader {
 
   /** An earlier version of a file may have records above its high watermark that were truncated later. */
   #trustedUntil(): number {
-    const { fileCommits = 0 } = this.#place;
+    const { fileCommits = 0 } = this.#extent;
     if (fileCommits === 0 || (unlessDamaged(() => this.#file.commits.get()) ?? 0) >= fileCommits) return Infinity;
     return this.#state().high_watermark;
   }

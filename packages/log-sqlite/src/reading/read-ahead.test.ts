@@ -112,7 +112,7 @@ test.each<LogOp>([
 ])("L102 $type discards what was read ahead, and suspends read-ahead until its commit", (op) => {
   const harness = new Harness().readEach(0, 1).complete().readEach(10);
   harness.read(11);
-  harness.readAhead.onHandOver({ ticket: 2 as Ticket, ops: [op], bytes: 0 });
+  harness.readAhead.onWrite({ ticket: 2 as Ticket, ops: [op], bytes: 0 });
   expect(harness.freed).toEqual([2]);
   harness.readAhead.onCommitted(1 as Ticket);
   expect(harness.complete().readEach(2, 3).pendingOffsets).toEqual([]);
@@ -127,7 +127,7 @@ test("L102 a sequential reader of real files gets the batches that replaced trun
   const log = store.store.logs.get(key)!;
   const expectRead = async ({ bytes, facts }: Batch) => {
     const spec = { from: facts.baseOffset, upTo: log.logEndOffset, maxBytes: 1, holds: new MemoryHolds() };
-    const read = await store.ask((id) => log.readCold(id, spec));
+    const read = await store.query((id) => log.readCold(id, spec));
     expect(read.type === "read" && Buffer.compare(read.batches[0]!.bytes, bytes)).toBe(0);
     spec.holds.release();
   };

@@ -3,7 +3,7 @@
  * one fetch in flight, so the reader thread and the client would otherwise take turns.
  */
 import { holdMemory, MemoryHolds, Offset } from "@vitrine/core";
-import { type DiskReport, type HandOver, type LogKey, type ReadSpec, takesAway, type Ticket } from "@vitrine/log";
+import { type DiskReport, type HandOver, type LogKey, type ReadSpec, removesData, type Ticket } from "@vitrine/log";
 
 /** Smaller reads are too fast to gain anything. */
 export const READ_BYTES_MIN = 256 * 1024;
@@ -77,9 +77,9 @@ export class ReadAhead {
     else if (!prediction.result || !this.#unclaimed.has(prediction)) this.#discard(prediction);
   }
 
-  onHandOver({ ops, ticket }: HandOver): void {
+  onWrite({ ops, ticket }: HandOver): void {
     for (const op of ops) {
-      if (!takesAway(op) && op.type !== "remove" && op.type !== "aborted") continue;
+      if (!removesData(op) && op.type !== "remove" && op.type !== "aborted") continue;
       const { key } = op;
       this.#changing.set(key, ticket);
       for (const prediction of this.#unclaimed) if (prediction.key === key) this.#discard(prediction);

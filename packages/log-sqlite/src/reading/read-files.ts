@@ -6,8 +6,8 @@ import { Offset } from "@vitrine/core";
 import { type AbortedTransaction } from "@vitrine/log";
 import { type AbortedRow } from "../files/statements.ts";
 import { openReadOnly } from "../files/open-existing.ts";
-import { type Place, PlaceReader } from "./place-reader.ts";
-import { type BatchRow, type PlaceRow, prepareReads, type ReadFile } from "./read-statements.ts";
+import { type FileExtent, ExtentReader } from "./place-reader.ts";
+import { type BatchRow, type IndexRow, prepareReads, type ReadFile } from "./read-statements.ts";
 
 /** Bound on files kept open. */
 const FILES_OPEN_MAX = 16;
@@ -63,26 +63,26 @@ export class ReadFiles {
     for (const path of this.#files.keys()) this.forget(path);
   }
 
-  reader(id: number, place: Place): PlaceReader {
-    return new PlaceReader((path) => this.open(path), id, place);
+  reader(id: number, extent: FileExtent): ExtentReader {
+    return new ExtentReader((path) => this.open(path), id, extent);
   }
 
   /** The batches with last offset in [from, upTo), in order. This and the following methods throw DamagedRange. */
-  *batches(id: number, places: readonly Place[], from: number, upTo: number): Generator<[BatchRow, Place]> {
-    for (const place of places) for (const row of this.reader(id, place).batches(from, upTo)) yield [row, place];
+  *batches(id: number, extents: readonly FileExtent[], from: number, upTo: number): Generator<[BatchRow, FileExtent]> {
+    for (const extent of extents) for (const row of this.reader(id, extent).batches(from, upTo)) yield [row, extent];
   }
 
   /** The same without their bytes. */
-  *places(id: number, places: readonly Place[], from: number, upTo: number): Generator<PlaceRow> {
-    for (const place of places) yield* this.reader(id, place).entries(from, upTo);
+  *entries(id: number, extents: readonly FileExtent[], from: number, upTo: number): Generator<IndexRow> {
+    for (const extent of extents) yield* this.reader(id, extent).entries(from, upTo);
   }
 
   /** Aborted transactions with records in [from, upTo), in the order of their markers. */
-  aborted(id: number, places: readonly Place[], from: number, upTo: number): AbortedTransaction[] {
+  aborted(id: number, extents: readonly FileExtent[], from: number, upTo: number): AbortedTransaction[] {
     const found: AbortedTransaction[] = [];
-    for (const place of places) {
-      if (place.abortedFrom >= upTo) continue;
-      for (const row of this.reader(id, place).aborted(from, Infinity)) {
+    for (const extent of extents) {
+      if (extent.abortedFrom >= upTo) continue;
+      for (const row of this.reader(id, extent).aborted(from, Infinity)) {
         if (row.first_offset < upTo) found.push(abortedOf(row));
         if (row.last_stable_offset >= upTo) return found;
       }
@@ -91,8 +91,8 @@ export class ReadFiles {
   }
 
   /** Aborted transactions with markers in [from, upTo), in that order. */
-  abortedByMarker(id: number, places: readonly Place[], from: number, upTo: number): AbortedTransaction[] {
-    return places.flatMap((place) => Array.from(this.reader(id, place).aborted(from, upTo), abortedOf));
+  abortedByMarker(id: number, extents: readonly FileExtent[], from: number, upTo: number): AbortedTransaction[] {
+    return extents.flatMap((extent) => Array.from(this.reader(id, extent).aborted(from, upTo), abortedOf));
   }
 }
 

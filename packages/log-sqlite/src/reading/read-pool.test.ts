@@ -6,12 +6,12 @@ import { ReadPool } from "./read-pool.ts";
 beforeEach(() => void vi.useFakeTimers({ toFake: ["performance"] }));
 afterEach(() => void vi.useRealTimers());
 
-test("reader threads that end one after the other are given up for a while, not for ever", async () => {
-  // As where there is no memory for them.
+test("reader threads that keep exiting are restarted again after a cooldown", async () => {
+  // The threads exit immediately, as they would without enough memory.
   const pool = new ReadPool(1, new SharedArrayBuffer(8), "reader", new URL("data:text/javascript,process.exit(1)"));
   const key = "t-0" as LogKey;
-  const place = { fileNo: 1, fromOffset: 0, untilOffset: Infinity, maxTimestampMs: 0, sizeBytes: 0, abortedFrom: 0 };
-  pool.learn([{ key, partitionId: 1, logStart: 0, places: [place] }], [{ fileNo: 1, path: "data.db" }]);
+  const extent = { fileNo: 1, fromOffset: 0, untilOffset: Infinity, maxTimestampMs: 0, sizeBytes: 0, abortedFrom: 0 };
+  pool.update([{ key, partitionId: 1, logStart: 0, extents: [extent] }], [{ fileNo: 1, path: "data.db" }]);
   const read = () =>
     new Promise<DiskReport>((resolve) => {
       pool.onReport(resolve);

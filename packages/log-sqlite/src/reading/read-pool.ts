@@ -22,17 +22,17 @@ import type {
   FindRequest,
   FromReader,
   IndexStep,
-  KeptRequest,
+  SizeRetentionRequest,
   KeyMessage,
   LogLayout,
-  ReadPlace,
+  Extent,
   ReadRequest,
   SurveyMessage,
   ToReader,
-  YoungRequest,
+  TimeRetentionRequest,
 } from "../transfer/messages.ts";
 import { fromSharedMemory } from "../transfer/shared-batches.ts";
-import { PassingGarbage } from "../transfer/shared-garbage.ts";
+import { ShortLivedGarbage } from "../transfer/shared-garbage.ts";
 import { fromTransferred } from "../transfer/transferred-batches.ts";
 import { damageReport } from "../damage/damage-report.ts";
 import { missingFileName } from "../files/file-names.ts";
@@ -41,9 +41,9 @@ import { missingFileName } from "../files/file-names.ts";
  * Threads that exit are replaced up to this many times. Beyond that, the cause is one that a new thread will not fix
  * immediately, such as low memory.
  */
-const DEATHS_MAX = 10;
-/** After so long without another death it is tried again. */
-const REST_MS = 30_000;
+const EXITS_MAX = 10;
+/** The exit count is reset after this long without an exit. */
+const COOLDOWN_MS = 30_000;
 /** A query whose log keeps moving between files fails with a retriable error after this many attempts. */
 const ATTEMPTS_MAX = 20;
 
@@ -56,8 +56,8 @@ type Request =
   | CheckRequest
   | ReadRequest
   | FindRequest
-  | KeptRequest
-  | YoungRequest
+  | SizeRetentionRequest
+  | TimeRetentionRequest
   | SurveyMessage
   | CleanMessage
   | KeyMessage;
@@ -72,7 +72,7 @@ interface Pending {
   readonly request: Request;
   readonly reader: Reader;
   readonly plan: () => Request | DiskReport;
-  /** Layout the request was planned with; another one by now = worth a second try. */
+  /** The layout that the request was planned with. A failed request is retried if the layout has changed since. */
   readonly layout: LogLayout | undefined;
   readonly holds: MemoryHolds | undefined;
   readonly attempt: number;
@@ -93,30 +93,30 @@ export class ReadPool {
   readonly #paths = new Map<number, string>();
   readonly #pending = new Map<number, Pending>();
   #listener: (report: DiskReport) => void = () => {};
-  readonly #garbage = new PassingGarbage();
+  readonly #garbage = new ShortLivedGarbage();
   #damagePort: DamagePort | null = null;
   #onChecked: ((result: Checked | string) => void) | null = null;
   #closing = false;
-  #deaths = 0;
-  #lastDeathMs = 0;
+  #exits = 0;
+  #lastExitMs = 0;
 
   readonly #wanted: number;
   /** The memory of `FileAccess`. */
-  readonly #turns: SharedArrayBuffer;
+  readonly #fileAccess: SharedArrayBuffer;
   readonly #kind: "reader" | "cleaner";
   readonly #entry: URL;
   #onIndexed: ((step: IndexStep | null) => void) | null = null;
-  /** The compaction whose plan the thread was given last. */
+  /** The compaction run whose plan the thread already has. */
   #plannedRun = -1;
 
-  /** Threads are started when they are first needed: many nodes never read cold, and a start should not wait for them. */
+  /** Threads start on first use, which speeds up startup. Many nodes never need a cold read. */
   constructor(
     readers: number,
-    turns: SharedArrayBuffer,
+    fileAccess: SharedArrayBuffer,
     kind: "reader" | "cleaner" = "reader",
     entry: URL = ENTRIES[kind],
   ) {
-    this.#turns = turns;
+    this.#fileAccess = fileAccess;
     this.#wanted = Math.max(1, readers);
     this.#kind = kind;
     this.#entry = entry;
@@ -134,20 +134,22 @@ export class ReadPool {
     return [...this.#layouts.keys()];
   }
 
-  /** A step of the scrub, or the reason why it failed. For a pool that runs nothing else, one step at a time. */
+  /**
+   * Runs one scrub step, and returns its result or an error message. Steps must not overlap other queries of this pool.
+   */
   check(key: string, range: Pick<CheckRequest, "from" | "upTo" | "maxBytes">): Promise<Checked | string> {
     return new Promise((resolve) => {
       this.#onChecked = resolve;
-      this.#ask(0, key, () => {
+      this.#dispatch(0, key, () => {
         const layout = this.#layouts.get(key);
         if (!layout) return removed(0, key);
-        const places = this.#places(layout, range.from, range.upTo);
-        return { type: "check", id: 0, key, partitionId: layout.partitionId, places, ...range };
+        const extents = this.#extents(layout, range.from, range.upTo);
+        return { type: "check", id: 0, key, partitionId: layout.partitionId, extents, ...range };
       });
     });
   }
 
-  learn(layouts: readonly LogLayout[], files: readonly { readonly fileNo: number; readonly path: string }[]): void {
+  update(layouts: readonly LogLayout[], files: readonly { readonly fileNo: number; readonly path: string }[]): void {
     for (const { fileNo, path } of files) this.#paths.set(fileNo, path);
     for (const layout of layouts) this.#layouts.set(layout.key, layout);
   }
@@ -178,25 +180,37 @@ export class ReadPool {
           error: "OFFSET_OUT_OF_RANGE",
           reason: `offset ${from} of ${key} was deleted`,
         };
-      const places = this.#places(layout, from, upTo, tellsAborted && !isForRepair);
+      const extents = this.#extents(layout, from, upTo, tellsAborted && !isForRepair);
       const { partitionId } = layout;
-      return { type: "read", id, key, partitionId, places, from, upTo, maxBytes, tellsAborted, isForRepair, transfers };
+      return {
+        type: "read",
+        id,
+        key,
+        partitionId,
+        extents,
+        from,
+        upTo,
+        maxBytes,
+        tellsAborted,
+        isForRepair,
+        transfers,
+      };
     };
-    this.#ask(id, key, plan, holds);
+    this.#dispatch(id, key, plan, holds);
   }
 
   findTimestamp(id: number, key: LogKey, timestampMs: number, range: OffsetRange): void {
-    this.#ask(id, key, () => {
+    this.#dispatch(id, key, () => {
       const layout = this.#layouts.get(key);
       if (!layout) return { type: "found", id, batch: null };
       const from = Math.max(range.from, layout.logStart);
-      const places = this.#places(layout, from, range.upTo);
+      const extents = this.#extents(layout, from, range.upTo);
       return {
         type: "find",
         id,
         key,
         partitionId: layout.partitionId,
-        places,
+        extents,
         from,
         upTo: range.upTo,
         timestampMs,
@@ -205,63 +219,66 @@ export class ReadPool {
   }
 
   findKept(id: number, key: LogKey, bytes: number): void {
-    this.#ask(id, key, () => {
+    this.#dispatch(id, key, () => {
       const layout = this.#layouts.get(key);
       if (!layout) return { type: "kept", id, offset: null };
-      const places = this.#places(layout, layout.logStart, Infinity);
+      const extents = this.#extents(layout, layout.logStart, Infinity);
       return {
         type: "kept",
         id,
         key,
         partitionId: layout.partitionId,
-        places,
+        extents,
         from: layout.logStart,
         bytes,
-      } satisfies KeptRequest;
+      } satisfies SizeRetentionRequest;
     });
   }
 
   findYoung(id: number, key: LogKey, sinceMs: number): void {
-    this.#ask(id, key, () => {
+    this.#dispatch(id, key, () => {
       const layout = this.#layouts.get(key);
       if (!layout) return { type: "kept", id, offset: null };
       const { partitionId, logStart: from } = layout;
-      const places = this.#places(layout, from, Infinity);
-      return { type: "young", id, key, partitionId, places, from, sinceMs };
+      const extents = this.#extents(layout, from, Infinity);
+      return { type: "young", id, key, partitionId, extents, from, sinceMs };
     });
   }
 
   survey(id: number, key: LogKey, spec: SurveySpec): void {
-    this.#ask(id, key, () => {
+    this.#dispatch(id, key, () => {
       const layout = this.#layouts.get(key);
       if (!layout) return { type: "surveyed", id, survey: { segments: [], upTo: spec.upTo } };
-      const places = this.#places(layout, spec.from, spec.upTo);
-      return { type: "survey", id, key, partitionId: layout.partitionId, places, spec };
+      const extents = this.#extents(layout, spec.from, spec.upTo);
+      return { type: "survey", id, key, partitionId: layout.partitionId, extents, spec };
     });
   }
 
   clean(id: number, key: LogKey, { run, plan, from }: CleanRequest): void {
     const isFirst = run !== this.#plannedRun;
     this.#plannedRun = run;
-    this.#ask(id, key, () => {
+    this.#dispatch(id, key, () => {
       const layout = this.#layouts.get(key);
       if (!layout) return removed(id, key);
-      const places = this.#places(layout, from, plan.upTo, true);
+      const extents = this.#extents(layout, from, plan.upTo, true);
       const { partitionId } = layout;
-      return { type: "clean", id, key, partitionId, places, run, plan: isFirst ? plan : null, from };
+      return { type: "clean", id, key, partitionId, extents, run, plan: isFirst ? plan : null, from };
     });
   }
 
   findKey(id: number, key: LogKey, search: KeySearch): void {
-    this.#ask(id, key, () => {
+    this.#dispatch(id, key, () => {
       const layout = this.#layouts.get(key);
       if (!layout) return removed(id, key);
-      const places = this.#places(layout, search.from, search.upTo);
-      return { type: "find-key", id, key, partitionId: layout.partitionId, places, search };
+      const extents = this.#extents(layout, search.from, search.upTo);
+      return { type: "find-key", id, key, partitionId: layout.partitionId, extents, search };
     });
   }
 
-  /** The next step of the index of a data file's keys, without those of some logs; one at a time. null where the thread has ended. */
+  /**
+   * Runs the next step of a file's key index, omitting the logs in `without`. Steps must not overlap. `onStep` gets
+   * null if the thread has exited.
+   */
   indexKeys(path: string, without: Iterable<string>, onStep: (step: IndexStep | null) => void): void {
     const reader = this.#reader();
     if (!reader) return onStep(null);
@@ -272,7 +289,7 @@ export class ReadPool {
 
   /** Fails a query without running it. */
   reject(id: number, reason: string): void {
-    setImmediate(() => this.#report(unanswered(id, reason)));
+    setImmediate(() => this.#report(storageError(id, reason)));
   }
 
   close(): Promise<void> {
@@ -294,52 +311,52 @@ export class ReadPool {
     );
   }
 
-  #ask(id: number, key: string, plan: () => Request | DiskReport, holds?: MemoryHolds, attempt = 1): void {
+  #dispatch(id: number, key: string, plan: () => Request | DiskReport, holds?: MemoryHolds, attempt = 1): void {
     const planned = plan();
     if (!isRequest(planned)) {
-      // Answered as an event all the same: a caller must not see two ways.
+      // Report asynchronously, so that callers always get results the same way.
       setImmediate(() => this.#report(planned));
       return;
     }
     const reader = this.#reader();
     if (!reader) {
-      const why = `${DEATHS_MAX} ${this.#kind} threads exited in a row; another will be started after a delay`;
-      return this.reject(id, why);
+      const detail = `${EXITS_MAX} ${this.#kind} threads exited in a row; another will be started after a delay`;
+      return this.reject(id, detail);
     }
     reader.waiting++;
     this.#pending.set(id, { request: planned, reader, plan, layout: this.#layouts.get(key), holds, attempt });
     reader.worker.postMessage(planned satisfies ToReader);
   }
 
-  /** The one that has least to do. */
+  /** Returns the least busy thread, starting one if necessary. */
   #reader(): Reader | undefined {
-    if (this.#deaths > 0 && performance.now() - this.#lastDeathMs >= REST_MS) this.#deaths = 0;
-    if (this.#readers.length < this.#wanted && this.#deaths < DEATHS_MAX && !this.#closing) this.#start();
+    if (this.#exits > 0 && performance.now() - this.#lastExitMs >= COOLDOWN_MS) this.#exits = 0;
+    if (this.#readers.length < this.#wanted && this.#exits < EXITS_MAX && !this.#closing) this.#start();
     let reader = this.#readers[0];
     for (const other of this.#readers) if (reader && other.waiting < reader.waiting) reader = other;
     return reader;
   }
 
-  #tellIndexed(step: IndexStep | null): void {
-    const tell = this.#onIndexed;
+  #notifyIndexed(step: IndexStep | null): void {
+    const callback = this.#onIndexed;
     this.#onIndexed = null;
-    tell?.(step);
+    callback?.(step);
   }
 
-  /** `withMarkers`: also those above the range where markers of aborted transactions lie that began in it. */
-  #places(layout: LogLayout, from: number, upTo: number, withMarkers = false): (ReadPlace & { path: string })[] {
-    const places: (ReadPlace & { path: string })[] = [];
-    for (const place of layout.places) {
-      const path = this.#paths.get(place.fileNo) ?? missingFileName(place.fileNo);
-      const isWanted = place.fromOffset < upTo || (withMarkers && place.abortedFrom < upTo);
-      if (place.untilOffset > from && isWanted) places.push({ ...place, path });
+  /** `withMarkers` adds later extents that hold abort markers of transactions which began before `upTo`. */
+  #extents(layout: LogLayout, from: number, upTo: number, withMarkers = false): (Extent & { path: string })[] {
+    const extents: (Extent & { path: string })[] = [];
+    for (const extent of layout.extents) {
+      const path = this.#paths.get(extent.fileNo) ?? missingFileName(extent.fileNo);
+      const isWanted = extent.fromOffset < upTo || (withMarkers && extent.abortedFrom < upTo);
+      if (extent.untilOffset > from && isWanted) extents.push({ ...extent, path });
     }
-    return places;
+    return extents;
   }
 
-  #onAnswer(message: FromReader): void {
+  #onResponse(message: FromReader): void {
     if (message.type === "closed") return;
-    if (message.type === "keys-indexed") return this.#tellIndexed(message);
+    if (message.type === "keys-indexed") return this.#notifyIndexed(message);
     const pending = this.#pending.get(message.id);
     if (!pending) return;
     const { id } = message;
@@ -371,8 +388,8 @@ export class ReadPool {
 
   /** Repeats a query if its log has moved, and fails it otherwise. */
   #retry({ request: { id, key }, layout, plan, holds, attempt }: Pending, reason: string): void {
-    if (this.#layouts.get(key) !== layout && attempt < ATTEMPTS_MAX) this.#ask(id, key, plan, holds, attempt + 1);
-    else this.#report(unanswered(id, `${key} could not be read: ${reason}`));
+    if (this.#layouts.get(key) !== layout && attempt < ATTEMPTS_MAX) this.#dispatch(id, key, plan, holds, attempt + 1);
+    else this.#report(storageError(id, `${key} could not be read: ${reason}`));
   }
 
   #deliver(
@@ -381,8 +398,8 @@ export class ReadPool {
   ): void {
     const { id } = message;
     switch (message.type) {
-      case "answer": {
-        if ("memory" in message) this.#garbage.note(message.memory.byteLength);
+      case "batches": {
+        if ("memory" in message) this.#garbage.record(message.memory.byteLength);
         const views = "memory" in message ? fromSharedMemory(message) : fromTransferred(message, pending.holds);
         const batches = views.map(batchOf);
         const { aborted } = message;
@@ -405,7 +422,7 @@ export class ReadPool {
       case "checked":
         this.#onChecked?.(message);
         return;
-      case "no-records":
+      case "undecodable":
         this.#listener({ type: "clean-failed", id, error: "INVALID_RECORD", reason: message.reason });
         return;
       case "unreadable":
@@ -421,7 +438,7 @@ export class ReadPool {
 
   #withSurvivors({ step, survivors }: FromReader & { readonly type: "cleaned" }): CleanStep {
     if (step.kind === "noted" || survivors === null) return step;
-    this.#garbage.note(survivors.memory.byteLength);
+    this.#garbage.record(survivors.memory.byteLength);
     const batches = fromSharedMemory(survivors).map((bytes, at) => {
       const batch = batchOf(bytes);
       return { ...batch, facts: { ...batch.facts, maxTimestampMs: survivors.timesMs[at]! } };
@@ -430,39 +447,39 @@ export class ReadPool {
   }
 
   #start(): void {
-    const worker = new Worker(this.#entry, { name: `vitrine ${this.#kind}`, workerData: this.#turns });
+    const worker = new Worker(this.#entry, { name: `vitrine ${this.#kind}`, workerData: this.#fileAccess });
     const reader: Reader = { worker, waiting: 0 };
     this.#readers.push(reader);
-    worker.on("message", (message: FromReader) => this.#onAnswer(message));
-    const died = (why: string) => {
+    worker.on("message", (message: FromReader) => this.#onResponse(message));
+    const onExit = (detail: string) => {
       this.#readers.splice(this.#readers.indexOf(reader), 1);
       if (reader.isStopping) return;
-      this.#deaths++;
-      this.#lastDeathMs = performance.now();
-      this.#tellIndexed(null);
+      this.#exits++;
+      this.#lastExitMs = performance.now();
+      this.#notifyIndexed(null);
       for (const [id, pending] of this.#pending) {
         if (pending.reader !== reader) continue;
         this.#pending.delete(id);
-        this.#report(unanswered(id, `a ${this.#kind} thread exited: ${why}`));
+        this.#report(storageError(id, `a ${this.#kind} thread exited: ${detail}`));
       }
     };
-    let why = "no reason given";
+    let detail = "no reason given";
     worker.on("error", (error) => {
-      why = error instanceof Error ? error.message : String(error);
+      detail = error instanceof Error ? error.message : String(error);
     });
-    worker.on("exit", () => died(why));
+    worker.on("exit", () => onExit(detail));
   }
 }
 
 function removed(id: number, key: string): DiskReport {
-  return unanswered(id, `the log ${key} was removed`);
+  return storageError(id, `the log ${key} was removed`);
 }
 
-function unanswered(id: number, reason: string): DiskReport {
+function storageError(id: number, reason: string): DiskReport {
   return { type: "read-failed", id, error: "KAFKA_STORAGE_ERROR", reason };
 }
 
-/** What fails in the cleaner thread is no read. */
+/** Converts a read failure to the cleaner's failure report. */
 function asCleaner(report: DiskReport): DiskReport {
   if (report.type !== "read-failed") return report;
   const error = report.error === "CORRUPT_MESSAGE" ? "CORRUPT_MESSAGE" : "KAFKA_STORAGE_ERROR";
@@ -470,5 +487,5 @@ function asCleaner(report: DiskReport): DiskReport {
 }
 
 function isRequest(planned: Request | DiskReport): planned is Request {
-  return "places" in planned;
+  return "extents" in planned;
 }

@@ -4,14 +4,14 @@ import type { Database, Statement } from "better-sqlite3";
 import { type AbortedRow, type PartitionRow, SELECT_ABORTED } from "../files/statements.ts";
 import { TIMES_VERSION, timesVersionOf } from "../recovery/times-version.ts";
 
-export interface PlaceRow {
+export interface IndexRow {
   readonly base_offset: number;
   readonly last_offset: number;
   readonly size_bytes: number;
   readonly max_timestamp_ms: number;
 }
 
-export interface EntryRow extends PlaceRow {
+export interface EntryRow extends IndexRow {
   /** Null if the table has no row that agrees with the index entry. */
   readonly leader_epoch: number | null;
 }
@@ -32,11 +32,11 @@ export interface ReadFile {
   readonly batches: Statement<RangeParameters, BatchRow>;
   /** The same without their bytes. */
   readonly entries: Statement<RangeParameters, EntryRow>;
-  readonly byTimestamp: Statement<[...RangeParameters, number], PlaceRow>;
-  readonly firstPlace: Statement<RangeParameters, PlaceRow>;
-  readonly lastPlace: Statement<RangeParameters, PlaceRow>;
-  /** The last two are a time and the same below zero (`isYoung` of packages/log). */
-  readonly firstYoung: Statement<[...RangeParameters, number, number], PlaceRow>;
+  readonly byTimestamp: Statement<[...RangeParameters, number], IndexRow>;
+  readonly firstEntry: Statement<RangeParameters, IndexRow>;
+  readonly lastEntry: Statement<RangeParameters, IndexRow>;
+  /** The last two parameters are a timestamp and its negation (see `isYoung` in packages/log). */
+  readonly firstYoung: Statement<[...RangeParameters, number, number], IndexRow>;
   readonly sizesBackwards: Statement<RangeParameters, { base_offset: number; size_bytes: number }>;
   /** The bytes in the range, and how many of its batches end between the first two parameters. */
   readonly totals: Statement<[number, number, ...RangeParameters], { bytes: number; between: number }>;
@@ -47,15 +47,15 @@ export interface ReadFile {
    * (recovery/timestamp-repair.ts). All its batches then count as young.
    */
   readonly hasTrueTimes: boolean;
-  /** null: a file of an earlier version, in which there are none. */
+  /** Null for a file of an earlier version, which has no such table. */
   readonly aborted: Statement<[number, number, number], AbortedRow> | null;
   readonly partition: Statement<[number], PartitionRow>;
   readonly commits: Statement<[], number>;
 }
 
 export function prepareReads(db: Database): ReadFile {
-  // The signs: SQLite plans a statement again for each value that is bound to a bare parameter of a range, which takes
-  // several times as long as the search.
+  // The unary plus stops SQLite from replanning the statement for each bound range value, which takes several times as
+  // long as the search.
   const where = "WHERE partition_id = +? AND base_offset >= +? AND last_offset >= +? AND last_offset < +?";
   const facts = "base_offset, last_offset, size_bytes, max_timestamp_ms";
   // `i` is read from the index and `t` from the table, so each copy of a column checks the other.
@@ -75,8 +75,8 @@ export function prepareReads(db: Database): ReadFile {
     byTimestamp: db.prepare(
       `SELECT ${facts} FROM batches ${where} AND max_timestamp_ms >= +? ORDER BY base_offset LIMIT 1`,
     ),
-    firstPlace: db.prepare(`SELECT ${facts} FROM batches ${where} ORDER BY base_offset LIMIT 1`),
-    lastPlace: db.prepare(`SELECT ${facts} FROM batches ${where} ORDER BY base_offset DESC LIMIT 1`),
+    firstEntry: db.prepare(`SELECT ${facts} FROM batches ${where} ORDER BY base_offset LIMIT 1`),
+    lastEntry: db.prepare(`SELECT ${facts} FROM batches ${where} ORDER BY base_offset DESC LIMIT 1`),
     firstYoung: db.prepare(
       `SELECT ${facts} FROM batches ${where}
        AND (max_timestamp_ms >= +? OR max_timestamp_ms = ${NO_TIME_MS} OR max_timestamp_ms <= +?) ORDER BY base_offset LIMIT 1`,
@@ -100,7 +100,7 @@ export function prepareReads(db: Database): ReadFile {
   };
 }
 
-/** Where to look from for batches that reach an offset. */
+/** The base offset of the last batch that starts at or before `offset`, where a scan must begin. */
 export function floorOf(file: ReadFile, id: number, offset: number): number {
   return file.floor.get(id, offset)?.base_offset ?? offset;
 }

@@ -2,15 +2,15 @@
 import { parentPort } from "node:worker_threads";
 import { batchOf } from "../writing/batch-header.ts";
 import { unlessDamaged } from "../disk/disk-errors.ts";
-import { answerQuestions } from "./file-requests.ts";
+import { serveRequests } from "./file-requests.ts";
 import type { CheckRequest, FindRequest, FromReader, ReadRequest } from "../transfer/messages.ts";
 import { checkRange } from "../damage/check-range.ts";
-import { DamagedRange, type Place } from "./place-reader.ts";
+import { DamagedRange, type FileExtent } from "./place-reader.ts";
 import { ReadFiles } from "./read-files.ts";
 import { type BatchRow, floorOf } from "./read-statements.ts";
 import { findKept, findYoung } from "./retention-search.ts";
 import { inSharedMemory } from "../transfer/shared-batches.ts";
-import { PassingGarbage } from "../transfer/shared-garbage.ts";
+import { ShortLivedGarbage } from "../transfer/shared-garbage.ts";
 import { toTransferred } from "../transfer/transferred-batches.ts";
 
 /** Loading a smaller batch in vain costs less than looking up its size first. */
@@ -22,47 +22,47 @@ const REOPEN_INTERVAL_MS = 10_000;
 
 let reopenedMs = 0;
 const files = new ReadFiles();
-const garbage = new PassingGarbage();
+const garbage = new ShortLivedGarbage();
 
-answerQuestions(parentPort!, files, (question) => {
-  const { id } = question;
-  if (question.type === "read") return files.inTransaction(() => readAnswer(question));
-  if (question.type === "find") return batchesAnswer(id, findTimestamp(question));
-  if (question.type === "young") return { type: "kept", id, ...findYoung(files, question) };
-  if (question.type === "check") return check(question);
-  return question.type === "kept" ? { type: "kept", id, ...findKept(files, question) } : null;
+serveRequests(parentPort!, files, (request) => {
+  const { id } = request;
+  if (request.type === "read") return files.inTransaction(() => readResponse(request));
+  if (request.type === "find") return batchesResponse(id, findTimestamp(request));
+  if (request.type === "young") return { type: "kept", id, ...findYoung(files, request) };
+  if (request.type === "check") return check(request);
+  return request.type === "kept" ? { type: "kept", id, ...findKept(files, request) } : null;
 });
 
-function readAnswer(request: ReadRequest): FromReader {
+function readResponse(request: ReadRequest): FromReader {
   const batches = readBatches(request);
-  const answer = request.transfers ? transferredAnswer(request.id, batches) : batchesAnswer(request.id, batches);
+  const result = request.transfers ? transferredResponse(request.id, batches) : batchesResponse(request.id, batches);
   const last = batches.at(-1);
-  if (!request.tellsAborted || !last) return answer;
+  if (!request.tellsAborted || !last) return result;
   const upTo = batchOf(last).facts.lastOffset + 1;
-  const range = [request.partitionId, request.places, request.from, upTo] as const;
-  return { ...answer, aborted: request.isForRepair ? files.abortedByMarker(...range) : files.aborted(...range) };
+  const range = [request.partitionId, request.extents, request.from, upTo] as const;
+  return { ...result, aborted: request.isForRepair ? files.abortedByMarker(...range) : files.aborted(...range) };
 }
 
-function batchesAnswer(id: number, batches: readonly Buffer[]): FromReader & { readonly type: "answer" } {
+function batchesResponse(id: number, batches: readonly Buffer[]): FromReader & { readonly type: "batches" } {
   const { memory, ends } = inSharedMemory(batches);
-  garbage.note(memory.byteLength);
-  return { type: "answer", id, memory, ends };
+  garbage.record(memory.byteLength);
+  return { type: "batches", id, memory, ends };
 }
 
-function transferredAnswer(id: number, batches: readonly Buffer[]): FromReader & { readonly type: "answer" } {
+function transferredResponse(id: number, batches: readonly Buffer[]): FromReader & { readonly type: "batches" } {
   const transferred = toTransferred(batches);
-  // Batches that were joined stay behind in this thread.
-  if (transferred.buffers.length < batches.length) garbage.note(transferred.buffers[0]!.byteLength);
-  return { type: "answer", id, ...transferred };
+  // Batches that were copied into one buffer become garbage in this thread.
+  if (transferred.buffers.length < batches.length) garbage.record(transferred.buffers[0]!.byteLength);
+  return { type: "batches", id, ...transferred };
 }
 
 function readBatches(request: ReadRequest): Buffer[] {
   const found: Buffer[] = [];
   let isLimited = false;
   let bytes = 0;
-  const { partitionId, places, from, upTo } = request;
+  const { partitionId, extents, from, upTo } = request;
   try {
-    for (const [row, place] of files.batches(partitionId, places, from, upTo)) {
+    for (const [row, extent] of files.batches(partitionId, extents, from, upTo)) {
       bytes += row.size_bytes;
       if (isLimited && bytes > request.maxBytes) return found;
       found.push(row.bytes);
@@ -72,7 +72,7 @@ function readBatches(request: ReadRequest): Buffer[] {
       const leftBytes = request.maxBytes - bytes;
       if (leftBytes <= 0) return found;
       const mayBeLast = row.size_bytes >= SIZE_LOOKUP_MIN_BYTES && row.size_bytes > leftBytes;
-      if (mayBeLast && nextSizeBytes(request, place, row) > leftBytes) return found;
+      if (mayBeLast && nextSizeBytes(request, extent, row) > leftBytes) return found;
     }
   } catch (error) {
     // The batches before the damage are served, and the next read reports it.
@@ -82,21 +82,21 @@ function readBatches(request: ReadRequest): Buffer[] {
 }
 
 /** The size of the following batch in the same file, from the index alone; 0 if there is none. */
-function nextSizeBytes({ partitionId, upTo }: ReadRequest, place: Place, row: BatchRow): number {
+function nextSizeBytes({ partitionId, upTo }: ReadRequest, extent: FileExtent, row: BatchRow): number {
   const from = row.last_offset + 1;
-  const until = Math.min(upTo, place.untilOffset);
-  return unlessDamaged(() => files.open(place.path).firstPlace.get(partitionId, from, from, until))?.size_bytes ?? 0;
+  const until = Math.min(upTo, extent.untilOffset);
+  return unlessDamaged(() => files.open(extent.path).firstEntry.get(partitionId, from, from, until))?.size_bytes ?? 0;
 }
 
 function findTimestamp(request: FindRequest): Buffer[] {
-  for (const place of request.places) {
-    const from = Math.max(request.from, place.fromOffset);
-    const upTo = Math.min(request.upTo, place.untilOffset);
-    if (from >= upTo || place.maxTimestampMs < request.timestampMs) continue;
+  for (const extent of request.extents) {
+    const from = Math.max(request.from, extent.fromOffset);
+    const upTo = Math.min(request.upTo, extent.untilOffset);
+    if (from >= upTo || extent.maxTimestampMs < request.timestampMs) continue;
     const { partitionId, timestampMs } = request;
-    const reader = files.reader(partitionId, place);
+    const reader = files.reader(partitionId, extent);
     const search = () => {
-      const file = files.open(place.path);
+      const file = files.open(extent.path);
       const row = file.byTimestamp.get(partitionId, floorOf(file, partitionId, from), from, upTo, timestampMs);
       return row ? Math.max(from, Math.min(row.base_offset, row.last_offset)) : upTo;
     };
@@ -114,6 +114,6 @@ function check(request: CheckRequest): FromReader {
     files.forgetAll();
   }
   const step = checkRange(files, request);
-  garbage.note(step.bytes);
+  garbage.record(step.bytes);
   return { type: "checked", id: request.id, ...step, tookMs: performance.now() - beganMs };
 }

@@ -14,7 +14,7 @@ export function wasShutDownCleanly(dir: string): boolean {
     const { markerChecksum } = JSON.parse(readFileSync(join(dir, CLEAN_SHUTDOWN_FILE), "utf8")) as {
       markerChecksum?: number;
     };
-    // Earlier versions wrote none.
+    // Earlier versions wrote no checksum.
     return markerChecksum === undefined || markerChecksum === markerChecksumOf(dir);
   } catch {
     return false;

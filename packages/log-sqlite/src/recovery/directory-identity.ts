@@ -6,7 +6,7 @@ import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { randomUuid, Uuid } from "@vitrine/core";
-import { isMissing, whyNotOpened } from "../disk/disk-errors.ts";
+import { isMissing, describeOpenFailure } from "../disk/disk-errors.ts";
 import { DIRECTORY_FILE, FORMAT_VERSION } from "../files/file-names.ts";
 import { syncDirectory } from "./synced-files.ts";
 import { readJsonFile, writeJsonFile } from "../files/json-file.ts";
@@ -18,7 +18,10 @@ export interface DirectoryIdentity {
   readonly formatVersion: number;
 }
 
-/** Reads the identity, or makes one for a directory that has none. Throws a sentence when the format is newer than ours or the file is unreadable. */
+/**
+ * Reads the identity, creating one if it is missing or corrupt. Throws if the file is unreadable or its format is
+ * newer.
+ */
 export function readDirectoryIdentity(dir: string, logger?: Logger): DirectoryIdentity {
   const path = join(dir, DIRECTORY_FILE);
   let text: string;
@@ -26,8 +29,8 @@ export function readDirectoryIdentity(dir: string, logger?: Logger): DirectoryId
     text = readFileSync(path, "utf8");
   } catch (error) {
     if (isMissing(error)) return create(dir);
-    // It has one: with another this node would be a stranger to its cluster.
-    throw new Error(whyNotOpened(dir, error), { cause: error });
+    // The file exists. Replacing its id would make the cluster treat this as a different directory.
+    throw new Error(describeOpenFailure(dir, error), { cause: error });
   }
   const identity = parseIdentity(dir, text);
   if (identity !== null) return identity;
@@ -73,7 +76,7 @@ function create(dir: string): DirectoryIdentity {
   try {
     syncDirectory(dirname(resolve(dir)));
   } catch {
-    // Whoever may make a directory somewhere may not always read there.
+    // The parent directory may be writable but not readable.
   }
   return identity;
 }

@@ -11,7 +11,7 @@ import { isMissing } from "../disk/disk-errors.ts";
 import { checksumOf } from "../damage/row-checksums.ts";
 
 const LINE_BYTES = 64;
-/** Room for every file that is written at once (SHARDS_MAX), twice over. */
+/** Enough lines for twice the maximum number of active files (SHARDS_MAX). */
 const SLOTS = 64;
 const SYNCED = "commits are synced";
 const UNSYNCED = "commits are not synced";
@@ -57,7 +57,7 @@ export class StagedMarker {
     this.#fd = openSync(join(dir, MARKER_FILE), "r+");
   }
 
-  note(sequence: number): void {
+  record(sequence: number): void {
     writeLine(this.#fd, STAGED_SLOT, sequenceLine("staged", sequence));
   }
 
@@ -98,7 +98,7 @@ export class DurableMarker {
     this.#fd = fd;
   }
 
-  /** What the previous process wrote. */
+  /** Reads the previous process's marker. */
   static read(path: string): MarkerContents {
     const files = new Map<number, { commits: number; tag: number | null }>();
     let lines: string[] = [];
@@ -125,25 +125,25 @@ export class DurableMarker {
     return { files, nextPartitionId, sequences, durability: lines[0] === UNSYNCED ? "os" : "fsync", unread };
   }
 
-  /** Starts anew beside the old one, which stays in force until `install`. */
+  /** Creates a new marker in a temporary file. The old one remains valid until `install`. */
   static create(path: string, durability: "fsync" | "os", { staged, indexed }: MarkedSequences): DurableMarker {
     const marker = new DurableMarker(path, openSync(`${path}.new`, "w", 0o600));
     marker.#write(0, durability === "os" ? UNSYNCED : SYNCED);
-    // Its whole size at once, so that a full disk is no obstacle later.
+    // Preallocate all lines, so that updates succeed on a full disk.
     for (let slot = 1; slot < SLOTS; slot++) marker.#write(slot, "");
     marker.#write(STAGED_SLOT, sequenceLine("staged", staged));
-    marker.noteIndexed(indexed);
+    marker.recordIndexed(indexed);
     return marker;
   }
 
-  /** Takes the place of the last life's marker; every file that is written has been noted. The name is on disk when the directory is synced. */
+  /** Replaces the previous marker. Record all active files first, and sync the directory afterwards. */
   install(): void {
     this.sync();
     renameSync(`${this.#path}.new`, this.#path);
   }
 
-  /** Notes that a file has reached so many commits. */
-  note({ fileNo, shard, commits, nextPartitionId }: MarkedFile): void {
+  /** Records a file's commit count. */
+  record({ fileNo, shard, commits, nextPartitionId }: MarkedFile): void {
     let slot = this.#slots.get(fileNo);
     if (slot === undefined) {
       slot = this.#free.pop() ?? this.#slotCount++;
@@ -154,11 +154,11 @@ export class DurableMarker {
     this.#write(slot, `file ${String(fileNo).padStart(8, "0")} commits ${String(commits).padStart(10, "0")} ${hex}`);
   }
 
-  noteIndexed(sequence: number): void {
+  recordIndexed(sequence: number): void {
     this.#write(INDEXED_SLOT, sequenceLine("indexed", sequence));
   }
 
-  /** The file is written no more. */
+  /** Frees the line of a sealed or deleted file. */
   forget(fileNo: number): void {
     const slot = this.#slots.get(fileNo);
     if (slot === undefined) return;

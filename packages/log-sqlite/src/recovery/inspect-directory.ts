@@ -11,7 +11,7 @@ import { type InspectedMetadata, inspectMetadata } from "./metadata-file.ts";
 export interface Loss {
   /** null: the durable marker. */
   readonly fileNo: number | null;
-  /** A crash cannot explain it, and restoring a file would undo it. */
+  /** The operator must decide how to proceed: a crash cannot explain the loss, and restoring a file would undo it. */
   readonly needsDecision: boolean;
   readonly message: string;
 }
@@ -96,13 +96,13 @@ export function inspectDirectory(dir: string, { hasPeers }: { readonly hasPeers:
       .flatMap(({ logs }) => logs ?? [])
       .flatMap(({ segments }) => segments.map(({ fileNo }) => fileNo)),
   );
-  const beheaded = new Set(unreadable.map(({ shard }) => shardTag(shard)));
+  const shardsMissingHead = new Set(unreadable.map(({ shard }) => shardTag(shard)));
   for (const [fileNo, { tag }] of marker.files) {
     if (fileNo === METADATA_FILE_NO || files.some((file) => file.fileNo === fileNo)) continue;
     // The marker may lag, and list a file that has since been sealed or even deleted.
     const hasSuccessor = usable.values().some((file) => file.fileNo > fileNo && shardTag(file.shard) === tag);
     if (tag === null ? referenced.has(fileNo) : hasSuccessor) continue;
-    if (tag !== null) beheaded.add(tag);
+    if (tag !== null) shardsMissingHead.add(tag);
     lose(
       fileNo,
       `The data file ${missingFileName(fileNo)} is missing from ${dir}. It held the newest records of its partitions.`,
@@ -110,7 +110,7 @@ export function inspectDirectory(dir: string, { hasPeers }: { readonly hasPeers:
   }
 
   const heads = Array.from(usable.values(), (file) => {
-    const wasSealed = beheaded.has(shardTag(file.shard));
+    const wasSealed = shardsMissingHead.has(shardTag(file.shard));
     const isBehind = wasSealed || losses.some(({ fileNo }) => fileNo === file.fileNo);
     return { ...file, isBehind, needsSuccessor: wasSealed || file.problem !== null };
   });

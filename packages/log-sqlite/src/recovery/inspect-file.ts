@@ -16,7 +16,7 @@ const WRITE_VERSION_AT = 18;
 export interface InspectedFile extends FileEntry {
   /** It has no tables, as after a crash during its creation. */
   readonly isBlank: boolean;
-  /** Why it must not be written again; null if it is sound. */
+  /** Why the file must not be written again; null if it is intact. */
   readonly problem: string | null;
   readonly meta: MetaRow | null;
   readonly logs: readonly LogState[] | null;

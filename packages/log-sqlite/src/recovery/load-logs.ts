@@ -19,12 +19,12 @@ interface StateSource {
 
 export interface LoadedStates {
   readonly logs: Map<string, LogState>;
-  /** Rows that a newer file contradicts (a move between shards that was cut short): to be removed from that file. */
+  /** Superseded rows left by an interrupted move between shards. They must be deleted. */
   readonly stale: readonly { readonly file: ShardFile; readonly id: number }[];
   readonly nextPartitionId: number;
 }
 
-/** The state of every log, from the file that tells the truth about it. */
+/** Loads every log's state from the active files. */
 export function loadStates(shards: Shards): LoadedStates {
   const logs = new Map<string, LogState>();
   const stale: { file: ShardFile; id: number }[] = [];
@@ -37,7 +37,7 @@ export function loadStates(shards: Shards): LoadedStates {
       // A log that was removed and created again has a higher id.
       if (other && (other.id - state.id || other.generation - state.generation) > 0) stale.push({ file, id: state.id });
       else {
-        if (other) stale.push({ file: shards.truth(other.fileNo), id: other.id });
+        if (other) stale.push({ file: shards.activeFile(other.fileNo), id: other.id });
         logs.set(state.descriptor.key, state);
       }
     }

@@ -1,4 +1,4 @@
-/** Verifies all of metadata.db at start-up, and rebuilds a damaged one from its sound parts (DF10). */
+/** Verifies all of metadata.db at start-up, and rebuilds a damaged one from its intact parts (DF10). */
 import { existsSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { Offset } from "@vitrine/core";
@@ -8,7 +8,7 @@ import { METADATA_FILE, METADATA_FILE_NO, METADATA_SHARD, REBUILD_REQUEST_FILE }
 import { setAside } from "../files/set-aside.ts";
 import { type FileOptions, ShardFile } from "../files/shard-file.ts";
 import { prepareStatements } from "../files/statements.ts";
-import { DamagedRange, PlaceReader } from "../reading/place-reader.ts";
+import { DamagedRange, ExtentReader } from "../reading/place-reader.ts";
 import { type BatchRow, prepareReads } from "../reading/read-statements.ts";
 import { layoutOf, type LogState } from "../writing/log-state.ts";
 import { saveWholeLog } from "../writing/op-writer.ts";
@@ -16,30 +16,30 @@ import { copyBatch } from "../writing/replace-batches.ts";
 import { type InspectedFile, inspectFile, type Inspection } from "./inspect-file.ts";
 import { quorumStateOf, snapshotOf } from "./load-logs.ts";
 
-interface SoundBatches {
+interface IntactBatches {
   readonly from: number;
   readonly upTo: number;
   readonly rows: readonly BatchRow[];
 }
 
-interface SoundParts {
+interface IntactParts {
   readonly vote: QuorumStateRecord | null;
   readonly snapshot: SnapshotFile | null;
-  readonly batches: SoundBatches | null;
-  /** They amount to everything that the file held. */
+  readonly batches: IntactBatches | null;
+  /** Whether the intact parts include everything that the file held. */
   readonly isComplete: boolean;
 }
 
-export type InspectedMetadata = InspectedFile & SoundParts;
+export type InspectedMetadata = InspectedFile & IntactParts;
 
 export function inspectMetadata(dir: string): InspectedMetadata {
   const entry = { fileNo: METADATA_FILE_NO, shard: METADATA_SHARD, path: join(dir, METADATA_FILE) };
-  const { more, ...file } = inspectFile(entry, soundParts);
+  const { more, ...file } = inspectFile(entry, intactParts);
   const problem = file.problem ?? (existsSync(join(dir, REBUILD_REQUEST_FILE)) ? "a write met a corrupt page" : null);
   return { ...file, problem, ...(more ?? { vote: null, snapshot: null, batches: null, isComplete: false }) };
 }
 
-function soundParts(inspection: Inspection, { path, meta, logs, side }: InspectedFile): SoundParts {
+function intactParts(inspection: Inspection, { path, meta, logs, side }: InspectedFile): IntactParts {
   inspection.read([], () => {
     if (inspection.db.pragma("quick_check", { simple: true }) !== "ok") throw new CorruptData("it has a corrupt page");
   });
@@ -57,13 +57,13 @@ function soundParts(inspection: Inspection, { path, meta, logs, side }: Inspecte
   return { ...parts, batches, isComplete: hasState && batches.upTo >= log.logEnd };
 }
 
-function readBatches(inspection: Inspection, path: string, log: LogState, from: number): SoundBatches {
+function readBatches(inspection: Inspection, path: string, log: LogState, from: number): IntactBatches {
   const rows: BatchRow[] = [];
   const file = inspection.read([], () => prepareReads(inspection.db));
   if (!file) return { from, upTo: from, rows };
-  const place = { ...layoutOf(log).places.at(-1)!, path, untilOffset: log.logEnd, sizeBytes: log.tailBytes };
+  const extent = { ...layoutOf(log).extents.at(-1)!, path, untilOffset: log.logEnd, sizeBytes: log.tailBytes };
   try {
-    for (const row of new PlaceReader(() => file, log.id, place).batches(from, log.logEnd)) rows.push(row);
+    for (const row of new ExtentReader(() => file, log.id, extent).batches(from, log.logEnd)) rows.push(row);
     return { from, upTo: Math.max(from, log.logEnd), rows };
   } catch (error) {
     if (!(error instanceof DamagedRange)) throw error;

@@ -8,10 +8,10 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { makeBatch } from "../../test/batches.ts";
 import { descriptor, freshDir, removeDir, TestStore } from "../../test/open-store.ts";
 import type { FromStorage } from "../transfer/messages.ts";
-import { settleOptions } from "../options.ts";
+import { resolveOptions } from "../options.ts";
 
 vi.mock("node:fs", { spy: true });
-// Test files share their modules; these must be loaded anew to see the watched files.
+// Test files share modules, so reload these to pick up the file system spies.
 vi.resetModules();
 const { describeDirectory, openDirectory } = await import("./open-directory.ts");
 
@@ -21,7 +21,7 @@ beforeEach(() => {
 });
 afterEach(() => removeDir(dir));
 
-/** A directory as a killed process leaves it: commits that are in the WAL alone. */
+/** Creates the directory of a killed process, whose commits are only in the WAL. */
 async function killedDirectory(): Promise<void> {
   const image = freshDir();
   const store = await TestStore.open(dir);
@@ -42,34 +42,36 @@ function watched(): string[] {
     const path = String(opened.calls[at]?.[0]);
     return path === dir ? "." : basename(path);
   };
-  const told: [order: number, what: string][] = [];
+  const reported: [order: number, what: string][] = [];
   for (const { mock } of [vi.mocked(fdatasyncSync), vi.mocked(fsyncSync)])
     mock.calls.forEach(([fd], i) => {
       const order = mock.invocationCallOrder[i]!;
-      told.push([order, `sync ${nameOf(fd, order)}`]);
+      reported.push([order, `sync ${nameOf(fd, order)}`]);
     });
   const renamed = vi.mocked(renameSync).mock;
-  renamed.calls.forEach(([, to], i) => told.push([renamed.invocationCallOrder[i]!, `name ${basename(String(to))}`]));
-  return told.toSorted(([a], [b]) => a - b).map(([, what]) => what);
+  renamed.calls.forEach(([, to], i) =>
+    reported.push([renamed.invocationCallOrder[i]!, `name ${basename(String(to))}`]),
+  );
+  return reported.toSorted(([a], [b]) => a - b).map(([, what]) => what);
 }
 
 test.each(["fsync", "os"] as const)(
-  "L63: what a killed process had committed is synced before it is told as loaded (%s)",
+  "L63: a killed process's commits are synced before they are reported as loaded (%s)",
   async (durability) => {
     await killedDirectory();
     vi.clearAllMocks();
     const posted: FromStorage[] = [];
-    const options = settleOptions({ dir, durability, ballastBytes: 0, freeBytesMin: 0 });
+    const options = resolveOptions({ dir, durability, ballastBytes: 0, freeBytesMin: 0 });
     const open = openDirectory(options, (message) => posted.push(message));
     const { storage, lock } = open;
     const order = watched();
     expect(describeDirectory(open).logs.map(({ logEndOffset }) => logEndOffset)).toEqual([3]);
     const wals = order.filter((what) => what.endsWith("-wal"));
-    // With the page cache as the only promise there is nothing to keep.
+    // With "os" durability, no sync is needed.
     expect(wals.toSorted()).toEqual(
       durability === "os" ? [] : ["sync data-delete_604800000_-1-000001.db-wal", "sync metadata.db-wal"],
     );
-    // The marker speaks of those commits, so it comes after them, and its name last.
+    // The marker refers to those commits, so it is synced after them and renamed last.
     expect(order.slice(wals.length)).toEqual(["sync durable-marker.new", "name durable-marker", "sync ."]);
     storage.shards.closeAll();
     storage.shards.marker.close();

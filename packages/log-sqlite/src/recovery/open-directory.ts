@@ -15,8 +15,8 @@ import { FileAccess } from "../files/file-access.ts";
 import { loadSideTables, loadStates, quorumStateOf, snapshotOf } from "./load-logs.ts";
 import { layoutOf, sizeOf } from "../writing/log-state.ts";
 import type { FromStorage, OpenedDirectory } from "../transfer/messages.ts";
-import type { Logger, SettledOptions } from "../options.ts";
-import { whySqliteRefused } from "../files/shard-file.ts";
+import type { Logger, ResolvedOptions } from "../options.ts";
+import { checkSqliteVersion } from "../files/shard-file.ts";
 import { Shards } from "../files/shards.ts";
 import { Storage } from "../writing/storage.ts";
 import { upgradeDirectoryFormat } from "./directory-identity.ts";
@@ -27,8 +27,8 @@ import { type InspectedDirectory, inspectDirectory } from "./inspect-directory.t
 import { LossRecord } from "./loss-record.ts";
 
 /** The directory must not be opened. The message is meant for the user. */
-export class DirectoryRefused extends Error {
-  override readonly name = "DirectoryRefused";
+export class DirectoryOpenError extends Error {
+  override readonly name = "DirectoryOpenError";
 }
 
 export interface OpenStorage {
@@ -38,17 +38,17 @@ export interface OpenStorage {
   readonly damaged: ReadonlyMap<string, readonly OffsetRange[]>;
 }
 
-type OpenOptions = SettledOptions & { readonly acceptsLoss?: boolean };
+type OpenOptions = ResolvedOptions & { readonly acceptsLoss?: boolean };
 
-/** Opens everything. Throws DirectoryRefused, or what the disk throws. */
+/** Locks and recovers the directory. Throws DirectoryOpenError or a disk error. */
 export function openDirectory(
   options: OpenOptions,
   post: (message: FromStorage) => void,
-  turns = new FileAccess(),
+  fileAccess = new FileAccess(),
 ): OpenStorage {
   const lock = lockDirectory(options.dir);
   try {
-    return { lock, ...recover(options, post, turns) };
+    return { lock, ...recover(options, post, fileAccess) };
   } catch (error) {
     lock.close();
     throw error;
@@ -58,17 +58,17 @@ export function openDirectory(
 function recover(
   options: OpenOptions,
   post: (message: FromStorage) => void,
-  turns: FileAccess,
+  fileAccess: FileAccess,
 ): Omit<OpenStorage, "lock"> {
   const { dir } = options;
   const logger: Logger = (level, message, fields) => post({ type: "log", level, message, fields: { dir, ...fields } });
   const logError = (message: string) => logger("error", message);
-  if (isShortOfRoom(options) && releaseBallast(dir))
+  if (isSpaceLow(options) && releaseBallast(dir))
     logger("warn", `The disk of ${dir} is full: deleting the ballast file so that the node can start.`);
-  // Before anything is read: all that is found counts as durable, votes and the marker's commits included.
+  // Sync before reading, because everything that is loaded, including votes, is treated as durable.
   if (options.durability === "fsync") syncJournals(dir);
   const found = inspectDirectory(dir, options);
-  if (!options.hasPeers && !options.acceptsLoss) refuseLosses(dir, found);
+  if (!options.hasPeers && !options.acceptsLoss) failOnLosses(dir, found);
   const losses = new LossRecord(dir);
   // The start that recorded a loss may have crashed before it set the orphans aside.
   const isAfterLoss = found.losses.length > 0 || (losses.has("records") && losses.fileNos.length > 0);
@@ -85,9 +85,9 @@ function recover(
   openFiles(shards, { ...found, lastFileNo: Math.max(found.lastFileNo, ...losses.fileNos) }, logger);
   const { logs, stale, ...loaded } = loadStates(shards);
   const nextPartitionId = Math.max(loaded.nextPartitionId, found.marker.nextPartitionId);
-  for (const { fileNo, shard, commits } of shards.active) marker.note({ fileNo, shard, commits, nextPartitionId });
+  for (const { fileNo, shard, commits } of shards.active) marker.record({ fileNo, shard, commits, nextPartitionId });
   marker.install();
-  const storage = new Storage(shards, { logs, nextPartitionId, turns }, post);
+  const storage = new Storage(shards, { logs, nextPartitionId, fileAccess }, post);
   const skippedShards = found.heads.filter((head) => head.isBehind && head.needsSuccessor).map(({ shard }) => shard);
   // Before any other commit, which would hide that a file is behind the baseline of staging.db.
   const hasLostStaged = recoverStaging(storage, sequences, {
@@ -101,7 +101,7 @@ function recover(
   const damaged = storage.knownDamage.load(storage.writer.logs);
   storage.sealDamaged();
   if (storage.failed)
-    throw new DirectoryRefused(
+    throw new DirectoryOpenError(
       `A damaged file in ${dir} could not be replaced. Check the disk, then restart the node.`,
     );
   // A power failure must not bring back the old marker, the clean shutdown record or the files that were set aside.
@@ -109,17 +109,17 @@ function recover(
   return { storage, losses, damaged };
 }
 
-function refuseLosses(dir: string, { losses }: InspectedDirectory): void {
+function failOnLosses(dir: string, { losses }: InspectedDirectory): void {
   const messages = losses.filter(({ needsDecision }) => needsDecision).map(({ message }) => message);
   if (messages.length === 0) return;
-  throw new DirectoryRefused(
+  throw new DirectoryOpenError(
     `${messages.join(" ")} This node has no peers to recover from, and its data was left unchanged. Put the file ` +
       `back, or restore a backup. To start without the lost data, run: vitrine verify --accept-loss --data-dir ${dir}`,
   );
 }
 
 function recordLosses(
-  { dir, hasPeers }: SettledOptions,
+  { dir, hasPeers }: ResolvedOptions,
   found: InspectedDirectory,
   record: LossRecord,
   logger: Logger,
@@ -138,7 +138,7 @@ function recordLosses(
   record.add("records");
 }
 
-/** What is known at start, for the other threads. */
+/** The directory's initial state, for the broker thread. */
 export function describeDirectory({ storage, losses, damaged }: OpenStorage): OpenedDirectory {
   const { shards } = storage;
   const logs: LoadedLog[] = [];
@@ -171,8 +171,8 @@ export function describeDirectory({ storage, losses, damaged }: OpenStorage): Op
   };
 }
 
-/** Opening writes a little: the marker, what belongs to each WAL. A file system that cannot say counts as having room. */
-function isShortOfRoom({ dir, ballastBytes }: SettledOptions): boolean {
+/** Opening needs some space for the marker and the WAL files. Assumes that there is enough if the query fails. */
+function isSpaceLow({ dir, ballastBytes }: ResolvedOptions): boolean {
   try {
     return spaceOf(statfsSync(dir)).freeBytes < ballastBytes;
   } catch {
@@ -180,15 +180,15 @@ function isShortOfRoom({ dir, ballastBytes }: SettledOptions): boolean {
   }
 }
 
-/** Held for as long as the process lives: the operating system lets go of it when the process dies. */
+/** The operating system releases the lock if the process dies. */
 function lockDirectory(dir: string): Database.Database {
   const db = tryLockDirectory(dir);
   if (db === null)
-    throw new DirectoryRefused(
+    throw new DirectoryOpenError(
       `${dir} is in use by another process; stop that process first, or give this node its own directory.`,
     );
   const version = db.prepare<[], { version: string }>("SELECT sqlite_version() AS version").get()?.version ?? "0.0.0";
-  const refused = whySqliteRefused(version);
-  if (refused) throw new DirectoryRefused(refused);
+  const versionError = checkSqliteVersion(version);
+  if (versionError) throw new DirectoryOpenError(versionError);
   return db;
 }

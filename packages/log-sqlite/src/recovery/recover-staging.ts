@@ -41,10 +41,10 @@ export function recoverStaging(
     );
 
   if (problems.length > 0) onLoss();
-  if (entries) storage.replay({ sequence, handOver: entries.handOver });
+  if (entries) storage.replay({ sequence, writeBatch: entries.writeBatch });
   shards.stagedSequence = sequence;
   // Until this is on disk, a missing staging.db would count as a loss.
-  if (sequence > marked.indexed) shards.marker.noteIndexed(sequence);
+  if (sequence > marked.indexed) shards.marker.recordIndexed(sequence);
   shards.marker.sync();
   if (problems.length === 0) {
     removeStagingFile(shards.dir);

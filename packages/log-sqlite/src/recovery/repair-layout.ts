@@ -15,19 +15,19 @@ import type { LoadedStates } from "./load-logs.ts";
 import type { LossRecord } from "./loss-record.ts";
 import { rebuildMetadata } from "./metadata-file.ts";
 
-/** Gives metadata.db and every shard a sound file to write, and opens it. */
+/** Ensures that metadata.db and every shard's active file are intact, and opens them. */
 export function openFiles(shards: Shards, found: InspectedDirectory, logger: Logger): void {
   const { metadata, heads, unfinished, unreadable, losses } = found;
-  const kept = (path: string | null) => path !== null && logger("warn", `${path} is kept for inspection.`);
+  const logSetAside = (path: string | null) => path !== null && logger("warn", `${path} is kept for inspection.`);
   for (const { path } of unfinished) {
     logger("info", `${path} was never fully created; it held no data and is being removed.`);
     removeFiles(path);
   }
-  for (const { path } of unreadable) kept(setAside(path));
+  for (const { path } of unreadable) logSetAside(setAside(path));
   if (metadata.problem !== null && !metadata.isBlank) {
     logger("warn", `${metadata.path} is damaged (${metadata.problem}); rebuilding it from its intact parts.`);
-    kept(rebuildMetadata(metadata, shards.fileOptions));
-  } else if (metadata.isBlank && losses.length > 0) kept(setAside(metadata.path));
+    logSetAside(rebuildMetadata(metadata, shards.fileOptions));
+  } else if (metadata.isBlank && losses.length > 0) logSetAside(setAside(metadata.path));
   shards.openAll(
     heads.filter(({ needsSuccessor }) => !needsSuccessor),
     found.lastFileNo,
@@ -65,7 +65,7 @@ function createSuccessor(shards: Shards, { path, shard, meta, logs, side, isBehi
   }
 }
 
-/** Removes rows that a newer file contradicts. */
+/** Removes rows that a newer file supersedes. */
 export function removeStaleRows(storage: Storage, stale: LoadedStates["stale"]): void {
   storage.writer.done.clear();
   for (const { file, id } of stale) storage.writer.removeStale(file, id);

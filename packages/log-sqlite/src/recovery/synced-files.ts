@@ -2,9 +2,9 @@
 import { closeSync, fdatasyncSync, fsyncSync, openSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 
-/** Puts the names in a directory on disk: files that were made, renamed or removed. */
+/** Makes file creations, renames and deletions in a directory durable. */
 export function syncDirectory(dir: string): void {
-  // Windows cannot open a directory; there names are journalled.
+  // Windows cannot open a directory, and journals these changes itself.
   if (process.platform === "win32") return;
   const fd = openSync(dir, "r");
   try {
@@ -15,8 +15,8 @@ export function syncDirectory(dir: string): void {
 }
 
 /**
- * Puts on disk what earlier processes committed: a WAL holds it, and a rollback journal undoes it unless its beginning was wiped. One that was killed between a commit and its sync left it in the page cache, where whoever reads the
- * database next finds it like everything else.
+ * Makes the previous process's commits durable by syncing every WAL and rollback journal. A process killed between a
+ * commit and its sync leaves the commit in the page cache, where it is readable but not durable.
  */
 export function syncJournals(dir: string): void {
   for (const name of readdirSync(dir)) {

@@ -13,7 +13,7 @@ import { TIMES_VERSION, timesVersionOf } from "./times-version.ts";
 let dir: string;
 const open = openInFreshDir((fresh) => (dir = fresh));
 
-/** As Sarama before 1.45.1 writes it; `timestampMs` of its record, which may have none. */
+/** A batch as Sarama before 1.45.1 writes it. `timestampMs` is its record's timestamp, which may also be missing. */
 function withoutHeaderTime(baseOffset: number, timestampMs: number): Batch {
   const bytes = buildBatch([{ key: null, value: new Uint8Array(9), timestampMs }], { baseOffset, leaderEpoch: 0 });
   new DataView(bytes.buffer, bytes.byteOffset).setBigInt64(BATCH_AT.maxTimestamp, -1n);
@@ -24,7 +24,7 @@ function withoutHeaderTime(baseOffset: number, timestampMs: number): Batch {
 const plain = (baseOffset: number, timestampMs: number) =>
   batchOf(buildBatch([{ key: null, value: null, timestampMs }], { baseOffset, leaderEpoch: 0 }));
 
-/** Files as the version before this one left them: a batch without a time under that of the one before it. */
+/** Recreates the old format, which indexed a batch without a header timestamp under the previous batch's timestamp. */
 function makeOld(): void {
   for (const name of readdirSync(dir).filter((it) => it.endsWith(".db"))) {
     const db = new Database(join(dir, name));
@@ -55,20 +55,20 @@ const timesOf = () =>
     });
 
 async function found(store: TestStore, log: PartitionLog, timestampMs: number): Promise<number | null> {
-  const answer = await store.ask((id) => log.findTimestamp(id, timestampMs, log.logEndOffset));
-  return answer.type === "found" ? (answer.batch?.facts.baseOffset ?? null) : -1;
+  const result = await store.query((id) => log.findTimestamp(id, timestampMs, log.logEndOffset));
+  return result.type === "found" ? (result.batch?.facts.baseOffset ?? null) : -1;
 }
 
 async function young(store: TestStore, log: PartitionLog, sinceMs: number): Promise<number | null> {
-  const answer = await store.ask((id) => log.findYoung(id, sinceMs));
-  return answer.type === "kept" ? answer.offset : -1;
+  const result = await store.query((id) => log.findYoung(id, sinceMs));
+  return result.type === "kept" ? result.offset : -1;
 }
 
 test.each([
   ["in the file that is written", {}],
   ["in sealed files", { segmentBytes: 1 }],
 ])(
-  "L66 a directory of an earlier version files batches under their records' time from its first start on: %s",
+  "L66 the first start reindexes an earlier version's batches under their record timestamps: %s",
   async (_where, options) => {
     const before = await open({ ...options, copyForwardBelow: 0 });
     const batches = [
@@ -92,7 +92,7 @@ test.each([
       2,
       null,
     ]);
-    // The last one has no time at all: it is as old as its file.
+    // The last batch has no timestamp at all, so it ages with its file.
     expect([await young(after, log, 2_000), await young(after, log, 6_001)]).toEqual([1, 3]);
     expect(await young(after, log, Date.now() + 1_000)).toBe(Offset(4));
     expect(timesOf()).toEqual([1_000, 5_000, 6_000, expect.any(Number)]);

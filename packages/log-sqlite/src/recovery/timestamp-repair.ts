@@ -5,7 +5,7 @@
  * oldest file first, and is idempotent, so it can be interrupted safely.
  */
 import { performance } from "node:perf_hooks";
-import { filedAtAppend, NO_TIME_MS } from "@vitrine/log";
+import { encodeAppendTime, NO_TIME_MS } from "@vitrine/log";
 import { newestOf } from "../writing/truncate-log.ts";
 import { METADATA_FILE_NO } from "../files/file-names.ts";
 import type { LogState } from "../writing/log-state.ts";
@@ -14,7 +14,7 @@ import type { ShardFile } from "../files/shard-file.ts";
 import type { FileEntry, Shards } from "../files/shards.ts";
 import { TIMES_VERSION, timesVersionOf } from "./times-version.ts";
 
-/** So much is looked at before the time is. */
+/** The maximum work between two checks of the time budget. */
 const WINDOW_BYTES = 4 * 1024 * 1024;
 const WINDOW_ROWS = 500;
 
@@ -25,7 +25,7 @@ interface TimelessRow {
   readonly bytes: Buffer;
 }
 
-/** Whether the directory has files that were not looked through yet: metadata.db speaks for all. */
+/** Whether any file may still need the repair. The version in metadata.db is raised once all are done. */
 export function hasOldTimes(shards: Shards): boolean {
   return timesVersionOf(shards.metadata.db) < TIMES_VERSION;
 }
@@ -35,7 +35,7 @@ export class TimestampRepair {
   readonly #writer: OpWriter;
   readonly #newestTimestamp: (batch: Uint8Array) => number;
   readonly #files: FileEntry[];
-  /** Row of the first file up to which it was looked through. */
+  /** The last processed row of the current file. */
   #doneId = 0;
 
   constructor(shards: Shards, writer: OpWriter, newestTimestamp: (batch: Uint8Array) => number) {
@@ -47,11 +47,11 @@ export class TimestampRepair {
       .toSorted((a, b) => a.fileNo - b.fileNo);
   }
 
-  /** Goes on for about so long. False when all is done. `commit` ends the transactions of the writer. */
+  /** Works for about `budgetMs`. Returns false when finished. `commit` commits the writer's open transactions. */
   step(budgetMs: number, commit: () => void): boolean {
     const untilMs = performance.now() + budgetMs;
     for (let entry = this.#files[0]; entry; entry = this.#files[0]) {
-      if (this.#shards.ask(entry.fileNo, () => this.#lookThrough(entry, commit)) ?? true) {
+      if (this.#shards.query(entry.fileNo, () => this.#repairWindow(entry, commit)) ?? true) {
         this.#files.shift();
         this.#doneId = 0;
       }
@@ -61,8 +61,8 @@ export class TimestampRepair {
     return false;
   }
 
-  /** True when the file is done, or gone. */
-  #lookThrough(entry: FileEntry, commit: () => void): boolean {
+  /** Processes one window. Returns true if the file is finished or was deleted. */
+  #repairWindow(entry: FileEntry, commit: () => void): boolean {
     const file = this.#shards.files.has(entry.fileNo) ? this.#shards.file(entry.fileNo) : null;
     if (!file || file.db.readonly || timesVersionOf(file.db) >= TIMES_VERSION) return true;
     const windowEnd = this.#windowEnd(file);
@@ -82,7 +82,10 @@ export class TimestampRepair {
     return false;
   }
 
-  /** Last row of what is looked at next; null at the end of the file. Sizes stand before the bytes, so these are not read for it. */
+  /**
+   * The last row of the next window; null at the end of the file. The size column precedes the blob, so no blob is
+   * read.
+   */
   #windowEnd(file: ShardFile): number | null {
     let end: number | null = null;
     let bytes = 0;
@@ -101,7 +104,7 @@ export class TimestampRepair {
     const writer = this.#writer;
     const logs = new Map([...writer.logs.values()].map((log) => [log.id, log]));
     const lastWrittenMs = this.#lastWrittenMs(entry);
-    // Anew: only a few sealed files are open at a time, and another was just looked at.
+    // Get the file again, because opening another sealed file may have closed this one.
     const file = this.#shards.file(entry.fileNo)!;
     const update = file.db.prepare("UPDATE batches SET max_timestamp_ms = ? WHERE id = ?");
     const changed = new Set<LogState>();
@@ -109,7 +112,7 @@ export class TimestampRepair {
     try {
       for (const { id, partition_id, last_offset, bytes } of rows) {
         const newestMs = this.#newestTimestamp(bytes);
-        update.run(newestMs < 0 ? filedAtAppend(lastWrittenMs) : newestMs, id);
+        update.run(newestMs < 0 ? encodeAppendTime(lastWrittenMs) : newestMs, id);
         const log = logs.get(partition_id);
         if (log && raiseNewest(log, entry.fileNo, last_offset, newestMs)) changed.add(log);
       }
@@ -124,15 +127,15 @@ export class TimestampRepair {
     commit();
   }
 
-  /** When the next file of the shard was begun: what is known of the age of batches in which no record has a time. */
+  /** The creation time of the shard's next file, which bounds the append time of batches without timestamps. */
   #lastWrittenMs({ fileNo, shard }: FileEntry): number {
     const later = [...this.#shards.files.values()].filter((it) => it.shard === shard && it.fileNo > fileNo);
     const next = later.toSorted((a, b) => a.fileNo - b.fileNo)[0];
-    return (next && this.#shards.ask(next.fileNo, (file) => file.createdMs)) ?? Date.now();
+    return (next && this.#shards.query(next.fileNo, (file) => file.createdMs)) ?? Date.now();
   }
 }
 
-/** The newest time of the part of a log that a batch lies in. True where it was older. */
+/** Raises the max timestamp of the tail or segment that contains a batch. Returns whether it changed. */
 function raiseNewest(log: LogState, fileNo: number, lastOffset: number, newestMs: number): boolean {
   if (log.fileNo === fileNo && lastOffset >= log.tailFrom) {
     if (newestMs <= log.tailMaxTimestampMs) return false;

@@ -31,7 +31,7 @@ try {
   for (let span = ring.awaitUnstaged(); span; span = ring.awaitUnstaged()) {
     const beganMs = sharedNowMs();
     file.append(span.sequence, ring.bytes.subarray(span.start, span.end), span.indexedSequence);
-    marker.note(span.sequence);
+    marker.record(span.sequence);
     ring.markStaged(span.next, beganMs, sharedNowMs());
     collection.poll(beganMs);
   }

@@ -11,7 +11,7 @@ import { afterEach, expect, test, vi } from "vitest";
 import { makeBatch } from "../../test/batches.ts";
 import { descriptor, freshDir, removeDir } from "../../test/open-store.ts";
 import { rotate } from "../files/file-maintenance.ts";
-import { settleOptions } from "../options.ts";
+import { resolveOptions } from "../options.ts";
 import { DurableMarker, StagedMarker } from "../recovery/durable-marker.ts";
 import { describeDirectory, openDirectory, type OpenStorage } from "../recovery/open-directory.ts";
 import { postedFrom } from "../transfer/posted-hand-over.ts";
@@ -78,7 +78,7 @@ function open(image: Image): OpenStorage {
   const dir = freshDir();
   dirs.push(dir);
   for (const [name, bytes] of image) writeFileSync(join(dir, name), bytes);
-  return openDirectory(settleOptions({ dir, durability: "fsync", ballastBytes: 0 }), () => {});
+  return openDirectory(resolveOptions({ dir, durability: "fsync", ballastBytes: 0 }), () => {});
 }
 
 function close({ storage, lock }: OpenStorage): void {
@@ -100,7 +100,7 @@ function watchWrites(onImage: (image: Image) => void): () => void {
     if (digest !== previous) onImage(image);
     previous = digest;
   };
-  for (const method of ["note", "noteIndexed", "forget", "sync"] as const) {
+  for (const method of ["record", "recordIndexed", "forget", "sync"] as const) {
     const original = Reflect.get(DurableMarker.prototype, method) as (...args: unknown[]) => void;
     vi.spyOn(DurableMarker.prototype, method).mockImplementation(function (this: DurableMarker, ...args: unknown[]) {
       capture();
@@ -115,8 +115,8 @@ function contentsOf(opened: OpenStorage): Contents {
   const { shards, writer } = opened.storage;
   const contents: Contents = new Map();
   for (const { descriptor: log, producers } of describeDirectory(opened).logs) {
-    const { partitionId, places } = layoutOf(writer.logs.get(log.key)!);
-    const batches = places.flatMap(({ fileNo, fromOffset, untilOffset }) =>
+    const { partitionId, extents } = layoutOf(writer.logs.get(log.key)!);
+    const batches = extents.flatMap(({ fileNo, fromOffset, untilOffset }) =>
       shards
         .file(fileNo)!
         .db.prepare<[number, number, number], { offset: number; epoch: number; bytes: Buffer }>(
@@ -162,11 +162,11 @@ function crashImages(): { readonly image: Image; readonly acknowledged: number }
     if (step === "rotate")
       for (const active of storage.shards.active.slice(1)) rotate(storage.shards, storage.writer, active);
     else if (step === "index" || step.path === "direct") {
-      const handOvers = step === "index" ? [] : [{ ticket: 1 as Ticket, ops: step.ops, bytes: 0 }];
+      const writeBatches = step === "index" ? [] : [{ ticket: 1 as Ticket, ops: step.ops, bytes: 0 }];
       commitAfterRing(
         storage,
         ring,
-        handOvers.map((handOver) => postedFrom([handOver], new Slabs())),
+        writeBatches.map((writeBatch) => postedFrom([writeBatch], new Slabs())),
       );
       ({ baseline } = storage);
     } else {
@@ -179,7 +179,7 @@ function crashImages(): { readonly image: Image; readonly acknowledged: number }
       const span = ring.awaitUnstaged()!;
       file.append(span.sequence, ring.bytes.subarray(span.start, span.end), span.indexedSequence);
       capture();
-      marker.note(span.sequence);
+      marker.record(span.sequence);
       ring.markStaged(span.next, 0, 0);
     }
     acknowledged++;

@@ -1,7 +1,7 @@
-/** Decodes entries (`entry-format.ts`) into one hand-over for the data files. Indexing and recovery both use it. */
+/** Decodes entries (`entry-format.ts`) into one write batch for the data files. Indexing and recovery both use it. */
 import { invariant, Offset } from "@vitrine/core";
 import type { LogKey, ProducerEntry } from "@vitrine/log";
-import { IS_HIGH_WATERMARK, type PostedHandOver, type PostedOp, ROW, ROW_COLUMNS } from "../transfer/messages.ts";
+import { IS_HIGH_WATERMARK, type PostedWrites, type PostedOp, ROW, ROW_COLUMNS } from "../transfer/messages.ts";
 import {
   type Baseline,
   FLOAT_CODE,
@@ -15,10 +15,10 @@ import {
 
 /** Staged entries on their way to the data files. */
 export interface StagedEntries {
-  /** Of the last entry. */
+  /** The sequence number of the last entry. */
   readonly sequence: number;
   /** Its ticket is 0, because tickets do not outlive the process. */
-  readonly handOver: PostedHandOver;
+  readonly writeBatch: PostedWrites;
 }
 
 export class EntryReader {
@@ -65,7 +65,7 @@ export class EntryReader {
     const keys = [...this.#keys.keys()];
     return {
       sequence: this.#sequence,
-      handOver: { type: "hand-over", ticket: 0, bytes: this.#batchBytes, slabs: [this.#memory], keys, rows, ops },
+      writeBatch: { type: "writes", ticket: 0, bytes: this.#batchBytes, slabs: [this.#memory], keys, rows, ops },
     };
   }
 

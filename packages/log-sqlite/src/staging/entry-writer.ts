@@ -1,4 +1,4 @@
-/** Encodes hand-overs as entries (`entry-format.ts`), directly into their place in the ring. */
+/** Encodes write batches as entries (`entry-format.ts`), directly into the ring. */
 import { unreachable } from "@vitrine/core";
 import type { LogOp, ProducerEntry } from "@vitrine/log";
 import { copyInto } from "@vitrine/protocol/copy-into";

@@ -34,7 +34,7 @@ export function readStagedTail(shards: Shards, logs: ReadonlyMap<string, LogStat
   const isMissing = (key: LogKey, sequence: number) => {
     const log = logs.get(key);
     if (!log || sequence <= baseline.sequence) return false;
-    const file = shards.truth(log.fileNo);
+    const file = shards.activeFile(log.fileNo);
     return sequence > file.stagedSequence && !outdatedShards.includes(file.shard);
   };
   return { entries: new EntryReader(memory, isMissing).read(0, memory.byteLength).finish(), damage, outdatedShards };

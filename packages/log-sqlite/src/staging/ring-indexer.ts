@@ -1,14 +1,14 @@
 /** The storage thread's side of staging: moves the ring's entries into the data files. */
-import type { PostedHandOver } from "../transfer/messages.ts";
+import type { PostedWrites } from "../transfer/messages.ts";
 import type { Storage } from "../writing/storage.ts";
 import { EntryReader } from "./entry-reader.ts";
 import type { Ring } from "./ring.ts";
 
 /**
- * Commits all entries in the ring, then the group. Every entry precedes every queued hand-over, because nothing is
+ * Commits all entries in the ring, then the group. Every entry precedes every queued write batch, because nothing is
  * staged while a direct commit is in flight (L91).
  */
-export function commitAfterRing(storage: Storage, ring: Ring, group: readonly PostedHandOver[]): void {
+export function commitAfterRing(storage: Storage, ring: Ring, group: readonly PostedWrites[]): void {
   let position = ring.indexed;
   let reader: EntryReader | null = null;
   // Fixed first, so that a busy writer cannot prolong the loop.

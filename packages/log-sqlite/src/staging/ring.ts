@@ -27,7 +27,7 @@ export interface Span {
   readonly end: number;
   /** The position after them. */
   readonly next: number;
-  /** Of the last entry. */
+  /** The sequence numbers in the last entry. */
   readonly sequence: number;
   readonly indexedSequence: number;
 }
@@ -76,7 +76,7 @@ export class Ring {
     return { beganMs: Math.min(this.#times[BEGAN_MS]!, endedMs), endedMs };
   }
 
-  /** The writer: where an entry of at most this size can be written, or -1 if the ring is full. */
+  /** Called by the writer. Returns where an entry of at most this size can be written, or -1 if the ring is full. */
   reserve(bytesMax: number): number {
     const { written } = this;
     const at = written & (RING_BYTES - 1);
@@ -86,7 +86,7 @@ export class Ring {
     return skippedBytes > 0 ? 0 : at;
   }
 
-  /** The writer: makes the entry at a reserved place visible, and returns the position after it. */
+  /** Called by the writer. Publishes the entry at a reserved position, and returns the position after it. */
   publish(start: number, length: number): number {
     const { written } = this;
     const at = written & (RING_BYTES - 1);
@@ -120,7 +120,7 @@ export class Ring {
     return { start, end, next, sequence, indexedSequence: bytes.readDoubleLE(last + INDEXED_SEQUENCE_AT) };
   }
 
-  /** The commit thread: blocks until there are entries to stage. Returns null when it must stop. */
+  /** Called by the commit thread. Blocks until there are entries to stage, or returns null when it must stop. */
   awaitUnstaged(): Span | null {
     for (;;) {
       const signal = Atomics.load(this.#words, SIGNAL);
@@ -142,12 +142,12 @@ export class Ring {
     Atomics.store(this.#words, INDEXED, position);
   }
 
-  /** The writer: resolves when the staged position differs from this one, or after `skipUnstaged`. */
+  /** Resolves when the staged position differs from this one, or after `skipUnstaged`. */
   whenStagedAfter(position: number): Promise<unknown> {
     return Promise.resolve(Atomics.waitAsync(this.#words, STAGED, position).value);
   }
 
-  /** The writer, after the commit thread has exited: its successor starts with the next entry. */
+  /** Called by the writer after the commit thread has exited, so that its successor starts with the next entry. */
   skipUnstaged(): void {
     Atomics.store(this.#words, STAGED, this.written);
     Atomics.notify(this.#words, STAGED);

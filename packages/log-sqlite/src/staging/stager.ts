@@ -1,7 +1,7 @@
-/** The broker thread's side of staging: puts hand-overs into the ring, runs the commit thread and reports commits. */
+/** The broker thread's side of staging: puts write batches into the ring, runs the commit thread and reports commits. */
 import { Worker } from "node:worker_threads";
 import type { HandOver, LogKey, Ticket } from "@vitrine/log";
-import type { Logger, SettledOptions } from "../options.ts";
+import type { Logger, ResolvedOptions } from "../options.ts";
 import type { CommitStats } from "../transfer/messages.ts";
 import type { CommitThreadData, FromCommitThread } from "./commit-thread.ts";
 import type { Baseline } from "./entry-format.ts";
@@ -10,7 +10,7 @@ import type { Ring } from "./ring.ts";
 import { StagingPolicy } from "./staging-policy.ts";
 import { type HeldQuery, UnindexedLogs } from "./unindexed-logs.ts";
 
-/** A larger hand-over goes directly to the data files. */
+/** A larger write batch goes directly to the data files. */
 const ENTRY_BYTES_MAX = 512 * 1024;
 /** This much staged data is indexed without waiting for the storage thread's timer. */
 const INDEX_AT_BYTES = 256 * 1024;
@@ -18,7 +18,7 @@ const RESTART_AFTER_MS = 30_000;
 
 export interface StagerPorts {
   readonly logger: Logger;
-  /** Asks the storage thread to index the ring now. */
+  /** Makes the storage thread index the ring now. */
   readonly requestIndexing: () => void;
   readonly onCommitted: (ticket: Ticket, stats: CommitStats) => void;
   readonly onFailed: (reason: string) => void;
@@ -27,13 +27,13 @@ export interface StagerPorts {
 interface Unconfirmed {
   readonly ticket: Ticket;
   readonly sequence: number;
-  /** In the ring, after the entry. */
+  /** The ring position after the entry. */
   readonly position: number;
   readonly bytes: number;
 }
 
 export class Stager {
-  readonly #options: SettledOptions;
+  readonly #options: ResolvedOptions;
   readonly #ports: StagerPorts;
   readonly #ring: Ring;
   readonly #writer: EntryWriter;
@@ -53,7 +53,7 @@ export class Stager {
   #requestedSequence = 0;
   #isStopped = false;
 
-  constructor(options: SettledOptions, ring: Ring, baseline: Baseline, ports: StagerPorts) {
+  constructor(options: ResolvedOptions, ring: Ring, baseline: Baseline, ports: StagerPorts) {
     this.#options = options;
     this.#ports = ports;
     this.#ring = ring;
@@ -62,12 +62,12 @@ export class Stager {
     this.#sequence = baseline.sequence;
   }
 
-  /** Counts a hand-over towards the load, whichever way it is committed. */
-  note({ ops, bytes }: HandOver): void {
-    if (ops.some(isStagedOp)) this.#policy.note(performance.now(), bytes);
+  /** Counts a write batch towards the load, whichever way it is committed. */
+  record({ ops, bytes }: HandOver): void {
+    if (ops.some(isStagedOp)) this.#policy.record(performance.now(), bytes);
   }
 
-  /** Returns false if the hand-over must be committed directly. No direct commit may be in flight (L91). */
+  /** Returns false if the write batch must be committed directly. No direct commit may be in flight (L91). */
   tryStage({ ticket, ops, bytes }: HandOver): boolean {
     const { staging } = this.#options;
     if (staging === "never" || this.#isStopped || this.#ring.isSuspended || !ops.every(isStagedOp)) return false;
@@ -163,7 +163,7 @@ export class Stager {
   }
 
   #onExit(): void {
-    // Before the position moves, so that the skipped entries are not taken for staged ones.
+    // Cleared before the position moves, so that skipped entries are not mistaken for staged ones.
     this.#isReady = false;
     this.#worker = null;
     this.#startAfterMs = performance.now() + RESTART_AFTER_MS;

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { crc32 } from "node:zlib";
 import Database from "better-sqlite3";
 import { STAGING_FILE } from "../files/file-names.ts";
-import type { SettledOptions } from "../options.ts";
+import type { ResolvedOptions } from "../options.ts";
 import { CommitSync } from "../writing/commit-sync.ts";
 import { SEQUENCE_AT } from "./entry-format.ts";
 import { CorruptData } from "../disk/disk-errors.ts";
@@ -25,7 +25,7 @@ const CACHE_KIB = 512;
 const BUSY_MS = 100;
 const SUFFIXES = ["", "-wal", "-shm"];
 
-export type StagingOptions = Pick<SettledOptions, "dir" | "durability" | "ephemeral" | "pagesMax">;
+export type StagingOptions = Pick<ResolvedOptions, "dir" | "durability" | "ephemeral" | "pagesMax">;
 
 export class StagingFile {
   readonly #db: Database.Database;

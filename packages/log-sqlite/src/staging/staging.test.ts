@@ -18,7 +18,7 @@ import { makeBatch } from "../../test/batches.ts";
 import { descriptor, freshDir, openInFreshDir, removeDir, type TestStore } from "../../test/open-store.ts";
 import { DirectorySnapshot } from "../backup/directory-snapshot.ts";
 import { takeConsistentCut } from "../consistent-cut.ts";
-import { settleOptions } from "../options.ts";
+import { resolveOptions } from "../options.ts";
 import { ROW, ROW_COLUMNS } from "../transfer/messages.ts";
 import { CommitSync } from "../writing/commit-sync.ts";
 import { EntryReader } from "./entry-reader.ts";
@@ -26,7 +26,7 @@ import { entryBytesMax, EntryWriter, isStagedOp } from "./entry-writer.ts";
 import { Ring, RING_BYTES } from "./ring.ts";
 import { Stager } from "./stager.ts";
 import { StagingFile } from "./staging-file.ts";
-import { StagingPolicy, SUSTAINED_HAND_OVERS, WINDOW_BYTES_MAX } from "./staging-policy.ts";
+import { StagingPolicy, SUSTAINED_WRITE_BATCHES, WINDOW_BYTES_MAX } from "./staging-policy.ts";
 
 let dir: string;
 const open = openInFreshDir((fresh) => (dir = fresh));
@@ -109,7 +109,7 @@ describe("entries", () => {
       expect(length).toBeLessThanOrEqual(entryBytesMax(entry.ops, files));
       const reader = new EntryReader(ring.memory).read(8, 8 + length);
       expect(reader.baseline).toEqual({ sequence: 2 ** 39, files });
-      expect(reader.finish()).toMatchObject({ sequence: 2 ** 40, handOver: { ops: [{ type: "rows" }, ...ops] } });
+      expect(reader.finish()).toMatchObject({ sequence: 2 ** 40, writeBatch: { ops: [{ type: "rows" }, ...ops] } });
     },
   );
 
@@ -130,7 +130,7 @@ describe("entries", () => {
         ring.publish(start, writer.write(start, { sequence: ++sequence, indexedSequence: 0, files: null, ops }));
       }
       const span = ring.spanFrom(ring.indexed)!;
-      const { rows } = new EntryReader(ring.memory).read(span.start, span.end).finish().handOver;
+      const { rows } = new EntryReader(ring.memory).read(span.start, span.end).finish().writeBatch;
       for (let row = 0; row < rows.length; row += ROW_COLUMNS) {
         const at = rows[row + ROW.at]!;
         const bytes = ring.bytes.subarray(at, at + rows[row + ROW.length]!);
@@ -148,11 +148,11 @@ describe("entries", () => {
 test("L90 a load is sustained until it pauses, and bulk while its rate is high", () => {
   const policy = new StagingPolicy();
   const after = (nowMs: number, bytes = 100) => {
-    policy.note(nowMs, bytes);
+    policy.record(nowMs, bytes);
     return policy;
   };
   expect(upTo(100).some((second) => after(second * 1000).isSustained)).toBe(false);
-  expect(upTo(100).findIndex((ms) => after(200_000 + ms).isSustained)).toBe(SUSTAINED_HAND_OVERS);
+  expect(upTo(100).findIndex((ms) => after(200_000 + ms).isSustained)).toBe(SUSTAINED_WRITE_BATCHES);
   const areBulk = [after(200_050, WINDOW_BYTES_MAX).isBulk, after(200_150).isBulk, after(200_250).isBulk];
   expect(areBulk).toEqual([true, true, false]);
   expect(after(201_000).isSustained).toBe(false);
@@ -169,7 +169,12 @@ test("L90 an occasional write is staged if the commit thread runs, and indexed a
 test("L90 an occasional write that a running indexing pass missed gets a pass of its own", async () => {
   await (await open()).close();
   const ports = { logger: vi.fn(), requestIndexing: vi.fn(), onCommitted: vi.fn(), onFailed: vi.fn() };
-  const stager = new Stager(settleOptions({ dir, durability: "fsync" }), new Ring(), { sequence: 0, files: [] }, ports);
+  const stager = new Stager(
+    resolveOptions({ dir, durability: "fsync" }),
+    new Ring(),
+    { sequence: 0, files: [] },
+    ports,
+  );
   onTestFinished(() => stager.stop());
   await stager.start();
   const ops: LogOp[] = [{ type: "append", key: LOG.key, batch: makeBatch({ baseOffset: Offset(0) }) }];
@@ -199,19 +204,19 @@ test.each([
   const sync = vi.spyOn(CommitSync.prototype, "sync");
   onTestFinished(() => sync.mockRestore());
   sync.mockImplementation(() => void synced.push(countRows(join(dir, "staging.db"), "staged")));
-  const file = new StagingFile(settleOptions({ dir, durability }));
+  const file = new StagingFile(resolveOptions({ dir, durability }));
   for (const sequence of [1, 2]) file.append(sequence, Buffer.of(0), 0);
   file.close();
   expect(synced).toEqual(expected);
 });
 
-test("L91 a hand-over behind a direct commit is not staged before it", async () => {
+test("L91 a write batch behind a direct commit is not staged before it", async () => {
   const store = await open(STAGED);
   const publish = vi.spyOn(Ring.prototype, "publish");
   onTestFinished(() => publish.mockRestore());
   const log = store.store.create(LOG);
   store.store.handOver({ checkpoint: true });
-  // The ring is indexed before queued hand-overs, when this log would not exist yet.
+  // The ring is indexed before queued write batches, when this log would not exist yet.
   log.append(makeBatch({ baseOffset: 0 }));
   const committed = store.commit();
   expect(publish).not.toHaveBeenCalled();
@@ -223,7 +228,7 @@ test("L93 only a query that concerns staged records has them indexed first", asy
   const store = await open(STAGED);
   await fill(store, 10);
   const log = store.store.logs.get(LOG.key)!;
-  const old = await store.ask((id) => log.readCold(id, { from: Offset(0), upTo: Offset(1), maxBytes: 1000 }));
+  const old = await store.query((id) => log.readCold(id, { from: Offset(0), upTo: Offset(1), maxBytes: 1000 }));
   expect([old.type, indexedBatches()]).toEqual(["read", 1]);
   expect(await store.offsets(LOG)).toEqual(upTo(10));
   expect(indexedBatches()).toBe(10);
@@ -237,7 +242,7 @@ test("L93 a query for staged records fails if the directory fails before they ar
   expect(store.store.health.state).toBe("online");
   const log = store.store.logs.get(LOG.key)!;
   const read = (from: number) =>
-    store.ask((id) => log.readCold(id, { from: Offset(from), upTo: Offset(from + 1), maxBytes: 1000 }));
+    store.query((id) => log.readCold(id, { from: Offset(from), upTo: Offset(from + 1), maxBytes: 1000 }));
   const failure = { type: "read-failed", error: "KAFKA_STORAGE_ERROR" };
   expect([await read(1), await read(2), await read(0)]).toMatchObject([failure, failure, { type: "read" }]);
   await store.close();

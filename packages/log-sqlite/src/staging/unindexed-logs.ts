@@ -42,7 +42,7 @@ export class UnindexedLogs {
     else this.#waiting.push({ sequence: last.sequence, run });
   }
 
-  /** The remaining entries may never be indexed. A query without them would take their offsets for a gap. */
+  /** The remaining entries may never be indexed, and a query would mistake their offsets for a gap. */
   fail(): void {
     this.#hasFailed = true;
     for (const { run } of this.#waiting.splice(0)) run(false);

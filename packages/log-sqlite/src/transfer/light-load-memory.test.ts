@@ -4,7 +4,7 @@ import { runInNewContext } from "node:vm";
 import { afterEach, expect, test, vi } from "vitest";
 import { makeBatch } from "../../test/batches.ts";
 import { descriptor, openInFreshDir } from "../../test/open-store.ts";
-import { COLLECTION_INTERVAL_MS, KeptGarbage, PolledCollection } from "./shared-garbage.ts";
+import { COLLECTION_INTERVAL_MS, LongLivedGarbage, PolledCollection } from "./shared-garbage.ts";
 
 const MEBIBYTE = 1024 * 1024;
 const open = openInFreshDir(() => {});
@@ -47,10 +47,10 @@ test.each([
 ])("under $load, the broker thread collects every $slabsPerCollection slabs", ({ slabEveryMs, slabsPerCollection }) => {
   vi.useFakeTimers({ toFake: ["performance"] });
   const startCollection = vi.fn<() => number>(() => 0);
-  const garbage = new KeptGarbage(startCollection);
+  const garbage = new LongLivedGarbage(startCollection);
   for (let slab = 0; slab < 10 * slabsPerCollection; slab++) {
     vi.advanceTimersByTime(slabEveryMs);
-    garbage.note(MEBIBYTE);
+    garbage.record(MEBIBYTE);
   }
   expect(startCollection).toHaveBeenCalledTimes(10);
 });

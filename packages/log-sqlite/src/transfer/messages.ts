@@ -20,10 +20,10 @@ import type {
   SurveySpec,
 } from "@vitrine/log";
 import type { LoadedLog } from "@vitrine/log";
-import type { LogLevel, SettledOptions } from "../options.ts";
+import type { LogLevel, ResolvedOptions } from "../options.ts";
 import type { Baseline } from "../staging/entry-format.ts";
 
-/** A place in a shared slab; `slab` indexes the slabs of its message. */
+/** A byte range in a shared slab. `slab` is an index into the message's slabs. */
 export interface SharedBytes {
   readonly slab: number;
   readonly at: number;
@@ -31,11 +31,11 @@ export interface SharedBytes {
 }
 
 /**
- * Appends and high watermarks cross by the thousand each second. They are numbers in one array (ROW_COLUMNS each), because an array of numbers is
- * copied at once, where objects are taken apart and put together field by field.
+ * Appends and high watermarks are sent thousands of times per second, so they are packed into one typed array with
+ * ROW_COLUMNS numbers each. Structured cloning copies such an array in one step, but objects field by field.
  */
 export const ROW = {
-  /** Indexes the keys of the message. */
+  /** An index into the message's keys. */
   key: 0,
   /** The first offset of a batch, or a high watermark. */
   offset: 1,
@@ -54,9 +54,9 @@ export const IS_HIGH_WATERMARK = -1;
 
 export type PostedOp =
   | Exclude<LogOp, { type: "append" } | { type: "high-watermark" } | { type: "snapshot" } | { type: "replace" }>
-  /** These rows, in this place among the operations. */
+  /** Applies rows [from, until) at this point in the sequence of operations. */
   | { readonly type: "rows"; readonly from: number; readonly until: number }
-  /** Rows that take the place of the batches with last offset in [from, upTo). */
+  /** Rows that replace the batches with last offset in [from, upTo). */
   | {
       readonly type: "replace";
       readonly key: LogKey;
@@ -68,23 +68,23 @@ export type PostedOp =
     }
   | { readonly type: "snapshot"; readonly endOffset: number; readonly epoch: number; readonly bytes: SharedBytes };
 
-/** Hand-overs that cross together. */
-export interface PostedHandOver {
-  readonly type: "hand-over";
-  /** Of the last one. */
+/** One or more write batches, sent as a single message. */
+export interface PostedWrites {
+  readonly type: "writes";
+  /** The ticket of the last write batch. */
   readonly ticket: number;
   readonly bytes: number;
   readonly slabs: readonly SharedArrayBuffer[];
   /** Slabs allocated since the previous message. Reused slabs create no garbage, so only these call for a collection. */
   readonly newSlabBytes?: number;
-  /** Logs of the rows. */
+  /** The log keys that the rows refer to. */
   readonly keys: readonly string[];
   readonly rows: Float64Array;
   readonly ops: readonly PostedOp[];
 }
 
 export type ToStorage =
-  | PostedHandOver
+  | PostedWrites
   /** Index the ring now. */
   | { readonly type: "index" }
   /** A reader could not read a log in this file. The response is `layout-current`, in the order of the requests. */
@@ -94,16 +94,16 @@ export type ToStorage =
   | { readonly type: "acknowledge-loss"; readonly kind: LossKind }
   | { readonly type: "close"; readonly brokerEpoch: number };
 
-/** Where a log's batches lie, for readers. The tail has no end: it grows. */
-export interface ReadPlace {
+/** An offset range of a log that is stored in one file: either a segment or the open-ended tail. */
+export interface Extent {
   readonly fileNo: number;
   readonly fromOffset: number;
   /** Exclusive; Infinity for the tail. */
   readonly untilOffset: number;
   readonly maxTimestampMs: number;
-  /** At most; 0 for the tail. */
+  /** An upper bound; 0 for the tail. */
   readonly sizeBytes: number;
-  /** No aborted transaction whose marker lies there began before this offset; Infinity where there is none, -Infinity for the tail. */
+  /** The lowest first offset of the transactions aborted in this extent. Infinity if none; -Infinity for the tail. */
   readonly abortedFrom: number;
   /** See `Segment`. */
   readonly fileCommits?: number;
@@ -121,7 +121,7 @@ export interface LogLayout {
   readonly key: string;
   readonly partitionId: number;
   readonly logStart: number;
-  readonly places: readonly ReadPlace[];
+  readonly extents: readonly Extent[];
 }
 
 export interface OpenedDirectory {
@@ -144,11 +144,11 @@ export interface CommitStats {
 
 export type FromStorage =
   | { readonly type: "opened"; readonly opened: OpenedDirectory }
-  /** The directory cannot be opened; one sentence for people. */
-  | { readonly type: "refused"; readonly reason: string }
+  /** The directory cannot be opened. Carries a message for the operator. */
+  | { readonly type: "open-failed"; readonly reason: string }
   | {
       readonly type: "committed";
-      /** Everything up to it; 0 if only staged entries were indexed. */
+      /** All tickets up to this one are committed; 0 if only staged entries were indexed. */
       readonly ticket: number;
       readonly baseline: Baseline;
       readonly sizes: readonly SizeReport[];
@@ -156,14 +156,14 @@ export type FromStorage =
       readonly removed: readonly string[];
       readonly stats: CommitStats;
     }
-  /** Layouts that changed without a hand-over: rotation, copying forward. Files that are new; files that are gone. */
+  /** Layouts changed by rotation or copying forward, and the files that were created or deleted. */
   | {
       readonly type: "moved";
       readonly layouts: readonly LogLayout[];
       readonly added: readonly { readonly fileNo: number; readonly path: string }[];
       readonly unlinked: readonly number[];
     }
-  /** A transaction met a full disk; the ballast is gone and it is being tried again. */
+  /** A transaction failed on a full disk. The ballast was deleted, and the transaction is being retried. */
   | { readonly type: "full" }
   | { readonly type: "layout-current"; readonly logEnd: number | null }
   | { readonly type: "flipped"; readonly key: string; readonly offset: number }
@@ -178,14 +178,14 @@ export type FromStorage =
   | { readonly type: "closed" };
 
 export interface StorageThreadData {
-  readonly options: SettledOptions;
+  readonly options: ResolvedOptions;
   /** The memory of `FileAccess`. */
-  readonly turns: SharedArrayBuffer;
+  readonly fileAccess: SharedArrayBuffer;
   /** The memory of `Ring`. */
   readonly ring: SharedArrayBuffer;
 }
 
-/** To and from the checkpoint thread. */
+/** Messages to and from the checkpoint thread. */
 export type ToCheckpoint =
   | { readonly type: "checkpoint"; readonly path: string }
   | { readonly type: "release"; readonly path: string }
@@ -195,17 +195,17 @@ export type FromCheckpoint =
   | { readonly type: "done"; readonly path: string }
   | { readonly type: "failed"; readonly path: string; readonly reason: string };
 
-/** A cold read: batches with from <= lastOffset < upTo, place by place. */
+/** A cold read of the batches with from <= lastOffset < upTo. */
 export interface ReadRequest {
   readonly type: "read";
   readonly id: number;
   readonly key: string;
   readonly partitionId: number;
-  readonly places: readonly (ReadPlace & { readonly path: string })[];
+  readonly extents: readonly (Extent & { readonly path: string })[];
   readonly from: number;
   readonly upTo: number;
   readonly maxBytes: number;
-  /** Then there are also places above, where markers of what is read may lie. */
+  /** Also return aborted transactions. The extents then include later ones that may hold their markers. */
   readonly tellsAborted: boolean;
   /** Only the aborted transactions whose markers are returned are looked up. */
   readonly isForRepair: boolean;
@@ -232,71 +232,71 @@ export interface FindRequest {
   readonly id: number;
   readonly key: string;
   readonly partitionId: number;
-  readonly places: readonly (ReadPlace & { readonly path: string })[];
+  readonly extents: readonly (Extent & { readonly path: string })[];
   readonly from: number;
   readonly upTo: number;
   readonly timestampMs: number;
 }
 
-/** Which batch is the oldest that the log needs to hold so many bytes? */
-export interface KeptRequest {
+/** Finds the new log start offset for size-based retention. */
+export interface SizeRetentionRequest {
   readonly type: "kept";
   readonly id: number;
   readonly key: string;
   readonly partitionId: number;
-  readonly places: readonly (ReadPlace & { readonly path: string })[];
+  readonly extents: readonly (Extent & { readonly path: string })[];
   readonly from: number;
   readonly bytes: number;
 }
 
-/** Where does what is as young as a time begin? From the index alone. */
-export interface YoungRequest {
+/** Finds the new log start offset for time-based retention, without reading batch contents. */
+export interface TimeRetentionRequest {
   readonly type: "young";
   readonly id: number;
   readonly key: string;
   readonly partitionId: number;
-  readonly places: readonly (ReadPlace & { readonly path: string })[];
+  readonly extents: readonly (Extent & { readonly path: string })[];
   readonly from: number;
   readonly sinceMs: number;
 }
 
-/** Where a log's segments would end; from the index alone. */
+/** Computes a log's virtual segments, without reading batch contents. */
 export interface SurveyMessage {
   readonly type: "survey";
   readonly id: number;
   readonly key: string;
   readonly partitionId: number;
-  readonly places: readonly (ReadPlace & { readonly path: string })[];
+  readonly extents: readonly (Extent & { readonly path: string })[];
   readonly spec: SurveySpec;
 }
 
-/** The next step of a compaction. The plan, which may name many producers, comes with the first step alone. */
+/** The next step of a compaction. Only the first step carries the plan, which may list many producers. */
 export interface CleanMessage {
   readonly type: "clean";
   readonly id: number;
   readonly key: string;
   readonly partitionId: number;
-  readonly places: readonly (ReadPlace & { readonly path: string })[];
+  readonly extents: readonly (Extent & { readonly path: string })[];
   readonly run: number;
   readonly plan: CompactionPlan | null;
   readonly from: number;
 }
 
-/** Where records with a key may lie. */
+/** Finds the offset ranges that may contain a key. */
 export interface KeyMessage {
   readonly type: "find-key";
   readonly id: number;
   readonly key: string;
   readonly partitionId: number;
-  readonly places: readonly (ReadPlace & { readonly path: string })[];
+  readonly extents: readonly (Extent & { readonly path: string })[];
   readonly search: KeySearch;
 }
 
-/** Does the next step of a data file's index of keys. */
+/** Runs the next step of building a data file's key index. */
 export interface IndexMessage {
   readonly type: "index-keys";
   readonly path: string;
-  /** Ids of partitions whose keys are not wanted; what the first step says counts. */
+  /** Ids of the partitions to leave out. Only the first step's value is used. */
   readonly omitted: readonly number[];
 }
 
@@ -304,8 +304,8 @@ export type ToReader =
   | ReadRequest
   | CheckRequest
   | FindRequest
-  | KeptRequest
-  | YoungRequest
+  | SizeRetentionRequest
+  | TimeRetentionRequest
   | SurveyMessage
   | CleanMessage
   | KeyMessage
@@ -313,7 +313,7 @@ export type ToReader =
   | { readonly type: "forget"; readonly path: string }
   | { readonly type: "close" };
 
-/** Batches one behind the other in shared memory, which one answer alone uses; `ends` says where each ends. */
+/** Concatenated batches in a shared buffer that belongs to one response. `ends` has each batch's end position. */
 export interface BatchesInMemory {
   readonly memory: SharedArrayBuffer;
   readonly ends: readonly number[];
@@ -325,23 +325,23 @@ export interface TransferredBatches {
   readonly sizes: readonly number[];
 }
 
-/** `fault`: why there will be no index, in a sentence. */
+/** `failure` is an error message if the index cannot be built. */
 export interface IndexStep {
   readonly isDone: boolean;
   readonly tookMs: number;
-  readonly fault: string | null;
+  readonly failure: string | null;
 }
 
 export type FromReader =
   | ({
-      readonly type: "answer";
+      readonly type: "batches";
       readonly id: number;
       readonly aborted?: readonly AbortedTransaction[];
     } & (BatchesInMemory | TransferredBatches))
   | { readonly type: "key-found"; readonly id: number; readonly places: KeyPlaces }
   | ({ readonly type: "keys-indexed" } & IndexStep)
   | { readonly type: "surveyed"; readonly id: number; readonly survey: Survey }
-  /** `survivors`: the batches of the step, which has none itself, with the time each is filed under. */
+  /** `survivors` replaces `step.batches`, and includes each batch's indexed timestamp. */
   | {
       readonly type: "cleaned";
       readonly id: number;
@@ -352,10 +352,10 @@ export type FromReader =
   | ({ readonly type: "checked"; readonly id: number; readonly tookMs: number } & CheckStep)
   | { readonly type: "closed" }
   | { readonly type: "corrupt"; readonly id: number; readonly damage: Damage }
-  /** The cleaner's: the bytes are what was stored, and cannot be unpacked. */
-  | { readonly type: "no-records"; readonly id: number; readonly reason: string }
+  /** From the cleaner: a batch is intact, but its records cannot be decoded. */
+  | { readonly type: "undecodable"; readonly id: number; readonly reason: string }
   /** A file could not be read for a reason other than damage. */
   | { readonly type: "unreadable"; readonly id: number; readonly reason: string };
 
-/** What is wrong with a batch that trying again does not help, in a sentence. */
-export type Fault = Pick<Extract<FromReader, { readonly type: "no-records" }>, "type" | "reason">;
+/** A non-retriable failure to decode a batch. */
+export type DecodeFailure = Pick<Extract<FromReader, { readonly type: "undecodable" }>, "type" | "reason">;

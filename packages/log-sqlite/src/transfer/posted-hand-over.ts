@@ -1,20 +1,16 @@
 import { invariant } from "@vitrine/core";
 import type { Batch, HandOver, LogOp } from "@vitrine/log";
-import {
-  IS_HIGH_WATERMARK,
-  type PostedHandOver,
-  type PostedOp,
-  ROW,
-  ROW_COLUMNS,
-  type SharedBytes,
-} from "./messages.ts";
+import { IS_HIGH_WATERMARK, type PostedWrites, type PostedOp, ROW, ROW_COLUMNS, type SharedBytes } from "./messages.ts";
 import type { Slabs } from "./slabs.ts";
 
 type RowOp = Extract<LogOp, { type: "append" } | { type: "high-watermark" }>;
 
-/** Hand-overs as they cross to the storage thread: each slab once, each payload as a place in one, what is frequent as rows of numbers. */
-export function postedFrom(handOvers: readonly HandOver[], memory: Slabs): PostedHandOver {
-  return new Posting(memory).post(handOvers);
+/**
+ * Encodes write batches for the storage thread. Each slab is listed once, payloads become ranges of slabs, and frequent
+ * operations become rows of numbers.
+ */
+export function postedFrom(writeBatches: readonly HandOver[], memory: Slabs): PostedWrites {
+  return new Posting(memory).post(writeBatches);
 }
 
 class Posting {
@@ -26,14 +22,14 @@ class Posting {
     this.#memory = memory;
   }
 
-  post(handOvers: readonly HandOver[]): PostedHandOver {
+  post(writeBatches: readonly HandOver[]): PostedWrites {
     let count = 0;
     let ticket = 0;
     let bytes = 0;
-    for (const handOver of handOvers) {
-      ({ ticket } = handOver);
-      bytes += handOver.bytes;
-      for (const op of handOver.ops) {
+    for (const writeBatch of writeBatches) {
+      ({ ticket } = writeBatch);
+      bytes += writeBatch.bytes;
+      for (const op of writeBatch.ops) {
         if (isRow(op)) count++;
         else if (op.type === "replace") count += op.batches.length;
       }
@@ -46,8 +42,8 @@ class Posting {
       if (row > from) ops.push({ type: "rows", from, until: row });
       from = row;
     };
-    for (const handOver of handOvers) {
-      for (const op of handOver.ops) {
+    for (const writeBatch of writeBatches) {
+      for (const op of writeBatch.ops) {
         if (isRow(op)) this.#fill(rows, row++ * ROW_COLUMNS, op);
         else if (op.type === "replace") {
           closeRun();
@@ -64,7 +60,7 @@ class Posting {
     }
     closeRun();
     const newSlabBytes = this.#memory.takeAllocatedBytes();
-    return { type: "hand-over", ticket, bytes, slabs: this.#slabs, newSlabBytes, keys: this.#keys, rows, ops };
+    return { type: "writes", ticket, bytes, slabs: this.#slabs, newSlabBytes, keys: this.#keys, rows, ops };
   }
 
   #fill(rows: Float64Array, at: number, op: RowOp): void {
@@ -76,35 +72,35 @@ class Posting {
 
   #fillBatch(rows: Float64Array, at: number, key: string, { facts, bytes }: Batch): void {
     rows[at + ROW.key] = this.#keyOf(key);
-    const place = this.#placeOf(bytes);
+    const range = this.#rangeOf(bytes);
     rows[at + ROW.offset] = facts.baseOffset;
     rows[at + ROW.lastOffset] = facts.lastOffset;
     rows[at + ROW.leaderEpoch] = facts.leaderEpoch;
     rows[at + ROW.maxTimestampMs] = facts.maxTimestampMs;
     rows[at + ROW.recordCount] = facts.recordCount;
     rows[at + ROW.crc] = facts.crc;
-    rows[at + ROW.slab] = place.slab;
-    rows[at + ROW.at] = place.at;
-    rows[at + ROW.length] = place.length;
+    rows[at + ROW.slab] = range.slab;
+    rows[at + ROW.at] = range.at;
+    rows[at + ROW.length] = range.length;
   }
 
   #other(op: Exclude<LogOp, RowOp | { readonly type: "replace" }>): PostedOp {
     if (op.type !== "snapshot") return op;
     const { endOffset, epoch, bytes } = op.snapshot;
-    return { type: "snapshot", endOffset, epoch, bytes: this.#placeOf(bytes) };
+    return { type: "snapshot", endOffset, epoch, bytes: this.#rangeOf(bytes) };
   }
 
-  /** Mostly the log of the row before. */
+  /** Searches backwards, because consecutive rows usually belong to the same log. */
   #keyOf(key: string): number {
     const at = this.#keys.lastIndexOf(key);
     return at === -1 ? this.#keys.push(key) - 1 : at;
   }
 
-  #placeOf(bytes: Uint8Array): SharedBytes {
+  #rangeOf(bytes: Uint8Array): SharedBytes {
     const shared = bytes.buffer instanceof SharedArrayBuffer ? bytes : this.#memory.adopt(bytes);
     const { buffer } = shared;
     invariant(buffer instanceof SharedArrayBuffer, "slabs must be shared memory");
-    // Mostly the slab used last.
+    // The most recently used slab is the likeliest match.
     let slab = this.#slabs.lastIndexOf(buffer);
     if (slab === -1) slab = this.#slabs.push(buffer) - 1;
     return { slab, at: shared.byteOffset, length: shared.byteLength };

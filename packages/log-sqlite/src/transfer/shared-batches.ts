@@ -1,7 +1,7 @@
 import { copyInto } from "@vitrine/protocol/copy-into";
 import type { BatchesInMemory } from "./messages.ts";
 
-/** Bytes go into shared memory: ordinary buffers would weigh on the garbage collector of the broker's thread, whose heap is the larger one. */
+/** Copies batches into shared memory. Ordinary buffers would trigger collections of the broker thread's larger heap. */
 export function inSharedMemory(batches: readonly Uint8Array[]): BatchesInMemory {
   let sizeBytes = 0;
   for (const bytes of batches) sizeBytes += bytes.length;

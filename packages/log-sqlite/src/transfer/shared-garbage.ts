@@ -7,16 +7,16 @@ import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 
 const MEBIBYTE = 1024 * 1024;
-const KEPT_EVERY_BYTES = 128 * MEBIBYTE;
-const PASSING_EVERY_BYTES = 16 * MEBIBYTE;
-/** Some of what passes is held by chance when it is looked for, and grows old. */
+const LONG_LIVED_EVERY_BYTES = 128 * MEBIBYTE;
+const SHORT_LIVED_EVERY_BYTES = 16 * MEBIBYTE;
+/** Some short-lived memory survives minor collections, so a major one runs after this many bytes. */
 const AGED_EVERY_BYTES = 512 * MEBIBYTE;
-/** More than V8 lets ordinary memory grow before it begins a major collection. */
+/** Exceeds the growth in external memory at which V8 starts a major collection. */
 const PRESSURE_BYTES = 72 * MEBIBYTE;
 /** Under light load, the byte thresholds take an hour to reach, so collections are also scheduled by time. */
 export const COLLECTION_INTERVAL_MS = 30_000;
 /** The broker thread's heap can be large, so less memory than this does not justify a major collection there. */
-const KEPT_MIN_BYTES = 8 * MEBIBYTE;
+const LONG_LIVED_MIN_BYTES = 8 * MEBIBYTE;
 
 /**
  * Starts a major collection in the calling worker thread at a fixed interval, which takes a few milliseconds. A lightly
@@ -45,7 +45,7 @@ export class PolledCollection {
 }
 
 /** For long-lived memory, such as a log's cached batches, which only a major collection frees. */
-export class KeptGarbage {
+export class LongLivedGarbage {
   readonly #collect: () => number;
   #bytes = 0;
   #collectedAtMs = performance.now();
@@ -55,11 +55,11 @@ export class KeptGarbage {
   }
 
   /** Counts shared memory that this thread has allocated. */
-  note(sizeBytes: number): void {
+  record(sizeBytes: number): void {
     this.#bytes += sizeBytes;
-    if (this.#bytes < KEPT_MIN_BYTES) return;
+    if (this.#bytes < LONG_LIVED_MIN_BYTES) return;
     const nowMs = performance.now();
-    if (this.#bytes < KEPT_EVERY_BYTES && nowMs - this.#collectedAtMs < COLLECTION_INTERVAL_MS) return;
+    if (this.#bytes < LONG_LIVED_EVERY_BYTES && nowMs - this.#collectedAtMs < COLLECTION_INTERVAL_MS) return;
     this.#collectedAtMs = nowMs;
     this.#bytes = this.#collect();
   }
@@ -69,20 +69,20 @@ export class KeptGarbage {
  * For short-lived memory. A minor collection scans only the young generation and takes a tenth of the time of a major
  * one.
  */
-export class PassingGarbage {
+export class ShortLivedGarbage {
   readonly #agedEveryBytes: number;
   #bytes = 0;
   #agedBytes = 0;
 
-  /** `agedEveryBytes`: after so much comes a major collection; sooner where the thread's heap is small, and much waits there in a queue. */
+  /** A major collection runs every `agedEveryBytes`. Lower it for a thread with a small heap and long queues. */
   constructor(agedEveryBytes = AGED_EVERY_BYTES) {
     this.#agedEveryBytes = agedEveryBytes;
   }
 
-  /** Tells of shared memory that this thread has come to hold. */
-  note(sizeBytes: number): void {
+  /** Counts shared memory that this thread has received or allocated. */
+  record(sizeBytes: number): void {
     this.#bytes += sizeBytes;
-    if (this.#bytes < PASSING_EVERY_BYTES) return;
+    if (this.#bytes < SHORT_LIVED_EVERY_BYTES) return;
     this.#agedBytes += this.#bytes;
     this.#bytes = 0;
     if (this.#agedBytes < this.#agedEveryBytes && collectYoung()) return;
@@ -91,8 +91,8 @@ export class PassingGarbage {
 }
 
 /**
- * Memory that V8 counts, taken and dropped, makes it begin a major collection beside the thread's work; never touched, it costs nothing. Gives zero, made
- * from that memory: a build leaves out what nobody uses.
+ * Starts a concurrent major collection by allocating a large buffer, which is free because its pages are never touched.
+ * Returns 0, computed from the buffer so that the bundler cannot remove the allocation.
  */
 function collectAll(): number {
   return new ArrayBuffer(PRESSURE_BYTES).byteLength - PRESSURE_BYTES;
@@ -101,7 +101,7 @@ function collectAll(): number {
 type Collect = (options: { readonly type: "minor"; readonly execution: "sync" }) => void;
 let collect: Collect | null = null;
 
-/** Says whether it could. */
+/** Runs a minor collection. Returns false if `gc` is unavailable. */
 function collectYoung(): boolean {
   collect ??= findCollect();
   collect?.({ type: "minor", execution: "sync" });
@@ -109,8 +109,8 @@ function collectYoung(): boolean {
 }
 
 /**
- * V8 gives this function to contexts that are made while the flag is set. The flag goes back at once: cached code is good only with the flags it was made
- * with. All threads share it, so another one may take it back before the context is there: null, and it is tried again the next time.
+ * V8 exposes `gc` to contexts created while the flag is set. The flag is cleared immediately, because the code cache is
+ * valid only for unchanged flags. Returns null if another thread cleared it first; the next call retries.
  */
 function findCollect(): Collect | null {
   setFlagsFromString("--expose-gc");

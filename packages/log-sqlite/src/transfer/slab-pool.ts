@@ -1,5 +1,5 @@
 import { registerMemory } from "@vitrine/core";
-import { KeptGarbage } from "./shared-garbage.ts";
+import { LongLivedGarbage } from "./shared-garbage.ts";
 
 /** Sizes are rounded up to a multiple of this, so that similar requests fit the same slab. */
 const SIZE_STEP_BYTES = 128 * 1024;
@@ -10,7 +10,7 @@ const FREE_BYTES_MAX = 24 * 1024 * 1024;
 
 /** Shared memory that is reused once its last reference is released (L100). Reused slabs are not cleared. */
 export class SlabPool {
-  readonly #garbage = new KeptGarbage();
+  readonly #garbage = new LongLivedGarbage();
   /** In order of release. */
   readonly #free: SharedArrayBuffer[] = [];
   #freeBytes = 0;
@@ -30,7 +30,7 @@ export class SlabPool {
       ({ byteLength }) => byteLength >= slabBytes && byteLength <= Math.max(slabBytes, maxBytes),
     );
     if (at !== -1) return this.#remove(at);
-    this.#garbage.note(slabBytes);
+    this.#garbage.record(slabBytes);
     this.#allocatedBytes += slabBytes;
     const slab = new SharedArrayBuffer(slabBytes);
     registerMemory(slab, () => this.#put(slab));

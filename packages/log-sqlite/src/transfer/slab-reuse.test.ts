@@ -80,7 +80,7 @@ test.each([
   await store.append(descriptor(), ...[0, 1, 2, 3].map((baseOffset) => makeBatch({ baseOffset, sizeBytes })));
   const holds = new MemoryHolds();
   const spec = { from: Offset(0), upTo: Offset(4), maxBytes: 3.5 * sizeBytes, holds };
-  const read = await store.ask((id) => store.store.logs.get(descriptor().key)!.readCold(id, spec));
+  const read = await store.query((id) => store.store.logs.get(descriptor().key)!.readCold(id, spec));
   const batches = read.type === "read" ? read.batches : [];
   expect(damageOf(batches)).toEqual([null, null, null]);
   expect(new Set(batches.map(({ bytes }) => bytes.buffer)).size).toBe(buffers);

@@ -7,8 +7,8 @@ import { Slabs } from "./slabs.ts";
 const MEBIBYTE = 1024 * 1024;
 const open = openInFreshDir(() => {});
 
-describe("memory that two threads see", () => {
-  test("views are cut one behind the other, aligned, and never overlap", () => {
+describe("shared slabs", () => {
+  test("views are consecutive and aligned, and never overlap", () => {
     const slabs = new Slabs();
     const views = [100, 1, 16_384, 300_000, 7].map((size) => slabs.allocate(size));
     expect(views.every(({ buffer }) => buffer instanceof SharedArrayBuffer)).toBe(true);
@@ -17,7 +17,7 @@ describe("memory that two threads see", () => {
     expect(views.map(({ byteOffset }) => byteOffset % 8)).toEqual([0, 0, 0, 0, 0]);
   });
 
-  test("bytes that lie in it are taken over, others are copied", () => {
+  test("bytes in a slab are adopted, and others are copied", () => {
     const slabs = new Slabs();
     const inside = slabs.allocate(1000).subarray(20, 120);
     expect(slabs.adopt(inside)).toBe(inside);
@@ -36,7 +36,7 @@ describe("memory that two threads see", () => {
     expect(slabs.adopt(large)).toBe(large);
   });
 
-  test("L79 what a quiet log keeps does not keep alive what a busy one wrote beside it", async () => {
+  test("L79 a quiet log's cached batches do not pin the slabs of a busy log", async () => {
     const store = await open({ durability: "os", tailBytesMax: MEBIBYTE });
     const [quiet, busy] = [descriptor(0), descriptor(1)];
     for (let at = 0; at < 20; at++) {
@@ -45,8 +45,10 @@ describe("memory that two threads see", () => {
         store.store.create(busy).append(makeBatch({ baseOffset: at * 100 + i, sizeBytes: 16_384 }));
     }
     await store.commit();
-    const kept = store.store.logs.get(quiet.key)!.readTail({ from: Offset(0), upTo: Offset(20), maxBytes: MEBIBYTE });
-    const batches = kept.kind === "batches" ? kept.batches : [];
+    const retained = store.store.logs
+      .get(quiet.key)!
+      .readTail({ from: Offset(0), upTo: Offset(20), maxBytes: MEBIBYTE });
+    const batches = retained.kind === "batches" ? retained.batches : [];
     expect(batches.map(({ facts }) => facts.baseOffset)).toEqual(Array.from({ length: 20 }, (_, at) => at));
     const memory = new Set(batches.map(({ bytes }) => bytes.buffer));
     expect([...memory].reduce((sum, { byteLength }) => sum + byteLength, 0)).toBeLessThan(10 * MEBIBYTE);

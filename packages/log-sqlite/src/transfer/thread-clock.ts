@@ -1,11 +1,11 @@
 /** `performance.now()` has a different origin in each thread, but the underlying clock is shared. */
 const ORIGIN_MS = findOrigin();
 
-/** Of several looks at both clocks the quickest counts: a thread that begins is often interrupted, by milliseconds, between one and the other. */
+/** Reads both clocks several times and uses the fastest sample, because a starting thread is often preempted. */
 function findOrigin(): number {
   let origin = 0;
   let tookMs = Infinity;
-  for (let look = 0; look < 20; look++) {
+  for (let sample = 0; sample < 20; sample++) {
     const before = performance.now();
     const shared = Number(process.hrtime.bigint()) / 1e6;
     const after = performance.now();
@@ -21,12 +21,12 @@ export function sharedNowMs(): number {
   return performance.now() + ORIGIN_MS;
 }
 
-/** The same moment on `performance.now()` of this thread. */
+/** Converts a shared time to this thread's `performance.now()` scale. */
 export function fromSharedMs(sharedMs: number): number {
   return sharedMs - ORIGIN_MS;
 }
 
-/** For a thread that has nothing else to do. */
+/** Blocks the calling thread. */
 export function pause(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }

@@ -33,7 +33,7 @@ export function isLogDirectory(dir: string): boolean {
 export class DirectoryVerifier {
   /** Damage that cannot be attributed to offsets. */
   readonly problems: readonly string[];
-  /** A node without peers would refuse to start. */
+  /** A node without peers would fail to start. */
   readonly needsDecision: boolean;
   readonly #dir: string;
   readonly #names: ReadonlySet<string>;
@@ -82,11 +82,11 @@ export class DirectoryVerifier {
     const pathOf = (fileNo: number) => paths.get(fileNo) ?? join(this.#dir, missingFileName(fileNo));
     return this.#logs.map((log) => {
       const { id: partitionId, descriptor, logStart, logEnd: upTo } = log;
-      const places = layoutOf(log).places.map((place) => ({ ...place, path: pathOf(place.fileNo) }));
+      const extents = layoutOf(log).extents.map((extent) => ({ ...extent, path: pathOf(extent.fileNo) }));
       const damage: Damage[] = [];
       let leftBytes = sizeBytesOf(log);
       for (let from = logStart; from < upTo;) {
-        const step = checkRange(this.#files, { partitionId, places, from, upTo, maxBytes: STEP_BYTES });
+        const step = checkRange(this.#files, { partitionId, extents, from, upTo, maxBytes: STEP_BYTES });
         from = step.next >= step.upTo ? upTo : step.next;
         if (step.damage) damage.push({ ...step.damage, range: { from: step.damage.range.from, upTo: Offset(from) } });
         const bytes = Math.min(step.bytes, leftBytes);

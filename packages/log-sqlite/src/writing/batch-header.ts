@@ -1,12 +1,12 @@
 import { Offset } from "@vitrine/core";
 import type { Batch } from "@vitrine/log";
 
-/** Places in the header of a record batch, format v2. */
+/** Positions and flags in the v2 record batch header. */
 const CRC_AT = 17;
 const TRANSACTIONAL = 0x10;
 const CONTROL = 0x20;
 
-/** Reads the header of a batch that was checked. */
+/** Parses the header of a verified batch. */
 export function batchOf(stored: Uint8Array): Batch {
   const bytes = Buffer.from(stored.buffer, stored.byteOffset, stored.byteLength);
   const baseOffset = Number(bytes.readBigInt64BE(0));

@@ -19,7 +19,7 @@ export class CommitSync {
     this.#databasePath = databasePath;
   }
 
-  /** Returns when everything committed is on disk. Throws what the file system says; nothing may be acknowledged after that. */
+  /** Returns when all commits are on disk. If it throws, no further write may be acknowledged. */
   sync(): void {
     fdatasyncSync((this.#fd ??= this.#open()));
   }
@@ -29,7 +29,7 @@ export class CommitSync {
     this.#fd = null;
   }
 
-  /** The WAL is there since the first commit, and stays the same file as long as the database is open. Its name must be durable, too. */
+  /** The WAL exists from the first commit until the database is closed. Its directory entry must be durable too. */
   #open(): number {
     syncDirectory(dirname(this.#databasePath));
     return openSync(`${this.#databasePath}-wal`, "r+");

@@ -1,37 +1,37 @@
 import type { CommitStats } from "../transfer/messages.ts";
 
 export interface DiskStats {
-  /** Transactions of the storage thread (groups of hand-overs). */
+  /** The number of transactions, each of which commits one or more write batches. */
   readonly commits: number;
-  readonly handOvers: number;
+  readonly writeBatches: number;
   /** Payload bytes committed. */
   readonly bytes: number;
-  /** How long the newest commits took, in milliseconds; 0 before the first. */
+  /** Recent commit latencies in milliseconds; 0 before the first commit. */
   readonly commitMs: { readonly p50: number; readonly p99: number; readonly max: number };
 }
 
-const KEPT = 2048;
+const SAMPLES = 2048;
 
-/** The durations of the last KEPT commits. */
+/** Commit counters, and the durations of the last SAMPLES commits. */
 export class CommitTimes {
-  readonly #ms = new Float64Array(KEPT);
+  readonly #ms = new Float64Array(SAMPLES);
   #commits = 0;
-  #handOvers = 0;
+  #writeBatches = 0;
   #bytes = 0;
 
-  note(stats: CommitStats, handOvers: number): void {
-    this.#ms[this.#commits % KEPT] = stats.endedMs - stats.beganMs;
+  record(stats: CommitStats, writeBatches: number): void {
+    this.#ms[this.#commits % SAMPLES] = stats.endedMs - stats.beganMs;
     this.#commits++;
-    this.#handOvers += handOvers;
+    this.#writeBatches += writeBatches;
     this.#bytes += stats.bytes;
   }
 
   stats(): DiskStats {
-    const sorted = this.#ms.slice(0, Math.min(this.#commits, KEPT)).toSorted();
+    const sorted = this.#ms.slice(0, Math.min(this.#commits, SAMPLES)).toSorted();
     const at = (share: number) => sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? 0;
     return {
       commits: this.#commits,
-      handOvers: this.#handOvers,
+      writeBatches: this.#writeBatches,
       bytes: this.#bytes,
       commitMs: {
         p50: at(0.5),

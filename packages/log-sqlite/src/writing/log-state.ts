@@ -1,11 +1,11 @@
 import type { EpochEntry, LogDescriptor, ProducerEntry } from "@vitrine/log";
-import type { LogLayout, ReadPlace } from "../transfer/messages.ts";
+import type { LogLayout, Extent } from "../transfer/messages.ts";
 import type { AbortedRow } from "../files/statements.ts";
 import { isIntact } from "../damage/row-checksums.ts";
 import { unlessDamaged } from "../disk/disk-errors.ts";
 import type { ShardFile } from "../files/shard-file.ts";
 
-/** Live batches of a log in one sealed (or foreign) file: those whose last offset lies in [fromOffset, untilOffset). */
+/** A log's live batches in one file, below its tail: those with last offset in [fromOffset, untilOffset). */
 export interface Segment {
   readonly fromOffset: number;
   readonly untilOffset: number;
@@ -13,15 +13,21 @@ export interface Segment {
   readonly sizeBytes: number;
   /** Upper bound. */
   readonly maxTimestampMs: number;
-  /** Lower bound on where aborted transactions began whose markers are there; null = there are none. */
+  /** A lower bound on the first offsets of the transactions aborted in this segment; null if there are none. */
   readonly abortedFrom: number | null;
   /** A copy of the file with fewer commits is outdated. 0 = unknown, or the log is still written there. */
   readonly fileCommits: number;
 }
 
-/** What the storage thread knows of a log: the row in `partitions` and its segments, changed in memory first and written once per transaction. */
+/**
+ * A log's `partitions` row and segments. The storage thread updates them in memory and writes them once per
+ * transaction.
+ */
 export interface LogState {
-  /** Row id, unique in the directory and never used twice. Changes when the log is restarted: the old rows are dead then. */
+  /**
+   * The row id, unique in the directory and never reused. A full truncation assigns a new one, making the old rows
+   * dead.
+   */
   id: number;
   descriptor: LogDescriptor;
   generation: number;
@@ -29,11 +35,11 @@ export interface LogState {
   logEnd: number;
   highWatermark: number;
   maxTimestampMs: number;
-  /** Exclusive: where compaction has got to. */
+  /** The exclusive offset up to which the log is compacted. */
   cleanedTo: number;
-  /** Compactions that changed something. */
+  /** The number of compactions that changed the log. */
   cleanings: number;
-  /** The file that holds the tail and tells the truth about this log. */
+  /** The active file, which holds the log's tail and its authoritative state. */
   fileNo: number;
   tailFrom: number;
   tailBytes: number;
@@ -74,7 +80,7 @@ export function sizeOf(log: LogState): number {
   return size;
 }
 
-/** The tail as a segment, which it becomes when the log's truth moves to another file. Empty tails give nothing. */
+/** Converts the tail to a segment when the log moves to another active file. An empty tail yields none. */
 export function tailAsSegment(log: LogState, file: Pick<ShardFile, "abortedIn">): Segment[] {
   if (log.tailBytes === 0) return [];
   const aborted = unlessDamaged(() => file.abortedIn(log.id, log.tailFrom, log.logEnd));
@@ -93,7 +99,7 @@ export function tailAsSegment(log: LogState, file: Pick<ShardFile, "abortedIn">)
   ];
 }
 
-/** Where the first of them began; null = there is none. */
+/** The lowest first offset of these transactions; null if there are none. */
 export function lowestFirst(aborted: readonly AbortedRow[]): number | null {
   let lowest: number | null = null;
   for (const row of aborted) lowest = lower(lowest, row.first_offset);
@@ -104,7 +110,7 @@ function lower(a: number | null, b: number | null): number | null {
   return a === null || (b !== null && b < a) ? b : a;
 }
 
-/** Joins neighbours that lie in one file. */
+/** Merges adjacent segments in the same file. */
 export function mergeSegments(segments: readonly Segment[]): Segment[] {
   const merged: Segment[] = [];
   for (const segment of segments) {
@@ -125,12 +131,12 @@ export function mergeSegments(segments: readonly Segment[]): Segment[] {
 
 /** Layout of a log for readers. */
 export function layoutOf(log: LogState): LogLayout {
-  const places = log.segments.map(placeOf);
+  const extents = log.segments.map(extentOf);
   const tail = { fromOffset: log.tailFrom, untilOffset: Infinity, maxTimestampMs: Infinity, abortedFrom: -Infinity };
-  places.push({ fileNo: log.fileNo, sizeBytes: 0, ...tail });
-  return { key: log.descriptor.key, partitionId: log.id, logStart: log.logStart, places };
+  extents.push({ fileNo: log.fileNo, sizeBytes: 0, ...tail });
+  return { key: log.descriptor.key, partitionId: log.id, logStart: log.logStart, extents };
 }
 
-export function placeOf(segment: Segment): ReadPlace {
+export function extentOf(segment: Segment): Extent {
   return { ...segment, abortedFrom: segment.abortedFrom ?? Infinity };
 }

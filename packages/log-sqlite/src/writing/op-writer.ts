@@ -4,19 +4,19 @@
 import { invariant, Offset, unreachable } from "@vitrine/core";
 import type { LogDescriptor, OffsetRange } from "@vitrine/log";
 import { METADATA_FILE_NO } from "../files/file-names.ts";
-import { cutBelow, cutFrom } from "./truncate-log.ts";
+import { truncateStart, truncateEnd } from "./truncate-log.ts";
 import { layoutOf, type LogState, newLogState, type SideTables } from "./log-state.ts";
 import {
   IS_HIGH_WATERMARK,
   type LogLayout,
-  type PostedHandOver,
+  type PostedWrites,
   type PostedOp,
   ROW,
   ROW_COLUMNS,
   type SharedBytes,
 } from "../transfer/messages.ts";
 import { saveProducer } from "./producer-rows.ts";
-import { noteSurvivors, putAborted, type Survivor, abortedOf, takeOut } from "./replace-batches.ts";
+import { addSurvivors, putAborted, type Survivor, abortedOf, removeRange } from "./replace-batches.ts";
 import type { ShardFile } from "../files/shard-file.ts";
 import type { Shards } from "../files/shards.ts";
 import { checksumOf, type Value } from "../damage/row-checksums.ts";
@@ -26,10 +26,10 @@ export class OpWriter {
   nextPartitionId: number;
   /** Files with an open transaction. */
   readonly open = new Set<ShardFile>();
-  /** Logs whose place or start changed: readers must hear of it. */
+  /** Logs whose layout or start offset changed, which must be reported to the readers. */
   readonly relocated = new Set<string>();
   readonly removed = new Set<string>();
-  /** Files whose transaction of this group is committed already: what a retry must not do again. */
+  /** Files that have already committed their part of the current group. A retry skips them. */
   readonly done = new Set<number>();
   /** Compacted ranges that were not installed because their aborted transactions are damaged. */
   readonly unreplaced: { readonly key: string; readonly range: OffsetRange }[] = [];
@@ -43,8 +43,8 @@ export class OpWriter {
     this.nextPartitionId = nextPartitionId;
   }
 
-  /** Applies one operation of a hand-over. `slabs` are those of its message. */
-  apply(op: PostedOp, { keys, rows }: Pick<PostedHandOver, "keys" | "rows">, slabs: readonly Buffer[]): void {
+  /** Applies one operation of a write batch. `slabs` are those of its message. */
+  apply(op: PostedOp, { keys, rows }: Pick<PostedWrites, "keys" | "rows">, slabs: readonly Buffer[]): void {
     switch (op.type) {
       case "rows":
         for (let row = op.from; row < op.until; row++) this.#row(keys, rows, row * ROW_COLUMNS, slabs);
@@ -76,7 +76,7 @@ export class OpWriter {
         return;
       case "truncate":
         this.#with(op.key, (log, file) => {
-          cutFrom(this.#shards, file, log, op.offset);
+          truncateEnd(this.#shards, file, log, op.offset);
           this.#segmentsChanged(log);
           log.logStart = op.logStartOffset;
         });
@@ -86,7 +86,7 @@ export class OpWriter {
         return;
       case "log-start":
         this.#with(op.key, (log, file) => {
-          if (cutBelow(this.#shards, file, log, op.offset)) this.#segmentsChanged(log);
+          if (truncateStart(this.#shards, file, log, op.offset)) this.#segmentsChanged(log);
           this.relocated.add(log.descriptor.key);
         });
         return;
@@ -98,11 +98,11 @@ export class OpWriter {
             this.unreplaced.push({ key: op.key, range: { from: Offset(op.from), upTo: Offset(op.upTo) } });
             return;
           }
-          takeOut(this.#shards, file, log, op);
+          removeRange(this.#shards, file, log, op);
           const survivors: Survivor[] = [];
           for (let row = op.fromRow; row < op.untilRow; row++)
             survivors.push(insertBatch(file, log, rows, row * ROW_COLUMNS, slabs));
-          noteSurvivors(file, log, op, survivors, putAborted(file, log, aborted, survivors));
+          addSurvivors(file, log, op, survivors, putAborted(file, log, aborted, survivors));
           this.#segmentsChanged(log);
         });
         return;
@@ -129,17 +129,17 @@ export class OpWriter {
     }
   }
 
-  /** Writes the rows of logs that changed. Before the commit. */
+  /** Writes the state rows of the changed logs. Call it before the commit. */
   flush(): void {
     for (const log of this.#dirtySegments) {
-      const { statements } = this.#shards.truth(log.fileNo);
+      const { statements } = this.#shards.activeFile(log.fileNo);
       statements.removeSegments.run(log.id);
       insertSegments(statements, log);
     }
     this.#dirtySegments.clear();
     for (const log of this.#dirty) {
       this.#shards
-        .truth(log.fileNo)
+        .activeFile(log.fileNo)
         .statements.updatePartition.run(
           log.logStart,
           log.logEnd,
@@ -157,21 +157,21 @@ export class OpWriter {
     this.#dirty.clear();
   }
 
-  /** Forgets what was not flushed: the states are loaded anew. */
+  /** Discards unflushed changes. The caller must reload the logs' state. */
   forgetChanges(): void {
     this.#dirty.clear();
     this.#dirtySegments.clear();
     this.open.clear();
   }
 
-  /** Notes that a log's row must be written although no operation named it. */
+  /** Marks a log that maintenance has changed, so that `flush` writes its state. */
   markChanged(log: LogState): void {
-    this.#touch(this.#shards.truth(log.fileNo));
+    this.#touch(this.#shards.activeFile(log.fileNo));
     this.#dirty.add(log);
     this.#segmentsChanged(log);
   }
 
-  /** Removes the rows of a log that another file tells the truth about. */
+  /** Removes state rows that another file supersedes. */
   removeStale(file: ShardFile, id: number): void {
     if (this.#touch(file)) removeRows(file, id);
   }
@@ -179,9 +179,9 @@ export class OpWriter {
   #row(keys: readonly string[], rows: Float64Array, at: number, slabs: readonly Buffer[]): void {
     const key = keys[rows[at + ROW.key]!]!;
     const log = this.logs.get(key);
-    // A log removed in the same turn may still have operations behind it.
+    // Operations may still be queued for a log that was removed in the same turn.
     if (!log) return;
-    const file = this.#touch(this.#shards.truth(log.fileNo));
+    const file = this.#touch(this.#shards.activeFile(log.fileNo));
     if (!file) return;
     this.#dirty.add(log);
     const offset = rows[at + ROW.offset]!;
@@ -198,7 +198,7 @@ export class OpWriter {
     if (maxTimestampMs > log.maxTimestampMs) log.maxTimestampMs = maxTimestampMs;
   }
 
-  /** Of logs that have moved since this was asked last. */
+  /** The layouts that have changed since the last call. */
   takeLayouts(): LogLayout[] {
     const layouts = [...this.relocated].flatMap((key) => {
       const log = this.logs.get(key);
@@ -217,8 +217,8 @@ export class OpWriter {
   #create(descriptor: LogDescriptor): void {
     const known = this.logs.get(descriptor.key);
     if (known) {
-      // A change of shard was made before this group began; here only words change.
-      const file = this.#touch(this.#shards.truth(known.fileNo));
+      // Any move between shards happened before this group, so only the descriptor changes here.
+      const file = this.#touch(this.#shards.activeFile(known.fileNo));
       known.descriptor = descriptor;
       if (file) savePartition(file, known);
       return;
@@ -236,7 +236,7 @@ export class OpWriter {
   #remove(key: string): void {
     const log = this.logs.get(key);
     if (!log) return;
-    const file = this.#touch(this.#shards.truth(log.fileNo));
+    const file = this.#touch(this.#shards.activeFile(log.fileNo));
     if (!file) return;
     removeRows(file, log.id);
     if (file.fileNo === METADATA_FILE_NO)
@@ -269,13 +269,13 @@ export class OpWriter {
   #with(key: string, change: (log: LogState, file: ShardFile) => void): void {
     const log = this.logs.get(key);
     if (!log) return;
-    const file = this.#touch(this.#shards.truth(log.fileNo));
+    const file = this.#touch(this.#shards.activeFile(log.fileNo));
     if (!file) return;
     this.#dirty.add(log);
     change(log, file);
   }
 
-  /** The file with a transaction open, or null when its part of this group is committed already. */
+  /** Begins a transaction on the file if necessary. Returns null if it has already committed its part of this group. */
   #touch(file: ShardFile): ShardFile | null {
     if (this.open.has(file)) return file;
     if (this.done.has(file.fileNo)) return null;
@@ -285,7 +285,7 @@ export class OpWriter {
   }
 }
 
-/** Writes the whole row of a log. */
+/** Inserts or replaces a log's `partitions` row. */
 export function savePartition(file: Pick<ShardFile, "statements">, log: LogState): void {
   file.statements.savePartition.run(...partitionValues(log));
 }
@@ -312,7 +312,7 @@ function partitionValues(log: LogState): Value[] {
   ];
 }
 
-/** Writes everything a file must know of a log but its batches. */
+/** Writes all of a log's state, but no batches. */
 export function saveWholeLog(file: Pick<ShardFile, "statements">, log: LogState, side: SideTables): void {
   savePartition(file, log);
   insertSegments(file.statements, log);
@@ -320,7 +320,7 @@ export function saveWholeLog(file: Pick<ShardFile, "statements">, log: LogState,
   for (const entry of side.producers) saveProducer(file.statements, log.id, entry);
 }
 
-/** Removes everything a file knows of a log but its batches, which are dead then. */
+/** Removes all of a log's state. Its batches remain as dead rows. */
 export function removeRows({ statements }: Pick<ShardFile, "statements">, id: number): void {
   statements.removePartition.run(id);
   statements.removeSegments.run(id);
@@ -344,7 +344,7 @@ function insertSegments(statements: ShardFile["statements"], log: LogState): voi
   }
 }
 
-/** Puts a batch that crossed as a row of numbers into the file that is written. */
+/** Inserts the batch that a posted row describes into the active file. */
 function insertBatch(
   file: ShardFile,
   log: LogState,
@@ -366,12 +366,12 @@ function insertBatch(
     rows[at + ROW.crc]!,
     bytesOf({ slab: rows[at + ROW.slab]!, at: rows[at + ROW.at]!, length: sizeBytes }, slabs),
   );
-  file.noteBatch(sizeBytes);
+  file.recordBatch(sizeBytes);
   return { lastOffset, sizeBytes, maxTimestampMs, isEmpty: rows[at + ROW.recordCount] === 0 };
 }
 
-function bytesOf(place: SharedBytes, slabs: readonly Buffer[]): Buffer {
-  const slab = slabs[place.slab];
+function bytesOf(range: SharedBytes, slabs: readonly Buffer[]): Buffer {
+  const slab = slabs[range.slab];
   invariant(slab, "the message must include the slab that it refers to");
-  return slab.subarray(place.at, place.at + place.length);
+  return slab.subarray(range.at, range.at + range.length);
 }

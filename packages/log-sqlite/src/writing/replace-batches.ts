@@ -47,7 +47,7 @@ export function abortedOf(shards: Shards, file: ShardFile, log: LogState, span: 
     const start = Math.max(span.from, fromOffset);
     const end = Math.min(span.upTo, untilOffset);
     if (abortedFrom === null || start >= end) continue;
-    const rows = shards.ask(fileNo, (source) =>
+    const rows = shards.query(fileNo, (source) =>
       source.abortedIn(log.id, start, end).map((row) => verifiedRow("aborted_transactions", row)),
     );
     if (!rows) return null;
@@ -62,7 +62,7 @@ export function copyBatch({ insertBatch }: Statements, id: number, { bytes, max_
   insertBatch.run(id, baseOffset, lastOffset, leaderEpoch, max_timestamp_ms, recordCount, bytes.length, crc, bytes);
 }
 
-/** Puts back those whose markers are left. Gives them. */
+/** Reinserts and returns the aborted transactions whose markers survive. */
 export function putAborted(
   file: ShardFile,
   log: LogState,
@@ -80,13 +80,15 @@ export function saveAborted({ statements }: ShardFile, id: number, row: AbortedR
   statements.saveAborted.run(id, row.last_offset, row.first_offset, row.producer_id, row.last_stable_offset);
 }
 
-/** Takes everything with last offset in the span out of the log. The survivors' rows are put in afterwards, and `noteSurvivors` counts them. */
-export function takeOut(shards: Shards, file: ShardFile, log: LogState, { from, upTo, aborted }: OffsetSpan): void {
-  // Before the rows go: a segment may lie in the file that is written.
+/** Removes the batches with last offset in the span. The caller then inserts the survivors and calls `addSurvivors`. */
+export function removeRange(shards: Shards, file: ShardFile, log: LogState, { from, upTo, aborted }: OffsetSpan): void {
+  // Computed before the rows are deleted, because a segment may be in the active file.
   const segments = log.segments.flatMap((segment) => {
     if (segment.untilOffset <= from || segment.fromOffset >= upTo) return [segment];
     const isVerified = !aborted && !shards.isDamaged(segment.fileNo);
-    const parts = isVerified ? shards.ask(segment.fileNo, (source) => without(source, log, segment, from, upTo)) : null;
+    const parts = isVerified
+      ? shards.query(segment.fileNo, (source) => without(source, log, segment, from, upTo))
+      : null;
     return parts ?? segmentWithout(shards, log, segment, from, upTo);
   });
   file.statements.removeAborted.run(log.id, from, upTo);
@@ -102,8 +104,8 @@ export function takeOut(shards: Shards, file: ShardFile, log: LogState, { from, 
     log.tailMaxTimestampMs = newestIn(file, log, log.tailFrom, log.logEnd, newestGone);
 }
 
-/** Counts what was put into the file that is written: below the tail it is a segment there. */
-export function noteSurvivors(
+/** Adds the inserted batches to the log's state. Those below the tail form a segment in the active file. */
+export function addSurvivors(
   file: ShardFile,
   log: LogState,
   { from, upTo }: OffsetSpan,
@@ -155,7 +157,7 @@ function without(file: ShardFile, log: LogState, segment: Segment, from: number,
   return parts.filter(({ sizeBytes }) => sizeBytes > 0);
 }
 
-/** Newest time in a range; mostly something there is as new as what was known. */
+/** The max timestamp in a range. A batch with the previous maximum usually remains, which avoids a full scan. */
 function newestIn(file: ShardFile, log: LogState, from: number, until: number, known: number): number {
   const row = file.queries.findNewest.get(log.id, floorOf(file, log.id, from), from, until, known);
   return row ? row.max_timestamp_ms : rangeOf(file, log.id, from, until).newest;

@@ -1,9 +1,9 @@
 /**
- * The core of the storage thread. It writes all pending hand-overs in one transaction per file and returns their
+ * The core of the storage thread. It writes all pending write batches in one transaction per file and returns their
  * tickets.
  */
 import { performance } from "node:perf_hooks";
-import { type LogDescriptor, type LogKey, type SizeReport, takesAway, type Ticket } from "@vitrine/log";
+import { type LogDescriptor, type LogKey, type SizeReport, removesData, type Ticket } from "@vitrine/log";
 import { releaseBallast } from "../disk/ballast.ts";
 import { Checkpointer } from "../files/checkpointer.ts";
 import { describeError, directoryFailure, isBusy, isDamage, isFull } from "../disk/disk-errors.ts";
@@ -11,23 +11,23 @@ import type { FileAccess } from "../files/file-access.ts";
 import {
   copyForwardStep,
   deadActiveFiles,
-  isOutgrown,
+  shouldRotate,
   liveBytesByFile,
   moveLogs,
   rotate,
 } from "../files/file-maintenance.ts";
 import { METADATA_SHARD } from "../files/file-names.ts";
-import { Leftovers } from "../files/leftovers.ts";
+import { SpaceReclaimer } from "../files/leftovers.ts";
 import { loadStates } from "../recovery/load-logs.ts";
 import { type LogState, sizeOf } from "./log-state.ts";
-import type { Damage, FromStorage, PostedHandOver } from "../transfer/messages.ts";
+import type { Damage, FromStorage, PostedWrites } from "../transfer/messages.ts";
 import { TimestampRepair } from "../recovery/timestamp-repair.ts";
 import type { Baseline } from "../staging/entry-format.ts";
 import type { StagedEntries } from "../staging/entry-reader.ts";
 import { OpWriter } from "./op-writer.ts";
 import type { ShardFile } from "../files/shard-file.ts";
 import type { Shards } from "../files/shards.ts";
-import { PassingGarbage } from "../transfer/shared-garbage.ts";
+import { ShortLivedGarbage } from "../transfer/shared-garbage.ts";
 import { pause, sharedNowMs } from "../transfer/thread-clock.ts";
 import { damageReport } from "../damage/damage-report.ts";
 import { KnownDamage } from "../damage/known-damage.ts";
@@ -36,17 +36,16 @@ import { requestMetadataRebuild } from "../recovery/metadata-file.ts";
 const FULL_RETRY_PAUSE_MS = 100;
 const BUSY_PAUSE_MS = 2;
 const BUSY_TRIES = 500;
-/** A file's size is looked at after so many bytes of batches, besides every `maintenanceIntervalMs`: to ask SQLite after each small commit costs a percent. */
-const LOOK_BYTES = 1024 * 1024;
-/** How long files of an earlier version are looked through at start, and then at a time. */
+/** File sizes are checked after this many batch bytes, and during maintenance. A check per small commit costs 1%. */
+const SIZE_CHECK_BYTES = 1024 * 1024;
+/** The time budgets for timestamp repair at startup and in each maintenance step. */
 const STARTUP_REPAIR_MS = 250;
 const REPAIR_STEP_MS = 10;
 
-/** What is known when it begins. */
 interface StorageStart {
   readonly logs: Map<string, LogState>;
   readonly nextPartitionId: number;
-  readonly turns: FileAccess;
+  readonly fileAccess: FileAccess;
 }
 
 export class Storage {
@@ -55,25 +54,29 @@ export class Storage {
   readonly knownDamage: KnownDamage;
   readonly #post: (message: FromStorage) => void;
   readonly #checkpointer: Checkpointer;
-  readonly #turns: FileAccess;
-  readonly #leftovers: Leftovers;
+  readonly #fileAccess: FileAccess;
+  readonly #reclaimer: SpaceReclaimer;
   /** A major collection takes 3 ms here. */
-  readonly #garbage = new PassingGarbage(64 * 1024 * 1024);
+  readonly #garbage = new ShortLivedGarbage(64 * 1024 * 1024);
   #failed = false;
-  /** Something was cut or removed: a file may have become free of live batches. */
+  /** Records were deleted, so a file may have no live batches left. */
   #maintenanceDue = true;
   #wrote = false;
   /** Maintenance met damage and has not succeeded since. */
   #hasMetDamage = false;
-  /** While files of an earlier version are looked through. */
+  /** Set while files of an earlier version are being repaired. */
   #timestampRepair: TimestampRepair | null = null;
-  /** Bytes of batches since the files' sizes were looked at. */
-  #unlookedBytes = 0;
+  /** Batch bytes written since the last file size check. */
+  #uncheckedBytes = 0;
 
-  constructor(shards: Shards, { logs, nextPartitionId, turns }: StorageStart, post: (message: FromStorage) => void) {
+  constructor(
+    shards: Shards,
+    { logs, nextPartitionId, fileAccess }: StorageStart,
+    post: (message: FromStorage) => void,
+  ) {
     this.shards = shards;
-    this.#turns = turns;
-    this.#leftovers = new Leftovers(shards);
+    this.#fileAccess = fileAccess;
+    this.#reclaimer = new SpaceReclaimer(shards);
     this.writer = new OpWriter(shards, logs, nextPartitionId);
     this.#post = post;
     this.knownDamage = new KnownDamage(shards, (message) => post({ type: "log", level: "warn", message, fields: {} }));
@@ -86,7 +89,7 @@ export class Storage {
     return this.#failed;
   }
 
-  /** What staged entries build on from now on. */
+  /** The state of the data files on which new staged entries depend. */
   get baseline(): Baseline {
     const files = this.shards.active.filter(({ shard }) => shard !== METADATA_SHARD);
     return {
@@ -96,21 +99,21 @@ export class Storage {
   }
 
   /**
-   * Commits staged entries and then a group of hand-overs, and reports it. A failure is reported once, and nothing is
+   * Commits staged entries and then a group of write batches, and reports it. A failure is reported once, and nothing is
    * committed after it (T10).
    */
-  commit(group: readonly PostedHandOver[], staged?: StagedEntries): void {
+  commit(group: readonly PostedWrites[], staged?: StagedEntries): void {
     if (this.#failed) return;
-    const all = staged ? [staged.handOver, ...group] : group;
+    const all = staged ? [staged.writeBatch, ...group] : group;
     try {
       const beganMs = sharedNowMs();
       const sizes = this.#commitWithRetry(all, staged?.sequence ?? this.shards.stagedSequence);
-      if (staged) this.shards.marker.noteIndexed(staged.sequence);
+      if (staged) this.shards.marker.recordIndexed(staged.sequence);
       let bytes = 0;
-      for (const handOver of group) bytes += handOver.bytes;
-      for (const { newSlabBytes = 0 } of group) this.#garbage.note(newSlabBytes);
+      for (const writeBatch of group) bytes += writeBatch.bytes;
+      for (const { newSlabBytes = 0 } of group) this.#garbage.record(newSlabBytes);
       this.#wrote = true;
-      if (sizes.length > 0) this.#noteCut();
+      if (sizes.length > 0) this.#onDeletion();
       this.#post({
         type: "committed",
         ticket: all.at(-1)!.ticket,
@@ -129,18 +132,18 @@ export class Storage {
       this.knownDamage.add(key, range);
       this.#post(damageReport(key, { path: this.shards.dir, range, cause }, range.upTo));
     }
-    for (const handOver of all) this.#unlookedBytes += handOver.bytes;
-    if (this.#unlookedBytes < Math.min(LOOK_BYTES, this.shards.options.segmentBytes / 16)) return;
+    for (const writeBatch of all) this.#uncheckedBytes += writeBatch.bytes;
+    if (this.#uncheckedBytes < Math.min(SIZE_CHECK_BYTES, this.shards.options.segmentBytes / 16)) return;
     try {
-      this.#rotateWhatIsLarge();
+      this.#rotateDueFiles();
     } catch (error) {
-      this.#failUnlessPassing(error);
+      this.#failUnlessTransient(error);
     }
   }
 
   /** Commits the entries that recovery found in staging.db. Throws if that fails. */
-  replay({ handOver, sequence }: StagedEntries): void {
-    this.#commitWithRetry([handOver], sequence);
+  replay({ writeBatch, sequence }: StagedEntries): void {
+    this.#commitWithRetry([writeBatch], sequence);
     this.#wrote = true;
   }
 
@@ -157,11 +160,11 @@ export class Storage {
     return log.logEnd;
   }
 
-  /** Records damage. An active file is sealed, so that the repair is written to a sound one (DF6). */
-  noteDamage(key: string, { fileNo, range, cause }: Damage): void {
+  /** Records damage. An active file is sealed, so that the repair is written to an intact one (DF6). */
+  recordDamage(key: string, { fileNo, range, cause }: Damage): void {
     if (this.#failed) return;
     this.knownDamage.add(key, range);
-    this.shards.noteDamaged(fileNo, cause);
+    this.shards.markDamaged(fileNo, cause);
     if (this.shards.isActive(fileNo)) this.sealDamaged();
   }
 
@@ -169,11 +172,11 @@ export class Storage {
     try {
       this.#seal(this.shards.active.filter(({ fileNo }) => this.shards.isDamaged(fileNo)));
     } catch (error) {
-      this.#failUnlessPassing(error);
+      this.#failUnlessTransient(error);
     }
   }
 
-  /** Now and then: the marker reaches the disk also under steady load, when nothing is ever idle. */
+  /** Called periodically, so that the marker is synced even if the store is never idle. */
   syncMarker(): void {
     if (this.#failed) return;
     try {
@@ -183,25 +186,25 @@ export class Storage {
     }
   }
 
-  /** Does a bounded piece of the work that nobody waits for. True when more is left. */
+  /** Runs one bounded step of background maintenance. Returns true if more work remains. */
   maintain(): boolean {
     if (this.#failed) return false;
     this.knownDamage.flush();
     try {
-      this.#rotateWhatIsLarge();
+      this.#rotateDueFiles();
       const nowMs = performance.now();
-      const isLookDue = this.#leftovers.isDue(nowMs);
-      if (!this.#maintenanceDue && !this.#timestampRepair && !isLookDue) return false;
+      const isCheckDue = this.#reclaimer.isDue(nowMs);
+      if (!this.#maintenanceDue && !this.#timestampRepair && !isCheckDue) return false;
       const live = liveBytesByFile(this.writer.logs);
-      if (isLookDue) this.#leftovers.look(live, nowMs);
-      this.#sealWhatIsDead(live);
+      if (isCheckDue) this.#reclaimer.check(live, nowMs);
+      this.#sealDeadFiles(live);
       this.#unlinkDead(live);
-      // Before anything is copied: what is copied must have its own time.
+      // Finish the repair first, so that wrong timestamps are not copied forward.
       if (this.#repairFor(REPAIR_STEP_MS)) return true;
-      const copied = copyForwardStep(this.shards, this.writer, live, this.#leftovers.emptied, {
+      const copied = copyForwardStep(this.shards, this.writer, live, this.#reclaimer.emptied, {
         commit: () => this.commitOpen(),
         onDamage: (key, damage) => {
-          this.noteDamage(key, damage);
+          this.recordDamage(key, damage);
           this.#post(damageReport(key, damage, damage.range.upTo));
         },
       });
@@ -210,19 +213,21 @@ export class Storage {
       if (copied) this.#postMoved([]);
       return copied;
     } catch (error) {
-      // Housekeeping can wait until there is room.
-      this.#failUnlessPassing(error);
+      // After a transient error, a later pass retries.
+      this.#failUnlessTransient(error);
       return false;
     }
   }
 
-  /** Puts right under which times earlier versions filed batches: what can be done soon before anybody asks, the rest with `maintain`. */
+  /**
+   * Starts repairing the indexed timestamps of earlier versions. `maintain` finishes what exceeds the startup budget.
+   */
   repairTimestamps(newestTimestamp: (batch: Uint8Array) => number): void {
     this.#timestampRepair = new TimestampRepair(this.shards, this.writer, newestTimestamp);
     try {
       this.#repairFor(STARTUP_REPAIR_MS);
     } catch (error) {
-      this.#failUnlessPassing(error);
+      this.#failUnlessTransient(error);
     }
   }
 
@@ -234,7 +239,7 @@ export class Storage {
     return this.#timestampRepair !== null;
   }
 
-  /** With nothing to write: moves the WAL into the files, so that it is small when somebody comes. */
+  /** Checkpoints while there is nothing to write, so that the WALs are small when writes resume. */
   idle(): void {
     if (this.#failed || !this.#wrote) return;
     this.#wrote = false;
@@ -243,9 +248,9 @@ export class Storage {
       this.shards.marker.sync();
     } catch (error) {
       if (isBusy(error)) return;
-      // A full disk is survived here as everywhere; the WAL is moved when there is room again.
+      // A full disk is not fatal. The checkpoint is retried later.
       this.#wrote = true;
-      this.#failUnlessPassing(error);
+      this.#failUnlessTransient(error);
     }
   }
 
@@ -261,25 +266,25 @@ export class Storage {
         file.beginWal();
       }
     } catch (error) {
-      this.#failUnlessPassing(error);
+      this.#failUnlessTransient(error);
     }
   }
 
-  /** Ends the checkpoint thread; nothing is committed after this. */
+  /** Stops the checkpoint thread. Nothing may be committed afterwards. */
   closeCheckpointer(): Promise<void> {
     return this.#checkpointer.close();
   }
 
-  #commitWithRetry(group: readonly PostedHandOver[], stagedSequence: number): SizeReport[] {
+  #commitWithRetry(group: readonly PostedWrites[], stagedSequence: number): SizeReport[] {
     const { writer } = this;
     writer.done.clear();
     const giveUpMs = performance.now() + this.shards.options.fullRetryMs;
-    /** Files with a rollback journal that somebody reads. */
+    /** Rollback-journal files that a reader may have locked. */
     let held: ShardFile[] = [];
     let hasSealed = false;
     for (let tries = 1; ; tries++) {
       try {
-        for (const file of held.splice(0)) this.#leaveToReaders(file);
+        for (const file of held.splice(0)) this.#rotateLockedFile(file);
         this.#moveShards(group);
         const sizes = this.#apply(group);
         this.commitOpen(stagedSequence);
@@ -303,7 +308,7 @@ export class Storage {
     }
   }
 
-  /** What can be given up without losing anything: the ballast, and the WALs as far as they fit into their files. */
+  /** Frees space without losing data, by deleting the ballast and truncating the WALs. */
   #makeRoom(): void {
     releaseBallast(this.shards.dir);
     this.shards.liftPageLimit();
@@ -317,8 +322,11 @@ export class Storage {
     this.#post({ type: "full" });
   }
 
-  /** Outside of a group a full disk is no failure, nor is somebody else's lock: what was begun is undone, and is tried again later. */
-  #failUnlessPassing(error: unknown): void {
+  /**
+   * Handles a maintenance error. After a full disk, a lock conflict or a first damaged page, the work is rolled back
+   * and retried later. Any other error fails the directory.
+   */
+  #failUnlessTransient(error: unknown): void {
     if (!isFull(error) && !isBusy(error) && (!isDamage(error) || this.#hasMetDamage)) {
       this.#fail(error);
       return;
@@ -330,12 +338,12 @@ export class Storage {
         this.#hasMetDamage = true;
         this.#sealSuspects(error, this.shards.active);
       }
-    } catch (worse) {
-      this.#fail(worse);
+    } catch (rollbackError) {
+      this.#fail(rollbackError);
     }
   }
 
-  /** SQLite's error does not name the file. */
+  /** Seals all candidates, because SQLite's error does not name the damaged file. */
   #sealSuspects(error: Error, files: readonly ShardFile[]): void {
     const message = `A write in ${this.shards.dir} met a damaged page (${error.message}); retrying in new data files.`;
     this.#post({ type: "log", level: "error", message, fields: {} });
@@ -347,19 +355,19 @@ export class Storage {
     for (const file of files) {
       if (file.shard === METADATA_SHARD) continue;
       rotate(this.shards, this.writer, file);
-      this.#noteCut();
+      this.#onDeletion();
       this.#postMoved([]);
     }
   }
 
-  #apply(group: readonly PostedHandOver[]): SizeReport[] {
+  #apply(group: readonly PostedWrites[]): SizeReport[] {
     const cut = new Set<LogKey>();
-    for (const handOver of group) {
-      const buffers = handOver.slabs.map((slab) => Buffer.from(slab));
-      for (const op of handOver.ops) {
-        this.writer.apply(op, handOver, buffers);
-        if (op.type !== "rows" && takesAway(op)) cut.add(op.key);
-        else if (op.type === "remove") this.#noteCut();
+    for (const writeBatch of group) {
+      const buffers = writeBatch.slabs.map((slab) => Buffer.from(slab));
+      for (const op of writeBatch.ops) {
+        this.writer.apply(op, writeBatch, buffers);
+        if (op.type !== "rows" && removesData(op)) cut.add(op.key);
+        else if (op.type === "remove") this.#onDeletion();
       }
     }
     const ticket = group.at(-1)!.ticket as Ticket;
@@ -377,22 +385,22 @@ export class Storage {
     const { writer } = this;
     for (const file of [...writer.open].toSorted((a, b) => a.fileNo - b.fileNo)) {
       const commit = () => file.commit(writer.nextPartitionId, stagedSequence);
-      if (file.journal === "rollback") this.#turns.commit(commit);
-      else this.#checkpointer.noteCommit(file, commit());
+      if (file.journal === "rollback") this.#fileAccess.commit(commit);
+      else this.#checkpointer.recordCommit(file, commit());
       writer.open.delete(file);
       writer.done.add(file.fileNo);
-      this.shards.marker.note(file);
+      this.shards.marker.record(file);
     }
   }
 
-  /** Somebody reads a file for long in which nothing can be committed meanwhile: writing goes on in the next one, which has a write-ahead log. */
-  #leaveToReaders(file: ShardFile): void {
+  /** A long-running reader blocks commits to this file, so writing continues in a new file with a write-ahead log. */
+  #rotateLockedFile(file: ShardFile): void {
     file.preferWal();
     rotate(this.shards, this.writer, file);
     this.#maintenanceDue = true;
   }
 
-  /** Back to what the files say. */
+  /** Rolls back the open transactions and reloads the logs' state from the files. */
   #rollback(): void {
     const { writer } = this;
     for (const file of writer.open) file.rollback();
@@ -403,8 +411,8 @@ export class Storage {
     for (const key of loaded.logs.keys()) writer.relocated.add(key);
   }
 
-  /** Logs whose retention class changed go to another shard, in transactions of their own, before the group that says so. */
-  #moveShards(group: readonly PostedHandOver[]): void {
+  /** Moves logs whose retention class the group changes to their new shards, in separate transactions before it. */
+  #moveShards(group: readonly PostedWrites[]): void {
     const moves = new Map<ShardFile, Map<LogState, LogDescriptor>>();
     for (const { ops } of group) {
       for (const op of ops) {
@@ -412,10 +420,10 @@ export class Storage {
         const { descriptor } = op;
         const log = this.writer.logs.get(descriptor.key);
         if (!log) continue;
-        // Of several words the last one counts.
+        // If a log changes class several times, the last change wins.
         for (const logs of moves.values()) logs.delete(log);
         const shard = this.shards.shardFor(descriptor.key, descriptor.retentionClass);
-        if (shard === this.shards.truth(log.fileNo).shard) continue;
+        if (shard === this.shards.activeFile(log.fileNo).shard) continue;
         const target = this.shards.writable(shard, this.writer.nextPartitionId);
         moves.set(target, (moves.get(target) ?? new Map<LogState, LogDescriptor>()).set(log, descriptor));
       }
@@ -424,26 +432,26 @@ export class Storage {
     if (moves.size > 0) this.#maintenanceDue = true;
   }
 
-  #rotateWhatIsLarge(): void {
-    this.#unlookedBytes = 0;
+  #rotateDueFiles(): void {
+    this.#uncheckedBytes = 0;
     for (const file of this.shards.active) {
       if (file.shard === METADATA_SHARD) continue;
       if (file.journal === "rollback" && file.wantedJournal === "wal") file.beginWal();
-      if (this.shards.isDamaged(file.fileNo) || (isOutgrown(file, this.shards.options) && file.hasBatches))
+      if (this.shards.isDamaged(file.fileNo) || (shouldRotate(file, this.shards.options) && file.hasBatches))
         this.#seal([file]);
     }
   }
 
-  /** A file may have become free of what is needed, or partly so. */
-  #noteCut(): void {
+  /** Schedules maintenance, because a file may now be partly or entirely dead. */
+  #onDeletion(): void {
     this.#maintenanceDue = true;
-    this.#leftovers.noteCut();
+    this.#reclaimer.onDeletion();
   }
 
-  #sealWhatIsDead(live: ReadonlyMap<number, number>): void {
-    for (const file of deadActiveFiles(this.shards, live, this.#leftovers)) {
+  #sealDeadFiles(live: ReadonlyMap<number, number>): void {
+    for (const file of deadActiveFiles(this.shards, live, this.#reclaimer)) {
       rotate(this.shards, this.writer, file);
-      this.#leftovers.noteCut();
+      this.#reclaimer.onDeletion();
       this.#postMoved([]);
     }
   }
@@ -451,7 +459,7 @@ export class Storage {
   #unlinkDead(live: ReadonlyMap<number, number>): void {
     const dead = this.shards.sealedFiles.filter(({ fileNo }) => (live.get(fileNo) ?? 0) === 0);
     if (dead.length === 0) return;
-    // Left to the page cache, a commit may be lost that a removed file cannot be read without: so the truth is synced first.
+    // Sync the commits that made these files dead first. Losing them would leave references to deleted files.
     if (this.shards.options.durability === "os" && !this.shards.options.ephemeral)
       for (const file of this.shards.active) file.sync();
     for (const { fileNo } of dead) this.shards.unlink(fileNo);
@@ -469,7 +477,7 @@ export class Storage {
       for (const file of this.writer.open) file.rollback();
       if (isDamage(error)) requestMetadataRebuild(this.shards.dir);
     } catch {
-      // The file is broken; nothing of it is used any more.
+      // The directory has failed, so further errors do not matter.
     }
     this.#post({ type: "failed", reason: directoryFailure(this.shards.dir, describeError(error)) });
   }

@@ -8,19 +8,19 @@ import type { LogState, Segment } from "./log-state.ts";
 import type { ShardFile } from "../files/shard-file.ts";
 import type { Shards } from "../files/shards.ts";
 
-/** Drops every batch that reaches offset. The caller sets the log start. */
-export function cutFrom(shards: Shards, file: ShardFile, log: LogState, offset: number): void {
+/** Removes every batch that contains `offset` or a later one. The caller sets the log start offset. */
+export function truncateEnd(shards: Shards, file: ShardFile, log: LogState, offset: number): void {
   const { statements } = file;
   const first = floorOf(file, log.id, offset);
   // Before the rows are deleted: a segment may be in the active file.
-  const kept = log.segments.flatMap((segment) => segmentWithout(shards, log, segment, offset, Infinity));
+  const retained = log.segments.flatMap((segment) => segmentWithout(shards, log, segment, offset, Infinity));
   let dropped = 0;
   for (const { size_bytes } of statements.truncateBatches.all(log.id, first, offset)) dropped += size_bytes;
   statements.removeAborted.run(log.id, offset, Number.MAX_SAFE_INTEGER);
   if (offset < log.tailFrom) {
     log.tailFrom = offset;
     log.tailBytes = 0;
-    log.segments = kept;
+    log.segments = retained;
   } else log.tailBytes = remainder(log.tailBytes, dropped);
   log.logEnd = offset;
   log.highWatermark = Math.min(log.highWatermark, offset);
@@ -30,8 +30,8 @@ export function cutFrom(shards: Shards, file: ShardFile, log: LogState, offset: 
   log.maxTimestampMs = newestOf(log);
 }
 
-/** Moves the log start. True when segments changed. */
-export function cutBelow(shards: Shards, file: ShardFile, log: LogState, offset: number): boolean {
+/** Advances the log start offset. Returns whether the segments changed. */
+export function truncateStart(shards: Shards, file: ShardFile, log: LogState, offset: number): boolean {
   log.logStart = Math.max(log.logStart, offset);
   let changed = false;
   const first = log.segments[0];
@@ -52,7 +52,7 @@ export function cutBelow(shards: Shards, file: ShardFile, log: LogState, offset:
   return changed;
 }
 
-/** Newest time of a log, as its state counts it. */
+/** The log's max timestamp, computed from its segments and tail. */
 export function newestOf(log: LogState): number {
   return log.segments.reduce((newest, segment) => Math.max(newest, segment.maxTimestampMs), log.tailMaxTimestampMs);
 }
@@ -63,15 +63,15 @@ export function remainder(sizeBytes: number, removedBytes: number): number {
 }
 
 /**
- * What is left of a segment on both sides of [from, upTo). If the file lacks some of the segment's bytes, they are
- * charged to the parts that have offset gaps. Those parts then do not add up either, and stay damaged (DF6).
+ * Returns the parts of a segment outside [from, upTo). If the file lacks some of the segment's bytes, they are
+ * attributed to the parts that have offset gaps. Those parts then fail the size check too, and stay damaged (DF6).
  */
 export function segmentWithout(shards: Shards, log: LogState, segment: Segment, from: number, upTo: number): Segment[] {
   const { fromOffset, untilOffset, fileNo } = segment;
   if (untilOffset <= from || fromOffset >= upTo) return [segment];
   if (fromOffset >= from && untilOffset <= upTo) return [];
   const count = (start: number, end: number) => {
-    const totals = start < end ? shards.ask(fileNo, (file) => rangeOf(file, log.id, start, end)) : null;
+    const totals = start < end ? shards.query(fileNo, (file) => rangeOf(file, log.id, start, end)) : null;
     const { bytes = 0, offsets = 0, newest = NO_TIME_MS } = totals ?? {};
     return { start, end, bytes, newest, gaps: Math.max(0, end - start - offsets) };
   };
@@ -112,7 +112,7 @@ export function rangeOf(
   };
 }
 
-/** Where to look from for batches that reach an offset. */
+/** The base offset of the last batch that starts at or before `offset`, where a scan must begin. */
 export function floorOf(file: ShardFile, id: number, offset: number): number {
   return file.queries.floorBatch.get(id, offset)?.base_offset ?? offset;
 }

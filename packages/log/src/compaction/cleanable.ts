@@ -44,7 +44,7 @@ export function cleanableOf(state: CleanableState, rules: CleanableRules): Clean
   const bytes = sum(cleanable);
   const ratio = bytes / (cleanBytesOf(state) + bytes);
   const hasWaited = closed.some((it) => it.firstTimestampMs > 0 && it.firstTimestampMs < nowMs - rules.maxLagMs);
-  // The next segment begins there, wherever the last record before it is.
+  // Use the next segment's base offset, so that any gap before it is included.
   const upTo = segments[cleanable.length]!.baseOffset;
   return { upTo, bytes, ratio, isDue: hasWaited || ratio > rules.minDirtyRatio };
 }

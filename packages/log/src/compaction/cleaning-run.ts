@@ -6,9 +6,12 @@ import { Offset } from "@vitrine/core";
 import type { AbortedTransaction, Batch } from "../types.ts";
 import { Compaction, type CompactionCounts, type CompactionPlan, type RecordFormat } from "./compaction.ts";
 
-/** What a step reads; a larger batch is a step of its own. So much is in one transaction when it is put in place: producers' commits wait behind it. */
+/**
+ * Maximum bytes per step, unless one batch is larger. Each step is installed in one transaction, which delays
+ * producers.
+ */
 const STEP_BYTES = 1 << 20;
-/** Small batches cost by their number: so many are put in place in some 5 ms. */
+/** Maximum batches per step. Installing this many small batches takes about 5 ms. */
 const STEP_BATCHES = 500;
 
 /**
@@ -62,53 +65,53 @@ export class CleaningRun {
   readonly #plan: CompactionPlan;
   readonly #compaction: Compaction;
   readonly #format: RecordFormat;
-  /** Where noting goes on; null = all is noted. */
-  #noteFrom: Offset | null;
+  /** Where building the key map continues; null once it is complete. */
+  #mapFrom: Offset | null;
 
   constructor(plan: CompactionPlan, format: RecordFormat) {
     this.#plan = plan;
     this.#compaction = new Compaction(plan, format);
     this.#format = format;
-    this.#noteFrom = plan.dirtyFrom;
+    this.#mapFrom = plan.dirtyFrom;
   }
 
-  /** `putsAllAnew` also rewrites unchanged batches, to consolidate a log that is spread over many ranges. */
-  step(from: Offset, source: CleaningSource, { putsAllAnew = false } = {}): CleanStep {
-    return this.#noteFrom === null ? this.#filter(from, source, putsAllAnew) : this.#note(this.#noteFrom, source);
+  /** `rewritesAll` also rewrites unchanged batches, to consolidate a log that is spread over many ranges. */
+  step(from: Offset, source: CleaningSource, { rewritesAll = false } = {}): CleanStep {
+    return this.#mapFrom === null ? this.#filter(from, source, rewritesAll) : this.#mapKeys(this.#mapFrom, source);
   }
 
-  #note(from: Offset, source: CleaningSource): CleanStep {
+  #mapKeys(from: Offset, source: CleaningSource): CleanStep {
     let readBytes = 0;
     const batches = source.batches(from, this.#plan.upTo, STEP_BYTES, STEP_BATCHES);
     const aborted = abortedAround(batches, source);
-    this.#noteFrom = null;
+    this.#mapFrom = null;
     for (const batch of batches) {
-      if (!this.#compaction.note(batch, aborted)) return { kind: "noted", readBytes };
+      if (!this.#compaction.mapKeys(batch, aborted)) return { kind: "noted", readBytes };
       readBytes += batch.bytes.byteLength;
-      this.#noteFrom = Offset(batch.facts.lastOffset + 1);
+      this.#mapFrom = Offset(batch.facts.lastOffset + 1);
     }
-    if (this.#noteFrom === null || this.#noteFrom >= this.#plan.upTo) {
-      this.#noteFrom = null;
-      this.#compaction.noteEnd();
+    if (this.#mapFrom === null || this.#mapFrom >= this.#plan.upTo) {
+      this.#mapFrom = null;
+      this.#compaction.finishMapping();
     }
     return { kind: "noted", readBytes };
   }
 
-  #filter(from: Offset, source: CleaningSource, putsAllAnew: boolean): CleanStep {
+  #filter(from: Offset, source: CleaningSource, rewritesAll: boolean): CleanStep {
     const { end } = this.#compaction;
     const batches = source.batches(from, end, STEP_BYTES, STEP_BATCHES);
     const aborted = abortedAround(batches, source);
     const last = batches.at(-1);
     const survivors: Batch[] = [];
-    let isChanged = putsAllAnew && last !== undefined;
+    let isChanged = rewritesAll && last !== undefined;
     let readBytes = 0;
     let keptBytes = 0;
     for (const batch of batches) {
       readBytes += batch.bytes.byteLength;
-      const fate = this.#compaction.fateOf(batch, aborted);
-      if (fate !== "same") isChanged = true;
-      if (fate === "gone") continue;
-      const survivor = fate === "same" ? batch : this.#changed(batch, fate);
+      const result = this.#compaction.filter(batch, aborted);
+      if (result !== "unchanged") isChanged = true;
+      if (result === "removed") continue;
+      const survivor = result === "unchanged" ? batch : this.#changed(batch, result);
       keptBytes += survivor.bytes.byteLength;
       survivors.push(survivor);
     }
@@ -118,7 +121,7 @@ export class CleaningRun {
     return { kind: "filtered", from, upTo, batches: batchesNow, readBytes, keptBytes, end, counts };
   }
 
-  /** A batch that says no time keeps the one it was taken to have. */
+  /** A rebuilt batch without a timestamp keeps its indexed timestamp. */
   #changed(batch: Batch, bytes: Uint8Array): Batch {
     const facts = this.#format.facts(bytes);
     return {
@@ -128,7 +131,7 @@ export class CleaningRun {
   }
 }
 
-/** Most logs have no transactions, and are not asked for aborted ones. */
+/** Queries aborted transactions only if a batch is transactional, which is rare. */
 function abortedAround(batches: readonly Batch[], source: CleaningSource): readonly AbortedTransaction[] {
   const first = batches.find(({ facts }) => facts.isTransactional && !facts.isControl);
   return first ? source.aborted(first.facts.baseOffset, Offset(batches.at(-1)!.facts.lastOffset + 1)) : [];

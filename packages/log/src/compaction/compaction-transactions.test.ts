@@ -21,7 +21,7 @@ const marker = (baseOffset: number, producerId: number, how: typeof ABORT): Keye
   marker: how,
 });
 
-/** What a consumer with `read_committed` makes of an answer (KIP-98), piece by piece. */
+/** Reads the log in pieces, filtering each as a `read_committed` consumer does (KIP-98). */
 function committedRecords(log: TestLog): TestRecord[] {
   const records: TestRecord[] = [];
   const end = log.log.lastStableOffset;
@@ -42,7 +42,7 @@ function committedRecords(log: TestLog): TestRecord[] {
   return records;
 }
 
-test("L76 records of aborted transactions go, and overwrite nothing", () => {
+test("L76 records of aborted transactions are removed and supersede nothing", () => {
   const log = new TestLog([
     puts(0, ["a", "1"], ["b", "1"]),
     inTransaction(puts(2, ["a", "2"], ["c", "1"]), 7),
@@ -55,7 +55,7 @@ test("L76 records of aborted transactions go, and overwrite nothing", () => {
   expect(log.shown()).toEqual(["a=1@0", "b=2@4", "d=1@7"]);
 });
 
-test("L77 a marker stays until delete.retention.ms after the last record of its transaction had gone (KIP-534)", () => {
+test("L77 a marker is retained for delete.retention.ms after its transaction's last record is removed (KIP-534)", () => {
   const log = new TestLog([
     inTransaction(puts(0, ["a", "1"]), 7),
     marker(1, 7, ABORT),
@@ -81,7 +81,7 @@ test("L77 a marker stays until delete.retention.ms after the last record of its 
   expect(markers()).toEqual([]);
 });
 
-test("L54 the marker that brought a producer's epoch stays, empty in the end", () => {
+test("L54 the marker that began a producer's epoch is retained, eventually as an empty batch", () => {
   const log = new TestLog([inTransaction(puts(0, ["a", "1"]), 7), marker(1, 7, ABORT), puts(2, ["b", "1"])]);
   for (const nowMs of [1000, 1001, 1001 + RETENTION_MS]) log.clean({ nowMs });
   expect(log.batches().map(({ facts }) => [facts.baseOffset, facts.producerEpoch, facts.recordCount])).toEqual([
@@ -105,7 +105,7 @@ test("L78 nothing is compacted beyond the last stable offset", () => {
   expect(log.shown()).toEqual(["a=2@1", "a=3@2", "a=4@3"]);
 });
 
-test("L76 L77 any history of transactions, compacted again and again, gives a reader of committed records the same values", () => {
+test("L76 L77 repeated compaction of any transaction history preserves the committed values", () => {
   const record = fc.record({
     key: fc.constantFrom("a", "b", "c"),
     value: fc.option(fc.constantFrom("1", "2"), { freq: 4 }),

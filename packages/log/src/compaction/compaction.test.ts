@@ -5,7 +5,7 @@ import { puts, RETENTION_MS, TestLog, valuesOf } from "../../test/compacted-log.
 import { horizonOf, jsonFormat, keyedBatch, type TestRecord } from "../../test/keyed-batches.ts";
 import { KeyOffsets } from "./key-offsets.ts";
 
-test("L50 the newest value of each key stays, at its old offset", () => {
+test("L50 the newest value of each key is retained at its original offset", () => {
   const test = new TestLog([puts(0, ["a", "1"], ["b", "1"]), puts(2, ["a", "2"]), puts(3, ["c", "1"], ["a", "3"])]);
   const before = new Map(test.batches().map(({ facts }) => [facts.baseOffset as number, facts.lastOffset as number]));
   test.clean();
@@ -14,13 +14,13 @@ test("L50 the newest value of each key stays, at its old offset", () => {
   expect([test.log.cleanedTo, test.log.cleanings]).toEqual([5, 1]);
 });
 
-test("L51 what lies at or above the end stays as it is, and what it overwrites too", () => {
+test("L51 records at or above the end offset are unchanged and supersede nothing", () => {
   const test = new TestLog([puts(0, ["a", "1"]), puts(1, ["a", "2"]), puts(2, ["a", "3"])]);
   test.clean({ upTo: Offset(2) });
   expect(test.shown()).toEqual(["a=2@1", "a=3@2"]);
 });
 
-test("L52 a batch of which nothing is taken passes byte for byte, and where nothing changes nothing is written", () => {
+test("L52 a batch that loses no record is byte-identical, and an unchanged range is not rewritten", () => {
   const test = new TestLog([puts(0, ["a", "1"], ["b", "1"]), puts(2, ["c", "1"])]);
   const before = test.batches();
   expect(test.clean().batches).toBe(null);
@@ -28,7 +28,7 @@ test("L52 a batch of which nothing is taken passes byte for byte, and where noth
   expect([test.log.cleanedTo, test.log.cleanings]).toEqual([3, 0]);
 });
 
-test("L53 a tombstone stays until delete.retention.ms after it was first cleaned, and hides what it deleted for ever", () => {
+test("L53 a tombstone is retained for delete.retention.ms after its first compaction, and its key stays deleted", () => {
   const test = new TestLog([puts(0, ["a", "1"]), puts(1, ["a", null]), puts(2, ["b", "1"])]);
   test.clean({ nowMs: 1000 });
   expect(test.shown()).toEqual(["a=null@1", "b=1@2"]);
@@ -39,7 +39,7 @@ test("L53 a tombstone stays until delete.retention.ms after it was first cleaned
   expect(test.shown()).toEqual(["b=1@2"]);
 });
 
-test("L54 the last batch of a producer stays, empty if need be, so that its next sequence is still known", () => {
+test("L54 a producer's last batch is retained, even if empty, to preserve its sequence number", () => {
   const test = new TestLog([
     { ...puts(0, ["a", "1"], ["a", "2"]), producerId: 7, baseSequence: 0 },
     { ...puts(2, ["a", "3"]), producerId: 7, baseSequence: 2 },
@@ -55,7 +55,7 @@ test("L54 the last batch of a producer stays, empty if need be, so that its next
   expect(test.batches().map(({ facts }) => facts.baseOffset)).toEqual([3]);
 });
 
-test("L55 the batch below the high watermark stays, empty if need be: the end of the log is never lost (KAFKA-17076)", () => {
+test("L55 the last batch below the high watermark is retained, even if empty, to preserve the log end (KAFKA-17076)", () => {
   const test = new TestLog([puts(0, ["a", "1"]), puts(1, [null, "without a key"])]);
   test.clean();
   expect(test.batches().map(({ facts }) => [facts.baseOffset, facts.recordCount])).toEqual([
@@ -64,7 +64,7 @@ test("L55 the batch below the high watermark stays, empty if need be: the end of
   ]);
 });
 
-test("L56 records without a key go; markers stay", () => {
+test("L56 records without a key are removed, and markers are retained", () => {
   const test = new TestLog([
     puts(0, [null, "1"], ["a", "1"]),
     { baseOffset: 2, records: [{ key: null, value: null }], isControl: true },
@@ -74,7 +74,7 @@ test("L56 records without a key go; markers stay", () => {
   expect(test.batches().map(({ facts }) => facts.baseOffset)).toEqual([0, 2, 3]);
 });
 
-test("L57 when the map of keys is full the compaction ends there, and the next one goes on; one batch is always taken", () => {
+test("L57 a full key map ends the run after at least one batch, and the next run continues", () => {
   const test = new TestLog([
     puts(0, ["a", "1"], ["b", "1"]),
     puts(2, ["c", "1"]),
@@ -88,7 +88,7 @@ test("L57 when the map of keys is full the compaction ends there, and the next o
   expect(test.shown()).toEqual(["b=1@1", "a=2@3", "c=2@4"]);
 });
 
-test("L58 what was cut off or deleted meanwhile does not come back", () => {
+test("L58 records truncated or deleted during a compaction do not reappear", () => {
   const test = new TestLog([puts(0, ["a", "1"], ["a", "2"]), puts(2, ["b", "1"])]);
   const batches = test.batches();
   test.log.setLogStartOffset(Offset(2));
@@ -101,7 +101,7 @@ test("L58 what was cut off or deleted meanwhile does not come back", () => {
   expect([test.log.cuts, test.log.cleanedTo]).toEqual([1, 2]);
 });
 
-test("L59 the newest time of a log is that of what is left", () => {
+test("L59 the log's max timestamp reflects only the remaining records", () => {
   const test = new TestLog([
     { ...puts(0, ["a", "1"]), timestampMs: 9000 },
     { ...puts(1, ["a", "2"]), timestampMs: 5000 },
@@ -111,7 +111,7 @@ test("L59 the newest time of a log is that of what is left", () => {
   expect(test.log.maxTimestampMs).toBe(5000);
 });
 
-test("L50 any history, compacted again and again and cut short anywhere, gives every reader the same newest values", () => {
+test("L50 repeated and interrupted compaction of any history preserves the newest values", () => {
   const key = fc.constantFrom("a", "b", "c", "d");
   const value = fc.option(fc.constantFrom("1", "2", "3"), { freq: 4 });
   const batch = fc.record({
@@ -154,7 +154,7 @@ test("L50 any history, compacted again and again and cut short anywhere, gives e
         const after = test.records();
         for (const record of after) expect(record).toEqual(originalAt.get(record.offset));
         for (const { facts } of test.batches()) expect(facts.lastOffset).toBe(spans.get(facts.baseOffset));
-        // What lies above the end is as it was.
+        // Records at or above the end offset are unchanged.
         const rest = (records: readonly TestRecord[]) => records.filter(({ offset }) => offset >= end);
         expect(rest(after)).toEqual(rest(original));
         const newestBelow = newest(original.filter(({ offset }) => offset < end));
@@ -185,7 +185,7 @@ function newest(records: readonly TestRecord[]): Map<string, TestRecord> {
   return new Map(records.flatMap((record) => (record.key === null ? [] : [[record.key, record] as const])));
 }
 
-test("the map of keys agrees with a Map, also where it has grown", () => {
+test("the key map agrees with a Map, including after it grows", () => {
   const keys = new KeyOffsets(1e6);
   const model = new Map<number, number>();
   const digestOf = (n: number) => jsonFormat.digest(new TextEncoder().encode(String(n)));

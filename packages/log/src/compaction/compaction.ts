@@ -14,7 +14,7 @@ import { KeyOffsets } from "./key-offsets.ts";
 import type { ProducerEntry } from "../producers/producer-state.ts";
 import { transactionMarkerIn } from "../producers/transaction-marker.ts";
 
-/** Bit 6 of a batch's attributes: its base timestamp says until when its tombstones stay. */
+/** Bit 6 of the batch attributes: the base timestamp is the time at which the batch's tombstones expire. */
 const DELETE_HORIZON = 0x40;
 
 /** The contents of a batch as compaction sees them, supplied by the package that knows the record format. */
@@ -31,7 +31,7 @@ export interface RecordFormat {
      * Rebuilds the batch in its own codec with only the records at these indexes. `deleteHorizonMs` is set in its
      * header; null = unchanged.
      */
-    keep(kept: readonly number[], deleteHorizonMs: number | null): Uint8Array;
+    keep(retained: readonly number[], deleteHorizonMs: number | null): Uint8Array;
   };
   /** An empty batch that keeps the offsets, producer and sequence numbers. */
   withoutRecords(batch: Uint8Array): Uint8Array;
@@ -59,7 +59,7 @@ export interface CompactionPlan {
   readonly producers: ReadonlyMap<number, Offset>;
 }
 
-/** For the plan: a producer's last batch in its epoch, or the marker that began the epoch. */
+/** The offset of each producer's last batch in its current epoch, or of the marker that began that epoch. */
 export function lastOffsetsOf(entries: readonly ProducerEntry[]): Map<number, Offset> {
   const offsets = new Map<number, Offset>();
   for (const { producerId, producerEpoch, batches, markers } of entries) {
@@ -71,8 +71,8 @@ export function lastOffsetsOf(entries: readonly ProducerEntry[]): Map<number, Of
   return offsets;
 }
 
-/** What becomes of a batch: it stays byte for byte, goes, or is these bytes now. */
-export type Fate = "same" | "gone" | Uint8Array;
+/** The result of filtering a batch: unchanged, removed, or replaced with these bytes. */
+export type FilterResult = "unchanged" | "removed" | Uint8Array;
 
 export interface CompactionCounts {
   readonly keys: number;
@@ -86,7 +86,7 @@ export class Compaction {
   readonly #plan: CompactionPlan;
   readonly #format: RecordFormat;
   readonly #newest: KeyOffsets;
-  /** Producers of whose transaction a batch was seen, and not yet the marker. */
+  /** Producers with a transactional batch whose marker the filter has not reached yet. */
   readonly #inTransaction = new Set<number>();
   #mappedTo: number;
   #recordsRead = 0;
@@ -109,16 +109,17 @@ export class Compaction {
     };
   }
 
-  /** Exclusive: keys up to here are noted, so here the filtering ends. */
+  /** The exclusive end of the mapped range, where filtering stops. */
   get end(): Offset {
     return this.#mappedTo as Offset;
   }
 
   /**
-   * Notes the keys of a batch of the dirty part, in order. False: the map is full, and this batch is for the next time. One batch is always taken.
-   * What was aborted overwrites nothing. `aborted`: transactions that concern the batch, perhaps among others.
+   * Adds the keys of the next dirty batch to the map, skipping aborted batches. Returns false if the map is full, which
+   * leaves the batch for the next run. The first batch always fits. `aborted` must include the transactions that
+   * overlap the batch.
    */
-  note({ facts, bytes }: Batch, aborted: readonly AbortedTransaction[]): boolean {
+  mapKeys({ facts, bytes }: Batch, aborted: readonly AbortedTransaction[]): boolean {
     if (!facts.isControl && !isAborted(facts, aborted)) {
       const isFirst = this.#newest.size === 0;
       if (!isFirst && this.#newest.isFullWith(facts.recordCount)) return false;
@@ -129,24 +130,24 @@ export class Compaction {
     return true;
   }
 
-  /** All of the dirty part is noted, whatever hole there is at its end. */
-  noteEnd(): void {
+  /** Extends the mapped range over any offset gap at the end of the dirty range. */
+  finishMapping(): void {
     this.#mappedTo = this.#plan.upTo;
   }
 
-  /** Decides about a batch below the end. */
-  fateOf(batch: Batch, aborted: readonly AbortedTransaction[]): Fate {
+  /** Filters a batch below `end`. */
+  filter(batch: Batch, aborted: readonly AbortedTransaction[]): FilterResult {
     const { facts, bytes } = batch;
-    if (facts.isControl) return this.#fateOfMarker(batch);
+    if (facts.isControl) return this.#filterMarker(batch);
     if (facts.isTransactional) this.#inTransaction.add(facts.producerId);
-    if (facts.recordCount === 0) return this.#mustStay(facts) ? "same" : "gone";
+    if (facts.recordCount === 0) return this.#mustRetain(facts) ? "unchanged" : "removed";
     if (isAborted(facts, aborted)) {
       this.#recordsRead += facts.recordCount;
       return this.#emptied(batch);
     }
     const opened = this.#format.open(bytes);
     const horizonMs = (facts.attributes & DELETE_HORIZON) === 0 ? null : facts.baseTimestampMs;
-    const kept: number[] = [];
+    const retained: number[] = [];
     let hasTombstones = false;
     for (const [index, record] of opened.records.entries()) {
       if (record.key === null) {
@@ -158,38 +159,39 @@ export class Compaction {
         if (horizonMs !== null && horizonMs <= this.#plan.nowMs) continue;
         hasTombstones = true;
       }
-      kept.push(index);
+      retained.push(index);
     }
     this.#recordsRead += opened.records.length;
-    this.#recordsKept += kept.length;
-    if (kept.length === 0) return this.#emptied(batch);
-    // Cleaned for the first time: from now on its tombstones have so long to live.
+    this.#recordsKept += retained.length;
+    if (retained.length === 0) return this.#emptied(batch);
+    // The first compaction of a tombstone starts its `delete.retention.ms` period.
     const setsHorizon = hasTombstones && horizonMs === null;
-    if (kept.length === opened.records.length && !setsHorizon) return "same";
-    return opened.keep(kept, setsHorizon ? this.#plan.nowMs + this.#plan.deleteRetentionMs : null);
+    if (retained.length === opened.records.length && !setsHorizon) return "unchanged";
+    return opened.keep(retained, setsHorizon ? this.#plan.nowMs + this.#plan.deleteRetentionMs : null);
   }
 
-  /** Markers go by their transaction, never by key (KAFKA-14055). */
-  #fateOfMarker(batch: Batch): Fate {
+  /** A marker's retention depends on its transaction, never on its key (KAFKA-14055). */
+  #filterMarker(batch: Batch): FilterResult {
     const { facts, bytes } = batch;
     const hasRecords = this.#inTransaction.delete(facts.producerId);
-    if (facts.recordCount === 0) return this.#mustStay(facts) ? "same" : "gone";
-    if (hasRecords || transactionMarkerIn(bytes) === null) return "same";
+    if (facts.recordCount === 0) return this.#mustRetain(facts) ? "unchanged" : "removed";
+    if (hasRecords || transactionMarkerIn(bytes) === null) return "unchanged";
     const { nowMs, deleteRetentionMs } = this.#plan;
-    // Seen without its records for the first time: a follower that has copied them still needs to hear how they ended.
+    // The transaction's records are gone, but a follower that has copied them still needs the marker. Start its delete
+    // horizon.
     if ((facts.attributes & DELETE_HORIZON) === 0) return this.#format.open(bytes).keep([0], nowMs + deleteRetentionMs);
-    return facts.baseTimestampMs <= nowMs ? this.#emptied(batch) : "same";
+    return facts.baseTimestampMs <= nowMs ? this.#emptied(batch) : "unchanged";
   }
 
-  #emptied({ facts, bytes }: Batch): Fate {
-    return this.#mustStay(facts) ? this.#format.withoutRecords(bytes) : "gone";
+  #emptied({ facts, bytes }: Batch): FilterResult {
+    return this.#mustRetain(facts) ? this.#format.withoutRecords(bytes) : "removed";
   }
 
   /**
-   * Whether a batch stays although it holds nothing: it has the last sequence or the epoch of a producer that may go on, or it is the last below the high watermark,
-   * from which a replica knows where the log ends (KAFKA-17076).
+   * Whether an empty batch must be retained. It may hold an active producer's last sequence number or epoch. Or it may
+   * be the last batch below the high watermark, from which replicas learn the log end offset (KAFKA-17076).
    */
-  #mustStay({ producerId, lastOffset }: BatchFacts): boolean {
+  #mustRetain({ producerId, lastOffset }: BatchFacts): boolean {
     if (lastOffset + 1 === this.#plan.highWatermark) return true;
     return producerId >= 0 && this.#plan.producers.get(producerId) === lastOffset;
   }

@@ -1,13 +1,13 @@
 import { invariant } from "@vitrine/core";
 
-/** 32-bit words of a slot: four of the digest, then the offset plus one, high and low half; all zero = free. */
+/** 32-bit words per slot: four for the digest, then the high and low halves of offset + 1. A free slot is all zero. */
 const SLOT_WORDS = 6;
 /** Bytes of a slot, as Kafka counts them for `log.cleaner.dedupe.buffer.size`. */
 export const KEY_SLOT_BYTES = SLOT_WORDS * 4;
 const DIGEST_BYTES = 16;
 const FIRST_SLOTS = 1024;
-/** So full a table is before it grows: probing stays short. */
-const FULLNESS_MAX = 0.75;
+/** The load factor at which the table grows. */
+const LOAD_FACTOR_MAX = 0.75;
 
 /**
  * Maps each key to its newest offset. It is a hash table of digests in one buffer, because five million keys would take
@@ -29,14 +29,14 @@ export class KeyOffsets {
     return this.#size;
   }
 
-  /** Whether so many keys more may not fit. */
+  /** Whether adding this many keys could exceed the capacity. */
   isFullWith(more: number): boolean {
     return this.#size + more > this.#keysMax;
   }
 
-  /** Notes that the key with this digest was written at an offset; offsets come in ascending order. */
+  /** Records the newest offset of a key. Offsets must ascend. */
   set(digest: Uint8Array, offset: number): void {
-    if ((this.#size + 1) / this.#slots > FULLNESS_MAX) this.#grow();
+    if ((this.#size + 1) / this.#slots > LOAD_FACTOR_MAX) this.#grow();
     const key = wordsOf(digest);
     const at = this.#find(key);
     if (!this.#isUsed(at)) {
@@ -47,7 +47,7 @@ export class KeyOffsets {
     this.#words[at + 5] = (offset + 1) >>> 0;
   }
 
-  /** -1: the key is not in it. */
+  /** Returns -1 for an unknown key. */
   get(digest: Uint8Array): number {
     const at = this.#find(wordsOf(digest));
     return this.#words[at + 4]! * 0x1_0000_0000 + this.#words[at + 5]! - 1;

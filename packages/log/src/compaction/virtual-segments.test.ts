@@ -2,20 +2,24 @@ import { Offset } from "@vitrine/core";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { cleanableOf } from "./cleanable.ts";
-import { type BatchPlace, SegmentCutter, type VirtualSegment } from "./virtual-segments.ts";
+import { type BatchSummary, SegmentSplitter, type VirtualSegment } from "./virtual-segments.ts";
 
 const RULES = { segmentBytes: 1000, segmentMs: 60_000 };
-const at = (baseOffset: number, sizeBytes: number, maxTimestampMs: number): BatchPlace => ({
+const at = (baseOffset: number, sizeBytes: number, maxTimestampMs: number): BatchSummary => ({
   baseOffset,
   lastOffset: baseOffset,
   sizeBytes,
   maxTimestampMs,
 });
 
-function cut(batches: readonly BatchPlace[], from = 0, last: VirtualSegment | null = null): readonly VirtualSegment[] {
-  const cutter = new SegmentCutter({ from: Offset(from), upTo: Offset(1e6), rules: RULES, last });
-  for (const batch of batches) cutter.add(batch);
-  return cutter.result().segments;
+function cut(
+  batches: readonly BatchSummary[],
+  from = 0,
+  last: VirtualSegment | null = null,
+): readonly VirtualSegment[] {
+  const splitter = new SegmentSplitter({ from: Offset(from), upTo: Offset(1e6), rules: RULES, last });
+  for (const batch of batches) splitter.add(batch);
+  return splitter.result().segments;
 }
 const bases = (segments: readonly VirtualSegment[]) => segments.map(({ baseOffset }) => baseOffset as number);
 
@@ -27,7 +31,7 @@ test("L60 a segment ends before the batch that comes more than segment.ms after 
   expect(bases(cut([at(0, 1, 5), at(1, 1, 60_005), at(2, 1, 60_006), at(3, 1, 7)]))).toEqual([0, 2]);
 });
 
-test("L60 piece by piece the cuts are those of the whole", () => {
+test("L60 surveying in pieces gives the same segments as a single survey", () => {
   const batch = fc.record({ sizeBytes: fc.integer({ min: 1, max: 700 }), maxTimestampMs: fc.nat(200_000) });
   fc.assert(
     fc.property(fc.array(batch, { maxLength: 60 }), fc.nat(60), (sizes, split) => {
@@ -39,16 +43,16 @@ test("L60 piece by piece the cuts are those of the whole", () => {
   );
 });
 
-test("L60 one survey gives a bounded number of segments, and says how far it got", () => {
-  const cutter = new SegmentCutter({ from: Offset(0), upTo: Offset(1e6), rules: RULES, last: null });
+test("L60 a survey returns a bounded number of segments and the offset that it reached", () => {
+  const splitter = new SegmentSplitter({ from: Offset(0), upTo: Offset(1e6), rules: RULES, last: null });
   let taken = 0;
-  while (cutter.add(at(taken, 900, 1))) taken += 1;
-  const { segments, upTo } = cutter.result();
+  while (splitter.add(at(taken, 900, 1))) taken += 1;
+  const { segments, upTo } = splitter.result();
   expect(segments).toHaveLength(taken);
   expect(upTo).toBe(segments.at(-1)!.endOffset);
 });
 
-describe("L61 what may be compacted", () => {
+describe("L61 the cleanable range", () => {
   const segments = cut([at(0, 600, 1_000), at(1, 600, 5_000), at(2, 600, 9_000), at(3, 600, 9_500)]);
   const rules = { minLagMs: 0, maxLagMs: Infinity, minDirtyRatio: 0.5 };
   const state = { segments, sizeBytes: 2400, nowMs: 10_000 };
@@ -64,7 +68,7 @@ describe("L61 what may be compacted", () => {
     expect(cleanableOf(state, { ...rules, minLagMs: 9_500 })).toBe(null);
   });
 
-  test("is worth it when its share is above min.cleanable.dirty.ratio, or something waited for max.compaction.lag.ms", () => {
+  test("is due above min.cleanable.dirty.ratio, or after max.compaction.lag.ms", () => {
     const cleaner = { ...state, sizeBytes: 2400 + 3600 };
     expect(cleanableOf(cleaner, rules)).toMatchObject({ ratio: 1 / 3, isDue: false });
     expect(cleanableOf(cleaner, { ...rules, minDirtyRatio: 0.3 })).toMatchObject({ isDue: true });

@@ -22,7 +22,7 @@ export interface VirtualSegment {
 }
 
 /** The batch fields needed to compute segments. */
-export interface BatchPlace {
+export interface BatchSummary {
   readonly baseOffset: number;
   readonly lastOffset: number;
   readonly sizeBytes: number;
@@ -47,13 +47,13 @@ export interface Survey {
   readonly upTo: Offset;
 }
 
-/** Segments that one survey gives at most. */
+/** Maximum segments per survey. */
 const SEGMENTS_MAX = 1_000;
 
 /**
  * Splits batches into segments as Kafka does: it rolls before a batch that would make the segment too large or too old.
  */
-export class SegmentCutter {
+export class SegmentSplitter {
   readonly #spec: SurveySpec;
   readonly #segments: VirtualSegment[] = [];
   #open: VirtualSegment | null;
@@ -65,7 +65,7 @@ export class SegmentCutter {
   }
 
   /** Adds the next batch. Returns false if no more batches are accepted. */
-  add(batch: BatchPlace): boolean {
+  add(batch: BatchSummary): boolean {
     const open = this.#open;
     if (open && !this.#rolls(open, batch)) {
       this.#open = {
@@ -97,7 +97,7 @@ export class SegmentCutter {
     return { segments, upTo: this.#isFull ? segments.at(-1)!.endOffset : this.#spec.upTo };
   }
 
-  #rolls(open: VirtualSegment, batch: BatchPlace): boolean {
+  #rolls(open: VirtualSegment, batch: BatchSummary): boolean {
     const { segmentBytes, segmentMs } = this.#spec.rules;
     if (open.sizeBytes + batch.sizeBytes > segmentBytes) return true;
     return open.firstTimestampMs >= 0 && batch.maxTimestampMs - open.firstTimestampMs > segmentMs;

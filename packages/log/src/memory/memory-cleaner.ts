@@ -5,7 +5,7 @@ import type { DiskReport } from "../store/log-disk.ts";
 import { type CleanRequest, CleaningRun } from "../compaction/cleaning-run.ts";
 import type { RecordFormat } from "../compaction/compaction.ts";
 import type { LogOp } from "../store/log-op.ts";
-import { SegmentCutter, type Survey, type SurveySpec } from "../compaction/virtual-segments.ts";
+import { SegmentSplitter, type Survey, type SurveySpec } from "../compaction/virtual-segments.ts";
 import type { AbortedTransaction, Batch } from "../types.ts";
 
 /** The batches after a `replace` operation. */
@@ -17,13 +17,13 @@ export function replaced(batches: readonly Batch[], op: Extract<LogOp, { type: "
 
 /** Segments of an array of batches. */
 export function surveyOf(batches: readonly Batch[], spec: SurveySpec): Survey {
-  const cutter = new SegmentCutter(spec);
+  const splitter = new SegmentSplitter(spec);
   for (const { facts, bytes } of batches) {
     if (facts.lastOffset < spec.from || facts.lastOffset >= spec.upTo) continue;
     const { baseOffset, lastOffset, maxTimestampMs } = facts;
-    if (!cutter.add({ baseOffset, lastOffset, maxTimestampMs, sizeBytes: bytes.byteLength })) break;
+    if (!splitter.add({ baseOffset, lastOffset, maxTimestampMs, sizeBytes: bytes.byteLength })) break;
   }
-  return cutter.result();
+  return splitter.result();
 }
 
 interface CleanableLog {

@@ -1,5 +1,5 @@
 /**
- * A passive in-memory disk. Its driver decides when a hand-over commits, when reads complete, when the disk fails, and
+ * A passive in-memory disk. Its driver decides when a write batch commits, when reads complete, when the disk fails, and
  * what survives a crash. The simulator uses it, and so does the gateway, in `auto` mode.
  */
 import type { Uuid } from "@vitrine/core";
@@ -8,7 +8,7 @@ import type { RecordFormat } from "../compaction/compaction.ts";
 import { youngFrom } from "../store/index-timestamp.ts";
 import { anywhere, type KeySearch } from "../store/key-search.ts";
 import type { DiskReport, LoadedDisk, LogDisk } from "../store/log-disk.ts";
-import { type HandOver, type SizeReport, takesAway } from "../store/log-op.ts";
+import { type HandOver, type SizeReport, removesData } from "../store/log-op.ts";
 import type { Batch, OffsetRange } from "../types.ts";
 import { MemoryCleaner, replaced, surveyOf } from "./memory-cleaner.ts";
 import type {
@@ -83,14 +83,14 @@ export class MemoryDisk implements LogDisk {
     return new Uint8Array(bytes);
   }
 
-  write(handOver: HandOver): void {
+  write(writeBatch: HandOver): void {
     if (this.#failed) return;
-    this.#pending.push(handOver);
+    this.#pending.push(writeBatch);
     this.#auto?.(() => void this.commitNext());
   }
 
   read(id: number, key: LogKey, spec: ReadSpec): void {
-    this.#ask(() => {
+    this.#enqueueRead(() => {
       const log = this.#state.logs.get(key);
       if (!log) return { type: "read-failed", id, error: "KAFKA_STORAGE_ERROR", reason: `the log ${key} was removed` };
       if (spec.from < log.logStartOffset)
@@ -105,7 +105,7 @@ export class MemoryDisk implements LogDisk {
   }
 
   findTimestamp(id: number, key: LogKey, timestampMs: number, { from, upTo }: OffsetRange): void {
-    this.#ask(() => {
+    this.#enqueueRead(() => {
       const log = this.#state.logs.get(key);
       const found = log?.batches.find(
         ({ facts }) =>
@@ -118,34 +118,42 @@ export class MemoryDisk implements LogDisk {
   }
 
   findKept(id: number, key: LogKey, bytes: number): void {
-    this.#ask(() => {
+    this.#enqueueRead(() => {
       const log = this.#state.logs.get(key);
-      let kept = 0;
+      let retained = 0;
       const first = log?.batches.findLast((batch) => {
-        kept += batch.bytes.byteLength;
-        return kept >= bytes;
+        retained += batch.bytes.byteLength;
+        return retained >= bytes;
       });
       return { type: "kept", id, offset: first && first !== log?.batches[0] ? first.facts.baseOffset : null };
     });
   }
 
   findYoung(id: number, key: LogKey, sinceMs: number): void {
-    this.#ask(() => ({ type: "kept", id, offset: youngFrom(this.#state.logs.get(key)?.batches ?? [], sinceMs) }));
+    this.#enqueueRead(() => ({
+      type: "kept",
+      id,
+      offset: youngFrom(this.#state.logs.get(key)?.batches ?? [], sinceMs),
+    }));
   }
 
   findKey(id: number, _key: LogKey, search: KeySearch): void {
-    this.#ask(() => ({ type: "key-found", id, places: anywhere(search) }));
+    this.#enqueueRead(() => ({ type: "key-found", id, places: anywhere(search) }));
   }
 
   /** The in-memory disk has no key index. */
   indexKeys(): void {}
 
   survey(id: number, key: LogKey, spec: SurveySpec): void {
-    this.#ask(() => ({ type: "surveyed", id, survey: surveyOf(this.#state.logs.get(key)?.batches ?? [], spec) }));
+    this.#enqueueRead(() => ({
+      type: "surveyed",
+      id,
+      survey: surveyOf(this.#state.logs.get(key)?.batches ?? [], spec),
+    }));
   }
 
   clean(id: number, key: LogKey, request: CleanRequest): void {
-    this.#ask(() => {
+    this.#enqueueRead(() => {
       const log = this.#state.logs.get(key);
       return failedCleaning(id, log) ?? this.#cleaner.step(id, log, request);
     });
@@ -173,20 +181,20 @@ export class MemoryDisk implements LogDisk {
     while (this.commitNext());
   }
 
-  /** Pending hand-overs. */
+  /** Pending write batches. */
   get pendingTickets(): readonly Ticket[] {
-    return this.#pending.map((handOver) => handOver.ticket);
+    return this.#pending.map((writeBatch) => writeBatch.ticket);
   }
 
   get pendingReads(): number {
     return this.#reads.length;
   }
 
-  /** Commits the oldest hand-over. False when there is none. */
+  /** Commits the oldest write batch. False when there is none. */
   commitNext(): boolean {
     const next = this.#pending.shift();
     if (!next || this.#failed) return false;
-    this.#state = applyHandOver(this.#state, next);
+    this.#state = applyWriteBatch(this.#state, next);
     this.#listener({ type: "committed", ticket: next.ticket, sizes: sizesOf(this.#state, next) });
     return true;
   }
@@ -204,14 +212,14 @@ export class MemoryDisk implements LogDisk {
     while (this.commitNext() || this.answerRead());
   }
 
-  /** Simulates a failed fsync: no pending hand-over is ever committed (T10). */
+  /** Simulates a failed fsync: no pending write batch is ever committed (T10). */
   failNow(reason: string): void {
     this.#failed = true;
     this.#pending.length = 0;
     this.#listener({ type: "failed", reason });
   }
 
-  /** Destroys the batches of a range. A read or a scrub finds this. */
+  /** Destroys the batches of a range, for a later read or scrub to detect. */
   damage(key: LogKey, range: OffsetRange): void {
     const log = { ...this.#state.logs.get(key)! };
     log.batches = replaced(log.batches, { type: "replace", key, ...range, batches: [] });
@@ -222,11 +230,11 @@ export class MemoryDisk implements LogDisk {
   /** Undoes damage without the store's knowledge, like a file that is put back. */
   restore(key: LogKey, range: OffsetRange, batches: readonly Batch[]): void {
     const ops = [{ type: "replace" as const, key, ...range, batches }];
-    this.#state = applyHandOver(this.#state, { ticket: 0 as Ticket, ops, bytes: 0 });
+    this.#state = applyWriteBatch(this.#state, { ticket: 0 as Ticket, ops, bytes: 0 });
   }
 
   scrub(): void {
-    this.#ask(() => [...this.#state.logs.values()].flatMap(damageReports));
+    this.#enqueueRead(() => [...this.#state.logs.values()].flatMap(damageReports));
   }
 
   setNearlyFull(nearlyFull: boolean, freeBytes = Number.MAX_SAFE_INTEGER): void {
@@ -234,35 +242,35 @@ export class MemoryDisk implements LogDisk {
     this.#freeBytes = freeBytes;
   }
 
-  /** The state after a crash: all reported hand-overs, and the first `extra` unreported ones. */
+  /** The state after a crash: all reported write batches, and the first `extra` unreported ones. */
   crash(extra = 0): DurableState {
     let state = this.#state;
-    for (const handOver of this.#pending.splice(0).slice(0, extra)) state = applyHandOver(state, handOver);
+    for (const writeBatch of this.#pending.splice(0).slice(0, extra)) state = applyWriteBatch(state, writeBatch);
     this.#listener = () => {};
     return state;
   }
 
-  #ask(read: () => DiskReport | DiskReport[]): void {
+  #enqueueRead(read: () => DiskReport | DiskReport[]): void {
     this.#reads.push(read);
     this.#auto?.(() => void this.answerRead());
   }
 }
 
-function sizesOf(state: DurableState, handOver: HandOver): SizeReport[] {
+function sizesOf(state: DurableState, writeBatch: HandOver): SizeReport[] {
   const keys = new Set<LogKey>();
-  for (const op of handOver.ops) if (takesAway(op)) keys.add(op.key);
+  for (const op of writeBatch.ops) if (removesData(op)) keys.add(op.key);
   return [...keys].flatMap((key) => {
     const log = state.logs.get(key);
-    return log ? [{ key, ticket: handOver.ticket, ...storedLogSize(log) }] : [];
+    return log ? [{ key, ticket: writeBatch.ticket, ...storedLogSize(log) }] : [];
   });
 }
 
 /** Each log is copied before its first change, so that earlier states are not modified. */
-function applyHandOver(state: DurableState, handOver: HandOver): DurableState {
+function applyWriteBatch(state: DurableState, writeBatch: HandOver): DurableState {
   const logs = new Map(state.logs);
   let { quorumState, snapshot } = state;
   const copies = new Set<StoredLog>();
-  for (const op of handOver.ops) {
+  for (const op of writeBatch.ops) {
     if (op.type === "quorum-state") quorumState = op.state;
     else if (op.type === "snapshot") snapshot = op.snapshot;
     else if (op.type === "create") {
@@ -271,7 +279,7 @@ function applyHandOver(state: DurableState, handOver: HandOver): DurableState {
     } else if (op.type === "remove") logs.delete(op.key);
     else {
       let log = logs.get(op.key);
-      // A log removed in the same turn may still have operations behind it.
+      // Operations may still be queued for a log that was removed in the same turn.
       if (!log) continue;
       if (!copies.has(log)) {
         log = { ...log, batches: [...log.batches], producers: new Map(log.producers) };

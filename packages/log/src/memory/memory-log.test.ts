@@ -9,8 +9,8 @@ import type { LogEvent } from "../partition-log.ts";
 
 const DIRECTORY = Uuid("a0000000000000000000aA");
 
-/** Commits and answers by turns. A crash keeps, by turns, none to all of what waits. */
-function harnessOf(from: Uuid | DurableState, options: { tailBytesMax: number }, life = 0): LogStoreHarness {
+/** Alternates commits and reads. Successive crashes preserve different numbers of pending writes. */
+function harnessOf(from: Uuid | DurableState, options: { tailBytesMax: number }, incarnation = 0): LogStoreHarness {
   const store = new MemoryLogStore(from, options);
   let steps = 0;
   return {
@@ -19,13 +19,14 @@ function harnessOf(from: Uuid | DurableState, options: { tailBytesMax: number },
       void (steps++ % 2 === 0
         ? store.disk.answerRead() || store.disk.commitNext()
         : store.disk.commitNext() || store.disk.answerRead()),
-    crash: async () => harnessOf(store.disk.crash(life % (store.disk.pendingTickets.length + 1)), options, life + 1),
-    reopen: async () => harnessOf(store.disk.crash(), options, life),
+    crash: async () =>
+      harnessOf(store.disk.crash(incarnation % (store.disk.pendingTickets.length + 1)), options, incarnation + 1),
+    reopen: async () => harnessOf(store.disk.crash(), options, incarnation),
     dispose: async () => {},
   };
 }
 
-/** Commits before it answers: what is asked has left memory when the answer comes. */
+/** Commits before completing reads, so that the requested batches are evicted while a read is in flight. */
 function lateReads(from: Uuid | DurableState, options: { tailBytesMax: number }): LogStoreHarness {
   const store = new MemoryLogStore(from, options);
   return {
@@ -49,7 +50,7 @@ describeLogStoreContract(
 );
 describeLogStoreContract("memory, reads late", openWith(lateReads), { runs: 80 });
 
-test("L40 after a failure nothing is ever committed, and the store says so", () => {
+test("L40 after a failure, nothing is committed and the store reports it", () => {
   const events: LogEvent[] = [];
   const store = new MemoryLogStore(DIRECTORY);
   store.onEvent((event) => events.push(event));
@@ -65,7 +66,7 @@ test("L40 after a failure nothing is ever committed, and the store says so", () 
   expect([log.durableEndOffset, store.committedTicket]).toEqual([0, 0]);
 });
 
-test("L41 with `auto` the disk commits and answers by itself, outside of the call", () => {
+test("L41 with `auto`, the disk commits and completes reads asynchronously", () => {
   const due: (() => void)[] = [];
   const events: string[] = [];
   const store = new MemoryLogStore(DIRECTORY, { auto: (run) => due.push(run) });

@@ -4,8 +4,8 @@ import type { LogOp } from "../store/log-op.ts";
 import type { AbortedTransaction, Batch } from "../types.ts";
 
 const NONE: readonly AbortedTransaction[] = [];
-/** So many are kept before it is looked which of them memory still needs. */
-const LOOKED_AT = 64;
+/** The smallest list length at which entries of evicted batches are pruned. */
+const PRUNE_LENGTH_MIN = 64;
 
 /** The aborted transactions with records in [from, upTo). */
 export function abortedIn(all: readonly AbortedTransaction[], from: number, upTo: number): AbortedTransaction[] {
@@ -29,7 +29,7 @@ export function abortedAmong(
   return abortedIn(all, from, last.facts.lastOffset + 1);
 }
 
-/** As readers get them: by first offset. */
+/** Sorts by first offset, the order used in fetch responses. */
 export function byFirstOffset(all: readonly AbortedTransaction[]): readonly AbortedTransaction[] {
   return all.length < 2 ? all : all.toSorted((a, b) => a.firstOffset - b.firstOffset);
 }
@@ -63,21 +63,21 @@ export function abortedAfter(all: readonly AbortedTransaction[], op: LogOp): rea
 /** The aborted transactions whose markers are still in memory. Older ones are only on disk. */
 export class RecentAborted {
   #all: AbortedTransaction[] = [];
-  #lookAt = LOOKED_AT;
+  #pruneAt = PRUNE_LENGTH_MIN;
 
   get all(): readonly AbortedTransaction[] {
     return this.#all;
   }
 
-  /** `memoryStart`: from where on batches are in memory. */
+  /** `memoryStart` is the offset of the oldest batch in memory. */
   add(transaction: AbortedTransaction, memoryStart: Offset): void {
-    if (this.#all.length >= this.#lookAt) this.dropBelow(memoryStart);
+    if (this.#all.length >= this.#pruneAt) this.dropBelow(memoryStart);
     this.#all.push(transaction);
   }
 
   dropBelow(offset: Offset): void {
     this.#all.splice(0, firstEndingAt(this.#all, offset));
-    this.#lookAt = Math.max(LOOKED_AT, this.#all.length * 2);
+    this.#pruneAt = Math.max(PRUNE_LENGTH_MIN, this.#all.length * 2);
   }
 
   truncateTo(offset: Offset): void {
@@ -85,7 +85,7 @@ export class RecentAborted {
   }
 }
 
-/** Index of the first whose marker is at or above an offset. */
+/** The index of the first transaction whose marker is at or above `offset`. */
 function firstEndingAt(all: readonly AbortedTransaction[], offset: number): number {
   let low = 0;
   let high = all.length;

@@ -10,22 +10,22 @@ export interface EndedTransaction {
   readonly markerOffset: Offset;
 }
 
-/** Of all logs without transactions; never written. */
+/** Shared by all logs without transactions. Never modified. */
 const NONE = new Map<number, Offset>();
 
 export class OpenTransactions {
-  /** First offsets by producer, ascending: a transaction begins at the end of the log. */
+  /** First offsets by producer id. Insertion order is ascending, because a transaction begins at the log end. */
   #undecided = NONE;
-  /** By their markers, ascending. */
+  /** Ordered by marker offset. */
   #uncommitted: EndedTransaction[] = [];
   #firstOffset = Infinity;
 
-  /** Where the oldest of them begins; Infinity = there is none. */
+  /** The first offset of the oldest open transaction; Infinity if there is none. */
   get firstOffset(): number {
     return this.#firstOffset;
   }
 
-  /** Where the oldest begins that has no marker; Infinity = all are decided. */
+  /** The first offset of the oldest transaction without a marker; Infinity if there is none. */
   get firstUndecidedOffset(): number {
     for (const offset of this.#undecided.values()) return offset;
     return Infinity;
@@ -42,22 +42,22 @@ export class OpenTransactions {
     this.#uncommitted.push(transaction);
   }
 
-  /** Everything below is committed, markers too. */
+  /** Removes the transactions whose markers are now committed. */
   onHighWatermark(highWatermark: Offset): void {
     const [first] = this.#uncommitted;
     if (first === undefined || first.markerOffset >= highWatermark) return;
     this.#uncommitted = this.#uncommitted.filter(({ markerOffset }) => markerOffset >= highWatermark);
-    this.#look();
+    this.#updateFirstOffset();
   }
 
-  /** Begins anew with what is known after a start or a cut. */
+  /** Replaces the state after startup or a truncation. */
   reset(undecided: readonly (readonly [number, Offset])[], uncommitted: readonly EndedTransaction[]): void {
     this.#undecided = undecided.length === 0 ? NONE : new Map(undecided.toSorted(([, a], [, b]) => a - b));
     this.#uncommitted = uncommitted.toSorted((a, b) => a.markerOffset - b.markerOffset);
-    this.#look();
+    this.#updateFirstOffset();
   }
 
-  #look(): void {
+  #updateFirstOffset(): void {
     let first = this.firstUndecidedOffset;
     for (const { firstOffset } of this.#uncommitted) if (firstOffset < first) first = firstOffset;
     this.#firstOffset = first;

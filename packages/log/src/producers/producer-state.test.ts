@@ -34,7 +34,7 @@ describe("producer state", () => {
     expect(written(3).check(batch)).toEqual(expected);
   });
 
-  test("L31 a batch sent again is a duplicate and gets the offsets it got then", () => {
+  test("L31 a resent batch is a duplicate and gets its original offsets", () => {
     const producers = written(3);
     expect(producers.check(facts(99, 1))).toEqual({
       kind: "duplicate",
@@ -44,13 +44,13 @@ describe("producer state", () => {
     });
   });
 
-  test("L31 only the newest five batches are known for duplicates", () => {
+  test("L31 duplicates are detected only among the newest five batches", () => {
     const producers = written(7);
     expect(producers.check(facts(99, 2))).toMatchObject({ kind: "duplicate", baseOffset: 2 });
     expect(producers.check(facts(99, 1))).toEqual(OUT_OF_ORDER);
   });
 
-  test("L38 beyond the bound the producer that has been quiet longest is forgotten", () => {
+  test("L38 at the limit, the least recently used producer is evicted", () => {
     const producers = new ProducerState([], () => {}, { producersMax: 3 });
     const write = (producerId: number, baseOffset: number) =>
       producers.append(testBatch({ baseOffset, baseSequence: 0, producerId }).facts, Offset(0));
@@ -59,7 +59,7 @@ describe("producer state", () => {
     expect(producers.takeChanges().removed).toEqual([2]);
   });
 
-  test("L32 after sequence 2^31-1 comes 0, also inside a batch", () => {
+  test("L32 sequence numbers wrap from 2^31-1 to 0, even inside a batch", () => {
     const producers = new ProducerState();
     producers.append(facts(0, LAST_SEQUENCE), Offset(0));
     expect(producers.check(facts(1, 0))).toEqual(OK);
@@ -73,7 +73,7 @@ describe("producer state", () => {
     expect(nextSequence(LAST_SEQUENCE)).toBe(0);
   });
 
-  test("L33 an unknown producer may begin anywhere; a batch without producer is always let through", () => {
+  test("L33 an unknown producer may start at any sequence, and a batch without a producer id is always accepted", () => {
     expect(new ProducerState().check(facts(0, 41))).toEqual(OK);
     expect(written(3).check(testBatch({ baseOffset: 3 }).facts)).toEqual(OK);
   });
@@ -86,7 +86,7 @@ describe("producer state", () => {
     expect(producers.check(facts(4, 0, { producerEpoch: 2 }))).toEqual(OK);
   });
 
-  test("L35 a truncation to the high watermark or above leaves exactly what was known before", () => {
+  test("L35 a truncation at or above the high watermark restores the earlier state exactly", () => {
     const kinds = fc.constantFrom("plain", "transactional", "commit", "abort", "new epoch");
     const steps = fc.array(fc.record({ producerId: fc.nat(2), kind: kinds }), { maxLength: 40 });
     fc.assert(
@@ -133,12 +133,12 @@ describe("producer state", () => {
     );
   });
 
-  test("L35 what lies below the high watermark and is not among the newest five is forgotten", () => {
+  test("L35 batches below the high watermark are dropped, except for the newest five", () => {
     expect(written(50, 50).get(PID)!.batches).toHaveLength(5);
     expect(written(50, 0).get(PID)!.batches).toHaveLength(50);
   });
 
-  test("L36 a producer expires by broker time since the sweep that saw it last used, whatever its data say", () => {
+  test("L36 a producer expires by broker time since its last use, regardless of record timestamps", () => {
     const day = 86_400_000;
     const producers = written(1);
     producers.expire(5 * day, day);
@@ -157,7 +157,7 @@ describe("producer state", () => {
       testBatch({ baseOffset, baseSequence, producerId: PID, producerEpoch, isTransactional: true }).facts;
     const marker = { producerId: PID, producerEpoch: 1, coordinatorEpoch: 3, transactionVersion: 2 };
 
-    test("L70 a transaction is open from its first batch to its marker; nothing outside it is taken meanwhile", () => {
+    test("L70 a transaction is open from its first batch to its marker, and blocks non-transactional batches", () => {
       const producers = new ProducerState();
       producers.append(inTransaction(4, 0), Offset(0));
       producers.append(inTransaction(5, 1), Offset(0));
@@ -172,7 +172,7 @@ describe("producer state", () => {
       expect(producers.check(facts(7, 0, { producerEpoch: 1 }))).toEqual(OK);
     });
 
-    test("L72 markers of an older coordinator or of a transaction of the past are refused", () => {
+    test("L72 markers of an older coordinator or an earlier transaction are rejected", () => {
       const producers = new ProducerState();
       expect(producers.checkMarker(marker)).toBe("ok");
       producers.append(inTransaction(0, 0, 1), Offset(0));
@@ -196,12 +196,12 @@ describe("producer state", () => {
     });
   });
 
-  test("L37 changes are told once, as rows to write and rows to delete", () => {
-    let told = 0;
-    const producers = new ProducerState([], () => told++);
+  test("L37 changes are reported once, as rows to write and rows to delete", () => {
+    let changes = 0;
+    const producers = new ProducerState([], () => changes++);
     producers.append(facts(0, 0), Offset(0));
     producers.append(facts(1, 1), Offset(0));
-    expect(told).toBe(2);
+    expect(changes).toBe(2);
     const { changed, removed } = producers.takeChanges();
     expect(changed.map((entry) => entry.batches.length)).toEqual([2]);
     expect(removed).toEqual([]);

@@ -4,11 +4,11 @@ import type { TransactionMarker } from "./transaction-marker.ts";
 
 /** Batches remembered per producer: as many as a client may have in flight. */
 export const PRODUCER_BATCHES_KEPT = 5;
-/** Bound on what one producer may keep above the high watermark, so that a stalled follower cannot grow it without end. */
+/** Maximum batches stored per producer, so that a stalled high watermark cannot grow the state indefinitely. */
 const PRODUCER_BATCHES_MAX = 100;
 /**
- * Producers remembered per partition. Ids come from clients, so somebody could make up any number of them; beyond the bound the one that has been
- * quiet longest is forgotten, as if it had expired.
+ * Maximum producers per partition, because clients can invent any number of ids. Beyond it, the least recently used
+ * producer is evicted as if it had expired.
  */
 const PRODUCERS_MAX = 100_000;
 const SEQUENCE_LAST = 0x7fff_ffff;
@@ -47,7 +47,7 @@ export interface ProducerEntry {
   readonly transactionFirstOffset: Offset | null;
   /** From the newest marker; -1 if there is none yet. */
   readonly coordinatorEpoch: number;
-  /** Broker time of the sweep that saw it last used; null = used since the last sweep. */
+  /** The broker time of the first expiry sweep after its last use; null if it was used since the last sweep. */
   readonly lastSeenMs: number | null;
 }
 
@@ -84,11 +84,11 @@ export interface ProducerChanges {
 
 const OK: ProducerCheck = { kind: "ok" };
 const OUTSIDE_TRANSACTION: ProducerCheck = { kind: "error", error: "INVALID_TXN_STATE" };
-/** Most logs never see an idempotent producer, and there may be tens of thousands: these stand for what they do not have. Never written. */
+/** Shared empty values, never modified. A broker may have tens of thousands of logs without an idempotent producer. */
 const NO_ENTRIES = new Map<number, ProducerEntry>();
 const NO_IDS = new Set<number>();
 const NO_MARKERS: readonly ProducerMarker[] = [];
-/** Where a producer's epochs end: nothing comes after it, so that the last transaction ends in it too. */
+/** The maximum producer epoch. It cannot be bumped, so its markers have the same epoch as their records. */
 const PRODUCER_EPOCH_LAST = 0x7fff;
 
 /** Adds to a sequence number; after 2^31-1 comes 0 (KAFKA-5283). */
@@ -161,7 +161,7 @@ export class ProducerState {
     const last = entry.batches.at(-1);
     // Only markers are known: the producer's earlier batches may have gone to a deleted topic of the same name.
     if (!last && facts.isTransactional) return OK;
-    // A marker may have raised the epoch: then no batch of this epoch is known, and it begins at 0.
+    // If a marker has bumped the epoch, the sequence restarts at 0.
     const expected = last?.producerEpoch === facts.producerEpoch ? nextSequence(last.lastSequence) : 0;
     return facts.baseSequence === expected ? accepted : outOfOrder();
   }
@@ -171,9 +171,10 @@ export class ProducerState {
     const entry = this.#entries.get(producerId);
     if (!entry) return "ok";
     if (producerEpoch < entry.producerEpoch) return "INVALID_PRODUCER_EPOCH";
-    // The epoch of the records themselves: such a marker belongs to the transaction before, unless nothing is open and it is sent again (KAFKA-19999).
-    const isOfRecords = transactionVersion >= 2 && producerEpoch === entry.producerEpoch;
-    if (isOfRecords && entry.transactionFirstOffset !== null && producerEpoch < PRODUCER_EPOCH_LAST)
+    // A marker without an epoch bump belongs to the previous transaction. If none is open, it is a harmless retry
+    // (KAFKA-19999).
+    const lacksEpochBump = transactionVersion >= 2 && producerEpoch === entry.producerEpoch;
+    if (lacksEpochBump && entry.transactionFirstOffset !== null && producerEpoch < PRODUCER_EPOCH_LAST)
       return "INVALID_PRODUCER_EPOCH";
     return coordinatorEpoch < entry.coordinatorEpoch ? "TRANSACTION_COORDINATOR_FENCED" : "ok";
   }
@@ -201,8 +202,12 @@ export class ProducerState {
     } else if (marker) {
       ended = transactionFirstOffset;
       ({ coordinatorEpoch } = marker);
-      const noted = { offset: baseOffset, producerEpoch, coordinatorEpoch, timestampMs: facts.maxTimestampMs };
-      markers = prune([...markers, { ...noted, transactionFirstOffset: ended }], highWatermark, ({ offset }) => offset);
+      const position = { offset: baseOffset, producerEpoch, coordinatorEpoch, timestampMs: facts.maxTimestampMs };
+      markers = prune(
+        [...markers, { ...position, transactionFirstOffset: ended }],
+        highWatermark,
+        ({ offset }) => offset,
+      );
       if (ended !== null) this.transactions.end(producerId, { firstOffset: ended, markerOffset: baseOffset });
       transactionFirstOffset = null;
     }
@@ -216,13 +221,13 @@ export class ProducerState {
       coordinatorEpoch,
       lastSeenMs: null,
     });
-    if (this.#entries.size > this.#producersMax) this.#forgetQuietest();
+    if (this.#entries.size > this.#producersMax) this.#evictLeastRecentlyUsed();
     return ended;
   }
 
   /**
-   * Restores the state from before the batches that reach `offset`. A transaction whose marker is removed reopens, and
-   * a producer with no entries left is dropped.
+   * Undoes the batches and markers at or after `offset`. A transaction whose marker is removed reopens, and a producer
+   * with no entries left is dropped.
    */
   truncateFromEnd(offset: Offset, highWatermark: Offset): void {
     let isChanged = false;
@@ -266,7 +271,7 @@ export class ProducerState {
     }
   }
 
-  /** For the store: what to write with the next hand-over. */
+  /** Returns and clears the changes that the next write batch must persist. */
   takeChanges(): ProducerChanges {
     const changed: ProducerEntry[] = [];
     const removed: number[] = [];
@@ -279,7 +284,7 @@ export class ProducerState {
     return { changed, removed };
   }
 
-  #forgetQuietest(): void {
+  #evictLeastRecentlyUsed(): void {
     for (const { producerId, transactionFirstOffset } of this.#entries.values()) {
       if (transactionFirstOffset !== null) continue;
       this.#delete(producerId);
@@ -337,7 +342,7 @@ function toProducerBatch(facts: BatchFacts): ProducerBatch {
 function prune<Item>(items: Item[], highWatermark: Offset, offsetOf: (item: Item) => Offset): Item[] {
   const keep = items.length - PRODUCER_BATCHES_KEPT;
   if (keep <= 0) return items;
-  // The newest five, and one below the high watermark if the rest lies above: what a truncation to it would fall back on.
+  // Retain everything above the high watermark and the five entries before it, which a truncation would restore.
   let from = items.findLastIndex((item) => offsetOf(item) < highWatermark) - PRODUCER_BATCHES_KEPT + 1;
   from = Math.max(0, Math.min(from, keep), items.length - PRODUCER_BATCHES_MAX);
   return from === 0 ? items : items.slice(from);

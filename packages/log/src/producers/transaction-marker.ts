@@ -22,20 +22,20 @@ export interface TransactionMarker {
 export function transactionMarkerIn(batch: Uint8Array): TransactionMarker | null {
   const view = new DataView(batch.buffer, batch.byteOffset, batch.byteLength);
   if (batch.length < HEADER_BYTES || view.getInt32(RECORD_COUNT_AT) === 0) return null;
-  // The record's length, its attributes, its time and offset from the batch's, then the length of its key.
-  let at = afterNumber(batch, HEADER_BYTES) + 1;
-  at = afterNumber(batch, afterNumber(batch, at));
-  // Lengths of one byte are twice what they say (zigzag).
+  // Skip the record's length, attributes, timestamp delta and offset delta, to reach the key length.
+  let at = skipVarint(batch, HEADER_BYTES) + 1;
+  at = skipVarint(batch, skipVarint(batch, at));
+  // Zigzag encoding doubles these one-byte lengths.
   if (batch[at] !== 2 * KEY_BYTES || batch[at + KEY_BYTES + 1]! < 2 * VALUE_BYTES) return null;
   if (at + KEY_BYTES + VALUE_BYTES + 2 > batch.length) return null;
-  // Both begin with a version: of the key, and of the value.
+  // The key and the value each start with a two-byte version.
   const type = view.getInt16(at + 3);
   if (type !== ABORT && type !== COMMIT) return null;
   return { commits: type === COMMIT, coordinatorEpoch: view.getInt32(at + KEY_BYTES + 4) };
 }
 
-/** Where the number of variable length ends that begins here. */
-function afterNumber(bytes: Uint8Array, from: number): number {
+/** The position after the varint that starts at `from`. */
+function skipVarint(bytes: Uint8Array, from: number): number {
   let at = from;
   while ((bytes[at] ?? 0) >= 0x80) at++;
   return at + 1;

@@ -1,12 +1,12 @@
 import { type BatchFacts, holdMemory, type MemoryHolds, type Offset, releaseMemory, retainMemory } from "@vitrine/core";
 import type { Batch } from "../types.ts";
 
-/** Numbers of a row, in order. */
+/** The columns of a row. */
 const ROW = {
   baseOffset: 0,
   lastOffset: 1,
   leaderEpoch: 2,
-  /** When it came, in the store's count of time. */
+  /** The TailBudget round in which the batch was appended. */
   age: 3,
   crc: 4,
   attributes: 5,
@@ -18,14 +18,14 @@ const ROW = {
   recordCount: 11,
   isControl: 12,
   isTransactional: 13,
-  /** Where the bytes begin in their buffer, and how many they are. */
+  /** The batch's position and length in its buffer. */
   bytesAt: 14,
   bytesLength: 15,
 } as const;
 const COLUMNS = 16;
-/** What a batch takes in memory beside its bytes: its numbers, and the reference to its buffer. */
+/** The memory overhead per batch: its row and the reference to its buffer. */
 export const ROW_BYTES = COLUMNS * 8 + 8;
-/** A batch that takes this part of its buffer or more does not need one of its own. */
+/** A batch that fills at least this share of its buffer is not worth copying out. */
 const WELL_FILLED = 1 / 4;
 
 /**
@@ -118,7 +118,7 @@ export class BatchRows {
     return this.#rows[index * COLUMNS + ROW.bytesLength]!;
   }
 
-  /** Index of the first batch whose last offset is at or above; `end` if there is none. */
+  /** The index of the first batch whose last offset is at or above `offset`; `end` if there is none. */
   indexOf(offset: number): number {
     let low = this.#head;
     let high = this.#end;
@@ -154,7 +154,10 @@ export class BatchRows {
     return { facts, bytes: this.#bytes(index) };
   }
 
-  /** Copies the bytes of [from, to) into one buffer that holds nothing else; those that fill theirs well stay. Returns how many were copied. */
+  /**
+   * Copies the batches in rows [from, to) into one compact buffer, except those that use enough of their current one.
+   * Returns the number of bytes copied.
+   */
   moveOut(from: number, to: number): number {
     let sizeBytes = 0;
     for (let i = from; i < to; i++) if (!this.#isWellFilled(i)) sizeBytes += this.bytesLength(i);

@@ -1,4 +1,4 @@
-/** Free disk space and the thresholds for it. Pure. */
+/** Free disk space and its thresholds. */
 
 /** Below this much free space, a disk is nearly full and produce requests are rejected. */
 export const FREE_BYTES_MIN = 512 * 1024 * 1024;
@@ -8,8 +8,8 @@ export const RESUME_FACTOR = 1.25;
 export const FREE_MEBIBYTES_TO_RESUME = (FREE_BYTES_MIN * RESUME_FACTOR) / (1024 * 1024);
 
 /**
- * A nearly full disk with this much free space is still compacted. That frees space, and the temporary copies go with
- * the next file.
+ * A nearly full disk is still compacted while it has this much free space, because compaction frees more than its
+ * temporary copies take.
  */
 export const FREE_BYTES_TO_COMPACT = FREE_BYTES_MIN / 2;
 

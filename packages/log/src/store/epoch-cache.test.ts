@@ -16,7 +16,7 @@ describe("epoch cache", () => {
     expect(epochs.latestEpoch).toBe(3);
   });
 
-  test("L20 an epoch without a record gives way to the next one at the same offset", () => {
+  test("L20 an epoch without records is replaced by the next epoch at the same offset", () => {
     const epochs = cache([1, 0], [2, 9]);
     epochs.assign(4, Offset(9));
     expect(epochs.entries).toEqual(entries([1, 0], [4, 9]));
@@ -33,7 +33,7 @@ describe("epoch cache", () => {
     expect(cache([2, 10], [5, 20], [6, 30]).endOffsetFor(requested, Offset(50))).toEqual(expected);
   });
 
-  test("L21 an empty cache knows no end", () => {
+  test("L21 an empty cache has no end offset", () => {
     expect(cache().endOffsetFor(3, Offset(50))).toEqual({ epoch: -1, endOffset: -1 });
   });
 
@@ -60,7 +60,7 @@ describe("epoch cache", () => {
     expect(epochs.entries).toEqual(entries([1, 10]));
   });
 
-  test("L20 whatever is asked of it, entries strictly increase in epoch and offset, and every change is told", () => {
+  test("L20 after any operations, entries strictly increase in epoch and offset, and every change is reported", () => {
     const step = fc.oneof(
       fc.record({ do: fc.constant("assign" as const), epoch: fc.nat(20), offset: fc.nat(50) }),
       fc.record({ do: fc.constant("end" as const), offset: fc.nat(50) }),
@@ -68,25 +68,25 @@ describe("epoch cache", () => {
     );
     fc.assert(
       fc.property(fc.array(step), (steps) => {
-        let told = 0;
-        const epochs = new EpochCache([], () => told++);
+        let changes = 0;
+        const epochs = new EpochCache([], () => changes++);
         for (const next of steps) {
           const held = epochs.entries;
           const before = JSON.stringify(held);
-          const toldBefore = told;
+          const changesBefore = changes;
           if (next.do === "assign") epochs.assign(next.epoch, Offset(next.offset));
           else if (next.do === "end") epochs.truncateFromEnd(Offset(next.offset));
           else epochs.truncateFromStart(Offset(next.offset));
-          expect(told > toldBefore).toBe(JSON.stringify(epochs.entries) !== before);
-          expect(JSON.stringify(held), "entries that a hand-over holds stay as they were").toBe(before);
-          // Its constructor refuses entries that do not increase.
+          expect(changes > changesBefore).toBe(JSON.stringify(epochs.entries) !== before);
+          expect(JSON.stringify(held), "entries that a write batch holds stay as they were").toBe(before);
+          // The constructor rejects entries that do not increase.
           expect(() => new EpochCache(epochs.entries)).not.toThrow();
         }
       }),
     );
   });
 
-  test("L21 two logs that share a prefix find its end by asking each other", () => {
+  test("L21 two logs find the end of their common prefix through epoch lookups", () => {
     const growth = fc.array(
       fc.record({ epochStep: fc.integer({ min: 1, max: 3 }), length: fc.integer({ min: 1, max: 5 }) }),
       {
@@ -115,11 +115,11 @@ describe("epoch cache", () => {
         const leader = build(theirs, 0, 1);
         const sharedEnd = shared.reduce((sum, part) => sum + part.length, 0);
         for (let round = 0; ; round++) {
-          const asked = follower.epochs.latestEpoch;
-          const answer = leader.epochs.endOffsetFor(asked, Offset(leader.end));
-          const own = follower.epochs.endOffsetFor(answer.epoch, Offset(follower.end));
-          const target = Math.min(answer.endOffset, own.endOffset);
-          if (answer.epoch === asked && target >= follower.end) break;
+          const requested = follower.epochs.latestEpoch;
+          const result = leader.epochs.endOffsetFor(requested, Offset(leader.end));
+          const own = follower.epochs.endOffsetFor(result.epoch, Offset(follower.end));
+          const target = Math.min(result.endOffset, own.endOffset);
+          if (result.epoch === requested && target >= follower.end) break;
           follower.end = Math.min(follower.end, target);
           follower.epochs.truncateFromEnd(Offset(follower.end));
           expect(round).toBeLessThan(20);

@@ -36,7 +36,7 @@ export class EpochCache {
     return this.#entries;
   }
 
-  /** -1 when nothing is known. */
+  /** -1 if the cache is empty. */
   get latestEpoch(): number {
     const { length } = this.#entries;
     return length > 0 ? this.#entries[length - 1]!.epoch : -1;
@@ -50,9 +50,9 @@ export class EpochCache {
     invariant(epoch >= 0, `not a valid leader epoch: ${epoch}`);
     const last = this.#entries.at(-1);
     if (last && last.epoch === epoch && last.startOffset <= startOffset) return;
-    // Never in place: a hand-over that waits for the disk still holds the array of its moment.
-    const kept = this.#entries.findLastIndex((entry) => entry.epoch < epoch && entry.startOffset < startOffset) + 1;
-    this.#entries = [...this.#entries.slice(0, kept), { epoch, startOffset }];
+    // Copy on write, because a pending write batch may still refer to the old array.
+    const retained = this.#entries.findLastIndex((entry) => entry.epoch < epoch && entry.startOffset < startOffset) + 1;
+    this.#entries = [...this.#entries.slice(0, retained), { epoch, startOffset }];
     this.#onChange();
   }
 
@@ -61,9 +61,9 @@ export class EpochCache {
    * would retry forever (KAFKA-10706).
    */
   truncateFromEnd(endOffset: Offset): void {
-    const kept = this.#entries.filter((entry) => entry.startOffset < endOffset);
-    if (kept.length === this.#entries.length) return;
-    this.#entries = kept;
+    const retained = this.#entries.filter((entry) => entry.startOffset < endOffset);
+    if (retained.length === this.#entries.length) return;
+    this.#entries = retained;
     this.#onChange();
   }
 
@@ -83,8 +83,8 @@ export class EpochCache {
   }
 
   /**
-   * The largest known epoch at or below the requested one, and where it ends (KIP-279: the epoch comes with the offset).
-   * Before the first entry: the requested epoch and the first start. Nothing known, or a negative epoch: -1 and -1.
+   * Returns the largest known epoch at or below the requested one, and its end offset (KIP-279). If all entries are
+   * newer, returns the requested epoch and the first start offset. Both are -1 for an empty cache or a negative epoch.
    */
   endOffsetFor(requestedEpoch: number, logEndOffset: Offset): EpochEnd {
     if (requestedEpoch < 0 || this.#entries.length === 0) return { epoch: -1, endOffset: -1 };

@@ -8,13 +8,13 @@ import type { Batch } from "../types.ts";
 export const NO_TIME_MS = -1;
 
 /** The indexed time of a batch whose records have no timestamp. `wallMs` is its append time. */
-export function filedAtAppend(wallMs: number): number {
+export function encodeAppendTime(wallMs: number): number {
   return -wallMs;
 }
 
 /** Whether a batch is at or after the given time. A batch with an unknown time counts as young. */
-export function isYoung(filedMs: number, sinceMs: number): boolean {
-  return filedMs >= sinceMs || filedMs === NO_TIME_MS || filedMs <= -sinceMs;
+export function isYoung(indexedMs: number, sinceMs: number): boolean {
+  return indexedMs >= sinceMs || indexedMs === NO_TIME_MS || indexedMs <= -sinceMs;
 }
 
 /**

@@ -1,5 +1,5 @@
 /**
- * The storage backend of a node's logs. It accepts hand-overs in order, reports their commits, and reads batches that
+ * The storage backend of a node's logs. It accepts write batches in order, reports their commits, and reads batches that
  * are no longer in memory. There are in-memory and SQLite implementations. QueuedStore (store/queued-store.ts) builds a
  * LogStore on either, so the broker runs the same code on both.
  */
@@ -60,7 +60,7 @@ export interface LogDisk {
    * Submits one turn's writes. It never blocks or throws; failures are reported as events. Bytes must come from
    * `allocate` or `adopt`. The disk must not use them after it has reported the commit, because they may be reused.
    */
-  write(handOver: HandOver): void;
+  write(writeBatch: HandOver): void;
   /** Reads committed batches. The result is a report with the same id. */
   read(id: number, key: LogKey, spec: ReadSpec): void;
   /**

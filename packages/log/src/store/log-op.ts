@@ -4,7 +4,7 @@ import type { EpochEntry } from "./epoch-cache.ts";
 import type { LogDescriptor, LogKey, QuorumStateRecord, SnapshotFile, Ticket } from "../partition-log.ts";
 import type { ProducerEntry } from "../producers/producer-state.ts";
 
-/** One pending disk operation. Within a hand-over, operations are in the order in which they were requested. */
+/** One pending disk operation. Within a write batch, operations are in the order in which they were requested. */
 export type LogOp =
   /** Also reports a changed topic name or retention class of an existing log. */
   | { readonly type: "create"; readonly descriptor: LogDescriptor }
@@ -12,9 +12,9 @@ export type LogOp =
   | { readonly type: "append"; readonly key: LogKey; readonly batch: Batch }
   /** The marker that was appended just before ended this transaction. */
   | { readonly type: "aborted"; readonly key: LogKey; readonly transaction: AbortedTransaction }
-  /** Drops every batch that reaches offset, which becomes the log end. */
+  /** Removes every batch that contains `offset` or a later one. `offset` becomes the log end offset. */
   | { readonly type: "truncate"; readonly key: LogKey; readonly offset: Offset; readonly logStartOffset: Offset }
-  /** Drops everything; start and end become offset. */
+  /** Removes all batches, and sets the log start and end to `offset`. */
   | { readonly type: "restart"; readonly key: LogKey; readonly offset: Offset }
   | { readonly type: "log-start"; readonly key: LogKey; readonly offset: Offset }
   /** Compaction and repair: these batches replace those whose last offset is in [from, upTo). */
@@ -29,7 +29,7 @@ export type LogOp =
     }
   | { readonly type: "cleaned-to"; readonly key: LogKey; readonly offset: Offset; readonly cleanings: number }
   | { readonly type: "high-watermark"; readonly key: LogKey; readonly offset: Offset }
-  /** The whole epoch cache: it is short and changes seldom. */
+  /** The entire epoch cache, which is small and rarely changes. */
   | { readonly type: "epochs"; readonly key: LogKey; readonly entries: readonly EpochEntry[] }
   | {
       readonly type: "producers";
@@ -40,11 +40,11 @@ export type LogOp =
   | { readonly type: "quorum-state"; readonly state: QuorumStateRecord }
   | { readonly type: "snapshot"; readonly snapshot: SnapshotFile };
 
-/** All writes of one turn. */
+/** All disk operations of one turn, across all logs. Not to be confused with a record batch. */
 export interface HandOver {
   readonly ticket: Ticket;
   readonly ops: readonly LogOp[];
-  /** Payload bytes in it. */
+  /** The total size of its record batches. */
   readonly bytes: number;
 }
 
@@ -61,7 +61,7 @@ export interface SizeReport {
 }
 
 /** Whether the operation removes data from a log, so that the log's size must be reported. */
-export function takesAway<Op extends { readonly type: string }>(
+export function removesData<Op extends { readonly type: string }>(
   op: Op,
 ): op is Extract<Op, { readonly type: "truncate" | "restart" | "log-start" | "replace" }> {
   return op.type === "truncate" || op.type === "restart" || op.type === "log-start" || op.type === "replace";

@@ -19,31 +19,31 @@ import { transactionMarkerIn } from "../producers/transaction-marker.ts";
 import type { SurveySpec } from "../compaction/virtual-segments.ts";
 import { rangesWithin, withoutRange, withRange } from "./offset-ranges.ts";
 
-/** What a log needs of its store. */
+/** The store operations that a log uses. */
 export interface LogQueue {
   /** Queues an operation of this turn. */
   push(log: QueuedLog, op: LogOp): void;
-  /** Side tables (epochs, producers) or the high watermark changed: they go out with the next hand-over. */
-  markSide(log: QueuedLog): void;
+  /** Marks the epochs, producer state or high watermark as changed, so that the next write batch includes them. */
+  markStateDirty(log: QueuedLog): void;
   adopt(bytes: Uint8Array): Uint8Array;
-  /** The store's count of time, by which batches grow old in memory. */
+  /** The current TailBudget round, by which cached batches age. */
   round(): number;
   readCold(id: number, log: QueuedLog, spec: ReadSpec): void;
   findCold(id: number, log: QueuedLog, timestampMs: number, range: OffsetRange): void;
   findKept(id: number, log: QueuedLog, bytes: number): void;
   findYoung(id: number, log: QueuedLog, sinceMs: number): void;
   findKey(id: number, log: QueuedLog, search: KeySearch): void;
-  /** Newest time of a batch's records, whatever its header says; -1 = none has one. */
+  /** The max timestamp of a batch's records, ignoring its header; -1 if none has one. */
   newestTimestamp(batch: Uint8Array): number;
   survey(id: number, log: QueuedLog, spec: SurveySpec): void;
   clean(id: number, log: QueuedLog, request: CleanRequest): void;
 }
 
-/** Where this log stood when a hand-over left. */
-interface Mark {
+/** The log's state when a write batch was submitted. */
+interface PendingWrite {
   readonly ticket: Ticket;
-  /** Lowest log end that the operations of this hand-over went through; Infinity = nothing was cut off. */
-  readonly low: number;
+  /** The lowest offset to which this write batch truncates; Infinity if it has no truncation. */
+  readonly truncatedTo: number;
   readonly end: number;
   readonly appendedBytes: number;
 }
@@ -62,14 +62,14 @@ export class QueuedLog implements PartitionLog {
   #logEnd: Offset;
   #highWatermark: Offset;
   #diskEnd: number;
-  #lowThisTurn = Infinity;
-  readonly #marks: Mark[] = [];
+  #truncatedToThisTurn = Infinity;
+  readonly #pendingWrites: PendingWrite[] = [];
   #sizeBytes: number;
   #appendedBytes = 0;
   #maxTimestampMs: number;
   #cleanedTo: Offset;
   #cleanings: number;
-  #cuts = 0;
+  #rewrites = 0;
   #damaged = NO_RANGES;
   readonly #queue: LogQueue;
 
@@ -87,10 +87,10 @@ export class QueuedLog implements PartitionLog {
     this.tail = new RecentBatches(loaded.logEndOffset);
     this.epochs = new EpochCache(loaded.epochs, () => {
       this.epochsChanged = true;
-      queue.markSide(this);
+      queue.markStateDirty(this);
     });
     const { highWatermark } = loaded;
-    this.producers = new ProducerState(loaded.producers, () => queue.markSide(this), { highWatermark });
+    this.producers = new ProducerState(loaded.producers, () => queue.markStateDirty(this), { highWatermark });
     for (const range of loaded.damaged ?? []) this.markDamaged(range);
   }
 
@@ -107,8 +107,8 @@ export class QueuedLog implements PartitionLog {
   }
 
   get durableEndOffset(): Offset {
-    let end = Math.min(this.#diskEnd, this.#lowThisTurn);
-    for (const mark of this.#marks) end = Math.min(end, mark.low);
+    let end = Math.min(this.#diskEnd, this.#truncatedToThisTurn);
+    for (const write of this.#pendingWrites) end = Math.min(end, write.truncatedTo);
     return Offset(Math.max(end, this.#logStart));
   }
 
@@ -139,7 +139,7 @@ export class QueuedLog implements PartitionLog {
   }
 
   get cuts(): number {
-    return this.#cuts;
+    return this.#rewrites;
   }
 
   get damaged(): readonly OffsetRange[] {
@@ -197,7 +197,7 @@ export class QueuedLog implements PartitionLog {
     this.#queue.push(this, { type: "aborted", key: this.#descriptor.key, transaction });
   }
 
-  /** A leader may send what an earlier version took in as it came: a header without a time, though the records have theirs. */
+  /** Fills in a missing max timestamp. A leader may replicate such batches, which earlier versions stored unchanged. */
   #withTime(facts: BatchFacts, bytes: Uint8Array): BatchFacts {
     if (facts.maxTimestampMs >= 0) return facts;
     return { ...facts, maxTimestampMs: this.#queue.newestTimestamp(bytes) };
@@ -209,7 +209,8 @@ export class QueuedLog implements PartitionLog {
       options.unclean === true || offset >= this.#highWatermark,
       `truncation of ${key} to ${offset} is below its high watermark ${this.#highWatermark}`,
     );
-    // Also where no record goes: an epoch entry at the end that the leader does not know would be asked about for ever (KAFKA-10706).
+    // Remove epoch entries even if no record is truncated. A trailing entry that the leader lacks would otherwise make
+    // every fetch diverge (KAFKA-10706).
     this.epochs.truncateFromEnd(offset < this.#logEnd ? offset : this.#logEnd);
     if (offset >= this.#logEnd) return;
     const { bytes, end } = this.tail.truncateTo(offset);
@@ -219,8 +220,8 @@ export class QueuedLog implements PartitionLog {
     if (this.#logStart > end) this.#logStart = end;
     if (this.#highWatermark > end) this.#highWatermark = end;
     this.producers.truncateFromEnd(end, this.#highWatermark);
-    this.#cutAt(end);
-    this.#lowThisTurn = Math.min(this.#lowThisTurn, end);
+    this.#onTruncated(end);
+    this.#truncatedToThisTurn = Math.min(this.#truncatedToThisTurn, end);
     this.#queue.push(this, { type: "truncate", key, offset: end, logStartOffset: this.#logStart });
   }
 
@@ -234,13 +235,13 @@ export class QueuedLog implements PartitionLog {
     this.#highWatermark = offset;
     this.#sizeBytes = 0;
     this.#maxTimestampMs = -1;
-    this.#cutAt(offset);
-    this.#lowThisTurn = Math.min(this.#lowThisTurn, offset);
+    this.#onTruncated(offset);
+    this.#truncatedToThisTurn = Math.min(this.#truncatedToThisTurn, offset);
     this.#queue.push(this, { type: "restart", key: this.#descriptor.key, offset });
   }
 
-  #cutAt(end: Offset): void {
-    this.#cuts++;
+  #onTruncated(end: Offset): void {
+    this.#rewrites++;
     this.#damaged = rangesWithin(this.#damaged, this.#logStart, end);
     if (this.#cleanedTo > end) this.#cleanedTo = end;
   }
@@ -259,7 +260,7 @@ export class QueuedLog implements PartitionLog {
     this.#highWatermark = offset;
     this.producers.transactions.onHighWatermark(offset);
     this.highWatermarkChanged = true;
-    this.#queue.markSide(this);
+    this.#queue.markStateDirty(this);
   }
 
   setLogStartOffset(offset: Offset): void {
@@ -287,14 +288,14 @@ export class QueuedLog implements PartitionLog {
     return { kind: "cold" };
   }
 
-  /** From where memory begins, or above. */
+  /** `spec.from` must be at or above the start of the tail. */
   readMemory(spec: ReadSpec): { readonly batches: readonly Batch[]; readonly aborted?: readonly AbortedTransaction[] } {
     const batches = this.tail.read(spec);
     if (!spec.tellsAborted) return { batches };
     return { batches, aborted: byFirstOffset(abortedAmong(this.#aborted.all, spec.from, batches)) };
   }
 
-  /** Aborted transactions of a range that the disk may not know yet. */
+  /** The aborted transactions in a range that may not be on disk yet. */
   recentAborted({ from, upTo }: ReadSpec): readonly AbortedTransaction[] {
     return abortedIn(this.#aborted.all, from, upTo);
   }
@@ -347,7 +348,7 @@ export class QueuedLog implements PartitionLog {
     this.#replace(range, timed, { aborted: aborted.filter(({ lastOffset }) => lastOffset >= this.#logStart) });
     this.#damaged = withoutRange(this.#damaged, range);
     // A compaction that is in progress has read the old batches.
-    this.#cuts++;
+    this.#rewrites++;
   }
 
   #replace(
@@ -364,13 +365,13 @@ export class QueuedLog implements PartitionLog {
     }
     if (upTo <= this.#logStart) return;
     const start = from > this.#logStart ? from : this.#logStart;
-    const kept = batches
+    const retained = batches
       .filter(({ facts }) => facts.lastOffset >= start)
       .map(({ facts, bytes }) => ({ facts, bytes: this.#queue.adopt(bytes) }));
-    // Memory holds what was there before: from now on the disk is asked, which has the one or the other.
+    // Evict the old batches, so that reads go to the disk, which switches from old to new atomically.
     this.tail.dropBelow(upTo);
     this.#aborted.dropBelow(upTo);
-    this.#queue.push(this, { type: "replace", key, from: start, upTo, batches: kept, ...repair });
+    this.#queue.push(this, { type: "replace", key, from: start, upTo, batches: retained, ...repair });
   }
 
   setCleanedTo(offset: Offset, changed: boolean): void {
@@ -385,26 +386,31 @@ export class QueuedLog implements PartitionLog {
     this.#queue.push(this, { type: "cleaned-to", key, offset, cleanings: this.#cleanings });
   }
 
-  /** The hand-over of this turn leaves with this log's operations in it. */
-  handedOver(ticket: Ticket): void {
-    this.#marks.push({ ticket, low: this.#lowThisTurn, end: this.#logEnd, appendedBytes: this.#appendedBytes });
-    this.#lowThisTurn = Infinity;
+  /** Call when a write batch with this log's operations is submitted. */
+  submitted(ticket: Ticket): void {
+    this.#pendingWrites.push({
+      ticket,
+      truncatedTo: this.#truncatedToThisTurn,
+      end: this.#logEnd,
+      appendedBytes: this.#appendedBytes,
+    });
+    this.#truncatedToThisTurn = Infinity;
   }
 
-  /** The disk has reported the ticket; `counted` where it counted anew. */
+  /** Call when a ticket is committed. `counted` is present if the disk has recomputed the log's size. */
   committed(ticket: Ticket, counted: Pick<SizeReport, "sizeBytes" | "maxTimestampMs"> | null): void {
-    for (let mark = this.#marks[0]; mark && mark.ticket <= ticket; mark = this.#marks[0]) {
-      this.#marks.shift();
-      this.#diskEnd = mark.end;
-      if (counted === null || mark.ticket !== ticket) continue;
-      this.#sizeBytes = counted.sizeBytes + (this.#appendedBytes - mark.appendedBytes);
-      // What is not on disk yet is in memory.
+    for (let write = this.#pendingWrites[0]; write && write.ticket <= ticket; write = this.#pendingWrites[0]) {
+      this.#pendingWrites.shift();
+      this.#diskEnd = write.end;
+      if (counted === null || write.ticket !== ticket) continue;
+      this.#sizeBytes = counted.sizeBytes + (this.#appendedBytes - write.appendedBytes);
+      // The disk's value excludes uncommitted batches, which are all in the tail.
       if (counted.maxTimestampMs < this.#maxTimestampMs)
         this.#maxTimestampMs = Math.max(counted.maxTimestampMs, this.tail.newestTimestamp());
     }
   }
 
-  /** Everything below may leave memory: it is on disk, and no queued truncation reaches it. */
+  /** Batches below this offset can be evicted: they are on disk, and no pending truncation affects them. */
   get evictableBelow(): Offset {
     return this.durableEndOffset;
   }

@@ -7,14 +7,14 @@ import { MemoryLogStore } from "../memory/memory-log.ts";
 import type { LogEvent, PartitionLog } from "../partition-log.ts";
 
 const PAYLOAD = "x".repeat(39);
-/** What a batch with that payload takes in memory. */
+/** The memory used by a batch with that payload. */
 const BATCH_BYTES = 100 + ROW_BYTES;
-/** Of a budget that was passed so much stays. */
-const KEPT_PART = 15 / 16;
+/** The share of the budget that remains after eviction. */
+const EVICTION_TARGET = 15 / 16;
 
 function openStore(tailBatches: number) {
   const store = new MemoryLogStore(Uuid("a0000000000000000000aA"), {
-    tailBytesMax: (tailBatches * BATCH_BYTES) / KEPT_PART,
+    tailBytesMax: (tailBatches * BATCH_BYTES) / EVICTION_TARGET,
   });
   const events: LogEvent[] = [];
   store.onEvent((event) => events.push(event));
@@ -31,7 +31,7 @@ const basesOf = (event: LogEvent | undefined) =>
 const isCold = (log: PartitionLog, from: number) =>
   log.readTail({ from: Offset(from), upTo: log.logEndOffset, maxBytes: 1 }).kind === "cold";
 
-test("L43 memory keeps what is not on disk, however much it is, and lets the oldest go once it is", () => {
+test("L43 uncommitted batches are never evicted, and committed ones are evicted oldest first", () => {
   const { store, disk, log } = openStore(2);
   append(log, 0, 1, 2);
   store.handOver();
@@ -57,7 +57,7 @@ test("L43 a busy log does not push a quiet one out of memory", () => {
   expect([isCold(quiet, 0), isCold(busy, 0), isCold(busy, 49)]).toEqual([false, true, false]);
 });
 
-test("L79 memory lets go what is minutes old, and keeps the newest of each log", () => {
+test("L79 batches that are minutes old are evicted, except for each log's newest", () => {
   const { store, disk, log } = openStore(10_000);
   const other = store.create(descriptorOf(1));
   let end = 0;
@@ -75,7 +75,7 @@ test("L79 memory lets go what is minutes old, and keeps the newest of each log",
   expect(isCold(other, 0)).toBe(false);
 });
 
-test("L44 a search that reaches memory misses nothing that left memory while the disk was asked", () => {
+test("L44 a search finds batches that were evicted while its disk query was in flight", () => {
   const { store, events, disk, log } = openStore(2);
   append(log, 0, 1, 2, 3);
   store.handOver();
@@ -91,12 +91,12 @@ test("L44 a search that reaches memory misses nothing that left memory while the
   expect(found.type === "found" && found.batch?.facts.baseOffset).toBe(3);
 });
 
-test("L44 a read that falls into a hole goes on behind it, also when that left memory while the disk was asked", () => {
+test("L44 a read in a gap continues after it, even if those batches were evicted in the meantime", () => {
   const { store, events, disk, log } = openStore(2);
   append(log, 0, 1);
   store.handOver();
   disk.commitNext();
-  // [2, 6) is a hole; after the cut memory begins at its end.
+  // [2, 6) is a gap. After the truncation, the tail starts at its end.
   append(log, 6, 7);
   store.handOver();
   disk.commitNext();
@@ -109,12 +109,12 @@ test("L44 a read that falls into a hole goes on behind it, also when that left m
   disk.commitNext();
   expect(isCold(log, 7)).toBe(true);
   disk.settle();
-  const answers = new Map(events.flatMap((event) => (event.type === "read" ? [[event.id, event] as const] : [])));
-  expect(basesOf(answers.get(1))).toEqual([0, 1]);
-  expect(basesOf(answers.get(2))).toContain(6);
+  const results = new Map(events.flatMap((event) => (event.type === "read" ? [[event.id, event] as const] : [])));
+  expect(basesOf(results.get(1))).toEqual([0, 1]);
+  expect(basesOf(results.get(2))).toContain(6);
 });
 
-test("L45 a log start that is not on disk yet already hides what lies below it", () => {
+test("L45 an uncommitted log start offset already hides the records below it", () => {
   const { store, events, disk, log } = openStore(1);
   append(log, 0, 1, 2, 3);
   store.handOver();
@@ -130,7 +130,7 @@ test("L45 a log start that is not on disk yet already hides what lies below it",
   expect(log.readTail({ from: Offset(1), upTo: Offset(4), maxBytes: 1 }).kind).toBe("out-of-range");
 });
 
-test("L46 a batch that an unclean truncation cut off is not delivered by a read that was under way", () => {
+test("L46 an in-flight read does not return a batch removed by an unclean truncation", () => {
   const { store, events, disk, log } = openStore(1);
   append(log, 0, 1, 2, 3);
   store.handOver();
@@ -141,7 +141,7 @@ test("L46 a batch that an unclean truncation cut off is not delivered by a read 
   expect(basesOf(events.at(-1))).toEqual([0]);
 });
 
-test("L47 a cut inside a batch takes all of it, and the log ends where it began", () => {
+test("L47 a truncation inside a batch removes the entire batch", () => {
   const { log } = openStore(10);
   log.append(testBatch({ baseOffset: 0, records: 5 }));
   log.append(testBatch({ baseOffset: 5, records: 5 }));
@@ -151,7 +151,7 @@ test("L47 a cut inside a batch takes all of it, and the log ends where it began"
   expect(log.logEndOffset).toBe(10);
 });
 
-test("L48 high watermarks are not worth a hand-over of their own, and ride along with the next one", () => {
+test("L48 high watermarks do not trigger a write, and are included in the next one", () => {
   const { store, disk, log } = openStore(10);
   const other = store.create(descriptorOf(1));
   append(log, 0);

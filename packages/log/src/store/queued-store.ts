@@ -1,18 +1,18 @@
 /**
- * A LogStore on any disk. It manages the in-memory tails, the tickets and the one hand-over per turn. Memory is
- * bounded: the tails share a byte budget, and data that is handed over but not committed is reported as
+ * A LogStore on any disk. It manages the in-memory tails, the tickets and the one write batch per turn. Memory is
+ * bounded: the tails share a byte budget, and data that is submitted but not committed is reported as
  * `uncommittedBytes`. The broker stops accepting writes when that reaches its limit (T12).
  */
 import { invariant, MemoryHolds, Offset, type Uuid } from "@vitrine/core";
 import { abortedAmong, byFirstOffset } from "../producers/aborted-transactions.ts";
 import type { CleanRequest } from "../compaction/cleaning-run.ts";
 import type { AbortedTransaction, Batch, OffsetRange } from "../types.ts";
-import { filedAtAppend, NO_TIME_MS } from "./index-timestamp.ts";
+import { encodeAppendTime, NO_TIME_MS } from "./index-timestamp.ts";
 import type { KeySearch } from "./key-search.ts";
 import type { DiskReport, LogDisk } from "./log-disk.ts";
 import type { LogOp } from "./log-op.ts";
 import type {
-  HandOverOptions,
+  SubmitOptions,
   LogDescriptor,
   LogEvent,
   LogKey,
@@ -43,23 +43,26 @@ export interface QueuedStoreOptions {
 const TAIL_BYTES_MAX = 64 << 20;
 const UNCOMMITTED_BYTES_MAX = 64 << 20;
 
-/** A read under way. The disk is asked below `asked` only: what lies above was in memory then, and may have left it since. */
-interface ColdQuestion {
+/**
+ * A cold read in progress. The disk reads only below `diskUpTo`. Later batches were in memory when the read started,
+ * but may have been evicted since.
+ */
+interface PendingRead {
   readonly log: QueuedLog;
   readonly spec: ReadSpec;
-  readonly asked: Offset;
-  /** Aborted transactions that were in memory then; where they are asked for. */
+  readonly diskUpTo: Offset;
+  /** The aborted transactions that were in memory when the read started; null if they were not requested. */
   readonly aborted: readonly AbortedTransaction[] | null;
 }
 
-interface FindQuestion {
+interface PendingSearch {
   readonly log: QueuedLog;
   readonly timestampMs: number;
   readonly range: OffsetRange;
-  readonly asked: Offset;
+  readonly diskUpTo: Offset;
 }
 
-interface PendingHandOver {
+interface PendingWriteBatch {
   readonly ticket: Ticket;
   readonly bytes: number;
   readonly logs: readonly QueuedLog[];
@@ -81,25 +84,25 @@ export class QueuedStore implements LogStore {
   #opBytes = 0;
   /** Keeps the bytes of `#ops` valid until they are committed, even if a truncation drops them from the tail. */
   #opHolds = new MemoryHolds();
-  /** Among what is queued are batches in which no record has a time. */
+  /** Whether the queued operations may include batches without a timestamp. */
   #hasTimeless = false;
-  /** Of the newest hand-over that said it. */
+  /** The most recent wall-clock time supplied with a write batch. */
   #wallMs = 0;
   readonly #touched = new Set<QueuedLog>();
-  readonly #sides = new Set<QueuedLog>();
-  readonly #pending: PendingHandOver[] = [];
+  readonly #dirtyState = new Set<QueuedLog>();
+  readonly #pending: PendingWriteBatch[] = [];
   #lastTicket = 0 as Ticket;
   #committedTicket = 0 as Ticket;
   #uncommittedBytes = 0;
   #failed = false;
   #listener: (event: LogEvent) => void = () => {};
-  readonly #coldReads = new Map<number, ColdQuestion>();
-  readonly #finds = new Map<number, FindQuestion>();
+  readonly #coldReads = new Map<number, PendingRead>();
+  readonly #finds = new Map<number, PendingSearch>();
 
-  /** One for all logs. */
+  /** Shared by all logs. */
   readonly #queue: LogQueue = {
     push: (log: QueuedLog, op: LogOp) => this.#push(log, op),
-    markSide: (log: QueuedLog) => void this.#sides.add(log),
+    markStateDirty: (log: QueuedLog) => void this.#dirtyState.add(log),
     adopt: (bytes: Uint8Array) => this.#disk.adopt(bytes),
     round: () => this.#tails.round,
     readCold: (id: number, log: QueuedLog, spec: ReadSpec) => this.#readCold(id, log, spec),
@@ -137,7 +140,7 @@ export class QueuedStore implements LogStore {
   }
 
   get health(): StoreHealth {
-    // Field by field: it is asked with every produce request.
+    // Avoids an object spread, because this runs for every produce request.
     const { state, freeBytes, totalBytes, nearlyFull, durability } = this.#disk.health();
     return {
       state: this.#failed ? "offline" : state,
@@ -190,7 +193,7 @@ export class QueuedStore implements LogStore {
     if (!log) return;
     this.#logs.delete(key);
     this.#tails.removed(log);
-    this.#sides.delete(log);
+    this.#dirtyState.delete(log);
     this.#ops.push({ type: "remove", key });
   }
 
@@ -217,27 +220,27 @@ export class QueuedStore implements LogStore {
   }
 
   get checkpointPending(): boolean {
-    return this.#sides.size > 0 && !this.#failed;
+    return this.#dirtyState.size > 0 && !this.#failed;
   }
 
-  handOver(options: HandOverOptions = {}): Ticket {
+  handOver(options: SubmitOptions = {}): Ticket {
     if (this.#failed) {
       this.#ops = [];
       return this.#lastTicket;
     }
-    // High watermarks ride along: alone they are not worth a write every turn, because a stale one is always safe.
-    const isUrgent = this.#ops.length > 0 || (options.checkpoint === true && this.#sides.size > 0);
+    // High watermarks alone do not trigger a write, because a stale one is always safe.
+    const isUrgent = this.#ops.length > 0 || (options.checkpoint === true && this.#dirtyState.size > 0);
     if (!isUrgent && !this.#hasChangedEpochs()) return this.#lastTicket;
-    for (const log of this.#sides) this.#collectSide(log);
-    this.#sides.clear();
+    for (const log of this.#dirtyState) this.#collectState(log);
+    this.#dirtyState.clear();
     const ticket = this.nextTicket;
     this.#lastTicket = ticket;
     const logs = [...this.#touched];
-    for (const log of logs) log.handedOver(ticket);
+    for (const log of logs) log.submitted(ticket);
     const { wallMs } = options;
     this.#wallMs = wallMs ?? this.#wallMs;
     const ops = this.#hasTimeless && wallMs !== undefined ? this.#ops.map((op) => withTime(op, wallMs)) : this.#ops;
-    const handOver = { ticket, ops, bytes: this.#opBytes };
+    const writeBatch = { ticket, ops, bytes: this.#opBytes };
     this.#pending.push({ ticket, bytes: this.#opBytes, logs, holds: this.#opHolds });
     this.#opHolds = new MemoryHolds();
     this.#uncommittedBytes += this.#opBytes;
@@ -245,7 +248,7 @@ export class QueuedStore implements LogStore {
     this.#opBytes = 0;
     this.#hasTimeless = false;
     this.#touched.clear();
-    this.#disk.write(handOver);
+    this.#disk.write(writeBatch);
     return ticket;
   }
 
@@ -259,28 +262,28 @@ export class QueuedStore implements LogStore {
   }
 
   #hasChangedEpochs(): boolean {
-    for (const log of this.#sides) if (log.epochsChanged) return true;
+    for (const log of this.#dirtyState) if (log.epochsChanged) return true;
     return false;
   }
 
   #push(log: QueuedLog, op: LogOp): void {
     this.#ops.push(op);
     this.#touched.add(log);
-    if (op.type === "replace") for (const { bytes } of op.batches) this.#noteQueued(bytes);
+    if (op.type === "replace") for (const { bytes } of op.batches) this.#trackQueued(bytes);
     if (op.type === "replace" && op.aborted) this.#hasTimeless = true;
     if (op.type !== "append") return;
     if (op.batch.facts.maxTimestampMs < 0) this.#hasTimeless = true;
     const { bytes } = op.batch;
-    this.#noteQueued(bytes);
+    this.#trackQueued(bytes);
     this.#tails.appended(bytes);
   }
 
-  #noteQueued({ buffer, byteLength }: Uint8Array): void {
+  #trackQueued({ buffer, byteLength }: Uint8Array): void {
     this.#opBytes += byteLength;
     this.#opHolds.add(buffer);
   }
 
-  #collectSide(log: QueuedLog): void {
+  #collectState(log: QueuedLog): void {
     const { key } = log.descriptor;
     if (this.#logs.get(key) !== log) return;
     if (log.epochsChanged) this.#ops.push({ type: "epochs", key, entries: log.epochs.entries });
@@ -293,16 +296,16 @@ export class QueuedStore implements LogStore {
   }
 
   #readCold(id: number, log: QueuedLog, spec: ReadSpec): void {
-    // Above the tail's start nothing is asked of the disk: queued writes may still change it.
-    const asked = spec.upTo < log.tail.start ? spec.upTo : log.tail.start;
-    this.#coldReads.set(id, { log, spec, asked, aborted: spec.tellsAborted ? log.recentAborted(spec) : null });
-    this.#disk.read(id, log.descriptor.key, { ...spec, upTo: asked });
+    // Do not read the tail's offsets from disk, where pending writes may still change them.
+    const diskUpTo = spec.upTo < log.tail.start ? spec.upTo : log.tail.start;
+    this.#coldReads.set(id, { log, spec, diskUpTo, aborted: spec.tellsAborted ? log.recentAborted(spec) : null });
+    this.#disk.read(id, log.descriptor.key, { ...spec, upTo: diskUpTo });
   }
 
   #find(id: number, log: QueuedLog, timestampMs: number, range: OffsetRange): void {
-    const asked = range.upTo < log.tail.start ? range.upTo : log.tail.start;
-    this.#finds.set(id, { log, timestampMs, range, asked });
-    this.#disk.findTimestamp(id, log.descriptor.key, timestampMs, { from: range.from, upTo: asked });
+    const diskUpTo = range.upTo < log.tail.start ? range.upTo : log.tail.start;
+    this.#finds.set(id, { log, timestampMs, range, diskUpTo });
+    this.#disk.findTimestamp(id, log.descriptor.key, timestampMs, { from: range.from, upTo: diskUpTo });
   }
 
   #onReport(report: DiskReport): void {
@@ -319,7 +322,7 @@ export class QueuedStore implements LogStore {
         this.#onRead(report);
         return;
       case "read-failed":
-        // Searches fail so as well.
+        // Timestamp searches also fail with this report.
         this.#coldReads.delete(report.id);
         this.#finds.delete(report.id);
         this.#listener(report);
@@ -341,33 +344,33 @@ export class QueuedStore implements LogStore {
     }
   }
 
-  /** An empty answer is a hole (DeleteRecords, compaction): reading goes on above it, where the disk was not asked. */
+  /** An empty result means an offset gap from DeleteRecords or compaction, so the read continues at `diskUpTo`. */
   #onRead({ id, batches, aborted = [] }: DiskReport & { readonly type: "read" }): void {
-    const question = this.#coldReads.get(id);
+    const pending = this.#coldReads.get(id);
     this.#coldReads.delete(id);
-    if (question && batches.length === 0 && question.asked < question.spec.upTo) {
-      const { log, asked } = question;
-      const spec = { ...question.spec, from: asked };
-      if (asked < log.tail.start) this.#readCold(id, log, spec);
+    if (pending && batches.length === 0 && pending.diskUpTo < pending.spec.upTo) {
+      const { log, diskUpTo } = pending;
+      const spec = { ...pending.spec, from: diskUpTo };
+      if (diskUpTo < log.tail.start) this.#readCold(id, log, spec);
       else this.#listener({ type: "read", id, ...log.readMemory(spec) });
       return;
     }
-    // What an unclean truncation has cut off meanwhile is not there any more.
-    const end = question?.log.logEndOffset ?? Infinity;
+    // Drop batches that an unclean truncation removed during the read.
+    const end = pending?.log.logEndOffset ?? Infinity;
     const isWhole = batches.every((batch) => batch.facts.lastOffset < end);
     const left = isWhole ? batches : batches.filter((batch) => batch.facts.lastOffset < end);
-    if (!question?.aborted) return this.#listener({ type: "read", id, batches: left });
-    const all = joined(aborted, question.aborted).filter(({ lastOffset }) => lastOffset < end);
-    const known = abortedAmong(all, question.spec.from, left);
+    if (!pending?.aborted) return this.#listener({ type: "read", id, batches: left });
+    const all = joined(aborted, pending.aborted).filter(({ lastOffset }) => lastOffset < end);
+    const known = abortedAmong(all, pending.spec.from, left);
     this.#listener({ type: "read", id, batches: left, aborted: byFirstOffset(known) });
   }
 
   #onFound(id: number, batch: Batch | null): void {
-    const question = this.#finds.get(id);
+    const pending = this.#finds.get(id);
     this.#finds.delete(id);
-    if (question && batch === null && question.asked < question.range.upTo) {
-      const { log, timestampMs, range, asked } = question;
-      if (asked < log.tail.start) this.#find(id, log, timestampMs, range);
+    if (pending && batch === null && pending.diskUpTo < pending.range.upTo) {
+      const { log, timestampMs, range, diskUpTo } = pending;
+      if (diskUpTo < log.tail.start) this.#find(id, log, timestampMs, range);
       else this.#listener({ type: "found", id, batch: log.tail.findTimestamp(timestampMs, range.from, range.upTo) });
       return;
     }
@@ -398,18 +401,18 @@ export class QueuedStore implements LogStore {
   }
 }
 
-/** What the disk and what memory knew, each once; the newer ones were in memory. */
+/** Merges both lists without duplicates. The in-memory list has the newer transactions. */
 function joined(onDisk: readonly AbortedTransaction[], inMemory: readonly AbortedTransaction[]): AbortedTransaction[] {
   const from = inMemory[0]?.lastOffset ?? Infinity;
   return [...onDisk.filter(({ lastOffset }) => lastOffset < from), ...inMemory];
 }
 
-/** A batch in which no record has a time is filed under that of its append. */
+/** Indexes batches without a timestamp under their append time. */
 function withTime(op: LogOp, wallMs: number): LogOp {
   const timed = (batch: Batch): Batch =>
     batch.facts.maxTimestampMs >= 0
       ? batch
-      : { bytes: batch.bytes, facts: { ...batch.facts, maxTimestampMs: filedAtAppend(wallMs) } };
+      : { bytes: batch.bytes, facts: { ...batch.facts, maxTimestampMs: encodeAppendTime(wallMs) } };
   if (op.type === "append") return { ...op, batch: timed(op.batch) };
   return op.type === "replace" && op.aborted ? { ...op, batches: op.batches.map(timed) } : op;
 }

@@ -6,13 +6,13 @@ import type { Batch } from "../types.ts";
 import { ROW_BYTES } from "./batch-rows.ts";
 import { RecentBatches } from "./recent-batches.ts";
 
-test("L42 the recent batches answer as an array does, from their start to the log's end, and count their memory", () => {
+test("L42 the tail's reads and memory accounting match an array model", () => {
   const step = fc.oneof(
     { weight: 6, arbitrary: fc.record({ do: fc.constant("push" as const), by: fc.integer({ min: 1, max: 4 }) }) },
     {
       weight: 2,
       arbitrary: fc.record({
-        do: fc.constantFrom("evict" as const, "truncate" as const, "below" as const, "letGo" as const),
+        do: fc.constantFrom("evict" as const, "truncate" as const, "below" as const, "evictOld" as const),
         by: fc.nat(400),
       }),
     },
@@ -42,12 +42,12 @@ test("L42 the recent batches answer as an array does, from their start to the lo
           recent.truncateTo(at);
           model = model.filter(({ facts }) => facts.lastOffset < at);
           end = Math.min(end, at);
-        } else if (what === "letGo") {
-          recent.letGo(by, Offset(by + 10), 500);
-          let kept = memoryOf(model);
+        } else if (what === "evictOld") {
+          recent.evictOld(by, Offset(by + 10), 500);
+          let retained = memoryOf(model);
           const stays = model.findIndex(({ facts, bytes }) => {
-            kept -= bytes.byteLength + ROW_BYTES;
-            return facts.baseOffset >= by || kept < 500;
+            retained -= bytes.byteLength + ROW_BYTES;
+            return facts.baseOffset >= by || retained < 500;
           });
           if (stays > 0) start = model[stays - 1]!.facts.lastOffset + 1;
           model = model.slice(Math.max(0, stays));
@@ -73,17 +73,17 @@ test("L42 the recent batches answer as an array does, from their start to the lo
   );
 });
 
-test("L43 a log that keeps few batches takes room for few, however many came", () => {
+test("L43 the tail's capacity depends on the batches retained, not on the batches appended", () => {
   const recent = new RecentBatches(Offset(0));
-  const kept = 100;
+  const retained = 100;
   for (let baseOffset = 0; baseOffset < 5_000; baseOffset++) {
     recent.push(testBatch({ baseOffset }));
-    recent.dropBelow(Offset(Math.max(0, baseOffset + 1 - kept)));
+    recent.dropBelow(Offset(Math.max(0, baseOffset + 1 - retained)));
   }
-  expect(recent.capacity).toBeLessThan(5 * kept);
+  expect(recent.capacity).toBeLessThan(5 * retained);
 });
 
-test("L79 what is old leaves but for the newest, which get memory of their own unless they fill theirs", () => {
+test("L79 old batches are evicted except for the newest, which are copied out of underused buffers", () => {
   const recent = new RecentBatches(Offset(0));
   const shared = new Uint8Array(1 << 20);
   for (let baseOffset = 0; baseOffset < 40; baseOffset++) {
@@ -95,14 +95,14 @@ test("L79 what is old leaves but for the newest, which get memory of their own u
   const large = testBatch({ baseOffset: 40 });
   recent.push(large, 40);
   const held = () => recent.read({ from: recent.start, upTo: Offset(100), maxBytes: 1e9 });
-  const places = () => held().map(({ bytes: { buffer } }) => buffer === shared.buffer);
+  const locations = () => held().map(({ bytes: { buffer } }) => buffer === shared.buffer);
 
-  recent.letGo(30, Offset(20), 0);
+  recent.evictOld(30, Offset(20), 0);
   expect(held()[0]!.facts.baseOffset).toBe(20);
-  expect(places()).toEqual(Array.from({ length: 21 }, (_, i) => i >= 10 && i < 20));
-  recent.letGo(100, Offset(100), 5 * (large.bytes.byteLength + ROW_BYTES));
+  expect(locations()).toEqual(Array.from({ length: 21 }, (_, i) => i >= 10 && i < 20));
+  recent.evictOld(100, Offset(100), 5 * (large.bytes.byteLength + ROW_BYTES));
   expect(held().map(({ facts }) => facts.baseOffset)).toEqual([36, 37, 38, 39, 40]);
-  expect(places()).toEqual([false, false, false, false, false]);
+  expect(locations()).toEqual([false, false, false, false, false]);
   expect(held().at(-1)!.bytes.buffer).toBe(large.bytes.buffer);
   expect(Buffer.from(held()[0]!.bytes)).toEqual(Buffer.from(testBatch({ baseOffset: 36 }).bytes));
 });

@@ -7,7 +7,7 @@ import { TailBudget } from "./tail-budget.ts";
 const BUDGET_BYTES = 16 << 20;
 const BATCH_BYTES = 32 << 10;
 
-test("L43 a log that is removed before it has let go what is old counts once", () => {
+test("L43 a log removed before its old batches are evicted is subtracted only once", () => {
   const logs = new Map<number, { tail: RecentBatches; evictableBelow: Offset }>();
   const budget = new TailBudget(BUDGET_BYTES, logs);
   const memory = new ArrayBuffer(1 << 20);
@@ -25,7 +25,7 @@ test("L43 a log that is removed before it has let go what is old counts once", (
   for (let name = 0; name < 40; name++) write(name, 10);
   const allBytes = heldBytes();
   let nowMs = 0;
-  // Some have let go what is old, the others wait for the next commit.
+  // Some logs have evicted their old batches, and the others wait for the next commit.
   while (heldBytes() === allBytes) budget.settle((nowMs += 30_000));
   for (const [name, log] of logs) {
     if (log.tail.memoryBytes < 10 * BATCH_BYTES) continue;

@@ -7,35 +7,35 @@ import { memoryOf, type RecentBatches } from "./recent-batches.ts";
 
 interface LogWithTail {
   readonly tail: RecentBatches;
-  /** Everything below may leave memory. */
+  /** Batches below this offset can be evicted. */
   readonly evictableBelow: Offset;
 }
 
-/** Of the budget, once it was passed. */
-const KEPT_PART = 15 / 16;
-/** A log lets so much go before it is another's turn. */
-const TURN_BYTES = 4096;
-/** A batch leaves after so many rounds. */
+/** Once the budget is exceeded, eviction reduces usage to this share of it. */
+const EVICTION_TARGET = 15 / 16;
+/** Bytes evicted from one log before moving on to the next. */
+const EVICTION_STEP_BYTES = 4096;
+/** A batch is evicted after this many rounds. */
 const ROUNDS = 8;
-/** A round ends then at the latest, if anything is written at all. */
+/** A round ends when 1/ROUNDS of the budget has been written, or at the first commit after this time. */
 const ROUND_MS = 30_000;
-/** Of each log, however old. */
+/** Bytes that each log retains regardless of age. */
 const NEWEST_BYTES = 64 << 10;
-/** Copied after one commit, so that nobody waits for it. */
+/** Bounds the bytes copied after one commit, to avoid blocking the event loop. */
 const COPIED_AT_ONCE_BYTES = 1 << 20;
 
 export class TailBudget {
   readonly #bytesMax: number;
   readonly #logs: ReadonlyMap<unknown, LogWithTail>;
   #bytes = 0;
-  /** Counts up; batches that came in this one carry it. */
+  /** The current round. Each appended batch is stamped with it. */
   round = 0;
   #roundSinceMs = 0;
-  /** Where the newest batch lies, and how much such memory was filled in this round. */
+  /** The newest batch's buffer, and the total size of the buffers used in this round. */
   #newestMemory: ArrayBufferLike | null = null;
   #filledBytes = 0;
-  /** Logs that have not let go yet what is old. */
-  #toLookAt = new Set<LogWithTail>();
+  /** Logs whose old batches have not been evicted yet in this round. */
+  #unswept = new Set<LogWithTail>();
 
   constructor(bytesMax: number, logs: ReadonlyMap<unknown, LogWithTail>) {
     this.#bytesMax = bytesMax;
@@ -50,37 +50,38 @@ export class TailBudget {
   }
 
   removed(log: LogWithTail): void {
-    this.#toLookAt.delete(log);
+    this.#unswept.delete(log);
     this.#bytes -= log.tail.memoryBytes;
   }
 
-  /** To be called after each commit, when more may leave memory. Any clock will do. */
+  /** Call after each commit, which makes more batches evictable. The clock need not be monotonic. */
   settle(nowMs: number): void {
     if (this.#bytes > this.#bytesMax) this.#evict();
-    const isOver = this.#filledBytes >= this.#bytesMax / ROUNDS || Math.abs(nowMs - this.#roundSinceMs) >= ROUND_MS;
-    if (isOver && this.#toLookAt.size === 0) {
+    const hasRoundEnded =
+      this.#filledBytes >= this.#bytesMax / ROUNDS || Math.abs(nowMs - this.#roundSinceMs) >= ROUND_MS;
+    if (hasRoundEnded && this.#unswept.size === 0) {
       this.round++;
       this.#roundSinceMs = nowMs;
       this.#filledBytes = 0;
-      this.#toLookAt = new Set(this.#logs.values());
+      this.#unswept = new Set(this.#logs.values());
     }
-    this.#letGo();
+    this.#evictOld();
   }
 
   /**
-   * Takes turns over the logs above their share, so that a busy one does not empty the tails of quiet ones. A little more goes than must: then there is
-   * nothing to do after most commits, however many logs there are.
+   * Evicts round-robin from the logs above their fair share, so that a busy log cannot displace quiet ones. It frees
+   * slightly more than necessary, so that most commits need no scan of the logs.
    */
   #evict(): void {
     let total = 0;
     for (const { tail } of this.#logs.values()) total += tail.memoryBytes;
-    const keptBytes = this.#bytesMax * KEPT_PART;
-    const share = keptBytes / this.#logs.size;
+    const retainedBytes = this.#bytesMax * EVICTION_TARGET;
+    const share = retainedBytes / this.#logs.size;
     let large = [...this.#logs.values()].filter(({ tail }) => tail.memoryBytes > share);
-    while (total > keptBytes && large.length > 0)
+    while (total > retainedBytes && large.length > 0)
       large = large.filter(({ tail, evictableBelow }) => {
         const before = tail.memoryBytes;
-        const downTo = Math.max(share, before - TURN_BYTES, before - (total - keptBytes));
+        const downTo = Math.max(share, before - EVICTION_STEP_BYTES, before - (total - retainedBytes));
         while (tail.memoryBytes > downTo && tail.evictOne(evictableBelow) > 0);
         total -= before - tail.memoryBytes;
         return tail.memoryBytes < before && tail.memoryBytes > share;
@@ -89,16 +90,16 @@ export class TailBudget {
   }
 
   /**
-   * Batches lie one behind the other in large pieces of memory, those of a quiet log between those of busy ones, and one batch that stays keeps its whole
-   * piece. So what is old leaves, or gets memory of its own.
+   * Batches of different logs share large buffers, and one remaining batch pins its entire buffer. Old batches are
+   * therefore evicted or copied out.
    */
-  #letGo(): void {
+  #evictOld(): void {
     let left = COPIED_AT_ONCE_BYTES;
-    for (const log of this.#toLookAt) {
+    for (const log of this.#unswept) {
       if (left <= 0) return;
-      this.#toLookAt.delete(log);
+      this.#unswept.delete(log);
       const before = log.tail.memoryBytes;
-      left -= log.tail.letGo(this.round - ROUNDS, log.evictableBelow, NEWEST_BYTES);
+      left -= log.tail.evictOld(this.round - ROUNDS, log.evictableBelow, NEWEST_BYTES);
       this.#bytes -= before - log.tail.memoryBytes;
     }
   }

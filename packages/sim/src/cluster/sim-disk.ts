@@ -32,7 +32,7 @@ import {
   type StoreHealth,
   surveyOf,
   type SurveySpec,
-  takesAway,
+  removesData,
   youngFrom,
 } from "@vitrine/log";
 import { recordFormat } from "@vitrine/protocol";
@@ -201,7 +201,7 @@ export class SimDisk {
         const log = this.logs.get(op.key);
         if (!log) continue;
         applyLogOp(log, op);
-        if (takesAway(op)) sizes.push({ key: op.key, ticket: handOver.ticket, ...storedLogSize(log) });
+        if (removesData(op)) sizes.push({ key: op.key, ticket: handOver.ticket, ...storedLogSize(log) });
       }
     }
     return sizes;
