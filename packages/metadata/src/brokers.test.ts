@@ -39,7 +39,7 @@ test("M11 the same incarnation keeps its epoch and its state when it registers a
   expect(cluster.image.brokers.get(1)).toEqual(broker);
 });
 
-test("M12 after a restart of the whole cluster new incarnations are taken at once: nobody was left to fence the old ones", () => {
+test("M12 after a full cluster restart, new incarnations are accepted although the old ones were never fenced", () => {
   const cluster = TestCluster.of(3);
   cluster.failOver();
   expect(cluster.register(1).reply.errorCode).toBe(0);
@@ -47,7 +47,7 @@ test("M12 after a restart of the whole cluster new incarnations are taken at onc
   expect(cluster.register(2).reply.errorCode).toBe(errorCode("DUPLICATE_BROKER_REGISTRATION"));
 });
 
-test("M12 another incarnation is refused while the first is heard of, and taken once it is fenced, silent or shutting down", () => {
+test("M12 a new incarnation is rejected until the old one is fenced, times out or is shutting down", () => {
   const cluster = TestCluster.of(3);
   expect(cluster.register(1).reply.errorCode).toBe(errorCode("DUPLICATE_BROKER_REGISTRATION"));
   cluster.kill(1);
@@ -59,7 +59,7 @@ test("M12 another incarnation is refused while the first is heard of, and taken 
   expect(cluster.register(3).reply.errorCode).toBe(0);
 });
 
-test("M12 a broker of another cluster, without listeners or too old for the features is refused", () => {
+test("M12 a broker with another cluster id, no listeners or unsupported features is rejected", () => {
   const cluster = new TestCluster();
   const request = newBrokerRegistrationRequest({
     brokerId: 1,
@@ -74,7 +74,7 @@ test("M12 a broker of another cluster, without listeners or too old for the feat
   expect(errorOf({ features: [old] })).toBe(errorCode("UNSUPPORTED_VERSION"));
 });
 
-test("M13 fencing a leader elects from the ISR, takes it out and grows both epochs, in one decision", () => {
+test("M13 fencing a leader elects another ISR member, shrinks the ISR and bumps both epochs in one decision", () => {
   const cluster = TestCluster.of(3);
   cluster.createWith(T, [[1, 2, 3]]);
   const topicId = cluster.image.topicsByName.get(T)!.id;
@@ -95,7 +95,7 @@ test("M13 a follower that is fenced leaves the ISR without an election", () => {
   expect(cluster.partition(T)).toMatchObject({ leader: 1, leaderEpoch: 0, partitionEpoch: 1, isr: [1, 2] });
 });
 
-test("M14 sessions that end together are fenced in one decision, and no leader is chosen among the dead", () => {
+test("M14 brokers whose sessions expire together are fenced in one decision, and none of them is elected", () => {
   const cluster = TestCluster.of(4);
   cluster.createWith(T, [[1, 2, 3]]);
   cluster.nowMs += 8_000;
@@ -111,7 +111,7 @@ test("M14 sessions that end together are fenced in one decision, and no leader i
   expect(cluster.line(T)).toBe("3@1 isr 3 elr - last -");
 });
 
-test("M14 a session lasts to its end: not a millisecond less, and the deadline says when", () => {
+test("M14 a session expires exactly at the reported deadline", () => {
   const cluster = TestCluster.of(1, { autoLeaderRebalance: false });
   expect(cluster.controller.nextDeadlineMs()).toBe(cluster.nowMs + 9_000);
   cluster.nowMs += 8_999;
@@ -121,7 +121,7 @@ test("M14 a session lasts to its end: not a millisecond less, and the deadline s
   expect(cluster.controller.nextDeadlineMs()).toBeNull();
 });
 
-test("M14 the broker in the controller's own process is not silent, however late its heartbeats are read", () => {
+test("M14 the broker in the controller's own process never times out, however late its heartbeats are", () => {
   const cluster = TestCluster.of(2, { autoLeaderRebalance: false });
   cluster.nowMs += 9_000;
   cluster.controller.hear(1, cluster.nowMs);
@@ -143,7 +143,7 @@ test("M15 a broker is unfenced once it has applied its own registration, however
   expect(cluster.heartbeat(2).records).toEqual([]);
 });
 
-test("M15 partitions without a leader look again when a broker comes back", () => {
+test("M15 leaderless partitions hold an election when a broker is unfenced", () => {
   const cluster = TestCluster.of(2);
   cluster.createWith(T, [[1]]);
   cluster.kill(1);
@@ -152,7 +152,7 @@ test("M15 partitions without a leader look again when a broker comes back", () =
   expect(cluster.line(T)).toBe("1@2 isr 1 elr - last -");
 });
 
-test("M16 a refused reconnect says nothing about a later incarnation, and nothing twice", () => {
+test("M16 a refused connection fences only the reported incarnation, and only once", () => {
   const cluster = TestCluster.of(2);
   const { epoch } = cluster.image.brokers.get(1)!;
   cluster.kill(1);
@@ -164,19 +164,19 @@ test("M16 a refused reconnect says nothing about a later incarnation, and nothin
   expect(cluster.kill(9).reply).toEqual({ fenced: false });
 });
 
-test("M17 a new incarnation that vouches for its data stays eligible; one that does not leaves the ELR", () => {
-  for (const vouches of [true, false]) {
+test("M17 a new incarnation stays in the ELR only after a clean shutdown", () => {
+  for (const isClean of [true, false]) {
     const cluster = TestCluster.of(3, { minInsyncReplicas: 2 });
     cluster.createWith(T, [[1, 2]]);
     const { epoch } = cluster.image.brokers.get(2)!;
     cluster.kill(2);
     expect(cluster.line(T)).toBe("1@0 isr 1 elr 2 last -");
-    cluster.register(2, { previousBrokerEpoch: vouches ? epoch : -1 });
-    expect(cluster.line(T)).toBe(vouches ? "1@0 isr 1 elr 2 last -" : "1@0 isr 1 elr - last -");
+    cluster.register(2, { previousBrokerEpoch: isClean ? epoch : -1 });
+    expect(cluster.line(T)).toBe(isClean ? "1@0 isr 1 elr 2 last -" : "1@0 isr 1 elr - last -");
   }
 });
 
-test("M17 a restart that nobody noticed takes the old incarnation out of every ISR", () => {
+test("M17 an undetected restart removes the old incarnation from every ISR", () => {
   const cluster = TestCluster.of(2, { sessionTimeoutMs: 100 });
   cluster.createWith(T, [[1, 2]]);
   cluster.nowMs += 100;
@@ -184,7 +184,7 @@ test("M17 a restart that nobody noticed takes the old incarnation out of every I
   expect(cluster.partition(T)).toMatchObject({ leader: 2, isr: [2] });
 });
 
-test("M97 a restart that nobody noticed changes one record: who vouches for its data leads on, in a new leader epoch", () => {
+test("M97 after an undetected clean restart, one record lets the broker keep leading in a new leader epoch", () => {
   const cluster = TestCluster.of(2, { sessionTimeoutMs: 100 });
   cluster.createWith(T, [
     [1, 2],
@@ -198,7 +198,7 @@ test("M97 a restart that nobody noticed changes one record: who vouches for its 
   expect(cluster.image.brokers.get(1)!.epoch).toBeGreaterThan(epoch);
   expect(cluster.partition(T)).toMatchObject({ leader: 1, leaderEpoch: 1, partitionEpoch: 1, isr: [1, 2] });
   expect(cluster.partition(T, 1)).toMatchObject({ leader: 2, leaderEpoch: 0, partitionEpoch: 0, isr: [2, 1] });
-  // Silent from then on, it is fenced like any other.
+  // Without further heartbeats, it is fenced like any other broker.
   cluster.nowMs += 50;
   cluster.heartbeat(2);
   cluster.nowMs += 50;
@@ -206,7 +206,7 @@ test("M97 a restart that nobody noticed changes one record: who vouches for its 
   expect(cluster.partition(T)).toMatchObject({ leader: 2, isr: [2] });
 });
 
-test("M17 M97 on a new disk a broker does not vouch for what the old one held, though it has heard of its last epoch", () => {
+test("M17 M97 a broker on a new disk does not count as cleanly shut down, even if it knows its previous epoch", () => {
   const [old, fresh] = [Uuid("AAAAAAAAAAAAAAAAAAAAAQ"), Uuid("AAAAAAAAAAAAAAAAAAAAAg")];
   for (const [logDirs, state] of [
     [[old], "2@1 isr 2,1 elr - last -"],
@@ -221,7 +221,7 @@ test("M17 M97 on a new disk a broker does not vouch for what the old one held, t
   }
 });
 
-test("M18 a stale broker epoch is refused: heartbeat, AlterPartition, producer ids", () => {
+test("M18 a stale broker epoch is rejected in heartbeats, AlterPartition and AllocateProducerIds", () => {
   const cluster = TestCluster.of(1);
   const request = newBrokerHeartbeatRequest({ brokerId: 1, brokerEpoch: 0, currentMetadataOffset: 99 });
   const { reply, records } = cluster.run({ type: "brokerHeartbeat", request });
@@ -231,18 +231,18 @@ test("M18 a stale broker epoch is refused: heartbeat, AlterPartition, producer i
   expect(ids.reply.errorCode).toBe(errorCode("STALE_BROKER_EPOCH"));
 });
 
-test("M19 a controlled shutdown hands over, waits for every active broker, and its offset stands still", () => {
+test("M19 a controlled shutdown moves leaderships and waits for all active brokers to reach a fixed offset", () => {
   const cluster = TestCluster.of(3);
   cluster.createWith(T, [[1, 2, 3]]);
   expect(cluster.heartbeat(1, { shutDown: true }).reply).toMatchObject({ isFenced: false, shouldShutDown: false });
   expect(cluster.line(T)).toBe("2@1 isr 2,3 elr - last -");
   expect(cluster.image.brokers.get(1)).toMatchObject({ inControlledShutdown: true, fenced: false });
-  const handedOver = cluster.log.length - 1;
-  cluster.heartbeat(2, { metadataOffset: handedOver });
-  cluster.heartbeat(3, { metadataOffset: handedOver - 1 });
+  const shutdownOffset = cluster.log.length - 1;
+  cluster.heartbeat(2, { metadataOffset: shutdownOffset });
+  cluster.heartbeat(3, { metadataOffset: shutdownOffset - 1 });
   expect(cluster.heartbeat(1, { shutDown: true }).reply.shouldShutDown).toBe(false);
-  cluster.create("other", { replicationFactor: 1 }); // the log grows, what is waited for does not (KAFKA-14292)
-  cluster.heartbeat(3, { metadataOffset: handedOver });
+  cluster.create("other", { replicationFactor: 1 }); // The awaited offset stays fixed (KAFKA-14292).
+  cluster.heartbeat(3, { metadataOffset: shutdownOffset });
   expect(cluster.heartbeat(1, { shutDown: true }).reply).toMatchObject({ isFenced: true, shouldShutDown: true });
   expect(cluster.image.brokers.get(1)).toMatchObject({ fenced: true });
 });
@@ -264,7 +264,7 @@ test("M19 the last broker may stop; its partitions keep it as eligible leader", 
   expect(cluster.line(T)).toBe("1@2 isr 1 elr - last -");
 });
 
-test("M19 a broker that is shutting down when the controller changes is still let go", () => {
+test("M19 a controlled shutdown completes across a controller failover", () => {
   const cluster = TestCluster.of(2);
   cluster.createWith(T, [[1, 2]]);
   cluster.heartbeat(1, { shutDown: true });
@@ -274,7 +274,7 @@ test("M19 a broker that is shutting down when the controller changes is still le
   expect(cluster.heartbeat(1, { shutDown: true }).reply.shouldShutDown).toBe(true);
 });
 
-test("M19 a broker that is fenced on its way out is told to stop, and comes back as a new incarnation only", () => {
+test("M19 a broker fenced during its shutdown must stop, and returns only as a new incarnation", () => {
   const cluster = TestCluster.of(2);
   cluster.createWith(T, [[1]]);
   cluster.heartbeat(1, { shutDown: true });
@@ -283,7 +283,7 @@ test("M19 a broker that is fenced on its way out is told to stop, and comes back
   expect(cluster.line(T)).toBe("-1@1 isr - elr 1 last 1");
 });
 
-test("M20 a new controller knows what the log holds, gives full sessions and names the brokers to probe", () => {
+test("M20 a new controller replays the log, grants full sessions and returns the brokers to probe", () => {
   const cluster = TestCluster.of(3);
   cluster.kill(3);
   cluster.nowMs += 8_000;
@@ -294,7 +294,7 @@ test("M20 a new controller knows what the log holds, gives full sessions and nam
   expect(cluster.run({ type: "tick" }).records).toEqual([]);
 });
 
-test("M20 brokers that start together with the controller may take longer until they are heard, and only until then", () => {
+test("M20 brokers that start with the controller get a grace period until their first heartbeat", () => {
   const cluster = TestCluster.of(3);
   cluster.failOver(20_000);
   const fencedAfter = (waitMs: number) => {
@@ -304,7 +304,7 @@ test("M20 brokers that start together with the controller may take longer until 
   };
   expect(fencedAfter(15_000)).toEqual([]);
   cluster.heartbeat(1);
-  // It comes, and has much to load before its first heartbeat.
+  // The broker registers, but loads for a long time before its first heartbeat.
   cluster.register(3, { previousBrokerEpoch: cluster.image.brokers.get(3)!.epoch });
   expect(fencedAfter(9_000)).toEqual([1]);
   expect(fencedAfter(4_999)).toEqual([1]);

@@ -36,7 +36,7 @@ export interface ControllerSettings {
   readonly leaderImbalancePerBrokerPercentage: number;
   /** `delete.topic.enable`. */
   readonly deleteTopicEnable: boolean;
-  /** Broker settings given at start, by Kafka's name: defaults of topic settings. */
+  /** The broker settings given at startup, which supply the defaults of topic settings. */
   readonly staticConfigs: ReadonlyMap<string, string>;
 }
 
@@ -92,64 +92,64 @@ export type ScramKeys = (
 ) => { readonly storedKey: Uint8Array; readonly serverKey: Uint8Array };
 
 /**
- * A mutation quota (KIP-599), asked with the number of partitions that would be made or deleted, after everything else was found to be in
- * order: false refuses with THROTTLING_QUOTA_EXCEEDED. Absent: no quota.
+ * The controller mutation quota (KIP-599), if any. After validation, `spend` is called with the number of partitions to
+ * create or delete. Returning false rejects the change with THROTTLING_QUOTA_EXCEEDED.
  */
-interface Spending {
+interface MutationQuota {
   readonly spend?: (partitions: number) => boolean;
 }
 
 /** Every command with its request and reply types, which are Kafka's where they exist. */
 export interface CommandTable {
-  registerBroker: { ask: { request: wire.BrokerRegistrationRequest }; reply: wire.BrokerRegistrationResponse };
-  brokerHeartbeat: { ask: { request: wire.BrokerHeartbeatRequest }; reply: wire.BrokerHeartbeatResponse };
-  unregisterBroker: { ask: { request: wire.UnregisterBrokerRequest }; reply: wire.UnregisterBrokerResponse };
+  registerBroker: { input: { request: wire.BrokerRegistrationRequest }; reply: wire.BrokerRegistrationResponse };
+  brokerHeartbeat: { input: { request: wire.BrokerHeartbeatRequest }; reply: wire.BrokerHeartbeatResponse };
+  unregisterBroker: { input: { request: wire.UnregisterBrokerRequest }; reply: wire.UnregisterBrokerResponse };
   /**
    * A reconnect was refused, so the process is gone. Ignored if the broker has registered again since (`brokerEpoch`
    * differs; -1 = any).
    */
-  fenceBroker: { ask: { brokerId: NodeId; brokerEpoch: number; reason: string }; reply: { fenced: boolean } };
-  alterPartition: { ask: { request: wire.AlterPartitionRequest }; reply: wire.AlterPartitionResponse };
-  createTopics: { ask: { request: wire.CreateTopicsRequest } & Spending; reply: wire.CreateTopicsResponse };
-  deleteTopics: { ask: { request: wire.DeleteTopicsRequest } & Spending; reply: wire.DeleteTopicsResponse };
+  fenceBroker: { input: { brokerId: NodeId; brokerEpoch: number; reason: string }; reply: { fenced: boolean } };
+  alterPartition: { input: { request: wire.AlterPartitionRequest }; reply: wire.AlterPartitionResponse };
+  createTopics: { input: { request: wire.CreateTopicsRequest } & MutationQuota; reply: wire.CreateTopicsResponse };
+  deleteTopics: { input: { request: wire.DeleteTopicsRequest } & MutationQuota; reply: wire.DeleteTopicsResponse };
   createPartitions: {
-    ask: { request: wire.CreatePartitionsRequest } & Spending;
+    input: { request: wire.CreatePartitionsRequest } & MutationQuota;
     reply: wire.CreatePartitionsResponse;
   };
   alterPartitionReassignments: {
-    ask: { request: wire.AlterPartitionReassignmentsRequest };
+    input: { request: wire.AlterPartitionReassignmentsRequest };
     reply: wire.AlterPartitionReassignmentsResponse;
   };
   listPartitionReassignments: {
-    ask: { request: wire.ListPartitionReassignmentsRequest };
+    input: { request: wire.ListPartitionReassignmentsRequest };
     reply: wire.ListPartitionReassignmentsResponse;
   };
-  alterConfigs: { ask: { request: wire.AlterConfigsRequest }; reply: wire.AlterConfigsResponse };
+  alterConfigs: { input: { request: wire.AlterConfigsRequest }; reply: wire.AlterConfigsResponse };
   incrementalAlterConfigs: {
-    ask: { request: wire.IncrementalAlterConfigsRequest };
+    input: { request: wire.IncrementalAlterConfigsRequest };
     reply: wire.IncrementalAlterConfigsResponse;
   };
-  electLeaders: { ask: { request: wire.ElectLeadersRequest }; reply: wire.ElectLeadersResponse };
-  alterClientQuotas: { ask: { request: wire.AlterClientQuotasRequest }; reply: wire.AlterClientQuotasResponse };
+  electLeaders: { input: { request: wire.ElectLeadersRequest }; reply: wire.ElectLeadersResponse };
+  alterClientQuotas: { input: { request: wire.AlterClientQuotasRequest }; reply: wire.AlterClientQuotasResponse };
   alterUserScramCredentials: {
-    ask: { request: wire.AlterUserScramCredentialsRequest; scramKeys: ScramKeys | null };
+    input: { request: wire.AlterUserScramCredentialsRequest; scramKeys: ScramKeys | null };
     reply: wire.AlterUserScramCredentialsResponse;
   };
-  createAcls: { ask: { request: wire.CreateAclsRequest }; reply: wire.CreateAclsResponse };
-  deleteAcls: { ask: { request: wire.DeleteAclsRequest }; reply: wire.DeleteAclsResponse };
-  alterUser: { ask: { change: UserChange }; reply: { errorCode: number; errorMessage: string | null } };
-  alterApiToken: { ask: ApiTokenChange; reply: { errorCode: number; errorMessage: string | null } };
-  updateFeatures: { ask: { request: wire.UpdateFeaturesRequest }; reply: wire.UpdateFeaturesResponse };
-  allocateProducerIds: { ask: { request: wire.AllocateProducerIdsRequest }; reply: wire.AllocateProducerIdsResponse };
+  createAcls: { input: { request: wire.CreateAclsRequest }; reply: wire.CreateAclsResponse };
+  deleteAcls: { input: { request: wire.DeleteAclsRequest }; reply: wire.DeleteAclsResponse };
+  alterUser: { input: { change: UserChange }; reply: { errorCode: number; errorMessage: string | null } };
+  alterApiToken: { input: ApiTokenChange; reply: { errorCode: number; errorMessage: string | null } };
+  updateFeatures: { input: { request: wire.UpdateFeaturesRequest }; reply: wire.UpdateFeaturesResponse };
+  allocateProducerIds: { input: { request: wire.AllocateProducerIdsRequest }; reply: wire.AllocateProducerIdsResponse };
   /** An action on records, groups or processes that another node performed, for the audit log. */
-  noteAction: { ask: { action: ActionType; changes: readonly ActionChange[] }; reply: object };
+  noteAction: { input: { action: ActionType; changes: readonly ActionChange[] }; reply: object };
   /**
    * This node now leads the quorum and has replayed the log. Sessions restart, and a new cluster gets its bootstrap
    * records. `gracePeriodMs` extends the first session for brokers that are still starting.
    */
-  becameActive: { ask: { readonly gracePeriodMs?: number }; reply: { probe: readonly NodeId[] } };
+  becameActive: { input: { readonly gracePeriodMs?: number }; reply: { probe: readonly NodeId[] } };
   /** Runs the time-based checks: session expiry and preferred leaders. */
-  tick: { ask: object; reply: null };
+  tick: { input: object; reply: null };
 }
 
 export type CommandType = keyof CommandTable;
@@ -160,7 +160,7 @@ export interface Asked {
   readonly timeMs: number;
 }
 
-/** For whom a command runs; empty for the controller's own. With `asked`, its changes are written to the audit log. */
+/** On whose behalf a command runs; empty for the controller's own. Changes are audited only if an actor is given. */
 export interface CommandSource {
   readonly principal?: Principal;
   readonly asked?: Asked;
@@ -168,6 +168,6 @@ export interface CommandSource {
 
 /** A command, such as `{ type: "createTopics", request }`. */
 export type Command<Type extends CommandType = CommandType> = {
-  [T in CommandType]: { readonly type: T } & CommandSource & Readonly<CommandTable[T]["ask"]>;
+  [T in CommandType]: { readonly type: T } & CommandSource & Readonly<CommandTable[T]["input"]>;
 }[Type];
 export type ReplyOf<Type extends CommandType> = CommandTable[Type]["reply"];

@@ -101,7 +101,7 @@ export class Controller {
 
   /** The broker in the controller's own process never times out: it is running whenever the controller is. */
   hear(brokerId: number, nowMs: number): void {
-    this.#control.sessions.hear(brokerId, nowMs);
+    this.#control.sessions.recordContact(brokerId, nowMs);
   }
 
   readonly #handlers: Handlers = {
@@ -126,7 +126,7 @@ export class Controller {
     updateFeatures,
     electLeaders,
     allocateProducerIds,
-    // All of it is in the log of actions.
+    // Its only effect is the audit entry, which `decide` adds.
     noteAction: () => ({}),
     becameActive: (control, draft, command) => {
       if (control.settings.autoLeaderRebalance) this.#scheduleRebalance(draft.at.nowMs);

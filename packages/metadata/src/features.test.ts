@@ -19,7 +19,7 @@ function update(cluster: TestCluster, feature: string, level: number, upgradeTyp
   return { error: errorFromCode(reply.errorCode).name, message: reply.errorMessage, records };
 }
 
-test("M80 a feature goes down only where that is asked for, and up again", () => {
+test("M80 a feature level decreases only in an explicit downgrade, and can be raised again", () => {
   const cluster = TestCluster.of(3);
   expect(cluster.image.features.get(ELR)).toBe(1);
   expect(update(cluster, ELR, 0)).toMatchObject({
@@ -34,11 +34,11 @@ test("M80 a feature goes down only where that is asked for, and up again", () =>
   expect(cluster.alterConfig(4, "1", "min.insync.replicas", 0, "2").errorCode).toBe(0);
   expect(update(cluster, ELR, 1).error).toBe("NONE");
   expect(update(cluster, ELR, 1).records).toEqual([]);
-  // With the feature on no broker has its own (M53).
+  // Enabling the feature removes per-broker overrides (M53).
   expect(cluster.image.configs.get("broker:1")).toBeUndefined();
 });
 
-test("M80 what this controller or a broker does not know is refused, with everything beside it", () => {
+test("M80 a level that the controller or a broker does not support fails the entire request", () => {
   const cluster = TestCluster.of(1);
   for (const [feature, level] of [
     ["transaction.version", 3],
@@ -65,13 +65,13 @@ test("M80 what this controller or a broker does not know is refused, with everyt
   ]);
 });
 
-test("M80 metadata.version goes back only as far as nothing could be lost, and up when every broker has said that it can", () => {
+test("M80 metadata.version allows only lossless downgrades, and upgrades that all brokers support", () => {
   const cluster = TestCluster.of(1);
   const name = "metadata.version";
   expect(cluster.image.features.get(name)).toBe(30);
   expect(update(cluster, name, 29, SAFE_DOWNGRADE).error).toBe("INVALID_UPDATE_VERSION");
   expect(update(cluster, name, 31).error).toBe("INVALID_UPDATE_VERSION");
-  // As the first release left it.
+  // A registration from the first release.
   const broker = { ...cluster.image.brokers.get(1)!, features: new Map() };
   cluster.follower = { ...cluster.image, features: new Map([[ELR, 1]]), brokers: new Map([[1, broker]]) };
   cluster.failOver();
@@ -83,7 +83,7 @@ test("M80 metadata.version goes back only as far as nothing could be lost, and u
   expect(update(cluster, name, 26, SAFE_DOWNGRADE).error).toBe("NONE");
 });
 
-test("M81 eligible leaders are forgotten with the feature, but not where only they are known to be complete", () => {
+test("M81 disabling the ELR feature clears all ELRs, and is rejected while an ISR is empty", () => {
   const cluster = TestCluster.of(2, { minInsyncReplicas: 2 });
   cluster.createWith("t", [[1, 2]]);
   cluster.kill(2);

@@ -16,7 +16,7 @@ export const SUPPORTED_FEATURES: ReadonlyMap<string, FeatureRange> = new Map([
   [METADATA_VERSION, { min: 7, max: 30 }],
   // Eligible leader replicas (KIP-966).
   ["eligible.leader.replicas.version", { min: 0, max: 1 }],
-  // Transactions whose partitions the brokers add, each ending with an epoch of its own (KIP-890).
+  // Level 2 adds partitions on the broker side and bumps the producer epoch with every transaction (KIP-890).
   ["transaction.version", { min: 0, max: 2 }],
   // Groups of the consumer protocol (KIP-848).
   ["group.version", { min: 0, max: 1 }],
@@ -33,7 +33,7 @@ export const AUTOMATIC_FEATURES: ReadonlyMap<string, number> = new Map([[SHARE_V
 /** Kafka's 4.1-IV0, the level of clusters created before Vitrine recorded metadata.version. */
 export const UNWRITTEN_METADATA_VERSION = 26;
 
-/** Levels that changed what stands in the metadata log, in Kafka. There is no way back over one of them. */
+/** The levels at which Kafka changed the metadata record format. A downgrade cannot cross one. */
 const METADATA_CHANGED_AT = [8, 11, 13, 14, 15, 17, 23, 30];
 
 /** Whether a downgrade between two levels of metadata.version could lose metadata. */
@@ -41,7 +41,7 @@ export function losesMetadata(from: number, to: number): boolean {
   return METADATA_CHANGED_AT.some((level) => to < level && level <= from);
 }
 
-/** The first release told nothing when it registered, and knew this. */
+/** The features supported by the first release, which reported none when it registered. */
 const FIRST_RELEASE: ReadonlyMap<string, FeatureRange> = new Map([
   [METADATA_VERSION, { min: 7, max: UNWRITTEN_METADATA_VERSION }],
   ["eligible.leader.replicas.version", { min: 0, max: 1 }],
@@ -64,7 +64,9 @@ export function supportedFeatures(): { name: string; minSupportedVersion: number
 
 /** The same features in their stored form. */
 export function featureRanges(
-  said: Iterable<ReturnType<typeof supportedFeatures>[number]>,
+  reported: Iterable<ReturnType<typeof supportedFeatures>[number]>,
 ): BrokerRegistration["features"] {
-  return new Map([...said].map(({ name, minSupportedVersion: min, maxSupportedVersion: max }) => [name, { min, max }]));
+  return new Map(
+    [...reported].map(({ name, minSupportedVersion: min, maxSupportedVersion: max }) => [name, { min, max }]),
+  );
 }

@@ -10,7 +10,7 @@ import { TestCluster } from "../test/test-cluster.ts";
 import { LogEnds } from "./control/log-ends.ts";
 import { DiskWitnesses } from "./control/disk-witnesses.ts";
 
-test("what stands more than once is told once", () => {
+test("each duplicate is reported once", () => {
   expect([...repeated(["a", "b", "a", "c", "a", "b"])]).toEqual(["a", "b"]);
 });
 
@@ -57,7 +57,7 @@ test("M41 a request over the partition limit is rejected with linear work", () =
   expect(createCounting(NEW_PARTITIONS_MAX + 1)).toEqual({ errorCodes, created: 0, passes: 0 });
 });
 
-test("M96 a decision copies the cluster once, however much it changes, and leaves what it began with as it was", () => {
+test("M96 a decision copies the image once, however much it changes, and leaves the original unmodified", () => {
   const { image } = TestCluster.of(1);
   const random = seededRandom(1);
   const draft = new Draft(image, { nowMs: 0, nextOffset: Offset(image.offset) }, 1);

@@ -57,13 +57,13 @@ const KINDS = [
   "cancel",
 ] as const;
 
-/** Members of an ISR that a leader proposed: it has seen that they hold everything. */
+/** An ISR proposed by a leader, which has verified that its members have all records. */
 interface Proposal {
   readonly topic: string;
   readonly members: readonly NodeId[];
 }
 
-/** Returns the broker that may have lost its data by this step, or an ISR that a leader proposed and the controller took. */
+/** Returns the broker that may have lost data in this step, or the accepted ISR proposal. */
 function run(cluster: TestCluster, { kind, x, y }: Step): NodeId | Proposal | null {
   const id = BROKERS[x % BROKERS.length]!;
   const topic = TOPICS[x % TOPICS.length]!;
@@ -107,7 +107,7 @@ function run(cluster: TestCluster, { kind, x, y }: Step): NodeId | Proposal | nu
       const { replicas, leader } = cluster.partition(topic);
       const members = replicas.filter((replica, at) => replica === leader || (y >> at) % 2 === 0);
       const { errorCode } = cluster.alterPartition(topic, members, y % 7 === 0 ? { partitionEpoch: 0 } : {});
-      // A move that ends with it may give the partition another leader, and the proposer hears of that as of an error.
+      // Completing a reassignment may change the leader, which is reported to the proposer as an error.
       return [0, NEW_LEADER_ELECTED].includes(errorCode) ? { topic, members } : null;
     }
     case "elect":
@@ -171,7 +171,7 @@ function checkPartition(cluster: TestCluster, topicName: string, partition: Part
   invariant(partition.directories.length === replicas.length, `a directory per replica: ${show}`);
 }
 
-/** Who holds all that was committed, per partition: what a clean election may choose from, found by watching and not by asking the ISR. */
+/** Tracks, independently of the ISR, which replicas have all committed records and so may win a clean election. */
 class Holders {
   readonly #complete = new Map<string, Set<NodeId>>();
 
@@ -187,7 +187,7 @@ class Holders {
     for (const topic of image.topicsByName.values())
       for (const [index, partition] of topic.partitions) {
         const key = `${topic.id}-${index}`;
-        let complete = this.#complete.get(key) ?? new Set(partition.replicas); // nothing is committed yet, all hold it
+        let complete = this.#complete.get(key) ?? new Set(partition.replicas); // Nothing is committed yet.
         if (lossy !== null) complete.delete(lossy);
         if (proposal?.topic === topic.name && index === 0) for (const id of proposal.members) complete.add(id);
         const old = before.topicsById.get(topic.id)?.partitions.get(index);
@@ -208,7 +208,7 @@ class Holders {
           minIsrOf(image, topic.name, clusterConfigs(cluster.settings)),
           partition.replicas.length,
         );
-        if (partition.isr.length >= minIsr) complete = new Set(partition.isr); // something is committed with just these
+        if (partition.isr.length >= minIsr) complete = new Set(partition.isr); // Only these get new commits.
         this.#complete.set(key, complete);
       }
   }
@@ -263,5 +263,5 @@ test("M38 random histories keep every invariant, no clean election loses what wa
     ),
     { numRuns: 800 },
   );
-  // Eight hundred histories of up to 120 steps: on a busy machine they take their time.
+  // 800 histories of up to 120 steps are slow on a busy host.
 }, 60_000);

@@ -14,10 +14,10 @@ function three(minInsyncReplicas: number, configs: Readonly<Record<string, strin
   return cluster;
 }
 
-/** Restarts that keep the data vouch for it. */
-function restart(cluster: TestCluster, id: NodeId, vouches = true): void {
+/** A clean restart reports the previous broker epoch. */
+function restart(cluster: TestCluster, id: NodeId, isClean = true): void {
   const epoch = cluster.image.brokers.get(id)!.epoch;
-  cluster.join(id, { previousBrokerEpoch: vouches ? epoch : -1 });
+  cluster.join(id, { previousBrokerEpoch: isClean ? epoch : -1 });
 }
 
 test("M30 the leader is chosen in the order of the replicas, from the ISR only", () => {
@@ -29,7 +29,7 @@ test("M30 the leader is chosen in the order of the replicas, from the ISR only",
   expect(cluster.line(T)).toBe("3@1 isr 3 elr - last -"); // a replica that came back does not take over
 });
 
-test("M31 who leaves a too small ISR stays eligible, leads when the ISR is empty, and is forgotten once there are enough", () => {
+test("M31 a replica that leaves an undersized ISR can lead if the ISR empties, until the ISR reaches its minimum", () => {
   const cluster = three(2);
   const steps: [() => void, string][] = [
     [() => cluster.kill(3), "1@0 isr 1,2 elr - last -"],
@@ -45,7 +45,7 @@ test("M31 who leaves a too small ISR stays eligible, leads when the ISR is empty
   }
 });
 
-test("M31 one replica is enough where only one is asked for: nobody else is eligible", () => {
+test("M31 with min.insync.replicas=1, only the last ISR member is eligible", () => {
   const cluster = three(1);
   cluster.kill(3);
   cluster.kill(2);
@@ -56,7 +56,7 @@ test("M31 one replica is enough where only one is asked for: nobody else is elig
   expect(cluster.line(T)).toBe("-1@1 isr - elr 1 last 1");
 });
 
-test("M31 more replicas than there are cannot be asked for", () => {
+test("M31 min.insync.replicas is capped at the number of replicas", () => {
   const cluster = TestCluster.of(3, { minInsyncReplicas: 5 });
   cluster.createWith(T, [[1, 2]]);
   cluster.kill(2);
@@ -66,7 +66,7 @@ test("M31 more replicas than there are cannot be asked for", () => {
   expect(cluster.line(T)).toBe("1@0 isr 1,2 elr - last -");
 });
 
-/** Broker 1 led last and has returned without vouching for its disk. Broker 3 is still down. */
+/** Broker 1 was the last leader and has returned from an unclean shutdown. Broker 3 is still down. */
 function withoutEligibleReplica() {
   const cluster = three(1);
   for (const id of [2, 3, 1]) cluster.kill(id);
@@ -140,7 +140,7 @@ test("M120 a damaged replica leaves the ELR", () => {
   expect(cluster.line(T)).toBe("1@1 isr 1 elr 3 last -");
 });
 
-test("M33 somebody outside ISR and ELR leads only where the topic says so, flagged as recovering", () => {
+test("M33 a replica outside the ISR and ELR leads only with unclean election enabled, and is marked as recovering", () => {
   for (const unclean of [false, true]) {
     const cluster = three(1, { "unclean.leader.election.enable": String(unclean) });
     cluster.alterPartition(T, [1]);
@@ -155,8 +155,8 @@ test("M34 AlterPartition checks in Kafka's order", () => {
   cluster.kill(3);
   const isr: readonly NodeId[] = [1, 2];
   const { leaderEpoch, partitionEpoch } = cluster.partition(T);
-  const answer = (members: readonly NodeId[], said: Parameters<TestCluster["alterPartition"]>[2]): ErrorName =>
-    errorFromCode(cluster.alterPartition(T, members, said).errorCode).name;
+  const errorOf = (members: readonly NodeId[], overrides: Parameters<TestCluster["alterPartition"]>[2]): ErrorName =>
+    errorFromCode(cluster.alterPartition(T, members, overrides).errorCode).name;
   const rows: [Parameters<TestCluster["alterPartition"]>[2], readonly NodeId[], ErrorName][] = [
     [{ leaderEpoch: leaderEpoch + 1, sender: 2, partitionEpoch: 0 }, [9], "NOT_CONTROLLER"],
     [{ partitionEpoch: partitionEpoch + 1, leaderEpoch: -1 }, [9], "NOT_CONTROLLER"],
@@ -173,11 +173,11 @@ test("M34 AlterPartition checks in Kafka's order", () => {
     [{ memberEpoch: -1 }, isr, "NONE"],
     [{}, isr, "NONE"],
   ];
-  for (const [said, members, error] of rows)
-    expect([said, members, answer(members, said)]).toEqual([said, members, error]);
+  for (const [overrides, members, error] of rows)
+    expect([overrides, members, errorOf(members, overrides)]).toEqual([overrides, members, error]);
 });
 
-test("M34 an accepted proposal grows the partition epoch only, and is answered with the new state", () => {
+test("M34 an accepted proposal bumps only the partition epoch and returns the new state", () => {
   const cluster = three(1);
   const topicId = cluster.image.topicsByName.get(T)!.id;
   const { records, result } = cluster.alterPartition(T, [1, 2]);
@@ -193,18 +193,18 @@ test("M34 an accepted proposal grows the partition epoch only, and is answered w
   });
 });
 
-test("M34 proposing what is so already changes nothing", () => {
+test("M34 proposing the current ISR changes nothing", () => {
   const cluster = three(1);
   const { records, result } = cluster.alterPartition(T, [1, 2, 3]);
   expect(records).toEqual([]);
   expect(result).toMatchObject({ errorCode: 0, partitionEpoch: 0, isr: [1, 2, 3] });
 });
 
-test("M34 unknown topics and partitions have their own answers", () => {
+test("M34 unknown topics and unknown partitions get distinct errors", () => {
   const cluster = three(1);
   const { id } = cluster.image.topicsByName.get(T)!;
   const brokerEpoch = cluster.image.brokers.get(1)!.epoch;
-  const ask = (topicId: typeof id, partitionIndex: number) =>
+  const send = (topicId: typeof id, partitionIndex: number) =>
     cluster.run({
       type: "alterPartition",
       request: {
@@ -227,15 +227,15 @@ test("M34 unknown topics and partitions have their own answers", () => {
         ],
       },
     }).reply.topics[0]?.partitions[0]?.errorCode;
-  expect(ask(id, 5)).toBe(errorCode("UNKNOWN_TOPIC_OR_PARTITION"));
+  expect(send(id, 5)).toBe(errorCode("UNKNOWN_TOPIC_OR_PARTITION"));
   cluster.run({
     type: "deleteTopics",
     request: { topics: [{ name: T, topicId: "AAAAAAAAAAAAAAAAAAAAAA" as typeof id }], topicNames: [], timeoutMs: 0 },
   });
-  expect(ask(id, 0)).toBe(errorCode("UNKNOWN_TOPIC_ID"));
+  expect(send(id, 0)).toBe(errorCode("UNKNOWN_TOPIC_ID"));
 });
 
-test("M35 a fenced, leaving or restarted replica does not come back into the ISR", () => {
+test("M35 a replica that is fenced, shutting down or restarted cannot rejoin the ISR", () => {
   const cluster = three(1);
   const oldEpoch = cluster.image.brokers.get(3)!.epoch;
   cluster.kill(3);
@@ -285,7 +285,7 @@ test("M36 an unclean election is for partitions without a leader; all partitions
   expect(cluster.partition(T).leaderRecoveryState).toBe("RECOVERING");
 });
 
-test("M37 leadership returns by itself after five minutes, where more than 10 % of a broker's partitions are led elsewhere", () => {
+test("M37 leaders are rebalanced after five minutes if a broker's imbalance exceeds 10 %", () => {
   const cluster = three(1);
   cluster.kill(1);
   restart(cluster, 1);
@@ -300,7 +300,7 @@ test("M37 leadership returns by itself after five minutes, where more than 10 % 
   expect(cluster.line(T)).toBe("1@2 isr 1,2,3 elr - last -");
 });
 
-test("M37 an imbalance of 10 % is put up with, more is not, and none is mended where the setting is off", () => {
+test("M37 an imbalance of exactly 10 % is tolerated, and rebalancing can be disabled", () => {
   const rows: [number, boolean, boolean][] = [
     [9, true, false],
     [8, true, true],

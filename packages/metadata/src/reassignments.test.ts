@@ -41,7 +41,7 @@ function list(cluster: TestCluster, topics: { name: string; partitionIndexes: nu
   }).reply.topics;
 }
 
-test("M70 a move adds the new replicas to the old ones, and ends when all wanted ones are in the ISR", () => {
+test("M70 a reassignment adds the new replicas, and completes when all target replicas are in the ISR", () => {
   const cluster = TestCluster.of(4);
   cluster.createWith("t", [[1, 2]]);
   expect(reassign(cluster, "t", [3, 4]).error).toBe("NONE");
@@ -54,7 +54,7 @@ test("M70 a move adds the new replicas to the old ones, and ends when all wanted
   expect(cluster.line("t")).toBe("3@1 isr 3,4 elr - last -");
 });
 
-test("M70 what needs no new replica is done at once: another order, fewer replicas", () => {
+test("M70 reordering or removing replicas completes immediately", () => {
   const cluster = TestCluster.of(3);
   cluster.createWith("t", [[1, 2, 3]]);
   reassign(cluster, "t", [3, 2, 1]);
@@ -66,7 +66,7 @@ test("M70 what needs no new replica is done at once: another order, fewer replic
   expect(reassign(cluster, "t", [3, 2]).records).toEqual([]);
 });
 
-test("M70 a move to where a wanted replica is dead waits for it, however many others are there (KAFKA-15665)", () => {
+test("M70 a reassignment waits for a dead target replica, however large the ISR is (KAFKA-15665)", () => {
   const cluster = TestCluster.of(4);
   cluster.createWith("t", [[1, 2, 3]]);
   cluster.kill(3);
@@ -78,7 +78,7 @@ test("M70 a move to where a wanted replica is dead waits for it, however many ot
   expect(moving(cluster, "t")).toEqual({ replicas: [3, 4], adding: [], removing: [] });
 });
 
-test("M71 a move that is under way may get another target; who was on the way in and has brought nothing is forgotten", () => {
+test("M71 changing a reassignment's target drops added replicas that have not caught up", () => {
   const cluster = TestCluster.of(5);
   cluster.createWith("t", [[1, 2]]);
   reassign(cluster, "t", [1, 3]);
@@ -88,7 +88,7 @@ test("M71 a move that is under way may get another target; who was on the way in
   expect(moving(cluster, "t")).toEqual({ replicas: [1, 4], adding: [], removing: [] });
 });
 
-test("M71 a move to the old replicas ends it like a cancellation", () => {
+test("M71 reassigning to the original replicas works like a cancellation", () => {
   const cluster = TestCluster.of(4);
   cluster.createWith("t", [[1, 2]]);
   reassign(cluster, "t", [3, 4]);
@@ -96,7 +96,7 @@ test("M71 a move to the old replicas ends it like a cancellation", () => {
   expect(moving(cluster, "t")).toEqual({ replicas: [1, 2], adding: [], removing: [] });
 });
 
-test("M72 a cancelled move leaves the old replicas, without those that were on their way in", () => {
+test("M72 a cancellation restores the original replicas and drops the added ones", () => {
   const cluster = TestCluster.of(4);
   cluster.createWith("t", [[1, 2]]);
   expect(reassign(cluster, "t", null).error).toBe("NO_REASSIGNMENT_IN_PROGRESS");
@@ -109,7 +109,7 @@ test("M72 a cancelled move leaves the old replicas, without those that were on t
   expect(cluster.partition("t").leaderEpoch).toBe(1);
 });
 
-test("M72 a cancellation that would need an unclean election is refused, unless the topic allows one", () => {
+test("M72 a cancellation that needs an unclean election is rejected, unless the topic allows one", () => {
   const cluster = TestCluster.of(4);
   cluster.createWith("t", [[1]]);
   reassign(cluster, "t", [2, 3, 4]);
@@ -132,7 +132,7 @@ test("M72 a cancellation that would need an unclean election is refused, unless 
   expect(cluster.events.at(-1)).toMatchObject({ type: "unclean-election", leader: 1 });
 });
 
-test("M73 what cannot be moved is refused with Kafka's error, and writes nothing", () => {
+test("M73 an invalid reassignment is rejected with Kafka's error and writes nothing", () => {
   const cluster = TestCluster.of(3);
   cluster.createWith("t", [[1, 2]]);
   const cases: [readonly NodeId[] | null, object, string][] = [
@@ -150,11 +150,11 @@ test("M73 what cannot be moved is refused with Kafka's error, and writes nothing
     });
   expect(reassign(cluster, "unknown", [1]).error).toBe("UNKNOWN_TOPIC_OR_PARTITION");
   expect(reassign(cluster, "t", [3, 1], { allowReplicationFactorChange: false }).error).toBe("NONE");
-  // The factor is that of the move, not of old and new replicas together.
+  // The replication factor is that of the target, not of the old and new replicas combined.
   expect(reassign(cluster, "t", [3, 2], { allowReplicationFactorChange: false }).error).toBe("NONE");
 });
 
-test("M74 moves under way are listed, all of them or those of the topics named", () => {
+test("M74 ongoing reassignments are listed for all topics or the requested ones", () => {
   const cluster = TestCluster.of(3);
   cluster.createWith("a", [[1], [1]]);
   cluster.createWith("b", [[1]]);
@@ -173,7 +173,7 @@ test("M74 moves under way are listed, all of them or those of the topics named",
   expect(list(cluster, [{ name: "a", partitionIndexes: [1] }])).toEqual([{ name: "a", partitions: [ofA] }]);
 });
 
-test("M70 brokers that come and go do not end a move early, and a new controller goes on with it", () => {
+test("M70 broker restarts do not complete a reassignment early, and it survives a controller failover", () => {
   const cluster = TestCluster.of(4);
   cluster.createWith("t", [[1, 2]]);
   reassign(cluster, "t", [3, 4]);

@@ -5,7 +5,7 @@ import type {
   DescribeUserScramCredentialsResponse,
   DescribeUserScramCredentialsResponseCredentialInfo,
 } from "@vitrine/protocol/types";
-import { refuse } from "./control/draft.ts";
+import { reject } from "./control/draft.ts";
 import type { MetadataImage } from "./image/image.ts";
 import { repeated } from "./repeated.ts";
 
@@ -17,15 +17,15 @@ export function describeUserScramCredentials(
   const known = new Map<string, DescribeUserScramCredentialsResponseCredentialInfo[]>();
   for (const { user, mechanism, iterations } of image.scramCredentials.values())
     known.set(user, [...(known.get(user) ?? []), { mechanism, iterations }]);
-  const asked = (request.users ?? []).map(({ name }) => name);
-  const twice = repeated(asked);
-  const users = asked.length === 0 ? [...known.keys()] : [...new Set(asked)];
+  const requested = (request.users ?? []).map(({ name }) => name);
+  const duplicates = repeated(requested);
+  const users = requested.length === 0 ? [...known.keys()] : [...new Set(requested)];
   const results = users.map((user) => {
-    const credentialInfos = twice.has(user) ? [] : (known.get(user) ?? []);
-    if (twice.has(user))
+    const credentialInfos = duplicates.has(user) ? [] : (known.get(user) ?? []);
+    if (duplicates.has(user))
       return {
         user,
-        ...refusal(
+        ...errorResult(
           "DUPLICATE_RESOURCE",
           `Cannot describe SCRAM credentials for the same user twice in a single request: ${user}`,
         ),
@@ -34,7 +34,7 @@ export function describeUserScramCredentials(
     if (credentialInfos.length === 0)
       return {
         user,
-        ...refusal("RESOURCE_NOT_FOUND", `Attempt to describe a user credential that does not exist: ${user}`),
+        ...errorResult("RESOURCE_NOT_FOUND", `Attempt to describe a user credential that does not exist: ${user}`),
         credentialInfos,
       };
     return { user, errorCode: 0, errorMessage: "", credentialInfos };
@@ -42,6 +42,6 @@ export function describeUserScramCredentials(
   return { throttleTimeMs: 0, errorCode: 0, errorMessage: "", results };
 }
 
-function refusal(error: ErrorName, message: string): { errorCode: number; errorMessage: string } {
-  return { errorCode: errorCode(error), errorMessage: refuse(error, message).message };
+function errorResult(error: ErrorName, message: string): { errorCode: number; errorMessage: string } {
+  return { errorCode: errorCode(error), errorMessage: reject(error, message).message };
 }

@@ -11,7 +11,7 @@ import { TestCluster } from "../test/test-cluster.ts";
 
 const T = "t";
 
-test("M40 a topic gets an id, its settings and its partitions, whole", () => {
+test("M40 a topic is created atomically with its id, settings and partitions", () => {
   const cluster = TestCluster.of(3);
   const { result, records } = cluster.create(T, {
     assignments: [
@@ -46,12 +46,12 @@ test("M40 a topic gets an id, its settings and its partitions, whole", () => {
   expect(result.configs?.find((one) => one.name === "retention.ms")).toMatchObject({ value: "1000", configSource: 1 });
 });
 
-test("M40 -1 asks for the defaults of the cluster", () => {
+test("M40 -1 selects the cluster's defaults", () => {
   const cluster = TestCluster.of(3, { numPartitions: 4, defaultReplicationFactor: 3 });
   expect(cluster.create(T).result).toMatchObject({ numPartitions: 4, replicationFactor: 3 });
 });
 
-test("M41 what cannot be created is refused with Kafka's error, and writes nothing", () => {
+test("M41 an invalid topic is rejected with Kafka's error and writes nothing", () => {
   const cluster = TestCluster.of(3);
   cluster.create("a.b");
   type Topic = Parameters<TestCluster["create"]>[1];
@@ -96,7 +96,7 @@ test("M41 what cannot be created is refused with Kafka's error, and writes nothi
   }
 });
 
-test("M41 one bad topic does not stop the others, and a name given twice is refused, once", () => {
+test("M41 one invalid topic does not affect the others, and a duplicate name gets one error", () => {
   const cluster = TestCluster.of(1);
   const topic = (name: string) =>
     newCreateTopicsRequestCreatableTopic({ name, numPartitions: -1, replicationFactor: -1 });
@@ -130,7 +130,7 @@ test("M41 without an active broker nothing can be created; with too few, fenced 
   expect(byHand.result.errorCode).toBe(errorCode("INVALID_REPLICA_ASSIGNMENT"));
 });
 
-test("M42 asking only whether it would work writes nothing", () => {
+test("M42 a validate-only request writes nothing", () => {
   const cluster = TestCluster.of(1);
   const { result, records } = cluster.create(T, { numPartitions: 2 }, true);
   expect(result).toMatchObject({ errorCode: 0, topicId: ZERO_UUID, numPartitions: 2 });
@@ -174,7 +174,7 @@ test("M43 topics are deleted by name or id, with their settings; a new topic of 
   expect(unknown.reply.responses[0]?.errorCode).toBe(errorCode("UNKNOWN_TOPIC_ID"));
 });
 
-test("M43 the same topic named twice is deleted by neither, and delete.topic.enable can forbid it", () => {
+test("M43 a topic listed twice is not deleted, and delete.topic.enable can disable deletion", () => {
   const cluster = TestCluster.of(1);
   cluster.createWith(T, [[1]]);
   const { id } = cluster.image.topicsByName.get(T)!;
@@ -186,7 +186,7 @@ test("M43 the same topic named twice is deleted by neither, and delete.topic.ena
   };
   const { records } = cluster.run({ type: "deleteTopics", request: newDeleteTopicsRequest(both) });
   expect(records).toEqual([]);
-  // Not by the same name in the list of another version.
+  // Listing it in the fields of both request versions is not a duplicate.
   const everyVersion = { topics: both.topics.slice(0, 1), topicNames: [T] };
   const { reply: done } = cluster.run({ type: "deleteTopics", request: newDeleteTopicsRequest(everyVersion) });
   expect(done.responses.map((one) => [one.name, one.errorCode])).toEqual([[T, 0]]);
@@ -225,15 +225,15 @@ test("M44 partitions can only be added, with the topic's own replication factor"
   expect(cluster.partition(T, 6).replicas).toEqual([3, 1]);
 });
 
-test("M60 producer ids are given out in blocks that never overlap, also by the next controller", () => {
+test("M60 producer id blocks never overlap, even across a controller failover", () => {
   const cluster = TestCluster.of(1);
-  const ask = () => {
+  const send = () => {
     const brokerEpoch = cluster.image.brokers.get(1)!.epoch;
     const { reply } = cluster.run({ type: "allocateProducerIds", request: { brokerId: 1, brokerEpoch } });
     return [reply.producerIdStart, reply.producerIdLen];
   };
-  expect(ask()).toEqual([0, 1_000]);
-  expect(ask()).toEqual([1_000, 1_000]);
+  expect(send()).toEqual([0, 1_000]);
+  expect(send()).toEqual([1_000, 1_000]);
   cluster.failOver();
-  expect(ask()).toEqual([2_000, 1_000]);
+  expect(send()).toEqual([2_000, 1_000]);
 });

@@ -43,12 +43,11 @@ export class TestCluster {
   readonly settings: ControllerSettings;
   readonly random = seededRandom(7);
   readonly log: MetadataRecord[] = [];
-  /** All that was noted, in order. */
   readonly events: ControllerEvent[] = [];
   nowMs = 1_000;
   epoch = 1;
   controller: Controller;
-  /** What a node that follows the log knows. */
+  /** The image of a node that replays the log. */
   follower: MetadataImage = emptyImage(CLUSTER_ID);
 
   constructor(settings: Partial<ControllerSettings> = {}) {
@@ -79,7 +78,7 @@ export class TestCluster {
     return decision;
   }
 
-  /** Another node takes over: what it knows is what the log holds. */
+  /** Replaces the controller with one that starts from the replayed log. */
   failOver(gracePeriodMs = 0): readonly NodeId[] {
     this.epoch++;
     this.controller = this.#newController();
@@ -128,7 +127,7 @@ export class TestCluster {
     return this.run({ type: "alterPartition", request });
   }
 
-  /** A heartbeat of a broker that has applied everything and wants to serve. */
+  /** By default, the heartbeat of a caught-up broker that requests unfencing. */
   heartbeat(id: NodeId, wants: { fence?: boolean; shutDown?: boolean; metadataOffset?: number } = {}) {
     return this.run({
       type: "brokerHeartbeat",
@@ -181,11 +180,11 @@ export class TestCluster {
     invariant(result.errorCode === 0, result.errorMessage ?? "");
   }
 
-  /** A leader proposes an ISR, with what it knows taken from the image unless said otherwise. */
+  /** Proposes an ISR as the leader. Unspecified fields come from the current image. */
   alterPartition(
     topic: string,
     isr: readonly NodeId[],
-    said: Partial<{
+    overrides: Partial<{
       sender: NodeId;
       leaderEpoch: number;
       partitionEpoch: number;
@@ -194,7 +193,7 @@ export class TestCluster {
     }> = {},
   ) {
     const partition = this.partition(topic);
-    const sender = said.sender ?? partition.leader;
+    const sender = overrides.sender ?? partition.leader;
     const decision = this.run({
       type: "alterPartition",
       request: newAlterPartitionRequest({
@@ -206,12 +205,12 @@ export class TestCluster {
             partitions: [
               newAlterPartitionRequestPartitionData({
                 partitionIndex: 0,
-                leaderEpoch: said.leaderEpoch ?? partition.leaderEpoch,
-                partitionEpoch: said.partitionEpoch ?? partition.partitionEpoch,
-                leaderRecoveryState: said.recoveryState ?? 0,
+                leaderEpoch: overrides.leaderEpoch ?? partition.leaderEpoch,
+                partitionEpoch: overrides.partitionEpoch ?? partition.partitionEpoch,
+                leaderRecoveryState: overrides.recoveryState ?? 0,
                 newIsrWithEpochs: isr.map((brokerId) => ({
                   brokerId,
-                  brokerEpoch: said.memberEpoch ?? this.image.brokers.get(brokerId)?.epoch ?? -1,
+                  brokerEpoch: overrides.memberEpoch ?? this.image.brokers.get(brokerId)?.epoch ?? -1,
                 })),
               }),
             ],

@@ -17,6 +17,6 @@ test.each([
   [["--seeds", "9..5"], "9..5 is not a range of seeds like 1..2000"],
   [["--profile", "odd"], "odd is not a profile"],
   [["--sed", "1"], "--sed is not an option"],
-])("%j is refused in a sentence", (argv, message) => {
+])("%j is rejected with a message", (argv, message) => {
   expect(() => readArguments(argv, 2)).toThrow(message);
 });

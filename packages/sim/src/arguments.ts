@@ -25,7 +25,7 @@ export const USAGE = `pnpm sim [--seed N | --seeds A..B] [--profile P] [--thread
   --json         print the summary as one line of JSON
   --planted      check instead that every planted bug is caught within its seed budget`;
 
-/** Reads the arguments; throws an Error with one sentence when they make no sense. */
+/** Parses the arguments. Throws an Error with a user-facing message if they are invalid. */
 export function readArguments(argv: readonly string[], processors: number): Arguments {
   const values = new Map<string, string>();
   const flags = new Set<string>();

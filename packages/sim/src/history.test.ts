@@ -19,7 +19,7 @@ function anomalies(ops: readonly HistoryOp[], options?: HistoryOptions): Anomaly
 
 const ab = [send("a", 0), send("b", 1)];
 
-describe("each anomaly is seen, and its innocent neighbour is not", () => {
+describe("each anomaly is detected, and a similar valid history passes", () => {
   test.each<[AnomalyType, HistoryOp[], HistoryOp[], HistoryOptions?]>([
     [
       "inconsistent-offsets",
@@ -75,13 +75,13 @@ describe("each anomaly is seen, and its innocent neighbour is not", () => {
   });
 });
 
-test("offsets with holes are no skip: nobody saw anything there", () => {
+test("an offset gap in which no record was seen is not a skip", () => {
   expect(
     anomalies([send("a", 0), send("c", 7), poll("r", [0, "a"]), poll("r", [7, "c"])], { finalReads: true }),
   ).toEqual([]);
 });
 
-test("what retention took is neither lost nor unseen nor skipped", () => {
+test("records removed by retention are not reported as lost, unseen or skipped", () => {
   const ops = [...ab, send("c", 2), poll("r", [0, "a"], [2, "c"]), poll("s", [1, "b"])];
   expect(
     anomalies([...ab, send("c", 2), poll("r", [0, "a"], [2, "c"])], { recordsMayLeave: true, finalReads: true }),
@@ -89,7 +89,7 @@ test("what retention took is neither lost nor unseen nor skipped", () => {
   expect(anomalies(ops)).toEqual(["poll-skip"]);
 });
 
-test("a clean history is clean, and counted", () => {
+test("a valid history has no anomalies and correct counts", () => {
   const ops: HistoryOp[] = [];
   for (let i = 0; i < 20_000; i++) ops.push(send(`v${i}`, i), poll("r", [i, `v${i}`]));
   expect(checkHistory(ops, { finalReads: true })).toEqual({

@@ -14,26 +14,26 @@ export interface SendOp {
   /** A partition: `topic-0`. */
   readonly key: string;
   readonly value: string;
-  /** "ok": acknowledged. "fail": certainly without effect. "info": nobody knows; it may appear, even later. */
+  /** "ok": acknowledged. "fail": definitely not written. "info": indeterminate; the record may still appear later. */
   readonly outcome: "ok" | "fail" | "info";
-  /** Where the acknowledgement says it is; null if it did not say. */
+  /** The acknowledged offset; null if there is none. */
   readonly offset: number | null;
-  /** acks=all promises that it stays; weaker ones promise order only. */
+  /** acks=all guarantees durability. Weaker levels guarantee only order. */
   readonly acks: "all" | "1" | "0";
-  /** An idempotent producer promises that it is there once, in the order it was sent, however often it was tried. */
+  /** An idempotent producer's record must appear once and in send order, regardless of retries. */
   readonly idempotent: boolean;
-  /** How often it was sent, 1 if not said. Without idempotence each try may leave a copy. */
+  /** The number of attempts, 1 by default. Without idempotence, each may write a copy. */
   readonly tries?: number;
 }
 
-/** Records of one answer, in order. */
+/** The records of one fetch response, in order. */
 export interface PollOp {
   readonly f: "poll";
   readonly process: string;
   readonly records: readonly { readonly key: string; readonly offset: number; readonly value: string }[];
 }
 
-/** The reader (re)starts at an offset: what follows is compared with what follows only. */
+/** The reader seeks to an offset. Later polls are not compared with earlier ones. */
 export interface AssignOp {
   readonly f: "assign";
   readonly process: string;
@@ -44,38 +44,38 @@ export interface AssignOp {
 export type HistoryOp = SendOp | PollOp | AssignOp;
 
 export type AnomalyType =
-  /** An offset held two values. Never. */
+  /** One offset held two different values. */
   | "inconsistent-offsets"
-  /** A value at two offsets. Legal only for producers that are not idempotent and try again. */
+  /** One value appeared at several offsets, beyond what non-idempotent retries explain. */
   | "duplicate"
-  /** Acknowledged, and not there although something behind it was read. */
+  /** An acknowledged record is missing, although a later record was read. */
   | "lost-write"
   /** A value was read whose send certainly failed. */
   | "failed-read"
-  /** A value was read that nobody sent. */
+  /** A value was read that was never sent. */
   | "unsent-read"
   /** The acknowledgement named one offset, readers found the value at another. */
   | "wrong-offset"
-  /** A reader went past a record that is there. */
+  /** A reader skipped an existing record. */
   | "poll-skip"
-  /** A reader's offsets went back or stood. */
+  /** A reader's offsets did not increase. */
   | "nonmonotonic-poll"
   /** A producer's records are not in the order it sent them. */
   | "nonmonotonic-send"
-  /** Acknowledged with acks=all, and read by nobody at the end. */
+  /** A record acknowledged with acks=all was never read, even by the final reads. */
   | "unseen";
 
 export interface Anomaly {
   readonly type: AnomalyType;
   readonly key: string;
-  /** One sentence with the numbers. */
+  /** A description with the offsets and values involved. */
   readonly detail: string;
 }
 
 export interface HistoryOptions {
-  /** Every key was read from its beginning to its end by somebody after everything was sent and healed. */
+  /** Every partition was read in full after the last send, on a healed cluster. */
   readonly finalReads?: boolean;
-  /** Retention, DeleteRecords or compaction were at work: records may leave, so that "lost-write", "poll-skip" and "unseen" mean nothing. */
+  /** Retention, DeleteRecords or compaction may remove records. Disables "lost-write", "poll-skip" and "unseen". */
   readonly recordsMayLeave?: boolean;
 }
 
@@ -87,8 +87,8 @@ export interface HistoryReport {
   readonly read: number;
 }
 
-/** What is known of one key. */
-interface KeyFacts {
+/** The observations for one partition. */
+interface KeyHistory {
   /** Values seen at each offset by acknowledgements and reads. */
   readonly valuesAt: Map<number, Set<string>>;
   readonly offsetsOf: Map<string, Set<number>>;
@@ -99,14 +99,13 @@ interface KeyFacts {
   lastReadOffset: number;
 }
 
-/** Checks a whole history. */
 export function checkHistory(ops: readonly HistoryOp[], options: HistoryOptions = {}): HistoryReport {
   const keys = collect(ops);
   const anomalies: Anomaly[] = [];
-  for (const [key, facts] of keys) {
-    checkOffsets(key, facts, anomalies);
-    checkReads(key, facts, anomalies);
-    if (!options.recordsMayLeave) checkLost(key, facts, anomalies, options.finalReads ?? false);
+  for (const [key, seen] of keys) {
+    checkOffsets(key, seen, anomalies);
+    checkReads(key, seen, anomalies);
+    if (!options.recordsMayLeave) checkLost(key, seen, anomalies, options.finalReads ?? false);
   }
   checkPolls(ops, keys, anomalies, options);
   checkSendOrder(ops, keys, anomalies);
@@ -120,12 +119,12 @@ export function checkHistory(ops: readonly HistoryOp[], options: HistoryOptions 
   };
 }
 
-function collect(ops: readonly HistoryOp[]): Map<string, KeyFacts> {
-  const keys = new Map<string, KeyFacts>();
-  const factsOf = (key: string): KeyFacts => {
-    let facts = keys.get(key);
-    if (!facts) {
-      facts = {
+function collect(ops: readonly HistoryOp[]): Map<string, KeyHistory> {
+  const keys = new Map<string, KeyHistory>();
+  const historyOf = (key: string): KeyHistory => {
+    let seen = keys.get(key);
+    if (!seen) {
+      seen = {
         valuesAt: new Map(),
         offsetsOf: new Map(),
         sends: new Map(),
@@ -133,32 +132,32 @@ function collect(ops: readonly HistoryOp[]): Map<string, KeyFacts> {
         firstReadOffset: Infinity,
         lastReadOffset: -1,
       };
-      keys.set(key, facts);
+      keys.set(key, seen);
     }
-    return facts;
+    return seen;
   };
   for (const op of ops) {
     if (op.f === "send") {
-      const facts = factsOf(op.key);
-      facts.sends.set(op.value, op);
-      // What was acknowledged weakly may be gone again: only reads say where such a value is.
-      if (op.outcome === "ok" && op.offset !== null && op.acks === "all") note(facts, op.offset, op.value);
+      const seen = historyOf(op.key);
+      seen.sends.set(op.value, op);
+      // A record acknowledged without acks=all may be lost, so only reads establish its offset.
+      if (op.outcome === "ok" && op.offset !== null && op.acks === "all") observe(seen, op.offset, op.value);
     } else if (op.f === "poll") {
       for (const { key, offset, value } of op.records) {
-        const facts = factsOf(key);
-        note(facts, offset, value);
-        facts.readValues.add(value);
-        facts.firstReadOffset = Math.min(facts.firstReadOffset, offset);
-        facts.lastReadOffset = Math.max(facts.lastReadOffset, offset);
+        const seen = historyOf(key);
+        observe(seen, offset, value);
+        seen.readValues.add(value);
+        seen.firstReadOffset = Math.min(seen.firstReadOffset, offset);
+        seen.lastReadOffset = Math.max(seen.lastReadOffset, offset);
       }
     }
   }
   return keys;
 }
 
-function note(facts: KeyFacts, offset: number, value: string): void {
-  put(facts.valuesAt, offset, value);
-  put(facts.offsetsOf, value, offset);
+function observe(seen: KeyHistory, offset: number, value: string): void {
+  put(seen.valuesAt, offset, value);
+  put(seen.offsetsOf, value, offset);
 }
 
 function put<K, V>(map: Map<K, Set<V>>, key: K, value: V): void {
@@ -167,51 +166,53 @@ function put<K, V>(map: Map<K, Set<V>>, key: K, value: V): void {
   else map.set(key, new Set([value]));
 }
 
-function checkOffsets(key: string, facts: KeyFacts, anomalies: Anomaly[]): void {
-  for (const [offset, values] of facts.valuesAt)
+function checkOffsets(key: string, seen: KeyHistory, anomalies: Anomaly[]): void {
+  for (const [offset, values] of seen.valuesAt)
     if (values.size > 1)
       anomalies.push({
         type: "inconsistent-offsets",
         key,
         detail: `offset ${offset} held ${[...values].join(" and ")}`,
       });
-  for (const [value, offsets] of facts.offsetsOf) {
+  for (const [value, offsets] of seen.offsetsOf) {
     if (offsets.size < 2) continue;
-    const send = facts.sends.get(value);
+    const send = seen.sends.get(value);
     const copiesAllowed = send && !send.idempotent ? (send.tries ?? 1) : 1;
     if (offsets.size > copiesAllowed)
       anomalies.push({ type: "duplicate", key, detail: `${value} is at ${[...offsets].join(" and ")}` });
   }
-  for (const send of facts.sends.values()) {
-    if (send.outcome !== "ok" || send.offset === null || !facts.readValues.has(send.value)) continue;
-    if (!facts.offsetsOf.get(send.value)?.has(send.offset))
+  for (const send of seen.sends.values()) {
+    if (send.outcome !== "ok" || send.offset === null || !seen.readValues.has(send.value)) continue;
+    if (!seen.offsetsOf.get(send.value)?.has(send.offset))
       anomalies.push({
         type: "wrong-offset",
         key,
-        detail: `${send.value} was acknowledged at ${send.offset} and read at ${[...(facts.offsetsOf.get(send.value) ?? [])].join(", ")}`,
+        detail: `${send.value} was acknowledged at ${send.offset} and read at ${[...(seen.offsetsOf.get(send.value) ?? [])].join(", ")}`,
       });
   }
 }
 
-function checkReads(key: string, facts: KeyFacts, anomalies: Anomaly[]): void {
-  for (const value of facts.readValues) {
-    const send = facts.sends.get(value);
+function checkReads(key: string, seen: KeyHistory, anomalies: Anomaly[]): void {
+  for (const value of seen.readValues) {
+    const send = seen.sends.get(value);
     if (!send) anomalies.push({ type: "unsent-read", key, detail: `${value} was read but never sent` });
     else if (send.outcome === "fail")
       anomalies.push({ type: "failed-read", key, detail: `${value} was read, though its send had failed` });
   }
 }
 
-/** What was acknowledged between offsets that somebody read, and was not read, is lost; with final reads, whatever was not read. */
-function checkLost(key: string, facts: KeyFacts, anomalies: Anomaly[], finalReads: boolean): void {
-  for (const send of facts.sends.values()) {
-    if (send.outcome !== "ok" || send.acks !== "all" || facts.readValues.has(send.value)) continue;
+/**
+ * An unread acknowledged record is lost if its offset is within the range that was read, or if there were final reads.
+ */
+function checkLost(key: string, seen: KeyHistory, anomalies: Anomaly[], finalReads: boolean): void {
+  for (const send of seen.sends.values()) {
+    if (send.outcome !== "ok" || send.acks !== "all" || seen.readValues.has(send.value)) continue;
     const at = send.offset === null ? "" : ` at ${send.offset}`;
-    if (send.offset !== null && facts.firstReadOffset <= send.offset && send.offset <= facts.lastReadOffset)
+    if (send.offset !== null && seen.firstReadOffset <= send.offset && send.offset <= seen.lastReadOffset)
       anomalies.push({
         type: "lost-write",
         key,
-        detail: `${send.value} was acknowledged${at}, but readers reached ${facts.lastReadOffset} without reading it`,
+        detail: `${send.value} was acknowledged${at}, but readers reached ${seen.lastReadOffset} without reading it`,
       });
     else if (finalReads)
       anomalies.push({ type: "unseen", key, detail: `${send.value} was acknowledged${at} but never read` });
@@ -220,16 +221,16 @@ function checkLost(key: string, facts: KeyFacts, anomalies: Anomaly[], finalRead
 
 function checkPolls(
   ops: readonly HistoryOp[],
-  keys: ReadonlyMap<string, KeyFacts>,
+  keys: ReadonlyMap<string, KeyHistory>,
   anomalies: Anomaly[],
   options: HistoryOptions,
 ): void {
   const indexes = new Map<string, Map<number, number>>();
-  for (const [key, facts] of keys) {
-    const known = [...facts.valuesAt.keys()].sort((a, b) => a - b);
+  for (const [key, seen] of keys) {
+    const known = [...seen.valuesAt.keys()].sort((a, b) => a - b);
     indexes.set(key, new Map(known.map((offset, index) => [offset, index])));
   }
-  /** Index of the next record a process should get of a key. */
+  /** The last record that each process read from each partition. */
   const positions = new Map<string, { offset: number; index: number }>();
   for (const op of ops) {
     if (op.f === "assign") positions.delete(`${op.process} ${op.key}`);
@@ -255,14 +256,14 @@ function checkPolls(
   }
 }
 
-/** Per producer and key, offsets grow in the order of sending. Where a send was tried again without idempotence, a second copy may lie anywhere. */
-function checkSendOrder(ops: readonly HistoryOp[], keys: ReadonlyMap<string, KeyFacts>, anomalies: Anomaly[]): void {
+/** A producer's offsets in a partition must increase in send order. Only the first copy of a duplicate counts. */
+function checkSendOrder(ops: readonly HistoryOp[], keys: ReadonlyMap<string, KeyHistory>, anomalies: Anomaly[]): void {
   const last = new Map<string, { offset: number; value: string }>();
   for (const op of ops) {
     if (op.f !== "send" || op.outcome === "fail") continue;
-    const facts = keys.get(op.key);
-    if (!facts?.readValues.has(op.value)) continue;
-    const offset = Math.min(...(facts.offsetsOf.get(op.value) ?? []));
+    const seen = keys.get(op.key);
+    if (!seen?.readValues.has(op.value)) continue;
+    const offset = Math.min(...(seen.offsetsOf.get(op.value) ?? []));
     const name = `${op.process} ${op.key}`;
     const before = last.get(name);
     if (before && offset <= before.offset)

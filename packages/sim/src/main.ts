@@ -7,8 +7,8 @@ import type { Profile } from "./faults/profiles.ts";
 import { runSeed, type RunReport } from "./run.ts";
 import type { Job } from "./worker.ts";
 
-/** Failures told in full; of more only the number. */
-const TOLD_MAX = 3;
+/** The number of failures printed in full. The rest are only counted. */
+const PRINTED_FAILURES_MAX = 3;
 /** Fixed, so that adding a profile does not change which seeds the others run. Further profiles share their seeds. */
 const ROTATION_SEEDS = 14;
 
@@ -56,9 +56,9 @@ async function runAll(args: Arguments): Promise<number> {
     damagedLogs += report.damagedLogs;
     if (report.failure !== null) {
       failures.push(report);
-      if (failures.length <= TOLD_MAX) tell(report);
+      if (failures.length <= PRINTED_FAILURES_MAX) printFailure(report);
     }
-    return performance.now() - startedMs < args.withinS * 1_000 ? "go on" : "stop";
+    return performance.now() - startedMs < args.withinS * 1_000 ? "continue" : "stop";
   });
   const seconds = Math.round(performance.now() - startedMs) / 1000;
   const result = {
@@ -80,7 +80,7 @@ async function runAll(args: Arguments): Promise<number> {
   return failures.length === 0 ? 0 : 1;
 }
 
-function tell(report: RunReport): void {
+function printFailure(report: RunReport): void {
   for (const line of report.trace) console.log(`  ${line}`);
   console.log(`FAILED: ${report.failure}`);
   console.log(`replay: ${replayCommand(report.seed, report.profile)}`);
@@ -97,7 +97,7 @@ async function checkPlanted(args: Arguments): Promise<number> {
     const jobs = seedsFor(planted).map((seed): Job => ({ seed, profile, bug }));
     let caught: RunReport | null = null;
     await runJobs(jobs, args.threads, (report) => {
-      if (report.failure === null) return "go on";
+      if (report.failure === null) return "continue";
       caught ??= report;
       return "stop";
     });

@@ -3,11 +3,11 @@ import { Worker } from "node:worker_threads";
 import type { RunReport } from "./run.ts";
 import type { Job } from "./worker.ts";
 
-/** Runs jobs until they are through, or until `onReport` says stop. */
+/** Runs all jobs, unless `onReport` returns "stop". */
 export async function runJobs(
   jobs: Iterable<Job>,
   threads: number,
-  onReport: (report: RunReport, job: Job) => "go on" | "stop",
+  onReport: (report: RunReport, job: Job) => "continue" | "stop",
 ): Promise<void> {
   const source = jobs[Symbol.iterator]();
   let stopped = false;

@@ -3,13 +3,13 @@ import { PLANTED_BUGS, seedsFor } from "./faults/planted-bugs.ts";
 import { PROFILES } from "./faults/profiles.ts";
 import { runSeed } from "./run.ts";
 
-test.each(PROFILES)("S6 profile %s: a seed ends well, with records acknowledged", (profile) => {
+test.each(PROFILES)("S6 profile %s: a seed passes and acknowledges records", (profile) => {
   const report = runSeed({ seed: 1, profile });
   expect(report.failure).toBeNull();
   expect(report.acknowledged).toBeGreaterThan(0);
 });
 
-test("S48 in profile compact there is something to check", () => {
+test("S48 profile compact runs compactions", () => {
   const compactions = [1, 2, 3].map((seed) => runSeed({ seed, profile: "compact" }).compactions);
   expect(Math.min(...compactions)).toBeGreaterThan(0);
 });

@@ -3,7 +3,7 @@
  * always produces the same events.
  */
 import { invariant } from "@vitrine/core";
-import { Chance } from "./seeded-random.ts";
+import { SeededRandom } from "./seeded-random.ts";
 import { Checkers } from "./checkers/index.ts";
 import { Cluster } from "./cluster/cluster.ts";
 import { Faults } from "./faults/faults.ts";
@@ -26,9 +26,9 @@ export interface RunOptions {
 export interface RunReport {
   readonly seed: number;
   readonly profile: Profile;
-  /** null: all was well. */
+  /** Null if the run passed. */
   readonly failure: string | null;
-  /** Rolling over every turn and every line of the trace. */
+  /** A rolling hash of all turns and trace lines, for checking determinism. */
   readonly hash: number;
   readonly virtualMs: number;
   readonly turns: number;
@@ -38,16 +38,16 @@ export interface RunReport {
   /** Transactions whose commit was acknowledged. */
   readonly transactions: number;
   readonly elections: number;
-  /** That took something away, on any node. */
+  /** Compactions that changed a log, across all nodes. */
   readonly compactions: number;
   /** Logs that a fault damaged or rolled back. */
   readonly damagedLogs: number;
-  /** Of a failure: the last lines before it. */
+  /** The last trace lines before a failure. */
   readonly trace: readonly string[];
 }
 
 const HEAL_MS = 20_000;
-/** As the cluster's properties have it. */
+/** Must match the cluster's `broker.session.timeout.ms`. */
 const SESSION_MS = 1500;
 const EVENTS_MAX = 400_000;
 const TRACE_LINES = 80;
@@ -56,7 +56,7 @@ function isMoving(partition: { addingReplicas: readonly number[]; removingReplic
   return partition.addingReplicas.length > 0 || partition.removingReplicas.length > 0;
 }
 
-/** Runs one seed. Never throws: what goes wrong is in the report. */
+/** Runs one seed. Failures are returned in the report, not thrown. */
 export function runSeed(options: RunOptions): RunReport {
   return new Run(options).run();
 }
@@ -70,7 +70,7 @@ class Run {
   readonly #faults: Faults;
   readonly #faultMs: number;
   readonly #checkSickDisk: () => void;
-  readonly #trace: string[] = [];
+  readonly #traceLines: string[] = [];
   readonly #recent: string[] = [];
   #hash = 0x811c9dc5;
   #turns = 0;
@@ -78,34 +78,34 @@ class Run {
 
   constructor(options: RunOptions) {
     this.#options = options;
-    const chance = new Chance(options.seed);
-    const plan = planRun(options.profile, chance.stream("plan"));
+    const rng = new SeededRandom(options.seed);
+    const plan = planRun(options.profile, rng.stream("plan"));
     this.#faultMs = plan.faultMs;
-    const note = (line: string) => this.#note(line);
+    const trace = (line: string) => this.#trace(line);
     this.#cluster = new Cluster(
       {
         ...plan,
         bugs: options.bugs ?? new Set(),
         onTurn: (node) => this.#afterTurn(node),
         onFatal: (node, reason) => this.#onFatal(node, reason),
-        note,
+        trace,
       },
       this.#time,
-      chance,
+      rng,
     );
     this.#checkers = new Checkers(this.#cluster);
-    const ports = { cluster: this.#cluster, time: this.#time, chance, note };
+    const ports = { cluster: this.#cluster, time: this.#time, rng, trace };
     this.#workload = new Workload(plan.workload, {
       ...ports,
       checkers: this.#checkers,
-      onBroken: (error) => this.#fail(error),
+      onFailure: (error) => this.#fail(error),
     });
     this.#faults = new Faults(plan, { ...ports, world: this.#checkers.world });
     this.#checkSickDisk = () => {
       const kinds = plan.faults.filter(isSickDiskKind);
       if (options.profile !== "sick-disk" || this.#failure !== null) return;
       const until = (ms: number, done: () => boolean) => this.#until(ms, done);
-      checkSickDisk(kinds, { world: this.#checkers.world, chance: chance.stream("sick disk"), note, until });
+      checkSickDisk(kinds, { world: this.#checkers.world, rng: rng.stream("sick disk"), trace, until });
     };
   }
 
@@ -128,7 +128,7 @@ class Run {
       elections: this.#checkers.elections,
       compactions: this.#checkers.compactions,
       damagedLogs: this.#faults.files.count,
-      trace: this.#failure === null ? [] : this.#trace,
+      trace: this.#failure === null ? [] : this.#traceLines,
     };
   }
 
@@ -141,16 +141,17 @@ class Run {
     this.#until(this.#faultMs, () => false);
     this.#faults.heal();
     this.#workload.acknowledgedSince = 0;
-    // Who was cut off before may still be fenced now, when its session ends; writers go on, because a healed cluster must take writes.
+    // A broker that was isolated may still be fenced when its session expires. Writers continue, because a healed
+    // cluster must accept writes.
     this.#until(SESSION_MS + 200, () => false);
-    this.#until(HEAL_MS, () => this.#workload.acknowledgedSince > 0 && this.#isWhole());
+    this.#until(HEAL_MS, () => this.#workload.acknowledgedSince > 0 && this.#isRecovered());
     this.#checkSickDisk();
     this.#workload.stopWriting();
     this.#workload.stopReading();
     this.#until(HEAL_MS, () => !this.#workload.isWriting);
     // Followers learn the last high watermark with their next fetch, which may be parked for half a second.
     this.#until(1100, () => false);
-    this.#until(HEAL_MS, () => this.#isWhole());
+    this.#until(HEAL_MS, () => this.#isRecovered());
     if (this.#failure !== null) return;
     invariant(this.#workload.hasAllTopics, "liveness: the topics were never created");
     const moving = [...this.#checkers.world.partitions()].filter(({ partition }) => isMoving(partition));
@@ -160,7 +161,7 @@ class Run {
     );
     invariant(this.#workload.acknowledgedSince > 0, "liveness: nothing was acknowledged after healing");
     this.#workload.checkQueue();
-    this.#checkers.atTheEnd();
+    this.#checkers.checkFinalState();
     this.#readBack();
   }
 
@@ -180,8 +181,8 @@ class Run {
     );
   }
 
-  /** Everybody unfenced, every ISR full, nothing on the move. */
-  #isWhole(): boolean {
+  /** Whether all brokers are up, undamaged and unfenced, all ISRs are full, and no reassignment is in progress. */
+  #isRecovered(): boolean {
     const { newest } = this.#checkers.world;
     if (
       !newest ||
@@ -198,7 +199,7 @@ class Run {
   #until(ms: number, done: () => boolean): void {
     const endMs = this.#time.nowMs + ms;
     let next = this.#time.nowMs;
-    // The question is asked now and then only: it costs more than an event.
+    // The condition costs more than an event, so it is evaluated only every 10 ms.
     this.#time.runUntil(endMs, () => {
       if (this.#failure !== null || this.#time.events > EVENTS_MAX) return true;
       if (this.#time.nowMs < next) return false;
@@ -221,7 +222,7 @@ class Run {
   }
 
   #onFatal(node: SimNode, reason: string): void {
-    this.#note(`${node.id} died: ${reason}`);
+    this.#trace(`${node.id} died: ${reason}`);
     if (!node.options.disk.hasFailed) this.#fail(new Error(`broker ${node.id} died: ${reason}`));
     this.#time.after(0, () => this.#faults.died(node));
   }
@@ -230,16 +231,16 @@ class Run {
     this.#failure ??= error instanceof Error ? error.message : String(error);
   }
 
-  #note(line: string): void {
+  #trace(line: string): void {
     const stamped = `${this.#time.nowMs.toFixed(2)} ${line}`;
     for (let at = 0; at < stamped.length; at++) this.#mix(stamped.charCodeAt(at));
     this.#options.onTrace?.(stamped);
     if (this.#failure !== null || this.#recent.includes(line)) return;
-    // Nodes that ask the same again and again would fill the tail with it.
+    // Suppress repeated lines, because retries would otherwise fill the trace.
     this.#recent.push(line);
     if (this.#recent.length > 6) this.#recent.shift();
-    this.#trace.push(stamped);
-    if (this.#trace.length > TRACE_LINES) this.#trace.shift();
+    this.#traceLines.push(stamped);
+    if (this.#traceLines.length > TRACE_LINES) this.#traceLines.shift();
   }
 
   #mix(value: number): void {

@@ -1,7 +1,7 @@
 import { Offset } from "@vitrine/core";
 import type { Batch } from "@vitrine/log";
 
-/** A batch of one record that only its offset and epoch tell from others; no bytes of Kafka's format. */
+/** A one-record batch with only an offset and an epoch. Its bytes are not in Kafka's format. */
 export function bareBatch(offset: number, leaderEpoch = 1): Batch {
   const facts = {
     baseOffset: Offset(offset),

@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 import { measureWrites } from "./write-latency.ts";
 
-// One of three disks has always just begun a commit: a write waits for its end, and then for its own. Fetches are what that costs.
+// One of the three disks has usually just begun a commit, so a write waits for that commit and then its own. The number
+// of fetches measures the overhead.
 test.each([
   { writesPerSecond: 100, commitMs: 0.5, commitsMax: 2, fetchesMax: 2.2 },
   { writesPerSecond: 1_000, commitMs: 0.5, commitsMax: 2, fetchesMax: 2.1 },
@@ -28,7 +29,7 @@ test.each([
   expect(turnsPerWrite).toBeLessThanOrEqual(8);
 });
 
-test("W1 the stages of a write are as long as what they name, and together as long as the write", () => {
+test("W1 each latency stage has its expected duration, and the stages add up to the total", () => {
   const commitMs = 2;
   const netMs = 0.1;
   const { stageMs } = measureWrites({ writesPerSecond: 100, commitMs });

@@ -4,13 +4,13 @@
  * is time that writes spend waiting for each other.
  */
 import { ANONYMOUS, invariant, type NodeId } from "@vitrine/core";
-import { Chance } from "../src/seeded-random.ts";
+import { SeededRandom } from "../src/seeded-random.ts";
 import { createTopic, createTopicError, produce, produceOutcome } from "../src/clients/client-requests.ts";
 import { Cluster } from "../src/cluster/cluster.ts";
 import { VirtualTime } from "../src/cluster/scheduler.ts";
 
 export interface LatencySpec {
-  /** One record each, to the partitions in turn. */
+  /** Each write has one record. Partitions are chosen round-robin. */
   readonly writesPerSecond: number;
   readonly commitMs: number;
   readonly partitions?: number;
@@ -24,7 +24,7 @@ export interface WriteLatency {
   readonly fetchesPerWrite: number;
   /** Turns of all brokers. */
   readonly turnsPerWrite: number;
-  /** How long each stage took on average (W1), of the writes that were followed. */
+  /** The mean duration of each stage among the sampled writes (W1). */
   readonly stageMs: ReadonlyMap<string, number>;
 }
 
@@ -32,13 +32,13 @@ const TOPIC = "t";
 const PARTITIONS = 6;
 const NET_MS = 0.1;
 const RUN_MS = 1_000;
-/** Elections and first fetches are over by then. */
+/** The time allowed for elections and initial fetches. */
 const SETTLED_MS = 1_500;
 
 export function measureWrites({ writesPerSecond, commitMs, partitions = PARTITIONS }: LatencySpec): WriteLatency {
   let turns = 0;
   const time = new VirtualTime();
-  const chance = new Chance(1);
+  const rng = new SeededRandom(1);
   const cluster = new Cluster(
     {
       brokers: 3,
@@ -53,10 +53,10 @@ export function measureWrites({ writesPerSecond, commitMs, partitions = PARTITIO
       bugs: new Set(),
       onTurn: () => void turns++,
       onFatal: ({ id }, reason) => invariant(false, `broker ${id} stopped: ${reason}`),
-      note: () => {},
+      trace: () => {},
     },
     time,
-    chance,
+    rng,
   );
   for (const node of cluster.nodes) node.start();
   makeTopic(cluster, time, partitions);
@@ -65,7 +65,7 @@ export function measureWrites({ writesPerSecond, commitMs, partitions = PARTITIO
   const leaders = Array.from({ length: partitions }, (_, index) => topic.partitions.get(index)!.leader);
   const turnsBefore = turns;
   const fetchesBefore = cluster.net.fetches;
-  const waitsMs = write(cluster, time, chance, { leaders, writesPerSecond });
+  const waitsMs = write(cluster, time, rng, { leaders, writesPerSecond });
   const at = (share: number) => waitsMs[Math.floor(waitsMs.length * share)]!;
   const writes = waitsMs.length;
   const fetchesPerWrite = (cluster.net.fetches - fetchesBefore) / writes;
@@ -88,22 +88,22 @@ function stagesOf(cluster: Cluster): Map<string, number> {
 
 function makeTopic(cluster: Cluster, time: VirtualTime, partitions: number): void {
   let isMade = false;
-  const ask = () =>
+  const send = () =>
     cluster.call(1, createTopic(TOPIC, partitions, 3), 1_500, (result) => {
       const error = result.ok ? createTopicError(result.body) : result.reason;
       if (error === "NONE" || error === "TOPIC_ALREADY_EXISTS") isMade = true;
-      else time.after(60, ask);
+      else time.after(60, send);
     });
-  ask();
+  send();
   time.runUntil(20_000, () => isMade);
   invariant(isMade, "the topic was not created");
 }
 
-/** Returns how long each took, from arrival to acknowledgement, sorted. */
+/** Returns the sorted latencies, from arrival to acknowledgement. */
 function write(
   cluster: Cluster,
   time: VirtualTime,
-  chance: Chance,
+  rng: SeededRandom,
   { leaders, writesPerSecond }: { readonly leaders: readonly NodeId[]; readonly writesPerSecond: number },
 ): readonly number[] {
   const waitsMs: number[] = [];
@@ -112,7 +112,7 @@ function write(
   let sent = 0;
   const next = () => {
     if (time.nowMs >= endMs) return;
-    time.after(everyMs * chance.between(0.5, 1.5), next);
+    time.after(everyMs * rng.between(0.5, 1.5), next);
     const partition = sent++ % leaders.length;
     const sentMs = time.nowMs;
     const request = produce(

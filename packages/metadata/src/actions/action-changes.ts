@@ -8,14 +8,14 @@ import { type MetadataImage, type ResourceType, configOf, quotaKey, scramKey } f
 import { type MetadataRecord, type RecordOf, NO_LEADER_CHANGE, resourceTypeOf } from "../image/records.ts";
 import { parseUserState, USER_STATES_RESOURCE, userStateOf } from "../user-states.ts";
 
-/** Characters of a value that are kept. */
+/** Longer values are truncated. */
 const VALUE_CHARACTERS_MAX = 1_000;
 const MECHANISMS: ReadonlyMap<number, string> = new Map([
   [1, "SCRAM-SHA-256"],
   [2, "SCRAM-SHA-512"],
 ]);
 
-/** `before`: without the records. */
+/** `before` is the image without the records. */
 export function changesOf(before: MetadataImage, records: readonly MetadataRecord[]): ActionChange[] {
   const changes: ActionChange[] = [];
   const names = new Map<Uuid, string>();
@@ -87,7 +87,7 @@ function changesOfRecord(before: MetadataImage, record: MetadataRecord): readonl
   }
 }
 
-/** With the settings it had, so that it can be made again as it was. */
+/** Includes the topic's settings, so that it can be recreated from the entry. */
 function removedTopic(before: MetadataImage, id: Uuid): ActionChange[] {
   const topic = before.topicsById.get(id);
   if (!topic) return [];
@@ -110,7 +110,7 @@ function setting(before: MetadataImage, type: ResourceType, record: RecordOf<"Co
   return { ...change(of, resourceName, name, hidden(old), hidden(value)), isCut: true };
 }
 
-/** What nobody here has a definition for may be a secret of a plug-in. */
+/** An unknown broker setting may be a plugin's secret. */
 function isSecret(type: ResourceType, name: string): boolean {
   if (type !== "broker") return false;
   const def = brokerConfigDef(name);

@@ -9,7 +9,7 @@ export function actionRecord(action: Action): MetadataRecord {
   return { type: "NoOpRecord", version: 0, unknownTags: [jsonTag(ACTION_TAG, action)] };
 }
 
-/** The action that a record tells; null: none, or one that cannot be read, which is no reason to lose a cluster. */
+/** Returns null if the record has no audit entry. An unreadable entry is skipped too, instead of stopping the node. */
 export function actionOf(record: RecordOf<"NoOpRecord">): Action | null {
   return tagJson(record, ACTION_TAG) as Action | null;
 }

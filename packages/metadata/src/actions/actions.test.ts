@@ -20,8 +20,8 @@ const BROKER = 4;
 const by: Actor = { principal: "User:алиса", via: "http", address: "127.0.0.1", software: "curl/8.5.0" };
 const asked = { by, timeMs: 1_700_000_000_000 };
 
-/** A cluster with what ways the tests act on it. */
-function acting(brokers = 2) {
+/** A cluster with helpers that run audited commands. */
+function auditedCluster(brokers = 2) {
   const cluster = TestCluster.of(brokers);
   const run = (command: Command) => cluster.run({ ...command, asked } as never);
   const set = (resourceType: number, resourceName: string, name: string, value: string | null) =>
@@ -50,8 +50,8 @@ function create(name: string, partitions: number, configs: readonly { name: stri
   return { type: "createTopics", request: newCreateTopicsRequest({ topics: [topic] }) };
 }
 
-test("M84 an action says who, when, and each change with the value before and after", () => {
-  const { cluster, run, set, changes } = acting();
+test("M84 an audit entry has the actor, the time, and each change's old and new values", () => {
+  const { cluster, run, set, changes } = auditedCluster();
   run(create("orders", 2, [{ name: "retention.ms", value: "5" }]));
   expect(cluster.image.actions).toMatchObject([{ type: "create-topics", by, timeMs: asked.timeMs, more: 0 }]);
   expect(changes()).toEqual(["topic orders partitions: null -> 2", "topic orders retention.ms: null -> 5"]);
@@ -89,8 +89,8 @@ test("M84 an action says who, when, and each change with the value before and af
   expect(ids).toEqual([...new Set(ids)].toSorted((a, b) => a - b));
 });
 
-test("M84 a move of replicas is told by where they are to be", () => {
-  const { cluster, run, changes } = acting(3);
+test("M84 a reassignment is logged with its target replicas", () => {
+  const { cluster, run, changes } = auditedCluster(3);
   cluster.createWith("t", [[1, 2]]);
   run({
     type: "alterPartitionReassignments",
@@ -101,8 +101,8 @@ test("M84 a move of replicas is told by where they are to be", () => {
   expect(changes()).toEqual(["topic t replicas of partition 0: 1,2 -> 2,3"]);
 });
 
-test("M84 what is refused, is so already, or is asked by a node itself is no action", () => {
-  const { cluster, run, set } = acting();
+test("M84 rejected, ineffective and internal commands are not logged", () => {
+  const { cluster, run, set } = auditedCluster();
   cluster.run(create("own", 1) as never);
   set(TOPIC, "own", "retention.ms", "not a number");
   set(TOPIC, "own", "retention.ms", null);
@@ -113,8 +113,8 @@ test("M84 what is refused, is so already, or is asked by a node itself is no act
   expect(cluster.image.actions).toMatchObject([{ type: "delete-groups", changes }]);
 });
 
-test("M85 the last actions are remembered, in snapshots too, and no secret is among them", () => {
-  const { cluster, run, set, changes } = acting();
+test("M85 the latest entries are retained, survive snapshots and contain no secrets", () => {
+  const { cluster, run, set, changes } = auditedCluster();
   run(create("wide", 1));
   for (let at = 0; at < ACTIONS_MAX; at++) set(TOPIC, "wide", "retention.ms", String(at));
   expect(cluster.image.actions).toHaveLength(ACTIONS_MAX);
@@ -139,30 +139,30 @@ test("M85 the last actions are remembered, in snapshots too, and no secret is am
 });
 
 test("M85 one principal cannot displace the entries of all others", () => {
-  const { cluster, run } = acting();
+  const { cluster, run } = auditedCluster();
   run(create("kept", 1));
   const { image } = cluster;
-  const kept = image.actions[0]!;
+  const stored = image.actions[0]!;
   const flood = Array.from({ length: ACTIONS_MAX }, (_, at) => ({
-    ...kept,
+    ...stored,
     id: 100 + at,
     by: { ...by, principal: "User:bob" },
   }));
-  const { actions } = imageFromSnapshot(CLUSTER_ID, snapshotRecords({ ...image, actions: [kept, ...flood] }), image);
-  expect(actions).toEqual([kept, ...flood.slice(1)]);
+  const { actions } = imageFromSnapshot(CLUSTER_ID, snapshotRecords({ ...image, actions: [stored, ...flood] }), image);
+  expect(actions).toEqual([stored, ...flood.slice(1)]);
 });
 
-test("M87 the cluster has a name and a colour, which no single broker has", () => {
-  const { cluster, set } = acting();
+test("M87 the cluster's name and colour cannot be set for a single broker", () => {
+  const { cluster, set } = auditedCluster();
   const codes = (name: string, setting: string, value: string) =>
     (set(BROKER, name, setting, value).reply as { responses: { errorCode: number }[] }).responses[0]!.errorCode;
   expect(codes("", "vitrine.cluster.name", " production ")).toBe(0);
   expect(codes("", "vitrine.cluster.colour", "red")).toBe(0);
   expect(cluster.image.configs.get("broker:")?.get("vitrine.cluster.name")).toBe("production");
-  for (const wrong of [
+  for (const problem of [
     codes("1", "vitrine.cluster.name", "mine"),
     codes("", "vitrine.cluster.name", "x".repeat(61)),
     codes("", "vitrine.cluster.colour", "mauve"),
   ])
-    expect(wrong).not.toBe(0);
+    expect(problem).not.toBe(0);
 });

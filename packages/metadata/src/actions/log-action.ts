@@ -8,10 +8,10 @@ import type { MetadataImage } from "../image/image.ts";
 import { actionRecord } from "./action-record.ts";
 import { changesOf } from "./action-changes.ts";
 
-/** Changes kept of one action; the others are counted. */
+/** Maximum changes stored per entry. The rest are only counted. */
 const CHANGES_MAX = 100;
 
-/** Commands that people give. */
+/** The user commands that are audited. */
 const ACTIONS: ReadonlyMap<CommandType, ActionType> = new Map<CommandType, ActionType>([
   ["createTopics", "create-topics"],
   ["deleteTopics", "delete-topics"],
@@ -30,15 +30,15 @@ const ACTIONS: ReadonlyMap<CommandType, ActionType> = new Map<CommandType, Actio
   ["unregisterBroker", "unregister-broker"],
 ]);
 
-/** `before`: the image without the decision. What changed nothing, because it was refused or so already, is no action. */
+/** `before` is the image without the decision. A command that was rejected or changed nothing is not logged. */
 export function logAction(draft: Draft, before: MetadataImage, command: Command, asked: Asked): void {
   const type = actionTypeOf(command);
   if (type === undefined) return;
   const changes = command.type === "noteAction" ? command.changes : changesOf(before, draft.records);
   if (changes.length === 0) return;
-  const kept = changes.slice(0, CHANGES_MAX);
-  const more = changes.length - kept.length;
-  draft.add([actionRecord({ id: draft.endOffset, timeMs: asked.timeMs, type, by: asked.by, changes: kept, more })]);
+  const stored = changes.slice(0, CHANGES_MAX);
+  const more = changes.length - stored.length;
+  draft.add([actionRecord({ id: draft.endOffset, timeMs: asked.timeMs, type, by: asked.by, changes: stored, more })]);
 }
 
 function actionTypeOf(command: Command): ActionType | undefined {

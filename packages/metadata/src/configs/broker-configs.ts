@@ -57,12 +57,12 @@ export function isOfCluster(name: string): boolean {
  * A fallback for an unset broker setting, such as `log.retention.hours` for `log.retention.ms`, with its unit
  * conversion factor.
  */
-export interface StandIn {
+export interface Fallback {
   readonly name: string;
   readonly factor: number;
 }
 
-const STAND_INS = new Map<string, readonly StandIn[]>([
+const FALLBACKS = new Map<string, readonly Fallback[]>([
   [
     "log.retention.ms",
     [
@@ -76,6 +76,6 @@ const STAND_INS = new Map<string, readonly StandIn[]>([
 ]);
 
 /** In order of precedence. */
-export function standInsOf(name: string): readonly StandIn[] {
-  return STAND_INS.get(name) ?? [];
+export function fallbacksOf(name: string): readonly Fallback[] {
+  return FALLBACKS.get(name) ?? [];
 }

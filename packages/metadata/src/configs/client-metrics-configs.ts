@@ -42,10 +42,10 @@ export const CLIENT_METRICS_CONFIGS: readonly ConfigDef[] = [
     "Client selectors, such as client_id=PATTERN. A client must match all of them. If empty, all clients match.",
     {
       check(value) {
-        const wrong = value.split(",").find((item) => value !== "" && readClientPattern(item) === null);
-        return wrong === undefined
+        const problem = value.split(",").find((item) => value !== "" && readClientPattern(item) === null);
+        return problem === undefined
           ? null
-          : `${wrong} must have the form NAME=PATTERN, where NAME is one of ${CLIENT_MATCHES.join(", ")}`;
+          : `${problem} must have the form NAME=PATTERN, where NAME is one of ${CLIENT_MATCHES.join(", ")}`;
       },
     },
   ),
@@ -54,7 +54,7 @@ export const CLIENT_METRICS_CONFIGS: readonly ConfigDef[] = [
 
 const byName = new Map(CLIENT_METRICS_CONFIGS.map((def) => [def.name, def]));
 
-/** The definition of a subscription's setting, or undefined where Kafka has none of that name. */
+/** The definition of a subscription setting, or undefined for an unknown name. */
 export function clientMetricsConfigDef(name: string): ConfigDef | undefined {
   return byName.get(name);
 }

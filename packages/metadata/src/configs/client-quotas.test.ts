@@ -27,7 +27,7 @@ function alter(cluster: TestCluster, entity: Entity, ops: readonly Op[], validat
   return { error: errorFromCode(reply.entries[0]!.errorCode).name, message: reply.entries[0]!.errorMessage, records };
 }
 
-test("M90 quotas are set, changed and taken away, and only what changes is written", () => {
+test("M90 quotas can be set, changed and removed, and only changes are written", () => {
   const cluster = TestCluster.of(1);
   const entity: Entity = [
     ["client-id", "c"],
@@ -54,16 +54,16 @@ test("M90 quotas are set, changed and taken away, and only what changes is writt
   expect(cluster.image.clientQuotas.size).toBe(0);
 });
 
-test("M90 addresses have quotas of connections, by name or as the default, and are told as they were named", () => {
+test("M90 connection quotas apply to an address or the default, and are described as they were entered", () => {
   const cluster = TestCluster.of(1);
   expect(alter(cluster, [["ip", "::1"]], [["connection_creation_rate", 5]]).error).toBe("NONE");
   expect(alter(cluster, [["ip", null]], [["connection_creation_rate", 50]]).error).toBe("NONE");
-  const told = (matchType: number, match: string | null = null) =>
+  const described = (matchType: number, match: string | null = null) =>
     describeClientQuotas(
       cluster.image,
       newDescribeClientQuotasRequest({ components: [{ entityType: "ip", matchType, match }], strict: true }),
     ).entries!.map(({ entity, values }) => [entity[0]!.entityName, values[0]!.value]);
-  expect([told(0, "::1"), told(1), told(2)]).toEqual([
+  expect([described(0, "::1"), described(1), described(2)]).toEqual([
     [["::1", 5]],
     [[null, 50]],
     [
@@ -76,7 +76,7 @@ test("M90 addresses have quotas of connections, by name or as the default, and a
   expect(sameCluster(replayed, cluster.image)).toBe(true);
 });
 
-test("M90 what is no quota is refused, and nothing of its entity is written", () => {
+test("M90 an invalid quota is rejected, and nothing is written for its entity", () => {
   const cluster = TestCluster.of(1);
   const cases: [Entity, Op[]][] = [
     [[], [["producer_byte_rate", 1]]],
@@ -127,10 +127,10 @@ test("M90 what is no quota is refused, and nothing of its entity is written", ()
       error: "INVALID_REQUEST",
       records: [],
     });
-  const twice = { entity: [{ entityType: "user", entityName: "a" }], ops: [] };
+  const duplicates = { entity: [{ entityType: "user", entityName: "a" }], ops: [] };
   const { reply } = cluster.run({
     type: "alterClientQuotas",
-    request: newAlterClientQuotasRequest({ entries: [twice, twice] }),
+    request: newAlterClientQuotasRequest({ entries: [duplicates, duplicates] }),
   });
   expect(reply.entries.map(({ errorCode }) => errorCode)).toEqual([0, 42]);
 });
@@ -142,7 +142,7 @@ const scramKeys = (mechanism: number, password: Uint8Array) => ({
   serverKey: Uint8Array.of(mechanism),
 });
 
-test("M91 credentials are kept as keys; salted passwords are nowhere in the log", () => {
+test("M91 credentials are stored as derived keys, and salted passwords never reach the log", () => {
   const cluster = TestCluster.of(1);
   const alice = { name: "alice", mechanism: 1, iterations: 8_192, salt: SALT, saltedPassword: PASSWORD };
   const { reply, records } = cluster.run({
@@ -164,12 +164,16 @@ test("M91 credentials are kept as keys; salted passwords are nowhere in the log"
     serverKey: Uint8Array.of(1),
     iterations: 8_192,
   });
-  const told = describeUserScramCredentials(
+  const described = describeUserScramCredentials(
     cluster.image,
     newDescribeUserScramCredentialsRequest({ users: ["bob", "nobody", "alice", "alice"].map((name) => ({ name })) }),
   );
   expect(
-    told.results.map(({ user, errorCode, credentialInfos }) => [user, errorFromCode(errorCode).name, credentialInfos]),
+    described.results.map(({ user, errorCode, credentialInfos }) => [
+      user,
+      errorFromCode(errorCode).name,
+      credentialInfos,
+    ]),
   ).toEqual([
     ["bob", "NONE", [{ mechanism: 2, iterations: 8_192 }]],
     ["nobody", "RESOURCE_NOT_FOUND", []],
@@ -177,7 +181,7 @@ test("M91 credentials are kept as keys; salted passwords are nowhere in the log"
   ]);
 });
 
-test("M91 a credential that is no good is refused, and a user named twice is not changed at all", () => {
+test("M91 an invalid credential is rejected, and a user who appears twice is not changed", () => {
   const cluster = TestCluster.of(1);
   const good = { name: "a", mechanism: 1, iterations: 4_096, salt: SALT, saltedPassword: PASSWORD };
   const run = (upsertions: (typeof good)[], deletions: { name: string; mechanism: number }[] = [], keys = true) =>

@@ -29,8 +29,8 @@ export type QuotaKind = "int" | "long" | "fraction";
 
 const ENTITY_TYPES: readonly QuotaEntityType[] = ["user", "client-id", "ip"];
 
-export function isQuotaEntityType(word: string): word is QuotaEntityType {
-  return ENTITY_TYPES.some((type) => type === word);
+export function isQuotaEntityType(item: string): item is QuotaEntityType {
+  return ENTITY_TYPES.some((type) => type === item);
 }
 
 /** An entity in the form used by records and responses. */
@@ -38,7 +38,7 @@ export function wireEntity(entity: QuotaEntity): ClientQuotaRecordEntityData[] {
   return [...entity].map(([entityType, entityName]) => ({ entityType, entityName }));
 }
 
-/** The entity that a record of the metadata log is about. */
+/** Reads the entity of a quota record. */
 export function quotaEntity(record: RecordOf<"ClientQuotaRecord">): QuotaEntity {
   const entity = new Map<QuotaEntityType, string | null>();
   for (const { entityType, entityName } of record.entity) {
@@ -61,9 +61,9 @@ export function describeClientQuotas(
   image: MetadataImage,
   request: DescribeClientQuotasRequest,
 ): DescribeClientQuotasResponse {
-  const wrong = wrongFilter(request.components);
-  if (wrong)
-    return { throttleTimeMs: 0, errorCode: errorCode(wrong.error), errorMessage: wrong.message, entries: null };
+  const problem = checkFilter(request.components);
+  if (problem)
+    return { throttleTimeMs: 0, errorCode: errorCode(problem.error), errorMessage: problem.message, entries: null };
   const entries = [];
   for (const { entity, values } of image.clientQuotas.values()) {
     if (request.strict && entity.size !== request.components.length) continue;
@@ -79,7 +79,7 @@ function matches(entity: QuotaEntity, { entityType, matchType, match }: Describe
   return matchType === ANY || (matchType === DEFAULT ? name === null : name === match);
 }
 
-function wrongFilter(
+function checkFilter(
   components: readonly DescribeClientQuotasRequestComponentData[],
 ): { error: ErrorName; message: string } | null {
   const invalid = (message: string) => ({ error: "INVALID_REQUEST", message }) as const;

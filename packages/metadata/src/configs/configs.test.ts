@@ -94,7 +94,7 @@ test("M51 set, delete, append and subtract; only what changes is written", () =>
   expect(cluster.alterConfig(TOPIC, T, "retention.ms", SET!, "1", true).records).toEqual([]);
 });
 
-test("M52 what cannot be set is refused with a sentence, and writes nothing", () => {
+test("M52 an invalid change is rejected with a message and writes nothing", () => {
   const cluster = withTopic();
   const rows: [number, string, string, number, string | null, ErrorName][] = [
     [TOPIC, "ghost", "retention.ms", 0, "1", "UNKNOWN_TOPIC_OR_PARTITION"],
@@ -127,7 +127,7 @@ test("M52 what cannot be set is refused with a sentence, and writes nothing", ()
   }
 });
 
-test("M92 settings are taken as scripts write them, and kept and told in Kafka's spelling", () => {
+test("M92 settings accept variant notations, and are stored and described in canonical form", () => {
   const cluster = withTopic();
   const GROUP = 32;
   const rows = [
@@ -142,26 +142,26 @@ test("M92 settings are taken as scripts write them, and kept and told in Kafka's
     [GROUP, "g", "consumer.session.timeout.ms", " 50000", "50000"],
     [GROUP, "g", "share.auto.offset.reset", " earliest ", "earliest"],
   ] as const;
-  for (const [type, resourceName, name, typed, kept] of rows) {
+  for (const [type, resourceName, name, typed, stored] of rows) {
     const { records } = cluster.alterConfig(type, resourceName, name, SET!, typed);
-    expect(records[0]).toEqual(configRecord({ resourceType: type, resourceName, name, value: kept }));
+    expect(records[0]).toEqual(configRecord({ resourceType: type, resourceName, name, value: stored }));
   }
   cluster.createWith("new", [[1]], { preallocate: "TRUE" });
   expect(cluster.image.configs.get("topic:new")).toEqual(new Map([["preallocate", "true"]]));
 });
 
-test("M92 what an older version kept as it was typed counts and is told as what it means", () => {
+test("M92 a non-canonical value from an older version is normalized when it is used or described", () => {
   const { image } = withTopic({ "retention.ms": "5" });
-  const kept = new Map([
+  const stored = new Map([
     ["retention.ms", " 60000 "],
     ["cleanup.policy", "compact, delete"],
   ]);
-  const configs = new Map([...image.configs, [`topic:${T}`, kept] as const]);
+  const configs = new Map([...image.configs, [`topic:${T}`, stored] as const]);
   const config = effectiveTopicConfig({ ...image, configs }, T, { brokerId: 1, staticConfigs: new Map() });
   expect([config.retentionMs, config.values.get("cleanup.policy")]).toEqual([60_000, "compact,delete"]);
 });
 
-test("M93 settings of a cluster with tiered storage are taken in any order; only remote storage itself is not there", () => {
+test("M93 tiered storage settings are accepted in any order, except for enabling remote storage", () => {
   const cluster = withTopic();
   const set = (name: string, value: string) =>
     errorFromCode(cluster.alterConfig(TOPIC, T, name, SET!, value).errorCode).name;
@@ -175,7 +175,7 @@ test("M93 settings of a cluster with tiered storage are taken in any order; only
   ]).toEqual(["NONE", "NONE", "NONE", "NONE", "NONE", "INVALID_CONFIG"]);
 });
 
-test("M94 a setting that nobody knows can be taken away; only a broker's can be set, and is told to nobody", () => {
+test("M94 an unknown setting can be deleted anywhere, but set only on a broker, where its value is hidden", () => {
   const cluster = withTopic();
   for (const [type, name] of [
     [TOPIC, T],
@@ -201,7 +201,7 @@ test("M94 a setting that nobody knows can be taken away; only a broker's can be 
   ]);
 });
 
-test("M52 a resource changes as a whole, and may be named once", () => {
+test("M52 a resource changes atomically and may appear only once", () => {
   const cluster = withTopic();
   const run = (
     resources: {
@@ -214,24 +214,24 @@ test("M52 a resource changes as a whole, and may be named once", () => {
   const topic = (...configs: ReturnType<typeof set>[]) => ({ resourceType: TOPIC, resourceName: T, configs });
   expect(run([topic(set("retention.ms", "1"), set("segment.bytes", "1"))]).records).toEqual([]);
   expect(run([topic(set("retention.ms", "1"), set("retention.ms", "2"))]).records).toEqual([]);
-  const twice = run([topic(set("retention.ms", "1")), topic(set("segment.ms", "1"))]);
-  expect(twice.records).toEqual([]);
-  expect(twice.reply.responses.map((one) => errorFromCode(one.errorCode).name)).toEqual([
+  const duplicates = run([topic(set("retention.ms", "1")), topic(set("segment.ms", "1"))]);
+  expect(duplicates.records).toEqual([]);
+  expect(duplicates.reply.responses.map((one) => errorFromCode(one.errorCode).name)).toEqual([
     "INVALID_REQUEST",
     "INVALID_REQUEST",
   ]);
 });
 
-test("M53 min.insync.replicas is one for the cluster: no broker has its own, and it cannot be taken away", () => {
+test("M53 the cluster-wide min.insync.replicas cannot be overridden per broker or removed", () => {
   const cluster = withTopic();
   const name = "min.insync.replicas";
-  const answers = [
+  const responses = [
     cluster.alterConfig(BROKER, "1", name, SET!, "2"),
     cluster.alterConfig(BROKER, "1", name, DELETE!, null),
     cluster.alterConfig(BROKER, "", name, DELETE!, null),
     cluster.alterConfig(BROKER, "", name, SET!, "2"),
   ];
-  expect(answers.map((one) => errorFromCode(one.errorCode).name)).toEqual([
+  expect(responses.map((one) => errorFromCode(one.errorCode).name)).toEqual([
     "INVALID_CONFIG",
     "INVALID_CONFIG",
     "INVALID_CONFIG",
@@ -240,7 +240,7 @@ test("M53 min.insync.replicas is one for the cluster: no broker has its own, and
   expect(cluster.image.configs.get("broker:")?.get(name)).toBe("2");
 });
 
-test("M54 a smaller min.insync.replicas forgets eligible leaders who may miss what is committed from now on", () => {
+test("M54 lowering min.insync.replicas clears ELR members that could miss new commits", () => {
   for (const level of ["topic", "cluster"]) {
     const cluster = withTopic(level === "topic" ? { "min.insync.replicas": "2" } : {});
     const set = (value: string) =>
@@ -255,7 +255,7 @@ test("M54 a smaller min.insync.replicas forgets eligible leaders who may miss wh
   }
 });
 
-test("M59 allowing unclean election gives leaders to what has none, at once", () => {
+test("M59 enabling unclean election immediately elects leaders for offline partitions", () => {
   const cluster = TestCluster.of(3);
   cluster.createWith(T, [[1, 2]]);
   cluster.kill(2);
@@ -278,7 +278,7 @@ test("M52 throttled replicas are a list of partition:broker, or all", () => {
     );
 });
 
-test("M57 AlterConfigs sets what is named and takes away the rest, by the same rules", () => {
+test("M57 AlterConfigs sets the listed values and removes the rest, with the same validation", () => {
   const cluster = TestCluster.of(1);
   cluster.createWith("t", [[1]], { "retention.ms": "1", "segment.ms": "2" });
   const alter = (resourceType: number, resourceName: string, configs: Record<string, string | null>) =>
@@ -306,10 +306,10 @@ test("M57 AlterConfigs sets what is named and takes away the rest, by the same r
     [2, "t", { "retention.ms": "-2" }, "INVALID_CONFIG"],
     [2, "nobody", {}, "UNKNOWN_TOPIC_OR_PARTITION"],
     [4, "1", { "node.id": "3" }, "INVALID_REQUEST"],
-    // What all brokers must agree on cannot be left out (M53).
+    // The cluster-wide min.insync.replicas cannot be omitted (M53).
     [4, "", { "log.retention.ms": "1" }, "INVALID_CONFIG"],
   ] as const) {
-    const refused = alter(type, name, configs);
-    expect([errorFromCode(refused.reply.responses[0]!.errorCode).name, refused.records], name).toEqual([error, []]);
+    const rejected = alter(type, name, configs);
+    expect([errorFromCode(rejected.reply.responses[0]!.errorCode).name, rejected.records], name).toEqual([error, []]);
   }
 });

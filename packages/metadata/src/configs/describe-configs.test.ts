@@ -21,15 +21,15 @@ function withTopic(configs: Readonly<Record<string, string>> = {}): TestCluster 
   return cluster;
 }
 
-test("M55 DescribeConfigs tells value, source, synonyms and documentation of every setting", () => {
+test("M55 DescribeConfigs returns the value, source, synonyms and documentation of every setting", () => {
   const cluster = withTopic({ "retention.ms": "5" });
   const node = { brokerId: 1, staticConfigs: new Map([["log.retention.hours", "2"]]) };
-  const ask = (resourceType: number, resourceName: string, configurationKeys: string[] | null) => {
+  const send = (resourceType: number, resourceName: string, configurationKeys: string[] | null) => {
     const resources = [{ resourceType, resourceName, configurationKeys }];
     const request = newDescribeConfigsRequest({ resources, includeSynonyms: true, includeDocumentation: true });
     return describeConfigs(cluster.image, request, node).results[0]!;
   };
-  expect(ask(TOPIC, T, ["retention.ms"])).toEqual({
+  expect(send(TOPIC, T, ["retention.ms"])).toEqual({
     errorCode: 0,
     errorMessage: null,
     resourceType: TOPIC,
@@ -47,9 +47,9 @@ test("M55 DescribeConfigs tells value, source, synonyms and documentation of eve
       },
     ],
   });
-  // As Kafka has it: a stand-in is told behind the setting it stands in for, and never by itself.
+  // As in Kafka, a fallback setting is listed only after its primary setting.
   const synonyms = (type: number, name: string, key: string) =>
-    ask(type, name, [key]).configs.map((one) => [one.value, one.synonyms.map(({ name: at, source }) => [at, source])]);
+    send(type, name, [key]).configs.map((one) => [one.value, one.synonyms.map(({ name: at, source }) => [at, source])]);
   expect(synonyms(BROKER, "1", "log.retention.ms")).toEqual([[null, []]]);
   cluster.alterConfig(BROKER, "1", "log.retention.ms", SET!, "7");
   expect(synonyms(BROKER, "1", "log.retention.ms")).toEqual([
@@ -66,22 +66,22 @@ test("M55 DescribeConfigs tells value, source, synonyms and documentation of eve
   expect(synonyms(TOPIC, T, "segment.ms")).toEqual([["604800000", []]]);
   expect(synonyms(TOPIC, T, "remote.storage.enable")).toEqual([["false", []]]);
   expect(synonyms(TOPIC, T, "segment.bytes")).toEqual([["1073741824", [["log.segment.bytes", 5]]]]);
-  expect(ask(TOPIC, T, null).configs).toHaveLength(TOPIC_CONFIGS.length);
-  expect(ask(BROKER, "1", null).configs).toHaveLength(BROKER_CONFIGS.length);
-  expect(ask(BROKER, "1", ["node.id", "log.retention.ms"]).configs.map((one) => [one.name, one.readOnly])).toEqual([
+  expect(send(TOPIC, T, null).configs).toHaveLength(TOPIC_CONFIGS.length);
+  expect(send(BROKER, "1", null).configs).toHaveLength(BROKER_CONFIGS.length);
+  expect(send(BROKER, "1", ["node.id", "log.retention.ms"]).configs.map((one) => [one.name, one.readOnly])).toEqual([
     ["log.retention.ms", false],
     ["node.id", true],
   ]);
-  expect(ask(BROKER, "", null).configs.map((one) => [one.name, one.value, one.configSource])).toEqual([
+  expect(send(BROKER, "", null).configs.map((one) => [one.name, one.value, one.configSource])).toEqual([
     ["min.insync.replicas", "1", 3],
   ]);
-  expect(errorFromCode(ask(BROKER, "2", null).errorCode).name).toBe("INVALID_REQUEST");
-  expect(errorFromCode(ask(TOPIC, "ghost", null).errorCode).name).toBe("UNKNOWN_TOPIC_OR_PARTITION");
-  expect(errorFromCode(ask(TOPIC, "a b", null).errorCode).name).toBe("INVALID_TOPIC_EXCEPTION");
-  expect(errorFromCode(ask(99, "x", null).errorCode).name).toBe("INVALID_REQUEST");
+  expect(errorFromCode(send(BROKER, "2", null).errorCode).name).toBe("INVALID_REQUEST");
+  expect(errorFromCode(send(TOPIC, "ghost", null).errorCode).name).toBe("UNKNOWN_TOPIC_OR_PARTITION");
+  expect(errorFromCode(send(TOPIC, "a b", null).errorCode).name).toBe("INVALID_TOPIC_EXCEPTION");
+  expect(errorFromCode(send(99, "x", null).errorCode).name).toBe("INVALID_REQUEST");
 });
 
-test("M56 the controller's settings are Kafka's defaults where nothing else was given", () => {
+test("M56 unspecified controller settings have Kafka's defaults", () => {
   expect(defaultControllerSettings()).toEqual({
     sessionTimeoutMs: 9_000,
     defaultReplicationFactor: 1,
@@ -100,10 +100,10 @@ test("M56 the controller's settings are Kafka's defaults where nothing else was 
   expect(controllerSettings(given)).toMatchObject({ sessionTimeoutMs: 3_000, autoLeaderRebalance: false });
 });
 
-test("M55 every setting that Kafka 4.3 tells is told: number, types and whether it is dynamic are Kafka's", () => {
+test("M55 the counts of settings by type, and of dynamic settings, match Kafka 4.3", () => {
   const count = (type: string) => BROKER_CONFIGS.filter((def) => def.type === type).length;
-  // Kafka 4.3's own definitions, without what it keeps to itself: 340, of which 99 are dynamic. Its three dynamic throttles stand apart there,
-  // and one whole number (the imbalance that is put up with) is from Kafka 4.0.
+  // Kafka 4.3 has 340 public settings, of which 99 are dynamic. It defines its three dynamic throttles separately, and
+  // one integer setting (the leader imbalance percentage) is from Kafka 4.0.
   const kafka = { boolean: 15, int: 171, short: 6, long: 48, double: 7, string: 50, list: 22, password: 10, class: 11 };
   expect(Object.fromEntries(Object.keys(kafka).map((type) => [type, count(type)]))).toEqual({
     ...kafka,
@@ -114,14 +114,14 @@ test("M55 every setting that Kafka 4.3 tells is told: number, types and whether 
     long: kafka.long + 3,
   });
   expect(BROKER_CONFIGS.filter((def) => def.dynamic).length).toBe(99 + 3 + 1);
-  // Vitrine's index of keys, and two of Confluent's.
+  // Plus Vitrine's key index setting and two Confluent settings.
   expect(TOPIC_CONFIGS.length).toBe(33 + 1 + 2);
   expect(GROUP_CONFIGS.length).toBe(17);
   for (const def of [...BROKER_CONFIGS, ...TOPIC_CONFIGS, ...GROUP_CONFIGS])
     expect(def.doc, def.name).toMatch(/^\S.*\.$/);
 });
 
-test("M58 a group's own setting lies between the broker's bounds for it", () => {
+test("M58 a group setting must be within the broker's bounds", () => {
   const cluster = TestCluster.of(1);
   const GROUP = 32;
   expect(cluster.alterConfig(GROUP, "g", "consumer.heartbeat.interval.ms", SET!, "4999").errorMessage).toContain(

@@ -31,7 +31,7 @@ import type {
   DescribeConfigsResponseDescribeConfigsResult,
 } from "@vitrine/protocol/types";
 
-/** Kafka's numbers of `ConfigSource`. */
+/** Kafka's `ConfigSource` codes. */
 export const CONFIG_SOURCE_CODES: Readonly<Record<ConfigSource, number>> = {
   DYNAMIC_TOPIC: 1,
   DYNAMIC_BROKER: 2,
@@ -75,9 +75,11 @@ export interface ConfigEntry {
 export function topicConfigEntries(image: MetadataImage, topicName: string | null, node: NodeConfigs): ConfigEntry[] {
   return TOPIC_CONFIGS.map((def) => {
     const layers = topicConfigLayers(image, topicName, def, node);
-    const ofBroker = layers.filter(({ source, name }) => source !== "DYNAMIC_TOPIC" && isBrokerDefault(source, name));
+    const brokerLayers = layers.filter(
+      ({ source, name }) => source !== "DYNAMIC_TOPIC" && isBrokerDefault(source, name),
+    );
     const own = layers.filter(({ source }) => source === "DYNAMIC_TOPIC");
-    return entry(def, layers[0], [...own, ...fromName(ofBroker, def.brokerDefault)], false);
+    return entry(def, layers[0], [...own, ...fromName(brokerLayers, def.brokerDefault)], false);
   });
 }
 
@@ -123,18 +125,18 @@ function setEntry(name: string, layers: readonly ConfigLayer[]): ConfigEntry {
   return def ? entry(def, layers[0], layers, def.dynamic !== true) : unknownEntry(name, layers);
 }
 
-/** A default that is the topic's alone stands in no list of Kafka's. */
+/** Kafka does not list a default as a synonym if only the topic setting defines it. */
 function isBrokerDefault(source: ConfigSource, name: string): boolean {
   return source !== "DEFAULT" || (brokerConfigDef(name)?.default ?? null) !== null;
 }
 
-/** Kafka tells a stand-in (`log.retention.hours`) only behind the setting it stands in for. */
+/** Kafka lists a fallback such as `log.retention.hours` only after its primary setting. */
 function fromName(layers: readonly ConfigLayer[], name: string | undefined): readonly ConfigLayer[] {
   const at = layers.findIndex((layer) => layer.name === name);
   return at < 0 ? [] : layers.slice(at);
 }
 
-/** `first` is in effect; `synonyms` are told, and say where it comes from. */
+/** `first` supplies the value, and the first synonym supplies the reported source. */
 function entry(
   def: ConfigDef,
   first: ConfigLayer | undefined,
@@ -154,7 +156,7 @@ function entry(
   };
 }
 
-/** What nobody here has a definition for may be a secret of a plug-in: its value is told to nobody. */
+/** An unknown setting may be a plugin's secret, so its value is never returned. */
 function unknownEntry(name: string, layers: readonly ConfigLayer[]): ConfigEntry {
   const synonyms = layers.map((layer) => ({ name, value: null, source: layer.source }));
   const source = layers[0]?.source ?? "DEFAULT";
@@ -199,8 +201,8 @@ type Found =
 
 function entriesOf(image: MetadataImage, type: number, name: string, node: NodeConfigs): Found {
   if (type === TOPIC_RESOURCE) {
-    const wrong = checkTopicName(name);
-    if (wrong) return { ok: false, error: "INVALID_TOPIC_EXCEPTION", message: wrong };
+    const problem = checkTopicName(name);
+    if (problem) return { ok: false, error: "INVALID_TOPIC_EXCEPTION", message: problem };
     if (!image.topicsByName.has(name))
       return { ok: false, error: "UNKNOWN_TOPIC_OR_PARTITION", message: `Topic ${name} does not exist.` };
     return { ok: true, entries: topicConfigEntries(image, name, node) };
@@ -229,7 +231,7 @@ function entriesOf(image: MetadataImage, type: number, name: string, node: NodeC
   return { ok: false, error: "INVALID_REQUEST", message };
 }
 
-/** One logger for all that a broker says; its level is set at the start. */
+/** A broker has a single logger, whose level is fixed at startup. */
 function loggerEntry(node: NodeConfigs): ConfigEntry {
   const value = (node.staticConfigs.get("vitrine.log.level") ?? "info").toUpperCase();
   const source = "DYNAMIC_BROKER_LOGGER";

@@ -4,7 +4,7 @@
  */
 import type { ConfigDef, NodeId } from "@vitrine/core";
 import { parseConfigValue } from "@vitrine/core";
-import { brokerConfigDef, standInsOf } from "./broker-configs.ts";
+import { brokerConfigDef, fallbacksOf } from "./broker-configs.ts";
 import { type MetadataImage, configOf } from "../image/image.ts";
 import { TOPIC_CONFIGS, topicConfigDef } from "./topic-configs.ts";
 
@@ -31,7 +31,7 @@ export interface NodeConfigs {
 export interface ConfigLayer {
   /** The setting's name in that source. */
   readonly name: string;
-  /** As written there. */
+  /** The value as it appears in that source. */
   readonly value: string;
   readonly source: ConfigSource;
   /** In the unit of the requested setting, for example hours converted to milliseconds. */
@@ -46,14 +46,14 @@ export function brokerConfigLayers(image: MetadataImage, name: string, node: Nod
       layers.push({ name: at, value, source, effective: scaled(value, factor) });
   };
   const set = (resourceName: string) =>
-    spelled(brokerConfigDef(name), configOf(image, "broker", resourceName).get(name));
+    canonical(brokerConfigDef(name), configOf(image, "broker", resourceName).get(name));
   if (node.brokerId !== null) add("DYNAMIC_BROKER", name, set(String(node.brokerId)));
   add("DYNAMIC_DEFAULT_BROKER", name, set(""));
-  const standIns = standInsOf(name);
+  const fallbacks = fallbacksOf(name);
   add("STATIC_BROKER", name, node.staticConfigs.get(name));
-  for (const other of standIns) add("STATIC_BROKER", other.name, node.staticConfigs.get(other.name), other.factor);
+  for (const other of fallbacks) add("STATIC_BROKER", other.name, node.staticConfigs.get(other.name), other.factor);
   add("DEFAULT", name, brokerConfigDef(name)?.default);
-  for (const other of standIns) add("DEFAULT", other.name, brokerConfigDef(other.name)?.default, other.factor);
+  for (const other of fallbacks) add("DEFAULT", other.name, brokerConfigDef(other.name)?.default, other.factor);
   return layers;
 }
 
@@ -96,7 +96,7 @@ function ownLayers(
   node: NodeConfigs,
 ): ConfigLayer[] {
   const layers: ConfigLayer[] = [];
-  const value = spelled(def, own);
+  const value = canonical(def, own);
   if (value !== undefined) layers.push({ name: def.name, value, source, effective: value });
   if (def.brokerDefault !== undefined) layers.push(...brokerConfigLayers(image, def.brokerDefault, node));
   if (layers.at(-1)?.source !== "DEFAULT" && def.default !== null)
@@ -104,13 +104,13 @@ function ownLayers(
   return layers;
 }
 
-/** Older versions kept a value as it was typed. */
-function spelled(def: ConfigDef | undefined, value: string | undefined): string | undefined {
+/** Normalizes a value, because older versions stored it as the user typed it. */
+function canonical(def: ConfigDef | undefined, value: string | undefined): string | undefined {
   const parsed = def && value !== undefined ? parseConfigValue(def, value) : null;
   return parsed?.ok ? parsed.value : value;
 }
 
-/** -1 says "no limit" in every unit. */
+/** -1 means no limit in every unit. */
 function scaled(value: string, factor: number): string {
   return factor === 1 || Number(value) < 0 ? value : String(Number(value) * factor);
 }
@@ -177,7 +177,7 @@ export function effectiveBrokerValue(image: MetadataImage, name: string, node: N
 function topicConfigOf(values: ReadonlyMap<string, string>): TopicConfig {
   const number = (name: string) => Number(values.get(name));
   const unlimited = (name: string) => (number(name) >= LONG_MAX ? Infinity : number(name));
-  const policy = (values.get("cleanup.policy") ?? "").split(",").map((word) => word.trim());
+  const policy = (values.get("cleanup.policy") ?? "").split(",").map((item) => item.trim());
   return {
     values,
     minInsyncReplicas: number("min.insync.replicas"),

@@ -27,27 +27,32 @@ export function parseShareOffsetReset(value: string): ShareOffsetReset | null {
   return durationMs >= 0 ? { type: "by_duration", durationMs: Math.min(durationMs, Number.MAX_SAFE_INTEGER) } : null;
 }
 
-/** A setting whose default is the broker's setting of the same name behind `group.`. */
-function ofBroker(name: string, value: number, doc: string, min: number): ConfigDef {
+/** Defines a setting whose default is the broker setting `group.<name>`. */
+function withBrokerDefault(name: string, value: number, doc: string, min: number): ConfigDef {
   const idle = name.startsWith("streams.") ? { idle: true } : {};
   return int(name, value, doc, { min, brokerDefault: `group.${name}`, ...idle });
 }
 
 export const GROUP_CONFIGS: readonly ConfigDef[] = [
-  ofBroker("consumer.assignment.interval.ms", 1_000, "Minimum interval between assignments, in milliseconds.", 0),
-  ofBroker(
+  withBrokerDefault(
+    "consumer.assignment.interval.ms",
+    1_000,
+    "Minimum interval between assignments, in milliseconds.",
+    0,
+  ),
+  withBrokerDefault(
     "consumer.heartbeat.interval.ms",
     5_000,
     "Heartbeat interval of the consumer group's members, in milliseconds.",
     1,
   ),
-  ofBroker(
+  withBrokerDefault(
     "consumer.session.timeout.ms",
     45_000,
     "Session timeout of the consumer group's members, in milliseconds.",
     1,
   ),
-  ofBroker("share.assignment.interval.ms", 1_000, "Minimum interval between assignments, in milliseconds.", 0),
+  withBrokerDefault("share.assignment.interval.ms", 1_000, "Minimum interval between assignments, in milliseconds.", 0),
   text(
     "share.auto.offset.reset",
     "latest",
@@ -59,8 +64,8 @@ export const GROUP_CONFIGS: readonly ConfigDef[] = [
           : "must be latest, earliest, or by_duration: with an ISO 8601 duration",
     },
   ),
-  ofBroker("share.delivery.count.limit", 5, "Maximum number of delivery attempts for a record.", 2),
-  ofBroker(
+  withBrokerDefault("share.delivery.count.limit", 5, "Maximum number of delivery attempts for a record.", 2),
+  withBrokerDefault(
     "share.heartbeat.interval.ms",
     5_000,
     "Heartbeat interval of the share group's members, in milliseconds.",
@@ -69,25 +74,45 @@ export const GROUP_CONFIGS: readonly ConfigDef[] = [
   text("share.isolation.level", "read_uncommitted", "Whether records of open transactions are delivered.", {
     oneOf: ["read_committed", "read_uncommitted"],
   }),
-  ofBroker("share.partition.max.record.locks", 2_000, "Maximum number of locked records per partition.", 100),
-  ofBroker("share.record.lock.duration.ms", 30_000, "Duration of a member's lock on a record, in milliseconds.", 1_000),
+  withBrokerDefault("share.partition.max.record.locks", 2_000, "Maximum number of locked records per partition.", 100),
+  withBrokerDefault(
+    "share.record.lock.duration.ms",
+    30_000,
+    "Duration of a member's lock on a record, in milliseconds.",
+    1_000,
+  ),
   flag("share.renew.acknowledge.enable", true, "Whether a member may renew its lock on a record."),
-  ofBroker("share.session.timeout.ms", 45_000, "Session timeout of the share group's members, in milliseconds.", 1),
-  ofBroker("streams.assignment.interval.ms", 1_000, "Minimum interval between assignments, in milliseconds.", 0),
-  ofBroker(
+  withBrokerDefault(
+    "share.session.timeout.ms",
+    45_000,
+    "Session timeout of the share group's members, in milliseconds.",
+    1,
+  ),
+  withBrokerDefault(
+    "streams.assignment.interval.ms",
+    1_000,
+    "Minimum interval between assignments, in milliseconds.",
+    0,
+  ),
+  withBrokerDefault(
     "streams.heartbeat.interval.ms",
     5_000,
     "Heartbeat interval of the streams group's members, in milliseconds.",
     1,
   ),
-  ofBroker(
+  withBrokerDefault(
     "streams.initial.rebalance.delay.ms",
     3_000,
     "Time to wait for more members before the first rebalance, in milliseconds.",
     0,
   ),
-  ofBroker("streams.num.standby.replicas", 0, "Number of standby replicas per task.", 0),
-  ofBroker("streams.session.timeout.ms", 45_000, "Session timeout of the streams group's members, in milliseconds.", 1),
+  withBrokerDefault("streams.num.standby.replicas", 0, "Number of standby replicas per task.", 0),
+  withBrokerDefault(
+    "streams.session.timeout.ms",
+    45_000,
+    "Session timeout of the streams group's members, in milliseconds.",
+    1,
+  ),
 ];
 
 export const DEAD_LETTER_TOPIC = "errors.deadletterqueue.topic.name";
@@ -136,7 +161,7 @@ const PRINCIPAL_CONFIG = text(DEAD_LETTER_PRINCIPAL, null, "The user who configu
 
 const byName = new Map([...GROUP_CONFIGS, ...EXTRA_GROUP_CONFIGS, PRINCIPAL_CONFIG].map((def) => [def.name, def]));
 
-/** The definition of a group setting, or undefined where Kafka has none of that name. */
+/** The definition of a group setting, or undefined for an unknown name. */
 export function groupConfigDef(name: string): ConfigDef | undefined {
   return byName.get(name);
 }

@@ -10,9 +10,9 @@ const INT_MAX = 2_147_483_647;
 const LONG_MAX = "9223372036854775807";
 
 function checkThrottledReplicas(value: string): string | null {
-  const words = value.split(",").map((word) => word.trim());
-  const isList = value.trim() === "" || words.every((word) => /^\d+:\d+$/.test(word));
-  return isList || (words.length === 1 && words[0] === "*")
+  const items = value.split(",").map((item) => item.trim());
+  const isList = value.trim() === "" || items.every((item) => /^\d+:\d+$/.test(item));
+  return isList || (items.length === 1 && items[0] === "*")
     ? null
     : "must be * or a list of partition:broker, such as 0:1,0:2";
 }
@@ -320,7 +320,7 @@ export const TOPIC_CONFIGS: readonly ConfigDef[] = [
 
 const byName = new Map(TOPIC_CONFIGS.map((def) => [def.name, def]));
 
-/** The definition of a topic setting, or undefined where Kafka has none of that name. */
+/** The definition of a topic setting, or undefined for an unknown name. */
 export function topicConfigDef(name: string): ConfigDef | undefined {
   return byName.get(name);
 }

@@ -3,7 +3,7 @@ import { type Acl, aclCodes, aclFilterOfCodes, aclKey, aclOfCodes, randomUuid, t
 import { aclError, matchesFilter } from "@vitrine/security";
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { aclRecord, removeAclRecord } from "../image/records.ts";
-import { type Control, type Draft, errorFields, type Refusal, refuse } from "./draft.ts";
+import { type Control, type Draft, errorFields, type Refusal, reject } from "./draft.ts";
 
 /** Every node holds all ACLs in memory, and indexes them again after a change. */
 const ACLS_MAX = 100_000;
@@ -16,15 +16,15 @@ export function createAcls(control: Control, draft: Draft, { request }: Command<
   const existing = new Set([...draft.image.acls.values()].filter((acl) => principals.has(acl.principal)).map(aclKey));
   const create = (acl: Acl | null): Refusal | null => {
     if (acl === null)
-      return refuse(
+      return reject(
         "INVALID_REQUEST",
         "An ACL needs a specific resource type, pattern type, operation and permission.",
       );
     const error = aclError(acl);
-    if (error !== null) return refuse("INVALID_REQUEST", error);
+    if (error !== null) return reject("INVALID_REQUEST", error);
     if (existing.has(aclKey(acl))) return null;
     if (draft.image.acls.size >= ACLS_MAX)
-      return refuse("POLICY_VIOLATION", `The cluster has ${ACLS_MAX} ACLs, which is the limit; use prefixed ACLs.`);
+      return reject("POLICY_VIOLATION", `The cluster has ${ACLS_MAX} ACLs, which is the limit; use prefixed ACLs.`);
     existing.add(aclKey(acl));
     draft.add([aclRecord(randomUuid(control.random), acl)]);
     return null;
@@ -41,7 +41,7 @@ export function deleteAcls(_control: Control, draft: Draft, { request }: Command
   const filtersMax = Math.floor(COMPARISONS_MAX / Math.max(1, acls.length));
   const removed = new Set<Uuid>();
   let listed = 0;
-  const rejected = (message: string) => ({ ...errorFields(refuse("INVALID_REQUEST", message)), matchingAcls: [] });
+  const rejected = (message: string) => ({ ...errorFields(reject("INVALID_REQUEST", message)), matchingAcls: [] });
   const filterResults = request.filters.map((codes, index) => {
     if (index >= filtersMax || listed >= ACLS_MAX)
       return rejected(`The request has too many filters (${request.filters.length}); send this one in another.`);

@@ -6,15 +6,15 @@ import type { Control, Draft } from "./draft.ts";
 import { enableAutomaticFeatures } from "./features.ts";
 
 /**
- * Every unfenced broker gets a full session. All of them are to be probed at once: one that died together with the old controller would
- * otherwise be noticed only when its session ends.
+ * Gives every unfenced broker a full session, and returns the brokers to probe immediately. Without the probe, a broker
+ * that died with the old controller would be detected only when its session expires.
  */
 export function becameActive(
   control: Control,
   draft: Draft,
   { gracePeriodMs = 0 }: Command<"becameActive">,
 ): ReplyOf<"becameActive"> {
-  if (isUnborn(draft)) draft.add(firstRecords(control));
+  if (isNewCluster(draft)) draft.add(bootstrapRecords(control));
   else if (!draft.image.features.has(METADATA_VERSION))
     draft.add([featureLevelRecord({ name: METADATA_VERSION, featureLevel: UNWRITTEN_METADATA_VERSION })]);
   enableAutomaticFeatures(draft);
@@ -27,12 +27,12 @@ export function becameActive(
   return { probe };
 }
 
-function isUnborn({ image }: Draft): boolean {
+function isNewCluster({ image }: Draft): boolean {
   return image.features.size === 0 && image.brokers.size === 0 && image.topicsById.size === 0;
 }
 
-/** min.insync.replicas is written down for the whole cluster: with eligible leader replicas all nodes must agree on it. */
-function firstRecords(control: Control): MetadataRecord[] {
+/** Includes a cluster-wide min.insync.replicas, because eligible leader replicas require all nodes to agree on it. */
+function bootstrapRecords(control: Control): MetadataRecord[] {
   const records: MetadataRecord[] = [];
   for (const [name, { max }] of SUPPORTED_FEATURES) records.push(featureLevelRecord({ name, featureLevel: max }));
   const value = String(control.settings.minInsyncReplicas);

@@ -29,10 +29,10 @@ export function alterPartition(
     errorCode: 0,
     topics: request.topics.map(({ topicId, partitions }) => ({
       topicId,
-      partitions: partitions.map((wanted) => {
+      partitions: partitions.map((proposal) => {
         const topic = draft.image.topicsById.get(topicId);
-        if (!topic) return refused(wanted, "UNKNOWN_TOPIC_ID");
-        return alterOne(control, draft, request, topic, wanted);
+        if (!topic) return errorResult(proposal, "UNKNOWN_TOPIC_ID");
+        return alterOne(control, draft, request, topic, proposal);
       }),
     })),
   };
@@ -43,44 +43,44 @@ function alterOne(
   draft: Draft,
   request: AlterPartitionRequest,
   topic: TopicImage,
-  wanted: AlterPartitionRequestPartitionData,
+  proposal: AlterPartitionRequestPartitionData,
 ): AlterPartitionResponsePartitionData {
-  const partitionId = wanted.partitionIndex;
+  const partitionId = proposal.partitionIndex;
   const partition = topic.partitions.get(partitionId);
-  if (!partition) return refused(wanted, "UNKNOWN_TOPIC_OR_PARTITION");
-  const error = checkProposal(draft.image, request.brokerId, partition, wanted);
-  if (error) return refused(wanted, error);
+  if (!partition) return errorResult(proposal, "UNKNOWN_TOPIC_OR_PARTITION");
+  const error = checkProposal(draft.image, request.brokerId, partition, proposal);
+  if (error) return errorResult(proposal, error);
   const ref = { topic, partitionId, partition };
   const outcome = proposeChange(control, draft, ref, {
     election: uncleanElectionOf(draft.image, topic.name, control.settings) ? "unclean" : "any",
-    isr: proposedIsr(wanted).map((member) => member.brokerId),
-    recoveryState: wanted.leaderRecoveryState === 1 ? "RECOVERING" : "RECOVERED",
+    isr: proposedIsr(proposal).map((member) => member.brokerId),
+    recoveryState: proposal.leaderRecoveryState === 1 ? "RECOVERING" : "RECOVERED",
   });
-  if (!outcome) return accepted(wanted, partition);
+  if (!outcome) return accepted(proposal, partition);
   draft.add([outcome.record]);
   const { leader } = outcome.record;
-  if (leader !== NO_LEADER_CHANGE && leader !== request.brokerId) return refused(wanted, "NEW_LEADER_ELECTED");
-  return accepted(wanted, changedPartition(partition, outcome.record));
+  if (leader !== NO_LEADER_CHANGE && leader !== request.brokerId) return errorResult(proposal, "NEW_LEADER_ELECTED");
+  return accepted(proposal, changedPartition(partition, outcome.record));
 }
 
-/** What is wrong with a proposal, or null. */
+/** Returns the error for an invalid proposal, or null. */
 function checkProposal(
   image: MetadataImage,
   sender: NodeId,
   partition: PartitionImage,
-  wanted: AlterPartitionRequestPartitionData,
+  proposal: AlterPartitionRequestPartitionData,
 ): ErrorName | null {
-  // A leader that is ahead of us has heard of a newer controller: we are the stale one (KAFKA-14154).
-  if (wanted.leaderEpoch > partition.leaderEpoch || wanted.partitionEpoch > partition.partitionEpoch)
+  // A leader with newer epochs got them from a newer controller, so this controller is stale (KAFKA-14154).
+  if (proposal.leaderEpoch > partition.leaderEpoch || proposal.partitionEpoch > partition.partitionEpoch)
     return "NOT_CONTROLLER";
-  if (wanted.leaderEpoch < partition.leaderEpoch) return "FENCED_LEADER_EPOCH";
+  if (proposal.leaderEpoch < partition.leaderEpoch) return "FENCED_LEADER_EPOCH";
   if (partition.leader !== sender) return "INVALID_REQUEST";
-  if (wanted.partitionEpoch < partition.partitionEpoch) return "INVALID_UPDATE_VERSION";
-  const isr = proposedIsr(wanted);
+  if (proposal.partitionEpoch < partition.partitionEpoch) return "INVALID_UPDATE_VERSION";
+  const isr = proposedIsr(proposal);
   const ids = isr.map((member) => member.brokerId);
   if (new Set(ids).size !== ids.length || !ids.every((id) => partition.replicas.includes(id))) return "INVALID_REQUEST";
   if (!ids.includes(sender)) return "INVALID_REQUEST";
-  const recovering = wanted.leaderRecoveryState === 1;
+  const recovering = proposal.leaderRecoveryState === 1;
   if (recovering && ids.length > 1) return "INVALID_REQUEST";
   if (recovering && partition.leaderRecoveryState === "RECOVERED") return "INVALID_REQUEST";
   return isr.every((member) => mayJoin(image, member)) ? null : "INELIGIBLE_REPLICA";
@@ -88,17 +88,20 @@ function checkProposal(
 
 interface ProposedMember {
   readonly brokerId: NodeId;
-  /** -1: not known to the leader, not checked. */
+  /** -1 skips the check. */
   readonly brokerEpoch: number;
 }
 
-/** Version 3 names broker epochs; older ones only ids. */
-function proposedIsr(wanted: AlterPartitionRequestPartitionData): readonly ProposedMember[] {
-  if (wanted.newIsrWithEpochs.length > 0) return wanted.newIsrWithEpochs;
-  return wanted.newIsr.map((brokerId) => ({ brokerId, brokerEpoch: -1 }));
+/** Version 3 carries broker epochs; older versions carry only ids. */
+function proposedIsr(proposal: AlterPartitionRequestPartitionData): readonly ProposedMember[] {
+  if (proposal.newIsrWithEpochs.length > 0) return proposal.newIsrWithEpochs;
+  return proposal.newIsr.map((brokerId) => ({ brokerId, brokerEpoch: -1 }));
 }
 
-/** A fenced or leaving broker, or one that has restarted since it fetched, must not come back into the ISR (KAFKA-13916, KIP-903). */
+/**
+ * A broker must not join the ISR if it is fenced, is shutting down, or has restarted since its fetch (KAFKA-13916,
+ * KIP-903).
+ */
 function mayJoin(image: MetadataImage, { brokerId, brokerEpoch }: ProposedMember): boolean {
   return isActive(image, brokerId) && (brokerEpoch === -1 || image.brokers.get(brokerId)?.epoch === brokerEpoch);
 }
@@ -118,7 +121,7 @@ function accepted(
   };
 }
 
-function refused(
+function errorResult(
   { partitionIndex }: AlterPartitionRequestPartitionData,
   error: ErrorName,
 ): AlterPartitionResponsePartitionData {

@@ -1,14 +1,14 @@
-/** Creates and revokes API tokens. The node that sends the command has checked that the caller may. */
+/** Creates and revokes API tokens. The node that sends the command has already authorized the caller. */
 import { type ApiToken, isBlocked, userNames } from "@vitrine/core";
 import { apiTokenRecord } from "../api-tokens.ts";
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { hasScramCredential, type MetadataImage } from "../image/image.ts";
 import { userStateOf } from "../user-states.ts";
-import { type Control, type Draft, errorFields, type Refusal, refuse } from "./draft.ts";
+import { type Control, type Draft, errorFields, type Refusal, reject } from "./draft.ts";
 
 const TOKENS_PER_USER_MAX = 100;
 
-/** Both directions are idempotent, so that the command can be retried. */
+/** Creation and revocation are idempotent, so the command can be retried. */
 export function alterApiToken(
   _control: Control,
   draft: Draft,
@@ -29,10 +29,10 @@ export function removeApiTokens(draft: Draft, isRemoved: (token: ApiToken) => bo
 
 function rejectionOf(image: MetadataImage, { owner, sso }: ApiToken): Refusal | null {
   if (userNames(owner, sso).some((name) => isBlocked(userStateOf(image, name))))
-    return refuse("INVALID_REQUEST", `${owner} is disabled or deleted, so it cannot have API tokens.`);
+    return reject("INVALID_REQUEST", `${owner} is disabled or deleted, so it cannot have API tokens.`);
   if (sso === undefined && !hasScramCredential(image, owner))
-    return refuse("INVALID_REQUEST", `Only users with a password can have API tokens, and ${owner} has none.`);
+    return reject("INVALID_REQUEST", `Only users with a password can have API tokens, and ${owner} has none.`);
   const count = [...image.apiTokens.values()].filter((token) => token.owner === owner).length;
   if (count < TOKENS_PER_USER_MAX) return null;
-  return refuse("INVALID_REQUEST", `${owner} has ${count} API tokens, which is the limit; revoke one first.`);
+  return reject("INVALID_REQUEST", `${owner} has ${count} API tokens, which is the limit; revoke one first.`);
 }

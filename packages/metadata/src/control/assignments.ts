@@ -5,25 +5,25 @@ import { type MetadataImage, isActive, isHealthy } from "../image/image.ts";
 import type { PlacementBroker } from "../partitions/placement.ts";
 import { type MetadataRecord, partitionRecord } from "../image/records.ts";
 import type { Refusal } from "./draft.ts";
-import { refuse } from "./draft.ts";
+import { reject } from "./draft.ts";
 
-/** What is wrong with the replicas somebody chose for one partition, or null. `replicationFactor`: that of the partitions before it. */
+/** Validates one partition's manual assignment. `replicationFactor` is that of the preceding partitions, if any. */
 export function checkAssignment(
   image: MetadataImage,
   brokerIds: readonly NodeId[],
   replicationFactor: number | null,
 ): Refusal | null {
-  const wrong = (message: string) => refuse("INVALID_REPLICA_ASSIGNMENT", message);
-  if (brokerIds.length === 0) return wrong("The manual partition assignment includes an empty replica list.");
+  const invalid = (message: string) => reject("INVALID_REPLICA_ASSIGNMENT", message);
+  if (brokerIds.length === 0) return invalid("The manual partition assignment includes an empty replica list.");
   const seen = new Set<NodeId>();
   for (const id of brokerIds) {
-    if (seen.has(id)) return wrong(`The manual partition assignment includes the broker ${id} more than once.`);
+    if (seen.has(id)) return invalid(`The manual partition assignment includes the broker ${id} more than once.`);
     seen.add(id);
     if (!image.brokers.has(id))
-      return wrong(`The manual partition assignment includes broker ${id}, but no such broker is registered.`);
+      return invalid(`The manual partition assignment includes broker ${id}, but no such broker is registered.`);
   }
   if (replicationFactor !== null && brokerIds.length !== replicationFactor)
-    return wrong(
+    return invalid(
       `The manual partition assignment includes a partition with ${brokerIds.length} replica(s), but this is not consistent with previous partitions, which have ${replicationFactor} replica(s).`,
     );
   return null;
@@ -35,7 +35,7 @@ export function placementBrokers(image: MetadataImage): PlacementBroker[] {
   return [...image.brokers.values()].map(({ id, rack }) => ({ id, rack, fenced: !isUsable(image, id) }));
 }
 
-/** The record of a new partition, or null where none of its replicas is active. */
+/** The record for a new partition, or null if none of its replicas is active. */
 export function newPartitionRecord(
   image: MetadataImage,
   topicId: Uuid,
@@ -62,7 +62,7 @@ export function newPartitionRecord(
   });
 }
 
-/** A broker with one log directory has no choice; with several it decides itself. */
+/** The broker's only log directory. With several, the zero UUID leaves the choice to the broker. */
 function logDirOf(image: MetadataImage, id: NodeId): Uuid {
   const dirs = image.brokers.get(id)?.logDirs ?? [];
   return dirs.length === 1 ? (dirs[0] ?? ZERO_UUID) : ZERO_UUID;

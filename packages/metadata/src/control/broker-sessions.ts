@@ -5,13 +5,13 @@
 import type { NodeId } from "@vitrine/core";
 
 interface Session {
-  /** When the broker was last heard of, monotonic milliseconds. */
+  /** Monotonic milliseconds. */
   lastContactMs: number;
-  /** So much longer it may be silent, until it is heard for the first time. */
+  /** Extends the session timeout until the first heartbeat. */
   gracePeriodMs: number;
   /** Last metadata offset the broker has applied; -1 until its first heartbeat here. */
   metadataOffset: number;
-  /** What all brokers must have applied before this one may stop; set once (KAFKA-14292). */
+  /** The offset that all active brokers must apply before this one may shut down. Set only once (KAFKA-14292). */
   controlledShutdownOffset: number | null;
 }
 
@@ -41,8 +41,8 @@ export class BrokerSessions {
       });
   }
 
-  /** It lives, whatever it has not said: it is in the process that asks. */
-  hear(id: NodeId, nowMs: number): void {
+  /** Renews a session without a heartbeat, for the broker in the controller's own process. */
+  recordContact(id: NodeId, nowMs: number): void {
     const session = this.#sessions.get(id);
     if (session) session.lastContactMs = nowMs;
   }
@@ -51,7 +51,7 @@ export class BrokerSessions {
     this.#sessions.delete(id);
   }
 
-  /** When it has been silent for too long, monotonic milliseconds; null: nobody waits for it. */
+  /** When the session expires, in monotonic milliseconds; null if the broker has none. */
   endMs(id: NodeId, timeoutMs: number): number | null {
     const session = this.#sessions.get(id);
     return session ? session.lastContactMs + session.gracePeriodMs + timeoutMs : null;
@@ -65,7 +65,7 @@ export class BrokerSessions {
     return this.#sessions.get(id)?.metadataOffset ?? -1;
   }
 
-  /** The offset set first wins; returns it. */
+  /** Sets the offset on the first call, and always returns that first value. */
   controlledShutdownOffset(id: NodeId, offset: number): number {
     const session = this.#sessions.get(id);
     if (!session) return offset;
@@ -73,7 +73,7 @@ export class BrokerSessions {
     return session.controlledShutdownOffset;
   }
 
-  /** A fenced broker's shutdown begins anew if it comes back. */
+  /** Clears a fenced broker's shutdown offset, so that its next shutdown gets a new one. */
   forgetShutdown(id: NodeId): void {
     const session = this.#sessions.get(id);
     if (session) session.controlledShutdownOffset = null;

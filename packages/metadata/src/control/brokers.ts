@@ -12,7 +12,7 @@ import type { BrokerRegistration, MetadataImage } from "../image/image.ts";
 import { brokerRegistrationChangeRecord, registerBrokerRecord, unregisterBrokerRecord } from "../image/records.ts";
 import type { BrokerRegistrationRequest } from "@vitrine/protocol/types";
 import type { Control, Draft, Refusal } from "./draft.ts";
-import { errorFields, refuse } from "./draft.ts";
+import { errorFields, reject } from "./draft.ts";
 import { updatePartitions } from "./partition-updates.ts";
 
 export function registerBroker(
@@ -21,17 +21,18 @@ export function registerBroker(
   { request }: Command<"registerBroker">,
 ): ReplyOf<"registerBroker"> {
   const known = draft.image.brokers.get(request.brokerId);
-  const refusal = refuseRegistration(control, draft, request, known);
-  if (refusal) return { throttleTimeMs: 0, errorCode: errorCode(refusal.error), brokerEpoch: -1 };
-  // The same incarnation asks again because it did not hear the answer: its epoch stays (KAFKA-16952).
+  const rejection = checkRegistration(control, draft, request, known);
+  if (rejection) return { throttleTimeMs: 0, errorCode: errorCode(rejection.error), brokerEpoch: -1 };
+  // A retried registration of the same incarnation keeps its epoch (KAFKA-16952).
   const repeated = known !== undefined && known.incarnationId === request.incarnationId;
   const brokerEpoch = repeated ? known.epoch : draft.endOffset;
-  // A broker that names its last epoch vouches that it lost nothing since; others may have lost what they held (KIP-966).
+  // By sending its previous epoch, a broker asserts that it has lost no data. Any other broker may have (KIP-966).
   const cleanShutdown =
-    known !== undefined && request.previousBrokerEpoch === known.epoch && bringsItsData(known, request);
-  // After a restart of the whole cluster nobody was left to fence it. To take it out of every ISR and back would be three changes of each partition.
-  const goesOn = !repeated && cleanShutdown && !known.fenced && !known.inControlledShutdown;
-  const fenced = repeated ? known.fenced : !goesOn;
+    known !== undefined && request.previousBrokerEpoch === known.epoch && hasSameLogDirs(known, request);
+  // After a full cluster restart, the old incarnation was never fenced. Resuming it avoids three changes per partition
+  // to leave and rejoin the ISR.
+  const resumes = !repeated && cleanShutdown && !known.fenced && !known.inControlledShutdown;
+  const fenced = repeated ? known.fenced : !resumes;
   draft.add([
     registerBrokerRecord({
       brokerId: request.brokerId,
@@ -45,7 +46,7 @@ export function registerBroker(
         securityProtocol,
       })),
       features: request.features.map((feature) => ({ ...feature })),
-      rack: request.rack === "" ? null : request.rack, // an empty rack is none
+      rack: request.rack === "" ? null : request.rack,
       fenced,
       inControlledShutdown: repeated && known.inControlledShutdown,
       logDirs: [...request.logDirs],
@@ -57,20 +58,20 @@ export function registerBroker(
 
   control.sessions.begin(request.brokerId, draft.at.nowMs);
   control.disks.forget(request.brokerId);
-  if (!goesOn) {
+  if (!resumes) {
     const leaving = new Set([request.brokerId]);
     updatePartitions(control, draft, { leaving, ...(cleanShutdown ? {} : { lossy: leaving }) });
   }
-  draft.note({ type: "broker-registered", brokerId: request.brokerId, brokerEpoch, cleanShutdown });
+  draft.emit({ type: "broker-registered", brokerId: request.brokerId, brokerEpoch, cleanShutdown });
   return { throttleTimeMs: 0, errorCode: 0, brokerEpoch };
 }
 
-/** On a new disk a broker has its last epoch from the others, not from what it held then. */
-function bringsItsData(known: BrokerRegistration, { logDirs }: BrokerRegistrationRequest): boolean {
+/** A broker on a new disk can learn its previous epoch from the metadata log, so its directory ids must match too. */
+function hasSameLogDirs(known: BrokerRegistration, { logDirs }: BrokerRegistrationRequest): boolean {
   return known.logDirs.every((id) => logDirs.includes(id));
 }
 
-function refuseRegistration(
+function checkRegistration(
   control: Control,
   draft: Draft,
   request: BrokerRegistrationRequest,
@@ -78,16 +79,17 @@ function refuseRegistration(
 ): Refusal | null {
   const { image } = draft;
   if (request.clusterId !== image.clusterId)
-    return refuse("INCONSISTENT_CLUSTER_ID", `Expected cluster id ${image.clusterId}, got ${request.clusterId}.`);
-  if (request.listeners.length === 0) return refuse("INVALID_REGISTRATION", "No listeners specified.");
+    return reject("INCONSISTENT_CLUSTER_ID", `Expected cluster id ${image.clusterId}, got ${request.clusterId}.`);
+  if (request.listeners.length === 0) return reject("INVALID_REGISTRATION", "No listeners specified.");
   if (known && known.incarnationId !== request.incarnationId && hasValidSession(control, draft, known))
-    return refuse("DUPLICATE_BROKER_REGISTRATION", `Another live broker is registered with id ${request.brokerId}.`);
-  return refuseFeatures(image, request);
+    return reject("DUPLICATE_BROKER_REGISTRATION", `Another live broker is registered with id ${request.brokerId}.`);
+  return checkFeatures(image, request);
 }
 
 /**
- * A broker on its way out may be replaced before its session ends. So may one that this controller has never heard itself: after a restart of the
- * whole cluster nobody was left to fence the old incarnations, and peers prove the cluster's secret.
+ * A broker that is shutting down can be replaced before its session expires. So can one that has never sent this
+ * controller a heartbeat, because old incarnations are not fenced after a full cluster restart. Only peers with the
+ * cluster secret can register.
  */
 function hasValidSession(control: Control, draft: Draft, broker: BrokerRegistration): boolean {
   if (broker.fenced || broker.inControlledShutdown || control.sessions.metadataOffset(broker.id) < 0) return false;
@@ -95,12 +97,12 @@ function hasValidSession(control: Control, draft: Draft, broker: BrokerRegistrat
   return last !== null && draft.at.nowMs - last < control.settings.sessionTimeoutMs;
 }
 
-function refuseFeatures(image: MetadataImage, request: BrokerRegistrationRequest): Refusal | null {
+function checkFeatures(image: MetadataImage, request: BrokerRegistrationRequest): Refusal | null {
   const features = featureRanges(request.features);
   for (const [name, level] of image.features) {
     const { min, max } = supportedBy({ features }, name);
     if (level < min || level > max)
-      return refuse(
+      return reject(
         "UNSUPPORTED_VERSION",
         `The cluster runs ${name} ${level}, which broker ${request.brokerId} does not support.`,
       );
@@ -108,7 +110,7 @@ function refuseFeatures(image: MetadataImage, request: BrokerRegistrationRequest
   return null;
 }
 
-/** Fences brokers in one decision: none of them is chosen as leader of what another one leaves. Those fenced already are left alone. */
+/** Fences brokers in one decision, so that none is elected to replace another. Already fenced brokers are skipped. */
 export function fenceBrokers(control: Control, draft: Draft, reasons: ReadonlyMap<NodeId, string>): NodeId[] {
   const fenced: BrokerRegistration[] = [];
   for (const id of reasons.keys()) {
@@ -121,38 +123,38 @@ export function fenceBrokers(control: Control, draft: Draft, reasons: ReadonlyMa
   for (const { id } of fenced) {
     control.sessions.forgetShutdown(id);
     control.disks.forget(id);
-    draft.note({ type: "broker-fenced", brokerId: id, reason: reasons.get(id) ?? "" });
+    draft.emit({ type: "broker-fenced", brokerId: id, reason: reasons.get(id) ?? "" });
   }
   return fenced.map((broker) => broker.id);
 }
 
-/** A refused reconnect proves the process gone. About an older incarnation it proves nothing. */
+/** Fences a broker that refused a connection, unless the report is about an earlier incarnation. */
 export function fenceBroker(control: Control, draft: Draft, command: Command<"fenceBroker">): ReplyOf<"fenceBroker"> {
   const broker = draft.image.brokers.get(command.brokerId);
   if (!broker || (command.brokerEpoch !== -1 && command.brokerEpoch !== broker.epoch)) return { fenced: false };
   return { fenced: fenceBrokers(control, draft, new Map([[broker.id, command.reason]])).length > 0 };
 }
 
-/** Unfenced brokers whose session has ended, all at once. */
+/** Fences all brokers whose sessions have expired, in one decision. */
 export function expireSessions(control: Control, draft: Draft): void {
   const timeoutMs = control.settings.sessionTimeoutMs;
-  const silent = new Map<NodeId, string>();
+  const expired = new Map<NodeId, string>();
   for (const broker of draft.image.brokers.values()) {
     if (broker.fenced) continue;
     const endMs = control.sessions.endMs(broker.id, timeoutMs);
-    if (endMs !== null && draft.at.nowMs >= endMs) silent.set(broker.id, `no heartbeat for ${timeoutMs} ms`);
+    if (endMs !== null && draft.at.nowMs >= endMs) expired.set(broker.id, `no heartbeat for ${timeoutMs} ms`);
   }
-  fenceBrokers(control, draft, silent);
+  fenceBrokers(control, draft, expired);
 }
 
-/** A fenced broker has caught up: it may lead and be in an ISR again. */
+/** Lets a broker that has caught up lead partitions and join ISRs again. */
 export function unfenceBroker(control: Control, draft: Draft, broker: BrokerRegistration): void {
   draft.add([brokerRegistrationChangeRecord(broker, { fenced: false })]);
-  updatePartitions(control, draft, { coming: broker.id });
-  draft.note({ type: "broker-unfenced", brokerId: broker.id });
+  updatePartitions(control, draft, { unfenced: broker.id });
+  draft.emit({ type: "broker-unfenced", brokerId: broker.id });
 }
 
-/** Forgets a broker that is gone for good; its replicas leave every ISR (UnregisterBroker). */
+/** UnregisterBroker: permanently removes a broker, and takes its replicas out of every ISR. */
 export function unregisterBroker(
   control: Control,
   draft: Draft,
@@ -160,8 +162,8 @@ export function unregisterBroker(
 ): ReplyOf<"unregisterBroker"> {
   const broker = draft.image.brokers.get(request.brokerId);
   if (!broker) {
-    const refusal = refuse("BROKER_ID_NOT_REGISTERED", `Broker ID ${request.brokerId} is not currently registered`);
-    return { throttleTimeMs: 0, ...errorFields(refusal) };
+    const rejection = reject("BROKER_ID_NOT_REGISTERED", `Broker ID ${request.brokerId} is not currently registered`);
+    return { throttleTimeMs: 0, ...errorFields(rejection) };
   }
   updatePartitions(control, draft, { leaving: new Set([broker.id]) });
   draft.add([unregisterBrokerRecord({ brokerId: broker.id, brokerEpoch: broker.epoch })]);

@@ -31,11 +31,11 @@ import {
 import { repeated } from "../repeated.ts";
 import { TOPIC_CONFIGS, checkTopicConfigs, topicConfigDef } from "../configs/topic-configs.ts";
 import type { Control, Refusal } from "./draft.ts";
-import { Draft, clusterConfigs, errorFields, refuse } from "./draft.ts";
+import { Draft, clusterConfigs, errorFields, reject } from "./draft.ts";
 import { electLeaderless } from "./elections.ts";
 
 const MIN_ISR = "min.insync.replicas";
-/** Kafka's bound on one value, in bytes: no record holds a longer one, so it is refused. */
+/** Kafka's maximum length of a value in bytes. A longer one does not fit in a record. */
 const VALUE_BYTES_MAX = 32_767;
 
 const SET = 0;
@@ -48,26 +48,26 @@ export function incrementalAlterConfigs(
   draft: Draft,
   { request }: Command<"incrementalAlterConfigs">,
 ): ReplyOf<"incrementalAlterConfigs"> {
-  const into = request.validateOnly ? new Draft(draft.image, draft.at, draft.image.epoch) : draft;
+  const target = request.validateOnly ? new Draft(draft.image, draft.at, draft.image.epoch) : draft;
   const keyOf = ({ resourceType, resourceName }: { resourceType: number; resourceName: string }) =>
     `${resourceType}:${resourceName}`;
-  const twice = repeated(request.resources.map(keyOf));
+  const duplicates = repeated(request.resources.map(keyOf));
   const changed = new Set<string>();
   const responses = request.resources.map((resource) => {
-    const refusal = twice.has(keyOf(resource))
-      ? refuse("INVALID_REQUEST", "Each resource must appear at most once.")
-      : alterResource(control, into, resource, changed);
-    return { ...errorFields(refusal), resourceType: resource.resourceType, resourceName: resource.resourceName };
+    const rejection = duplicates.has(keyOf(resource))
+      ? reject("INVALID_REQUEST", "Each resource must appear at most once.")
+      : alterResource(control, target, resource, changed);
+    return { ...errorFields(rejection), resourceType: resource.resourceType, resourceName: resource.resourceName };
   });
-  // Once for all resources: both look at every partition of the cluster.
-  if (changed.has(MIN_ISR)) clearNeedlessElr(control, into);
-  if (changed.has("unclean.leader.election.enable")) electLeaderless(control, into);
+  // Both scan every partition, so they run once per request.
+  if (changed.has(MIN_ISR)) clearNeedlessElr(control, target);
+  if (changed.has("unclean.leader.election.enable")) electLeaderless(control, target);
   return { throttleTimeMs: 0, responses };
 }
 
 /**
- * AlterConfigs, the older way: what is named is set, everything else that was set on the resource is taken away. Done as the incremental
- * operations that lead there, so that one set of rules holds.
+ * The legacy AlterConfigs replaces all of a resource's settings. It is translated to incremental operations, so that
+ * both APIs share one validation.
  */
 export function alterConfigs(
   control: Control,
@@ -98,32 +98,32 @@ function alterResource(
 ): Refusal | null {
   const { resourceName, configs } = resource;
   const type = resourceTypeOf(resource.resourceType);
-  if (type === null) return refuse("INVALID_REQUEST", whyNot(resource.resourceType));
-  const illegal = refuseResourceName(type, resourceName);
+  if (type === null) return reject("INVALID_REQUEST", unsupportedResourceMessage(resource.resourceType));
+  const illegal = checkResourceName(type, resourceName);
   if (illegal) return illegal;
   if (new Set(configs.map((config) => config.name)).size !== configs.length)
-    return refuse("INVALID_REQUEST", "Error due to duplicate config keys");
+    return reject("INVALID_REQUEST", "Error due to duplicate config keys");
   const old = configOf(draft.image, type, resourceName);
   const values = new Map(old);
   for (const config of configs) {
-    const refusal = alterOne(control, draft.image, type, resourceName, config, values);
-    if (refusal) return refusal;
+    const rejection = alterOne(control, draft.image, type, resourceName, config, values);
+    if (rejection) return rejection;
   }
   const conflict = type === "topic" ? checkTopicConfigs(withDefaults(draft.image, values, control.settings)) : null;
-  if (conflict) return refuse("INVALID_CONFIG", conflict);
+  if (conflict) return reject("INVALID_CONFIG", conflict);
   if (type === "group") {
-    const refusal = refuseShareTimeouts(draft.image, control.settings, old, values);
-    if (refusal) return refusal;
+    const rejection = checkShareTimeouts(draft.image, control.settings, old, values);
+    if (rejection) return rejection;
     if (!values.has(DEAD_LETTER_TOPIC)) values.delete(DEAD_LETTER_PRINCIPAL);
   }
-  const missing = refuseMissingResource(draft.image, type, resourceName);
+  const missing = checkResourceExists(draft.image, type, resourceName);
   if (missing) return missing;
   for (const name of writeChanges(draft, { resourceType: resource.resourceType, resourceName }, old, values))
     changed.add(name);
   return null;
 }
 
-/** Kafka writes what changed, and nothing for a value set again. The names of what did. */
+/** Writes records only for changed values, as Kafka does, and returns their names. */
 function writeChanges(
   draft: Draft,
   resource: { readonly resourceType: number; readonly resourceName: string },
@@ -135,7 +135,7 @@ function writeChanges(
   return names;
 }
 
-/** One operation on the map of values. */
+/** Validates one operation and applies it to `values`. */
 function alterOne(
   control: Control,
   image: MetadataImage,
@@ -145,61 +145,61 @@ function alterOne(
   values: Map<string, string>,
 ): Refusal | null {
   const { name, configOperation: operation, value } = config;
-  // What nobody knows can be taken away all the same: scripts outlive settings.
+  // Deleting an unknown setting succeeds, because scripts may refer to obsolete settings.
   if (operation === DELETE) {
     values.delete(name);
-    return type === "broker" ? refuseMinIsr(image, resourceName, name, operation) : null;
+    return type === "broker" ? checkMinIsrChange(image, resourceName, name, operation) : null;
   }
   if (operation !== SET && operation !== APPEND && operation !== SUBTRACT)
-    return refuse(
+    return reject(
       "INVALID_REQUEST",
       `Unknown operation ${operation} on ${name}: use 0 (set), 1 (delete), 2 (append) or 3 (subtract).`,
     );
-  if (value === null) return refuse("INVALID_REQUEST", `Null value not supported for : ${name}`);
+  if (value === null) return reject("INVALID_REQUEST", `Null value not supported for : ${name}`);
   const def = definitionOf(type, name);
   if (operation !== SET && def?.type !== "list")
-    return refuse(
+    return reject(
       "INVALID_CONFIG",
       `Can't ${operation === APPEND ? "APPEND" : "SUBTRACT"} to key ${name} because its type is not LIST.`,
     );
   if (!def) {
-    // A broker's plug-ins have settings that only they know.
+    // Only brokers accept unknown settings, which may belong to plugins.
     if (type !== "broker")
-      return refuse(
+      return reject(
         type === "client-metrics" ? "INVALID_REQUEST" : "INVALID_CONFIG",
         `Unknown ${type} config name: ${name}`,
       );
     values.set(name, value);
-    return refuseLength(name, value);
+    return checkLength(name, value);
   }
   if (type === "broker" && def.dynamic !== true)
-    return refuse(
+    return reject(
       "INVALID_REQUEST",
       `Cannot update these configs dynamically: ${name}. Change it in the broker's start-up configuration.`,
     );
   if (type === "broker" && resourceName !== "" && isOfCluster(name))
-    return refuse("INVALID_REQUEST", `${name} is a cluster-wide setting: set it for all brokers, not for one.`);
+    return reject("INVALID_REQUEST", `${name} is a cluster-wide setting: set it for all brokers, not for one.`);
   const typed =
     operation === SET
       ? value
       : editedList(presentList(control, image, type, resourceName, def, values), operation, value);
   const parsed = parseConfigValue(def, typed);
-  // Kafka's brokers check their own settings before the controller does, and have another error for them (KAFKA-13609).
+  // In Kafka, the broker validates these before the controller does, and returns a different error (KAFKA-13609).
   const isBadRequest = type === "broker" || (type === "client-metrics" && def.type === "int");
-  if (!parsed.ok) return refuse(isBadRequest ? "INVALID_REQUEST" : "INVALID_CONFIG", parsed.message);
+  if (!parsed.ok) return reject(isBadRequest ? "INVALID_REQUEST" : "INVALID_CONFIG", parsed.message);
   const next = parsed.value;
-  const refusal =
-    refuseLength(name, next) ??
-    (type === "broker" ? refuseMinIsr(image, resourceName, name, operation) : null) ??
-    (type === "group" ? refuseBeyondBroker(image, control.settings, name, Number(next)) : null);
-  if (!refusal) values.set(name, next);
-  return refusal;
+  const rejection =
+    checkLength(name, next) ??
+    (type === "broker" ? checkMinIsrChange(image, resourceName, name, operation) : null) ??
+    (type === "group" ? checkBrokerBounds(image, control.settings, name, Number(next)) : null);
+  if (!rejection) values.set(name, next);
+  return rejection;
 }
 
-function refuseLength(name: string, value: string): Refusal | null {
+function checkLength(name: string, value: string): Refusal | null {
   const length = utf8Length(value);
   return length > VALUE_BYTES_MAX
-    ? refuse("INVALID_CONFIG", `The value of ${name} is ${length} bytes long; the maximum is ${VALUE_BYTES_MAX}.`)
+    ? reject("INVALID_CONFIG", `The value of ${name} is ${length} bytes long; the maximum is ${VALUE_BYTES_MAX}.`)
     : null;
 }
 
@@ -212,16 +212,24 @@ function utf8Length(text: string): number {
   return bytes;
 }
 
-/** All of a cluster must agree on it, else a leader commits what the controller does not count (KIP-966). */
-function refuseMinIsr(image: MetadataImage, resourceName: string, name: string, operation: number): Refusal | null {
+/**
+ * Leaders and the controller must agree on min.insync.replicas, or an ELR member could lack committed records
+ * (KIP-966).
+ */
+function checkMinIsrChange(
+  image: MetadataImage,
+  resourceName: string,
+  name: string,
+  operation: number,
+): Refusal | null {
   if (name !== MIN_ISR || !elrEnabled(image)) return null;
   if (resourceName !== "")
-    return refuse(
+    return reject(
       "INVALID_CONFIG",
       `Broker-level ${MIN_ISR} cannot be altered while ELR is enabled. Set it for the cluster or for a topic.`,
     );
   return operation === DELETE
-    ? refuse("INVALID_CONFIG", `Cluster-level ${MIN_ISR} cannot be removed while ELR is enabled.`)
+    ? reject("INVALID_CONFIG", `Cluster-level ${MIN_ISR} cannot be removed while ELR is enabled.`)
     : null;
 }
 
@@ -245,11 +253,11 @@ function presentList(
 }
 
 function editedList(present: string, operation: typeof APPEND | typeof SUBTRACT, value: string): string {
-  const words = (text: string) => text.split(",").map((word) => word.trim());
-  const there = present === "" ? [] : words(present);
-  const named = words(value);
-  if (operation === SUBTRACT) return there.filter((word) => !named.includes(word)).join(",");
-  return [...there, ...named].join(",");
+  const items = (text: string) => text.split(",").map((item) => item.trim());
+  const existing = present === "" ? [] : items(present);
+  const named = items(value);
+  if (operation === SUBTRACT) return existing.filter((item) => !named.includes(item)).join(",");
+  return [...existing, ...named].join(",");
 }
 
 function definitionOf(type: ResourceType, name: string): ConfigDef | undefined {
@@ -265,40 +273,40 @@ function definitionOf(type: ResourceType, name: string): ConfigDef | undefined {
   }
 }
 
-function whyNot(code: number): string {
+function unsupportedResourceMessage(code: number): string {
   if (code === BROKER_LOGGER_RESOURCE)
     return "Log levels cannot be changed at run time: set vitrine.log.level at start-up.";
   return `Resource type ${code} is not supported.`;
 }
 
-function refuseResourceName(type: ResourceType, name: string): Refusal | null {
+function checkResourceName(type: ResourceType, name: string): Refusal | null {
   switch (type) {
     case "topic": {
-      if (name === "") return refuse("INVALID_REQUEST", "Default topic resources are not allowed.");
-      const wrong = checkTopicName(name);
-      return wrong === null ? null : refuse("INVALID_TOPIC_EXCEPTION", wrong);
+      if (name === "") return reject("INVALID_REQUEST", "Default topic resources are not allowed.");
+      const problem = checkTopicName(name);
+      return problem === null ? null : reject("INVALID_TOPIC_EXCEPTION", problem);
     }
     case "broker":
       return name === "" || /^\d+$/.test(name)
         ? null
-        : refuse("INVALID_REQUEST", `'${name}' is not a valid broker id; use the empty name for all brokers.`);
+        : reject("INVALID_REQUEST", `'${name}' is not a valid broker id; use the empty name for all brokers.`);
     case "group":
-      return name === "" ? refuse("INVALID_REQUEST", "Default group resources are not allowed.") : null;
+      return name === "" ? reject("INVALID_REQUEST", "Default group resources are not allowed.") : null;
     case "client-metrics":
-      return name === "" ? refuse("INVALID_REQUEST", "A client metrics subscription name must not be empty.") : null;
+      return name === "" ? reject("INVALID_REQUEST", "A client metrics subscription name must not be empty.") : null;
   }
 }
 
-function refuseMissingResource(image: MetadataImage, type: ResourceType, name: string): Refusal | null {
+function checkResourceExists(image: MetadataImage, type: ResourceType, name: string): Refusal | null {
   if (type === "topic" && !image.topicsByName.has(name))
-    return refuse("UNKNOWN_TOPIC_OR_PARTITION", `The topic '${name}' does not exist.`);
+    return reject("UNKNOWN_TOPIC_OR_PARTITION", `The topic '${name}' does not exist.`);
   if (type === "broker" && name !== "" && !image.brokers.has(Number(name)))
-    return refuse("BROKER_ID_NOT_REGISTERED", `No broker with id ${name} found.`);
+    return reject("BROKER_ID_NOT_REGISTERED", `No broker with id ${name} found.`);
   return null;
 }
 
-/** A group's own setting lies between the broker's bounds for it. */
-function refuseBeyondBroker(
+/** A group setting must be within the broker's bounds for it. */
+function checkBrokerBounds(
   image: MetadataImage,
   settings: ControllerSettings,
   name: string,
@@ -308,14 +316,14 @@ function refuseBeyondBroker(
   const bound = (of: string) => effectiveBrokerValue(image, of, clusterConfigs(settings));
   const [least, most] = [bound(min), bound(max)];
   if (least !== undefined && value < Number(least))
-    return refuse("INVALID_CONFIG", `${name} must be greater than or equal to ${min} (${least}).`);
+    return reject("INVALID_CONFIG", `${name} must be greater than or equal to ${min} (${least}).`);
   if (most !== undefined && value > Number(most))
-    return refuse("INVALID_CONFIG", `${name} must be less than or equal to ${max} (${most}).`);
+    return reject("INVALID_CONFIG", `${name} must be less than or equal to ${max} (${most}).`);
   return null;
 }
 
 /** Checked only if one of the two changes, so that a stored conflict does not block changes of other settings. */
-function refuseShareTimeouts(
+function checkShareTimeouts(
   image: MetadataImage,
   settings: ControllerSettings,
   old: ReadonlyMap<string, string>,
@@ -327,13 +335,13 @@ function refuseShareTimeouts(
     Number(values.get(name) ?? effectiveBrokerValue(image, `group.${name}`, clusterConfigs(settings)));
   return valueOf(timeout) > valueOf(interval)
     ? null
-    : refuse(
+    : reject(
         "INVALID_CONFIG",
         `${timeout} (${valueOf(timeout)}) must be greater than ${interval} (${valueOf(interval)}).`,
       );
 }
 
-/** Values as the topic would have them, for rules between settings. */
+/** The topic's effective values, for checking constraints between settings. */
 function withDefaults(
   image: MetadataImage,
   own: ReadonlyMap<string, string>,
@@ -347,29 +355,29 @@ function withDefaults(
   return values;
 }
 
-/** The settings a topic is to be created with, in Kafka's spelling; of a name given twice the last counts. Or what is wrong with them. */
+/** Validates and normalizes a new topic's settings. If a name is repeated, the last value wins. */
 export function newTopicConfigs(
   image: MetadataImage,
-  wanted: CreateTopicsRequestCreatableTopic,
+  requested: CreateTopicsRequestCreatableTopic,
   settings: ControllerSettings,
 ): ReadonlyMap<string, string> | Refusal {
   const own = new Map<string, string>();
-  for (const { name, value } of wanted.configs) {
+  for (const { name, value } of requested.configs) {
     const def = topicConfigDef(name);
-    if (!def) return refuse("INVALID_CONFIG", `Unknown topic config name: ${name}`);
-    if (value === null) return refuse("INVALID_CONFIG", `Null value not supported for topic configs: ${name}`);
+    if (!def) return reject("INVALID_CONFIG", `Unknown topic config name: ${name}`);
+    if (value === null) return reject("INVALID_CONFIG", `Null value not supported for topic configs: ${name}`);
     const parsed = parseConfigValue(def, value);
-    if (!parsed.ok) return refuse("INVALID_CONFIG", parsed.message);
-    const refusal = refuseLength(name, parsed.value);
-    if (refusal) return refusal;
+    if (!parsed.ok) return reject("INVALID_CONFIG", parsed.message);
+    const rejection = checkLength(name, parsed.value);
+    if (rejection) return rejection;
     own.set(name, parsed.value);
   }
   if (own.size === 0) return own;
   const conflict = checkTopicConfigs(withDefaults(image, own, settings));
-  return conflict === null ? own : refuse("INVALID_CONFIG", conflict);
+  return conflict === null ? own : reject("INVALID_CONFIG", conflict);
 }
 
-/** With a smaller minimum the ISR alone commits: replicas outside it may miss that, so they are eligible no longer. */
+/** Clears the ELR of partitions whose ISR now meets min.insync.replicas, because its members will miss new commits. */
 function clearNeedlessElr(control: Control, draft: Draft): void {
   const { image } = draft;
   const records: MetadataRecord[] = [];

@@ -17,9 +17,9 @@ import type {
 import { checkAssignment, newPartitionRecord, placementBrokers } from "./assignments.ts";
 import { newTopicConfigs } from "./config-changes.ts";
 import type { Control, Refusal } from "./draft.ts";
-import { Draft, OVER_QUOTA, clusterConfigs, errorFields, refuse } from "./draft.ts";
+import { Draft, OVER_QUOTA, clusterConfigs, errorFields, reject } from "./draft.ts";
 
-/** Partitions one request may create: they are one batch of the metadata log. Beyond it the whole request is refused. */
+/** Maximum new partitions per request, because they must fit in one metadata batch. */
 export const NEW_PARTITIONS_MAX = 10_000;
 
 const METADATA_TOPIC = "__cluster_metadata";
@@ -29,19 +29,19 @@ export function createTopics(
   draft: Draft,
   { request, spend }: Command<"createTopics">,
 ): ReplyOf<"createTopics"> {
-  // A request that only asks is decided on the side and thrown away, so that its topics are checked against each other too.
-  const into = request.validateOnly ? new Draft(draft.image, draft.at, draft.image.epoch) : draft;
-  const twice = repeated(request.topics.map(({ name }) => name));
-  const tooMany = refuseTooMany(control, request.topics);
-  const metricNames = new MetricNames(() => into.image);
+  // A validate-only request uses a throwaway draft, so that its topics are also checked against each other.
+  const target = request.validateOnly ? new Draft(draft.image, draft.at, draft.image.epoch) : draft;
+  const duplicates = repeated(request.topics.map(({ name }) => name));
+  const tooMany = checkPartitionLimit(control, request.topics);
+  const metricNames = new MetricNames(() => target.image);
   const create = (topic: CreateTopicsRequestCreatableTopic) =>
     tooMany
-      ? refused(topic.name, tooMany)
-      : createOne(control, into, topic, metricNames, request.validateOnly ? undefined : spend);
-  // Each name is answered once: clients look their topics up by it.
+      ? errorResult(topic.name, tooMany)
+      : createOne(control, target, topic, metricNames, request.validateOnly ? undefined : spend);
+  // Each name appears once in the response, because clients look up results by name.
   const topics = [
-    ...request.topics.filter(({ name }) => !twice.has(name)).map(create),
-    ...[...twice].map((name) => refused(name, tooMany ?? refuse("INVALID_REQUEST", "Duplicate topic name."))),
+    ...request.topics.filter(({ name }) => !duplicates.has(name)).map(create),
+    ...[...duplicates].map((name) => errorResult(name, tooMany ?? reject("INVALID_REQUEST", "Duplicate topic name."))),
   ];
   return {
     throttleTimeMs: 0,
@@ -49,7 +49,7 @@ export function createTopics(
   };
 }
 
-function refuseTooMany(control: Control, topics: readonly CreateTopicsRequestCreatableTopic[]): Refusal | null {
+function checkPartitionLimit(control: Control, topics: readonly CreateTopicsRequestCreatableTopic[]): Refusal | null {
   let total = 0;
   for (const topic of topics)
     total +=
@@ -59,60 +59,60 @@ function refuseTooMany(control: Control, topics: readonly CreateTopicsRequestCre
           ? control.settings.numPartitions
           : Math.max(0, topic.numPartitions);
   return total > NEW_PARTITIONS_MAX
-    ? refuse("POLICY_VIOLATION", "Excessively large number of partitions per request.")
+    ? reject("POLICY_VIOLATION", "Excessively large number of partitions per request.")
     : null;
 }
 
 function createOne(
   control: Control,
   draft: Draft,
-  wanted: CreateTopicsRequestCreatableTopic,
+  requested: CreateTopicsRequestCreatableTopic,
   metricNames: MetricNames,
   spend: ((partitions: number) => boolean) | undefined,
 ): CreateTopicsResponseCreatableTopicResult {
-  const refusal = refuseName(draft.image, wanted.name, metricNames) ?? refuseNumbers(wanted);
-  if (refusal) return refused(wanted.name, refusal);
-  const configs = newTopicConfigs(draft.image, wanted, control.settings);
-  if ("error" in configs) return refused(wanted.name, configs);
-  const assigned = assign(control, draft.image, wanted);
-  if ("error" in assigned) return refused(wanted.name, assigned);
+  const rejection = checkName(draft.image, requested.name, metricNames) ?? checkCounts(requested);
+  if (rejection) return errorResult(requested.name, rejection);
+  const configs = newTopicConfigs(draft.image, requested, control.settings);
+  if ("error" in configs) return errorResult(requested.name, configs);
+  const assigned = assign(control, draft.image, requested);
+  if ("error" in assigned) return errorResult(requested.name, assigned);
 
   const topicId = randomUuid(control.random);
-  const records: MetadataRecord[] = [topicRecord({ name: wanted.name, topicId })];
+  const records: MetadataRecord[] = [topicRecord({ name: requested.name, topicId })];
   for (const [name, value] of configs)
-    records.push(configRecord({ resourceType: TOPIC_RESOURCE, resourceName: wanted.name, name, value }));
+    records.push(configRecord({ resourceType: TOPIC_RESOURCE, resourceName: requested.name, name, value }));
   for (const [partitionId, replicas] of assigned.entries()) {
     const record = newPartitionRecord(draft.image, topicId, partitionId, replicas);
-    if (!record) return refused(wanted.name, refuseInactive(wanted, partitionId));
+    if (!record) return errorResult(requested.name, noActiveReplicaError(requested, partitionId));
     records.push(record);
   }
-  if (spend?.(assigned.length) === false) return refused(wanted.name, OVER_QUOTA);
+  if (spend?.(assigned.length) === false) return errorResult(requested.name, OVER_QUOTA);
   draft.add(records);
-  metricNames.add(wanted.name);
+  metricNames.add(requested.name);
   return {
-    name: wanted.name,
+    name: requested.name,
     topicId,
     ...errorFields(null),
     topicConfigErrorCode: 0,
     numPartitions: assigned.length,
     replicationFactor: assigned[0]?.length ?? 0,
-    configs: resultConfigs(control, draft.image, wanted.name),
+    configs: resultConfigs(control, draft.image, requested.name),
   };
 }
 
-function refuseName(image: MetadataImage, name: string, metricNames: MetricNames): Refusal | null {
-  const wrong = checkTopicName(name);
-  if (wrong) return refuse("INVALID_TOPIC_EXCEPTION", wrong);
+function checkName(image: MetadataImage, name: string, metricNames: MetricNames): Refusal | null {
+  const problem = checkTopicName(name);
+  if (problem) return reject("INVALID_TOPIC_EXCEPTION", problem);
   if (name === METADATA_TOPIC)
-    return refuse("INVALID_REQUEST", `Creation of internal topic ${METADATA_TOPIC} is prohibited.`);
-  if (image.topicsByName.has(name)) return refuse("TOPIC_ALREADY_EXISTS", `Topic '${name}' already exists.`);
+    return reject("INVALID_REQUEST", `Creation of internal topic ${METADATA_TOPIC} is prohibited.`);
+  if (image.topicsByName.has(name)) return reject("TOPIC_ALREADY_EXISTS", `Topic '${name}' already exists.`);
   const other = metricNames.collidingWith(name);
   return other === null
     ? null
-    : refuse("INVALID_TOPIC_EXCEPTION", `Topic '${name}' collides with existing topic: ${other}`);
+    : reject("INVALID_TOPIC_EXCEPTION", `Topic '${name}' collides with existing topic: ${other}`);
 }
 
-/** `a.b` and `a_b` are one name to metrics. Looked through once per request, and only when a name asks for it. */
+/** Detects names that collide in metrics, such as `a.b` and `a_b`. The index is built lazily, once per request. */
 class MetricNames {
   readonly #image: () => MetadataImage;
   #names: Map<string, string> | null = null;
@@ -121,11 +121,13 @@ class MetricNames {
     this.#image = image;
   }
 
-  /** The topic that is there and has the same name for metrics. */
+  /** The existing topic with the same metric name, or null. */
   collidingWith(name: string): string | null {
     const metricName = metricTopicName(name);
     if (metricName === name && !name.includes("_")) return null;
-    this.#names ??= new Map([...this.#image().topicsByName.keys()].map((there) => [metricTopicName(there), there]));
+    this.#names ??= new Map(
+      [...this.#image().topicsByName.keys()].map((existing) => [metricTopicName(existing), existing]),
+    );
     return this.#names.get(metricName) ?? null;
   }
 
@@ -134,43 +136,43 @@ class MetricNames {
   }
 }
 
-function refuseNumbers(wanted: CreateTopicsRequestCreatableTopic): Refusal | null {
-  if (wanted.assignments.length > 0) {
-    if (wanted.replicationFactor !== -1)
-      return refuse(
+function checkCounts(requested: CreateTopicsRequestCreatableTopic): Refusal | null {
+  if (requested.assignments.length > 0) {
+    if (requested.replicationFactor !== -1)
+      return reject(
         "INVALID_REQUEST",
         "A manual partition assignment was specified, but replication factor was not set to -1.",
       );
-    if (wanted.numPartitions !== -1)
-      return refuse(
+    if (requested.numPartitions !== -1)
+      return reject(
         "INVALID_REQUEST",
         "A manual partition assignment was specified, but numPartitions was not set to -1.",
       );
     return null;
   }
-  if (wanted.replicationFactor < -1 || wanted.replicationFactor === 0)
-    return refuse(
+  if (requested.replicationFactor < -1 || requested.replicationFactor === 0)
+    return reject(
       "INVALID_REPLICATION_FACTOR",
       "Replication factor must be larger than 0, or -1 to use the default value.",
     );
-  if (wanted.numPartitions < -1 || wanted.numPartitions === 0)
-    return refuse("INVALID_PARTITIONS", "Number of partitions was set to an invalid non-positive value.");
+  if (requested.numPartitions < -1 || requested.numPartitions === 0)
+    return reject("INVALID_PARTITIONS", "Number of partitions was set to an invalid non-positive value.");
   return null;
 }
 
-/** Replicas per partition, by hand or by placement. */
+/** The replicas of each partition, from the manual assignment or from automatic placement. */
 function assign(
   control: Control,
   image: MetadataImage,
-  wanted: CreateTopicsRequestCreatableTopic,
+  requested: CreateTopicsRequestCreatableTopic,
 ): readonly (readonly NodeId[])[] | Refusal {
-  if (wanted.assignments.length > 0) return manualAssignment(image, wanted);
-  const partitions = wanted.numPartitions === -1 ? control.settings.numPartitions : wanted.numPartitions;
+  if (requested.assignments.length > 0) return manualAssignment(image, requested);
+  const partitions = requested.numPartitions === -1 ? control.settings.numPartitions : requested.numPartitions;
   const replicationFactor =
-    wanted.replicationFactor === -1 ? control.settings.defaultReplicationFactor : wanted.replicationFactor;
+    requested.replicationFactor === -1 ? control.settings.defaultReplicationFactor : requested.replicationFactor;
   const placed = placeReplicas(placementBrokers(image), { partitions, replicationFactor }, control.random);
   if (placed.ok) return placed.assignments;
-  return refuse(
+  return reject(
     "INVALID_REPLICATION_FACTOR",
     `Unable to replicate the partition ${replicationFactor} time(s): ${placed.message}`,
   );
@@ -178,25 +180,25 @@ function assign(
 
 function manualAssignment(
   image: MetadataImage,
-  wanted: CreateTopicsRequestCreatableTopic,
+  requested: CreateTopicsRequestCreatableTopic,
 ): readonly (readonly NodeId[])[] | Refusal {
-  const sorted = [...wanted.assignments].sort((a, b) => a.partitionIndex - b.partitionIndex);
+  const sorted = [...requested.assignments].sort((a, b) => a.partitionIndex - b.partitionIndex);
   for (const [at, { partitionIndex, brokerIds }] of sorted.entries()) {
     if (partitionIndex !== at)
-      return refuse("INVALID_REPLICA_ASSIGNMENT", "partitions should be a consecutive 0-based integer sequence");
-    const refusal = checkAssignment(image, brokerIds, at === 0 ? null : (sorted[0]?.brokerIds.length ?? null));
-    if (refusal) return refusal;
+      return reject("INVALID_REPLICA_ASSIGNMENT", "partitions should be a consecutive 0-based integer sequence");
+    const rejection = checkAssignment(image, brokerIds, at === 0 ? null : (sorted[0]?.brokerIds.length ?? null));
+    if (rejection) return rejection;
   }
   return sorted.map((assignment) => assignment.brokerIds);
 }
 
-function refuseInactive(wanted: CreateTopicsRequestCreatableTopic, partitionId: PartitionIndex): Refusal {
-  return wanted.assignments.length > 0
-    ? refuse(
+function noActiveReplicaError(requested: CreateTopicsRequestCreatableTopic, partitionId: PartitionIndex): Refusal {
+  return requested.assignments.length > 0
+    ? reject(
         "INVALID_REPLICA_ASSIGNMENT",
         `All brokers specified in the manual partition assignment for partition ${partitionId} are fenced or in controlled shutdown.`,
       )
-    : refuse("INVALID_REPLICATION_FACTOR", "All brokers are currently fenced or in controlled shutdown.");
+    : reject("INVALID_REPLICATION_FACTOR", "All brokers are currently fenced or in controlled shutdown.");
 }
 
 function resultConfigs(control: Control, image: MetadataImage, topicName: string) {
@@ -209,12 +211,12 @@ function resultConfigs(control: Control, image: MetadataImage, topicName: string
   }));
 }
 
-function refused(name: string, refusal: Refusal): CreateTopicsResponseCreatableTopicResult {
+function errorResult(name: string, rejection: Refusal): CreateTopicsResponseCreatableTopicResult {
   return {
     name,
     topicId: ZERO_UUID,
-    errorCode: errorCode(refusal.error),
-    errorMessage: refusal.message,
+    errorCode: errorCode(rejection.error),
+    errorMessage: rejection.message,
     topicConfigErrorCode: 0,
     numPartitions: -1,
     replicationFactor: -1,

@@ -21,7 +21,7 @@ export function applyDiskReport(
   const isConfirmed = fault === null || (fault === "full" && !report.isExhausted) || witnesses !== null;
   if (isConfirmed && fault !== broker.diskFault) {
     draft.add([brokerRegistrationChangeRecord(broker, { diskFault: fault })]);
-    draft.note({ type: "broker-disk", brokerId: broker.id, fault });
+    draft.emit({ type: "broker-disk", brokerId: broker.id, fault });
   }
   if (fault !== null && witnesses !== null) movePartitions(control, draft, { id: broker.id, fault }, witnesses);
   return needsProbe;

@@ -35,7 +35,7 @@ export class DiskWitnesses {
     for (const episode of this.#episodes.values()) {
       if (fault !== null || (episode.fault === "full" && !report.hasRoom)) dismiss(episode, id);
       else if (!episode.witnesses.has(id)) {
-        if (hasCommitted) this.#noteCommit(episode, id, nowMs);
+        if (hasCommitted) this.#recordCommit(episode, id, nowMs);
         needsProbe = true;
       }
     }
@@ -60,7 +60,7 @@ export class DiskWitnesses {
     return episode.witnesses;
   }
 
-  #noteCommit(episode: Episode, id: NodeId, nowMs: number): void {
+  #recordCommit(episode: Episode, id: NodeId, nowMs: number): void {
     const series = episode.commits.get(id);
     // One commit before a shared stall and one after it prove nothing.
     if (!series || nowMs - series.lastMs >= this.#confirmMs) episode.commits.set(id, { firstMs: nowMs, lastMs: nowMs });

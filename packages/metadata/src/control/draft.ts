@@ -11,7 +11,7 @@ import type { BrokerSessions } from "./broker-sessions.ts";
 import type { LogEnds } from "./log-ends.ts";
 import type { DiskWitnesses } from "./disk-witnesses.ts";
 
-/** What the controller has besides the image: settings, chance, and soft state that a new controller starts without. */
+/** The controller's context besides the image: settings, randomness, and soft state that a failover discards. */
 export interface Control {
   readonly settings: ControllerSettings;
   readonly random: Random;
@@ -26,7 +26,7 @@ export class Draft {
   readonly events: ControllerEvent[] = [];
   readonly #epoch: number;
   #image: MetadataImage;
-  /** One copy for the whole decision: a copy per addition would make ten thousand of them cost minutes. */
+  /** One copy for the whole decision. Copying on each of ten thousand additions would take minutes. */
   #working: ImageDraft | null = null;
 
   constructor(image: MetadataImage, at: At, epoch: number) {
@@ -35,12 +35,12 @@ export class Draft {
     this.#epoch = epoch;
   }
 
-  /** With all that was added so far; its maps go on changing until the decision is made. */
+  /** Includes all records added so far. Its maps are mutated until the decision is complete. */
   get image(): MetadataImage {
     return this.#image;
   }
 
-  /** Where the next record added will stand. */
+  /** The offset of the next added record. */
   get endOffset(): Offset {
     return toOffset(this.at.nextOffset + this.records.length);
   }
@@ -53,12 +53,12 @@ export class Draft {
     this.#image = this.#working.finish({ offset: this.endOffset, epoch: this.#epoch });
   }
 
-  note(event: ControllerEvent): void {
+  emit(event: ControllerEvent): void {
     this.events.push(event);
   }
 }
 
-/** An operating error on its way into a response. */
+/** An error to return in a response. */
 export interface Refusal {
   readonly error: ErrorName;
   readonly message: string;
@@ -67,22 +67,21 @@ export interface Refusal {
 /** Characters kept at each end of a long message. */
 const MESSAGE_END = 1_000;
 
-/** A refusal with a sentence for people. It may quote what somebody sent, and has to fit a string of Kafka's: a long one loses its middle. */
-export function refuse(error: ErrorName, message: string): Refusal {
+/** The message may quote user input and must fit in a Kafka string, so the middle of a long one is elided. */
+export function reject(error: ErrorName, message: string): Refusal {
   if (message.length <= 2 * MESSAGE_END) return { error, message };
   return { error, message: `${message.slice(0, MESSAGE_END)}...${message.slice(-MESSAGE_END)}`.toWellFormed() };
 }
 
-/** `controller_mutation_rate` is used up (KIP-599); the caller says when to try again. */
-export const OVER_QUOTA: Refusal = refuse("THROTTLING_QUOTA_EXCEEDED", "The throttling quota has been exceeded.");
+/** `controller_mutation_rate` is exceeded (KIP-599). The caller sets the throttle time. */
+export const OVER_QUOTA: Refusal = reject("THROTTLING_QUOTA_EXCEEDED", "The throttling quota has been exceeded.");
 
-/** The two fields most responses have. */
-export function errorFields(refusal: Refusal | null): { errorCode: number; errorMessage: string | null } {
-  if (refusal === null) return { errorCode: 0, errorMessage: null };
-  return { errorCode: errorCode(refusal.error), errorMessage: refusal.message };
+export function errorFields(rejection: Refusal | null): { errorCode: number; errorMessage: string | null } {
+  if (rejection === null) return { errorCode: 0, errorMessage: null };
+  return { errorCode: errorCode(rejection.error), errorMessage: rejection.message };
 }
 
-/** The controller's view of settings: that of the cluster, not of one broker. */
+/** The controller resolves settings cluster-wide, without any broker's overrides. */
 export function clusterConfigs(settings: ControllerSettings): NodeConfigs {
   return { brokerId: null, staticConfigs: settings.staticConfigs };
 }
@@ -92,11 +91,11 @@ export function uncleanElectionOf(image: MetadataImage, topicName: string, setti
   return effectiveTopicValue(image, topicName, "unclean.leader.election.enable", clusterConfigs(settings)) === "true";
 }
 
-/** Null where the broker is registered with that epoch. */
+/** Returns null if the broker is registered with this epoch. */
 export function checkBrokerEpoch(image: MetadataImage, id: NodeId, epoch: number): Refusal | null {
   const broker = image.brokers.get(id);
-  if (!broker) return refuse("STALE_BROKER_EPOCH", `Broker ${id} is not registered.`);
+  if (!broker) return reject("STALE_BROKER_EPOCH", `Broker ${id} is not registered.`);
   if (broker.epoch !== epoch)
-    return refuse("STALE_BROKER_EPOCH", `Broker ${id} has epoch ${broker.epoch}, but the request specifies ${epoch}.`);
+    return reject("STALE_BROKER_EPOCH", `Broker ${id} has epoch ${broker.epoch}, but the request specifies ${epoch}.`);
   return null;
 }

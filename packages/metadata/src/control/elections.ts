@@ -9,13 +9,13 @@ import type { Command, ReplyOf } from "../controller-types.ts";
 import { isActive } from "../image/image.ts";
 import { type MetadataRecord, NO_LEADER } from "../image/records.ts";
 import type { Control, Draft, Refusal } from "./draft.ts";
-import { errorFields, refuse, uncleanElectionOf } from "./draft.ts";
-import { noteUncleanElection, proposeChange } from "./partition-updates.ts";
+import { errorFields, reject, uncleanElectionOf } from "./draft.ts";
+import { emitUncleanElection, proposeChange } from "./partition-updates.ts";
 
-/** Elections of one automatic round; the rest waits for the next. Bounds the batch and the movement. */
+/** Maximum elections per automatic rebalance, which bounds the batch size and the disruption. */
 const REBALANCE_MAX = 1_000;
 
-/** Elections that one change of a setting leads to: they are one batch of the metadata log. */
+/** Maximum elections after a config change, because they must fit in one metadata batch. */
 const LEADERLESS_MAX = 10_000;
 
 type Kind = "preferred" | "unclean";
@@ -38,10 +38,10 @@ export function electLeaders(
   for (const { topic, partitions } of wanted) {
     const partitionResult: ElectLeadersResponsePartitionResult[] = [];
     for (const partitionId of partitions) {
-      const refusal = electOne(control, draft, topic, partitionId, kind);
-      // Whoever asks for all partitions hears only of those where something was to be done.
-      if (all && refusal?.error === "ELECTION_NOT_NEEDED") continue;
-      partitionResult.push({ partitionId, ...errorFields(refusal) });
+      const rejection = electOne(control, draft, topic, partitionId, kind);
+      // A request for all partitions omits those that need no election.
+      if (all && rejection?.error === "ELECTION_NOT_NEEDED") continue;
+      partitionResult.push({ partitionId, ...errorFields(rejection) });
     }
     if (!all || partitionResult.length > 0) results.push({ topic, partitionResult });
   }
@@ -52,23 +52,23 @@ function electOne(control: Control, draft: Draft, topicName: string, partitionId
   const topic = draft.image.topicsByName.get(topicName);
   const partition = topic?.partitions.get(partitionId);
   if (!topic || !partition)
-    return refuse("UNKNOWN_TOPIC_OR_PARTITION", `No such partition as ${topicName}-${partitionId}`);
+    return reject("UNKNOWN_TOPIC_OR_PARTITION", `No such partition as ${topicName}-${partitionId}`);
   if (kind === "preferred" ? partition.leader === partition.replicas[0] : partition.leader !== NO_LEADER)
-    return refuse("ELECTION_NOT_NEEDED", "Leader election not needed for topic partition.");
+    return reject("ELECTION_NOT_NEEDED", "Leader election not needed for topic partition.");
   const [longest] = control.logEnds.ranked(draft.image, partition);
   const wanted = { election: kind, ...(longest !== undefined && { mayLead: (id: NodeId) => id === longest }) };
   const outcome = proposeChange(control, draft, { topic, partitionId, partition }, wanted);
   const leader = outcome?.record.leader ?? NO_LEADER;
   if (!outcome || leader < 0 || (kind === "preferred" && leader !== partition.replicas[0]))
     return kind === "preferred"
-      ? refuse("PREFERRED_LEADER_NOT_AVAILABLE", "The preferred leader was not available.")
-      : refuse("ELIGIBLE_LEADERS_NOT_AVAILABLE", "No replica of the partition is alive.");
+      ? reject("PREFERRED_LEADER_NOT_AVAILABLE", "The preferred leader was not available.")
+      : reject("ELIGIBLE_LEADERS_NOT_AVAILABLE", "No replica of the partition is alive.");
   draft.add([outcome.record]);
-  if (outcome.unclean) noteUncleanElection(draft, topic, partitionId, leader);
+  if (outcome.unclean) emitUncleanElection(draft, topic, partitionId, leader);
   return null;
 }
 
-/** Unclean election was allowed: what nobody leads is led by whoever is alive, at once. As many as one batch may hold; the rest by ElectLeaders. */
+/** Elects leaders for offline partitions after unclean election was enabled. Any beyond the limit need ElectLeaders. */
 export function electLeaderless(control: Control, draft: Draft): void {
   let left = LEADERLESS_MAX;
   for (const topic of draft.image.topicsByName.values()) {
@@ -79,7 +79,7 @@ export function electLeaderless(control: Control, draft: Draft): void {
   }
 }
 
-/** Gives leadership back to preferred leaders where a broker leads too few of its own (`leader.imbalance.per.broker.percentage`). */
+/** Runs preferred elections for brokers whose imbalance exceeds `leader.imbalance.per.broker.percentage`. */
 export function rebalanceLeaders(control: Control, draft: Draft): void {
   const unbalanced = unbalancedBrokers(draft, control.settings.leaderImbalancePerBrokerPercentage);
   if (unbalanced.size === 0) return;
@@ -94,7 +94,7 @@ export function rebalanceLeaders(control: Control, draft: Draft): void {
     }
   if (records.length === 0) return;
   draft.add(records);
-  draft.note({ type: "leaders-rebalanced", partitions: records.length });
+  draft.emit({ type: "leaders-rebalanced", partitions: records.length });
 }
 
 function unbalancedBrokers(draft: Draft, percentage: number): Set<NodeId> {

@@ -1,6 +1,6 @@
 /**
- * UpdateFeatures (KIP-584, KIP-778). Finalized levels decrease only if the request explicitly asks for a downgrade. A
- * request is applied atomically.
+ * UpdateFeatures (KIP-584, KIP-778). Finalized levels decrease only in an explicit downgrade. A request is applied
+ * atomically.
  */
 import type { UpdateFeaturesRequestFeatureUpdateKey } from "@vitrine/protocol/types";
 import type { Command, ReplyOf } from "../controller-types.ts";
@@ -14,7 +14,7 @@ import {
   partitionChangeRecord,
 } from "../image/records.ts";
 import type { Control, Refusal } from "./draft.ts";
-import { Draft, errorFields, refuse } from "./draft.ts";
+import { Draft, errorFields, reject } from "./draft.ts";
 
 const ELR = "eligible.leader.replicas.version";
 const MIN_ISR = "min.insync.replicas";
@@ -29,44 +29,44 @@ export function updateFeatures(
   { request }: Command<"updateFeatures">,
 ): ReplyOf<"updateFeatures"> {
   const updates = request.featureUpdates;
-  const into = new Draft(draft.image, draft.at, draft.image.epoch);
-  let refusal: Refusal | null = null;
-  for (const update of updates) refusal ??= updateOne(control, into, update);
-  if (!refusal && !request.validateOnly) draft.add(into.records);
+  const target = new Draft(draft.image, draft.at, draft.image.epoch);
+  let rejection: Refusal | null = null;
+  for (const update of updates) rejection ??= updateOne(control, target, update);
+  if (!rejection && !request.validateOnly) draft.add(target.records);
   return {
     throttleTimeMs: 0,
-    ...errorFields(refusal),
-    // Up to version 1 each feature has an answer of its own; it is the one of the whole.
-    results: updates.map(({ feature }) => ({ feature, ...errorFields(refusal) })),
+    ...errorFields(rejection),
+    // Versions 0 and 1 have per-feature results, which all repeat the overall result.
+    results: updates.map(({ feature }) => ({ feature, ...errorFields(rejection) })),
   };
 }
 
 function updateOne(control: Control, draft: Draft, update: UpdateFeaturesRequestFeatureUpdateKey): Refusal | null {
   const { feature, maxVersionLevel: level } = update;
-  const wrong = (why: string) =>
-    refuse("INVALID_UPDATE_VERSION", `Invalid update version ${level} for feature ${feature}. ${why}`);
-  const mayGoDown =
+  const invalid = (message: string) =>
+    reject("INVALID_UPDATE_VERSION", `Invalid update version ${level} for feature ${feature}. ${message}`);
+  const allowsDowngrade =
     update.allowDowngrade || update.upgradeType === SAFE_DOWNGRADE || update.upgradeType === UNSAFE_DOWNGRADE;
-  if (!mayGoDown && update.upgradeType !== UPGRADE)
-    return wrong("The controller does not support the given upgrade type.");
-  if (level < 0) return wrong("A feature version cannot be less than 0.");
+  if (!allowsDowngrade && update.upgradeType !== UPGRADE)
+    return invalid("The controller does not support the given upgrade type.");
+  if (level < 0) return invalid("A feature version cannot be less than 0.");
   const unsupported = notSupported(draft.image, feature, level);
-  if (unsupported) return wrong(unsupported);
+  if (unsupported) return invalid(unsupported);
   const present = draft.image.features.get(feature) ?? 0;
-  if (level < present && !mayGoDown)
-    return wrong(
+  if (level < present && !allowsDowngrade)
+    return invalid(
       "Can't downgrade the version of this feature without setting the upgrade type to either safe or unsafe downgrade.",
     );
-  if (level > present && update.upgradeType !== UPGRADE) return wrong("Can't downgrade to a newer version.");
+  if (level > present && update.upgradeType !== UPGRADE) return invalid("Can't downgrade to a newer version.");
   const preventsAutomatic = AUTOMATIC_FEATURES.has(feature) && !draft.image.features.has(feature);
   if (level === present && !preventsAutomatic) return null;
   if (feature === METADATA_VERSION && losesMetadata(present, level))
-    return wrong(
+    return invalid(
       `Downgrading from ${present} could lose metadata, so neither a safe nor an unsafe downgrade is allowed.`,
     );
   if (feature === ELR) {
-    const refusal = level === 0 ? forgetEligible(draft) : agreeOnMinIsr(control, draft);
-    if (refusal) return wrong(refusal);
+    const rejection = level === 0 ? clearAllElrs(draft) : agreeOnMinIsr(control, draft);
+    if (rejection) return invalid(rejection);
   }
   draft.add([featureLevelRecord({ name: feature, featureLevel: level })]);
   return null;
@@ -81,7 +81,7 @@ export function enableAutomaticFeatures(draft: Draft): void {
   }
 }
 
-/** Why a level cannot be: this controller or a registered broker does not know it. */
+/** Returns an error message if the controller or a registered broker does not support the level. */
 function notSupported(image: MetadataImage, feature: string, level: number): string | null {
   const own = SUPPORTED_FEATURES.get(feature);
   if (!own)
@@ -100,8 +100,8 @@ function notSupported(image: MetadataImage, feature: string, level: number): str
   return null;
 }
 
-/** Without the feature the last member of an ISR stays in it; a partition that has none is known by its eligible replicas alone. */
-function forgetEligible(draft: Draft): string | null {
+/** Clears all ELRs. Fails if a partition's ISR is empty, because only its ELR records which replicas are complete. */
+function clearAllElrs(draft: Draft): string | null {
   const records: MetadataRecord[] = [];
   for (const topic of draft.image.topicsById.values())
     for (const [partitionId, partition] of topic.partitions) {
@@ -119,7 +119,7 @@ function forgetEligible(draft: Draft): string | null {
   return null;
 }
 
-/** All of a cluster must agree on min.insync.replicas: one value for all brokers, none of a broker's own. */
+/** Ensures a cluster-wide min.insync.replicas and removes per-broker overrides, because all nodes must agree on it. */
 function agreeOnMinIsr(control: Control, draft: Draft): null {
   const records: MetadataRecord[] = [];
   const set = (resourceName: string, value: string | null) =>

@@ -50,7 +50,7 @@ export function brokerHeartbeat(
   };
 }
 
-/** To its own registration, not to the end: on a busy log nobody ever is at the end (KAFKA-13959). */
+/** A broker must reach its own registration record. It might never reach the end of a busy log (KAFKA-13959). */
 function caughtUp(broker: BrokerRegistration, request: BrokerHeartbeatRequest): boolean {
   return request.currentMetadataOffset >= broker.epoch;
 }
@@ -62,7 +62,7 @@ function nextState(
   request: BrokerHeartbeatRequest,
 ): BrokerControlState {
   if (broker.fenced) {
-    // Who was fenced on its way out comes back as a new incarnation only.
+    // A broker that was fenced during its shutdown can return only as a new incarnation.
     if (request.wantShutDown || broker.inControlledShutdown) return "SHUTDOWN_NOW";
     return !request.wantFence && caughtUp(broker, request) ? "UNFENCED" : "FENCED";
   }
@@ -106,5 +106,5 @@ function beginControlledShutdown(control: Control, draft: Draft, broker: BrokerR
   draft.add([brokerRegistrationChangeRecord(broker, { inControlledShutdown: true })]);
   updatePartitions(control, draft, { leaving: new Set([broker.id]) });
   control.sessions.controlledShutdownOffset(broker.id, draft.image.offset - 1);
-  draft.note({ type: "broker-shutting-down", brokerId: broker.id });
+  draft.emit({ type: "broker-shutting-down", brokerId: broker.id });
 }

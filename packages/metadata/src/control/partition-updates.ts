@@ -8,13 +8,15 @@ import type { Control, Draft } from "./draft.ts";
 import { clusterConfigs, uncleanElectionOf } from "./draft.ts";
 import { minIsrOf } from "../configs/effective-configs.ts";
 
-export interface BrokerMoves {
-  /** They leave every ISR and lead nothing. All that go at the same time, so that no leader is chosen that goes too (KAFKA-13173). */
+export interface BrokerChanges {
+  /**
+   * Brokers that leave every ISR. They are handled together, so that none is elected to replace another (KAFKA-13173).
+   */
   readonly leaving?: ReadonlySet<NodeId>;
-  /** Of those, the ones that may have lost data: they leave the ELR too. */
+  /** The leaving brokers that may have lost data. They also leave the ELR. */
   readonly lossy?: ReadonlySet<NodeId>;
-  /** Unfenced already: partitions without a leader look again. */
-  readonly coming?: NodeId;
+  /** A newly unfenced broker. Its leaderless partitions hold an election. */
+  readonly unfenced?: NodeId;
 }
 
 /** A partition of the working image, with its topic. */
@@ -46,24 +48,24 @@ export function proposeChange(
   });
 }
 
-export function noteUncleanElection(draft: Draft, topic: TopicImage, partition: number, leader: NodeId): void {
-  draft.note({ type: "unclean-election", topicName: topic.name, topicId: topic.id, partition, leader });
+export function emitUncleanElection(draft: Draft, topic: TopicImage, partition: number, leader: NodeId): void {
+  draft.emit({ type: "unclean-election", topicName: topic.name, topicId: topic.id, partition, leader });
 }
 
-/** Adds the records for every partition the moves touch, and nothing for the others. */
-export function updatePartitions(control: Control, draft: Draft, moves: BrokerMoves): void {
+/** Adds a change record for each affected partition. */
+export function updatePartitions(control: Control, draft: Draft, changes: BrokerChanges): void {
   const { image } = draft;
-  const leaving = moves.leaving ?? NONE;
-  const lossy = moves.lossy ?? NONE;
+  const leaving = changes.leaving ?? NONE;
+  const lossy = changes.lossy ?? NONE;
   const mayLead = (id: NodeId) => !leaving.has(id) && isActive(image, id);
   const touched = (partition: PartitionImage) =>
     partition.isr.some((id) => leaving.has(id)) ||
     partition.elr.some((id) => lossy.has(id)) ||
-    (moves.coming !== undefined && partition.leader === NO_LEADER && partition.replicas.includes(moves.coming));
+    (changes.unfenced !== undefined && partition.leader === NO_LEADER && partition.replicas.includes(changes.unfenced));
   const elr = elrEnabled(image);
   const records: MetadataRecord[] = [];
   for (const topic of image.topicsById.values()) {
-    let shared: Pick<PartitionChange, "election" | "minIsr"> | null = null; // looked up once per topic
+    let shared: Pick<PartitionChange, "election" | "minIsr"> | null = null; // Resolved once per topic.
     for (const [partitionId, partition] of topic.partitions) {
       if (!touched(partition)) continue;
       shared ??= {
@@ -84,18 +86,16 @@ export function updatePartitions(control: Control, draft: Draft, moves: BrokerMo
       });
       if (!outcome) continue;
       records.push(outcome.record);
-      if (outcome.unclean) noteUncleanElection(draft, topic, partitionId, outcome.record.leader);
+      if (outcome.unclean) emitUncleanElection(draft, topic, partitionId, outcome.record.leader);
     }
   }
   draft.add(records);
 }
 
-/** Whether the broker leads any partition. */
 export function leadsAny(draft: Draft, id: NodeId): boolean {
   return somePartition(draft, (partition) => partition.leader === id);
 }
 
-/** Whether the broker is in any ISR. */
 export function inAnyIsr(draft: Draft, id: NodeId): boolean {
   return somePartition(draft, (partition) => partition.isr.includes(id));
 }

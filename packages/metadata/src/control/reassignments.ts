@@ -15,11 +15,11 @@ import type { PartitionImage } from "../image/partition-map.ts";
 import type { PartitionChange } from "../partitions/leader-election.ts";
 import { checkAssignment } from "./assignments.ts";
 import type { Control, Draft, Refusal } from "./draft.ts";
-import { errorFields, refuse, uncleanElectionOf } from "./draft.ts";
+import { errorFields, reject, uncleanElectionOf } from "./draft.ts";
 import type { PartitionRef } from "./partition-updates.ts";
-import { noteUncleanElection, proposeChange } from "./partition-updates.ts";
+import { emitUncleanElection, proposeChange } from "./partition-updates.ts";
 
-/** Partitions of one request: they are one batch of the metadata log. Beyond it the whole request is refused. */
+/** Maximum partitions per request, because they must fit in one metadata batch. */
 const PARTITIONS_MAX = 10_000;
 
 export function alterPartitionReassignments(
@@ -31,7 +31,7 @@ export function alterPartitionReassignments(
   let total = 0;
   for (const { partitions } of topics) total += partitions.length;
   if (total > PARTITIONS_MAX) {
-    const tooMany = refuse(
+    const tooMany = reject(
       "POLICY_VIOLATION",
       `At most ${PARTITIONS_MAX} partitions can be reassigned in one request.`,
     );
@@ -55,17 +55,17 @@ function alterOne(
   allowFactorChange: boolean,
 ): Refusal | null {
   const topic = draft.image.topicsByName.get(topicName);
-  if (!topic) return refuse("UNKNOWN_TOPIC_OR_PARTITION", `Unable to find a topic named ${topicName}.`);
+  if (!topic) return reject("UNKNOWN_TOPIC_OR_PARTITION", `Unable to find a topic named ${topicName}.`);
   const partition = topic.partitions.get(target.partitionIndex);
   if (!partition)
-    return refuse("UNKNOWN_TOPIC_OR_PARTITION", `Unable to find partition ${topicName}:${target.partitionIndex}.`);
+    return reject("UNKNOWN_TOPIC_OR_PARTITION", `Unable to find partition ${topicName}:${target.partitionIndex}.`);
   const ref = { topic, partitionId: target.partitionIndex, partition };
   return target.replicas === null
     ? cancel(control, draft, ref)
     : move(control, draft, ref, target.replicas, allowFactorChange);
 }
 
-/** Begins a move, or gives one that is under way another target. What need not wait for a new replica is done at once. */
+/** Starts a reassignment or changes its target. It completes immediately if all target replicas are in sync. */
 function move(
   control: Control,
   draft: Draft,
@@ -74,15 +74,15 @@ function move(
   allowFactorChange: boolean,
 ): Refusal | null {
   const { partition } = ref;
-  const refusal = checkAssignment(draft.image, wanted, null);
-  if (refusal) return refusal;
+  const rejection = checkAssignment(draft.image, wanted, null);
+  if (rejection) return rejection;
   const present = partition.replicas.length - partition.removingReplicas.length;
   if (!allowFactorChange && wanted.length !== present)
-    return refuse(
+    return reject(
       "INVALID_REPLICATION_FACTOR",
       `The replication factor is changed from ${present} to ${wanted.length}.`,
     );
-  // Those that were on their way in, are wanted no longer and have brought nothing yet are forgotten at once.
+  // A replica that was being added, is no longer a target and is in neither ISR nor ELR is dropped immediately.
   const counts = (id: NodeId) =>
     !partition.addingReplicas.includes(id) || partition.isr.includes(id) || partition.elr.includes(id);
   const removing = partition.replicas.filter((id) => !wanted.includes(id) && counts(id)).toSorted((a, b) => a - b);
@@ -96,15 +96,15 @@ function move(
   return null;
 }
 
-/** Goes back to the replicas that were there before. */
+/** Reverts to the original replicas. */
 function cancel(control: Control, draft: Draft, ref: PartitionRef): Refusal | null {
   const { topic, partitionId, partition } = ref;
-  if (!isMoving(partition)) return refuse("NO_REASSIGNMENT_IN_PROGRESS", "No partition reassignment is in progress.");
+  if (!isMoving(partition)) return reject("NO_REASSIGNMENT_IN_PROGRESS", "No partition reassignment is in progress.");
   const replicas = partition.replicas.filter((id) => !partition.addingReplicas.includes(id));
   const isr = partition.isr.filter((id) => replicas.includes(id));
   const active = (id: NodeId) => isActive(draft.image, id);
   const back = { replicas, addingReplicas: [], removingReplicas: [] };
-  // A partition that nobody leads goes back as it is, and one whose eligible replica lives has lost nothing.
+  // Reverting loses no data if an original replica is in the ISR or is an active ELR member, or if there is no leader.
   const isClean =
     isr.length > 0 || partition.isr.length === 0 || partition.elr.some((id) => replicas.includes(id) && active(id));
   if (isClean) {
@@ -113,12 +113,12 @@ function cancel(control: Control, draft: Draft, ref: PartitionRef): Refusal | nu
   }
   const first = replicas.find(active);
   if (first === undefined || !uncleanElectionOf(draft.image, topic.name, control.settings))
-    return refuse(
+    return reject(
       "INVALID_REPLICA_ASSIGNMENT",
       `Unable to revert partition assignment for ${topic.name}:${partitionId} because it would require an unclean leader election.`,
     );
   change(control, draft, ref, { ...back, isr: [first], recoveryState: "RECOVERING" });
-  noteUncleanElection(draft, topic, partitionId, first);
+  emitUncleanElection(draft, topic, partitionId, first);
   return null;
 }
 
@@ -131,20 +131,20 @@ function isMoving(partition: PartitionImage): boolean {
   return partition.addingReplicas.length > 0 || partition.removingReplicas.length > 0;
 }
 
-/** Whoever names topics hears of theirs; partitions that do not move, or do not exist, are left out. */
+/** Lists the reassignments of the requested partitions, or of all. Unknown partitions are omitted. */
 export function listPartitionReassignments(
   _control: Control,
   draft: Draft,
   { request }: Command<"listPartitionReassignments">,
 ): ReplyOf<"listPartitionReassignments"> {
   const { image } = draft;
-  const asked =
+  const requested =
     request.topics?.map(({ name, partitionIndexes }) => ({
       topic: image.topicsByName.get(name),
       partitionIndexes,
     })) ?? [...image.topicsByName.values()].map((topic) => ({ topic, partitionIndexes: [...topic.partitions.keys()] }));
   const topics = [];
-  for (const { topic, partitionIndexes } of asked) {
+  for (const { topic, partitionIndexes } of requested) {
     if (!topic) continue;
     const partitions: ListPartitionReassignmentsResponseOngoingPartitionReassignment[] = [];
     for (const partitionIndex of partitionIndexes) {

@@ -4,7 +4,7 @@ import { type AlterPartitionRequest, REPLICA_REPORTS_TAG, type ReplicaReport, ta
 import { isActive } from "../image/image.ts";
 import type { Control, Draft } from "./draft.ts";
 import { needsLogEnds } from "./log-ends.ts";
-import { noteUncleanElection, type PartitionRef, proposeChange } from "./partition-updates.ts";
+import { emitUncleanElection, type PartitionRef, proposeChange } from "./partition-updates.ts";
 
 export function applyReplicaReports(control: Control, draft: Draft, request: AlterPartitionRequest): void {
   const { brokerId, brokerEpoch } = request;
@@ -36,5 +36,5 @@ function electLongestLog(control: Control, draft: Draft, ref: PartitionRef): voi
   const outcome = proposeChange(control, draft, ref, { election: "unclean", mayLead: (id) => id === ranked[0] });
   if (!outcome) return;
   draft.add([outcome.record]);
-  noteUncleanElection(draft, ref.topic, ref.partitionId, outcome.record.leader);
+  emitUncleanElection(draft, ref.topic, ref.partitionId, outcome.record.leader);
 }

@@ -16,24 +16,24 @@ import { type MetadataRecord, removeUserScramCredentialRecord, userScramCredenti
 import { userStateOf } from "../user-states.ts";
 import { removeApiTokens } from "./api-tokens.ts";
 import type { Control, Draft, Refusal } from "./draft.ts";
-import { errorFields, refuse } from "./draft.ts";
+import { errorFields, reject } from "./draft.ts";
 import { enableUser } from "./users.ts";
 
-/** Fewer are too easy to guess through, more cost each client too much to log in. */
+/** Fewer iterations make brute-force attacks too cheap, and more make logins too slow. */
 const ITERATIONS_MIN = 4_096;
 const ITERATIONS_MAX = 16_384;
-/** Salts and salted passwords are a hash long; a long one is no such thing. */
+/** Salts and salted passwords are normally about as long as a hash. */
 const BYTES_MAX = 1_024;
 
 /** SCRAM-SHA-256, SCRAM-SHA-512. */
 const MECHANISMS = [1, 2];
 
 interface Change {
-  readonly refusal: Refusal | null;
+  readonly rejection: Refusal | null;
   readonly record: (() => MetadataRecord) | null;
 }
 
-/** One answer per user. A user who is named twice is changed not at all, whatever the mechanisms. */
+/** Returns one result per user. A user who appears twice is not changed, even with different mechanisms. */
 export function alterUserScramCredentials(
   _control: Control,
   draft: Draft,
@@ -45,27 +45,27 @@ export function alterUserScramCredentials(
     return { throttleTimeMs: 0, results: [] };
   }
   const changes = new Map<string, Change>();
-  const take = (name: string, change: Change) => changes.set(name, changes.has(name) ? TWICE : change);
+  const take = (name: string, change: Change) => changes.set(name, changes.has(name) ? DUPLICATE : change);
   for (const { name, mechanism } of request.deletions)
     take(name, {
-      refusal: refuseName(name, mechanism) ?? refuseUnknown(draft.image, name, mechanism),
+      rejection: checkName(name, mechanism) ?? checkCredentialExists(draft.image, name, mechanism),
       record: () => removeUserScramCredentialRecord({ name, mechanism }),
     });
   for (const upsertion of request.upsertions)
     take(upsertion.name, {
-      refusal:
-        refuseName(upsertion.name, upsertion.mechanism) ??
-        rejectOwnChange(draft.image, upsertion.name, asked?.by.principal) ??
-        refuseUpsertion(upsertion, scramKeys),
+      rejection:
+        checkName(upsertion.name, upsertion.mechanism) ??
+        checkOwnChange(draft.image, upsertion.name, asked?.by.principal) ??
+        checkUpsertion(upsertion, scramKeys),
       record: scramKeys && (() => credentialRecord(upsertion, scramKeys)),
     });
   const results: AlterUserScramCredentialsResponseAlterUserScramCredentialsResult[] = [];
-  for (const [user, { refusal, record }] of changes) {
-    if (!refusal && record) draft.add([record()]);
+  for (const [user, { rejection, record }] of changes) {
+    if (!rejection && record) draft.add([record()]);
     // A password creates a deleted user again, also through Kafka's tools (US3).
     if (userStateOf(draft.image, user)?.status === "deleted" && hasScramCredential(draft.image, user))
       enableUser(draft, user);
-    results.push({ user, ...errorFields(refusal) });
+    results.push({ user, ...errorFields(rejection) });
   }
   // Otherwise a new user with the same name would inherit the tokens.
   if (request.deletions.length > 0)
@@ -83,7 +83,7 @@ function applyAdminFile(
   const isValid =
     /^[\da-f]{32}$/.test(fingerprint) &&
     upsertions.length === MECHANISMS.length &&
-    upsertions.every((one) => (refuseName(one.name, one.mechanism) ?? refuseUpsertion(one, scramKeys)) === null);
+    upsertions.every((one) => (checkName(one.name, one.mechanism) ?? checkUpsertion(one, scramKeys)) === null);
   if (!isValid || isAdminFileApplied(draft.image, fingerprint)) return;
   const credentials = upsertions.map((upsertion) => credentialRecord(upsertion, scramKeys));
   // The previous password may have been stolen and used to create tokens.
@@ -92,48 +92,48 @@ function applyAdminFile(
   for (const { name } of upsertions) enableUser(draft, name);
 }
 
-const TWICE: Change = {
-  refusal: refuse("DUPLICATE_RESOURCE", "A user credential cannot be altered twice in the same request"),
+const DUPLICATE: Change = {
+  rejection: reject("DUPLICATE_RESOURCE", "A user credential cannot be altered twice in the same request"),
   record: null,
 };
 
-function refuseName(name: string, mechanism: number): Refusal | null {
-  if (name === "") return refuse("UNACCEPTABLE_CREDENTIAL", "Username must not be empty");
-  return MECHANISMS.includes(mechanism) ? null : refuse("UNSUPPORTED_SASL_MECHANISM", "Unknown SCRAM mechanism");
+function checkName(name: string, mechanism: number): Refusal | null {
+  if (name === "") return reject("UNACCEPTABLE_CREDENTIAL", "Username must not be empty");
+  return MECHANISMS.includes(mechanism) ? null : reject("UNSUPPORTED_SASL_MECHANISM", "Unknown SCRAM mechanism");
 }
 
 /** A user's own password change may still be in flight when it is deleted, and must not create it again. */
-function rejectOwnChange(image: MetadataImage, name: string, caller: string | undefined): Refusal | null {
+function checkOwnChange(image: MetadataImage, name: string, caller: string | undefined): Refusal | null {
   return caller === `User:${name}` && isBlocked(userStateOf(image, name))
-    ? refuse("UNACCEPTABLE_CREDENTIAL", `${name} is disabled or deleted, so it cannot change its password`)
+    ? reject("UNACCEPTABLE_CREDENTIAL", `${name} is disabled or deleted, so it cannot change its password`)
     : null;
 }
 
-function refuseUnknown(image: MetadataImage, name: string, mechanism: number): Refusal | null {
+function checkCredentialExists(image: MetadataImage, name: string, mechanism: number): Refusal | null {
   return image.scramCredentials.has(scramKey(name, mechanism))
     ? null
-    : refuse("RESOURCE_NOT_FOUND", "Attempt to delete a user credential that does not exist");
+    : reject("RESOURCE_NOT_FOUND", "Attempt to delete a user credential that does not exist");
 }
 
-function refuseUpsertion(
+function checkUpsertion(
   { iterations, salt, saltedPassword }: AlterUserScramCredentialsRequestScramCredentialUpsertion,
   scramKeys: ScramKeys | null,
 ): Refusal | null {
-  const unacceptable = (message: string) => refuse("UNACCEPTABLE_CREDENTIAL" satisfies ErrorName, message);
+  const unacceptable = (message: string) => reject("UNACCEPTABLE_CREDENTIAL" satisfies ErrorName, message);
   if (iterations < ITERATIONS_MIN) return unacceptable("Too few iterations");
   if (iterations > ITERATIONS_MAX) return unacceptable("Too many iterations");
   if (salt.length === 0 || salt.length > BYTES_MAX)
     return unacceptable(`The salt must be 1 to ${BYTES_MAX} bytes long`);
   if (saltedPassword.length === 0 || saltedPassword.length > BYTES_MAX)
     return unacceptable(`The salted password must be 1 to ${BYTES_MAX} bytes long`);
-  return scramKeys ? null : refuse("UNSUPPORTED_VERSION", "This controller cannot derive keys from passwords");
+  return scramKeys ? null : reject("UNSUPPORTED_VERSION", "This controller cannot derive keys from passwords");
 }
 
 function credentialRecord(
   { name, mechanism, iterations, salt, saltedPassword }: AlterUserScramCredentialsRequestScramCredentialUpsertion,
   scramKeys: ScramKeys,
 ): MetadataRecord {
-  // Copied: the request's bytes are views on memory that is used again.
+  // Copy the salt, because the request's buffer is reused.
   return userScramCredentialRecord({
     name,
     mechanism,

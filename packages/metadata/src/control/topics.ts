@@ -14,34 +14,34 @@ import { repeated } from "../repeated.ts";
 import { checkAssignment, newPartitionRecord, placementBrokers } from "./assignments.ts";
 import { NEW_PARTITIONS_MAX } from "./create-topics.ts";
 import type { Control, Refusal } from "./draft.ts";
-import { Draft, OVER_QUOTA, errorFields, refuse } from "./draft.ts";
+import { Draft, OVER_QUOTA, errorFields, reject } from "./draft.ts";
 
 export function deleteTopics(
   control: Control,
   draft: Draft,
   { request, spend }: Command<"deleteTopics">,
 ): ReplyOf<"deleteTopics"> {
-  // Each version of the request has one of the two lists. Who asks in this process fills both, for whatever version the way may need.
+  // Each request version has only one of the two lists. In-process callers fill both, to suit any version.
   const named = request.topicNames.map((name): DeleteTopicsRequestDeleteTopicState => ({ name, topicId: ZERO_UUID }));
   const states = request.topics.length > 0 ? request.topics : named;
   const targets = states.map((state) => findTopic(draft.image, state));
-  const twice = repeated(targets);
+  const duplicates = repeated(targets);
   const responses = states.map((state, at): DeleteTopicsResponseDeletableTopicResult => {
-    const target = targets[at] ?? refuse("INVALID_REQUEST", "You may not specify both topic name and topic id.");
-    const refusal = !control.settings.deleteTopicEnable
-      ? refuse("TOPIC_DELETION_DISABLED", "Topic deletion is disabled by delete.topic.enable.")
+    const target = targets[at] ?? reject("INVALID_REQUEST", "You may not specify both topic name and topic id.");
+    const rejection = !control.settings.deleteTopicEnable
+      ? reject("TOPIC_DELETION_DISABLED", "Topic deletion is disabled by delete.topic.enable.")
       : "error" in target
         ? target
-        : twice.has(target)
-          ? refuse("INVALID_REQUEST", `Topic ${target.name} is named more than once in the request.`)
+        : duplicates.has(target)
+          ? reject("INVALID_REQUEST", `Topic ${target.name} is named more than once in the request.`)
           : spend?.(target.partitions.size) === false
             ? OVER_QUOTA
             : null;
-    if (!refusal && !("error" in target)) draft.add([removeTopicRecord({ topicId: target.id })]);
+    if (!rejection && !("error" in target)) draft.add([removeTopicRecord({ topicId: target.id })]);
     return {
       name: "error" in target ? state.name : target.name,
       topicId: "error" in target ? state.topicId : target.id,
-      ...errorFields(refusal),
+      ...errorFields(rejection),
     };
   });
   return { throttleTimeMs: 0, responses };
@@ -50,58 +50,58 @@ export function deleteTopics(
 function findTopic(image: MetadataImage, state: DeleteTopicsRequestDeleteTopicState): TopicImage | Refusal {
   const { name, topicId } = state;
   if (name !== null && topicId !== ZERO_UUID)
-    return refuse("INVALID_REQUEST", "You may not specify both topic name and topic id.");
+    return reject("INVALID_REQUEST", "You may not specify both topic name and topic id.");
   if (name !== null)
-    return image.topicsByName.get(name) ?? refuse("UNKNOWN_TOPIC_OR_PARTITION", `Topic ${name} does not exist.`);
-  if (topicId === ZERO_UUID) return refuse("INVALID_REQUEST", "Neither topic name nor id were specified.");
-  return image.topicsById.get(topicId) ?? refuse("UNKNOWN_TOPIC_ID", `No topic has the id ${topicId}.`);
+    return image.topicsByName.get(name) ?? reject("UNKNOWN_TOPIC_OR_PARTITION", `Topic ${name} does not exist.`);
+  if (topicId === ZERO_UUID) return reject("INVALID_REQUEST", "Neither topic name nor id were specified.");
+  return image.topicsById.get(topicId) ?? reject("UNKNOWN_TOPIC_ID", `No topic has the id ${topicId}.`);
 }
 
-/** More partitions for topics (CreatePartitions); each topic is refused or grown by itself. */
+/** CreatePartitions. Each topic succeeds or fails independently. */
 export function createPartitions(
   control: Control,
   draft: Draft,
   { request, spend }: Command<"createPartitions">,
 ): ReplyOf<"createPartitions"> {
-  const into = request.validateOnly ? new Draft(draft.image, draft.at, draft.image.epoch) : draft;
-  const twice = repeated(request.topics.map(({ name }) => name));
+  const target = request.validateOnly ? new Draft(draft.image, draft.at, draft.image.epoch) : draft;
+  const duplicates = repeated(request.topics.map(({ name }) => name));
   const grown = request.topics
-    .filter(({ name }) => !twice.has(name))
+    .filter(({ name }) => !duplicates.has(name))
     .map((topic) => ({
       name: topic.name,
-      ...errorFields(growTopic(control, into, topic, request.validateOnly ? undefined : spend)),
+      ...errorFields(growTopic(control, target, topic, request.validateOnly ? undefined : spend)),
     }));
-  const refused = [...twice].map((name) => ({
+  const rejected = [...duplicates].map((name) => ({
     name,
-    ...errorFields(refuse("INVALID_REQUEST", "Duplicate topic name.")),
+    ...errorFields(reject("INVALID_REQUEST", "Duplicate topic name.")),
   }));
-  return { throttleTimeMs: 0, results: [...grown, ...refused] };
+  return { throttleTimeMs: 0, results: [...grown, ...rejected] };
 }
 
 function growTopic(
   control: Control,
   draft: Draft,
-  wanted: CreatePartitionsRequestCreatePartitionsTopic,
+  requested: CreatePartitionsRequestCreatePartitionsTopic,
   spend: ((partitions: number) => boolean) | undefined,
 ): Refusal | null {
-  const topic = draft.image.topicsByName.get(wanted.name);
-  if (!topic) return refuse("UNKNOWN_TOPIC_OR_PARTITION", `Topic ${wanted.name} does not exist.`);
+  const topic = draft.image.topicsByName.get(requested.name);
+  if (!topic) return reject("UNKNOWN_TOPIC_OR_PARTITION", `Topic ${requested.name} does not exist.`);
   const present = topic.partitions.size;
-  if (wanted.count === present) return refuse("INVALID_PARTITIONS", `Topic already has ${present} partition(s).`);
-  if (wanted.count < present)
-    return refuse(
+  if (requested.count === present) return reject("INVALID_PARTITIONS", `Topic already has ${present} partition(s).`);
+  if (requested.count < present)
+    return reject(
       "INVALID_PARTITIONS",
-      `The topic ${topic.name} currently has ${present} partition(s); ${wanted.count} would not be an increase.`,
+      `The topic ${topic.name} currently has ${present} partition(s); ${requested.count} would not be an increase.`,
     );
-  if (wanted.count - present > NEW_PARTITIONS_MAX)
-    return refuse("INVALID_PARTITIONS", `At most ${NEW_PARTITIONS_MAX} partitions can be added at a time.`);
-  const assigned = assignNew(control, draft.image, topic, wanted);
+  if (requested.count - present > NEW_PARTITIONS_MAX)
+    return reject("INVALID_PARTITIONS", `At most ${NEW_PARTITIONS_MAX} partitions can be added at a time.`);
+  const assigned = assignNew(control, draft.image, topic, requested);
   if ("error" in assigned) return assigned;
   const records: MetadataRecord[] = [];
   for (const [at, replicas] of assigned.entries()) {
     const record = newPartitionRecord(draft.image, topic.id, present + at, replicas);
     if (!record)
-      return refuse(
+      return reject(
         "INVALID_REPLICA_ASSIGNMENT",
         `All brokers specified in the assignment for partition ${present + at} are fenced or in controlled shutdown.`,
       );
@@ -116,30 +116,30 @@ function assignNew(
   control: Control,
   image: MetadataImage,
   topic: TopicImage,
-  wanted: CreatePartitionsRequestCreatePartitionsTopic,
+  requested: CreatePartitionsRequestCreatePartitionsTopic,
 ): readonly (readonly NodeId[])[] | Refusal {
-  const partitions = wanted.count - topic.partitions.size;
+  const partitions = requested.count - topic.partitions.size;
   const first = topic.partitions.get(0);
-  // While partition 0 is on the move it has more replicas than the topic is meant to have.
+  // During a reassignment, the replicas being removed do not count toward the replication factor.
   const replicationFactor = first
     ? first.replicas.length - first.removingReplicas.length
     : control.settings.defaultReplicationFactor;
-  if (wanted.assignments === null) {
+  if (requested.assignments === null) {
     const placed = placeReplicas(placementBrokers(image), { partitions, replicationFactor }, control.random);
     if (placed.ok) return placed.assignments;
-    return refuse(
+    return reject(
       "INVALID_REPLICATION_FACTOR",
       `Unable to replicate the partition ${replicationFactor} time(s): ${placed.message}`,
     );
   }
-  if (wanted.assignments.length !== partitions)
-    return refuse(
+  if (requested.assignments.length !== partitions)
+    return reject(
       "INVALID_REPLICA_ASSIGNMENT",
-      `Attempted to add ${partitions} additional partition(s), but ${wanted.assignments.length} assignment(s) were specified.`,
+      `Attempted to add ${partitions} additional partition(s), but ${requested.assignments.length} assignment(s) were specified.`,
     );
-  for (const { brokerIds } of wanted.assignments) {
-    const refusal = checkAssignment(image, brokerIds, replicationFactor);
-    if (refusal) return refusal;
+  for (const { brokerIds } of requested.assignments) {
+    const rejection = checkAssignment(image, brokerIds, replicationFactor);
+    if (rejection) return rejection;
   }
-  return wanted.assignments.map((assignment) => assignment.brokerIds);
+  return requested.assignments.map((assignment) => assignment.brokerIds);
 }

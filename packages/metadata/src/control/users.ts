@@ -1,6 +1,6 @@
 /**
  * Disables, enables and deletes users, each in one batch (US1 to US4 in http-api/src/security/admin/SPEC.md). The node
- * that sends the command has checked that the caller may.
+ * that sends the command has already authorized the caller.
  */
 import { type Acl, aclCodes, isBlocked, userNames } from "@vitrine/core";
 import { DEAD_LETTER_PRINCIPAL } from "../configs/group-configs.ts";
@@ -9,7 +9,7 @@ import { configOf } from "../image/image.ts";
 import { configRecord, GROUP_RESOURCE, removeUserScramCredentialRecord } from "../image/records.ts";
 import { storedUserStates, userStateOf, userStateRecord } from "../user-states.ts";
 import { removeApiTokens } from "./api-tokens.ts";
-import { type Control, type Draft, errorFields, refuse } from "./draft.ts";
+import { type Control, type Draft, errorFields, reject } from "./draft.ts";
 
 const STATES_MAX = 100_000;
 
@@ -27,7 +27,7 @@ export function alterUser(_control: Control, draft: Draft, { change }: Command<"
     const before = userStateOf(draft.image, name);
     if (before === undefined && storedUserStates(draft.image).size >= STATES_MAX) {
       const message = `${STATES_MAX} users have been disabled or deleted, which is the limit; add DENY ACLs for ${name}.`;
-      return errorFields(refuse("INVALID_REQUEST", message));
+      return errorFields(reject("INVALID_REQUEST", message));
     }
     const status = change.kind === "delete" ? "deleted" : "disabled";
     const revokedMs = Math.max(change.timeMs, (before?.revokedMs ?? 0) + 1);

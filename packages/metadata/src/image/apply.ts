@@ -20,7 +20,7 @@ import { NO_LEADER_CHANGE, resourceTypeOf } from "./records.ts";
 import { sharedDirectories, sharedNodes } from "./shared-lists.ts";
 import { diskFaultAfter } from "../disk-report.ts";
 
-/** Where a list of records ends. */
+/** The log position after a list of records. */
 export interface AppliedTo {
   /** Exclusive: offset of the last record + 1. */
   readonly offset: Offset;
@@ -84,7 +84,7 @@ export function applyRecord(draft: ImageDraft, record: MetadataRecord): void {
       return draft.setClientQuota(quotaEntity(record), record.key, record.remove ? null : record.value);
     case "UserScramCredentialRecord": {
       const { name: user, mechanism, iterations } = record;
-      // Copied: bytes of a record that was read are views on the batch it came in.
+      // Copy the bytes, because a decoded record refers to its batch's buffer.
       const [salt, storedKey, serverKey] = [record.salt, record.storedKey, record.serverKey].map((view) =>
         Uint8Array.from(view),
       ) as [Uint8Array, Uint8Array, Uint8Array];
@@ -115,7 +115,7 @@ export function applyRecord(draft: ImageDraft, record: MetadataRecord): void {
     case "BeginTransactionRecord":
     case "EndTransactionRecord":
     case "AbortTransactionRecord":
-      return; // MetadataLoader has taken the markers apart already
+      return; // MetadataLoader handles transactions.
     default:
       throw new InvariantViolation(
         `the metadata log contains an unknown record type, ${record.type}: it was written by a newer version ` +
@@ -145,8 +145,8 @@ function brokerOf(record: RecordOf<"RegisterBrokerRecord">): BrokerRegistration 
 }
 
 /**
- * A later incarnation that is not fenced goes on with what the one before led. It may lack what that one wrote last, and followers may have: so each
- * partition gets a new leader epoch, by which they find out.
+ * A new incarnation that registers unfenced keeps its leaderships. It may have lost its last writes while followers
+ * still have them, so each partition gets a new leader epoch, which lets followers detect the divergence.
  */
 function registerBroker(draft: ImageDraft, broker: BrokerRegistration): void {
   const known = draft.broker(broker.id);

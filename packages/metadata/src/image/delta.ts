@@ -3,7 +3,7 @@ import type { NodeId, PartitionIndex, Uuid } from "@vitrine/core";
 import type { BrokerRegistration, MetadataImage, ResourceType, TopicImage } from "./image.ts";
 import type { PartitionImage } from "./partition-map.ts";
 
-/** before null: created; after null: deleted. Never both. */
+/** `before` is null for a created partition, and `after` for a deleted one. */
 export interface PartitionDelta {
   readonly topicId: Uuid;
   readonly topicName: string;
@@ -12,14 +12,14 @@ export interface PartitionDelta {
   readonly after: PartitionImage | null;
 }
 
-/** before null: registered for the first time; after null: unregistered. */
+/** `before` is null for a first registration, and `after` for an unregistration. */
 export interface BrokerDelta {
   readonly id: NodeId;
   readonly before: BrokerRegistration | null;
   readonly after: BrokerRegistration | null;
 }
 
-/** null: not set. */
+/** A null value means that the setting is not set. */
 export interface ConfigDelta {
   readonly resourceType: ResourceType;
   /** Empty: the defaults of all brokers. */
@@ -34,7 +34,7 @@ export interface MetadataDelta {
   readonly after: MetadataImage;
   readonly topicsCreated: readonly TopicImage[];
   readonly topicsDeleted: readonly TopicImage[];
-  /** Partitions of created and deleted topics are in here too. */
+  /** Includes the partitions of created and deleted topics. */
   readonly partitions: readonly PartitionDelta[];
   readonly brokers: readonly BrokerDelta[];
   readonly configs: readonly ConfigDelta[];

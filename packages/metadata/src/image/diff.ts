@@ -10,12 +10,12 @@ import type { Touched } from "./image-draft.ts";
 import type { MetadataImage, ResourceKey, TopicImage } from "./image.ts";
 import { resourceOf } from "./image.ts";
 
-/** What changed between any two images: for a node that loaded a snapshot. */
+/** Compares two arbitrary images, as needed after loading a snapshot. */
 export function diffImages(before: MetadataImage, after: MetadataImage): MetadataDelta {
   const partitions = new Map<Uuid, Set<PartitionIndex>>();
   for (const topics of [before.topicsById, after.topicsById])
     for (const topic of topics.values()) {
-      // Images of one log share what did not change.
+      // Images of the same log share their unchanged topics.
       if (before.topicsById.get(topic.id) === after.topicsById.get(topic.id)) continue;
       const indexes = partitions.get(topic.id) ?? new Set<PartitionIndex>();
       for (const index of topic.partitions.keys()) indexes.add(index);
@@ -28,7 +28,7 @@ export function diffImages(before: MetadataImage, after: MetadataImage): Metadat
   });
 }
 
-/** Compares what was touched. */
+/** Compares only the touched entries. */
 export function deltaOf(before: MetadataImage, after: MetadataImage, touched: Touched): MetadataDelta {
   const topicsCreated: TopicImage[] = [];
   const topicsDeleted: TopicImage[] = [];
@@ -39,7 +39,7 @@ export function deltaOf(before: MetadataImage, after: MetadataImage, touched: To
     if (old && !now) topicsDeleted.push(old);
     if (now && !old) topicsCreated.push(now);
     const topicName = (now ?? old)?.name;
-    if (topicName === undefined) continue; // created and deleted again by the same records
+    if (topicName === undefined) continue; // The topic was created and deleted again.
     for (const partition of indexes) {
       const was = old?.partitions.get(partition) ?? null;
       const is = now?.partitions.get(partition) ?? null;
@@ -79,7 +79,7 @@ function configDeltas(before: MetadataImage, after: MetadataImage, key: Resource
   return deltas;
 }
 
-/** Deep equality of the plain data images are made of. Asked for every partition whose leader changes, so it makes nothing that is thrown away. */
+/** Deep equality for image data. It runs for every changed partition, so it avoids allocations. */
 function same(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   if (!isObject(a) || !isObject(b)) return false;

@@ -22,7 +22,7 @@ interface TopicDraft extends TopicImage {
   readonly partitions: PartitionMap;
 }
 
-/** What a list of records touched; whether it really differs is found by comparing. */
+/** The entries that records have written. Their values may still be unchanged. */
 export interface Touched {
   readonly brokers: ReadonlySet<NodeId>;
   readonly partitions: ReadonlyMap<Uuid, ReadonlySet<PartitionIndex>>;
@@ -131,7 +131,7 @@ export class ImageDraft {
     return this.#topics().get(topicId)?.partitions.get(partition);
   }
 
-  /** Each may be changed when it is given. */
+  /** The caller may update each partition during the iteration. */
   *ledBy(leader: NodeId): Iterable<readonly [Uuid, PartitionIndex, PartitionImage]> {
     for (const topic of this.#topics().values())
       for (const [index, partition] of topic.partitions)
@@ -166,7 +166,7 @@ export class ImageDraft {
     else this.#features.set(name, level);
   }
 
-  /** null takes the value away, and the entity with its last one. */
+  /** null removes the value. An entity without values is removed too. */
   setClientQuota(entity: QuotaEntity, key: string, value: number | null): void {
     this.#clientQuotas ??= new Map(this.#base.clientQuotas);
     const at = quotaKey(entity);

@@ -38,7 +38,7 @@ function some(): TestCluster {
   return cluster;
 }
 
-test("M1 the image given stays as it was, and what did not change is shared", () => {
+test("M1 the input image is not modified, and unchanged parts are shared", () => {
   const cluster = some();
   const before = cluster.image;
   const t = before.topicsByName.get(T)!;
@@ -53,7 +53,7 @@ test("M1 the image given stays as it was, and what did not change is shared", ()
   expect(image.topicsByName.get(T)!.partitions.get(0)).toBe(t.partitions.get(0));
 });
 
-test("M2 every change grows the partition epoch; naming a leader grows the leader epoch, also the same leader", () => {
+test("M2 every change bumps the partition epoch, and setting a leader, even the same one, bumps the leader epoch", () => {
   const cluster = some();
   const topicId = cluster.image.topicsByName.get(T)!.id;
   const at = { topicId, partitionId: 0 };
@@ -88,10 +88,10 @@ test("M3 a record that cannot be applied ends the process", () => {
 
 function emptyTopicId() {
   const cluster = new TestCluster();
-  return cluster.create(T).result.topicId; // nothing was created: the zero id
+  return cluster.create(T).result.topicId; // The zero id, because nothing was created.
 }
 
-test("M4 a delta names what differs, with before and after", () => {
+test("M4 a delta lists the changed entries with their old and new values", () => {
   const cluster = some();
   const t = cluster.image.topicsByName.get(T)!;
   const { image: before } = cluster;
@@ -116,7 +116,7 @@ test("M4 a delta names what differs, with before and after", () => {
   expect(delta.featuresChanged).toBe(false);
 });
 
-test("M4 deleting a topic deletes its partitions and settings in the delta; created and deleted at once is nothing", () => {
+test("M4 a topic deletion includes its partitions and settings, and cancels out a creation in the same delta", () => {
   const cluster = some();
   const t = cluster.image.topicsByName.get(T)!;
   const gone: MetadataRecord = { type: "RemoveTopicRecord", version: 0, topicId: t.id };
@@ -166,7 +166,7 @@ test("M5 a metadata transaction becomes visible as a whole, or never", () => {
     return loader.apply({ baseOffset, epoch: 1, records }, { offset: Offset(offset), epoch: 1 });
   };
   expect(take(feature("a"), begin, feature("b"))?.image.features).toEqual(new Map([["a", 1]]));
-  expect(loader.image.offset).toBe(1); // a snapshot made now must not claim what is held back
+  expect(loader.image.offset).toBe(1); // A snapshot must not cover buffered records.
   expect(take(feature("c"))).toBeNull();
   expect([...take(feature("d"), end, feature("e"))!.image.features.keys()]).toEqual(["a", "b", "c", "d", "e"]);
   expect(loader.image.offset).toBe(7);
@@ -176,7 +176,7 @@ test("M5 a metadata transaction becomes visible as a whole, or never", () => {
   expect(() => take(end)).toThrow(InvariantViolation);
 });
 
-test("M6 a loader that gets a snapshot has the cluster of the snapshot, and says what that changed", () => {
+test("M6 loading a snapshot replaces the image and returns the delta", () => {
   const cluster = some();
   const loader = new MetadataLoader(emptyImage(CLUSTER_ID));
   const { delta } = loader.loadSnapshot(snapshotRecords(cluster.image), { offset: cluster.image.offset, epoch: 1 });
@@ -214,7 +214,7 @@ test("M6 a snapshot keeps racks, endpoints, features, fences and eligible leader
   expect(endpointOf(again.brokers.get(1)!, "HTTP")).toBeUndefined();
 });
 
-test("M61 a new cluster begins with its features and its min.insync.replicas, a grown one with nothing", () => {
+test("M61 activation writes features and min.insync.replicas for a new cluster, and nothing for an existing one", () => {
   const cluster = new TestCluster({ minInsyncReplicas: 2 });
   const first: MetadataRecord[] = [
     featureLevelRecord({ name: "metadata.version", featureLevel: 30 }),

@@ -31,7 +31,7 @@ export interface BrokerRegistration {
   /** A fenced broker is in no ISR and leads nothing. */
   readonly fenced: boolean;
   readonly inControlledShutdown: boolean;
-  /** A broker with a disk fault leads only what no healthy replica can (DH8). */
+  /** A broker with a disk fault leads a partition only if no healthy replica can (DH8). */
   readonly diskFault: DiskFault | null;
   readonly logDirs: readonly Uuid[];
 }
@@ -39,7 +39,7 @@ export interface BrokerRegistration {
 export interface TopicImage {
   readonly id: Uuid;
   readonly name: string;
-  /** In order of partition number, which run from 0 without gaps. */
+  /** Ordered by partition index, from 0 without gaps. */
   readonly partitions: PartitionMap;
 }
 
@@ -136,7 +136,6 @@ export function emptyImage(clusterId: string): MetadataImage {
   };
 }
 
-/** The partition, or undefined where topic or partition do not exist. */
 export function partitionOf(
   image: MetadataImage,
   topicId: Uuid,
@@ -168,7 +167,7 @@ export function configOf(image: MetadataImage, type: ResourceType, name: string)
 
 const NOTHING_SET: ReadonlyMap<string, string> = new Map();
 
-/** The endpoint of a listener (CLIENT, PEER or HTTP), or undefined where the broker has none. */
+/** The broker's endpoint for a listener such as CLIENT, PEER or HTTP, if it has one. */
 export function endpointOf(broker: BrokerRegistration, listener: string): Endpoint | undefined {
   return broker.endpoints.find((endpoint) => endpoint.name === listener);
 }

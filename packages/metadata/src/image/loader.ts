@@ -13,7 +13,7 @@ import type { MetadataImage } from "./image.ts";
 import type { MetadataRecord } from "./records.ts";
 import { imageFromSnapshot } from "./snapshot.ts";
 
-/** Records held back by an open metadata transaction: more than this is damage, not a transaction. */
+/** Maximum records buffered for an open metadata transaction. More than this indicates corruption. */
 const TRANSACTION_RECORDS_MAX = 1_000_000;
 
 export interface MetadataBatch {

@@ -3,7 +3,7 @@ import { type PartitionImage, PartitionMap } from "./partition-map.ts";
 
 const ledBy = (leader: number) => ({ leader }) as PartitionImage;
 
-test("a copy shares what has not changed, and neither hears of the other's changes", () => {
+test("a copy shares unchanged data, and is isolated from the original's changes", () => {
   const original = new PartitionMap();
   for (let index = 0; index < 1_000; index++) original.set(index, ledBy(index));
   const copy = new PartitionMap(original);
@@ -16,7 +16,7 @@ test("a copy shares what has not changed, and neither hears of the other's chang
   expect([original.get(998)?.leader, copy.get(998)?.leader]).toEqual([-2, 998]);
 });
 
-test("partitions come in the order of their numbers, as they were when the walk began", () => {
+test("iteration is in partition order and ignores later changes", () => {
   const map = new PartitionMap();
   for (let index = 0; index < 300; index++) map.set(index, ledBy(index));
   const seen: number[] = [];

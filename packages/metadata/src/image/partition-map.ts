@@ -4,17 +4,17 @@
  */
 import { invariant, type NodeId, type PartitionIndex, type Uuid } from "@vitrine/core";
 
-/** Bits of a partition's number that say where in its block it stands. */
+/** The low bits of a partition index select its position within a block. */
 const BLOCK_BITS = 7;
 const BLOCK_MASK = (1 << BLOCK_BITS) - 1;
 
 export class PartitionMap implements ReadonlyMap<PartitionIndex, PartitionImage> {
   readonly #blocks: PartitionImage[][];
-  /** Blocks that no other map has. */
+  /** Blocks that are not shared, and can be modified in place. */
   readonly #own = new Set<number>();
   #size: number;
 
-  /** Empty, or a copy. */
+  /** Creates an empty map, or a copy-on-write copy of `from`. */
   constructor(from: PartitionMap | null = null) {
     this.#blocks = from === null ? [] : [...from.#blocks];
     this.#size = from === null ? 0 : from.#size;
@@ -26,15 +26,15 @@ export class PartitionMap implements ReadonlyMap<PartitionIndex, PartitionImage>
   }
 
   get(index: PartitionIndex): PartitionImage | undefined {
-    const isOne = Number.isInteger(index) && index >= 0 && index < this.#size;
-    return isOne ? this.#blocks[index >> BLOCK_BITS]![index & BLOCK_MASK] : undefined;
+    const isValid = Number.isInteger(index) && index >= 0 && index < this.#size;
+    return isValid ? this.#blocks[index >> BLOCK_BITS]![index & BLOCK_MASK] : undefined;
   }
 
   has(index: PartitionIndex): boolean {
     return this.get(index) !== undefined;
   }
 
-  /** Only before a reader has this map. A new partition has the next number. */
+  /** Call only before the map is published. A new partition must have the next index. */
   set(index: PartitionIndex, partition: PartitionImage): void {
     invariant(
       index >= 0 && index <= this.#size,
@@ -49,7 +49,7 @@ export class PartitionMap implements ReadonlyMap<PartitionIndex, PartitionImage>
     if (index === this.#size) this.#size += 1;
   }
 
-  /** As the map is now: changes do not reach whoever walks over it. */
+  /** Iterates over a snapshot, so later changes do not affect the iterator. */
   entries(): MapIterator<[PartitionIndex, PartitionImage]> {
     return this.#blocks.flat().entries() as MapIterator<[PartitionIndex, PartitionImage]>;
   }
@@ -82,7 +82,10 @@ export interface PartitionImage {
   readonly directories: readonly Uuid[];
   /** Invariant: a subset of `replicas` without fenced brokers. Empty only with eligible leader replicas on. */
   readonly isr: readonly NodeId[];
-  /** Eligible leader replicas (KIP-966): not in the ISR, but holding all that was committed. Invariant: disjoint from `isr`; empty while the ISR has min.insync.replicas members. */
+  /**
+   * Eligible leader replicas (KIP-966), which are outside the ISR but have all committed records. Empty while the ISR
+   * has min.insync.replicas members.
+   */
   readonly elr: readonly NodeId[];
   /** The last leader, kept while ISR and ELR are both empty. */
   readonly lastKnownElr: readonly NodeId[];

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { sharedNodes } from "./shared-lists.ts";
 
-test("equal lists are one array, in whatever order they come, and nobody's own", () => {
+test("equal lists share one array, regardless of lookup order, and it is never the caller's", () => {
   const lists = Array.from({ length: 40 }, (_, i) => [i, i + 1, i + 2]);
   const first = lists.map((list) => sharedNodes(list));
   expect(first).toEqual(lists);

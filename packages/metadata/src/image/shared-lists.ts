@@ -4,10 +4,10 @@
  */
 import type { NodeId, Uuid } from "@vitrine/core";
 
-/** Beyond it they are gathered anew: a large cluster has more different lists than are worth keeping. */
+/** The table is cleared at this size, because a large cluster has too many distinct lists to retain. */
 const LISTS_MAX = 10_000;
 
-/** Of one topic there are mostly fewer different ones: they are found without a key. */
+/** A topic usually has fewer distinct lists, so most lookups need no string key. */
 const RECENT_MAX = 8;
 
 class SharedLists<Item extends NodeId | Uuid> {
@@ -17,18 +17,18 @@ class SharedLists<Item extends NodeId | Uuid> {
 
   of(list: readonly Item[]): readonly Item[] {
     for (const known of this.#recent) if (isSame(known, list)) return known;
-    const words = list.join();
-    const known = this.#lists.get(words) ?? this.#add(words, list);
+    const key = list.join();
+    const known = this.#lists.get(key) ?? this.#add(key, list);
     this.#recent[this.#next] = known;
     this.#next = (this.#next + 1) % RECENT_MAX;
     return known;
   }
 
-  #add(words: string, list: readonly Item[]): readonly Item[] {
+  #add(key: string, list: readonly Item[]): readonly Item[] {
     if (this.#lists.size >= LISTS_MAX) this.#lists.clear();
-    // A copy of the right size: one that was read item by item has room for sixteen.
+    // Copy to the exact size, because an array that was built by pushing has spare capacity.
     const own = [...list];
-    this.#lists.set(words, own);
+    this.#lists.set(key, own);
     return own;
   }
 }

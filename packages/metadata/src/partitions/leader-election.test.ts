@@ -50,7 +50,7 @@ test("M31 without eligible leader replicas the last member stays in the ISR, alo
   expect(outcome({ isr: [1], leader: -1 }, { elr: false })?.record).toEqual(partitionChangeRecord(AT, { leader: 1 }));
 });
 
-test("M36 a reassignment ends once every wanted replica is in the ISR, and the leader epoch grows because a replica goes", () => {
+test("M36 a reassignment completes once all target replicas are in the ISR, and removing one bumps the leader epoch", () => {
   const growing = {
     replicas: [1, 2, 4],
     directories: [ZERO_UUID, ZERO_UUID, ZERO_UUID],
@@ -73,7 +73,7 @@ test("M36 a reassignment ends once every wanted replica is in the ISR, and the l
   expect(staying?.record.leader).toBe(2);
 });
 
-test("M36 a reassignment does not end with a wanted replica missing (KAFKA-15665)", () => {
-  expect(outcome({ isr: [1, 2, 3], removingReplicas: [2, 3] })?.record.replicas).toEqual([1]); // one wanted: one is enough
-  expect(outcome({ isr: [1, 3], removingReplicas: [3] })).toBeNull(); // 2 is wanted
+test("M36 a reassignment does not complete while a target replica is missing (KAFKA-15665)", () => {
+  expect(outcome({ isr: [1, 2, 3], removingReplicas: [2, 3] })?.record.replicas).toEqual([1]); // One target replica.
+  expect(outcome({ isr: [1, 3], removingReplicas: [3] })).toBeNull(); // Replica 2 is a target.
 });

@@ -12,7 +12,10 @@ import { ZERO_UUID } from "@vitrine/core";
 import type { LeaderRecoveryState, PartitionImage } from "../image/partition-map.ts";
 import { type RecordOf, NO_LEADER, partitionChangeRecord } from "../image/records.ts";
 
-/** "any": keep the leader if it may lead. "preferred": the first replica, if it may. "unclean": anybody rather than nobody. */
+/**
+ * "any" retains the leader if possible, "preferred" favours the first replica, and "unclean" falls back to any live
+ * replica.
+ */
 export type ElectionKind = "any" | "preferred" | "unclean";
 
 export interface PartitionChange {
@@ -28,14 +31,14 @@ export interface PartitionChange {
   readonly minIsr: number;
   /** Whether KIP-966 is on. */
   readonly elr: boolean;
-  /** The wanted ISR; the present one if absent. */
+  /** The target ISR. Defaults to the current one. */
   readonly isr?: readonly NodeId[];
   readonly recoveryState?: LeaderRecoveryState;
   /** Replicas that may have lost data: they leave the ELR too. */
   readonly lossy?: ReadonlySet<NodeId>;
   /** Starts a new leader epoch even if the leader stays. */
   readonly startsEpoch?: boolean;
-  /** A reassignment begins, changes or ends: the wanted lists. */
+  /** The target lists, when a reassignment starts, changes or is cancelled. */
   readonly replicas?: readonly NodeId[];
   readonly addingReplicas?: readonly NodeId[];
   readonly removingReplicas?: readonly NodeId[];
@@ -55,7 +58,7 @@ interface Target {
   removing: readonly NodeId[];
 }
 
-/** The record that carries the change out, or null where nothing changes. */
+/** Returns the change record, or null if nothing changes. */
 export function changePartition(change: PartitionChange): PartitionOutcome | null {
   const old = change.partition;
   const target: Target = {
@@ -73,7 +76,7 @@ export function changePartition(change: PartitionChange): PartitionOutcome | nul
     target.elr = [];
   } else if (elected.leader !== NO_LEADER && !target.isr.includes(elected.leader)) {
     target.isr = [elected.leader];
-    target.elr = enough(change, target) ? [] : target.elr.filter((id) => id !== elected.leader);
+    target.elr = hasMinIsr(change, target) ? [] : target.elr.filter((id) => id !== elected.leader);
   }
   // Without KIP-966 the last member stays in the ISR, so that it alone may lead when it returns.
   if (target.isr.length === 0 && !change.elr) target.isr = old.isr;
@@ -95,7 +98,10 @@ export function changePartition(change: PartitionChange): PartitionOutcome | nul
   return { record, unclean: elected.unclean };
 }
 
-/** A reassignment ends when all wanted replicas are in the ISR and the ISR is large enough without those that go (KAFKA-15665). */
+/**
+ * A reassignment completes when all target replicas are in the ISR, and the ISR is large enough without the removed
+ * ones (KAFKA-15665).
+ */
 function completeReassignment(change: PartitionChange, target: Target): void {
   if (target.adding.length === 0 && target.removing.length === 0) return;
   const replicas = target.replicas.filter((id) => !target.removing.includes(id));
@@ -109,16 +115,19 @@ function completeReassignment(change: PartitionChange, target: Target): void {
   target.removing = [];
 }
 
-/** Who leaves the ISR while it is too small stays eligible: nothing is committed without it (KIP-966). */
+/**
+ * A replica that leaves the ISR stays eligible while the ISR is below its minimum, because nothing commits then
+ * (KIP-966).
+ */
 function eligible(change: PartitionChange, target: Target): readonly NodeId[] {
-  if (!change.elr || enough(change, target)) return [];
+  if (!change.elr || hasMinIsr(change, target)) return [];
   const candidates = new Set([...target.elr, ...change.partition.isr]);
   return [...candidates].filter(
     (id) => target.replicas.includes(id) && !target.isr.includes(id) && !change.lossy?.has(id),
   );
 }
 
-function enough(change: PartitionChange, target: Target): boolean {
+function hasMinIsr(change: PartitionChange, target: Target): boolean {
   return target.isr.length >= Math.min(change.minIsr, target.replicas.length);
 }
 
@@ -137,11 +146,11 @@ function elect(change: PartitionChange, target: Target): { leader: NodeId; uncle
   if (first !== undefined) return clean(first);
   const last = lastLeader(change, target);
   if (last !== null) return { leader: last, unclean: true };
-  const anybody = election === "unclean" ? target.replicas.find(change.mayLead) : undefined;
-  return anybody === undefined ? clean(NO_LEADER) : { leader: anybody, unclean: true };
+  const anyLive = election === "unclean" ? target.replicas.find(change.mayLead) : undefined;
+  return anyLive === undefined ? clean(NO_LEADER) : { leader: anyLive, unclean: true };
 }
 
-/** With ISR and ELR empty nobody is known to be complete; the last leader is the best guess, and is reported as one. */
+/** With an empty ISR and ELR, no replica is known to be complete. Electing the last leader counts as unclean. */
 function lastLeader(change: PartitionChange, target: Target): NodeId | null {
   const [last, ...others] = change.partition.lastKnownElr;
   if (!change.elr || last === undefined || others.length > 0) return null;
@@ -151,7 +160,7 @@ function lastLeader(change: PartitionChange, target: Target): NodeId | null {
   return target.replicas.includes(last) && change.mayLead(last) ? last : null;
 }
 
-/** Remembered from the moment the ISR is empty until there is a leader again. */
+/** The last leader, which is recorded from when the ISR becomes empty until the next election. */
 function lastKnown(change: PartitionChange, target: Target, leader: NodeId): readonly NodeId[] {
   if (!change.elr || leader !== NO_LEADER || target.isr.length > 0) return [];
   if (change.partition.lastKnownElr.length > 0) return change.partition.lastKnownElr;

@@ -20,7 +20,7 @@ function counts(ids: readonly number[]): number[] {
   return [...byId.values()];
 }
 
-test("M45 replicas are distinct, leaders and replicas are spread, the same seed places the same", () => {
+test("M45 replicas are distinct, leaders and replicas are balanced, and the same seed gives the same placement", () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 7 }), fc.nat(40), fc.nat(6), fc.nat(), (count, partitions, factor, seed) => {
       const replicationFactor = 1 + (factor % count);
@@ -43,7 +43,7 @@ test("M45 the followers of one leader differ from round to round", () => {
   expect(pairs.size).toBe(12);
 });
 
-test("M45 racks are used before brokers are doubled up in one", () => {
+test("M45 every rack is used before any rack gets a second replica", () => {
   const placed = place(
     brokers(6, (id) => `rack-${id % 3}`),
     30,
@@ -65,15 +65,15 @@ test("M45 fenced brokers never lead and are used only where live ones are too fe
   for (const replicas of place(some, 8, 3)) expect(replicas.slice(0, 2).sort((a, b) => a - b)).toEqual([1, 2]);
 });
 
-test("M45 too few brokers, or none alive, is told in a sentence", () => {
-  const ask = (from: readonly PlacementBroker[], replicationFactor: number) =>
+test("M45 too few brokers, or no live broker, gives an error message", () => {
+  const send = (from: readonly PlacementBroker[], replicationFactor: number) =>
     placeReplicas(from, { partitions: 1, replicationFactor }, seededRandom(1));
-  expect(ask(brokers(3), 4)).toEqual({
+  expect(send(brokers(3), 4)).toEqual({
     ok: false,
     message: "The target replication factor of 4 cannot be reached because only 3 broker(s) are registered.",
   });
   expect(
-    ask(
+    send(
       brokers(1).map((broker) => ({ ...broker, fenced: true })),
       1,
     ),

@@ -29,12 +29,12 @@ export function placeReplicas(
       ok: false,
       message: `The target replication factor of ${replicationFactor} cannot be reached because only ${brokers.length} broker(s) are registered.`,
     };
-  const live = byRackInTurn(
+  const live = interleaveRacks(
     brokers.filter((broker) => !broker.fenced),
     random,
   );
   if (live.length === 0) return { ok: false, message: "All brokers are currently fenced." };
-  const fenced = byRackInTurn(
+  const fenced = interleaveRacks(
     brokers.filter((broker) => broker.fenced),
     random,
   );
@@ -76,8 +76,8 @@ function placeOne(
   return chosen.map((broker) => broker.id);
 }
 
-/** One broker of each rack after the other, racks and brokers in random order. */
-function byRackInTurn(brokers: readonly PlacementBroker[], random: Random): PlacementBroker[] {
+/** Interleaves the racks' brokers, with racks and brokers in random order. */
+function interleaveRacks(brokers: readonly PlacementBroker[], random: Random): PlacementBroker[] {
   const racks = new Map<string | null, PlacementBroker[]>();
   for (const broker of shuffled(
     [...brokers].sort((a, b) => a.id - b.id),

@@ -13,7 +13,7 @@ export interface Acknowledged {
   readonly values: readonly string[];
 }
 
-/** S41: committed as it was sent, where the answer says, on the disks of min.insync.replicas nodes. */
+/** S41: the batch is committed unchanged at the acknowledged offset, on at least min.insync.replicas disks. */
 export function checkAcknowledged(world: World, acknowledged: Acknowledged): void {
   const key = partitionKey(acknowledged.topicId, acknowledged.partition);
   const ledger = world.ledger(key);

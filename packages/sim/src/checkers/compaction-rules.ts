@@ -8,11 +8,11 @@ import type { World } from "./world.ts";
 
 export class CompactionRules {
   readonly #world: World;
-  /** How often each log of a node had been compacted when it was looked at. */
+  /** Each log's compaction count at its last check, by node. */
   readonly #cleanings = new Map<NodeId, Map<LogKey, number>>();
   /** How far any replica of a log has ever been compacted. */
   readonly #cleanedTo = new Map<LogKey, number>();
-  /** Compactions that took something, on any node. */
+  /** The number of compactions that changed a log, across all nodes. */
   compactions = 0;
 
   constructor(world: World) {
@@ -31,13 +31,13 @@ export class CompactionRules {
     }
   }
 
-  /** On any replica, because a follower may have fetched the result. */
+  /** Whether any replica has compacted the log. A follower may have fetched that replica's result. */
   wasCompacted(key: LogKey): boolean {
     return this.#cleanedTo.has(key);
   }
 
-  /** Every newest committed record is on every replica's disk: whoever reads it ends with the same values. */
-  atTheEnd(node: SimNode, key: LogKey): void {
+  /** Checks that the replica's disk has the newest committed record of every key. */
+  checkFinalState(node: SimNode, key: LogKey): void {
     const log = node.options.disk.logs.get(key);
     const ledger = this.#world.ledger(key);
     const found = new Set(log?.batches.flatMap(({ bytes }) => readRecords(bytes).map(({ offset }) => offset)));
@@ -48,7 +48,10 @@ export class CompactionRules {
       );
   }
 
-  /** Below the end each key is there once: the newest that was committed there, unless a replica it was fetched from had been compacted further. */
+  /**
+   * In the compacted range, each key appears once, with its newest committed record in that range. That record may be
+   * missing only if another replica, from which this one may have fetched, was compacted further.
+   */
   #checkCompacted(node: SimNode, key: LogKey): void {
     const log = node.options.disk.logs.get(key)!;
     const ledger = this.#world.ledger(key);

@@ -22,7 +22,7 @@ export function checkImage(world: World, image: Image): void {
     if (isr.length >= world.minInsyncReplicas)
       invariant(elr.length === 0, `${where}: ELR [${elr.join(", ")}] is not empty although the ISR is large enough`);
     const fenced = isr.filter((id) => image.brokers.get(id)?.fenced !== false);
-    // Without eligible leader replicas the last one stays in the ISR when it is fenced, and leads nothing.
+    // Without eligible leader replicas, the last member stays in the ISR when it is fenced, but does not lead.
     const lastOne = isr.length === 1 && leader === -1;
     invariant(
       fenced.length === 0 || lastOne,

@@ -33,9 +33,9 @@ export class Checkers {
     return this.#quorum.elections;
   }
 
-  /** After a turn of a node. Throws InvariantViolation with the rule's number. */
+  /** Runs after each turn of a node. Throws InvariantViolation with the rule's number. */
   afterTurn(node: SimNode): void {
-    // In production an error in an answer or a listener ends nothing (B54 to B56); here it is a bug like any other.
+    // Production contains errors in responses and listeners (B54 to B56), but the simulator treats them as bugs.
     invariant(!node.broker?.errors.counts.size, `node ${node.id} caught an unexpected error; see its log in the trace`);
     this.#quorum.check(node);
     this.#partitions.check(node);
@@ -51,8 +51,8 @@ export class Checkers {
     checkAcknowledged(this.world, acknowledged);
   }
 
-  /** After healing, with writers at rest: everybody is back, and all replicas are the same to the last byte. */
-  atTheEnd(): void {
+  /** After healing and once writes have stopped, all brokers must have recovered and all replicas must be identical. */
+  checkFinalState(): void {
     const { cluster } = this.world;
     const { newest } = this.world;
     invariant(newest, "no metadata was ever committed");
@@ -88,8 +88,8 @@ export class Checkers {
       );
       const has = batchesOf({ store: node.store, disk: node.options.disk }, key, log.logStartOffset, log.logEndOffset);
       if (log.cleanings > 0 || this.#compaction.wasCompacted(key)) {
-        // Each compacts at its own time: what is left must be of what was committed, and S48 sees to the rest.
-        this.#compaction.atTheEnd(node, key);
+        // Replicas compact independently, so each must hold a subset of the committed records. S48 checks completeness.
+        this.#compaction.checkFinalState(node, key);
         for (const batch of has) {
           const entry = ledger.at(batch.facts.baseOffset);
           invariant(

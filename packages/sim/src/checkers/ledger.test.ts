@@ -2,17 +2,17 @@ import { Offset, ZERO_UUID } from "@vitrine/core";
 import { type Batch, type LogKey, QueuedStore } from "@vitrine/log";
 import { expect, test } from "vitest";
 import { bareBatch } from "../../test/bare-batch.ts";
-import { Chance } from "../seeded-random.ts";
+import { SeededRandom } from "../seeded-random.ts";
 import { VirtualTime } from "../cluster/scheduler.ts";
 import { SimDisk } from "../cluster/sim-disk.ts";
 import { batchesOf } from "./ledger.ts";
 
 const KEY = "t-0" as LogKey;
 
-test("what a truncation that is under way takes away is no part of the log, although the disk still has it (seed 667, swarm)", () => {
+test("batches of a pending truncation are excluded although they are still on disk (seed 667, swarm)", () => {
   const time = new VirtualTime();
   const faults = { commitMs: [1, 5], slowPercent: 0, slowMs: 5, failPercent: 0 } as const;
-  const disk = new SimDisk({ directoryId: ZERO_UUID, time, chance: new Chance(1), faults, lies: false });
+  const disk = new SimDisk({ directoryId: ZERO_UUID, time, rng: new SeededRandom(1), faults, lies: false });
   const before = new QueuedStore(disk.open());
   const written = before.create({ key: KEY, topicId: ZERO_UUID, partition: 0, topicName: "t", retentionClass: "" });
   for (const offset of [0, 1, 2]) written.append(bareBatch(offset, 1));
@@ -20,7 +20,7 @@ test("what a truncation that is under way takes away is no part of the log, alth
   time.runUntil(100);
   disk.crash();
 
-  // A new life: nothing is in memory, the newest batch is replaced, and the disk has not heard of it.
+  // After a restart, nothing is in memory. The newest batch is then replaced, but not yet on disk.
   const store = new QueuedStore(disk.open());
   const log = store.logs.get(KEY)!;
   log.truncateTo(Offset(2));

@@ -20,7 +20,7 @@ export class Ledger {
   readonly #atBase = new Map<number, Entry>();
   readonly #compacts: boolean;
 
-  /** `compacts`: a batch may have lost records since, never changed one. */
+  /** If `compacts` is set, a replica's batch may lack records, but no record may differ. */
   constructor(name: string, compacts = false) {
     this.name = name;
     this.#compacts = compacts;
@@ -31,7 +31,7 @@ export class Ledger {
     return this.entries.at(-1)?.end ?? 0;
   }
 
-  /** A batch below some replica's high watermark. Says whether it is new. */
+  /** Records or verifies a batch that is below some replica's high watermark. Returns whether it is new. */
   committed(batch: Batch, where: string): boolean {
     const { baseOffset, lastOffset, leaderEpoch, crc } = batch.facts;
     const known = this.#atBase.get(baseOffset);
@@ -93,7 +93,7 @@ export function batchesOf(
   const first = log.logStartOffset > from ? log.logStartOffset : Offset(from);
   const spec = { from: first, upTo: Offset(upTo), maxBytes: 1 << 30 };
   const memoryFrom = memoryStart(log, first, upTo);
-  // What a truncation that is under way will take away is still on the disk: above memory's start, memory alone knows.
+  // The disk still has the batches of a pending truncation, so it is consulted only below the in-memory tail.
   const stored = memoryFrom > first ? node.disk.logs.get(key)?.batches : undefined;
   const onDisk = (stored ?? []).filter(
     ({ facts }) => facts.lastOffset >= first && facts.lastOffset < Math.min(memoryFrom, upTo),
@@ -102,7 +102,7 @@ export function batchesOf(
   return read?.kind === "batches" ? [...onDisk, ...read.batches] : onDisk;
 }
 
-/** The first offset in [from, upTo) that the log answers from memory; upTo = none. */
+/** The first offset in [from, upTo) that is in memory, or `upTo` if there is none. */
 function memoryStart(log: PartitionLog, from: number, upTo: number): number {
   let [low, high] = [from, Math.max(from, upTo)];
   while (low < high) {

@@ -5,9 +5,9 @@ import type { SimNode } from "../cluster/sim-node.ts";
 import { batchesOf } from "./ledger.ts";
 import type { Image, PartitionImage, World } from "./world.ts";
 
-/** How far one node's log was looked at, in one life of its process. */
+/** The checking progress for one log in one incarnation of a node. */
 interface Watch {
-  readonly life: number;
+  readonly incarnation: number;
   comparedTo: number;
   leading: { readonly epoch: number; highWatermark: number } | null;
 }
@@ -17,7 +17,7 @@ export class PartitionRules {
   readonly #onMetadataCommitted: (end: number) => void;
   readonly #watches = new Map<NodeId, Map<LogKey, Watch>>();
   readonly #leaders = new Map<string, NodeId>();
-  /** Each node's image before its last turn: within a turn its leaders pass through every state between. */
+  /** Each node's image before its last turn. Within the turn, its leaders pass through all intermediate states. */
   readonly #imageBefore = new Map<NodeId, Image>();
 
   constructor(world: World, onMetadataCommitted: (end: number) => void) {
@@ -37,10 +37,10 @@ export class PartitionRules {
       if (topic) this.#leader(node, `${topic.id}-${led.partition}` as LogKey, led);
     }
     this.#imageBefore.set(node.id, image);
-    if (isNewer) for (const { key, partition } of this.#world.partitions()) this.holders(key, partition);
+    if (isNewer) for (const { key, partition } of this.#world.partitions()) this.checkEligibleReplicas(key, partition);
   }
 
-  /** S23, S25, S32, S33: below its high watermark every replica has what was committed there. */
+  /** S23, S25, S32, S33: every replica matches the ledger below its high watermark. */
   #compare(node: SimNode, key: LogKey, log: PartitionLog): void {
     const watch = this.#watch(node, key);
     if (log.highWatermark <= watch.comparedTo) return;
@@ -54,7 +54,7 @@ export class PartitionRules {
     if (key === METADATA_LOG) this.#onMetadataCommitted(ledger.end);
     else {
       const found = [...this.#world.partitions()].find((entry) => entry.key === key);
-      if (found) this.holders(key, found.partition);
+      if (found) this.checkEligibleReplicas(key, found.partition);
     }
   }
 
@@ -87,14 +87,15 @@ export class PartitionRules {
   }
 
   /**
-   * S30: the high watermark stands while the ISR is below min.insync.replicas, as the leader or the newest metadata has it. The leader is ahead of
-   * its node's image when the answer to its AlterPartition overtook the record (seed 417: joined, answered, and fenced before the record came).
+   * S30: the high watermark must not advance while the ISR is below min.insync.replicas, according to both the leader
+   * and the metadata. The leader's view matters because an AlterPartition response can arrive before its metadata
+   * record.
    */
   #mayAdvance(node: SimNode, name: string, key: LogKey, ledIsrSize: number): void {
     const own = partitionIn(node.broker!.image, key);
     const before = this.#imageBefore.get(node.id);
     const was = before && partitionIn(before, key);
-    // Two changes within one turn: the leader went through a state in between that nobody else saw.
+    // After two changes in one turn, the leader's intermediate state cannot be observed.
     if (own && was && own.partitionEpoch - was.partitionEpoch > 1) return;
     const newest = this.#world.newest && partitionIn(this.#world.newest, key);
     const size = Math.max(ledIsrSize, own?.isr.length ?? 0, was?.isr.length ?? 0, newest?.isr.length ?? 0);
@@ -105,11 +106,11 @@ export class PartitionRules {
     );
   }
 
-  /** S21, S22, S26: whoever may lead has all that was committed, on disk, running or not. */
-  holders(key: LogKey, partition: PartitionImage): void {
+  /** S21, S22, S26: every ISR and ELR member has all committed records on disk, whether or not it is running. */
+  checkEligibleReplicas(key: LogKey, partition: PartitionImage): void {
     const ledger = this.#world.ledger(key);
     for (const id of [...partition.isr, ...partition.elr]) {
-      if (this.#world.isMissed(id)) continue;
+      if (this.#world.hasUnreportedLoss(id)) continue;
       const durable = this.#world.durableEnd(id, key);
       invariant(
         durable >= ledger.end,
@@ -129,8 +130,8 @@ export class PartitionRules {
     let ofNode = this.#watches.get(node.id);
     if (!ofNode) this.#watches.set(node.id, (ofNode = new Map()));
     let watch = ofNode.get(key);
-    if (!watch || watch.life !== node.life) {
-      watch = { life: node.life, comparedTo: 0, leading: null };
+    if (!watch || watch.incarnation !== node.incarnation) {
+      watch = { incarnation: node.incarnation, comparedTo: 0, leading: null };
       ofNode.set(key, watch);
     }
     return watch;

@@ -5,7 +5,7 @@ import type { SimNode } from "../cluster/sim-node.ts";
 import type { World } from "./world.ts";
 
 interface Leading {
-  readonly life: number;
+  readonly incarnation: number;
   readonly epoch: number;
   readonly highWatermark: number;
 }
@@ -13,7 +13,7 @@ interface Leading {
 export class QuorumRules {
   readonly #world: World;
   readonly #leaders = new Map<number, NodeId>();
-  /** By directory: a new disk knows of none. */
+  /** Keyed by directory id, because a replacement disk starts without an epoch. */
   readonly #durableEpoch = new Map<Uuid, number>();
   readonly #leading = new Map<NodeId, Leading>();
   elections = 0;
@@ -51,7 +51,7 @@ export class QuorumRules {
     this.#leaderHighWatermark(node, view);
   }
 
-  #oneLeader(epoch: number, leaderId: NodeId, saidBy: NodeId): void {
+  #oneLeader(epoch: number, leaderId: NodeId, reportedBy: NodeId): void {
     const known = this.#leaders.get(epoch);
     if (known === undefined) {
       this.#leaders.set(epoch, leaderId);
@@ -59,7 +59,7 @@ export class QuorumRules {
     } else
       invariant(
         known === leaderId,
-        `S11 node ${saidBy} reports ${leaderId} as the leader of epoch ${epoch}, but others reported ${known}`,
+        `S11 node ${reportedBy} reports ${leaderId} as the leader of epoch ${epoch}, but others reported ${known}`,
       );
   }
 
@@ -79,15 +79,15 @@ export class QuorumRules {
       return;
     }
     const before = this.#leading.get(node.id);
-    if (before && before.life === node.life && before.epoch === view.epoch)
+    if (before && before.incarnation === node.incarnation && before.epoch === view.epoch)
       invariant(
         view.highWatermark >= before.highWatermark,
         `S13 the high watermark of leader ${node.id} decreased to ${view.highWatermark}`,
       );
-    this.#leading.set(node.id, { life: node.life, epoch: view.epoch, highWatermark: view.highWatermark });
+    this.#leading.set(node.id, { incarnation: node.incarnation, epoch: view.epoch, highWatermark: view.highWatermark });
   }
 
-  /** S14: what is committed is on the disks of a majority, running or not. */
+  /** S14: committed records are on the disks of a majority of voters, running or not. */
   committed(end: number): void {
     const voters = this.#world.cluster.nodes.filter((node) => node.options.roles.controller);
     const ends = voters.map((node) => node.options.disk.durableEnd(METADATA_LOG));

@@ -13,7 +13,7 @@ export class World {
   readonly cluster: Cluster;
   readonly minInsyncReplicas: number;
   readonly #ledgers = new Map<LogKey, Ledger>();
-  /** With the broker epoch of its last registration before. */
+  /** Nodes whose disk was replaced, each with its broker epoch at the time. */
   readonly #lostDisks = new Map<NodeId, number>();
   /** The nodes that have lost the end of a partition during this run. */
   readonly rolledBack = new Set<NodeId>();
@@ -29,10 +29,11 @@ export class World {
    * Every node runs and has the newest metadata on disk, every broker is unfenced and registered with its current disk,
    * and every replica is in its ISR.
    */
-  isWhole(): boolean {
+  isFullyReplicated(): boolean {
     const { newest, cluster } = this;
     if (!newest || cluster.nodes.some((node) => !node.isUp || node.isPaused)) return false;
-    if (cluster.brokers.some(({ id }) => newest.brokers.get(id)?.fenced !== false || this.isMissed(id))) return false;
+    if (cluster.brokers.some(({ id }) => newest.brokers.get(id)?.fenced !== false || this.hasUnreportedLoss(id)))
+      return false;
     const end = this.ledger(METADATA_LOG).end;
     if (cluster.nodes.some(({ id }) => this.durableEnd(id, METADATA_LOG) < end)) return false;
     for (const { partition } of this.partitions())
@@ -45,14 +46,14 @@ export class World {
     this.#lostDisks.set(nodeId, this.newest?.brokers.get(nodeId)?.epoch ?? -1);
   }
 
-  /** Metadata still counts on what a disk held that is gone: until its broker has registered again. */
-  isMissed(nodeId: NodeId): boolean {
+  /** Whether the node has lost data that the metadata still relies on. This lasts until its broker registers again. */
+  hasUnreportedLoss(nodeId: NodeId): boolean {
     if (this.cluster.node(nodeId)?.options.disk.losses.has("records")) return true;
     const epoch = this.#lostDisks.get(nodeId);
     return epoch !== undefined && (this.newest?.brokers.get(nodeId)?.epoch ?? -1) === epoch;
   }
 
-  /** Its disk is another one since the cluster was last whole. */
+  /** Whether the node's disk was replaced since the cluster was last fully healthy. */
   hasNewDisk(nodeId: NodeId): boolean {
     return this.#lostDisks.has(nodeId);
   }
@@ -71,7 +72,7 @@ export class World {
     return this.#ledgers;
   }
 
-  /** `topic-0` for people. */
+  /** The partition's name in messages, such as `topic-0`. */
   nameOf(key: LogKey): string {
     for (const entry of this.partitions()) if (entry.key === key) return `${entry.name}-${entry.index}`;
     return key;

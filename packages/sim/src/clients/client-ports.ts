@@ -1,5 +1,5 @@
 /** The interface through which simulated clients use their run. */
-import type { Chance } from "../seeded-random.ts";
+import type { SeededRandom } from "../seeded-random.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { HistoryOp } from "../history.ts";
 import type { VirtualTime } from "../cluster/scheduler.ts";
@@ -10,24 +10,24 @@ export interface Target {
 }
 
 export interface ClientOptions {
-  /** Between two writes of a writer. */
+  /** The range of the pause between a writer's sends. */
   readonly pauseMs: readonly [number, number];
-  /** Share of writers that ask for acks=1. */
+  /** The percentage of writers that use acks=1. */
   readonly weakPercent: number;
-  /** Topics are compacted, records have keys that come again. */
+  /** Topics are compacted, and records have recurring keys. */
   readonly compacts: boolean;
 }
 
 export interface ClientPorts {
   readonly cluster: Cluster;
   readonly time: VirtualTime;
-  readonly chance: Chance;
+  readonly rng: SeededRandom;
   readonly history: HistoryOp[];
   readonly options: ClientOptions;
   readonly targets: readonly Target[];
   isWriting(): boolean;
   isReading(): boolean;
-  broken(error: unknown): void;
+  fail(error: unknown): void;
   newProducerId(): number;
   busy(by: number): void;
   acknowledged(target: Target, baseOffset: number, values: readonly string[], strong: boolean): void;

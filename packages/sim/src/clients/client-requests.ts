@@ -31,7 +31,7 @@ import {
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** Segments end often, so that there is always something to compact. */
+/** Segments roll often, so that there is always something to compact. */
 export const COMPACTED = { "cleanup.policy": "compact", "segment.ms": "150", "min.cleanable.dirty.ratio": "0.05" };
 
 export interface ReadRecord {
@@ -115,7 +115,7 @@ export function fetch(from: { topic: string; partition: number }, fetchOffset: n
   return request(ApiKey.Fetch, newFetchRequest({ maxWaitMs, minBytes: 1, maxBytes: 100_000, topics: [topic] }));
 }
 
-/** Records from the asked offset on: a batch may begin before it. */
+/** Skips records below the fetch offset, because a batch may start before it. */
 export function fetchOutcome(
   body: unknown,
   fetchOffset: number,
@@ -135,19 +135,19 @@ export function findCoordinator(groupId: string): ApiRequest {
   return request(ApiKey.FindCoordinator, newFindCoordinatorRequest({ keyType: 0, coordinatorKeys: [groupId] }));
 }
 
-/** -1: there is none at the moment. */
+/** Returns -1 if no coordinator is available. */
 export function coordinatorOutcome(body: unknown): number {
   return (body as FindCoordinatorResponse).coordinators[0]?.nodeId ?? -1;
 }
 
-/** A commit of a consumer that is in no group, for partition 0. */
+/** A commit for partition 0 by a consumer that is not a group member. */
 export function commitOffset(groupId: string, topic: string, committedOffset: number): ApiRequest {
   const partition = newOffsetCommitRequestOffsetCommitRequestPartition({ partitionIndex: 0, committedOffset });
   const topics = [{ name: topic, topicId: ZERO_UUID, partitions: [partition] }];
   return request(ApiKey.OffsetCommit, newOffsetCommitRequest({ groupId, topics }));
 }
 
-/** Of OffsetCommit or TxnOffsetCommit. */
+/** Reads an OffsetCommit or TxnOffsetCommit response. */
 export function commitOutcome(body: unknown): ErrorName {
   return errorFromCode((body as OffsetCommitResponse).topics[0]?.partitions[0]?.errorCode ?? -1).name;
 }

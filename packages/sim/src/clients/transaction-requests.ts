@@ -26,7 +26,7 @@ import {
 } from "@vitrine/protocol";
 import type { ReadRecord } from "./client-requests.ts";
 
-/** Clients before and after KIP-890, by the versions that tell them apart. */
+/** Whether a client uses the request versions from before or after KIP-890. */
 export type Flow = "old" | "new";
 
 export interface Identity {
@@ -56,7 +56,7 @@ export function initProducer(transactionalId: string, transactionTimeoutMs: numb
   return request(ApiKey.InitProducerId, 5, newInitProducerIdRequest({ transactionalId, transactionTimeoutMs }));
 }
 
-/** Of InitProducerId or EndTxn. AddOffsetsToTxn has only the error. */
+/** Reads an InitProducerId or EndTxn response. For AddOffsetsToTxn, only the error is set. */
 export function producerOutcome(body: unknown) {
   const { errorCode, producerId, producerEpoch } = body as InitProducerIdResponse;
   return { error: name(errorCode), producerId, producerEpoch };
@@ -98,7 +98,7 @@ export function addOffsets(identity: Identity, groupId: string): ApiRequest {
   return request(ApiKey.AddOffsetsToTxn, 3, newAddOffsetsToTxnRequest({ ...identity, groupId }));
 }
 
-/** Of partition 0, in no member's name. */
+/** Commits an offset for partition 0, without a member id. */
 export function commitInTransaction(
   identity: Identity,
   flow: Flow,
@@ -128,13 +128,13 @@ export function fetchCommitted(
 export interface CommittedRead {
   readonly error: ErrorName;
   readonly records: readonly ReadRecord[];
-  /** Where to go on. */
+  /** The next fetch offset. */
   readonly next: number;
   readonly lastStableOffset: number;
   readonly highWatermark: number;
 }
 
-/** Leaves out what was aborted, as consumers do: from its first offset on, up to the producer's marker. */
+/** Filters out aborted transactions as a consumer does, from each one's first offset to its marker. */
 export function committedRead(body: unknown, fetchOffset: number): CommittedRead {
   const partition = (body as FetchResponse).responses[0]?.partitions[0];
   const error = name(partition?.errorCode ?? -1);

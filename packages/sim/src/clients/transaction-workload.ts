@@ -20,7 +20,7 @@ import {
 export class TransactionWorkload {
   readonly #ports: TransactionalProducerPorts;
   readonly #all: readonly TransactionalProducer[];
-  /** What readers were shown while all went on, by partition and offset. */
+  /** The values that readers saw during the run, by partition and offset. */
   readonly #seen = new Map<string, string>();
 
   constructor(ports: TransactionalProducerPorts, count: number) {
@@ -49,10 +49,10 @@ export class TransactionWorkload {
   }
 
   #follow(partition: number, offset: number): void {
-    const { time, chance } = this.#ports;
+    const { time, rng } = this.#ports;
     this.#read(partition, offset, ({ records, next }) => {
       for (const { offset: at, value } of records) this.#seen.set(`${partition} ${at}`, value);
-      if (this.#ports.isActive()) time.after(chance.between(5, 60), () => this.#follow(partition, next));
+      if (this.#ports.isActive()) time.after(rng.between(5, 60), () => this.#follow(partition, next));
     });
   }
 
@@ -64,29 +64,29 @@ export class TransactionWorkload {
     );
   }
 
-  /** Reads all that is committed, once nothing is open any more, and compares it with what the producers were told. */
+  /** Once no transaction is open, reads all committed records and compares them with the producers' outcomes. */
   readBack(onDone: () => void): void {
     const values = new Map<number, string[]>();
     const offsets = new Map<string, number>();
-    const through = countDown(PARTITIONS.length + this.#all.length, () => {
+    const onPartDone = countDown(PARTITIONS.length + this.#all.length, () => {
       try {
         const fenced = [...values.values()].flat().find((value) => value.startsWith(REPLACED));
         invariant(fenced === undefined, `S54 ${fenced} was read although its producer was fenced`);
         for (const transactor of this.#all) transactor.check(values, offsets.get(transactor.id) ?? -1);
         onDone();
       } catch (error) {
-        this.#ports.broken(error);
+        this.#ports.fail(error);
       }
     });
     if (this.#all.length === 0) return onDone();
     for (const partition of PARTITIONS) {
       values.set(partition, []);
-      this.#readAll(partition, 0, values.get(partition)!, through);
+      this.#readAll(partition, 0, values.get(partition)!, onPartDone);
     }
     for (const transactor of this.#all)
       transactor.offset((offset) => {
         offsets.set(transactor.id, offset);
-        through();
+        onPartDone();
       });
   }
 
@@ -95,18 +95,18 @@ export class TransactionWorkload {
       for (const { offset, value } of records) {
         const before = this.#seen.get(`${partition} ${offset}`);
         if (before !== undefined && before !== value)
-          return this.#ports.broken(
+          return this.#ports.fail(
             new Error(`S51 a consumer read ${before} at ${partition}:${offset}, which now holds ${value}`),
           );
         this.#seen.delete(`${partition} ${offset}`);
         values.push(value);
       }
-      // What is left open is aborted after its timeout (S53).
+      // Open transactions are aborted when they time out (S53).
       if (error !== "NONE" || next < highWatermark || lastStableOffset < highWatermark)
         return void this.#ports.time.after(20, () => this.#readAll(partition, next, values, onDone));
       const [gone] = [...this.#seen.keys()].filter((key) => key.startsWith(`${partition} `));
       if (gone)
-        return this.#ports.broken(
+        return this.#ports.fail(
           new Error(`S51 a consumer read ${this.#seen.get(gone)} at ${gone}, which is not committed`),
         );
       onDone();

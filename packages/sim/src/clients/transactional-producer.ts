@@ -4,7 +4,7 @@
  */
 import { invariant, type ErrorName } from "@vitrine/core";
 import type { ApiRequest } from "@vitrine/broker";
-import type { Chance } from "../seeded-random.ts";
+import type { SeededRandom } from "../seeded-random.ts";
 import {
   commitOutcome,
   committedOffset,
@@ -32,15 +32,15 @@ import {
 export interface TransactionalProducerPorts {
   readonly cluster: Cluster;
   readonly time: VirtualTime;
-  readonly chance: Chance;
+  readonly rng: SeededRandom;
   readonly replicationFactor: number;
-  /** Whom somebody believes to lead a partition. */
+  /** The leader according to some broker's possibly stale metadata. */
   leaderOf(topic: string, partition: number): number;
   isActive(): boolean;
-  broken(error: unknown): void;
+  fail(error: unknown): void;
 }
 
-/** What was tried, and what is known of it. */
+/** An attempted transaction and its outcome, as far as the producer knows it. */
 export interface Transaction {
   readonly number: number;
   readonly values: ReadonlyMap<number, readonly string[]>;
@@ -50,14 +50,14 @@ export interface Transaction {
 
 export const TOPIC = "x";
 export const PARTITIONS = [0, 1];
-/** Begins what a producer writes that was replaced. */
+/** The prefix of values that a fenced producer writes. */
 export const REPLACED = "replaced";
 export const REQUEST_TIMEOUT_MS = 1_200;
-/** Short, so that what is left open is aborted within a run. */
+/** Short, so that abandoned transactions are aborted within a run. */
 const TRANSACTION_TIMEOUT_MS = 1_500;
 
-/** Ask again: nothing was decided, or the same request does no harm. */
-const PASSING: ReadonlySet<string> = new Set<ErrorName | "timeout" | "disconnected" | "refused">([
+/** Errors after which the request is safe to retry. */
+const RETRIABLE: ReadonlySet<string> = new Set<ErrorName | "timeout" | "disconnected" | "refused">([
   "timeout",
   "disconnected",
   "refused",
@@ -82,7 +82,7 @@ export class TransactionalProducer {
   readonly #groupId: string;
   #identity: Identity | null = null;
   #coordinator = -1;
-  /** By partition, in this epoch. */
+  /** The next sequence number of each partition in the current epoch. */
   #sequences = new Map<number, number>();
 
   constructor(ports: TransactionalProducerPorts, id: string, flow: Flow) {
@@ -93,36 +93,36 @@ export class TransactionalProducer {
   }
 
   next(): void {
-    const { time, chance } = this.#ports;
+    const { time, rng } = this.#ports;
     this.isBusy = false;
-    time.after(chance.between(2, 60), () => {
+    time.after(rng.between(2, 60), () => {
       if (!this.#ports.isActive()) return;
       this.isBusy = true;
-      // Now and then somebody else takes the id over: it is this one, with a new epoch.
-      if (this.#identity === null || chance.percent(10)) this.#init();
+      // Occasionally reinitialize, to simulate another instance taking over the transactional id.
+      if (this.#identity === null || rng.percent(10)) this.#init();
       else this.#transact(this.#identity);
     });
   }
 
-  /** S50 and S52: what readers find of each transaction, against what its producer was told. */
+  /** S50, S52: compares each transaction's visible records and offset with its reported outcome. */
   check(values: ReadonlyMap<number, readonly string[]>, offset: number): void {
     let last = -1;
     for (const { number, values: written, hasOffset, outcome } of this.transactions) {
       const found = Array.from(written, ([partition, of]) => {
         const all = values.get(partition)!;
         const at = all.indexOf(of[0]!);
-        const isWhole = at >= 0 && of.every((value, index) => all[at + index] === value);
+        const isComplete = at >= 0 && of.every((value, index) => all[at + index] === value);
         invariant(
-          isWhole || !of.some((value) => all.includes(value)),
+          isComplete || !of.some((value) => all.includes(value)),
           `S50 only part of ${this.id}-${number} is in ${TOPIC}-${partition}`,
         );
-        return isWhole;
+        return isComplete;
       });
-      const isThere = found.every(Boolean);
-      invariant(isThere || !found.some(Boolean), `S50 ${this.id}-${number} is in one partition and not in the other`);
-      invariant(outcome !== "committed" || isThere, `S50 ${this.id}-${number} was committed but is missing`);
-      invariant(outcome !== "aborted" || !isThere, `S50 ${this.id}-${number} was aborted but is visible`);
-      if (isThere && hasOffset) last = number;
+      const isVisible = found.every(Boolean);
+      invariant(isVisible || !found.some(Boolean), `S50 ${this.id}-${number} is in one partition and not in the other`);
+      invariant(outcome !== "committed" || isVisible, `S50 ${this.id}-${number} was committed but is missing`);
+      invariant(outcome !== "aborted" || !isVisible, `S50 ${this.id}-${number} was aborted but is visible`);
+      if (isVisible && hasOffset) last = number;
     }
     invariant(
       offset === last,
@@ -130,11 +130,11 @@ export class TransactionalProducer {
     );
   }
 
-  /** The offset that the group has, once no transaction may change it. */
+  /** Fetches the group's committed offset, once it is stable. */
   offset(onOffset: (offset: number) => void): void {
-    const { cluster, time, chance } = this.#ports;
+    const { cluster, time, rng } = this.#ports;
     const again = () => void time.after(30, () => this.offset(onOffset));
-    cluster.call(chance.pick(cluster.brokers).id, findCoordinator(this.#groupId), REQUEST_TIMEOUT_MS, (found) => {
+    cluster.call(rng.pick(cluster.brokers).id, findCoordinator(this.#groupId), REQUEST_TIMEOUT_MS, (found) => {
       const coordinator = found.ok ? coordinatorOutcome(found.body) : -1;
       if (coordinator < 0) return again();
       cluster.call(coordinator, committedOffset(this.#groupId, TOPIC, true), REQUEST_TIMEOUT_MS, (result) => {
@@ -148,7 +148,7 @@ export class TransactionalProducer {
   #init(): void {
     const replaced = this.#identity;
     this.#identity = null;
-    this.#ask(initProducer(this.id, TRANSACTION_TIMEOUT_MS), producerError, (error, body) => {
+    this.#sendWithRetry(initProducer(this.id, TRANSACTION_TIMEOUT_MS), producerError, (error, body) => {
       if (error === "NONE") {
         if (replaced) this.#writeAs(replaced);
         this.#become(producerOutcome(body));
@@ -157,10 +157,10 @@ export class TransactionalProducer {
     });
   }
 
-  /** Whoever was replaced may not know it, and go on (S54). */
+  /** Writes as a zombie producer that does not know it was fenced (S54). */
   #writeAs(replaced: Identity): void {
     const { cluster, time } = this.#ports;
-    const partition = this.#ports.chance.pick(PARTITIONS);
+    const partition = this.#ports.rng.pick(PARTITIONS);
     const batch = {
       values: [`${REPLACED} ${this.id}`],
       sequence: this.#sequences.get(partition) ?? 0,
@@ -177,18 +177,18 @@ export class TransactionalProducer {
   }
 
   #transact(identity: Identity): void {
-    const { chance } = this.#ports;
+    const { rng } = this.#ports;
     const number = this.transactions.length;
-    // Now and then it is given up before anything was written, as KIP-890 allows.
-    if (this.#flow === "new" && chance.percent(10)) return this.#giveUp(identity);
-    const partitions = chance.percent(60) ? PARTITIONS : [chance.pick(PARTITIONS)];
+    // Occasionally abort an empty transaction, as KIP-890 allows.
+    if (this.#flow === "new" && rng.percent(10)) return this.#abortEmpty(identity);
+    const partitions = rng.percent(60) ? PARTITIONS : [rng.pick(PARTITIONS)];
     const values = new Map(
       partitions.map((partition) => [
         partition,
-        Array.from({ length: 1 + chance.below(3) }, (_, at) => `${this.id}-${number}-${partition}-${at}`),
+        Array.from({ length: 1 + rng.below(3) }, (_, at) => `${this.id}-${number}-${partition}-${at}`),
       ]),
     );
-    const hasOffset = chance.percent(40);
+    const hasOffset = rng.percent(40);
     const transaction: Transaction = { number, values, hasOffset, outcome: "aborted" };
     this.transactions.push(transaction);
     const steps = [
@@ -197,9 +197,9 @@ export class TransactionalProducer {
     ];
     const go = () => {
       const step = steps.shift();
-      if (!step) return this.#end(identity, transaction, chance.percent(75));
+      if (!step) return this.#end(identity, transaction, rng.percent(75));
       step((error) => {
-        // Another epoch aborts what is open.
+        // After an error, reinitializing aborts the open transaction.
         if (error === "NONE") go();
         else this.#init();
       });
@@ -207,11 +207,11 @@ export class TransactionalProducer {
     go();
   }
 
-  #giveUp(identity: Identity): void {
-    this.#ask(endTransaction(identity, this.#flow, false), producerError, (error, body) => {
+  #abortEmpty(identity: Identity): void {
+    this.#sendWithRetry(endTransaction(identity, this.#flow, false), producerError, (error, body) => {
       // No other producer uses this transactional id.
       if (error === "PRODUCER_FENCED")
-        return this.#ports.broken(new Error(`S55 ${this.id} was fenced although no producer replaced it`));
+        return this.#ports.fail(new Error(`S55 ${this.id} was fenced although no producer replaced it`));
       if (error !== "NONE") return this.#init();
       this.#become(producerOutcome(body));
       this.next();
@@ -225,25 +225,25 @@ export class TransactionalProducer {
       const batch = { values, sequence, timestampMs: Math.floor(1_700_000_000_000 + this.#ports.time.nowMs) };
       const request = produceInTransaction(identity, this.#flow, { topic: TOPIC, partition }, batch);
       const find = () => this.#ports.leaderOf(TOPIC, partition);
-      this.#ask(request, produceError, onError, find);
+      this.#sendWithRetry(request, produceError, onError, find);
     };
     if (this.#flow === "new") return [write];
-    return [(onError) => this.#ask(addPartition(identity, TOPIC, partition), addOutcome, onError), write];
+    return [(onError) => this.#sendWithRetry(addPartition(identity, TOPIC, partition), addOutcome, onError), write];
   }
 
   #offsetSteps(identity: Identity, number: number): Step[] {
     const commit: Step = (onError) => {
       const request = commitInTransaction(identity, this.#flow, { groupId: this.#groupId, topic: TOPIC }, number);
-      this.#askGroup(request, onError);
+      this.#sendToGroup(request, onError);
     };
     if (this.#flow === "new") return [commit];
-    return [(onError) => this.#ask(addOffsets(identity, this.#groupId), producerError, onError), commit];
+    return [(onError) => this.#sendWithRetry(addOffsets(identity, this.#groupId), producerError, onError), commit];
   }
 
   #end(identity: Identity, transaction: Transaction, commits: boolean): void {
-    // From here on somebody may know more than this producer.
+    // From here on, the transaction may commit without this producer learning of it.
     if (commits) transaction.outcome = "unknown";
-    this.#ask(endTransaction(identity, this.#flow, commits), producerError, (error, body) => {
+    this.#sendWithRetry(endTransaction(identity, this.#flow, commits), producerError, (error, body) => {
       if (error !== "NONE") return this.#init();
       transaction.outcome = commits ? "committed" : "aborted";
       if (this.#flow === "new") this.#become(producerOutcome(body));
@@ -251,43 +251,43 @@ export class TransactionalProducer {
     });
   }
 
-  #askGroup(request: ApiRequest, onError: (error: string) => void): void {
-    const { cluster, chance } = this.#ports;
-    cluster.call(chance.pick(cluster.brokers).id, findCoordinator(this.#groupId), REQUEST_TIMEOUT_MS, (found) => {
+  #sendToGroup(request: ApiRequest, onError: (error: string) => void): void {
+    const { cluster, rng } = this.#ports;
+    cluster.call(rng.pick(cluster.brokers).id, findCoordinator(this.#groupId), REQUEST_TIMEOUT_MS, (found) => {
       const coordinator = found.ok ? coordinatorOutcome(found.body) : -1;
       // Only a lookup creates the offsets topic.
-      if (coordinator < 0) return void this.#ports.time.after(30, () => this.#askGroup(request, onError));
+      if (coordinator < 0) return void this.#ports.time.after(30, () => this.#sendToGroup(request, onError));
       let isFirst = true;
-      this.#ask(request, commitOutcome, onError, () => {
-        const at = isFirst ? coordinator : chance.pick(cluster.brokers).id;
+      this.#sendWithRetry(request, commitOutcome, onError, () => {
+        const at = isFirst ? coordinator : rng.pick(cluster.brokers).id;
         isFirst = false;
         return at;
       });
     });
   }
 
-  /** Asks until the answer is final, for as long as the run has its clients. */
-  #ask(
+  /** Retries until the request succeeds or fails with a non-retriable error. */
+  #sendWithRetry(
     request: ApiRequest,
     errorOf: (body: unknown) => string,
     onFinal: (error: string, body: unknown) => void,
     find: () => number = () => this.#coordinator,
   ): void {
-    const { cluster, time, chance } = this.#ports;
+    const { cluster, time, rng } = this.#ports;
     const to = find();
-    const again = () => void time.after(chance.between(5, 60), () => this.#ask(request, errorOf, onFinal, find));
+    const again = () => void time.after(rng.between(5, 60), () => this.#sendWithRetry(request, errorOf, onFinal, find));
     if (to < 0) return this.#lookUp(again);
     cluster.call(to, request, REQUEST_TIMEOUT_MS, (result) => {
       const error = result.ok ? errorOf(result.body) : result.reason;
-      if (!PASSING.has(error)) return onFinal(error, result.ok ? result.body : null);
+      if (!RETRIABLE.has(error)) return onFinal(error, result.ok ? result.body : null);
       this.#coordinator = -1;
       again();
     });
   }
 
   #lookUp(onDone: () => void): void {
-    const { cluster, chance } = this.#ports;
-    cluster.call(chance.pick(cluster.brokers).id, findTransactionCoordinator(this.id), REQUEST_TIMEOUT_MS, (result) => {
+    const { cluster, rng } = this.#ports;
+    cluster.call(rng.pick(cluster.brokers).id, findTransactionCoordinator(this.id), REQUEST_TIMEOUT_MS, (result) => {
       this.#coordinator = result.ok ? coordinatorOutcome(result.body) : -1;
       onDone();
     });

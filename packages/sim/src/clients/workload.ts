@@ -3,7 +3,7 @@
  * clients, they trust the possibly stale metadata of any node and retry on errors. Their results form the history.
  */
 import type { Checkers } from "../checkers/index.ts";
-import type { Chance } from "../seeded-random.ts";
+import type { SeededRandom } from "../seeded-random.ts";
 import { countDown, ensureTopic } from "./client-calls.ts";
 import { COMPACTED, createTopic } from "./client-requests.ts";
 import type { ClientOptions, ClientPorts, Target } from "./client-ports.ts";
@@ -11,7 +11,7 @@ import type { Cluster } from "../cluster/cluster.ts";
 import { Committer } from "../groups/committers.ts";
 import type { HistoryOp } from "../history.ts";
 import type { VirtualTime } from "../cluster/scheduler.ts";
-import { Sharers } from "../groups/group-workload.ts";
+import { GroupWorkload } from "../groups/group-workload.ts";
 import { ShareWorkload } from "../shares/share-workload.ts";
 import { TransactionWorkload } from "./transaction-workload.ts";
 import { Reader } from "./reader.ts";
@@ -28,7 +28,7 @@ export interface WorkloadOptions extends ClientOptions {
   /** Transactional producers; they have a topic of their own. */
   readonly transactors: number;
   /** Groups whose members share a topic of their own. */
-  readonly sharers: number;
+  readonly groups: number;
   /** A share group processes the writers' records as jobs. */
   readonly hasQueue: boolean;
 }
@@ -39,12 +39,12 @@ export class Workload {
   readonly #options: WorkloadOptions;
   readonly #cluster: Cluster;
   readonly #time: VirtualTime;
-  readonly #chance: Chance;
+  readonly #rng: SeededRandom;
   readonly #checkers: Checkers;
-  readonly #onBroken: (error: unknown) => void;
+  readonly #onFailure: (error: unknown) => void;
   readonly #committers: readonly Committer[];
   readonly #transactors: TransactionWorkload;
-  readonly #sharers: Sharers;
+  readonly #groups: GroupWorkload;
   readonly #queue: ShareWorkload | null;
   #topicsMade = 0;
   #writing = true;
@@ -52,7 +52,7 @@ export class Workload {
   #busyWriters = 0;
   #nextProducerId = 1000;
   acknowledged = 0;
-  /** Since `countFrom` was called. */
+  /** Records acknowledged since the run last reset this counter. */
   acknowledgedSince = 0;
 
   constructor(
@@ -60,37 +60,37 @@ export class Workload {
     ports: {
       cluster: Cluster;
       time: VirtualTime;
-      chance: Chance;
+      rng: SeededRandom;
       checkers: Checkers;
-      onBroken: (error: unknown) => void;
+      onFailure: (error: unknown) => void;
     },
   ) {
     this.#options = options;
     this.#cluster = ports.cluster;
     this.#time = ports.time;
-    this.#chance = ports.chance.stream("workload");
+    this.#rng = ports.rng.stream("workload");
     this.#checkers = ports.checkers;
-    this.#onBroken = ports.onBroken;
+    this.#onFailure = ports.onFailure;
     const committing = {
       ...ports,
-      // A stream of their own: writers and readers do the same whether there are committers or not.
-      chance: ports.chance.stream("committers"),
+      // A separate random stream, so that committers do not affect the writers' and readers' choices.
+      rng: ports.rng.stream("committers"),
       world: ports.checkers.world,
       pauseMs: [5, 120] as const,
       topic: () => this.targets[0]?.topic ?? null,
       isActive: () => this.#writing,
-      broken: ports.onBroken,
+      fail: ports.onFailure,
     };
     const transacting = {
       ...committing,
-      chance: ports.chance.stream("transactors"),
+      rng: ports.rng.stream("transactors"),
       replicationFactor: options.replicationFactor,
       leaderOf: (topic: string, partition: number) => this.#believedLeader({ topic, partition }),
     };
     this.#transactors = new TransactionWorkload(transacting, options.transactors);
-    this.#sharers = new Sharers({ ...transacting, chance: ports.chance.stream("sharers") }, options.sharers);
+    this.#groups = new GroupWorkload({ ...transacting, rng: ports.rng.stream("sharers") }, options.groups);
     const isWriting = () => this.#writing || this.#busyWriters > 0;
-    const queuePorts = { ...transacting, chance: ports.chance.stream("queue"), isWriting };
+    const queuePorts = { ...transacting, rng: ports.rng.stream("queue"), isWriting };
     this.#queue = options.hasQueue ? new ShareWorkload(queuePorts) : null;
     this.#committers = Array.from({ length: options.committers }, (_, at) => new Committer(committing, `g${at}`));
   }
@@ -98,13 +98,13 @@ export class Workload {
   start(): void {
     for (let topic = 0; topic < this.#options.topics; topic++) this.#makeTopic(`t${topic}`);
     this.#transactors.start();
-    this.#sharers.start();
+    this.#groups.start();
   }
 
-  /** No new writes; those under way end. */
+  /** Stops new writes. Those in flight still complete. */
   stopWriting(): void {
     this.#writing = false;
-    this.#sharers.settle();
+    this.#groups.settle();
   }
 
   stopReading(): void {
@@ -113,7 +113,7 @@ export class Workload {
 
   /** Commits that were acknowledged. */
   get commits(): number {
-    return this.#committers.reduce((sum, { commits }) => sum + commits, 0) + this.#sharers.commits;
+    return this.#committers.reduce((sum, { commits }) => sum + commits, 0) + this.#groups.commits;
   }
 
   /** Transactions that were acknowledged. */
@@ -123,7 +123,7 @@ export class Workload {
 
   get isWriting(): boolean {
     return (
-      this.#busyWriters > 0 || this.#transactors.isBusy || this.#sharers.isSettling || this.#queue?.isEmpty === false
+      this.#busyWriters > 0 || this.#transactors.isBusy || this.#groups.isSettling || this.#queue?.isEmpty === false
     );
   }
 
@@ -153,32 +153,34 @@ export class Workload {
   #startClients(): void {
     for (let writer = 0; writer < this.#options.writers; writer++) new Writer(this.#ports(), `w${writer}`).next();
     for (let reader = 0; reader < this.#options.readers; reader++) {
-      const target = this.#chance.pick(this.targets);
+      const target = this.#rng.pick(this.targets);
       new Reader(this.#ports(), `r${reader}`, target).next();
     }
     for (const committer of this.#committers) committer.next();
     this.#queue?.start(this.targets);
   }
 
-  /** Reads every partition from its start to its end with a process of its own, and every committed offset; calls back when all are through. */
+  /**
+   * Reads every partition from the start with a new consumer, and every committed offset. Calls back when all finish.
+   */
   readEverything(onDone: () => void): void {
-    const through = countDown(this.targets.length + this.#committers.length + 2, onDone);
+    const onPartDone = countDown(this.targets.length + this.#committers.length + 2, onDone);
     for (const target of this.targets)
-      new Reader(this.#ports(), `final-${target.topic}-${target.partition}`, target, through).next();
-    for (const committer of this.#committers) committer.readBack(through);
-    this.#transactors.readBack(through);
-    this.#sharers.readBack(through);
+      new Reader(this.#ports(), `final-${target.topic}-${target.partition}`, target, onPartDone).next();
+    for (const committer of this.#committers) committer.readBack(onPartDone);
+    this.#transactors.readBack(onPartDone);
+    this.#groups.readBack(onPartDone);
   }
 
   #ports(): ClientPorts {
     return {
       cluster: this.#cluster,
       time: this.#time,
-      chance: this.#chance,
+      rng: this.#rng,
       history: this.history,
       options: this.#options,
       targets: this.targets,
-      broken: this.#onBroken,
+      fail: this.#onFailure,
       isWriting: () => this.#writing,
       isReading: () => this.#reading,
       newProducerId: () => ++this.#nextProducerId,
@@ -196,12 +198,12 @@ export class Workload {
     };
   }
 
-  /** What a node that happens to be asked believes; now and then any broker at all. */
+  /** The leader according to a random running broker, or a random broker if that gives none. */
   #believedLeader(target: Target): number {
     const up = this.#cluster.brokers.filter((node) => node.isUp && !node.isPaused);
-    if (up.length === 0) return this.#chance.pick(this.#cluster.brokers).id;
-    const image = this.#chance.pick(up).broker?.image;
+    if (up.length === 0) return this.#rng.pick(this.#cluster.brokers).id;
+    const image = this.#rng.pick(up).broker?.image;
     const leader = image?.topicsByName.get(target.topic)?.partitions.get(target.partition)?.leader ?? -1;
-    return leader >= 0 ? leader : this.#chance.pick(up).id;
+    return leader >= 0 ? leader : this.#rng.pick(up).id;
   }
 }

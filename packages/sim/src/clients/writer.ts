@@ -1,14 +1,14 @@
-import type { Chance } from "../seeded-random.ts";
+import type { SeededRandom } from "../seeded-random.ts";
 import { produce, produceOutcome } from "./client-requests.ts";
 import type { ClientPorts, Target } from "./client-ports.ts";
 import type { SendOp } from "../history.ts";
 
 const PRODUCE_TIMEOUT_MS = 800;
 const KEYS = 5;
-/** Some batches have to be unpacked to be checked, and plain ones must not overtake them. */
+/** Compressed batches are validated asynchronously, and uncompressed ones must not overtake them. */
 const CODECS = ["none", "none", "none", "none", "none", "none", "gzip", "zstd"] as const;
 
-/** Nothing was appended: the same batch may be sent again by anybody. */
+/** Errors that guarantee that nothing was appended, so even a non-idempotent producer can retry. */
 const WITHOUT_EFFECT: ReadonlySet<string> = new Set([
   "UNKNOWN_TOPIC_OR_PARTITION",
   "NOT_ENOUGH_REPLICAS",
@@ -24,7 +24,7 @@ export class Writer {
   readonly #acks: -1 | 1;
   readonly #isIdempotent: boolean;
   readonly #producerId: number;
-  readonly #codecs: Chance;
+  readonly #codecs: SeededRandom;
   #sequence = 0;
   #count = 0;
   #processes = 0;
@@ -32,26 +32,26 @@ export class Writer {
   constructor(ports: ClientPorts, name: string) {
     this.#ports = ports;
     this.#name = name;
-    this.#target = ports.chance.pick(ports.targets);
-    this.#acks = ports.chance.percent(ports.options.weakPercent) ? 1 : -1;
-    this.#isIdempotent = this.#acks === -1 && ports.chance.percent(60);
+    this.#target = ports.rng.pick(ports.targets);
+    this.#acks = ports.rng.percent(ports.options.weakPercent) ? 1 : -1;
+    this.#isIdempotent = this.#acks === -1 && ports.rng.percent(60);
     this.#producerId = this.#isIdempotent ? ports.newProducerId() : -1;
-    // A stream of its own: what is drawn for codecs changes nothing else.
-    this.#codecs = ports.chance.stream(`codecs of ${name}`);
+    // A separate random stream, so that choosing codecs does not affect other choices.
+    this.#codecs = ports.rng.stream(`codecs of ${name}`);
   }
 
   next(): void {
-    const { time, chance, options } = this.#ports;
-    time.after(chance.between(options.pauseMs[0], options.pauseMs[1]), () => {
+    const { time, rng, options } = this.#ports;
+    time.after(rng.between(options.pauseMs[0], options.pauseMs[1]), () => {
       if (!this.#ports.isWriting()) return;
       this.#ports.busy(1);
-      const values = Array.from({ length: 1 + chance.below(3) }, () => `${this.#name}-${++this.#count}`);
+      const values = Array.from({ length: 1 + rng.below(3) }, () => `${this.#name}-${++this.#count}`);
       this.#attempt(values, false);
     });
   }
 
-  /** `mayBeThere`: an earlier try may have been carried out. */
-  #attempt(values: readonly string[], mayBeThere: boolean): void {
+  /** `mayBeWritten` is set if an earlier attempt may have succeeded. */
+  #attempt(values: readonly string[], mayBeWritten: boolean): void {
     const { cluster, time } = this.#ports;
     const batches = this.#batchesOf(values);
     let sequence = this.#sequence;
@@ -81,37 +81,37 @@ export class Writer {
           outcomes.map(({ baseOffset }) => baseOffset),
         );
       const { error } = failed;
-      // Of several batches another may be there.
+      // With several batches, one of the others may have been written.
       if (error === "refused" || WITHOUT_EFFECT.has(error))
-        return this.#again(values, mayBeThere || batches.length > 1);
+        return this.#again(values, mayBeWritten || batches.length > 1);
       const isOutOfOrder = error === "OUT_OF_ORDER_SEQUENCE_NUMBER" || error === "INVALID_PRODUCER_EPOCH";
-      // A deposed leader that has not heard of it may lack what was written since; the true one may not.
+      // A deposed leader may lack this producer's latest batches, but the current leader must have them.
       if (isOutOfOrder && this.#ports.isTrueLeader(this.#target, leader))
-        return this.#ports.broken(
+        return this.#ports.fail(
           new Error(
             `S43 ${this.#name} received ${error} for sequence ${this.#sequence}, although it sends its batches in order`,
           ),
         );
-      // The leader may have appended it and lost its office: with sequences it is safe to try again, without nobody knows.
+      // The leader may have appended the batch. An idempotent producer can retry; otherwise the outcome is unknown.
       if (this.#isIdempotent) this.#again(values, true);
       else this.#end(values, "info", null);
     });
   }
 
   /**
-   * What is sent without waiting in between. Only who has written with sequences before can tell, and mend, what was taken out of order: a broker that
-   * knows nothing of a producer takes any.
+   * Splits the values into pipelined batches. Only an idempotent producer that has already written can pipeline safely,
+   * because a broker accepts any sequence number from an unknown producer.
    */
   #batchesOf(values: readonly string[]): readonly (readonly string[])[] {
     const pipelines = this.#isIdempotent && this.#sequence > 0 && values.length > 1;
     return pipelines ? [values.slice(0, 1), values.slice(1)] : [values];
   }
 
-  #again(values: readonly string[], mayBeThere: boolean): void {
-    const { time, chance } = this.#ports;
-    time.after(chance.between(5, 60), () => {
-      if (this.#ports.isWriting()) this.#attempt(values, mayBeThere);
-      else this.#end(values, mayBeThere ? "info" : "fail", null);
+  #again(values: readonly string[], mayBeWritten: boolean): void {
+    const { time, rng } = this.#ports;
+    time.after(rng.between(5, 60), () => {
+      if (this.#ports.isWriting()) this.#attempt(values, mayBeWritten);
+      else this.#end(values, mayBeWritten ? "info" : "fail", null);
     });
   }
 
@@ -121,7 +121,7 @@ export class Writer {
         this.#ports.acknowledged(this.#target, baseOffsets[at]!, values, this.#acks === -1),
       );
     } catch (error) {
-      return this.#ports.broken(error);
+      return this.#ports.fail(error);
     }
     const offsets = batches.flatMap((values, at) => values.map((_, index) => baseOffsets[at]! + index));
     this.#end(batches.flat(), "ok", offsets);

@@ -3,7 +3,7 @@ import type { ApiRequest, PeerEndpoint, Reply } from "@vitrine/broker";
 import { ANONYMOUS, randomUuid, type NodeId } from "@vitrine/core";
 import type { ClientConnection } from "./client-connection.ts";
 import { COPYING, ENCODING } from "./transfer.ts";
-import type { Chance } from "../seeded-random.ts";
+import type { SeededRandom } from "../seeded-random.ts";
 import { plantInCarrier, type Bugs } from "../faults/planted-bugs.ts";
 import type { VirtualTime } from "./scheduler.ts";
 import { type DiskFaults, SimDisk } from "./sim-disk.ts";
@@ -12,12 +12,12 @@ import { SimNode } from "./sim-node.ts";
 
 export interface ClusterOptions {
   readonly brokers: number;
-  /** Controllers as nodes of their own, ids from 101; 0 = every broker is one. */
+  /** The number of dedicated controllers, with ids from 101. With 0, every broker is also a controller. */
   readonly controllers: number;
   readonly minInsyncReplicas: number;
   readonly net: NetFaults;
   readonly disk: DiskFaults;
-  /** Every message through the real codec. */
+  /** Passes every message through the real codec. */
   readonly encode: boolean;
   readonly skewed: boolean;
   /** The largest difference between skewed clocks; default 100 s. */
@@ -26,18 +26,21 @@ export interface ClusterOptions {
   readonly compacts: boolean;
   /** Few batches stay in memory, so that readers meet damage. */
   readonly readsFromDisk?: boolean;
-  /** Settings of all brokers, over those that the seed has drawn. */
+  /** Settings for all brokers, which override the randomly chosen ones. */
   readonly properties?: Readonly<Record<string, string>>;
-  /** How many partitions take up a change of metadata in one turn; absent: as production has it, or so few that what is in between shows. */
+  /**
+   * How many partitions apply a metadata change per turn. By default this is random, and often low enough to expose
+   * intermediate states.
+   */
   readonly changesPerTurn?: number;
   readonly metadataRecordsPerTurn?: number;
   readonly bugs: Bugs;
   readonly onTurn: (node: SimNode) => void;
   readonly onFatal: (node: SimNode, reason: string) => void;
-  readonly note: (line: string) => void;
+  readonly trace: (line: string) => void;
 }
 
-/** The outcome of a client's call. "refused" is certainly without effect. */
+/** The outcome of a client's call. A refused connection guarantees that it had no effect. */
 export type ClientResult =
   | { readonly ok: true; readonly body: unknown }
   | { readonly ok: false; readonly reason: "refused" | "disconnected" | "timeout" };
@@ -47,25 +50,25 @@ export class Cluster {
   readonly net: SimNetwork;
   readonly options: ClusterOptions;
   readonly #time: VirtualTime;
-  readonly #chance: Chance;
+  readonly #rng: SeededRandom;
 
-  constructor(options: ClusterOptions, time: VirtualTime, chance: Chance) {
+  constructor(options: ClusterOptions, time: VirtualTime, rng: SeededRandom) {
     this.options = options;
     this.#time = time;
-    this.#chance = chance.stream("clients");
+    this.#rng = rng.stream("clients");
     const carrier = plantInCarrier(options.encode ? ENCODING : COPYING, options.bugs);
-    this.net = new SimNetwork({ time, chance: chance.stream("net"), carrier, faults: options.net });
+    this.net = new SimNetwork({ time, rng: rng.stream("net"), carrier, faults: options.net });
     const brokerIds = Array.from({ length: options.brokers }, (_, index) => index + 1);
     const controllerIds =
       options.controllers > 0 ? Array.from({ length: options.controllers }, (_, index) => index + 101) : brokerIds;
     const voters = controllerIds.map((nodeId): PeerEndpoint => ({ nodeId, host: "sim", port: 9100 + nodeId }));
     const ids = [...new Set([...brokerIds, ...controllerIds])];
     this.nodes = ids.map((nodeId) => {
-      const own = chance.stream(`node ${nodeId}`);
+      const own = rng.stream(`node ${nodeId}`);
       const disk = new SimDisk({
         directoryId: randomUuid(own.random),
         time,
-        chance: own.stream("disk"),
+        rng: own.stream("disk"),
         faults: options.disk,
         lies: options.bugs.has("disk-lies"),
       });
@@ -81,14 +84,14 @@ export class Cluster {
         store: options.readsFromDisk ? { tailBytesMax: 2_000 } : {},
         net: this.net,
         time,
-        chance: own,
+        rng: own,
         changesPerTurn: options.changesPerTurn ?? own.stream("changes").pick([1, 3, 200]),
         metadataRecordsPerTurn: options.metadataRecordsPerTurn ?? own.stream("replay").pick([2, 5, 500]),
         bugs: options.bugs,
         skew,
         onTurn: options.onTurn,
         onFatal: options.onFatal,
-        note: options.note,
+        trace: options.trace,
       });
     });
   }
@@ -105,7 +108,7 @@ export class Cluster {
     return this.nodes.find((node) => node.id === id);
   }
 
-  /** The node that acts as controller, if any. */
+  /** The active controller, if any. */
   controller(): SimNode | undefined {
     return this.nodes.find((node) => node.broker?.isActiveController);
   }
@@ -121,12 +124,12 @@ export class Cluster {
     }
   }
 
-  /** A client's request over a connection of its own, which breaks when the process dies. The result comes once, at the latest after `timeoutMs`. */
+  /** Sends a client request on a new connection, which breaks if the node dies. Calls back once, within `timeoutMs`. */
   call(nodeId: NodeId, request: ApiRequest, timeoutMs: number, onResult: (result: ClientResult) => void): void {
     this.pipeline(nodeId, [request], timeoutMs, ([result]) => onResult(result!));
   }
 
-  /** The same over a connection that stays open. */
+  /** Like `call`, on a persistent connection. */
   callOn(
     connection: ClientConnection,
     nodeId: NodeId,
@@ -137,7 +140,7 @@ export class Cluster {
     this.pipeline(nodeId, [request], timeoutMs, ([result]) => onResult(result!), connection);
   }
 
-  /** The same for requests that are sent one behind the other, without waiting for answers. The results come together. */
+  /** Like `call`, for pipelined requests. All results are delivered together. */
   pipeline(
     nodeId: NodeId,
     requests: readonly ApiRequest[],
@@ -163,10 +166,10 @@ export class Cluster {
     const timer = this.#time.after(timeoutMs, () => settleAll({ ok: false, reason: "timeout" }));
     this.#time.after(this.#delayMs(), () => {
       if (!node?.isUp) return settleAll({ ok: false, reason: "refused" });
-      const { life } = node;
+      const { incarnation } = node;
       const watch = () => {
         if (open === 0) return;
-        if (!node.isUp || node.life !== life) settleAll({ ok: false, reason: "disconnected" });
+        if (!node.isUp || node.incarnation !== incarnation) settleAll({ ok: false, reason: "disconnected" });
         else this.#time.after(20, watch);
       };
       watch();
@@ -181,12 +184,12 @@ export class Cluster {
   }
 
   #delayMs(): number {
-    return this.#chance.between(0.1, 1.5);
+    return this.#rng.between(0.1, 1.5);
   }
 }
 
-/** Short times and small sizes: rare things happen often. */
-function propertiesOf(options: ClusterOptions, chance: Chance): ReadonlyMap<string, string> {
+/** Short timeouts and small limits make rare events frequent. */
+function propertiesOf(options: ClusterOptions, rng: SeededRandom): ReadonlyMap<string, string> {
   return new Map([
     ["broker.heartbeat.interval.ms", "250"],
     ["broker.session.timeout.ms", "1500"],
@@ -194,11 +197,11 @@ function propertiesOf(options: ClusterOptions, chance: Chance): ReadonlyMap<stri
     ["controller.quorum.fetch.timeout.ms", "800"],
     ["controller.quorum.election.backoff.max.ms", "300"],
     ["controller.quorum.request.timeout.ms", "600"],
-    ["metadata.log.max.record.bytes.between.snapshots", String(chance.pick([1500, 6000, 1 << 20]))],
+    ["metadata.log.max.record.bytes.between.snapshots", String(rng.pick([1500, 6000, 1 << 20]))],
     ["replica.lag.time.max.ms", "1000"],
-    ["replica.fetch.wait.max.ms", String(chance.pick([100, 500]))],
+    ["replica.fetch.wait.max.ms", String(rng.pick([100, 500]))],
     ["replica.fetch.backoff.ms", "50"],
-    ["replica.fetch.max.bytes", String(chance.pick([300, 2000, 1 << 20]))],
+    ["replica.fetch.max.bytes", String(rng.pick([300, 2000, 1 << 20]))],
     ["request.timeout.ms", "1500"],
     ["default.replication.factor", String(Math.min(3, options.brokers))],
     ["min.insync.replicas", String(options.minInsyncReplicas)],

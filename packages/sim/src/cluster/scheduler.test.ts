@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { VirtualTime } from "./scheduler.ts";
 
-test("S1 things happen by time, and at one time in the order they were asked for", () => {
+test("S1 events run in time order, and simultaneous events in scheduling order", () => {
   const time = new VirtualTime();
   const seen: string[] = [];
   for (const [delayMs, name] of [

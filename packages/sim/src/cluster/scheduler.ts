@@ -19,7 +19,7 @@ export class VirtualTime {
     return this.#nowMs;
   }
 
-  /** How much has happened: a bound on runs that are busy without end. */
+  /** The number of events so far, for detecting livelock. */
   get events(): number {
     return this.#events;
   }
@@ -35,7 +35,7 @@ export class VirtualTime {
     if (timer) timer.run = null;
   }
 
-  /** Lets everything happen up to a time, or until `stop` says so after something happened. */
+  /** Runs all events up to `endMs`, or until `stop` returns true after an event. */
   runUntil(endMs: number, stop: () => boolean = () => false): void {
     for (let next = this.#heap[0]; next && next.deadlineMs <= endMs; next = this.#heap[0]) {
       heapPop(this.#heap);

@@ -2,7 +2,7 @@ import { ZERO_UUID } from "@vitrine/core";
 import type { DiskReport, HandOver, LogKey, LogOp, Ticket } from "@vitrine/log";
 import { expect, test } from "vitest";
 import { bareBatch } from "../../test/bare-batch.ts";
-import { Chance } from "../seeded-random.ts";
+import { SeededRandom } from "../seeded-random.ts";
 import { VirtualTime } from "./scheduler.ts";
 import { type DiskFaults, SimDisk } from "./sim-disk.ts";
 
@@ -11,7 +11,7 @@ const GOOD: DiskFaults = { commitMs: [1, 5], slowPercent: 0, slowMs: 5, failPerc
 
 function setUp(faults: DiskFaults, seed = 1) {
   const time = new VirtualTime();
-  const disk = new SimDisk({ directoryId: ZERO_UUID, time, chance: new Chance(seed), faults, lies: false });
+  const disk = new SimDisk({ directoryId: ZERO_UUID, time, rng: new SeededRandom(seed), faults, lies: false });
   const reports: DiskReport[] = [];
   const session = disk.open();
   session.onReport((report) => reports.push(report));
@@ -24,7 +24,7 @@ function setUp(faults: DiskFaults, seed = 1) {
   return { time, disk, reports, append };
 }
 
-test("S3 commits are reported in order, and only then is it certain to be there", () => {
+test("S3 commits are reported in order, and only reported writes are guaranteed durable", () => {
   const { time, disk, reports, append } = setUp(GOOD);
   for (let ticket = 2; ticket <= 6; ticket++) append(ticket);
   expect(reports).toEqual([]);
@@ -33,7 +33,7 @@ test("S3 commits are reported in order, and only then is it certain to be there"
   expect(disk.durableEnd(KEY)).toBe(5);
 });
 
-test("S3 a disk that hangs reports nothing, and then goes on where it was", () => {
+test("S3 a hung disk reports nothing until it resumes", () => {
   const { time, disk, reports, append } = setUp(GOOD);
   append(2);
   disk.hangsUntilMs = 2_000;
@@ -45,7 +45,7 @@ test("S3 a disk that hangs reports nothing, and then goes on where it was", () =
   expect(disk.durableEnd(KEY)).toBe(2);
 });
 
-test("S3 a crash keeps what was reported and the first few of the rest", () => {
+test("S3 a crash preserves the reported writes and a prefix of the others", () => {
   const ends = new Set<number>();
   for (let seed = 0; seed < 50; seed++) {
     const { time, disk, append } = setUp(GOOD, seed);
@@ -59,7 +59,7 @@ test("S3 a crash keeps what was reported and the first few of the rest", () => {
   expect([...ends].sort((a, b) => a - b)).toEqual([1, 2, 3, 4]);
 });
 
-test("a failed sync is told once, and nothing is committed after it", () => {
+test("a failed sync is reported once, and nothing is committed after it", () => {
   const { time, reports, append } = setUp({ ...GOOD, failPercent: 100 });
   append(2);
   time.runUntil(100);

@@ -36,14 +36,14 @@ import {
   youngFrom,
 } from "@vitrine/log";
 import { recordFormat } from "@vitrine/protocol";
-import type { Chance } from "../seeded-random.ts";
+import type { SeededRandom } from "../seeded-random.ts";
 import type { VirtualTime } from "./scheduler.ts";
 
 const HANG_STEP_MS = 50;
 
-/** Strength of the disk's faults; all 0 is a good disk. */
+/** The disk's latency and fault rates. */
 export interface DiskFaults {
-  /** A commit takes between these, milliseconds. */
+  /** The range of a normal commit's duration. */
   readonly commitMs: readonly [number, number];
   /** Share of commits that take up to `slowMs`. */
   readonly slowPercent: number;
@@ -67,26 +67,26 @@ export class SimDisk {
   /** Their damage is found at the start, without a read. */
   readonly logsWithMissingFile = new Set<LogKey>();
   readonly #time: VirtualTime;
-  readonly #chance: Chance;
+  readonly #rng: SeededRandom;
   #quorumState: QuorumStateRecord | null = null;
   #snapshot: SnapshotFile | null = null;
   #session: Session | null = null;
-  /** A planted mistake: what was reported is not all there after a crash. */
+  /** A planted bug: a crash loses writes that were reported as committed. */
   readonly #lies: boolean;
   faults: DiskFaults;
   nearlyFull = false;
-  /** Until then it answers nothing, as a disk does whose controller tries again and again. */
+  /** The disk completes no operation until this time. */
   hangsUntilMs = 0;
 
-  constructor(options: { directoryId: Uuid; time: VirtualTime; chance: Chance; faults: DiskFaults; lies: boolean }) {
+  constructor(options: { directoryId: Uuid; time: VirtualTime; rng: SeededRandom; faults: DiskFaults; lies: boolean }) {
     this.directoryId = options.directoryId;
     this.#time = options.time;
-    this.#chance = options.chance;
+    this.#rng = options.rng;
     this.faults = options.faults;
     this.#lies = options.lies;
   }
 
-  /** Hand-overs that were not reported. */
+  /** The number of write batches whose commit has not been reported. */
   get pending(): number {
     return this.#session?.queue.length ?? 0;
   }
@@ -103,7 +103,7 @@ export class SimDisk {
     this.#session?.scrub(() => [...this.logs.values()].flatMap(damageReports));
   }
 
-  /** End of a log as a crash now would leave it. */
+  /** The log end offset that would survive a crash now. */
   durableEnd(key: LogKey): number {
     return this.logs.get(key)?.logEndOffset ?? 0;
   }
@@ -112,11 +112,11 @@ export class SimDisk {
     invariant(this.#session === null, "the disk is in use");
     const session = new Session(this.#loaded(), {
       time: this.#time,
-      chance: this.#chance,
+      rng: this.#rng,
       faults: () => this.faults,
       nearlyFull: () => this.nearlyFull,
       hangsUntilMs: () => this.hangsUntilMs,
-      apply: (handOver) => this.#apply(handOver),
+      apply: (writeBatch) => this.#apply(writeBatch),
       acknowledgeLoss: (kind) => void this.losses.delete(kind),
       log: (key) => this.logs.get(key),
     });
@@ -124,12 +124,12 @@ export class SimDisk {
     return session;
   }
 
-  /** The process is gone. Of what was not reported, some of the first hand-overs may be on disk nevertheless. */
+  /** Simulates a process crash. A random prefix of the unreported write batches survives. */
   crash(): { kept: number; lost: number } {
     const session = this.#session;
     if (!session) return { kept: 0, lost: 0 };
-    const kept = session.failed ? 0 : this.#chance.below(session.queue.length + 1);
-    for (const handOver of session.queue.slice(0, kept)) this.#apply(handOver);
+    const kept = session.failed ? 0 : this.#rng.below(session.queue.length + 1);
+    for (const writeBatch of session.queue.slice(0, kept)) this.#apply(writeBatch);
     const lost = session.queue.length - kept;
     if (this.#lies) this.#loseReported();
     session.end();
@@ -137,7 +137,7 @@ export class SimDisk {
     return { kept, lost };
   }
 
-  /** An empty one takes its place. */
+  /** Replaces the disk with an empty one. */
   replace(directoryId: Uuid): void {
     invariant(this.#session === null, "the disk is in use");
     this.directoryId = directoryId;
@@ -189,10 +189,10 @@ export class SimDisk {
     };
   }
 
-  /** One transaction. */
-  #apply(handOver: HandOver): SizeReport[] {
+  /** Applies a write batch atomically. */
+  #apply(writeBatch: HandOver): SizeReport[] {
     const sizes: SizeReport[] = [];
-    for (const op of handOver.ops) {
+    for (const op of writeBatch.ops) {
       if (op.type === "quorum-state") this.#quorumState = op.state;
       else if (op.type === "snapshot") this.#snapshot = op.snapshot;
       else if (op.type === "create") this.#create(op.descriptor);
@@ -201,7 +201,7 @@ export class SimDisk {
         const log = this.logs.get(op.key);
         if (!log) continue;
         applyLogOp(log, op);
-        if (removesData(op)) sizes.push({ key: op.key, ticket: handOver.ticket, ...storedLogSize(log) });
+        if (removesData(op)) sizes.push({ key: op.key, ticket: writeBatch.ticket, ...storedLogSize(log) });
       }
     }
     return sizes;
@@ -219,16 +219,16 @@ export class SimDisk {
 
 interface SessionPorts {
   readonly time: VirtualTime;
-  readonly chance: Chance;
+  readonly rng: SeededRandom;
   readonly faults: () => DiskFaults;
   readonly nearlyFull: () => boolean;
   readonly hangsUntilMs: () => number;
-  readonly apply: (handOver: HandOver) => SizeReport[];
+  readonly apply: (writeBatch: HandOver) => SizeReport[];
   readonly acknowledgeLoss: (kind: LossKind) => void;
   readonly log: (key: LogKey) => StoredLog | undefined;
 }
 
-/** One life of a process on the disk. */
+/** One process incarnation's access to the disk. */
 class Session implements LogDisk {
   readonly loaded: LoadedDisk;
   readonly queue: HandOver[] = [];
@@ -252,11 +252,11 @@ class Session implements LogDisk {
     return new Uint8Array(bytes);
   }
 
-  write(handOver: HandOver): void {
+  write(writeBatch: HandOver): void {
     if (this.#ended || this.failed) return;
-    // What is handed over is a picture of this moment, whatever the machines do to their caches afterwards.
-    const ops = handOver.ops.map((op) => (op.type === "epochs" ? { ...op, entries: [...op.entries] } : op));
-    this.queue.push({ ...handOver, ops });
+    // Copy the epoch entries, so that later changes to the cache cannot affect this write.
+    const ops = writeBatch.ops.map((op) => (op.type === "epochs" ? { ...op, entries: [...op.entries] } : op));
+    this.queue.push({ ...writeBatch, ops });
     if (!this.#isCommitting) this.#commit();
   }
 
@@ -300,7 +300,7 @@ class Session implements LogDisk {
     this.#later(() => this.#report({ type: "key-found", id, places: anywhere(search) }));
   }
 
-  /** It has none. */
+  /** The simulated disk has no key index. */
   indexKeys(): void {}
 
   survey(id: number, key: LogKey, spec: SurveySpec): void {
@@ -348,21 +348,21 @@ class Session implements LogDisk {
     this.queue.length = 0;
   }
 
-  /** Group commit: whatever is queued when the last commit ended goes in one. */
+  /** Group commit: all queued write batches share one transaction. */
   #commit(): void {
-    const { time, chance, faults } = this.#ports;
+    const { time, rng, faults } = this.#ports;
     const { commitMs, slowPercent, slowMs, failPercent } = faults();
-    const slow = chance.percent(slowPercent);
-    const takesMs = slow ? chance.between(commitMs[1], slowMs) : chance.between(commitMs[0], commitMs[1]);
+    const slow = rng.percent(slowPercent);
+    const takesMs = slow ? rng.between(commitMs[1], slowMs) : rng.between(commitMs[0], commitMs[1]);
     const group = this.queue.length;
-    const fails = failPercent > 0 && chance.percent(failPercent);
+    const fails = failPercent > 0 && rng.percent(failPercent);
     const beganMs = time.nowMs;
     this.#isCommitting = true;
     this.#after(takesMs, () => {
       this.#isCommitting = false;
       if (fails) return this.#fail();
       const done = this.queue.splice(0, group);
-      const sizes = done.flatMap((handOver) => this.#ports.apply(handOver));
+      const sizes = done.flatMap((writeBatch) => this.#ports.apply(writeBatch));
       const last = done.at(-1);
       if (this.queue.length > 0) this.#commit();
       const span = { beganMs, endedMs: time.nowMs };
@@ -376,10 +376,10 @@ class Session implements LogDisk {
   }
 
   #later(run: () => void): void {
-    this.#after(this.#ports.chance.between(0.05, 2), run);
+    this.#after(this.#ports.rng.between(0.05, 2), run);
   }
 
-  /** Runs in this life of the process, and not while the disk hangs. */
+  /** Runs a callback after the delay and after any hang, unless the process has crashed by then. */
   #after(delayMs: number, run: () => void): void {
     const { time, hangsUntilMs } = this.#ports;
     time.after(delayMs, () => {

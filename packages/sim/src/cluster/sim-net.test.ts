@@ -1,29 +1,29 @@
 import type { ApiRequest, PeerEvent, PeerResult, Reply } from "@vitrine/broker";
 import { expect, test } from "vitest";
 import { COPYING } from "./transfer.ts";
-import { Chance } from "../seeded-random.ts";
+import { SeededRandom } from "../seeded-random.ts";
 import { VirtualTime } from "./scheduler.ts";
 import { SimNetwork } from "./sim-net.ts";
 
-/** Two nodes; the second answers when the test says so. */
+/** Two nodes. The test controls when the second responds. */
 function setUp() {
   const time = new VirtualTime();
   const net = new SimNetwork({
     time,
-    chance: new Chance(7),
+    rng: new SeededRandom(7),
     carrier: COPYING,
     faults: { delayMs: [1, 2], tailPercent: 0, tailMs: 2, resetPercent: 0 },
   });
   const arrived: { request: ApiRequest; reply: Reply }[] = [];
-  const one = net.join(1, { life: 1, accept: () => {} });
-  const listen = (life: number) =>
-    net.join(2, { life, accept: (request, _from, reply) => void arrived.push({ request, reply }) });
+  const one = net.join(1, { incarnation: 1, accept: () => {} });
+  const listen = (incarnation: number) =>
+    net.join(2, { incarnation, accept: (request, _from, reply) => void arrived.push({ request, reply }) });
   listen(1);
   one.setEndpoints([{ nodeId: 2, host: "sim", port: 1 }]);
   const events: PeerEvent["type"][] = [];
   one.onPeerEvent((event) => events.push(event.type));
   const results: string[] = [];
-  const ask = (name: string, timeoutMs = 1000) =>
+  const send = (name: string, timeoutMs = 1000) =>
     one.request(
       2,
       "raft",
@@ -32,13 +32,13 @@ function setUp() {
       (result: PeerResult) =>
         results.push(result.ok ? `${name}: ${JSON.stringify(result.body)}` : `${name}: ${result.reason}`),
     );
-  return { time, net, arrived, events, results, ask, listen };
+  return { time, net, arrived, events, results, ask: send, listen };
 }
 
 test("S4 replies come in the order of their requests", () => {
-  const { time, arrived, results, ask } = setUp();
-  ask("a");
-  ask("b");
+  const { time, arrived, results, ask: send } = setUp();
+  send("a");
+  send("b");
   time.runUntil(20);
   arrived[1]!.reply({ n: 2 });
   time.runUntil(40);
@@ -48,44 +48,44 @@ test("S4 replies come in the order of their requests", () => {
   expect(results).toEqual(['a: {"n":1}', 'b: {"n":2}']);
 });
 
-test("S4 a process that dies breaks its connections, then refuses", () => {
-  const { time, net, arrived, events, results, ask, listen } = setUp();
-  ask("a");
+test("S4 a crashed process breaks its connections and refuses new ones", () => {
+  const { time, net, arrived, events, results, ask: send, listen } = setUp();
+  send("a");
   time.runUntil(20);
   expect(arrived).toHaveLength(1);
   net.leave(2);
   time.runUntil(40);
   expect([results, events]).toEqual([["a: disconnected"], ["connected", "lost", "refused"]]);
-  ask("b");
+  send("b");
   time.runUntil(60);
   expect(results.at(-1)).toBe("b: refused");
   listen(2);
-  ask("c");
+  send("c");
   time.runUntil(80);
   expect(events.at(-1)).toBe("connected");
 });
 
-test("S4 a cut swallows; when it is mended the old connection breaks and a new one works", () => {
-  const { time, net, arrived, results, ask } = setUp();
-  ask("a");
+test("S4 a cut link drops messages, and after it heals the old connection breaks and a new one works", () => {
+  const { time, net, arrived, results, ask: send } = setUp();
+  send("a");
   time.runUntil(20);
   arrived[0]!.reply({});
   time.runUntil(40);
   net.cut(1, 2);
-  ask("b", 100);
+  send("b", 100);
   time.runUntil(200);
   net.heal(1, 2);
   time.runUntil(600);
-  ask("c");
+  send("c");
   time.runUntil(620);
   arrived.at(-1)!.reply({});
   time.runUntil(640);
   expect(results).toEqual(["a: {}", "b: timeout", "c: {}"]);
 });
 
-test("S2 what arrives is a copy", () => {
-  const { time, arrived, ask } = setUp();
-  ask("a");
+test("S2 the receiver gets a copy of the message", () => {
+  const { time, arrived, ask: send } = setUp();
+  send("a");
   time.runUntil(20);
   expect(arrived[0]!.request.body).toEqual({ name: "a" });
 });

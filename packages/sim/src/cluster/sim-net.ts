@@ -1,17 +1,17 @@
 /**
- * Simulates TCP between nodes. Each lane has a connection that opens on demand, delivers in order and can break.
- * Responses arrive in request order. A cut link drops messages silently, and a connection is refused if no process
- * listens. A broken connection loses in-flight messages in both directions, so a request may have been processed
- * although its sender sees "disconnected".
+ * Simulates TCP between nodes. Each kind of traffic has a connection that opens on demand, delivers in order and can
+ * break. Responses arrive in request order. A cut link drops messages silently, and a connection is refused if no
+ * process listens. A broken connection loses in-flight messages in both directions, so a request may have been
+ * processed although its sender sees "disconnected".
  */
 import type { NodeId } from "@vitrine/core";
 import type { ApiRequest, Lane, PeerEndpoint, PeerEvent, PeerNetwork, PeerResult, Reply } from "@vitrine/broker";
 import { ApiKey } from "@vitrine/protocol";
 import type { Carrier } from "./transfer.ts";
-import type { Chance } from "../seeded-random.ts";
+import type { SeededRandom } from "../seeded-random.ts";
 import type { Timer, VirtualTime } from "./scheduler.ts";
 
-/** Strength of the network's faults; the base delay is always there. */
+/** The network's latency and fault rates. */
 export interface NetFaults {
   readonly delayMs: readonly [number, number];
   /** Share of messages that take up to `tailMs`. */
@@ -23,12 +23,12 @@ export interface NetFaults {
 
 /** A process on the network. */
 export interface Listener {
-  /** Grows with each start: connections of an earlier life break. */
-  readonly life: number;
+  /** Incremented on each start. Connections to an earlier incarnation break. */
+  readonly incarnation: number;
   accept(request: ApiRequest, from: NodeId, reply: Reply): void;
 }
 
-/** Who asks for a connection and hears nothing asks again (TCP: after a second), and gives up after the connect timeout of 2 s. */
+/** As in TCP, a connection attempt is retransmitted every second, until the connect timeout of 2 s. */
 const CONNECT_AGAIN_MS = 1000;
 const CONNECT_TRIES = 2;
 
@@ -39,7 +39,7 @@ interface Call {
   timer: Timer | null;
   settled: boolean;
   sent: boolean;
-  /** The answer, once the server has made it: it leaves when all before it have left. */
+  /** The response, once the server has produced it. It is sent after all earlier responses. */
   reply: { readonly body: unknown } | null;
 }
 
@@ -47,46 +47,46 @@ interface Connection {
   readonly from: NodeId;
   readonly to: NodeId;
   readonly lane: Lane;
-  readonly fromLife: number;
+  readonly fromIncarnation: number;
   state: "opening" | "open" | "broken";
-  toLife: number;
-  /** Requests that were sent and not answered, in order. */
+  toIncarnation: number;
+  /** The requests awaiting a response, in order. */
   readonly calls: Call[];
-  /** In order: nothing overtakes on one connection. */
+  /** The latest arrival time in each direction, which keeps delivery in order. */
   requestArrivesMs: number;
   replyArrivesMs: number;
-  /** A cut swallowed something: it breaks when its sender gives up, or when the cut is mended. */
-  swallowed: boolean;
+  /** A cut link dropped a message. The connection breaks when the request times out or the link heals. */
+  hasDropped: boolean;
 }
 
 export class SimNetwork {
   readonly #time: VirtualTime;
-  readonly #chance: Chance;
+  readonly #rng: SeededRandom;
   readonly #carrier: Carrier;
   readonly #listeners = new Map<NodeId, Listener>();
   readonly #peers = new Map<NodeId, SimPeerNetwork>();
   readonly #connections = new Set<Connection>();
   readonly #cuts = new Map<string, number>();
   faults: NetFaults;
-  /** Fetch requests between nodes so far, those of the metadata log among them. */
+  /** The number of inter-node Fetch requests so far, including those for the metadata log. */
   fetches = 0;
 
-  constructor(options: { time: VirtualTime; chance: Chance; carrier: Carrier; faults: NetFaults }) {
+  constructor(options: { time: VirtualTime; rng: SeededRandom; carrier: Carrier; faults: NetFaults }) {
     this.#time = options.time;
-    this.#chance = options.chance;
+    this.#rng = options.rng;
     this.#carrier = options.carrier;
     this.faults = options.faults;
   }
 
-  /** A process starts: it listens, and gets its own way out. */
+  /** Registers a starting process, and returns its interface for outgoing requests. */
   join(nodeId: NodeId, listener: Listener): SimPeerNetwork {
     this.#listeners.set(nodeId, listener);
-    const peer = new SimPeerNetwork(this, nodeId, listener.life);
+    const peer = new SimPeerNetwork(this, nodeId, listener.incarnation);
     this.#peers.set(nodeId, peer);
     return peer;
   }
 
-  /** A process is gone: its port refuses, the other ends of its connections break unless a cut hides it. */
+  /** Removes a process. Its port refuses connections, and peers see theirs break unless the link is cut. */
   leave(nodeId: NodeId): void {
     this.#listeners.delete(nodeId);
     this.#peers.get(nodeId)?.close();
@@ -109,12 +109,12 @@ export class SimNetwork {
     const count = (this.#cuts.get(link) ?? 0) - 1;
     if (count > 0) this.#cuts.set(link, count);
     else this.#cuts.delete(link);
-    this.#breakSwallowed();
+    this.#resetAfterDrops();
   }
 
   healAll(): void {
     this.#cuts.clear();
-    this.#breakSwallowed();
+    this.#resetAfterDrops();
   }
 
   isCut(from: NodeId, to: NodeId): boolean {
@@ -123,8 +123,8 @@ export class SimNetwork {
 
   delayMs(): number {
     const { delayMs, tailPercent, tailMs } = this.faults;
-    if (tailPercent > 0 && this.#chance.percent(tailPercent)) return this.#chance.between(delayMs[1], tailMs);
-    return this.#chance.between(delayMs[0], delayMs[1]);
+    if (tailPercent > 0 && this.#rng.percent(tailPercent)) return this.#rng.between(delayMs[1], tailMs);
+    return this.#rng.between(delayMs[0], delayMs[1]);
   }
 
   request(
@@ -138,7 +138,7 @@ export class SimNetwork {
     if (options.request.apiKey === ApiKey.Fetch) this.fetches += 1;
     const body = this.#carrier.request(options.request.apiKey, options.request.apiVersion, options.request.body);
     const request = { ...options.request, body };
-    const connection = this.#connectionFor(from, to, lane, peer.life);
+    const connection = this.#connectionFor(from, to, lane, peer.incarnation);
     const call: Call = { request, onResult, connection, timer: null, settled: false, sent: false, reply: null };
     call.timer = this.#time.after(timeoutMs, () =>
       this.#settle(call, { ok: false, reason: call.sent ? "timeout" : "not-sent" }),
@@ -147,23 +147,24 @@ export class SimNetwork {
     if (connection.state === "open") this.#send(call);
   }
 
-  /** Later, at the same time. */
+  /** Runs a callback asynchronously, without advancing time. */
   soon(run: () => void): void {
     this.#time.after(0, run);
   }
 
-  /** Finds out whether the peer's process is there. */
+  /** Checks whether the peer accepts connections. */
   probe(from: NodeId, to: NodeId): void {
     const peer = this.#peers.get(from);
     if (!peer) return;
-    const { life } = peer;
+    const { incarnation } = peer;
     this.#time.after(2 * this.delayMs(), () => {
-      if (this.#peers.get(from)?.life !== life || !this.#isOpen(from, to) || !this.#isOpen(to, from)) return;
+      if (this.#peers.get(from)?.incarnation !== incarnation || !this.#isOpen(from, to) || !this.#isOpen(to, from))
+        return;
       peer.emit({ type: this.#listeners.has(to) ? "connected" : "refused", nodeId: to });
     });
   }
 
-  break(connection: Connection, tell: boolean): void {
+  break(connection: Connection, notifies: boolean): void {
     if (connection.state === "broken") return;
     const wasOpen = connection.state === "open";
     connection.state = "broken";
@@ -171,20 +172,20 @@ export class SimNetwork {
     for (const call of connection.calls.splice(0))
       this.#settle(call, { ok: false, reason: call.sent ? "disconnected" : "not-sent" });
     const peer = this.#peers.get(connection.from);
-    if (!wasOpen || !tell || peer?.life !== connection.fromLife) return;
+    if (!wasOpen || !notifies || peer?.incarnation !== connection.fromIncarnation) return;
     peer.emit({ type: "lost", nodeId: connection.to });
     this.#time.after(1, () => this.probe(connection.from, connection.to));
   }
 
-  /** After a cut the other side answers to what it does not know any more by breaking the connection. */
-  #breakSwallowed(): void {
+  /** Once a link heals, connections that lost messages are reset. */
+  #resetAfterDrops(): void {
     for (const connection of this.#connections)
       if (
-        connection.swallowed &&
+        connection.hasDropped &&
         this.#isOpen(connection.from, connection.to) &&
         this.#isOpen(connection.to, connection.from)
       )
-        this.#time.after(this.#chance.between(1, 200), () => this.break(connection, true));
+        this.#time.after(this.#rng.between(1, 200), () => this.break(connection, true));
   }
 
   #drop(connection: Connection): void {
@@ -200,7 +201,7 @@ export class SimNetwork {
     return !this.#cuts.has(`${from}>${to}`);
   }
 
-  #connectionFor(from: NodeId, to: NodeId, lane: Lane, fromLife: number): Connection {
+  #connectionFor(from: NodeId, to: NodeId, lane: Lane, fromIncarnation: number): Connection {
     if (lane !== "poll")
       for (const connection of this.#connections)
         if (
@@ -214,20 +215,20 @@ export class SimNetwork {
       from,
       to,
       lane,
-      fromLife,
+      fromIncarnation,
       state: "opening",
-      toLife: -1,
+      toIncarnation: -1,
       calls: [],
       requestArrivesMs: 0,
       replyArrivesMs: 0,
-      swallowed: false,
+      hasDropped: false,
     };
     this.#connections.add(connection);
     this.#time.after(2 * this.delayMs(), () => this.#connect(connection, 0));
     return connection;
   }
 
-  /** The handshake has had its time: open, refused, or nothing at all. */
+  /** Completes the handshake: the connection opens or is refused, or the attempt is lost on a cut link. */
   #connect(connection: Connection, tries: number): void {
     if (connection.state !== "opening") return;
     const { from, to } = connection;
@@ -238,7 +239,7 @@ export class SimNetwork {
     }
     const listener = this.#listeners.get(to);
     const peer = this.#peers.get(from);
-    if (peer?.life !== connection.fromLife) return this.#drop(connection);
+    if (peer?.incarnation !== connection.fromIncarnation) return this.#drop(connection);
     if (!listener) {
       connection.state = "broken";
       this.#connections.delete(connection);
@@ -247,7 +248,7 @@ export class SimNetwork {
       return;
     }
     connection.state = "open";
-    connection.toLife = listener.life;
+    connection.toIncarnation = listener.incarnation;
     peer.emit({ type: "connected", nodeId: to });
     for (const call of connection.calls) this.#send(call);
   }
@@ -255,7 +256,7 @@ export class SimNetwork {
   #send(call: Call): void {
     const { connection } = call;
     call.sent = true;
-    if (this.#chance.percent(this.faults.resetPercent)) {
+    if (this.#rng.percent(this.faults.resetPercent)) {
       this.#time.after(this.delayMs(), () => this.break(connection, true));
       return;
     }
@@ -267,13 +268,13 @@ export class SimNetwork {
     const { connection } = call;
     if (connection.state !== "open") return;
     const { from, to } = connection;
-    // A cut link swallows what comes: TCP would try again for longer than any timeout here.
+    // Drop the message. Real TCP would keep retransmitting for longer than any timeout here.
     if (!this.#isOpen(from, to)) {
-      connection.swallowed = true;
+      connection.hasDropped = true;
       return;
     }
     const listener = this.#listeners.get(to);
-    if (!listener || listener.life !== connection.toLife) {
+    if (!listener || listener.incarnation !== connection.toIncarnation) {
       if (this.#isOpen(to, from)) this.#time.after(this.delayMs(), () => this.break(connection, true));
       return;
     }
@@ -297,7 +298,7 @@ export class SimNetwork {
 
   #sendReply(call: Call, body: unknown): void {
     const { connection } = call;
-    if (this.#chance.percent(this.faults.resetPercent)) {
+    if (this.#rng.percent(this.faults.resetPercent)) {
       this.#time.after(this.delayMs(), () => {
         this.#settle(call, { ok: false, reason: "disconnected" });
         this.break(connection, true);
@@ -308,7 +309,7 @@ export class SimNetwork {
     this.#time.after(connection.replyArrivesMs - this.#time.nowMs, () => {
       if (connection.state === "open" && this.#isOpen(connection.to, connection.from))
         this.#settle(call, { ok: true, body });
-      else if (connection.state === "open") connection.swallowed = true;
+      else if (connection.state === "open") connection.hasDropped = true;
       else this.#settle(call, { ok: false, reason: "disconnected" });
       if (connection.lane === "poll" && connection.calls.length === 0) this.#connections.delete(connection);
     });
@@ -320,25 +321,25 @@ export class SimNetwork {
     this.#time.cancel(call.timer);
     const { connection } = call;
     const at = connection.calls.indexOf(call);
-    // An answer that nobody waits for still keeps its place in the order of replies.
+    // A request that timed out after it was sent keeps its position in the response order.
     if (at >= 0 && !call.sent) connection.calls.splice(at, 1);
-    if (this.#peers.get(connection.from)?.life === connection.fromLife) call.onResult(result);
-    if (!result.ok && result.reason === "timeout" && connection.swallowed) this.break(connection, true);
+    if (this.#peers.get(connection.from)?.incarnation === connection.fromIncarnation) call.onResult(result);
+    if (!result.ok && result.reason === "timeout" && connection.hasDropped) this.break(connection, true);
   }
 }
 
 /** One node's connections to its peers, for one lifetime of its process. */
 export class SimPeerNetwork implements PeerNetwork {
-  readonly life: number;
+  readonly incarnation: number;
   readonly #net: SimNetwork;
   readonly #nodeId: NodeId;
   #known = new Set<NodeId>();
   #listener: ((event: PeerEvent) => void) | null = null;
 
-  constructor(net: SimNetwork, nodeId: NodeId, life: number) {
+  constructor(net: SimNetwork, nodeId: NodeId, incarnation: number) {
     this.#net = net;
     this.#nodeId = nodeId;
-    this.life = life;
+    this.incarnation = incarnation;
   }
 
   setEndpoints(endpoints: readonly PeerEndpoint[]): void {

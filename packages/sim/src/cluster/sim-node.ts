@@ -13,7 +13,7 @@ import {
 } from "@vitrine/broker";
 import { ANONYMOUS, randomUuid, type NodeId } from "@vitrine/core";
 import { QueuedStore, type LogDisk, type LogStore, type QueuedStoreOptions } from "@vitrine/log";
-import type { Chance } from "../seeded-random.ts";
+import type { SeededRandom } from "../seeded-random.ts";
 import { delayOf, plantInRequest, plantInStore, type Bugs } from "../faults/planted-bugs.ts";
 import type { Timer, VirtualTime } from "./scheduler.ts";
 import type { SimDisk } from "./sim-disk.ts";
@@ -29,7 +29,7 @@ export interface SimNodeOptions {
   readonly store: QueuedStoreOptions;
   readonly net: SimNetwork;
   readonly time: VirtualTime;
-  readonly chance: Chance;
+  readonly rng: SeededRandom;
   readonly changesPerTurn: number;
   readonly metadataRecordsPerTurn: number;
   readonly bugs: Bugs;
@@ -37,18 +37,18 @@ export interface SimNodeOptions {
   readonly skew: { readonly offsetMs: number; readonly rate: number };
   readonly onTurn: (node: SimNode) => void;
   readonly onFatal: (node: SimNode, reason: string) => void;
-  readonly note: (line: string) => void;
+  readonly trace: (line: string) => void;
 }
 
-/** One process lifetime of a node. Its scheduled work is cancelled when it dies and delayed while it is paused. */
+/** A node's scheduled work is cancelled when it crashes, and delayed while it is paused. */
 export class SimNode {
   readonly id: NodeId;
   readonly options: SimNodeOptions;
   broker: Broker | null = null;
   store: LogStore | null = null;
   network: SimPeerNetwork | null = null;
-  life = 0;
-  /** By how much its wall clock is wrong; what runs by the monotonic clock does not notice. */
+  incarnation = 0;
+  /** The error of this node's wall clock. The monotonic clock is unaffected. */
   wallErrorMs = 0;
   #paused = false;
   #waiting: (() => void)[] = [];
@@ -69,13 +69,13 @@ export class SimNode {
 
   start(): void {
     const { options } = this;
-    this.life += 1;
+    this.incarnation += 1;
     this.#paused = false;
-    const { nodeId, disk, net, chance } = options;
+    const { nodeId, disk, net, rng } = options;
     const store = plantInStore(new QueuedStore(this.#guarded(disk.open()), options.store), options.bugs);
     this.store = store;
     this.network = net.join(nodeId, {
-      life: this.life,
+      incarnation: this.incarnation,
       accept: (request, from, reply) =>
         this.accept(
           request,
@@ -83,7 +83,7 @@ export class SimNode {
           reply,
         ),
     });
-    const own = chance.stream(`life ${this.life}`);
+    const own = rng.stream(`life ${this.incarnation}`);
     const broker = new Broker({
       config: this.#config(own),
       clock: this.#clock(),
@@ -94,7 +94,7 @@ export class SimNode {
       batchChecks: this.#checks(own.stream("checks")),
       changesPerTurn: options.changesPerTurn,
       metadataRecordsPerTurn: options.metadataRecordsPerTurn,
-      logger: (level, message) => options.note(`${nodeId} ${level}: ${message}`),
+      logger: (level, message) => options.trace(`${nodeId} ${level}: ${message}`),
       onFatal: (reason) => options.onFatal(this, reason),
     });
     this.broker = broker;
@@ -114,7 +114,7 @@ export class SimNode {
     return options.disk.crash();
   }
 
-  /** SIGSTOP: the kernel still takes connections and bytes, nothing is read. */
+  /** SIGSTOP: the kernel still accepts connections and data, but the process reads nothing. */
   pause(): void {
     if (this.isUp) this.#paused = true;
   }
@@ -125,20 +125,22 @@ export class SimNode {
     this.#paused = false;
     const waiting = this.#waiting;
     this.#waiting = [];
-    for (const run of waiting) this.#now(run);
+    for (const run of waiting) this.#runOrDefer(run);
   }
 
   /** A request reached this process. */
   accept(request: ApiRequest, from: RequestContext, reply: Reply): void {
-    const { life } = this;
+    const { incarnation } = this;
     const { bugs, time } = this.options;
     const { onClosed } = from;
     // A process that has crashed or is paused does not notice a close.
-    const context = onClosed ? { ...from, onClosed: (run: () => void) => onClosed(this.#inThisLife(run)) } : from;
+    const context = onClosed
+      ? { ...from, onClosed: (run: () => void) => onClosed(this.#inThisIncarnation(run)) }
+      : from;
     const submit = () =>
-      this.#now(() =>
+      this.#runOrDefer(() =>
         this.broker?.submit(plantInRequest(readmitFollowers(request, this.broker, bugs), bugs), context, (body) => {
-          if (this.life === life && this.isUp) reply(body);
+          if (this.incarnation === incarnation && this.isUp) reply(body);
         }),
       );
     const delayMs = delayOf(request, bugs);
@@ -146,20 +148,20 @@ export class SimNode {
     else submit();
   }
 
-  /** Runs in this life of the process: not when it is gone, later when it is paused. */
-  #now(run: () => void): void {
+  /** Runs a callback now, or on resume if the process is paused. */
+  #runOrDefer(run: () => void): void {
     if (this.#paused) this.#waiting.push(run);
     else run();
   }
 
-  #inThisLife(run: () => void): () => void {
-    const { life } = this;
+  #inThisIncarnation(run: () => void): () => void {
+    const { incarnation } = this;
     return () => {
-      if (this.life === life && this.isUp) this.#now(run);
+      if (this.incarnation === incarnation && this.isUp) this.#runOrDefer(run);
     };
   }
 
-  /** 0 but for a planted mistake. */
+  /** Nonzero only with a planted bug. */
   get #timeoutErrorMs(): number {
     return this.options.bugs.has("timeouts-by-wall-clock") ? this.wallErrorMs : 0;
   }
@@ -178,7 +180,7 @@ export class SimNode {
       soon: (run) =>
         void time.after(
           0,
-          this.#inThisLife(() => {
+          this.#inThisIncarnation(() => {
             run();
             this.options.onTurn(this);
           }),
@@ -187,22 +189,22 @@ export class SimNode {
         time.cancel(this.#wake);
         this.#wake = null;
         if (deadlineMs === null) return;
-        // Rounded up a little: a timer that fires a hair early would fire again and again.
+        // Rounded up, because a timer that fires slightly early would be rescheduled forever.
         const atMs = (deadlineMs - skew.offsetMs - this.#timeoutErrorMs) / skew.rate + 0.01;
-        this.#wake = time.after(atMs - time.nowMs, this.#inThisLife(run));
+        this.#wake = time.after(atMs - time.nowMs, this.#inThisIncarnation(run));
       },
     };
   }
 
-  /** Another thread's answers come in any order, and now and then late. */
-  #checks(chance: Chance): BatchChecks {
+  /** Simulates the validation threads, whose results arrive out of order and sometimes late. */
+  #checks(rng: SeededRandom): BatchChecks {
     return checksInThisThread((run) => {
-      const afterMs = chance.percent(5) ? chance.between(20, 400) : chance.between(0.05, 3);
-      this.options.time.after(afterMs, this.#inThisLife(run));
+      const afterMs = rng.percent(5) ? rng.between(20, 400) : rng.between(0.05, 3);
+      this.options.time.after(afterMs, this.#inThisIncarnation(run));
     });
   }
 
-  #config(chance: Chance): BrokerConfig {
+  #config(rng: SeededRandom): BrokerConfig {
     const { nodeId, roles, voters, properties } = this.options;
     const at = (port: number) => ({ host: "sim", port });
     return {
@@ -212,19 +214,19 @@ export class SimNode {
       voters,
       advertised: { clients: [{ name: "CLIENT", ...at(9000 + nodeId) }], peer: at(9100 + nodeId), http: null },
       rack: null,
-      incarnationId: randomUuid(chance.random),
+      incarnationId: randomUuid(rng.random),
       properties,
     };
   }
 
-  /** The disk's reports reach this process like any other input. */
+  /** Delays the disk's reports while the process is paused, and drops those of an earlier incarnation. */
   #guarded(disk: LogDisk): LogDisk {
-    const { life } = this;
+    const { incarnation } = this;
     return {
       loaded: disk.loaded,
       allocate: (sizeBytes) => disk.allocate(sizeBytes),
       adopt: (bytes) => disk.adopt(bytes),
-      write: (handOver) => disk.write(handOver),
+      write: (writeBatch) => disk.write(writeBatch),
       read: (id, key, spec) => disk.read(id, key, spec),
       findKept: (id, key, bytes) => disk.findKept(id, key, bytes),
       findYoung: (id, key, sinceMs) => disk.findYoung(id, key, sinceMs),
@@ -235,7 +237,7 @@ export class SimNode {
       clean: (id, key, request) => disk.clean(id, key, request),
       onReport: (listener) =>
         disk.onReport((report) => {
-          if (this.life === life) this.#now(() => listener(report));
+          if (this.incarnation === incarnation) this.#runOrDefer(() => listener(report));
         }),
       acknowledgeLoss: (kind) => disk.acknowledgeLoss?.(kind),
       health: () => disk.health(),

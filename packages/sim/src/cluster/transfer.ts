@@ -13,12 +13,12 @@ export interface Carrier {
   response(apiKey: number, apiVersion: number, body: unknown): unknown;
 }
 
-/** The version that goes over the wire: -1 says the newest. */
+/** Resolves -1 to the newest version. */
 export function wireVersion(apiKey: number, apiVersion: number): number {
   return apiVersion >= 0 ? apiVersion : (newestVersion(PEER_ADVERTISED, apiKey) ?? 0);
 }
 
-/** Cheap: for most seeds. */
+/** A deep copy, which is cheaper than encoding. Most seeds use it. */
 export const COPYING: Carrier = {
   request: (_apiKey, _apiVersion, body) => copy(body),
   response: (_apiKey, _apiVersion, body) => copy(body),

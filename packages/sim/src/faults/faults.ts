@@ -1,6 +1,6 @@
 /** Injects the planned faults into the cluster until the run heals it. */
 import { randomUuid } from "@vitrine/core";
-import type { Chance } from "../seeded-random.ts";
+import type { SeededRandom } from "../seeded-random.ts";
 import type { World } from "../checkers/world.ts";
 import { reassign } from "../clients/client-requests.ts";
 import type { Cluster } from "../cluster/cluster.ts";
@@ -12,7 +12,7 @@ import type { SimNode } from "../cluster/sim-node.ts";
 import { setSick, SICK_MS } from "./sick-disks.ts";
 
 const HOUR_MS = 3_600_000;
-/** Less than anything is kept that expires: what a clock takes away by right is no fault. */
+/** Shorter than any retention period, so that a wrong clock cannot legitimately expire data. */
 const CLOCK_ERROR_MS = 6 * HOUR_MS;
 
 export class Faults {
@@ -21,23 +21,23 @@ export class Faults {
   readonly #world: World;
   readonly #plan: RunPlan;
   readonly #time: VirtualTime;
-  readonly #chance: Chance;
-  readonly #note: (line: string) => void;
+  readonly #rng: SeededRandom;
+  readonly #trace: (line: string) => void;
   #healed = false;
 
   constructor(
     plan: RunPlan,
-    ports: { cluster: Cluster; world: World; time: VirtualTime; chance: Chance; note: (line: string) => void },
+    ports: { cluster: Cluster; world: World; time: VirtualTime; rng: SeededRandom; trace: (line: string) => void },
   ) {
     this.#world = ports.world;
     this.#plan = plan;
     this.#cluster = ports.cluster;
     this.#time = ports.time;
-    this.#chance = ports.chance.stream("faults");
-    this.#note = ports.note;
+    this.#rng = ports.rng.stream("faults");
+    this.#trace = ports.trace;
     this.files = new DamagedFiles({
       ...ports,
-      chance: ports.chance.stream("files"),
+      rng: ports.rng.stream("files"),
       crash: (node, downMs) => this.crash(node, downMs),
       isHealed: () => this.#healed,
     });
@@ -47,10 +47,10 @@ export class Faults {
     if (this.#plan.faults.length > 0) this.#next();
   }
 
-  /** Everything works again: links, disks, processes. */
+  /** Ends all faults and restarts the stopped nodes. */
   heal(): void {
     this.#healed = true;
-    this.#note("healed");
+    this.#trace("healed");
     const { net, nodes } = this.#cluster;
     net.healAll();
     net.faults = { delayMs: [0.1, 1], tailPercent: 0, tailMs: 1, resetPercent: 0 };
@@ -64,69 +64,69 @@ export class Faults {
     }
   }
 
-  /** A broker could not go on; its supervisor starts it again. */
+  /** Restarts a broker after a fatal error, as its supervisor would. */
   died(node: SimNode): void {
-    this.crash(node, this.#chance.between(20, 500));
+    this.crash(node, this.#rng.between(20, 500));
   }
 
   crash(node: SimNode, downMs: number): void {
     if (!node.isUp) return;
     const { kept, lost } = node.crash();
-    this.#note(`${node.id} crashes: ${kept} writes kept, ${lost} lost; down for ${downMs.toFixed(0)} ms`);
-    const { life } = node;
+    this.#trace(`${node.id} crashes: ${kept} writes kept, ${lost} lost; down for ${downMs.toFixed(0)} ms`);
+    const { incarnation } = node;
     this.#time.after(downMs, () => {
-      if (node.life === life && !node.isUp) this.#restart(node);
+      if (node.incarnation === incarnation && !node.isUp) this.#restart(node);
     });
   }
 
   #restart(node: SimNode): void {
-    this.#note(`${node.id} starts`);
+    this.#trace(`${node.id} starts`);
     node.start();
   }
 
   #next(): void {
     const { everyMs, faults } = this.#plan;
-    this.#time.after(this.#chance.between(everyMs[0], everyMs[1]), () => {
+    this.#time.after(this.#rng.between(everyMs[0], everyMs[1]), () => {
       if (this.#healed) return;
-      this.#do(this.#chance.pick(faults));
+      this.#do(this.#rng.pick(faults));
       this.#next();
     });
   }
 
   #do(kind: FaultKind): void {
-    const chance = this.#chance;
+    const rng = this.#rng;
     const { nodes } = this.#cluster;
-    const node = chance.pick(nodes);
-    const shortly = chance.percent(60) ? chance.between(20, 400) : chance.between(400, 3500);
+    const node = rng.pick(nodes);
+    const durationMs = rng.percent(60) ? rng.between(20, 400) : rng.between(400, 3500);
     switch (kind) {
       case "crash":
-        return this.crash(node, shortly);
+        return this.crash(node, durationMs);
       case "crash-leader":
-        return this.crash(this.#leader() ?? node, shortly);
+        return this.crash(this.#leader() ?? node, durationMs);
       case "crash-controller":
-        return this.crash(this.#cluster.controller() ?? node, shortly);
+        return this.crash(this.#cluster.controller() ?? node, durationMs);
       case "crash-many":
-        for (const other of nodes) if (chance.percent(60)) this.crash(other, chance.between(20, 1500));
+        for (const other of nodes) if (rng.percent(60)) this.crash(other, rng.between(20, 1500));
         return;
       case "pause":
-        this.#note(`${node.id} is paused`);
+        this.#trace(`${node.id} is paused`);
         node.pause();
-        return void this.#time.after(chance.between(50, 2500), () => node.resume());
+        return void this.#time.after(rng.between(50, 2500), () => node.resume());
       case "stop":
         return this.#stop(node);
       case "isolate":
-        return this.#isolate(node, shortly);
+        return this.#isolate(node, durationMs);
       case "isolate-long":
         // Long enough to lose its partitions, while its clients still reach it.
         return this.#isolate(node, 3_000);
       case "depose":
-        return this.#depose(shortly);
+        return this.#depose(durationMs);
       case "one-way": {
-        const other = chance.pick(nodes.filter((candidate) => candidate !== node));
+        const other = rng.pick(nodes.filter((candidate) => candidate !== node));
         if (!other) return;
-        this.#note(`messages from ${node.id} to ${other.id} are dropped`);
+        this.#trace(`messages from ${node.id} to ${other.id} are dropped`);
         this.#cluster.net.cut(node.id, other.id);
-        return this.#untilHealed(shortly, () => this.#cluster.net.heal(node.id, other.id));
+        return this.#untilHealed(durationMs, () => this.#cluster.net.heal(node.id, other.id));
       }
       case "bit-flips":
       case "old-file-missing":
@@ -139,8 +139,8 @@ export class Faults {
         return damageMetadata(kind, node, {
           world: this.#world,
           time: this.#time,
-          chance,
-          note: this.#note,
+          rng,
+          trace: this.#trace,
           crash: (crashed, downMs) => this.crash(crashed, downMs),
           isHealed: () => this.#healed,
         });
@@ -149,28 +149,28 @@ export class Faults {
       case "new-disk":
         return this.#newDisk(node);
       case "disk-hangs":
-        return this.#hangDisk(node, shortly);
+        return this.#hangDisk(node, durationMs);
       case "disk-of-leader-hangs":
-        return this.#hangDisk(this.#leader() ?? node, shortly);
+        return this.#hangDisk(this.#leader() ?? node, durationMs);
       case "disk-stalls":
       case "disk-fills":
-        this.#note(`${kind} on ${node.id}`);
+        this.#trace(`${kind} on ${node.id}`);
         setSick(node.options.disk, kind, true);
-        return this.#untilHealed(chance.between(...SICK_MS), () => setSick(node.options.disk, kind, false));
+        return this.#untilHealed(rng.between(...SICK_MS), () => setSick(node.options.disk, kind, false));
       case "clock-jumps": {
-        // Somebody has set it, or it is put right again.
-        node.wallErrorMs = chance.percent(30) ? 0 : chance.between(-CLOCK_ERROR_MS, CLOCK_ERROR_MS);
-        return this.#note(`the clock of ${node.id} is wrong by ${(node.wallErrorMs / HOUR_MS).toFixed(1)} h`);
+        // The clock is either set wrongly or corrected.
+        node.wallErrorMs = rng.percent(30) ? 0 : rng.between(-CLOCK_ERROR_MS, CLOCK_ERROR_MS);
+        return this.#trace(`the clock of ${node.id} is wrong by ${(node.wallErrorMs / HOUR_MS).toFixed(1)} h`);
       }
       case "disk-full":
-        this.#note(`the disk of ${node.id} is nearly full`);
+        this.#trace(`the disk of ${node.id} is nearly full`);
         node.options.disk.nearlyFull = true;
-        return this.#untilHealed(shortly, () => void (node.options.disk.nearlyFull = false));
+        return this.#untilHealed(durationMs, () => void (node.options.disk.nearlyFull = false));
     }
   }
 
   #isolate(node: SimNode, forMs: number): void {
-    this.#note(`${node.id} is isolated`);
+    this.#trace(`${node.id} is isolated`);
     this.#cluster.isolate(node, true);
     this.#untilHealed(forMs, () => this.#cluster.isolate(node, false));
   }
@@ -180,60 +180,65 @@ export class Faults {
     const { brokers } = this.#cluster;
     const controller = this.#cluster.controller();
     if (!controller || brokers.length <= this.#plan.minInsyncReplicas) return;
-    const node = this.#chance.pick(brokers.filter((broker) => broker !== controller));
+    const node = this.#rng.pick(brokers.filter((broker) => broker !== controller));
     const others = brokers.filter((broker) => broker !== node).map(({ id }) => id);
     this.#isolate(node, 500 + forMs);
     for (const { name, index, partition } of this.#world.partitions())
       if (partition.leader === node.id) this.#cluster.call(others[0]!, reassign(name, index, others), 1_000, () => {});
   }
 
-  /** The process runs on and is heard by everybody, but nothing that it writes gets there. */
+  /** The process stays responsive, but none of its writes complete. */
   #hangDisk(node: SimNode, forMs: number): void {
-    this.#note(`the disk of ${node.id} hangs for ${forMs.toFixed(0)} ms`);
+    this.#trace(`the disk of ${node.id} hangs for ${forMs.toFixed(0)} ms`);
     node.options.disk.hangsUntilMs = this.#time.nowMs + forMs;
   }
 
-  /** The directory of a node is gone, once everybody has everything: the others must be able to do without it. Now and then the new one is killed soon. */
+  /**
+   * Wipes a node's disk once the cluster is fully replicated, so no data may be lost. Sometimes the node crashes again
+   * during its recovery.
+   */
   #newDisk(node: SimNode): void {
     if (this.#world.minInsyncReplicas < 2 || this.#cluster.controllerCount === 1) return;
-    if (!this.#world.isWhole()) return this.#untilHealed(50, () => this.#newDisk(node));
-    const chance = this.#chance;
-    const downMs = chance.between(700, 2500);
+    if (!this.#world.isFullyReplicated()) return this.#untilHealed(50, () => this.#newDisk(node));
+    const rng = this.#rng;
+    const downMs = rng.between(700, 2500);
     this.crash(node, downMs);
-    node.options.disk.replace(randomUuid(chance.random));
+    node.options.disk.replace(randomUuid(rng.random));
     this.#world.lostDisk(node.id);
-    this.#note(`${node.id} gets a new disk`);
-    if (chance.percent(50))
-      this.#untilHealed(downMs + chance.between(5, 300), () => this.crash(node, chance.between(20, 400)));
+    this.#trace(`${node.id} gets a new disk`);
+    if (rng.percent(50)) this.#untilHealed(downMs + rng.between(5, 300), () => this.crash(node, rng.between(20, 400)));
   }
 
-  /** A partition gets other replicas, never fewer than may write; or what is under way is cancelled. Whoever answers in time: it may never begin. */
+  /**
+   * Reassigns a random partition to at least min.insync.replicas brokers, or cancels its reassignment. The request may
+   * fail, and its result is ignored.
+   */
   #reassign(node: SimNode): void {
-    const chance = this.#chance;
+    const rng = this.#rng;
     const partitions = [...this.#world.partitions()];
     if (partitions.length === 0) return;
-    const { name, index } = chance.pick(partitions);
+    const { name, index } = rng.pick(partitions);
     const brokers = this.#cluster.brokers.map(({ id }) => id);
     const wanted: number[] = [];
-    const count = chance.pick(brokers.map((_, at) => at + 1).filter((size) => size >= this.#plan.minInsyncReplicas));
-    while (wanted.length < count) wanted.push(chance.pick(brokers.filter((id) => !wanted.includes(id))));
-    const replicas = chance.percent(20) ? null : wanted;
-    this.#note(
+    const count = rng.pick(brokers.map((_, at) => at + 1).filter((size) => size >= this.#plan.minInsyncReplicas));
+    while (wanted.length < count) wanted.push(rng.pick(brokers.filter((id) => !wanted.includes(id))));
+    const replicas = rng.percent(20) ? null : wanted;
+    this.#trace(
       `${name}-${index} is reassigned to ${replicas ? `replicas ${replicas.join(",")}` : "its original replicas"}`,
     );
     this.#cluster.call(node.id, reassign(name, index, replicas), 1_000, () => {});
   }
 
-  /** Orderly: leaders move away first. */
+  /** A controlled shutdown, which moves leaderships first. */
   #stop(node: SimNode): void {
     if (!node.broker || node.isPaused) return;
-    this.#note(`${node.id} begins a controlled shutdown`);
-    const { life } = node;
+    this.#trace(`${node.id} begins a controlled shutdown`);
+    const { incarnation } = node;
     node.broker.stop(1500, () => {
-      if (node.life !== life || !node.isUp) return;
-      this.#note(`${node.id} shut down cleanly`);
+      if (node.incarnation !== incarnation || !node.isUp) return;
+      this.#trace(`${node.id} shut down cleanly`);
       this.#time.after(1, () => {
-        if (node.life === life) this.crash(node, this.#chance.between(20, 800));
+        if (node.incarnation === incarnation) this.crash(node, this.#rng.between(20, 800));
       });
     });
   }

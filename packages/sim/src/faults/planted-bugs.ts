@@ -8,13 +8,13 @@ import { METADATA_LOG, type LogKey, type LogStore, type PartitionLog, type Ticke
 import { ApiKey, type FetchRequest, type ProduceRequest } from "@vitrine/protocol";
 import { ATTRIBUTE, BATCH_AT } from "@vitrine/protocol/batch";
 import type { Carrier } from "../cluster/transfer.ts";
-import { groupOverrides, misreadMember, PLANTED_GROUP_BUGS } from "./planted-group-bugs.ts";
+import { groupOverrides, corruptMemberRequest, PLANTED_GROUP_BUGS } from "./planted-group-bugs.ts";
 import { PLANTED_SICK_DISK_BUGS } from "./planted-sick-disk-bugs.ts";
 import { corruptShareWrite, PLANTED_SHARE_BUGS } from "./planted-share-bugs.ts";
 import {
-  misanswer,
-  misdirect,
-  misreadTransaction,
+  corruptPeerResponse,
+  corruptPeerRequest,
+  corruptTransactionRequest,
   PLANTED_TRANSACTION_BUGS,
   transactionOverrides,
 } from "./planted-transaction-bugs.ts";
@@ -82,7 +82,7 @@ export const PLANTED_BUGS = [
     firstSeed: 2,
   },
   {
-    bug: "packed-are-overtaken",
+    bug: "compressed-batches-overtaken",
     is: "later batches overtake a batch that is being validated",
     profile: "no-fault",
     seeds: 10,
@@ -118,7 +118,7 @@ export function seedsFor({ seeds, firstSeed = 1 }: PlantedBugSpec): number[] {
   return Array.from({ length: seeds }, (_, at) => ((firstSeed - 1 + at) % seeds) + 1);
 }
 
-/** An object that answers for another, but for what is overridden. */
+/** A proxy for `target` whose properties can be overridden. */
 function overlay<T extends object>(target: T, overrides: Partial<Record<keyof T, unknown>>): T {
   return new Proxy(target, {
     get(_target, key) {
@@ -130,7 +130,7 @@ function overlay<T extends object>(target: T, overrides: Partial<Record<keyof T,
   });
 }
 
-/** Puts what was asked for around a store. Without bugs it is the store itself. */
+/** Wraps a store to inject the selected bugs. */
 export function plantInStore(store: LogStore, bugs: Bugs): LogStore {
   if (bugs.size === 0) return store;
   const logs = new Map<LogKey, PartitionLog>();
@@ -208,18 +208,19 @@ function plantInLog(log: PartitionLog, bugs: Bugs): PartitionLog {
   return overlay(log, overrides);
 }
 
-/** Mistakes on the wire between brokers: what a field's loss would do. */
+/** Injects bugs into inter-broker messages. */
 export function plantInCarrier(carrier: Carrier, bugs: Bugs): Carrier {
   if (bugs.size === 0) return carrier;
   return {
     request: (apiKey, apiVersion, body) =>
-      carrier.request(apiKey, apiVersion, misdirect(apiKey, forget(apiKey, body, bugs), bugs)),
-    response: (apiKey, apiVersion, body) => carrier.response(apiKey, apiVersion, misanswer(apiKey, body, bugs)),
+      carrier.request(apiKey, apiVersion, corruptPeerRequest(apiKey, dropDurableEnd(apiKey, body, bugs), bugs)),
+    response: (apiKey, apiVersion, body) =>
+      carrier.response(apiKey, apiVersion, corruptPeerResponse(apiKey, body, bugs)),
   };
 }
 
-/** The durable end travels in a tagged field of its own: without it the position itself is taken for it. */
-function forget(apiKey: number, body: unknown, bugs: Bugs): unknown {
+/** Drops the tag with the durable end offset, so that the leader uses the fetch offset instead. */
+function dropDurableEnd(apiKey: number, body: unknown, bugs: Bugs): unknown {
   if (apiKey !== ApiKey.Fetch || !bugs.has("fetch-position-counts-as-durable")) return body;
   const fetch = body as FetchRequest;
   const topics = fetch.topics.map((topic) => ({
@@ -229,17 +230,17 @@ function forget(apiKey: number, body: unknown, bugs: Bugs): unknown {
   return { ...fetch, topics };
 }
 
-/** Mistakes in what a broker takes from its clients. */
+/** Injects bugs into the requests that a broker receives. */
 export function plantInRequest(request: ApiRequest, bugs: Bugs): ApiRequest {
   if (request.apiKey !== ApiKey.Produce || !bugs.has("acknowledges-early"))
-    return misreadMember(misreadTransaction(corruptShareWrite(request, bugs), bugs), bugs);
+    return corruptMemberRequest(corruptTransactionRequest(corruptShareWrite(request, bugs), bugs), bugs);
   const body = request.body as ProduceRequest;
   return { ...request, body: { ...body, acks: body.acks === -1 ? 1 : body.acks } };
 }
 
-/** How much later a request is taken: as if what must be unpacked were checked before it has its place in line. */
+/** Delays compressed produce requests, as if they were validated before being ordered. */
 export function delayOf(request: ApiRequest, bugs: Bugs): number {
-  if (request.apiKey !== ApiKey.Produce || !bugs.has("packed-are-overtaken")) return 0;
+  if (request.apiKey !== ApiKey.Produce || !bugs.has("compressed-batches-overtaken")) return 0;
   const { records } = (request.body as ProduceRequest).topicData[0]!.partitionData[0]!;
   return (records![BATCH_AT.attributes + 1]! & ATTRIBUTE.compressionMask) === 0 ? 0 : 2;
 }

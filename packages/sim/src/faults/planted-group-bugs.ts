@@ -16,14 +16,14 @@ export const PLANTED_GROUP_BUGS = [
 
 type Bugs = ReadonlySet<string>;
 
-/** Of each run, who was heard of last in a group. */
-const heard = new WeakMap<Bugs, Map<string, ConsumerGroupHeartbeatRequest>>();
+/** The latest heartbeat of each group, per run. */
+const lastHeartbeats = new WeakMap<Bugs, Map<string, ConsumerGroupHeartbeatRequest>>();
 
-/** What a broker understands of a member's request. */
-export function misreadMember(request: ApiRequest, bugs: Bugs): ApiRequest {
+/** Rewrites an offset commit so that it appears to come from a current member. */
+export function corruptMemberRequest(request: ApiRequest, bugs: Bugs): ApiRequest {
   if (!bugs.has("commits-count-for-others")) return request;
-  let members = heard.get(bugs);
-  if (!members) heard.set(bugs, (members = new Map()));
+  let members = lastHeartbeats.get(bugs);
+  if (!members) lastHeartbeats.set(bugs, (members = new Map()));
   if (request.apiKey === ApiKey.ConsumerGroupHeartbeat) {
     const heartbeat = request.body as ConsumerGroupHeartbeatRequest;
     if (heartbeat.memberEpoch > 0) members.set(heartbeat.groupId, heartbeat);
@@ -36,7 +36,7 @@ export function misreadMember(request: ApiRequest, bugs: Bugs): ApiRequest {
   return { ...request, body: { ...body, memberId, generationIdOrMemberEpoch, groupInstanceId } };
 }
 
-/** What of a partition's log is otherwise. */
+/** The log overrides that implement these bugs. */
 export function groupOverrides(log: PartitionLog, bugs: Bugs): Partial<Record<keyof PartitionLog, unknown>> {
   if (!bugs.has("groups-forget") || log.descriptor.topicName !== "__consumer_offsets") return {};
   let batches = 0;

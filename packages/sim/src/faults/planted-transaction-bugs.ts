@@ -32,7 +32,7 @@ export const PLANTED_TRANSACTION_BUGS = [
     seeds: 10,
   },
   {
-    bug: "marker-says-the-opposite",
+    bug: "marker-inverted",
     is: "markers sent to another broker swap commit and abort",
     profile: "transactions",
     seeds: 10,
@@ -72,7 +72,7 @@ export const PLANTED_TRANSACTION_BUGS = [
     firstSeed: 2,
   },
   {
-    bug: "fences-nobody",
+    bug: "no-producer-fencing",
     is: "a fenced producer can still write",
     profile: "transactions",
     seeds: 40,
@@ -82,7 +82,7 @@ export const PLANTED_TRANSACTION_BUGS = [
 
 type Bugs = ReadonlySet<string>;
 
-/** What of a partition's log is otherwise. */
+/** The log overrides that implement these bugs. */
 export function transactionOverrides(log: PartitionLog, bugs: Bugs): Partial<Record<keyof PartitionLog, unknown>> {
   const overrides: Partial<Record<keyof PartitionLog, unknown>> = {};
   if (bugs.has("stable-is-committed"))
@@ -92,7 +92,7 @@ export function transactionOverrides(log: PartitionLog, bugs: Bugs): Partial<Rec
       const read = log.readTail(spec);
       return read.kind === "batches" && read.aborted ? { ...read, aborted: [] } : read;
     };
-  if (bugs.has("fences-nobody"))
+  if (bugs.has("no-producer-fencing"))
     overrides.producers = new Proxy(log.producers, {
       get(producers, key) {
         if (key === "check") return (facts: Batch["facts"]) => unfenced(producers.check(facts));
@@ -112,7 +112,7 @@ function unfenced(check: ProducerCheck): ProducerCheck {
   return check.kind === "error" && check.error === "INVALID_PRODUCER_EPOCH" ? { kind: "ok" } : check;
 }
 
-/** Which batches never get into it. */
+/** Returns a predicate for the batches that the log drops, or null. */
 function forgotten({ descriptor }: PartitionLog, bugs: Bugs): ((batch: Batch) => boolean) | null {
   if (bugs.has("one-partition-gets-no-marker") && descriptor.partition === 1) return ({ facts }) => facts.isControl;
   if (!bugs.has("decision-is-not-written") || descriptor.topicName !== "__transaction_state") return null;
@@ -123,8 +123,8 @@ function forgotten({ descriptor }: PartitionLog, bugs: Bugs): ((batch: Batch) =>
   };
 }
 
-/** What a broker understands of a client's request. */
-export function misreadTransaction(request: ApiRequest, bugs: Bugs): ApiRequest {
+/** Injects bugs into a client's request. */
+export function corruptTransactionRequest(request: ApiRequest, bugs: Bugs): ApiRequest {
   if (request.apiKey === ApiKey.Fetch && bugs.has("isolation-is-forgotten"))
     return { ...request, body: { ...(request.body as FetchRequest), isolationLevel: 0 } };
   if (request.apiKey === ApiKey.EndTxn && bugs.has("abort-commits"))
@@ -141,20 +141,20 @@ function commitAtOnce(groupId: string, topics: TxnOffsetCommitRequest["topics"])
   return newOffsetCommitRequest({ groupId, topics: topics.map((topic) => ({ ...topic, topicId })) });
 }
 
-/** What reaches another broker. */
-export function misdirect(apiKey: number, body: unknown, bugs: Bugs): unknown {
+/** Injects bugs into an inter-broker request. */
+export function corruptPeerRequest(apiKey: number, body: unknown, bugs: Bugs): unknown {
   if (apiKey !== ApiKey.WriteTxnMarkers) return body;
   const { markers } = body as WriteTxnMarkersRequest;
-  if (!bugs.has("marker-says-the-opposite")) return body;
+  if (!bugs.has("marker-inverted")) return body;
   return {
     markers: markers.map((marker) => ({ ...marker, transactionResult: !marker.transactionResult })),
   } satisfies WriteTxnMarkersRequest;
 }
 
-/** What comes back from it. */
-export function misanswer(apiKey: number, body: unknown, bugs: Bugs): unknown {
-  if (apiKey === ApiKey.AddPartitionsToTxn && bugs.has("fences-nobody"))
-    return letIn(body as AddPartitionsToTxnResponse);
+/** Injects bugs into an inter-broker response. */
+export function corruptPeerResponse(apiKey: number, body: unknown, bugs: Bugs): unknown {
+  if (apiKey === ApiKey.AddPartitionsToTxn && bugs.has("no-producer-fencing"))
+    return clearFencingErrors(body as AddPartitionsToTxnResponse);
   if (apiKey === ApiKey.AllocateProducerIds && bugs.has("producer-ids-come-twice"))
     return { ...(body as AllocateProducerIdsResponse), producerIdStart: 0 } satisfies AllocateProducerIdsResponse;
   return body;
@@ -162,7 +162,7 @@ export function misanswer(apiKey: number, body: unknown, bugs: Bugs): unknown {
 
 const FENCED: readonly number[] = [errorCode("INVALID_PRODUCER_EPOCH"), errorCode("PRODUCER_FENCED")];
 
-function letIn(body: AddPartitionsToTxnResponse): AddPartitionsToTxnResponse {
+function clearFencingErrors(body: AddPartitionsToTxnResponse): AddPartitionsToTxnResponse {
   const resultsByTransaction = body.resultsByTransaction.map((result) => ({
     ...result,
     topicResults: result.topicResults.map((topic) => ({

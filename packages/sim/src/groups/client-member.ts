@@ -9,7 +9,7 @@ import {
 } from "@vitrine/group-member";
 import { ApiKey } from "@vitrine/protocol";
 import { memberRequest, type MemberIdentity } from "./group-requests.ts";
-import type { LifeOptions, MemberLife } from "./simulated-member.ts";
+import type { MemberOptions, SimulatedMember } from "./simulated-member.ts";
 import { MemberWork, REQUEST_TIMEOUT_MS, type GroupPorts } from "./member-work.ts";
 
 /** The versions that Kafka's Java client uses. */
@@ -26,16 +26,16 @@ const POLL_MS = 100;
 
 type ProtocolSettings = Pick<MemberSettings, "groupProtocol" | "assignors">;
 
-export class ClientLife implements MemberLife {
+export class ClientMember implements SimulatedMember {
   readonly work: MemberWork;
   readonly #ports: GroupPorts;
-  readonly #options: LifeOptions;
+  readonly #options: MemberOptions;
   readonly #protocol: ProtocolSettings;
   #member: GroupMember;
   #wakeUps = 0;
-  #isOver = false;
+  #isStopped = false;
 
-  constructor(ports: GroupPorts, options: LifeOptions, protocol: ProtocolSettings) {
+  constructor(ports: GroupPorts, options: MemberOptions, protocol: ProtocolSettings) {
     this.#ports = ports;
     this.#options = options;
     this.#protocol = protocol;
@@ -59,9 +59,9 @@ export class ClientLife implements MemberLife {
   }
 
   leave(onEnded: () => void): void {
-    this.work.giveUp(this.work.partitions, () => {
-      if (this.#isOver) return;
-      this.#isOver = true;
+    this.work.revoke(this.work.partitions, () => {
+      if (this.#isStopped) return;
+      this.#isStopped = true;
       this.work.end();
       for (const effect of this.#member.step({ type: "leave", reason: "ends", isTemporary: true }, this.#context()))
         if (effect.type === "call") this.#call(effect);
@@ -70,7 +70,7 @@ export class ClientLife implements MemberLife {
   }
 
   crash(): void {
-    this.#isOver = true;
+    this.#isStopped = true;
     this.work.end();
   }
 
@@ -86,14 +86,14 @@ export class ClientLife implements MemberLife {
         heartbeatIntervalMs: 150,
         maxPollIntervalMs: 2_500,
       },
-      this.#ports.chance.random,
+      this.#ports.rng.random,
     );
   }
 
   /** Keeps the member alive and refreshes its metadata. */
   #poll(): void {
     this.#ports.time.after(POLL_MS, () => {
-      if (this.#isOver) return;
+      if (this.#isStopped) return;
       this.#step({ type: "poll" });
       this.#step({ type: "metadata" });
       this.#poll();
@@ -110,7 +110,7 @@ export class ClientLife implements MemberLife {
   }
 
   #step(event: MemberEvent): void {
-    if (this.#isOver) return;
+    if (this.#isStopped) return;
     const { time } = this.#ports;
     for (const effect of this.#member.step(event, this.#context())) this.#perform(effect);
     const { wakeAtMs } = this.#member;
@@ -126,7 +126,7 @@ export class ClientLife implements MemberLife {
       case "call":
         return this.#call(effect);
       case "revoke":
-        return this.work.giveUp(
+        return this.work.revoke(
           effect.partitions.map(({ partition }) => partition),
           () => this.#step({ type: "revoked" }),
         );
@@ -134,7 +134,7 @@ export class ClientLife implements MemberLife {
         return this.work.lose();
       case "assigned": {
         const added = effect.added.map(({ partition }) => partition);
-        this.work.take(
+        this.work.assign(
           effect.partitions.map(({ partition }) => partition),
           added,
         );
@@ -146,7 +146,7 @@ export class ClientLife implements MemberLife {
         // The group rejected the member's protocol or instance id, which may be temporary.
         this.work.lose();
         this.#ports.time.after(POLL_MS, () => {
-          if (this.#isOver) return;
+          if (this.#isStopped) return;
           this.#member = this.#newMember();
           this.#step({ type: "start" });
         });
@@ -154,12 +154,12 @@ export class ClientLife implements MemberLife {
   }
 
   #call({ call, to, timeoutMs, message }: MemberEffect & { readonly type: "call" }): void {
-    const { cluster, chance } = this.#ports;
+    const { cluster, rng } = this.#ports;
     const [apiKey, apiVersion] = CALLS[message.kind];
     const request = memberRequest(apiKey, apiVersion, message.request);
     const member = this.#member;
     const waitMs = message.kind === "join" || message.kind === "sync" ? timeoutMs : REQUEST_TIMEOUT_MS;
-    cluster.call(to ?? chance.pick(cluster.brokers).id, request, waitMs, (result) => {
+    cluster.call(to ?? rng.pick(cluster.brokers).id, request, waitMs, (result) => {
       if (message.kind === "leave" || message.kind === "consumerLeave" || member !== this.#member) return;
       if (result.ok)
         this.#step({ type: "response", call, response: { kind: message.kind, body: result.body } as MemberResponse });

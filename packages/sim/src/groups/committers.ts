@@ -4,7 +4,7 @@
  */
 import { invariant } from "@vitrine/core";
 import type { World } from "../checkers/world.ts";
-import type { Chance } from "../seeded-random.ts";
+import type { SeededRandom } from "../seeded-random.ts";
 import {
   commitOffset,
   commitOutcome,
@@ -14,7 +14,7 @@ import {
   findCoordinator,
 } from "../clients/client-requests.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { officeOf } from "./current-coordinator.ts";
+import { coordinatorEpochOf } from "./current-coordinator.ts";
 import type { VirtualTime } from "../cluster/scheduler.ts";
 
 /** Longer than the coordinator waits for its records (`offsets.commit.timeout.ms`). */
@@ -23,14 +23,14 @@ const REQUEST_TIMEOUT_MS = 1_500;
 export interface CommitterPorts {
   readonly cluster: Cluster;
   readonly time: VirtualTime;
-  readonly chance: Chance;
+  readonly rng: SeededRandom;
   readonly world: World;
-  /** Between two requests. */
+  /** The range of the pause between requests. */
   readonly pauseMs: readonly [number, number];
-  /** A topic that exists: offsets of others are refused. */
+  /** An existing topic, because commits for unknown topics are rejected. */
   topic(): string | null;
   isActive(): boolean;
-  broken(error: unknown): void;
+  fail(error: unknown): void;
 }
 
 export class Committer {
@@ -39,7 +39,7 @@ export class Committer {
   /** The last offset that was sent; offsets begin at 1. */
   #sent = 0;
   #acknowledged = 0;
-  /** The largest that a coordinator in office has told. */
+  /** The largest offset that a current coordinator has returned. */
   #seen = 0;
   #coordinator = -1;
   commits = 0;
@@ -50,30 +50,30 @@ export class Committer {
   }
 
   next(): void {
-    const { time, chance, pauseMs } = this.#ports;
-    time.after(chance.between(pauseMs[0], pauseMs[1]), () => {
+    const { time, rng, pauseMs } = this.#ports;
+    time.after(rng.between(pauseMs[0], pauseMs[1]), () => {
       if (!this.#ports.isActive()) return;
       if (this.#coordinator < 0) this.#lookUp();
-      else if (chance.percent(30)) this.#ask(() => this.next());
+      else if (rng.percent(30)) this.#fetchOffset(() => this.next());
       else this.#commit();
     });
   }
 
-  /** Asks until the coordinator in office answers; then everything acknowledged is there. */
+  /** Retries until the current coordinator responds, and checks that no acknowledged commit is lost. */
   readBack(onDone: () => void): void {
-    const { time, chance, cluster } = this.#ports;
-    this.#call(chance.pick(cluster.brokers).id, findCoordinator(this.groupId), (body) => {
+    const { time, rng, cluster } = this.#ports;
+    this.#call(rng.pick(cluster.brokers).id, findCoordinator(this.groupId), (body) => {
       this.#coordinator = body === null ? -1 : coordinatorOutcome(body);
-      this.#ask((isAnswered) => {
-        if (isAnswered) onDone();
+      this.#fetchOffset((isVerified) => {
+        if (isVerified) onDone();
         else time.after(50, () => this.readBack(onDone));
       });
     });
   }
 
   #lookUp(): void {
-    const { cluster, chance } = this.#ports;
-    this.#call(chance.pick(cluster.brokers).id, findCoordinator(this.groupId), (body) => {
+    const { cluster, rng } = this.#ports;
+    this.#call(rng.pick(cluster.brokers).id, findCoordinator(this.groupId), (body) => {
       this.#coordinator = body === null ? -1 : coordinatorOutcome(body);
       this.next();
     });
@@ -93,22 +93,22 @@ export class Committer {
     });
   }
 
-  #ask(onDone: (isAnswered: boolean) => void): void {
+  #fetchOffset(onDone: (isVerified: boolean) => void): void {
     const topic = this.#ports.topic();
     const { world } = this.#ports;
-    const before = officeOf(world, this.groupId, this.#coordinator);
+    const before = coordinatorEpochOf(world, this.groupId, this.#coordinator);
     const acknowledged = Math.max(this.#acknowledged, this.#seen);
     if (topic === null) return onDone(false);
-    this.#call(this.#coordinator, committedOffset(this.groupId, topic, this.#ports.chance.percent(50)), (body) => {
-      const after = officeOf(world, this.groupId, this.#coordinator);
+    this.#call(this.#coordinator, committedOffset(this.groupId, topic, this.#ports.rng.percent(50)), (body) => {
+      const after = coordinatorEpochOf(world, this.groupId, this.#coordinator);
       const { error, offset } = body === null ? { error: "timeout", offset: -1 } : committedOutcome(body);
-      const isInOffice = before !== null && before === after;
-      if (error !== "NONE" || !isInOffice) {
+      const isCurrent = before !== null && before === after;
+      if (error !== "NONE" || !isCurrent) {
         this.#coordinator = -1;
         return onDone(false);
       }
       try {
-        // Nothing committed is told as -1.
+        // -1 means that nothing is committed.
         invariant(
           Math.max(offset, 0) >= acknowledged,
           `GC43 ${this.groupId}: the commit of ${acknowledged} was acknowledged, but a later fetch returned ${offset}`,
@@ -117,8 +117,8 @@ export class Committer {
           offset <= this.#sent,
           `GC44 ${this.groupId} fetched ${offset}, but has only sent offsets up to ${this.#sent}`,
         );
-      } catch (broken) {
-        return this.#ports.broken(broken);
+      } catch (violation) {
+        return this.#ports.fail(violation);
       }
       this.#seen = Math.max(this.#seen, offset);
       onDone(true);

@@ -4,52 +4,52 @@ import type { ConsumerGroupHeartbeatRequest } from "@vitrine/protocol";
 import { coordinatorOutcome, findCoordinator } from "../clients/client-requests.ts";
 import { consumerHeartbeat, heartbeatOutcome, type MemberIdentity } from "./group-requests.ts";
 import { MemberWork, REQUEST_TIMEOUT_MS, type GroupPorts } from "./member-work.ts";
-import type { LifeOptions, MemberLife } from "./simulated-member.ts";
+import type { MemberOptions, SimulatedMember } from "./simulated-member.ts";
 
 const REBALANCE_TIMEOUT_MS = 2_500;
 const LEAVE = -1;
-const LEAVE_FOR_A_WHILE = -2;
+const LEAVE_TEMPORARILY = -2;
 
-/** The group went on without it: it joins again. */
-const OUT: ReadonlySet<string> = new Set(["FENCED_MEMBER_EPOCH", "UNKNOWN_MEMBER_ID", "GROUP_ID_NOT_FOUND"]);
-/** Ask again, somewhere else if need be. */
-const PASSING: ReadonlySet<string> = new Set([
+/** Errors that mean that the member was removed and must rejoin. */
+const FENCED: ReadonlySet<string> = new Set(["FENCED_MEMBER_EPOCH", "UNKNOWN_MEMBER_ID", "GROUP_ID_NOT_FOUND"]);
+/** Errors after which the member finds the coordinator again and retries. */
+const RETRIABLE: ReadonlySet<string> = new Set([
   "timeout",
   "disconnected",
   "refused",
   "COORDINATOR_NOT_AVAILABLE",
   "COORDINATOR_LOAD_IN_PROGRESS",
   "NOT_COORDINATOR",
-  // The one that had its name is not out yet.
+  // The previous member with this instance id has not been removed yet.
   "UNRELEASED_INSTANCE_ID",
-  // The broker has not heard yet that the cluster can do it.
+  // The broker has not yet applied the feature level.
   "UNSUPPORTED_VERSION",
 ]);
 
-export class ConsumerLife implements MemberLife {
+export class ConsumerMember implements SimulatedMember {
   readonly work: MemberWork;
   readonly #ports: GroupPorts;
-  readonly #options: LifeOptions;
+  readonly #options: MemberOptions;
   #memberId: string;
   #epoch = 0;
   #coordinator = -1;
-  /** What it has is to be told with the next heartbeat. */
-  #hasNews = false;
-  /** An answer was lost: everything is said anew. */
-  #saysEverything = false;
+  /** The next heartbeat must report the owned partitions. */
+  #hasAssignmentChanged = false;
+  /** After an error or a lost response, the next heartbeat must include all fields. */
+  #sendsFullRequest = false;
   #topicId: Uuid | null = null;
-  #isOver = false;
+  #isStopped = false;
 
-  constructor(ports: GroupPorts, options: LifeOptions) {
+  constructor(ports: GroupPorts, options: MemberOptions) {
     this.#ports = ports;
     this.#options = options;
-    this.#memberId = randomUuid(ports.chance.random);
+    this.#memberId = randomUuid(ports.rng.random);
     this.work = new MemberWork(ports, {
       ...options,
       identity: () => this.identity,
       coordinator: () => this.#coordinator,
     });
-    this.#beat();
+    this.#heartbeat();
   }
 
   get identity(): MemberIdentity | null {
@@ -63,81 +63,83 @@ export class ConsumerLife implements MemberLife {
 
   leave(onEnded: () => void): void {
     const { instanceId } = this.#options;
-    const comesBack = instanceId !== null && this.#ports.chance.percent(50);
+    const comesBack = instanceId !== null && this.#ports.rng.percent(50);
     const isMember = this.#epoch > 0;
-    this.work.giveUp(this.work.partitions, () => {
+    this.work.revoke(this.work.partitions, () => {
       this.crash();
-      const request = this.#request({ memberEpoch: comesBack ? LEAVE_FOR_A_WHILE : LEAVE });
-      // Told once: if nobody hears it, its session ends.
+      const request = this.#request({ memberEpoch: comesBack ? LEAVE_TEMPORARILY : LEAVE });
+      // Not retried. If the request is lost, the session times out.
       if (isMember) this.#ports.cluster.call(this.#coordinator, request, REQUEST_TIMEOUT_MS, onEnded);
       else onEnded();
     });
   }
 
   crash(): void {
-    this.#isOver = true;
+    this.#isStopped = true;
     this.work.end();
   }
 
-  #request(said: Partial<ConsumerGroupHeartbeatRequest>) {
+  #request(fields: Partial<ConsumerGroupHeartbeatRequest>) {
     const { groupId, instanceId } = this.#options;
-    return consumerHeartbeat({ groupId, memberId: this.#memberId, instanceId, ...said });
+    return consumerHeartbeat({ groupId, memberId: this.#memberId, instanceId, ...fields });
   }
 
-  #beat(): void {
-    if (this.#isOver) return;
-    const { cluster, chance } = this.#ports;
+  #heartbeat(): void {
+    if (this.#isStopped) return;
+    const { cluster, rng } = this.#ports;
     if (this.#coordinator < 0) {
       const request = findCoordinator(this.#options.groupId);
-      return cluster.call(chance.pick(cluster.brokers).id, request, REQUEST_TIMEOUT_MS, (found) => {
+      return cluster.call(rng.pick(cluster.brokers).id, request, REQUEST_TIMEOUT_MS, (found) => {
         this.#coordinator = found.ok ? coordinatorOutcome(found.body) : -1;
         this.#again(this.#coordinator < 0 ? 50 : 1);
       });
     }
     const owned = this.#listOwned();
     const everything = { rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS, subscribedTopicNames: [this.#options.topic] };
-    const said =
-      this.#epoch === 0 || this.#saysEverything
+    const fields =
+      this.#epoch === 0 || this.#sendsFullRequest
         ? { ...everything, topicPartitions: this.#epoch === 0 ? [] : owned }
-        : { topicPartitions: this.#hasNews ? owned : null };
-    const request = this.#request({ memberEpoch: this.#epoch, ...said });
+        : { topicPartitions: this.#hasAssignmentChanged ? owned : null };
+    const request = this.#request({ memberEpoch: this.#epoch, ...fields });
     cluster.call(this.#coordinator, request, REQUEST_TIMEOUT_MS, (result) => {
-      if (!this.#isOver) this.#onAnswer(result.ok ? heartbeatOutcome(result.body) : { error: result.reason });
+      if (!this.#isStopped) this.#onResponse(result.ok ? heartbeatOutcome(result.body) : { error: result.reason });
     });
   }
 
-  #onAnswer(answer: ReturnType<typeof heartbeatOutcome> | { readonly error: "refused" | "disconnected" | "timeout" }) {
-    if ("memberEpoch" in answer && answer.error === "NONE") return this.#take(answer);
-    const { error } = answer;
-    if (OUT.has(error)) {
+  #onResponse(
+    response: ReturnType<typeof heartbeatOutcome> | { readonly error: "refused" | "disconnected" | "timeout" },
+  ) {
+    if ("memberEpoch" in response && response.error === "NONE") return this.#applyResponse(response);
+    const { error } = response;
+    if (FENCED.has(error)) {
       this.work.lose();
       this.#epoch = 0;
     } else if (error === "FENCED_INSTANCE_ID") {
-      // A join of the one before it was held up, and came after its own: it begins anew.
+      // A delayed join from the previous instance fenced this one, so rejoin with a new member id.
       this.work.lose();
-      this.#memberId = randomUuid(this.#ports.chance.random);
+      this.#memberId = randomUuid(this.#ports.rng.random);
       this.#epoch = 0;
-    } else if (PASSING.has(error)) this.#coordinator = -1;
-    else return this.#ports.broken(new Error(`S62 a member of ${this.#options.groupId} received ${error}`));
-    this.#saysEverything = true;
-    this.#again(this.#ports.chance.between(5, 80));
+    } else if (RETRIABLE.has(error)) this.#coordinator = -1;
+    else return this.#ports.fail(new Error(`S62 a member of ${this.#options.groupId} received ${error}`));
+    this.#sendsFullRequest = true;
+    this.#again(this.#ports.rng.between(5, 80));
   }
 
-  #take({ memberEpoch, assignment, heartbeatIntervalMs }: ReturnType<typeof heartbeatOutcome>): void {
+  #applyResponse({ memberEpoch, assignment, heartbeatIntervalMs }: ReturnType<typeof heartbeatOutcome>): void {
     this.#epoch = memberEpoch;
-    this.#saysEverything = false;
-    this.#hasNews = false;
+    this.#sendsFullRequest = false;
+    this.#hasAssignmentChanged = false;
     if (!assignment) return this.#again(heartbeatIntervalMs);
     const [ofTopic] = assignment.topicPartitions;
     this.#topicId = ofTopic?.topicId ?? this.#topicId;
     const partitions = [...(ofTopic?.partitions ?? [])];
-    const going = this.work.partitions.filter((partition) => !partitions.includes(partition));
-    this.work.giveUp(going, () => {
-      if (this.#isOver) return;
+    const revoked = this.work.partitions.filter((partition) => !partitions.includes(partition));
+    this.work.revoke(revoked, () => {
+      if (this.#isStopped) return;
       const added = partitions.filter((partition) => !this.work.partitions.includes(partition));
-      this.work.take(partitions, added);
+      this.work.assign(partitions, added);
       this.#options.onAdded(added);
-      this.#hasNews = true;
+      this.#hasAssignmentChanged = true;
       this.#again(1);
     });
   }
@@ -148,6 +150,6 @@ export class ConsumerLife implements MemberLife {
   }
 
   #again(ms: number): void {
-    this.#ports.time.after(ms, () => this.#beat());
+    this.#ports.time.after(ms, () => this.#heartbeat());
   }
 }

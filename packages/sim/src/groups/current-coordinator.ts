@@ -7,8 +7,10 @@ import type { World } from "../checkers/world.ts";
 
 const OFFSETS_TOPIC = "__consumer_offsets";
 
-/** The leader epoch in which the node coordinates the group, by the newest metadata and by its own; null: it does not, or does not know it yet. */
-export function officeOf(world: World, groupId: string, nodeId: number): number | null {
+/**
+ * The node's leader epoch as the group's coordinator. Null unless both the newest metadata and the node's own agree.
+ */
+export function coordinatorEpochOf(world: World, groupId: string, nodeId: number): number | null {
   const newest = partitionOf(world.newest, groupId);
   const own = partitionOf(world.cluster.node(nodeId)?.broker?.image ?? null, groupId);
   if (!newest || !own || newest.leader !== nodeId || own.leaderEpoch !== newest.leaderEpoch) return null;

@@ -15,15 +15,15 @@ import {
   type ConsumerGroupHeartbeatResponse,
 } from "@vitrine/protocol";
 
-/** Who a member is for its coordinator, at a moment. */
+/** The fields that identify a member to its coordinator. */
 export interface MemberIdentity {
   readonly memberId: string;
-  /** Or generation. */
+  /** The member epoch, or the generation in a classic group. */
   readonly epoch: number;
   readonly instanceId: string | null;
 }
 
-/** The first version in which members of the consumer protocol may commit, and fetch as themselves. */
+/** The first OffsetCommit and OffsetFetch version that supports members of the consumer protocol. */
 const WITH_MEMBER_EPOCHS = 9;
 
 export function memberRequest(apiKey: ApiKeyNumber, apiVersion: number, body: unknown): ApiRequest {
@@ -35,8 +35,8 @@ export function createPartitions(name: string, count: number): ApiRequest {
   return memberRequest(ApiKey.CreatePartitions, 3, newCreatePartitionsRequest({ topics: [topic], timeoutMs: 1_000 }));
 }
 
-export function consumerHeartbeat(said: Partial<ConsumerGroupHeartbeatRequest>): ApiRequest {
-  return memberRequest(ApiKey.ConsumerGroupHeartbeat, 1, newConsumerGroupHeartbeatRequest(said));
+export function consumerHeartbeat(fields: Partial<ConsumerGroupHeartbeatRequest>): ApiRequest {
+  return memberRequest(ApiKey.ConsumerGroupHeartbeat, 1, newConsumerGroupHeartbeatRequest(fields));
 }
 
 export function heartbeatOutcome(body: unknown): ConsumerGroupHeartbeatResponse & { readonly error: ErrorName } {
@@ -64,14 +64,14 @@ export function commitAsMember(
   return memberRequest(ApiKey.OffsetCommit, WITH_MEMBER_EPOCHS, body);
 }
 
-/** What a partition's owner goes on from: the newest commit, once it is committed. Without a member: as an admin tool asks. */
+/** Fetches a partition's stable committed offset. With a null member, it does so as an admin client. */
 export function fetchAsMember(
   groupId: string,
   member: MemberIdentity | null,
   at: { readonly topic: string; readonly partition: number },
 ): ApiRequest {
   const topics = [{ name: at.topic, topicId: ZERO_UUID, partitionIndexes: [at.partition] }];
-  const asked = { groupId, topics, ...(member && { memberId: member.memberId, memberEpoch: member.epoch }) };
-  const groups = [newOffsetFetchRequestOffsetFetchRequestGroup(asked)];
+  const group = { groupId, topics, ...(member && { memberId: member.memberId, memberEpoch: member.epoch }) };
+  const groups = [newOffsetFetchRequestOffsetFetchRequestGroup(group)];
   return memberRequest(ApiKey.OffsetFetch, WITH_MEMBER_EPOCHS, newOffsetFetchRequest({ groups, requireStable: true }));
 }

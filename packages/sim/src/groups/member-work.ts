@@ -3,12 +3,12 @@
  * number. A partition's sole owner never commits a number that was already acknowledged (S60).
  */
 import { invariant } from "@vitrine/core";
-import type { Chance } from "../seeded-random.ts";
+import type { SeededRandom } from "../seeded-random.ts";
 import type { World } from "../checkers/world.ts";
 import { commitOutcome, committedOutcome } from "../clients/client-requests.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { commitAsMember, fetchAsMember, type MemberIdentity } from "./group-requests.ts";
-import { officeOf } from "./current-coordinator.ts";
+import { coordinatorEpochOf } from "./current-coordinator.ts";
 import type { VirtualTime } from "../cluster/scheduler.ts";
 
 /** Longer than the coordinator waits for its records (`offsets.commit.timeout.ms`). */
@@ -17,10 +17,10 @@ export const REQUEST_TIMEOUT_MS = 1_200;
 export interface GroupPorts {
   readonly cluster: Cluster;
   readonly time: VirtualTime;
-  readonly chance: Chance;
+  readonly rng: SeededRandom;
   readonly world: World;
   isActive(): boolean;
-  broken(error: unknown): void;
+  fail(error: unknown): void;
 }
 
 /** Numbers whose commit was acknowledged, by partition of the group's topic. */
@@ -56,7 +56,7 @@ export interface MemberWorkOptions {
   readonly groupId: string;
   readonly topic: string;
   readonly numbers: CommittedNumbers;
-  /** null: it cannot commit for now. */
+  /** Null while the member cannot commit. */
   identity(): MemberIdentity | null;
   /** -1: not known. */
   coordinator(): number;
@@ -65,10 +65,10 @@ export interface MemberWorkOptions {
 export class MemberWork {
   readonly #ports: GroupPorts;
   readonly #options: MemberWorkOptions;
-  /** By partition: the last number that is committed; null: to be asked for. */
+  /** The last committed number of each owned partition; null if it must be fetched. */
   readonly #positions = new Map<number, number | null>();
   #isBusy = false;
-  #isOver = false;
+  #isStopped = false;
   #whenFree: (() => void)[] = [];
 
   constructor(ports: GroupPorts, options: MemberWorkOptions) {
@@ -81,40 +81,40 @@ export class MemberWork {
     return [...this.#positions.keys()].toSorted((a, b) => a - b);
   }
 
-  /** These are its partitions now. `added` are read from what is committed. */
-  take(partitions: readonly number[], added: readonly number[]): void {
+  /** Sets the assignment. The `added` partitions resume from their committed offsets. */
+  assign(partitions: readonly number[], added: readonly number[]): void {
     for (const partition of this.partitions) if (!partitions.includes(partition)) this.#positions.delete(partition);
     for (const partition of partitions)
       if (added.includes(partition) || !this.#positions.has(partition)) this.#positions.set(partition, null);
   }
 
-  /** Does nothing with these any more, and calls back when nothing is under way. */
-  giveUp(partitions: readonly number[], then: () => void): void {
+  /** Stops processing these partitions, and calls back once no request is in flight. */
+  revoke(partitions: readonly number[], then: () => void): void {
     for (const partition of partitions) this.#positions.delete(partition);
     if (this.#isBusy) this.#whenFree.push(then);
     else then();
   }
 
-  /** Others may have them already. */
+  /** Drops all partitions immediately, because other members may already own them. */
   lose(): void {
     this.#positions.clear();
   }
 
   end(): void {
-    this.#isOver = true;
+    this.#isStopped = true;
     this.#whenFree = [];
   }
 
   #next(): void {
-    const { time, chance } = this.#ports;
-    time.after(chance.between(3, 60), () => {
-      if (this.#isOver) return;
+    const { time, rng } = this.#ports;
+    time.after(rng.between(3, 60), () => {
+      if (this.#isStopped) return;
       const identity = this.#options.identity();
       const coordinator = this.#options.coordinator();
       if (!this.#ports.isActive() || this.#positions.size === 0 || identity === null || coordinator < 0)
         return this.#next();
       this.#isBusy = true;
-      const partition = chance.pick(this.partitions);
+      const partition = rng.pick(this.partitions);
       const position = this.#positions.get(partition) ?? null;
       if (position === null) this.#read(identity, coordinator, partition);
       else this.#commit(identity, coordinator, partition, position + 1);
@@ -133,12 +133,15 @@ export class MemberWork {
   #read(identity: MemberIdentity, coordinator: number, partition: number): void {
     const { cluster, world } = this.#ports;
     const { groupId, topic } = this.#options;
-    const office = officeOf(world, groupId, coordinator);
+    const coordinatorEpoch = coordinatorEpochOf(world, groupId, coordinator);
     const request = fetchAsMember(groupId, identity, { topic, partition });
     cluster.call(coordinator, request, REQUEST_TIMEOUT_MS, (result) => {
-      if (this.#isOver) return;
+      if (this.#isStopped) return;
       const { error, offset } = result.ok ? committedOutcome(result.body) : { error: "timeout", offset: -1 };
-      const isRight = error === "NONE" && office !== null && office === officeOf(world, groupId, coordinator);
+      const isRight =
+        error === "NONE" &&
+        coordinatorEpoch !== null &&
+        coordinatorEpoch === coordinatorEpochOf(world, groupId, coordinator);
       this.#done(partition, isRight ? Math.max(offset, 0) : null);
     });
   }
@@ -147,15 +150,15 @@ export class MemberWork {
     const { groupId, topic, numbers } = this.#options;
     const request = commitAsMember(groupId, identity, { topic, partition }, number);
     this.#ports.cluster.call(coordinator, request, REQUEST_TIMEOUT_MS, (result) => {
-      // Nobody heard the answer.
-      if (this.#isOver) return;
+      // The member stopped before it saw the response.
+      if (this.#isStopped) return;
       const isAcknowledged = result.ok && commitOutcome(result.body) === "NONE";
       try {
         if (isAcknowledged) numbers.acknowledged(partition, number, identity.memberId);
       } catch (error) {
-        this.#ports.broken(error);
+        this.#ports.fail(error);
       }
-      // It may be committed all the same.
+      // An unacknowledged commit may still have succeeded, so the offset must be fetched again.
       this.#done(partition, isAcknowledged ? number : null);
     });
   }

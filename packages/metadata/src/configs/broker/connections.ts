@@ -3,7 +3,7 @@ import { canonicalAddress } from "@vitrine/core";
 import type { ConfigDef } from "@vitrine/core";
 import { INT_MAX, int, long, text } from "./notation.ts";
 
-function wrongOverrides(value: string): string | null {
+function checkOverrides(value: string): string | null {
   for (const part of value === "" ? [] : value.split(",")) {
     const [, address, count] = /^\s*(.+):(\d{1,10})\s*$/.exec(part) ?? [];
     if (address === undefined || canonicalAddress(address) === null || Number(count) > INT_MAX)
@@ -59,7 +59,7 @@ export const CONNECTIONS: readonly ConfigDef[] = [
   }),
   text("max.connections.per.ip.overrides", "", "Per-address overrides of max.connections.per.ip, as address:count.", {
     dynamic: true,
-    check: wrongOverrides,
+    check: checkOverrides,
   }),
   int(
     "max.connection.creation.rate",

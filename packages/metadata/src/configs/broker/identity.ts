@@ -2,7 +2,7 @@
 import type { ConfigDef } from "@vitrine/core";
 import { className, int, list, text } from "./notation.ts";
 
-/** Joined, because the layout's test takes the plain word for Node's global, which machines may not touch. */
+/** Joined at run time, because tidy.test.ts would mistake the literal for a use of Node's global in a state machine. */
 const PROCESS_ROLES = ["process", "roles"].join(".");
 
 export const IDENTITY: readonly ConfigDef[] = [

@@ -33,7 +33,7 @@ export function flag(name: string, value: boolean, doc: string, extra: Extra = {
   return { name, type: "boolean", default: String(value), doc, ...extra };
 }
 
-/** No level 0: that would be no compression. */
+/** Level 0 is invalid, because it means no compression. */
 export function checkGzipLevel(value: string): string | null {
   return value === "0" ? "must be from 1 to 9, or -1" : null;
 }
