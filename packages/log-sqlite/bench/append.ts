@@ -8,7 +8,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Offset, Uuid } from "@vitrine/core";
-import type { HandOver, LogKey, Ticket } from "@vitrine/log";
+import type { WriteBatch, LogKey, Ticket } from "@vitrine/log";
 import { openSqliteDisk } from "../src/index.ts";
 import { makeBatch } from "../test/batches.ts";
 
@@ -28,7 +28,7 @@ for (const sizeBytes of [16 * 1024, 64 * 1024, 1024 * 1024]) {
     wake();
   });
   let ticket = 0;
-  const write = (ops: HandOver["ops"], bytes: number) => disk.write({ ticket: ++ticket as Ticket, ops, bytes });
+  const write = (ops: WriteBatch["ops"], bytes: number) => disk.write({ ticket: ++ticket as Ticket, ops, bytes });
   const descriptor = {
     key,
     topicId: Uuid("AAAAAAAAAAAAAAAAAAAAAQ"),

@@ -5,7 +5,7 @@ import { type Uuid } from "@vitrine/core";
 import type {
   CleanRequest,
   DiskReport,
-  HandOver,
+  WriteBatch,
   KeySearch,
   LoadedDisk,
   LogDisk,
@@ -124,7 +124,7 @@ export class SqliteDisk implements LogDisk {
   readonly #stager: Stager;
   readonly #slabs = new Slabs();
   readonly #times = new CommitTimes();
-  #held: HandOver[] = [];
+  #held: WriteBatch[] = [];
   #heldBytes = 0;
   #lastPosted = 0;
   #lastCommitted = 0;
@@ -209,7 +209,7 @@ export class SqliteDisk implements LogDisk {
    * While a direct commit is in flight, later write batches wait here: they cannot be staged before it (L91), and one
    * message costs less than many. The store's limit on uncommitted bytes bounds them.
    */
-  write(writeBatch: HandOver): void {
+  write(writeBatch: WriteBatch): void {
     this.#readAhead.onWrite(writeBatch);
     if (this.#state === "offline" || this.#closed) return;
     this.#stager.record(writeBatch);

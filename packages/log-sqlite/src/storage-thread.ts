@@ -11,7 +11,7 @@ import type { FromStorage, PostedWrites, StorageThreadData, ToStorage } from "./
 import { Ring } from "./staging/ring.ts";
 import { commitAfterRing } from "./staging/ring-indexer.ts";
 import { removeStagingFile } from "./staging/staging-file.ts";
-import { hasOldTimes } from "./recovery/timestamp-repair.ts";
+import { needsTimestampRepair } from "./recovery/timestamp-repair.ts";
 import { describeDirectory, DirectoryOpenError, openDirectory, type OpenStorage } from "./recovery/open-directory.ts";
 import { collectPeriodically } from "./transfer/shared-garbage.ts";
 import { recordCleanShutdown } from "./recovery/clean-shutdown.ts";
@@ -33,7 +33,7 @@ async function start(): Promise<OpenStorage | null> {
   try {
     const open = openDirectory(options, post, new FileAccess(fileAccess));
     // Load the record format only if this directory needs the repair.
-    if (hasOldTimes(open.storage.shards))
+    if (needsTimestampRepair(open.storage.shards))
       open.storage.repairTimestamps((await import("@vitrine/protocol")).newestTimestamp);
     post({ type: "opened", opened: describeDirectory(open) });
     return open;

@@ -173,14 +173,14 @@ export class StoreDriver {
   async query(request: (id: number) => void): Promise<LogEvent> {
     const id = ++this.#lastId;
     request(id);
-    expect(this.#results.has(id), "an answer must not come inside the call").toBe(false);
+    expect(this.#results.has(id), "a result must not be delivered synchronously").toBe(false);
     await this.#until(() => this.#results.has(id), "an answer");
     return this.#results.get(id)!;
   }
 
   async #until(done: () => boolean, what: string): Promise<void> {
     for (let steps = 0; !done(); steps++) {
-      if (steps > STEPS_MAX) throw new Error(`waited in vain for ${what}`);
+      if (steps > STEPS_MAX) throw new Error(`timed out waiting for ${what}`);
       await this.#harness.step();
     }
   }

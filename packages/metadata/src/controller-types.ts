@@ -155,7 +155,7 @@ export interface CommandTable {
 export type CommandType = keyof CommandTable;
 
 /** The actor behind a command, and the wall-clock time. */
-export interface Asked {
+export interface AuditContext {
   readonly by: Actor;
   readonly timeMs: number;
 }
@@ -163,7 +163,7 @@ export interface Asked {
 /** On whose behalf a command runs; empty for the controller's own. Changes are audited only if an actor is given. */
 export interface CommandSource {
   readonly principal?: Principal;
-  readonly asked?: Asked;
+  readonly asked?: AuditContext;
 }
 
 /** A command, such as `{ type: "createTopics", request }`. */

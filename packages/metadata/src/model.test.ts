@@ -159,14 +159,17 @@ function checkPartition(cluster: TestCluster, topicName: string, partition: Part
     isr.every((id) => isActive(image, id)),
     `no fenced or leaving broker in the ISR: ${show}`,
   );
-  invariant(isr.length < minIsr || elr.length === 0, `enough in the ISR, nobody in the ELR: ${show}`);
+  invariant(isr.length < minIsr || elr.length === 0, `the ELR is empty if the ISR is large enough: ${show}`);
   invariant(leader === -1 ? isr.length === 0 : isr.includes(leader), `the leader is in the ISR: ${show}`);
-  invariant(isr.length > 0 || elr.length > 0 || lastKnownElr.length === 1, `somebody to wait for: ${show}`);
+  invariant(
+    isr.length > 0 || elr.length > 0 || lastKnownElr.length === 1,
+    `a leaderless partition has a candidate: ${show}`,
+  );
   invariant(lastKnownElr.length === 0 || leader === -1, `the last leader is remembered only without one: ${show}`);
   invariant(!elr.some((id) => isActive(image, id)) || leader !== -1, `a live eligible replica leads: ${show}`);
   invariant(
     [...partition.addingReplicas, ...partition.removingReplicas].every((id) => replicas.includes(id)),
-    `who comes and who goes are replicas: ${show}`,
+    `adding and removing replicas are in the replica list: ${show}`,
   );
   invariant(partition.directories.length === replicas.length, `a directory per replica: ${show}`);
 }
@@ -219,7 +222,7 @@ function checkEpochs(before: MetadataImage, after: MetadataImage): void {
     for (const [index, partition] of topic.partitions) {
       const old = before.topicsById.get(topic.id)?.partitions.get(index);
       if (!old || JSON.stringify(old) === JSON.stringify(partition)) continue;
-      invariant(partition.partitionEpoch > old.partitionEpoch, "a change grows the partition epoch");
+      invariant(partition.partitionEpoch > old.partitionEpoch, "a change bumps the partition epoch");
       const elected = partition.leader !== old.leader;
       invariant(
         elected ? partition.leaderEpoch > old.leaderEpoch : partition.leaderEpoch >= old.leaderEpoch,
@@ -248,7 +251,7 @@ test("M38 random histories keep every invariant, no clean election loses what wa
           const lossy = run(cluster, step);
           holders.follow(cluster, before, lossy, cluster.events);
           const { image } = cluster;
-          invariant(elrEnabled(image), "the cluster was born with eligible leader replicas");
+          invariant(elrEnabled(image), "the cluster was created with eligible leader replicas");
           checkEpochs(before, image);
           for (const topic of image.topicsByName.values())
             for (const partition of topic.partitions.values()) checkPartition(cluster, topic.name, partition);

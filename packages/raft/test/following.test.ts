@@ -62,8 +62,8 @@ describe("following", () => {
   });
 
   test.each([
-    ["first in line", 1, 0],
-    ["second in line", 3, 30],
+    ["first-ranked voter", 1, 0],
+    ["second-ranked voter", 3, 30],
   ])("R21 after the leader refuses a connection, the %s starts its pre-vote", (_name, id, waitMs) => {
     const scripted = new ScriptedNode({ id, voters: [1, 2, 3] });
     const request = { ...begin({ leaderId: 2, epoch: 1 }), voterId: id } as RaftRequest;

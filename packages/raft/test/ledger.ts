@@ -54,7 +54,7 @@ export class Ledger {
     if (effect.type === "truncated")
       invariant(
         effect.offset >= (this.#checkedTo.get(node.id) ?? 0),
-        `R35 node ${node.id} cut committed records at ${effect.offset}`,
+        `R35 node ${node.id} truncated committed records at ${effect.offset}`,
       );
   }
 

@@ -6,11 +6,11 @@ import { ScriptedNode, begin, fetched, vote, voteRequest } from "./bench.ts";
 const records = { lastEpoch: 2, lastOffset: Offset(9) };
 
 test.each([
-  ["of three, a candidate with records", [1, 2, 3], records, false],
-  ["of three, a candidate without any", [1, 2, 3], {}, true],
-  ["of two, a candidate with records", [1, 2], records, true],
-  ["of four, a candidate with records", [1, 2, 3, 4], records, true],
-  ["of five, a candidate with records", [1, 2, 3, 4, 5], records, false],
+  ["with three voters, a candidate with records", [1, 2, 3], records, false],
+  ["with three voters, a candidate without any", [1, 2, 3], {}, true],
+  ["with two voters, a candidate with records", [1, 2], records, true],
+  ["with four voters, a candidate with records", [1, 2, 3, 4], records, true],
+  ["with five voters, a candidate with records", [1, 2, 3, 4, 5], records, false],
 ])("R40 without records, %s", (_name, voters, position, voteGranted) => {
   const request = voteRequest({ candidateEpoch: 3, ...position });
   expect(new ScriptedNode({ voters }).request({ ...request, preVote: true })).toMatchObject({

@@ -324,7 +324,7 @@ class SeededCluster implements Wire {
     const leader = leaders[0]!;
     invariant(
       leader.log!.highWatermark > this.#ledger.committedAtHeal,
-      `nothing was committed after healing: the high watermark stands at ${leader.log!.highWatermark}`,
+      `nothing was committed after healing: the high watermark is still ${leader.log!.highWatermark}`,
     );
     for (const node of up) {
       invariant(node.raft!.view().leaderId === leader.id, `${node.id} does not follow ${leader.id} after healing`);
@@ -339,7 +339,7 @@ class SeededCluster implements Wire {
       popHeap(this.#heap);
       this.#nowMs = next.atMs;
       next.run();
-      invariant(this.#events < 200_000, "the cluster is busy without end");
+      invariant(this.#events < 200_000, "the cluster never becomes idle");
     }
     this.#nowMs = endMs;
   }

@@ -44,7 +44,7 @@ export class TestDisk {
   }
 
   /** Completes all pending cold reads. */
-  answerReads(): void {
+  completeReads(): void {
     while (this.#store?.disk.answerRead());
   }
 
@@ -79,7 +79,7 @@ export class TestDisk {
       const read = log.readTail(spec);
       if (read.kind === "cold") {
         log.readCold(OWN_READ, spec);
-        this.answerReads();
+        this.completeReads();
       }
       const batches = read.kind === "batches" ? read.batches : this.#ownRead;
       if (batches.length === 0) break;

@@ -185,7 +185,7 @@ export class TestNode {
         this.#gated(gate, () => this.#wire.reply({ envelope, response }));
       } else this.#wire.onEffect(this, effect);
     }
-    this.disk.answerReads();
+    this.disk.completeReads();
   }
 
   failed(envelope: Envelope, reason: SendFailure, nowMs: number): void {

@@ -41,8 +41,8 @@ describe("votes", () => {
     ["another cluster", { clusterId: "other" }, "INCONSISTENT_CLUSTER_ID"],
     ["another voter", { voterId: 3 }, "INVALID_VOTER_KEY"],
     ["another directory", { voterDirectoryId: "AAAAAAAAAAAAAAAAAAAABQ" as Uuid }, "INVALID_VOTER_KEY"],
-    ["a candidate that is no voter", { candidateId: 9 }, "INCONSISTENT_VOTER_SET"],
-    ["a last epoch not below the wanted one", { candidateEpoch: 3, lastEpoch: 3 }, "INVALID_REQUEST"],
+    ["a candidate that is not a voter", { candidateId: 9 }, "INCONSISTENT_VOTER_SET"],
+    ["a last epoch not below the requested epoch", { candidateEpoch: 3, lastEpoch: 3 }, "INVALID_REQUEST"],
     ["a negative last epoch", { lastEpoch: -1 }, "INVALID_REQUEST"],
     ["a past epoch", { candidateEpoch: 0, preVote: true, lastEpoch: 0 }, "FENCED_LEADER_EPOCH"],
   ])("R3 a vote request for %s is rejected with the specific error", (_name, parts, error) => {
@@ -100,9 +100,9 @@ describe("votes", () => {
       (scripted) => void scripted.request(begin({ leaderId: 2, epoch: 1 })),
       true,
     ],
-    ["a follower whose fetches ended", (scripted) => ((scripted.follow().nowMs += 2000), undefined), true],
+    ["a follower whose fetches timed out", (scripted) => ((scripted.follow().nowMs += 2000), undefined), true],
     [
-      "a follower whose leader was refused",
+      "a follower whose leader refused a connection",
       (scripted) => scripted.follow().node.step({ type: "peerRefused", nodeId: 2 }, scripted.nowMs),
       true,
     ],

@@ -6,12 +6,12 @@ const rough = { lostPerMille: 20, duplicatedPerMille: 20, faultsPerSecond: 2, fa
 const SEEDS = 8;
 
 const cases: [string, Omit<HarnessOptions, "seed">][] = [
-  ["two replicas, nothing goes wrong", { ...calm, replicas: 2, minIsr: 2 }],
-  ["three replicas, messages are lost and doubled", { ...rough, faultsPerSecond: 0, replicas: 3, minIsr: 2 }],
-  ["two replicas, one may serve alone", { ...rough, replicas: 2, minIsr: 1 }],
-  ["three replicas, one may serve alone", { ...rough, replicas: 3, minIsr: 1 }],
-  ["three replicas, two must have everything", { ...rough, replicas: 3, minIsr: 2 }],
-  ["three replicas, crash upon crash", { ...rough, replicas: 3, minIsr: 2, faultsPerSecond: 8 }],
+  ["two replicas, no faults", { ...calm, replicas: 2, minIsr: 2 }],
+  ["three replicas, messages are lost and duplicated", { ...rough, faultsPerSecond: 0, replicas: 3, minIsr: 2 }],
+  ["two replicas, min ISR 1", { ...rough, replicas: 2, minIsr: 1 }],
+  ["three replicas, min ISR 1", { ...rough, replicas: 3, minIsr: 1 }],
+  ["three replicas, min ISR 2", { ...rough, replicas: 3, minIsr: 2 }],
+  ["three replicas, frequent crashes", { ...rough, replicas: 3, minIsr: 2, faultsPerSecond: 8 }],
 ];
 
 test.each(cases)("the invariants hold and all replicas recover: %s", (_name, options) => {

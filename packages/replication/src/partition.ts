@@ -256,7 +256,7 @@ export class Partition {
     const error = this.checkLeaderEpoch(currentLeaderEpoch);
     if (error) return { ok: false, error };
     if (asReplica) return { ok: true, offset: this.log.logEndOffset };
-    if (this.#current.role === "leader" && !this.#current.knowsLatest)
+    if (this.#current.role === "leader" && !this.#current.hasCommittedEpochStart)
       return { ok: false, error: "OFFSET_NOT_AVAILABLE" };
     return { ok: true, offset: readableEnd(this.log, readsCommitted) };
   }

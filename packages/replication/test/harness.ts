@@ -43,7 +43,7 @@ export class Harness {
   readonly controller: TinyController;
   /** The base offsets of acknowledged acks=all writes, by value. */
   readonly acked = new Map<number, number>();
-  readonly counts = { events: 0, crashes: 0, elections: 0, truncations: 0, acked: 0, refused: 0 };
+  readonly counts = { events: 0, crashes: 0, elections: 0, truncations: 0, acked: 0, rejected: 0 };
   readonly #invariants: Invariants;
   readonly #waiting: {
     host: Host;
@@ -177,7 +177,7 @@ export class Harness {
         this.#send(to, (node) => node.onFetch(from, request, requestId), false);
         this.#timeOut(host, incarnation, to, requestId);
       },
-      answer: (from, to, response, requestId) =>
+      respond: (from, to, response, requestId) =>
         this.#send(to, (node) => node.onAnswer(from, response, requestId), true),
       alterPartition: (_from, item, requestId) => this.#alterPartition(host, incarnation, item, requestId),
       later: (_node, ms, run) =>
@@ -253,7 +253,7 @@ export class Harness {
       if (result.ok) {
         const { baseOffset, requiredOffset, leaderEpoch } = result;
         this.#waiting.push({ host, incarnation: host.incarnation, value, baseOffset, requiredOffset, leaderEpoch });
-      } else this.counts.refused++;
+      } else this.counts.rejected++;
       this.#turn(host);
     }
     if (!this.#healing) this.#at(1 + randomBelow(this.random, 20), () => this.#produce());

@@ -106,12 +106,12 @@ export class Invariants {
       ({ node }) =>
         node?.partition.isLeader && node.partition.leaderEpoch === this.#controller.current.assignment.leaderEpoch,
     )?.node;
-    if (!leader) throw new Error("no leader after the trouble was over");
+    if (!leader) throw new Error("no leader after the faults ended");
     const { isr } = this.#controller.current.assignment;
-    if (isr.length !== this.#hosts.length) throw new Error(`ISR ${isr.join()} after the trouble was over`);
+    if (isr.length !== this.#hosts.length) throw new Error(`ISR ${isr.join()} after the faults ended`);
     const end = leader.log.logEndOffset;
     if (leader.log.highWatermark !== end)
-      throw new Error(`high watermark ${leader.log.highWatermark} of ${end} after the trouble was over`);
+      throw new Error(`high watermark ${leader.log.highWatermark} of ${end} after the faults ended`);
     for (const { node } of this.#hosts) if (node) this.#compare(node, 0, end, "end");
     for (const [value, offset] of acked) {
       if (this.committed.get(offset) !== value) throw new Error(`S26 acknowledged ${value} at ${offset} is lost`);

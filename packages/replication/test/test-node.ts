@@ -37,7 +37,7 @@ export const LOG_KEY = `${TOPIC_ID}-0` as LogKey;
 export interface Environment {
   nowMs(): number;
   fetch(from: NodeId, to: NodeId, request: FetchRequest, requestId: number): void;
-  answer(from: NodeId, to: NodeId, response: FetchResponse, requestId: number): void;
+  respond(from: NodeId, to: NodeId, response: FetchResponse, requestId: number): void;
   alterPartition(from: NodeId, item: AlterPartitionItem, requestId: number): void;
   /** Runs a callback after `ms`, unless the node has crashed by then. */
   later(node: TestNode, ms: number, run: () => void): void;
@@ -121,7 +121,7 @@ export class TestNode {
   onFetch(from: NodeId, request: FetchRequest, requestId: number): void {
     const opened = this.#sessions.begin(toFetchOpening(request), this.#environment.nowMs());
     if (!opened.ok) {
-      this.#environment.answer(this.id, from, newFetchResponse({ errorCode: errorCode(opened.error) }), requestId);
+      this.#environment.respond(this.id, from, newFetchResponse({ errorCode: errorCode(opened.error) }), requestId);
       return;
     }
     const brokerEpoch = request.replicaState.replicaEpoch;
@@ -202,7 +202,7 @@ export class TestNode {
       logStartOffset: data.logStartOffset,
     }));
     const topic = newFetchResponseFetchableTopicResponse({ topicId: TOPIC_ID, partitions: responded.results });
-    this.#environment.answer(
+    this.#environment.respond(
       this.id,
       to,
       newFetchResponse({ sessionId: responded.sessionId, responses: [topic] }),

@@ -34,7 +34,7 @@ CREATE TABLE partitions (
   tail_from INTEGER NOT NULL,
   tail_bytes INTEGER NOT NULL,
   tail_max_timestamp_ms INTEGER NOT NULL,
-  -- Compaction: everything below this offset was compacted, in so many compactions that changed something.
+  -- The offset below which the log is compacted, and the number of compactions that changed it.
   cleaned_to INTEGER NOT NULL DEFAULT 0,
   cleanings INTEGER NOT NULL DEFAULT 0,
   checksum INTEGER
@@ -49,7 +49,7 @@ CREATE TABLE segments (
   file_no INTEGER NOT NULL,
   size_bytes INTEGER NOT NULL,
   max_timestamp_ms INTEGER NOT NULL,
-  -- No aborted transaction whose marker lies there began before this offset; null: there is none.
+  -- A lower bound on the first offsets of transactions aborted in this segment, or null.
   aborted_from INTEGER,
   -- A copy of that file with fewer commits is outdated.
   file_commits INTEGER NOT NULL DEFAULT 0,
@@ -65,7 +65,7 @@ CREATE TABLE batches (
   base_offset INTEGER NOT NULL,
   last_offset INTEGER NOT NULL,
   leader_epoch INTEGER NOT NULL,
-  -- Of the newest record. Below -1: no record has a time, and the batch was appended at this time without its sign.
+  -- The newest record timestamp. If no record has one, the negated append time (below -1).
   max_timestamp_ms INTEGER NOT NULL,
   record_count INTEGER NOT NULL,
   size_bytes INTEGER NOT NULL,
@@ -73,7 +73,7 @@ CREATE TABLE batches (
   bytes BLOB NOT NULL
 ) STRICT;
 
--- Serves reads from an offset; being covering, it also serves the search by timestamp and sums of sizes without touching a blob.
+-- Serves reads by offset. As a covering index, it also serves timestamp searches and size sums without reading blobs.
 CREATE INDEX batches_by_offset ON batches (partition_id, base_offset, last_offset, max_timestamp_ms, size_bytes);
 
 -- Aborted transactions, stored in the file that holds their marker (at last_offset). Every transaction that ended later

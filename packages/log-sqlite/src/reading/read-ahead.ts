@@ -3,7 +3,7 @@
  * one fetch in flight, so the reader thread and the client would otherwise take turns.
  */
 import { holdMemory, MemoryHolds, Offset } from "@vitrine/core";
-import { type DiskReport, type HandOver, type LogKey, type ReadSpec, removesData, type Ticket } from "@vitrine/log";
+import { type DiskReport, type WriteBatch, type LogKey, type ReadSpec, removesData, type Ticket } from "@vitrine/log";
 
 /** Smaller reads are too fast to gain anything. */
 export const READ_BYTES_MIN = 256 * 1024;
@@ -77,7 +77,7 @@ export class ReadAhead {
     else if (!prediction.result || !this.#unclaimed.has(prediction)) this.#discard(prediction);
   }
 
-  onWrite({ ops, ticket }: HandOver): void {
+  onWrite({ ops, ticket }: WriteBatch): void {
     for (const op of ops) {
       if (!removesData(op) && op.type !== "remove" && op.type !== "aborted") continue;
       const { key } = op;

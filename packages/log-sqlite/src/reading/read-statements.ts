@@ -35,8 +35,8 @@ export interface ReadFile {
   readonly byTimestamp: Statement<[...RangeParameters, number], IndexRow>;
   readonly firstEntry: Statement<RangeParameters, IndexRow>;
   readonly lastEntry: Statement<RangeParameters, IndexRow>;
-  /** The last two parameters are a timestamp and its negation (see `isYoung` in packages/log). */
-  readonly firstYoung: Statement<[...RangeParameters, number, number], IndexRow>;
+  /** The last two parameters are a timestamp and its negation (see `isUnexpired` in packages/log). */
+  readonly firstUnexpired: Statement<[...RangeParameters, number, number], IndexRow>;
   readonly sizesBackwards: Statement<RangeParameters, { base_offset: number; size_bytes: number }>;
   /** The bytes in the range, and how many of its batches end between the first two parameters. */
   readonly totals: Statement<[number, number, ...RangeParameters], { bytes: number; between: number }>;
@@ -44,9 +44,9 @@ export interface ReadFile {
   readonly coveredOffsets: Statement<[number, ...RangeParameters], number>;
   /**
    * False while a file of an earlier version may have batches indexed under the wrong timestamp
-   * (recovery/timestamp-repair.ts). All its batches then count as young.
+   * (recovery/timestamp-repair.ts). All its batches then count as unexpired.
    */
-  readonly hasTrueTimes: boolean;
+  readonly hasCorrectTimestamps: boolean;
   /** Null for a file of an earlier version, which has no such table. */
   readonly aborted: Statement<[number, number, number], AbortedRow> | null;
   readonly partition: Statement<[number], PartitionRow>;
@@ -77,7 +77,7 @@ export function prepareReads(db: Database): ReadFile {
     ),
     firstEntry: db.prepare(`SELECT ${facts} FROM batches ${where} ORDER BY base_offset LIMIT 1`),
     lastEntry: db.prepare(`SELECT ${facts} FROM batches ${where} ORDER BY base_offset DESC LIMIT 1`),
-    firstYoung: db.prepare(
+    firstUnexpired: db.prepare(
       `SELECT ${facts} FROM batches ${where}
        AND (max_timestamp_ms >= +? OR max_timestamp_ms = ${NO_TIME_MS} OR max_timestamp_ms <= +?) ORDER BY base_offset LIMIT 1`,
     ),
@@ -91,7 +91,7 @@ export function prepareReads(db: Database): ReadFile {
          WHERE partition_id = +? AND base_offset >= +? AND last_offset >= +? AND base_offset < +?`,
       )
       .pluck(),
-    get hasTrueTimes() {
+    get hasCorrectTimestamps() {
       return timesVersionOf(db) >= TIMES_VERSION;
     },
     aborted: hasAborted ? db.prepare(SELECT_ABORTED) : null,

@@ -1,6 +1,6 @@
 /** Finds where retention moves a log's start. Damage never makes it delete more, and does not stop it (DF5). */
 import { statSync } from "node:fs";
-import { isYoung } from "@vitrine/log";
+import { isUnexpired } from "@vitrine/log";
 import { unlessDamaged } from "../disk/disk-errors.ts";
 import type { Damage, SizeRetentionRequest, TimeRetentionRequest } from "../transfer/messages.ts";
 import { DamagedRange, type FileExtent } from "./place-reader.ts";
@@ -65,9 +65,9 @@ export function findYoung(files: ReadFiles, request: TimeRetentionRequest): Rete
       continue;
     }
     try {
-      const hasTrueTimes = unlessDamaged(() => files.open(extent.path).hasTrueTimes);
+      const hasCorrectTimestamps = unlessDamaged(() => files.open(extent.path).hasCorrectTimestamps);
       for (const row of files.reader(partitionId, extent).entries(from, Infinity)) {
-        if (!hasTrueTimes || isYoung(row.max_timestamp_ms, sinceMs))
+        if (!hasCorrectTimestamps || isUnexpired(row.max_timestamp_ms, sinceMs))
           return { offset: end === null ? null : row.base_offset, damage };
         end = row.last_offset + 1;
       }
@@ -91,7 +91,7 @@ function endIfExpired(
   if (maxTimestampMs < 0 || maxTimestampMs >= sinceMs) return null;
   const file = files.open(extent.path);
   const range = [partitionId, floorOf(file, partitionId, fromOffset), fromOffset, untilOffset] as const;
-  if (!file.hasTrueTimes || file.firstYoung.get(...range, sinceMs, -sinceMs)) return null;
+  if (!file.hasCorrectTimestamps || file.firstUnexpired.get(...range, sinceMs, -sinceMs)) return null;
   return file.lastEntry.get(...range)?.last_offset === untilOffset - 1 ? untilOffset : null;
 }
 

@@ -65,7 +65,7 @@ async function young(store: TestStore, log: PartitionLog, sinceMs: number): Prom
 }
 
 test.each([
-  ["in the file that is written", {}],
+  ["in the active file", {}],
   ["in sealed files", { segmentBytes: 1 }],
 ])(
   "L66 the first start reindexes an earlier version's batches under their record timestamps: %s",

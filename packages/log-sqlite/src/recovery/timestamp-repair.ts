@@ -26,7 +26,7 @@ interface TimelessRow {
 }
 
 /** Whether any file may still need the repair. The version in metadata.db is raised once all are done. */
-export function hasOldTimes(shards: Shards): boolean {
+export function needsTimestampRepair(shards: Shards): boolean {
   return timesVersionOf(shards.metadata.db) < TIMES_VERSION;
 }
 

@@ -1,6 +1,6 @@
 /** The broker thread's side of staging: puts write batches into the ring, runs the commit thread and reports commits. */
 import { Worker } from "node:worker_threads";
-import type { HandOver, LogKey, Ticket } from "@vitrine/log";
+import type { WriteBatch, LogKey, Ticket } from "@vitrine/log";
 import type { Logger, ResolvedOptions } from "../options.ts";
 import type { CommitStats } from "../transfer/messages.ts";
 import type { CommitThreadData, FromCommitThread } from "./commit-thread.ts";
@@ -63,12 +63,12 @@ export class Stager {
   }
 
   /** Counts a write batch towards the load, whichever way it is committed. */
-  record({ ops, bytes }: HandOver): void {
+  record({ ops, bytes }: WriteBatch): void {
     if (ops.some(isStagedOp)) this.#policy.record(performance.now(), bytes);
   }
 
   /** Returns false if the write batch must be committed directly. No direct commit may be in flight (L91). */
-  tryStage({ ticket, ops, bytes }: HandOver): boolean {
+  tryStage({ ticket, ops, bytes }: WriteBatch): boolean {
     const { staging } = this.#options;
     if (staging === "never" || this.#isStopped || this.#ring.isSuspended || !ops.every(isStagedOp)) return false;
     const isSustained = staging === "always" || this.#policy.isSustained;

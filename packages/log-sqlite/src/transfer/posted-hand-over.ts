@@ -1,5 +1,5 @@
 import { invariant } from "@vitrine/core";
-import type { Batch, HandOver, LogOp } from "@vitrine/log";
+import type { Batch, WriteBatch, LogOp } from "@vitrine/log";
 import { IS_HIGH_WATERMARK, type PostedWrites, type PostedOp, ROW, ROW_COLUMNS, type SharedBytes } from "./messages.ts";
 import type { Slabs } from "./slabs.ts";
 
@@ -9,7 +9,7 @@ type RowOp = Extract<LogOp, { type: "append" } | { type: "high-watermark" }>;
  * Encodes write batches for the storage thread. Each slab is listed once, payloads become ranges of slabs, and frequent
  * operations become rows of numbers.
  */
-export function postedFrom(writeBatches: readonly HandOver[], memory: Slabs): PostedWrites {
+export function postedFrom(writeBatches: readonly WriteBatch[], memory: Slabs): PostedWrites {
   return new Posting(memory).post(writeBatches);
 }
 
@@ -22,7 +22,7 @@ class Posting {
     this.#memory = memory;
   }
 
-  post(writeBatches: readonly HandOver[]): PostedWrites {
+  post(writeBatches: readonly WriteBatch[]): PostedWrites {
     let count = 0;
     let ticket = 0;
     let bytes = 0;

@@ -5,10 +5,10 @@
 import type { Uuid } from "@vitrine/core";
 import type { CleanRequest } from "../compaction/cleaning-run.ts";
 import type { RecordFormat } from "../compaction/compaction.ts";
-import { youngFrom } from "../store/index-timestamp.ts";
-import { anywhere, type KeySearch } from "../store/key-search.ts";
+import { firstUnexpiredOffset } from "../store/index-timestamp.ts";
+import { entireRange, type KeySearch } from "../store/key-search.ts";
 import type { DiskReport, LoadedDisk, LogDisk } from "../store/log-disk.ts";
-import { type HandOver, type SizeReport, removesData } from "../store/log-op.ts";
+import { type WriteBatch, type SizeReport, removesData } from "../store/log-op.ts";
 import type { Batch, OffsetRange } from "../types.ts";
 import { MemoryCleaner, replaced, surveyOf } from "./memory-cleaner.ts";
 import type {
@@ -42,7 +42,7 @@ export function emptyDisk(directoryId: Uuid): DurableState {
 export interface MemoryDiskOptions {
   /**
    * Schedules a step, so that the disk commits and responds automatically. Without it, the driver calls `commitNext`
-   * and `answerReads`.
+   * and `settle`.
    */
   readonly auto?: (run: () => void) => void;
   /** The record format. Without it nothing is compacted. */
@@ -52,7 +52,7 @@ export interface MemoryDiskOptions {
 export class MemoryDisk implements LogDisk {
   readonly loaded: LoadedDisk;
   #state: DurableState;
-  readonly #pending: HandOver[] = [];
+  readonly #pending: WriteBatch[] = [];
   readonly #reads: (() => DiskReport | DiskReport[])[] = [];
   readonly #cleaner: MemoryCleaner;
   readonly #auto: ((run: () => void) => void) | null;
@@ -83,7 +83,7 @@ export class MemoryDisk implements LogDisk {
     return new Uint8Array(bytes);
   }
 
-  write(writeBatch: HandOver): void {
+  write(writeBatch: WriteBatch): void {
     if (this.#failed) return;
     this.#pending.push(writeBatch);
     this.#auto?.(() => void this.commitNext());
@@ -133,12 +133,12 @@ export class MemoryDisk implements LogDisk {
     this.#enqueueRead(() => ({
       type: "kept",
       id,
-      offset: youngFrom(this.#state.logs.get(key)?.batches ?? [], sinceMs),
+      offset: firstUnexpiredOffset(this.#state.logs.get(key)?.batches ?? [], sinceMs),
     }));
   }
 
   findKey(id: number, _key: LogKey, search: KeySearch): void {
-    this.#enqueueRead(() => ({ type: "key-found", id, places: anywhere(search) }));
+    this.#enqueueRead(() => ({ type: "key-found", id, places: entireRange(search) }));
   }
 
   /** The in-memory disk has no key index. */
@@ -256,7 +256,7 @@ export class MemoryDisk implements LogDisk {
   }
 }
 
-function sizesOf(state: DurableState, writeBatch: HandOver): SizeReport[] {
+function sizesOf(state: DurableState, writeBatch: WriteBatch): SizeReport[] {
   const keys = new Set<LogKey>();
   for (const op of writeBatch.ops) if (removesData(op)) keys.add(op.key);
   return [...keys].flatMap((key) => {
@@ -266,7 +266,7 @@ function sizesOf(state: DurableState, writeBatch: HandOver): SizeReport[] {
 }
 
 /** Each log is copied before its first change, so that earlier states are not modified. */
-function applyWriteBatch(state: DurableState, writeBatch: HandOver): DurableState {
+function applyWriteBatch(state: DurableState, writeBatch: WriteBatch): DurableState {
   const logs = new Map(state.logs);
   let { quorumState, snapshot } = state;
   const copies = new Set<StoredLog>();

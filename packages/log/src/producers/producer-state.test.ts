@@ -26,7 +26,7 @@ describe("producer state", () => {
   test.each([
     ["the next sequence", facts(3, 3), OK],
     ["a gap", facts(3, 4), OUT_OF_ORDER],
-    ["a sequence that overlaps what is known without being it", facts(3, 2, { records: 2 }), OUT_OF_ORDER],
+    ["a sequence range that partly overlaps a known batch", facts(3, 2, { records: 2 }), OUT_OF_ORDER],
     ["an older epoch", facts(3, 3, { producerEpoch: -1 }), FENCED],
     ["a newer epoch from 0", facts(3, 0, { producerEpoch: 1 }), OK],
     ["a newer epoch that does not begin at 0", facts(3, 3, { producerEpoch: 1 }), OUT_OF_ORDER],

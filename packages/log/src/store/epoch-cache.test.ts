@@ -28,7 +28,7 @@ describe("epoch cache", () => {
     ["an epoch between two gives the lower one, with its epoch (KIP-279)", 4, { epoch: 2, endOffset: 20 }],
     ["an epoch above the latest gives the latest", 9, { epoch: 6, endOffset: 50 }],
     ["an epoch before the first gives itself and the first start", 1, { epoch: 1, endOffset: 10 }],
-    ["no epoch is answered by none", -1, { epoch: -1, endOffset: -1 }],
+    ["an undefined epoch has no end offset", -1, { epoch: -1, endOffset: -1 }],
   ])("L21 %s", (_, requested, expected) => {
     expect(cache([2, 10], [5, 20], [6, 30]).endOffsetFor(requested, Offset(50))).toEqual(expected);
   });
@@ -44,10 +44,10 @@ describe("epoch cache", () => {
   });
 
   test.each([
-    ["inside an epoch: it begins there from now on", 15, entries([2, 15], [3, 20])],
+    ["inside an epoch moves that epoch's start", 15, entries([2, 15], [3, 20])],
     ["at the start of an epoch", 20, entries([3, 20])],
     ["at the first entry", 0, entries([1, 0], [2, 10], [3, 20])],
-    ["beyond all: the latest is kept", 99, entries([3, 99])],
+    ["beyond all entries: the latest is retained", 99, entries([3, 99])],
   ])("L23 a log start %s", (_, start, expected) => {
     const epochs = cache([1, 0], [2, 10], [3, 20]);
     epochs.truncateFromStart(Offset(start));

@@ -12,17 +12,17 @@ export function encodeAppendTime(wallMs: number): number {
   return -wallMs;
 }
 
-/** Whether a batch is at or after the given time. A batch with an unknown time counts as young. */
-export function isYoung(indexedMs: number, sinceMs: number): boolean {
+/** Whether a batch is at or after the given time. A batch with an unknown time counts as unexpired. */
+export function isUnexpired(indexedMs: number, sinceMs: number): boolean {
   return indexedMs >= sinceMs || indexedMs === NO_TIME_MS || indexedMs <= -sinceMs;
 }
 
 /**
- * The result of `findYoung` for batches in log order: the offset of the first young batch, or null if that is the first
+ * The result of `findYoung` for batches in log order: the offset of the first unexpired batch, or null if that is the first
  * batch.
  */
-export function youngFrom(batches: readonly Batch[], sinceMs: number): Batch["facts"]["baseOffset"] | null {
-  const at = batches.findIndex(({ facts }) => isYoung(facts.maxTimestampMs, sinceMs));
+export function firstUnexpiredOffset(batches: readonly Batch[], sinceMs: number): Batch["facts"]["baseOffset"] | null {
+  const at = batches.findIndex(({ facts }) => isUnexpired(facts.maxTimestampMs, sinceMs));
   if (at <= 0) return at === 0 || batches.length === 0 ? null : endOf(batches);
   return batches[at]!.facts.baseOffset;
 }

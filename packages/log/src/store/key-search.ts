@@ -22,6 +22,6 @@ export interface KeyPlaces {
 }
 
 /** The result if keys cannot be inspected: the key may be anywhere. */
-export function anywhere({ from, upTo, order }: KeySearch): KeyPlaces {
+export function entireRange({ from, upTo, order }: KeySearch): KeyPlaces {
   return { spans: from < upTo ? [{ from, upTo }] : [], reached: order === "newest" ? from : upTo, indexed: 0 };
 }

@@ -7,7 +7,7 @@ import type { Uuid } from "@vitrine/core";
 import type { CleanRequest } from "../compaction/cleaning-run.ts";
 import type { OffsetRange } from "../types.ts";
 import type { KeySearch } from "./key-search.ts";
-import type { HandOver, LoadedLog, SizeReport } from "./log-op.ts";
+import type { WriteBatch, LoadedLog, SizeReport } from "./log-op.ts";
 import type {
   CommitSpan,
   LogEvent,
@@ -60,7 +60,7 @@ export interface LogDisk {
    * Submits one turn's writes. It never blocks or throws; failures are reported as events. Bytes must come from
    * `allocate` or `adopt`. The disk must not use them after it has reported the commit, because they may be reused.
    */
-  write(writeBatch: HandOver): void;
+  write(writeBatch: WriteBatch): void;
   /** Reads committed batches. The result is a report with the same id. */
   read(id: number, key: LogKey, spec: ReadSpec): void;
   /**
@@ -74,7 +74,7 @@ export interface LogDisk {
    */
   findKept(id: number, key: LogKey, bytes: number): void;
   /**
-   * Finds the offset of the first batch that is young enough (`isYoung`): null if it is the log's first batch, or the
+   * Finds the offset of the first unexpired batch (`isUnexpired`): null if it is the log's first batch, or the
    * end if there is none.
    */
   findYoung(id: number, key: LogKey, sinceMs: number): void;

@@ -41,7 +41,7 @@ export type LogOp =
   | { readonly type: "snapshot"; readonly snapshot: SnapshotFile };
 
 /** All disk operations of one turn, across all logs. Not to be confused with a record batch. */
-export interface HandOver {
+export interface WriteBatch {
   readonly ticket: Ticket;
   readonly ops: readonly LogOp[];
   /** The total size of its record batches. */

@@ -85,7 +85,7 @@ export class QueuedStore implements LogStore {
   /** Keeps the bytes of `#ops` valid until they are committed, even if a truncation drops them from the tail. */
   #opHolds = new MemoryHolds();
   /** Whether the queued operations may include batches without a timestamp. */
-  #hasTimeless = false;
+  #hasMissingTimestamps = false;
   /** The most recent wall-clock time supplied with a write batch. */
   #wallMs = 0;
   readonly #touched = new Set<QueuedLog>();
@@ -239,14 +239,15 @@ export class QueuedStore implements LogStore {
     for (const log of logs) log.submitted(ticket);
     const { wallMs } = options;
     this.#wallMs = wallMs ?? this.#wallMs;
-    const ops = this.#hasTimeless && wallMs !== undefined ? this.#ops.map((op) => withTime(op, wallMs)) : this.#ops;
+    const ops =
+      this.#hasMissingTimestamps && wallMs !== undefined ? this.#ops.map((op) => withTime(op, wallMs)) : this.#ops;
     const writeBatch = { ticket, ops, bytes: this.#opBytes };
     this.#pending.push({ ticket, bytes: this.#opBytes, logs, holds: this.#opHolds });
     this.#opHolds = new MemoryHolds();
     this.#uncommittedBytes += this.#opBytes;
     this.#ops = [];
     this.#opBytes = 0;
-    this.#hasTimeless = false;
+    this.#hasMissingTimestamps = false;
     this.#touched.clear();
     this.#disk.write(writeBatch);
     return ticket;
@@ -270,9 +271,9 @@ export class QueuedStore implements LogStore {
     this.#ops.push(op);
     this.#touched.add(log);
     if (op.type === "replace") for (const { bytes } of op.batches) this.#trackQueued(bytes);
-    if (op.type === "replace" && op.aborted) this.#hasTimeless = true;
+    if (op.type === "replace" && op.aborted) this.#hasMissingTimestamps = true;
     if (op.type !== "append") return;
-    if (op.batch.facts.maxTimestampMs < 0) this.#hasTimeless = true;
+    if (op.batch.facts.maxTimestampMs < 0) this.#hasMissingTimestamps = true;
     const { bytes } = op.batch;
     this.#trackQueued(bytes);
     this.#tails.appended(bytes);

@@ -3,7 +3,7 @@
  */
 import type { ActionType } from "@vitrine/core";
 import type { Draft } from "../control/draft.ts";
-import type { Asked, Command, CommandType } from "../controller-types.ts";
+import type { AuditContext, Command, CommandType } from "../controller-types.ts";
 import type { MetadataImage } from "../image/image.ts";
 import { actionRecord } from "./action-record.ts";
 import { changesOf } from "./action-changes.ts";
@@ -31,7 +31,7 @@ const ACTIONS: ReadonlyMap<CommandType, ActionType> = new Map<CommandType, Actio
 ]);
 
 /** `before` is the image without the decision. A command that was rejected or changed nothing is not logged. */
-export function logAction(draft: Draft, before: MetadataImage, command: Command, asked: Asked): void {
+export function logAction(draft: Draft, before: MetadataImage, command: Command, asked: AuditContext): void {
   const type = actionTypeOf(command);
   if (type === undefined) return;
   const changes = command.type === "noteAction" ? command.changes : changesOf(before, draft.records);

@@ -49,7 +49,7 @@ export function overriddenConfigDef(name: string): ConfigDef | undefined {
 }
 
 /** Whether a setting applies only to the whole cluster, not to a single broker. */
-export function isOfCluster(name: string): boolean {
+export function isClusterWide(name: string): boolean {
   return VITRINE.some((def) => def.name === name);
 }
 

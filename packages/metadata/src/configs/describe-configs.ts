@@ -4,7 +4,7 @@
  */
 import type { ConfigDef, ErrorName } from "@vitrine/core";
 import { checkTopicName, errorCode } from "@vitrine/core";
-import { BROKER_CONFIGS, brokerConfigDef, isOfCluster } from "./broker-configs.ts";
+import { BROKER_CONFIGS, brokerConfigDef, isClusterWide } from "./broker-configs.ts";
 import { CLIENT_METRICS_CONFIGS } from "./client-metrics-configs.ts";
 import type { ConfigLayer, ConfigSource, NodeConfigs } from "./effective-configs.ts";
 import {
@@ -90,7 +90,7 @@ export function brokerConfigEntries(image: MetadataImage, node: NodeConfigs): Co
     return entry(def, layers[0], layers, def.dynamic !== true);
   });
   const names = new Set([String(node.brokerId), ""].flatMap((id) => [...configOf(image, "broker", id).keys()]));
-  const others = [...names].filter((name) => !brokerConfigDef(name) || isOfCluster(name));
+  const others = [...names].filter((name) => !brokerConfigDef(name) || isClusterWide(name));
   return [...known, ...others.map((name) => setEntry(name, brokerConfigLayers(image, name, node)))];
 }
 

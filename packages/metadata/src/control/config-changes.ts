@@ -10,7 +10,7 @@ import type {
   IncrementalAlterConfigsRequestAlterConfigsResource,
   IncrementalAlterConfigsRequestAlterableConfig,
 } from "@vitrine/protocol/types";
-import { brokerConfigDef, isOfCluster } from "../configs/broker-configs.ts";
+import { brokerConfigDef, isClusterWide } from "../configs/broker-configs.ts";
 import { clientMetricsConfigDef } from "../configs/client-metrics-configs.ts";
 import type { Command, ControllerSettings, ReplyOf } from "../controller-types.ts";
 import { effectiveBrokerValue, effectiveTopicValue, minIsrOf } from "../configs/effective-configs.ts";
@@ -177,7 +177,7 @@ function alterOne(
       "INVALID_REQUEST",
       `Cannot update these configs dynamically: ${name}. Change it in the broker's start-up configuration.`,
     );
-  if (type === "broker" && resourceName !== "" && isOfCluster(name))
+  if (type === "broker" && resourceName !== "" && isClusterWide(name))
     return reject("INVALID_REQUEST", `${name} is a cluster-wide setting: set it for all brokers, not for one.`);
   const typed =
     operation === SET

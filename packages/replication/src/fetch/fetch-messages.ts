@@ -11,7 +11,7 @@ import {
   tagNumber,
 } from "@vitrine/protocol/types";
 import type { PlannedFetchResponse } from "./fetch-plan.ts";
-import type { FetchOpening, FetchSpec } from "./fetch-session.ts";
+import type { SessionRequest, FetchSpec } from "./fetch-session.ts";
 import { type PlannedFetch, type PlannedPartition, partitionKey } from "./planned-fetch.ts";
 
 /** Private tag on a partition of a Fetch request: the follower's durable end (F1). */
@@ -82,11 +82,11 @@ export function toPlannedAnswer(response: FetchResponse): PlannedFetchResponse {
 /**
  * On the leader, converts a decoded Fetch request of any version for the session cache. Below v7, `session` is "none".
  */
-export function toFetchOpening(request: FetchRequest): FetchOpening {
+export function toFetchOpening(request: FetchRequest): SessionRequest {
   const partitions: FetchSpec[] = [];
   for (const { topicId, topic, partitions: requested } of request.topics)
     for (const partition of requested) partitions.push(toFetchSpec(topicId, topic, partition));
-  const forgotten: FetchOpening["forgotten"][number][] = [];
+  const forgotten: SessionRequest["forgotten"][number][] = [];
   for (const { topicId, topic: topicName, partitions: indexes } of request.forgottenTopicsData)
     for (const partitionIndex of indexes) forgotten.push({ topicId, topicName, partitionIndex });
   return {

@@ -2,8 +2,8 @@ import { Uuid, ZERO_UUID } from "@vitrine/core";
 import { expect, test } from "vitest";
 import {
   type FetchContext,
-  type FetchMarks,
-  type FetchOpening,
+  type PartitionSummary,
+  type SessionRequest,
   FetchSessions,
   type FetchSpec,
 } from "./fetch-session.ts";
@@ -27,7 +27,7 @@ const spec = (partitionIndex: number, fetchOffset = 0, topicId = TOPIC): FetchSp
   durableEndOffset: null,
 });
 
-const opening = (fields: Partial<FetchOpening>): FetchOpening => ({
+const opening = (fields: Partial<SessionRequest>): SessionRequest => ({
   sessionId: 0,
   sessionEpoch: 0,
   isFollower: true,
@@ -37,7 +37,7 @@ const opening = (fields: Partial<FetchOpening>): FetchOpening => ({
   ...fields,
 });
 
-const marks = (partitionIndex: number, fields: Partial<FetchMarks> = {}): FetchMarks => ({
+const summary = (partitionIndex: number, fields: Partial<PartitionSummary> = {}): PartitionSummary => ({
   topicId: TOPIC,
   topicName: "",
   partitionIndex,
@@ -51,23 +51,24 @@ const marks = (partitionIndex: number, fields: Partial<FetchMarks> = {}): FetchM
   ...fields,
 });
 
-function begun(cache: FetchSessions, request: Partial<FetchOpening>, nowMs = 0): FetchContext {
+function begun(cache: FetchSessions, request: Partial<SessionRequest>, nowMs = 0): FetchContext {
   const result = cache.begin(opening(request), nowMs);
   if (!result.ok) throw new Error(result.error);
   return result.context;
 }
 
-const responded = (context: FetchContext, ...results: FetchMarks[]) => context.answer(results, (result) => result);
+const responded = (context: FetchContext, ...results: PartitionSummary[]) =>
+  context.answer(results, (result) => result);
 const indexes = (context: FetchContext) => context.partitions.map(({ partitionIndex }) => partitionIndex);
 
 test("F16 incremental requests and responses contain only changes (KIP-227)", () => {
   const cache = sessions();
-  const first = responded(begun(cache, { partitions: [spec(0), spec(1)] }), marks(0), marks(1));
+  const first = responded(begun(cache, { partitions: [spec(0), spec(1)] }), summary(0), summary(1));
   expect([first.sessionId, first.results.length]).toEqual([101, 2]);
 
   const second = begun(cache, { sessionId: 101, sessionEpoch: 1, partitions: [spec(1, 7)] });
   expect(second.partitions.map((requested) => [requested.partitionIndex, requested.fetchOffset])).toEqual([[1, 7]]);
-  expect(responded(second, marks(1)).results).toEqual([]);
+  expect(responded(second, summary(1)).results).toEqual([]);
 });
 
 test.each([
@@ -79,32 +80,32 @@ test.each([
   ["an error", { isError: true }],
 ] as const)("F17 a partition with %s is included in the response", (_what, fields) => {
   const cache = sessions();
-  responded(begun(cache, { partitions: [spec(0)] }), marks(0));
+  responded(begun(cache, { partitions: [spec(0)] }), summary(0));
   const next = begun(cache, { sessionId: 101, sessionEpoch: 1 });
-  expect(responded(next, marks(0, fields)).results.length).toBe(1);
+  expect(responded(next, summary(0, fields)).results.length).toBe(1);
 });
 
 test("F17 the first success after an error is reported even if nothing else changed", () => {
   const cache = sessions();
-  responded(begun(cache, { partitions: [spec(0)] }), marks(0));
-  responded(begun(cache, { sessionId: 101, sessionEpoch: 1 }), marks(0, { isError: true }));
-  expect(responded(begun(cache, { sessionId: 101, sessionEpoch: 2 }), marks(0)).results.length).toBe(1);
+  responded(begun(cache, { partitions: [spec(0)] }), summary(0));
+  responded(begun(cache, { sessionId: 101, sessionEpoch: 1 }), summary(0, { isError: true }));
+  expect(responded(begun(cache, { sessionId: 101, sessionEpoch: 2 }), summary(0)).results.length).toBe(1);
 });
 
 test("F17 partitions that returned records are served last next time, which prevents starvation", () => {
   const cache = sessions();
   responded(
     begun(cache, { partitions: [spec(0), spec(1), spec(2)] }),
-    marks(0, { hasRecords: true }),
-    marks(1, { hasUnread: true }),
-    marks(2, { hasUnread: true }),
+    summary(0, { hasRecords: true }),
+    summary(1, { hasUnread: true }),
+    summary(2, { hasUnread: true }),
   );
   expect(indexes(begun(cache, { sessionId: 101, sessionEpoch: 1 }))).toEqual([1, 2, 0]);
 });
 
 test("F16 forgotten partitions leave the session", () => {
   const cache = sessions();
-  responded(begun(cache, { partitions: [spec(0), spec(1)] }), marks(0), marks(1));
+  responded(begun(cache, { partitions: [spec(0), spec(1)] }), summary(0), summary(1));
   const forgotten = [{ topicId: TOPIC, topicName: "", partitionIndex: 0 }];
   begun(cache, { sessionId: 101, sessionEpoch: 1, forgotten });
   expect(indexes(begun(cache, { sessionId: 101, sessionEpoch: 2, partitions: [spec(1)] }))).toEqual([1]);
@@ -112,8 +113,8 @@ test("F16 forgotten partitions leave the session", () => {
 
 test("F16 unknown sessions, unexpected epochs and a switch from topic names to ids are rejected", () => {
   const cache = sessions();
-  responded(begun(cache, { partitions: [spec(0)] }), marks(0));
-  const error = (request: Partial<FetchOpening>) => {
+  responded(begun(cache, { partitions: [spec(0)] }), summary(0));
+  const error = (request: Partial<SessionRequest>) => {
     const result = cache.begin(opening(request), 0);
     return result.ok ? null : result.error;
   };
@@ -130,17 +131,17 @@ test("F16 a full request that names its old session replaces it; epoch -1 closes
   begun(cache, { sessionId: 101, sessionEpoch: 0, partitions: [spec(0)] });
   expect(cache.size).toBe(1);
   const last = begun(cache, { sessionId: 102, sessionEpoch: -1, partitions: [spec(0)] });
-  expect([cache.size, responded(last, marks(0)).sessionId]).toEqual([0, 0]);
+  expect([cache.size, responded(last, summary(0)).sessionId]).toEqual([0, 0]);
 });
 
 test("F18 in a full cache, a follower evicts a consumer's session, and a consumer only an idle one", () => {
   const cache = sessions({ slots: 1 });
   begun(cache, { isFollower: false, partitions: [spec(0)] });
-  const other = responded(begun(cache, { isFollower: false, partitions: [spec(0)] }, 500), marks(0));
+  const other = responded(begun(cache, { isFollower: false, partitions: [spec(0)] }, 500), summary(0));
   expect(other.sessionId).toBe(0);
-  expect(responded(begun(cache, { isFollower: true, partitions: [spec(0)] }, 600), marks(0)).sessionId).toBe(102);
-  expect(responded(begun(cache, { isFollower: false, partitions: [spec(0)] }, 700), marks(0)).sessionId).toBe(0);
-  expect(responded(begun(cache, { isFollower: false, partitions: [spec(0)] }, 1600), marks(0)).sessionId).toBe(103);
+  expect(responded(begun(cache, { isFollower: true, partitions: [spec(0)] }, 600), summary(0)).sessionId).toBe(102);
+  expect(responded(begun(cache, { isFollower: false, partitions: [spec(0)] }, 700), summary(0)).sessionId).toBe(0);
+  expect(responded(begun(cache, { isFollower: false, partitions: [spec(0)] }, 1600), summary(0)).sessionId).toBe(103);
   expect(cache.size).toBe(1);
 });
 
@@ -150,18 +151,18 @@ test("F19 only changed partitions are visited in a session with thousands", () =
   const all = Array.from({ length: 10_000 }, (_, index) => index);
   const first = begun(cache, { partitions: all.map((index) => spec(index)) });
   for (const requested of first.partitions) first.watch(requested, `log ${requested.partitionIndex}`);
-  expect(responded(first, ...all.map((index) => marks(index))).results.length).toBe(10_000);
+  expect(responded(first, ...all.map((index) => summary(index))).results.length).toBe(10_000);
   const idle = begun(cache, { sessionId: 101, sessionEpoch: 1 });
   expect([indexes(idle), idle.isEmpty]).toEqual([[], false]);
   woken.length = 0;
   cache.touch("log 7000");
-  cache.touch("log of nobody");
+  cache.touch("unwatched log");
   expect([indexes(idle), woken]).toEqual([[7000], [idle.newsKey]]);
   // The partition stays marked until it has nothing left to report.
-  expect(responded(idle, marks(7000, { hasRecords: true })).results.length).toBe(1);
+  expect(responded(idle, summary(7000, { hasRecords: true })).results.length).toBe(1);
   const next = begun(cache, { sessionId: 101, sessionEpoch: 2, partitions: [spec(7000, 1)] });
   expect(indexes(next)).toEqual([7000]);
-  responded(next, marks(7000));
+  responded(next, summary(7000));
   expect(indexes(begun(cache, { sessionId: 101, sessionEpoch: 3 }))).toEqual([]);
 });
 
@@ -173,7 +174,7 @@ test.each([
   const cache = sessions({ onNews: (newsKey) => void woken.push(newsKey) });
   const first = begun(cache, { isFollower, partitions: [spec(0)] });
   first.watch(first.partitions[0]!, "log");
-  responded(first, marks(0));
+  responded(first, summary(0));
   const waiting = begun(cache, { isFollower, sessionId: 101, sessionEpoch: 1 });
   woken.length = 0;
   cache.touch("log", true);
@@ -194,9 +195,9 @@ test("F13 a parked request is superseded when its session gets another request o
 
 test("F16 a partition that a Vitrine follower lists again is reported again, in case it discarded the response", () => {
   const cache = sessions();
-  responded(begun(cache, { partitions: [spec(0)] }), marks(0));
+  responded(begun(cache, { partitions: [spec(0)] }), summary(0));
   const again = begun(cache, { sessionId: 101, sessionEpoch: 1, partitions: [{ ...spec(0), durableEndOffset: 0 }] });
-  expect(responded(again, marks(0)).results.length).toBe(1);
+  expect(responded(again, summary(0)).results.length).toBe(1);
 });
 
 test("F13 a superseded request serves no position of its successor, and watches nothing in a closed session", () => {

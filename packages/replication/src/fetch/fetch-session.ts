@@ -28,7 +28,7 @@ export interface FetchSpec {
   readonly durableEndOffset: number | null;
 }
 
-export interface FetchOpening {
+export interface SessionRequest {
   readonly sessionId: number;
   /** 0 opens a session, -1 closes one or requests none, and any other value continues one. */
   readonly sessionEpoch: number;
@@ -40,7 +40,7 @@ export interface FetchOpening {
 }
 
 /** The fields of a partition's response that the session filter needs. */
-export interface FetchMarks {
+export interface PartitionSummary {
   readonly topicId: Uuid;
   readonly topicName: string;
   readonly partitionIndex: PartitionIndex;
@@ -84,7 +84,7 @@ export interface FetchContext {
    */
   answer<Result>(
     results: readonly Result[],
-    marksOf: (result: Result) => FetchMarks,
+    summaryOf: (result: Result) => PartitionSummary,
   ): { sessionId: number; results: Result[] };
   /**
    * The session id for an empty response to a throttled fetcher. Nothing changes, and the fetcher retries from the same
@@ -190,55 +190,55 @@ export class FetchSessions {
   }
 
   /** Session ids can be guessed, so the session of another `owner` is treated as unknown (F16). */
-  begin(opening: FetchOpening, nowMs: number, owner = ""): FetchSessionResult {
-    const { partitions } = opening;
-    const named = this.#sessions.get(opening.sessionId);
+  begin(request: SessionRequest, nowMs: number, owner = ""): FetchSessionResult {
+    const { partitions } = request;
+    const named = this.#sessions.get(request.sessionId);
     const session = named?.owner === owner ? named : undefined;
-    if (opening.sessionEpoch === 0 || opening.sessionEpoch === -1) {
+    if (request.sessionEpoch === 0 || request.sessionEpoch === -1) {
       if (session) this.#close(session);
-      const opened = opening.sessionEpoch === 0 ? this.#open(opening, nowMs, owner) : null;
+      const opened = request.sessionEpoch === 0 ? this.#open(request, nowMs, owner) : null;
       return {
         ok: true,
         context: opened ? new SessionContext(opened, true, this.#watch) : sessionlessContext(partitions),
       };
     }
     if (!session) return { ok: false, error: "FETCH_SESSION_ID_NOT_FOUND" };
-    if (session.nextEpoch !== opening.sessionEpoch) return { ok: false, error: "INVALID_FETCH_SESSION_EPOCH" };
+    if (session.nextEpoch !== request.sessionEpoch) return { ok: false, error: "INVALID_FETCH_SESSION_EPOCH" };
     if (partitions.some((spec) => usesTopicId(spec) !== session.usesTopicIds)) {
       return { ok: false, error: "FETCH_SESSION_TOPIC_ID_ERROR" };
     }
     this.#use(session, nowMs);
-    if (session.brokerEpoch !== opening.brokerEpoch) {
+    if (session.brokerEpoch !== request.brokerEpoch) {
       // Progress reported under an earlier broker epoch does not qualify for the ISR (KIP-903), so revisit all
       // partitions.
-      session.brokerEpoch = opening.brokerEpoch;
+      session.brokerEpoch = request.brokerEpoch;
       for (const cached of session.partitions.values()) session.changed.add(cached);
     }
     for (const spec of partitions) updatePartition(session, spec);
-    for (const name of opening.forgotten) this.#forget(session, name);
+    for (const name of request.forgotten) this.#forget(session, name);
     // Wakes the session's previous request, if it is still parked, because this one supersedes it.
     this.#onChange(session.newsKey);
     return { ok: true, context: new SessionContext(session, false, this.#watch) };
   }
 
-  #open(opening: FetchOpening, nowMs: number, owner: string): Session | null {
-    if (opening.partitions.length === 0 || !this.#makeRoom(opening.isFollower, nowMs)) return null;
+  #open(request: SessionRequest, nowMs: number, owner: string): Session | null {
+    if (request.partitions.length === 0 || !this.#makeRoom(request.isFollower, nowMs)) return null;
     let id = this.#newSessionId();
     while (id === 0 || this.#sessions.has(id)) id = this.#newSessionId();
     const session: Session = {
       id,
       owner,
       newsKey: `fetch-session ${id}`,
-      isFollower: opening.isFollower,
-      usesTopicIds: opening.partitions.some(usesTopicId),
+      isFollower: request.isFollower,
+      usesTopicIds: request.partitions.some(usesTopicId),
       partitions: new PartitionMap(),
       changed: new Set(),
-      brokerEpoch: opening.brokerEpoch,
+      brokerEpoch: request.brokerEpoch,
       nextEpoch: 1,
       lastUsedMs: nowMs,
       isClosed: false,
     };
-    for (const spec of opening.partitions) updatePartition(session, spec);
+    for (const spec of request.partitions) updatePartition(session, spec);
     this.#sessions.set(id, session);
     return session;
   }
@@ -268,7 +268,7 @@ export class FetchSessions {
     this.#onChange(session.newsKey);
   }
 
-  #forget(session: Session, name: FetchOpening["forgotten"][number]): void {
+  #forget(session: Session, name: SessionRequest["forgotten"][number]): void {
     const cached = session.partitions.get(name);
     if (!cached) return;
     session.partitions.delete(name);
@@ -328,10 +328,10 @@ class SessionContext implements FetchContext {
 
   answer<Result>(
     results: readonly Result[],
-    marksOf: (result: Result) => FetchMarks,
+    summaryOf: (result: Result) => PartitionSummary,
   ): { sessionId: number; results: Result[] } {
     const session = this.#session;
-    const changed = results.filter((result) => mustRespond(session, marksOf(result)));
+    const changed = results.filter((result) => mustRespond(session, summaryOf(result)));
     return { sessionId: session.id, results: this.#isFull ? [...results] : changed };
   }
 }
@@ -363,17 +363,17 @@ function sessionlessContext(partitions: readonly FetchSpec[]): FetchContext {
  * Returns whether the response must include this partition, and records the offsets that it reports. Partitions that
  * return records move to the back of the queue, which prevents starvation.
  */
-function mustRespond(session: Session, marks: FetchMarks): boolean {
-  const cached = session.partitions.get(marks);
+function mustRespond(session: Session, summary: PartitionSummary): boolean {
+  const cached = session.partitions.get(summary);
   if (!cached) return true;
-  const moved = cached.highWatermark !== marks.highWatermark || cached.logStartOffset !== marks.logStartOffset;
+  const moved = cached.highWatermark !== summary.highWatermark || cached.logStartOffset !== summary.logStartOffset;
   // A follower ignores the high watermark of an error or diverging response, so it must be sent again.
-  cached.highWatermark = marks.isError || marks.isDiverging ? -1 : marks.highWatermark;
-  cached.logStartOffset = marks.logStartOffset;
-  const hasContent = marks.isError || marks.isDiverging || marks.isRedirected || marks.hasRecords;
+  cached.highWatermark = summary.isError || summary.isDiverging ? -1 : summary.highWatermark;
+  cached.logStartOffset = summary.logStartOffset;
+  const hasContent = summary.isError || summary.isDiverging || summary.isRedirected || summary.hasRecords;
   // A partition that returned records stays marked until the fetcher advances past them.
-  if (marks.hasRecords || !(hasContent || marks.hasUnread)) session.changed.delete(cached);
-  if (marks.hasRecords) session.changed.add(cached);
+  if (summary.hasRecords || !(hasContent || summary.hasUnread)) session.changed.delete(cached);
+  if (summary.hasRecords) session.changed.add(cached);
   return moved || hasContent;
 }
 

@@ -12,11 +12,15 @@ const base = {
 };
 
 test.each([
-  ["P6 the smallest durable end of those who count", base, 9],
+  ["P6 the smallest durable end among the counted replicas", base, 9],
   ["P6 the leader's own disk counts", { ...base, followerDurableEndOffsets: [20, 20] }, 18],
-  ["P6 a replica not heard of holds it", { ...base, followerDurableEndOffsets: [12, 0] }, 5],
+  ["P6 a replica that has not fetched holds it back", { ...base, followerDurableEndOffsets: [12, 0] }, 5],
   ["P7 nothing moves while the ISR is too small (KAFKA-15583)", { ...base, isrSize: 1 }, 5],
-  ["P6 alone, the leader's disk decides", { ...base, isrSize: 1, minIsr: 1, followerDurableEndOffsets: [] }, 18],
+  [
+    "P6 a sole replica's durable end is the high watermark",
+    { ...base, isrSize: 1, minIsr: 1, followerDurableEndOffsets: [] },
+    18,
+  ],
 ])("%s", (_name, input, expected) => {
   expect(highWatermark(input)).toBe(expected);
 });

@@ -178,7 +178,7 @@ export class Leader {
   }
 
   /** False until everything that earlier leaders may have acknowledged is under the high watermark. */
-  get knowsLatest(): boolean {
+  get hasCommittedEpochStart(): boolean {
     return this.#context.log.highWatermark >= this.epochStartOffset;
   }
 

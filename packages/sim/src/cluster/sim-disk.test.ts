@@ -1,5 +1,5 @@
 import { ZERO_UUID } from "@vitrine/core";
-import type { DiskReport, HandOver, LogKey, LogOp, Ticket } from "@vitrine/log";
+import type { DiskReport, WriteBatch, LogKey, LogOp, Ticket } from "@vitrine/log";
 import { expect, test } from "vitest";
 import { bareBatch } from "../../test/bare-batch.ts";
 import { SeededRandom } from "../seeded-random.ts";
@@ -16,7 +16,7 @@ function setUp(faults: DiskFaults, seed = 1) {
   const session = disk.open();
   session.onReport((report) => reports.push(report));
   const write = (ticket: number, ops: LogOp[]) =>
-    session.write({ ticket: ticket as Ticket, ops, bytes: 0 } satisfies HandOver);
+    session.write({ ticket: ticket as Ticket, ops, bytes: 0 } satisfies WriteBatch);
   write(1, [
     { type: "create", descriptor: { key: KEY, topicId: ZERO_UUID, partition: 0, topicName: "t", retentionClass: "" } },
   ]);

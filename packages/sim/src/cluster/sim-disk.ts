@@ -4,14 +4,14 @@
  */
 import { invariant, type Uuid } from "@vitrine/core";
 import {
-  anywhere,
+  entireRange,
   applyLogOp,
   type CleanRequest,
   damageReports,
   type DiskReport,
   emptyStoredLog,
   failedCleaning,
-  type HandOver,
+  type WriteBatch,
   type KeySearch,
   type LoadedDisk,
   loadedLog,
@@ -33,7 +33,7 @@ import {
   surveyOf,
   type SurveySpec,
   removesData,
-  youngFrom,
+  firstUnexpiredOffset,
 } from "@vitrine/log";
 import { recordFormat } from "@vitrine/protocol";
 import type { SeededRandom } from "../seeded-random.ts";
@@ -190,7 +190,7 @@ export class SimDisk {
   }
 
   /** Applies a write batch atomically. */
-  #apply(writeBatch: HandOver): SizeReport[] {
+  #apply(writeBatch: WriteBatch): SizeReport[] {
     const sizes: SizeReport[] = [];
     for (const op of writeBatch.ops) {
       if (op.type === "quorum-state") this.#quorumState = op.state;
@@ -223,7 +223,7 @@ interface SessionPorts {
   readonly faults: () => DiskFaults;
   readonly nearlyFull: () => boolean;
   readonly hangsUntilMs: () => number;
-  readonly apply: (writeBatch: HandOver) => SizeReport[];
+  readonly apply: (writeBatch: WriteBatch) => SizeReport[];
   readonly acknowledgeLoss: (kind: LossKind) => void;
   readonly log: (key: LogKey) => StoredLog | undefined;
 }
@@ -231,7 +231,7 @@ interface SessionPorts {
 /** One process incarnation's access to the disk. */
 class Session implements LogDisk {
   readonly loaded: LoadedDisk;
-  readonly queue: HandOver[] = [];
+  readonly queue: WriteBatch[] = [];
   readonly #ports: SessionPorts;
   readonly #cleaner = new MemoryCleaner(recordFormat);
   #listener: ((report: DiskReport) => void) | null = null;
@@ -252,7 +252,7 @@ class Session implements LogDisk {
     return new Uint8Array(bytes);
   }
 
-  write(writeBatch: HandOver): void {
+  write(writeBatch: WriteBatch): void {
     if (this.#ended || this.failed) return;
     // Copy the epoch entries, so that later changes to the cache cannot affect this write.
     const ops = writeBatch.ops.map((op) => (op.type === "epochs" ? { ...op, entries: [...op.entries] } : op));
@@ -292,12 +292,12 @@ class Session implements LogDisk {
     this.#later(() => {
       const log = this.#ports.log(key);
       const live = log?.batches.filter(({ facts }) => facts.lastOffset >= log.logStartOffset) ?? [];
-      this.#report({ type: "kept", id, offset: youngFrom(live, sinceMs) });
+      this.#report({ type: "kept", id, offset: firstUnexpiredOffset(live, sinceMs) });
     });
   }
 
   findKey(id: number, _key: LogKey, search: KeySearch): void {
-    this.#later(() => this.#report({ type: "key-found", id, places: anywhere(search) }));
+    this.#later(() => this.#report({ type: "key-found", id, places: entireRange(search) }));
   }
 
   /** The simulated disk has no key index. */

@@ -32,11 +32,11 @@ function setUp() {
       (result: PeerResult) =>
         results.push(result.ok ? `${name}: ${JSON.stringify(result.body)}` : `${name}: ${result.reason}`),
     );
-  return { time, net, arrived, events, results, ask: send, listen };
+  return { time, net, arrived, events, results, send, listen };
 }
 
 test("S4 replies come in the order of their requests", () => {
-  const { time, arrived, results, ask: send } = setUp();
+  const { time, arrived, results, send } = setUp();
   send("a");
   send("b");
   time.runUntil(20);
@@ -49,7 +49,7 @@ test("S4 replies come in the order of their requests", () => {
 });
 
 test("S4 a crashed process breaks its connections and refuses new ones", () => {
-  const { time, net, arrived, events, results, ask: send, listen } = setUp();
+  const { time, net, arrived, events, results, send, listen } = setUp();
   send("a");
   time.runUntil(20);
   expect(arrived).toHaveLength(1);
@@ -66,7 +66,7 @@ test("S4 a crashed process breaks its connections and refuses new ones", () => {
 });
 
 test("S4 a cut link drops messages, and after it heals the old connection breaks and a new one works", () => {
-  const { time, net, arrived, results, ask: send } = setUp();
+  const { time, net, arrived, results, send } = setUp();
   send("a");
   time.runUntil(20);
   arrived[0]!.reply({});
@@ -84,7 +84,7 @@ test("S4 a cut link drops messages, and after it heals the old connection breaks
 });
 
 test("S2 the receiver gets a copy of the message", () => {
-  const { time, arrived, ask: send } = setUp();
+  const { time, arrived, send } = setUp();
   send("a");
   time.runUntil(20);
   expect(arrived[0]!.request.body).toEqual({ name: "a" });
