@@ -26,7 +26,7 @@ import { FreeSpace } from "./disk/free-space.ts";
 import { KeyIndexer } from "./key-index/key-indexer.ts";
 import type { CommitStats, FromStorage, OpenedDirectory, StorageThreadData, ToStorage } from "./transfer/messages.ts";
 import { type Logger, resolveOptions, type ResolvedOptions, type SqliteDiskOptions } from "./options.ts";
-import { postedFrom } from "./transfer/posted-hand-over.ts";
+import { postedFrom } from "./transfer/posted-writes.ts";
 import { IdleCpu } from "./key-index/idle-cpu.ts";
 import { EXPIRY_INTERVAL_MS, ReadAhead } from "./reading/read-ahead.ts";
 import { ReadPool } from "./reading/read-pool.ts";

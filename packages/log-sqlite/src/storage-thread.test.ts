@@ -8,7 +8,7 @@ import { resolveOptions } from "./options.ts";
 import { readDirectoryIdentity } from "./recovery/directory-identity.ts";
 import { Ring } from "./staging/ring.ts";
 import type { FromStorage, StorageThreadData, ToStorage } from "./transfer/messages.ts";
-import { postedFrom } from "./transfer/posted-hand-over.ts";
+import { postedFrom } from "./transfer/posted-writes.ts";
 import { Slabs } from "./transfer/slabs.ts";
 
 test("requests for indexing that arrive during the shutdown do not disturb it", async () => {

@@ -1,7 +1,7 @@
 /** Table-driven tests of the rules in SPEC.md. */
 import { describe, expect, test } from "vitest";
 import type { RaftRequest } from "../src/index.ts";
-import { ScriptedNode, begin, fetched, voteRequest } from "./bench.ts";
+import { ScriptedNode, begin, fetched, voteRequest } from "./scripted-node.ts";
 
 describe("following", () => {
   test("R17 a voter sends its next fetch only after its writes are durable", () => {

@@ -2,7 +2,7 @@
 import { Offset, type ErrorName } from "@vitrine/core";
 import { describe, expect, test } from "vitest";
 import type { FetchRequest } from "../src/index.ts";
-import { ScriptedNode, fetchRequest } from "./bench.ts";
+import { ScriptedNode, fetchRequest } from "./scripted-node.ts";
 
 describe("leading", () => {
   test("R9 a new leader appends a LeaderChange record and notifies the other voters", () => {

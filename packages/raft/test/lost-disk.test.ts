@@ -1,7 +1,7 @@
 /** A voter that counted toward committed records restarts without its log (R40). */
 import { Offset } from "@vitrine/core";
 import { expect, test } from "vitest";
-import { ScriptedNode, begin, fetched, vote, voteRequest } from "./bench.ts";
+import { ScriptedNode, begin, fetched, vote, voteRequest } from "./scripted-node.ts";
 
 const records = { lastEpoch: 2, lastOffset: Offset(9) };
 

@@ -2,7 +2,7 @@
 import { Offset, type ErrorName, type Uuid } from "@vitrine/core";
 import { describe, expect, test } from "vitest";
 import type { VoteRequest } from "../src/index.ts";
-import { ScriptedNode, begin, fetched, vote, voteRequest } from "./bench.ts";
+import { ScriptedNode, begin, fetched, vote, voteRequest } from "./scripted-node.ts";
 import type { Envelope } from "./test-node.ts";
 
 describe("votes", () => {

@@ -1,6 +1,6 @@
 /** Verifies a log's stored data in bounded steps. The scrub, the start-up and offline checks share it. */
 import { unlessDamaged } from "../disk/disk-errors.ts";
-import { DamagedRange, type FileExtent } from "../reading/place-reader.ts";
+import { DamagedRange, type FileExtent } from "../reading/extent-reader.ts";
 import type { ReadFiles } from "../reading/read-files.ts";
 import type { ReadFile } from "../reading/read-statements.ts";
 import type { CheckRequest, CheckStep } from "../transfer/messages.ts";

@@ -5,7 +5,7 @@
 import type { LogDescriptor } from "@vitrine/log";
 import { floorOf } from "../writing/truncate-log.ts";
 import { METADATA_SHARD } from "./file-names.ts";
-import type { SpaceReclaimer } from "./leftovers.ts";
+import type { SpaceReclaimer } from "./space-reclaimer.ts";
 import { loadSideTables } from "../recovery/load-logs.ts";
 import {
   type LogState,
@@ -21,7 +21,7 @@ import { copyBatch, saveAborted } from "../writing/replace-batches.ts";
 import type { ShardFile } from "./shard-file.ts";
 import type { FileEntry, Shards } from "./shards.ts";
 import { type AbortedRow, prepareStatements } from "./statements.ts";
-import { DamagedRange, type ExtentReader } from "../reading/place-reader.ts";
+import { DamagedRange, type ExtentReader } from "../reading/extent-reader.ts";
 import { ReadFiles } from "../reading/read-files.ts";
 import type { BatchRow } from "../reading/read-statements.ts";
 import type { Damage } from "../transfer/messages.ts";

@@ -8,7 +8,7 @@ import { findDamage } from "../reading/find-damage.ts";
 import { DamagedKeyIndex, KeyIndex } from "./key-index.ts";
 import type { KeyMessage } from "../transfer/messages.ts";
 import { CorruptData, isDamage } from "../disk/disk-errors.ts";
-import type { FileExtent } from "../reading/place-reader.ts";
+import type { FileExtent } from "../reading/extent-reader.ts";
 import type { ReadFiles } from "../reading/read-files.ts";
 import { type BatchRow, floorOf } from "../reading/read-statements.ts";
 

@@ -7,7 +7,7 @@ import { FileAccess } from "../files/file-access.ts";
 import type { DecodeFailure, FromReader, IndexMessage, IndexStep, Extent, ToReader } from "../transfer/messages.ts";
 import { collectPeriodically } from "../transfer/shared-garbage.ts";
 import type { ReadFiles } from "./read-files.ts";
-import { DamagedRange } from "./place-reader.ts";
+import { DamagedRange } from "./extent-reader.ts";
 
 type FileRequest = Exclude<ToReader, { readonly type: "forget" | "close" | "index-keys" }>;
 

@@ -6,7 +6,7 @@ import { Offset } from "@vitrine/core";
 import { type AbortedTransaction } from "@vitrine/log";
 import { type AbortedRow } from "../files/statements.ts";
 import { openReadOnly } from "../files/open-existing.ts";
-import { type FileExtent, ExtentReader } from "./place-reader.ts";
+import { type FileExtent, ExtentReader } from "./extent-reader.ts";
 import { type BatchRow, type IndexRow, prepareReads, type ReadFile } from "./read-statements.ts";
 
 /** Bound on files kept open. */

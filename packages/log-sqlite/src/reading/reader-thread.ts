@@ -5,7 +5,7 @@ import { unlessDamaged } from "../disk/disk-errors.ts";
 import { serveRequests } from "./file-requests.ts";
 import type { CheckRequest, FindRequest, FromReader, ReadRequest } from "../transfer/messages.ts";
 import { checkRange } from "../damage/check-range.ts";
-import { DamagedRange, type FileExtent } from "./place-reader.ts";
+import { DamagedRange, type FileExtent } from "./extent-reader.ts";
 import { ReadFiles } from "./read-files.ts";
 import { type BatchRow, floorOf } from "./read-statements.ts";
 import { findKept, findYoung } from "./retention-search.ts";

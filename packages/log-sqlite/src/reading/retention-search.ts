@@ -3,7 +3,7 @@ import { statSync } from "node:fs";
 import { isUnexpired } from "@vitrine/log";
 import { unlessDamaged } from "../disk/disk-errors.ts";
 import type { Damage, SizeRetentionRequest, TimeRetentionRequest } from "../transfer/messages.ts";
-import { DamagedRange, type FileExtent } from "./place-reader.ts";
+import { DamagedRange, type FileExtent } from "./extent-reader.ts";
 import type { ReadFiles } from "./read-files.ts";
 import { floorOf } from "./read-statements.ts";
 

@@ -8,7 +8,7 @@ import { METADATA_FILE, METADATA_FILE_NO, METADATA_SHARD, REBUILD_REQUEST_FILE }
 import { setAside } from "../files/set-aside.ts";
 import { type FileOptions, ShardFile } from "../files/shard-file.ts";
 import { prepareStatements } from "../files/statements.ts";
-import { DamagedRange, ExtentReader } from "../reading/place-reader.ts";
+import { DamagedRange, ExtentReader } from "../reading/extent-reader.ts";
 import { type BatchRow, prepareReads } from "../reading/read-statements.ts";
 import { layoutOf, type LogState } from "../writing/log-state.ts";
 import { saveWholeLog } from "../writing/op-writer.ts";

@@ -14,7 +14,7 @@ import { rotate } from "../files/file-maintenance.ts";
 import { resolveOptions } from "../options.ts";
 import { DurableMarker, StagedMarker } from "../recovery/durable-marker.ts";
 import { describeDirectory, openDirectory, type OpenStorage } from "../recovery/open-directory.ts";
-import { postedFrom } from "../transfer/posted-hand-over.ts";
+import { postedFrom } from "../transfer/posted-writes.ts";
 import { Slabs } from "../transfer/slabs.ts";
 import { layoutOf } from "../writing/log-state.ts";
 import type { Baseline } from "./entry-format.ts";

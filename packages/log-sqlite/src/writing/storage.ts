@@ -17,7 +17,7 @@ import {
   rotate,
 } from "../files/file-maintenance.ts";
 import { METADATA_SHARD } from "../files/file-names.ts";
-import { SpaceReclaimer } from "../files/leftovers.ts";
+import { SpaceReclaimer } from "../files/space-reclaimer.ts";
 import { loadStates } from "../recovery/load-logs.ts";
 import { type LogState, sizeOf } from "./log-state.ts";
 import type { Damage, FromStorage, PostedWrites } from "../transfer/messages.ts";

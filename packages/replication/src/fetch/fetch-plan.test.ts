@@ -3,7 +3,7 @@ import type { LogKey } from "@vitrine/log";
 import { expect, test } from "vitest";
 import { Disk } from "../../test/disk.ts";
 import { hasValidCrc, makeBatch, makeMarker } from "../../test/test-batch.ts";
-import { DiskLatency } from "../disk-pace.ts";
+import { DiskLatency } from "../disk-latency.ts";
 import { FetchPlan, type PlannedFetchResponse } from "./fetch-plan.ts";
 import { FetchPlans } from "./fetch-plans.ts";
 import { Partition } from "../partition.ts";

@@ -10,7 +10,7 @@
  * on another connection overtakes the waiting one, because a new leader cannot commit anything before our first fetch.
  */
 import type { NodeId } from "@vitrine/core";
-import type { DiskLatency } from "../disk-pace.ts";
+import type { DiskLatency } from "../disk-latency.ts";
 import type { Partition } from "../partition.ts";
 import type { ReplicationSettings } from "../settings.ts";
 import type { FetchedData, FollowerFetchPosition } from "../types.ts";

@@ -4,7 +4,7 @@
  */
 import type { NodeId } from "@vitrine/core";
 import { earliest } from "../deadline.ts";
-import { DiskLatency } from "../disk-pace.ts";
+import { DiskLatency } from "../disk-latency.ts";
 import { FetchPlan, type FollowerThrottle, type PlannedFetchResponse } from "./fetch-plan.ts";
 import type { Partition } from "../partition.ts";
 import type { PlannedFetch } from "./planned-fetch.ts";
