@@ -10,7 +10,7 @@ import {
   numberTag,
   tagNumber,
 } from "@vitrine/protocol/types";
-import type { PlannedFetchResponse } from "./fetch-plan.ts";
+import type { PlannedFetchAnswer } from "./fetch-plan.ts";
 import type { SessionRequest, FetchSpec } from "./fetch-session.ts";
 import { type PlannedFetch, type PlannedPartition, partitionKey } from "./planned-fetch.ts";
 
@@ -64,8 +64,8 @@ function toWirePartition(partition: PlannedPartition, replicaDirectoryId: Uuid):
 }
 
 /** Converts a leader's response to the form that the plan accepts. */
-export function toPlannedAnswer(response: FetchResponse): PlannedFetchResponse {
-  const partitions: PlannedFetchResponse["partitions"][number][] = [];
+export function toPlannedAnswer(response: FetchResponse): PlannedFetchAnswer {
+  const partitions: PlannedFetchAnswer["partitions"][number][] = [];
   for (const topic of response.responses)
     for (const data of topic.partitions)
       partitions.push({

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { Disk } from "../../test/disk.ts";
 import { hasValidCrc, makeBatch, makeMarker } from "../../test/test-batch.ts";
 import { DiskLatency } from "../disk-latency.ts";
-import { FetchPlan, type PlannedFetchResponse } from "./fetch-plan.ts";
+import { FetchPlan, type PlannedFetchAnswer } from "./fetch-plan.ts";
 import { FetchPlans } from "./fetch-plans.ts";
 import { Partition } from "../partition.ts";
 import { partitionKey, type PlannedFetch } from "./planned-fetch.ts";
@@ -70,9 +70,9 @@ function planned(...indexes: number[]) {
   return { replica, disk, plan, partitions, commit };
 }
 
-type Item = Partial<Omit<PlannedFetchResponse["partitions"][number], "key">> & { index: number };
+type Item = Partial<Omit<PlannedFetchAnswer["partitions"][number], "key">> & { index: number };
 
-function response(sessionId: number, ...items: Item[]): PlannedFetchResponse {
+function response(sessionId: number, ...items: Item[]): PlannedFetchAnswer {
   const data = { error: "NONE", highWatermark: 0, logStartOffset: 0, divergingEpoch: null, records: null } as const;
   return {
     error: "NONE",

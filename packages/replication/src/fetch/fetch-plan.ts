@@ -71,7 +71,7 @@ export interface FollowerThrottle {
 }
 
 /** The response to one request. */
-export interface PlannedFetchResponse {
+export interface PlannedFetchAnswer {
   /** The top-level error. */
   readonly error: FetchedData["error"];
   readonly sessionId: number;
@@ -186,7 +186,7 @@ export class FetchPlan {
   /** Handles the response to the request with this id. Responses to abandoned requests are dropped. */
   onAnswer(
     requestId: number,
-    response: PlannedFetchResponse,
+    response: PlannedFetchAnswer,
     verifyCrc: (batch: Uint8Array) => boolean,
     nowMs: number,
   ): void {
@@ -239,7 +239,7 @@ export class FetchPlan {
   }
 
   #applyPartitionData(
-    data: PlannedFetchResponse["partitions"][number],
+    data: PlannedFetchAnswer["partitions"][number],
     requestId: number,
     verifyCrc: (batch: Uint8Array) => boolean,
     nowMs: number,

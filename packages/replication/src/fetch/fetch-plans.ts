@@ -5,7 +5,7 @@
 import type { NodeId } from "@vitrine/core";
 import { earliest } from "../deadline.ts";
 import { DiskLatency } from "../disk-latency.ts";
-import { FetchPlan, type FollowerThrottle, type PlannedFetchResponse } from "./fetch-plan.ts";
+import { FetchPlan, type FollowerThrottle, type PlannedFetchAnswer } from "./fetch-plan.ts";
 import type { Partition } from "../partition.ts";
 import type { PlannedFetch } from "./planned-fetch.ts";
 import type { ReplicationSettings } from "../settings.ts";
@@ -66,7 +66,7 @@ export class FetchPlans {
 
   onAnswer(
     to: { leader: NodeId; requestId: number },
-    response: PlannedFetchResponse,
+    response: PlannedFetchAnswer,
     verifyCrc: (batch: Uint8Array) => boolean,
     nowMs: number,
   ): void {
