@@ -8,7 +8,7 @@ import type { NodeId } from "@vitrine/core";
 import type { ApiRequest, Lane, PeerEndpoint, PeerEvent, PeerNetwork, PeerResult, Reply } from "@vitrine/broker";
 import { ApiKey } from "@vitrine/protocol";
 import type { Carrier } from "./transfer.ts";
-import type { SeededRandom } from "../seeded-random.ts";
+import type { Chance } from "../seeded-random.ts";
 import type { Timer, VirtualTime } from "./scheduler.ts";
 
 /** The network's latency and fault rates. */
@@ -61,7 +61,7 @@ interface Connection {
 
 export class SimNetwork {
   readonly #time: VirtualTime;
-  readonly #rng: SeededRandom;
+  readonly #rng: Chance;
   readonly #carrier: Carrier;
   readonly #listeners = new Map<NodeId, Listener>();
   readonly #peers = new Map<NodeId, SimPeerNetwork>();
@@ -71,9 +71,9 @@ export class SimNetwork {
   /** The number of inter-node Fetch requests so far, including those for the metadata log. */
   fetches = 0;
 
-  constructor(options: { time: VirtualTime; rng: SeededRandom; carrier: Carrier; faults: NetFaults }) {
+  constructor(options: { time: VirtualTime; chance: Chance; carrier: Carrier; faults: NetFaults }) {
     this.#time = options.time;
-    this.#rng = options.rng;
+    this.#rng = options.chance;
     this.#carrier = options.carrier;
     this.faults = options.faults;
   }

@@ -86,7 +86,7 @@ export class ClientMember implements SimulatedMember {
         heartbeatIntervalMs: 150,
         maxPollIntervalMs: 2_500,
       },
-      this.#ports.rng.random,
+      this.#ports.chance.random,
     );
   }
 
@@ -154,12 +154,12 @@ export class ClientMember implements SimulatedMember {
   }
 
   #call({ call, to, timeoutMs, message }: MemberEffect & { readonly type: "call" }): void {
-    const { cluster, rng } = this.#ports;
+    const { cluster, chance } = this.#ports;
     const [apiKey, apiVersion] = CALLS[message.kind];
     const request = memberRequest(apiKey, apiVersion, message.request);
     const member = this.#member;
     const waitMs = message.kind === "join" || message.kind === "sync" ? timeoutMs : REQUEST_TIMEOUT_MS;
-    cluster.call(to ?? rng.pick(cluster.brokers).id, request, waitMs, (result) => {
+    cluster.call(to ?? chance.pick(cluster.brokers).id, request, waitMs, (result) => {
       if (message.kind === "leave" || message.kind === "consumerLeave" || member !== this.#member) return;
       if (result.ok)
         this.#step({ type: "response", call, response: { kind: message.kind, body: result.body } as MemberResponse });
