@@ -242,7 +242,7 @@ export class Partition {
 
   /**
    * ListOffsets(latest): the high watermark for clients, the last stable offset for `read_committed` clients, and the
-   * log end for replicas. Unknown until this epoch's start is committed (P11).
+   * log end for replicas. Unknown until this epoch's start is committed (P9).
    */
   latestOffset({
     asReplica,

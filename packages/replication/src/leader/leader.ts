@@ -32,7 +32,7 @@ export class Leader {
   readonly leaderEpoch: number;
   /**
    * The log end when this epoch began. Until the high watermark reaches it, the leader does not fully know what is
-   * committed (P11).
+   * committed (P9).
    */
   readonly epochStartOffset: Offset;
   readonly isr: IsrState;
