@@ -85,7 +85,7 @@ export type LabLine =
     };
 
 /** A process action that a scenario would apply, and its predicted effect. */
-export interface LabAct {
+export interface LabAction {
   readonly verb: ProcessAction;
   readonly broker: number;
   readonly severity: PreflightSeverity;
@@ -97,7 +97,7 @@ export interface LabOutlook {
   readonly scenario: LabScenarioName;
   /** Why the scenario cannot run, or null if it can. */
   readonly hindrance: string | null;
-  readonly acts: readonly LabAct[];
+  readonly acts: readonly LabAction[];
   /** Topics outside the lab that are being written to and would be affected. */
   readonly under_load: readonly { readonly topic: string; readonly records_per_second: number }[];
 }

@@ -65,8 +65,8 @@ export function problemSlug(error: ErrorName): string {
 
 /** NOT_CONTROLLER is "Not controller". */
 function titleOf(error: ErrorName): string {
-  const words = error.toLowerCase().replaceAll("_", " ");
-  return words.charAt(0).toUpperCase() + words.slice(1);
+  const text = error.toLowerCase().replaceAll("_", " ");
+  return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
 /** A problem with a Kafka error code. `extra` may override `status`, `retriable`, `side_effects` and `title`. */
@@ -129,11 +129,11 @@ export interface OffsetBounds {
 export function offsetOutOfRange(bounds: OffsetBounds): Problem {
   const { topic, partition, offset, logStart, end, highWatermark = end } = bounds;
   const below = offset < logStart;
-  const place = `offset ${offset} of ${topic}-${partition}`;
+  const subject = `offset ${offset} of ${topic}-${partition}`;
   if (!below && offset < highWatermark)
     return kafkaProblem(
       "OFFSET_OUT_OF_RANGE",
-      `${place} is blocked by an open transaction: the last stable offset is ${end}`,
+      `${subject} is blocked by an open transaction: the last stable offset is ${end}`,
       {
         status: 416,
         hint: "read with isolation=uncommitted, or wait for the transaction to end; GET /transactions?open=1 lists it",
@@ -143,8 +143,8 @@ export function offsetOutOfRange(bounds: OffsetBounds): Problem {
       },
     );
   const detail = below
-    ? `${place} is no longer available: the log starts at ${logStart}`
-    : `${place} does not exist yet: the log ends at ${end}`;
+    ? `${subject} is no longer available: the log starts at ${logStart}`
+    : `${subject} does not exist yet: the log ends at ${end}`;
   return kafkaProblem("OFFSET_OUT_OF_RANGE", detail, {
     status: below ? 410 : 416,
     hint: below

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type GroupLook, judgeGroup, judgePartition, type LagSample } from "../src/index.ts";
+import { type GroupHealthInput, evaluateGroup, evaluatePartition, type LagSample } from "../src/index.ts";
 
 /** Builds samples ten seconds apart. */
 function samples(...pairs: readonly (readonly [committed: number, lag: number])[]): LagSample[] {
@@ -9,13 +9,13 @@ function samples(...pairs: readonly (readonly [committed: number, lag: number])[
 test.each([
   ["no look yet", samples(), "member", "unknown"],
   ["nothing waits", samples([5, 0], [5, 0]), "member", "caught_up"],
-  ["nothing waits and nobody reads", samples([5, 0], [5, 0]), "nobody", "idle"],
-  ["something waits and nobody reads", samples([5, 3], [5, 3]), "nobody", "stopped"],
+  ["nothing waits and nobody reads", samples([5, 0], [5, 0]), "unassigned", "idle"],
+  ["something waits and nobody reads", samples([5, 3], [5, 3]), "unassigned", "stopped"],
   ["it was caught up within the window", samples([5, 0], [5, 100], [5, 200]), "member", "caught_up"],
-  ["it was caught up within the window, and nobody reads it now", samples([5, 0], [5, 1]), "nobody", "stopped"],
-  ["offsets move and no member has it", samples([5, 0], [10, 60], [15, 120], [20, 180]), "nobody", "growing"],
-  ["offsets moved, but not lately", samples([5, 40], [25, 20], [25, 20], [25, 20]), "nobody", "stopped"],
-  ["offsets were put elsewhere and nobody reads", samples([5, 900], [5, 910], [800, 120]), "nobody", "stopped"],
+  ["it was caught up within the window, and nobody reads it now", samples([5, 0], [5, 1]), "unassigned", "stopped"],
+  ["offsets move and no member has it", samples([5, 0], [10, 60], [15, 120], [20, 180]), "unassigned", "growing"],
+  ["offsets moved, but not lately", samples([5, 40], [25, 20], [25, 20], [25, 20]), "unassigned", "stopped"],
+  ["offsets were put elsewhere and nobody reads", samples([5, 900], [5, 910], [800, 120]), "unassigned", "stopped"],
   ["something waits while partitions change hands", samples([5, 0], [5, 3]), "changing", "rebalancing"],
   ["nothing waits while partitions change hands", samples([5, 0], [5, 0]), "changing", "idle"],
   ["the first look at a lag", samples([5, 100]), "member", "unknown"],
@@ -31,12 +31,12 @@ test.each([
   ["commits move and the lag grows", samples([5, 100], [50, 170], [90, 230]), "member", "growing"],
   ["commits move and the lag stays", samples([5, 100], [50, 120], [90, 100]), "member", "behind"],
   ["a commit went back", samples([90, 10], [5, 95], [40, 60]), "member", "rewound"],
-] as const)("a partition where %s", (_what, looks, reader, verdict) => {
-  expect(judgePartition(looks, reader).verdict).toBe(verdict);
+] as const)("a partition where %s", (_what, history, reader, verdict) => {
+  expect(evaluatePartition(history, reader).verdict).toBe(verdict);
 });
 
 test("rates are per second over the window", () => {
-  expect(judgePartition(samples([0, 400], [100, 300], [200, 200]), "member")).toEqual({
+  expect(evaluatePartition(samples([0, 400], [100, 300], [200, 200]), "member")).toEqual({
     verdict: "draining",
     rate: 10,
     lagRate: -10,
@@ -44,17 +44,17 @@ test("rates are per second over the window", () => {
 });
 
 test("V3 an offset reset does not give a group without consumers a rate", () => {
-  expect(judgePartition(samples([5, 900], [5, 910], [800, 120]), "nobody").rate).toBe(0);
-  expect(judgePartition(samples([5, 900], [800, 120], [800, 130], [4, 940], [4, 950], [4, 960]), "nobody").rate).toBe(
-    0,
-  );
+  expect(evaluatePartition(samples([5, 900], [5, 910], [800, 120]), "unassigned").rate).toBe(0);
+  expect(
+    evaluatePartition(samples([5, 900], [800, 120], [800, 130], [4, 940], [4, 950], [4, 960]), "unassigned").rate,
+  ).toBe(0);
 });
 
 test("the first commit does not count towards the rate", () => {
-  expect(judgePartition(samples([-1, 400], [400, 0]), "member").rate).toBe(0);
+  expect(evaluatePartition(samples([-1, 400], [400, 0]), "member").rate).toBe(0);
 });
 
-const look: GroupLook = {
+const input: GroupHealthInput = {
   state: "Stable",
   members: 2,
   coordinator: 1,
@@ -65,8 +65,8 @@ const look: GroupLook = {
   nowMs: 300_000,
 };
 
-function partition(name: string, lag: number, ...looks: readonly (readonly [number, number])[]) {
-  return { name, lag, ...judgePartition(samples(...looks), "member") };
+function partition(name: string, lag: number, ...history: readonly (readonly [number, number])[]) {
+  return { name, lag, ...evaluatePartition(samples(...history), "member") };
 }
 
 function stalled(name: string, lag: number) {
@@ -75,7 +75,7 @@ function stalled(name: string, lag: number) {
 
 test("the worst partition determines the status, and the message names it", () => {
   const partitions = [partition("orders/0", 0, [5, 0], [5, 0]), stalled("orders/1", 7)];
-  expect(judgeGroup({ ...look, partitions, lag: 7 })).toEqual({
+  expect(evaluateGroup({ ...input, partitions, lag: 7 })).toEqual({
     verdict: "stalled",
     level: "critical",
     text: "Stalled: lag of 7 records on orders/1, and no offsets are being committed there",
@@ -86,7 +86,7 @@ test("the worst partition determines the status, and the message names it", () =
 test("V10 a group that has never committed is not reported as stalled", () => {
   const partitions = [partition("connect-offsets/8", 1, [-1, 0], [-1, 1], [-1, 1], [-1, 1], [-1, 1])];
   expect(partitions[0]!.verdict).toBe("stalled");
-  expect(judgeGroup({ ...look, partitions, lag: 1, commitMs: null })).toMatchObject({
+  expect(evaluateGroup({ ...input, partitions, lag: 1, commitMs: null })).toMatchObject({
     verdict: "unknown",
     level: "ok",
   });
@@ -94,26 +94,26 @@ test("V10 a group that has never committed is not reported as stalled", () => {
 
 test("a draining group has an estimated time to zero lag", () => {
   const partitions = [partition("orders/0", 200, [0, 400], [100, 300], [200, 200])];
-  const judged = judgeGroup({ ...look, partitions, lag: 200 });
-  expect(judged.text).toBe("Draining: lag of 200 records on orders/0, about 20 s remaining");
-  expect(judged.drainS).toBe(20);
+  const health = evaluateGroup({ ...input, partitions, lag: 200 });
+  expect(health.text).toBe("Draining: lag of 200 records on orders/0, about 20 s remaining");
+  expect(health.drainS).toBe(20);
 });
 
 test("a stopped group reports the age of its last commit", () => {
-  const stopped = { name: "orders/0", lag: 1, ...judgePartition(samples([5, 1], [5, 1]), "nobody") };
-  const judged = judgeGroup({ ...look, state: "Empty", members: 0, partitions: [stopped], lag: 1 });
-  expect(judged.text).toBe("Stopped: lag of 1 record on orders/0, and the group has no members; last commit 5 min ago");
+  const stopped = { name: "orders/0", lag: 1, ...evaluatePartition(samples([5, 1], [5, 1]), "unassigned") };
+  const health = evaluateGroup({ ...input, state: "Empty", members: 0, partitions: [stopped], lag: 1 });
+  expect(health.text).toBe("Stopped: lag of 1 record on orders/0, and the group has no members; last commit 5 min ago");
 });
 
 test("an unassigned partition in a group with members is a warning, and ranks below a stalled one", () => {
-  const unread = (name: string) => ({ name, lag: 3, ...judgePartition(samples([5, 0], [5, 3]), "nobody") });
+  const unread = (name: string) => ({ name, lag: 3, ...evaluatePartition(samples([5, 0], [5, 3]), "unassigned") });
   const partitions = [partition("orders/0", 0, [5, 0], [5, 0]), unread("orders/1"), unread("old/0")];
-  expect(judgeGroup({ ...look, partitions, lag: 6 })).toMatchObject({
+  expect(evaluateGroup({ ...input, partitions, lag: 6 })).toMatchObject({
     verdict: "stopped",
     level: "warning",
     text: "Stopped: lag of 6 records on 2 partitions, and no member is assigned to them; last commit 5 min ago",
   });
-  expect(judgeGroup({ ...look, partitions: [...partitions, stalled("orders/2", 7)], lag: 13 })).toMatchObject({
+  expect(evaluateGroup({ ...input, partitions: [...partitions, stalled("orders/2", 7)], lag: 13 })).toMatchObject({
     verdict: "stalled",
     level: "critical",
   });
@@ -121,10 +121,10 @@ test("an unassigned partition in a group with members is a warning, and ranks be
 
 test("a rebalance and an unreachable coordinator take precedence over lag", () => {
   const partitions = [partition("orders/1", 7, [5, 7], [5, 7])];
-  expect(judgeGroup({ ...look, state: "PreparingRebalance", stateSinceMs: 296_000, partitions, lag: 7 }).text).toBe(
+  expect(evaluateGroup({ ...input, state: "PreparingRebalance", stateSinceMs: 296_000, partitions, lag: 7 }).text).toBe(
     "Rebalancing for 4 s: partitions are being reassigned among 2 members",
   );
-  expect(judgeGroup({ ...look, coordinator: -1, partitions, lag: 7 })).toMatchObject({
+  expect(evaluateGroup({ ...input, coordinator: -1, partitions, lag: 7 })).toMatchObject({
     verdict: "unknown",
     level: "warning",
   });

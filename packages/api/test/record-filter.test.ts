@@ -135,7 +135,7 @@ test.each([
   ["alice or", "unexpected end of filter (at 8)"],
   ["(".repeat(60), "parentheses are nested too deeply (at 60)"],
   ["x".repeat(2_001), "a filter can have at most 2000 characters (at 2000)"],
-])("FL5 %s", (text, fault) => expect(finds(text)).toBe(fault));
+])("FL5 %s", (text, error) => expect(finds(text)).toBe(error));
 
 test("FL2 &&, || and ! mean and, or and not in every combination, with or without spaces", () => {
   const terms = [
@@ -192,7 +192,7 @@ test.each([
   ["key = && alice", "expected a value to compare key with"],
   ["&& alice", "expected a field or search text before &&"],
   ["alice ||", "unexpected end of filter"],
-])("FL5 %s is rejected instead of matching nothing", (text, fault) => expect(finds(text)).toContain(fault));
+])("FL5 %s is rejected instead of matching nothing", (text, error) => expect(finds(text)).toContain(error));
 
 test.each([
   ["value.type = key.created", '{"type":"key.created"}'],

@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
-import { formatRecordPlaces, parseRecordPlaces } from "../src/index.ts";
+import { formatRecordPlaces, parseRecordRanges } from "../src/index.ts";
 
 test("records are formatted in order, with consecutive offsets as ranges", () => {
   const picked = [9, 3, 4, 2, 17].map((offset) => ({ partition: 1, offset }));
   const text = formatRecordPlaces([...picked, { partition: 0, offset: 5 }]);
   expect(text).toBe("0:5,1:2-4,1:9,1:17");
-  expect(parseRecordPlaces(text)).toEqual(
+  expect(parseRecordRanges(text)).toEqual(
     new Map([
       [0, [{ from: 5, upTo: 6 }]],
       [
@@ -21,7 +21,7 @@ test("records are formatted in order, with consecutive offsets as ranges", () =>
 });
 
 test("overlapping ranges are merged", () => {
-  expect(parseRecordPlaces("0:5-9,0:1,0:7-12,0:13")).toEqual(
+  expect(parseRecordRanges("0:5-9,0:1,0:7-12,0:13")).toEqual(
     new Map([
       [
         0,
@@ -35,5 +35,5 @@ test("overlapping ranges are merged", () => {
 });
 
 test.each(["", "5", "0:", "0:9-5", "0:1,", "a:1", "0:-1"])("%j is an invalid record list", (text) =>
-  expect(parseRecordPlaces(text)).toBeNull(),
+  expect(parseRecordRanges(text)).toBeNull(),
 );

@@ -8,7 +8,7 @@ import {
   partitionColumns,
   type PartitionFields,
   type Row,
-  verdict,
+  evaluateCluster,
 } from "../src/index.ts";
 
 const NOW = 1_700_000_000_000;
@@ -73,8 +73,8 @@ function partition(p: number, leader: number, isr: readonly number[], change: Pa
   });
 }
 
-function judge(nodes: readonly Row[], partitions: readonly Row[], hasQuorum = true) {
-  return verdict({
+function evaluate(nodes: readonly Row[], partitions: readonly Row[], hasQuorum = true) {
+  return evaluateCluster({
     nodes,
     health: clusterHealth(partitions, nodes),
     quorum: { has: hasQuorum, voters: [1, 2, 3] },
@@ -84,8 +84,8 @@ function judge(nodes: readonly Row[], partitions: readonly Row[], hasQuorum = tr
 
 describe("cluster health", () => {
   test("the cluster is healthy", () => {
-    const said = judge([node(1), node(2), node(3)], [partition(0, 1, [1, 2, 3])]);
-    expect(said).toEqual({
+    const output = evaluate([node(1), node(2), node(3)], [partition(0, 1, [1, 2, 3])]);
+    expect(output).toEqual({
       level: "ok",
       text: "Healthy: all 3 brokers are online, 1 partition is fully replicated",
       causes: [],
@@ -94,36 +94,36 @@ describe("cluster health", () => {
 
   test("a broker is down", () => {
     const rows = [0, 1, 2].map((p) => partition(p, 1, [1, 3]));
-    const said = judge([node(1), node(2, { state: "down" }), node(3)], rows);
-    expect(said.level).toBe("warning");
-    expect(said.text).toBe("Writable; 3 partitions are under-replicated because broker 2 has been down for 41 s");
-    expect(said.causes.map((cause) => [cause.kind, cause.link])).toEqual([
+    const output = evaluate([node(1), node(2, { state: "down" }), node(3)], rows);
+    expect(output.level).toBe("warning");
+    expect(output.text).toBe("Writable; 3 partitions are under-replicated because broker 2 has been down for 41 s");
+    expect(output.causes.map((cause) => [cause.kind, cause.link])).toEqual([
       ["under-replicated", "/topics"],
       ["node", "/brokers/2"],
     ]);
   });
 
   test("a replica on an online broker is catching up", () => {
-    const said = judge([node(1), node(2), node(3)], [partition(0, 1, [1, 3])]);
-    expect(said.text).toBe("Writable; 1 partition is under-replicated because broker 2 is catching up");
-    expect(said.causes.map((cause) => cause.kind)).toEqual(["under-replicated", "catching-up"]);
+    const output = evaluate([node(1), node(2), node(3)], [partition(0, 1, [1, 3])]);
+    expect(output.text).toBe("Writable; 1 partition is under-replicated because broker 2 is catching up");
+    expect(output.causes.map((cause) => cause.kind)).toEqual(["under-replicated", "catching-up"]);
   });
 
   test("too few in-sync replicas for acks=all", () => {
     const nodes = [node(1), node(2, { state: "frozen" }), node(3, { state: "down" })];
-    const said = judge(nodes, [partition(0, 1, [1])]);
-    expect(judge(nodes.toReversed(), [partition(0, 1, [1])]).text).toBe(said.text);
-    expect(said.level).toBe("critical");
-    expect(said.text).toBe(
+    const output = evaluate(nodes, [partition(0, 1, [1])]);
+    expect(evaluate(nodes.toReversed(), [partition(0, 1, [1])]).text).toBe(output.text);
+    expect(output.level).toBe("critical");
+    expect(output.text).toBe(
       "Writes with acks=all are rejected on 1 partition: fewer in-sync replicas than min.insync.replicas because broker 2 has been frozen for 41 s and broker 3 has been down for 41 s",
     );
-    expect(said.causes[0]).toMatchObject({ kind: "below-min-isr", link: "/topics/orders" });
+    expect(output.causes[0]).toMatchObject({ kind: "below-min-isr", link: "/topics/orders" });
   });
 
   test("a partition has no leader", () => {
-    const said = judge([node(1), node(2, { state: "down" }), node(3)], [partition(0, -1, [2])]);
-    expect(said.text).toMatch(/^1 partition is offline because broker 2 has been down for 41 s/);
-    expect(said.level).toBe("critical");
+    const output = evaluate([node(1), node(2, { state: "down" }), node(3)], [partition(0, -1, [2])]);
+    expect(output.text).toMatch(/^1 partition is offline because broker 2 has been down for 41 s/);
+    expect(output.level).toBe("critical");
   });
 
   test("a partition whose leader's process has exited is offline, regardless of the metadata", () => {
@@ -131,21 +131,21 @@ describe("cluster health", () => {
   });
 
   test("the quorum is lost", () => {
-    const said = judge(
+    const output = evaluate(
       [node(1), node(2, { state: "down" }), node(3, { state: "down" })],
       [partition(0, 1, [1, 2, 3])],
       false,
     );
-    expect(said.level).toBe("critical");
-    expect(said.text).toMatch(
+    expect(output.level).toBe("critical");
+    expect(output.text).toMatch(
       /^No controller quorum because broker 2 has been down for 41 s and broker 3 has been down for 41 s: no elections/,
     );
   });
 
   test("only a dedicated controller is down", () => {
-    const said = judge([node(1), node(101, { roles: ["controller"], state: "down" })], []);
-    expect(said.text).toBe("Writable; controller 101 has been down for 41 s");
-    expect(said.causes[0]!.link).toBe("/quorum");
+    const output = evaluate([node(1), node(101, { roles: ["controller"], state: "down" })], []);
+    expect(output.text).toBe("Writable; controller 101 has been down for 41 s");
+    expect(output.causes[0]!.link).toBe("/quorum");
   });
 });
 

@@ -28,7 +28,7 @@ export interface HealthCheck {
 /** README.md lists the defaults. */
 export interface HttpLimits {
   /** The decompressed size of a buffered body. A larger one gets 413. */
-  readonly closedBodyBytes: number;
+  readonly bufferedBodyBytes: number;
   /** The size of one record in a streamed body. A larger one ends the stream with an error receipt. */
   readonly recordBytes: number;
   /** Unacknowledged bytes of one streamed body, at which reading pauses. */
@@ -41,7 +41,7 @@ export interface HttpLimits {
   /** Bytes queued for producing in this process, at which requests wait and streams pause. */
   readonly produceQueueBytes: number;
   /** The idle timeout while reading a buffered body. */
-  readonly closedBodyIdleMs: number;
+  readonly bufferedBodyIdleMs: number;
   /** The idle timeout of a streamed body, which then ends with an error receipt. */
   readonly streamIdleMs: number;
   /**
@@ -51,12 +51,12 @@ export interface HttpLimits {
 }
 
 export const DEFAULT_LIMITS: HttpLimits = {
-  closedBodyBytes: 16 * 1024 * 1024,
+  bufferedBodyBytes: 16 * 1024 * 1024,
   recordBytes: 1024 * 1024,
   streamInFlightBytes: 4 * 1024 * 1024,
   streamUnreadBytes: 16 * 1024 * 1024,
   produceQueueBytes: 256 * 1024 * 1024,
-  closedBodyIdleMs: 30_000,
+  bufferedBodyIdleMs: 30_000,
   streamIdleMs: 3_600_000,
   get tailsMax() {
     return processCapacity().subscribersMax;

@@ -7,7 +7,7 @@ import { auditRoutes, guardRequests, lingerBeforeClose, PAGE_TOKEN_ROUTES } from
 import type { FastifyInstance } from "fastify";
 import { AUDIT_EXEMPTIONS } from "./access/audit-exemptions.ts";
 import { watchUploads } from "./access/revocation.ts";
-import { breakFailedStreams, RouteTable, sendProblem, setErrorReplies } from "./errors/error-reply.ts";
+import { abortFailedStreams, RouteTable, sendProblem, setErrorReplies } from "./errors/error-reply.ts";
 import { createControlGuard } from "./access/control-guard.ts";
 import { openMetrics } from "./metrics/caller-metrics.ts";
 import { clusterGauges, instrument, serverGauges } from "./metrics/metrics.ts";
@@ -19,9 +19,9 @@ import { brokerMetrics } from "./metrics/broker-metrics.ts";
 import { memberLimit } from "./groups/member-sessions.ts";
 import { rememberReply } from "./body/read-body.ts";
 import { withoutCluster } from "./clusters/cluster-path.ts";
-import { passOnToClusters } from "./clusters/pass-on.ts";
+import { dispatchToClusters } from "./clusters/pass-on.ts";
 import { addPrefix } from "./http/path-prefix.ts";
-import { parameterParser, type ParameterPlace } from "./http/query.ts";
+import { parameterParser, type ParameterLocation } from "./http/query.ts";
 import { rejectWrite } from "./access/read-only.ts";
 import { preventSharedCaching } from "./read/caching.ts";
 import { clientFileRoutes } from "./routes/client-file.ts";
@@ -65,14 +65,14 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
   app.setValidatorCompiler(({ schema, httpPart }) =>
     httpPart === "body" || httpPart === "headers"
       ? (value: unknown) => ({ value })
-      : parameterParser(schema, (httpPart ?? "querystring") as ParameterPlace),
+      : parameterParser(schema, (httpPart ?? "querystring") as ParameterLocation),
   );
   app.setSerializerCompiler(() => (data) => `${JSON.stringify(data)}\n`);
   app.setReplySerializer((data) => `${JSON.stringify(data)}\n`);
   // Bodies are passed as streams, which each route reads with its own limit.
   app.addContentTypeParser("*", (_request, payload, done) => done(null, payload));
   setErrorReplies(app, table, context.errors);
-  breakFailedStreams(app, context.errors);
+  abortFailedStreams(app, context.errors);
 
   app.addHook("onRoute", (route) => {
     if (route.url !== "/:file") table.add(route.url, Array.isArray(route.method) ? route.method : [route.method]);
@@ -80,7 +80,7 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
     route.schema.querystring ??= EMPTY_QUERY;
   });
   addPrefix(app, context.pathPrefix);
-  if (options.clusters !== undefined) passOnToClusters(app, options.clusters);
+  if (options.clusters !== undefined) dispatchToClusters(app, options.clusters);
   // Before the guard, which may reject an upgrade: the code that closes the socket must know about the upgrade.
   await acceptWebSockets(app);
   app.addHook("onRequest", (request, reply, done) => {
@@ -155,7 +155,7 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
   consoleRoutes(app, context, options, table);
   // A proxy may already have stripped the prefix, so a prefix that matches an API path would be stripped twice.
   const [, first = ""] = withoutCluster(`${context.pathPrefix}/`).split("/");
-  if (table.knows(first))
+  if (table.hasSegment(first))
     throw new Error(`the path prefix ${context.pathPrefix} conflicts with an API path; choose a different prefix`);
 }
 

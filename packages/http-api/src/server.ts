@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import { httpProblem } from "@vitrine/api";
 import { createServer } from "@vitrine/http-server";
 import type { FastifyInstance } from "fastify";
-import { afterReply, cutBody } from "./body/read-body.ts";
+import { afterReply, abortBody } from "./body/read-body.ts";
 import { problemText, sendProblem } from "./errors/error-reply.ts";
 import { toProblem } from "./errors/to-problem.ts";
 import type { HttpApiOptions } from "./options.ts";
@@ -60,7 +60,7 @@ function rejectSocket(error: NodeJS.ErrnoException, socket: Socket): void {
   if (rejected.has(socket)) return;
   rejected.add(socket);
   // Within a body, the body's reader completes the response (receipts list the accepted records) before the close.
-  if (socket.writable && cutBody(socket, "the connection closed before the body was complete")) {
+  if (socket.writable && abortBody(socket, "the connection closed before the body was complete")) {
     afterReply(socket, () => {
       socket.end();
       setTimeout(() => socket.destroy(), LINGER_MS).unref();

@@ -6,16 +6,16 @@ const curl = { "user-agent": "curl/8.5.0" };
 
 test("actions that bypass the controller are audited with their caller and previous values", async () => {
   const h = await serve();
-  await h.ask("PUT", "/topics/orders", { partitions: 2 });
-  await h.ask("POST", "/topics/orders/records", { value: 1, partition: 1 });
-  expect((await h.ask("DELETE", "/topics/orders/records", undefined, curl)).json).toEqual({
+  await h.send("PUT", "/topics/orders", { partitions: 2 });
+  await h.send("POST", "/topics/orders/records", { value: 1, partition: 1 });
+  expect((await h.send("DELETE", "/topics/orders/records", undefined, curl)).json).toEqual({
     topic: "orders",
     log_start: { 0: 0, 1: 1 },
   });
   const page = { "user-agent": "Mozilla/5.0", "sec-fetch-site": "same-origin" };
-  await h.ask("POST", "/topics/orders/records", { value: 1, partition: 0 }, page);
-  await h.ask("DELETE", "/topics/orders/partitions/0/records?before=1", undefined, page);
-  expect((await h.ask("GET", "/actions")).json["data"]).toMatchObject([
+  await h.send("POST", "/topics/orders/records", { value: 1, partition: 0 }, page);
+  await h.send("DELETE", "/topics/orders/partitions/0/records?before=1", undefined, page);
+  expect((await h.send("GET", "/actions")).json["data"]).toMatchObject([
     {
       action: "delete-records",
       via: "console",
@@ -31,12 +31,12 @@ test("actions that bypass the controller are audited with their caller and previ
     },
   ]);
   const count = async (query: string) =>
-    ((await h.ask("GET", `/actions?${query}`)).json["data"] as unknown as object[]).length;
+    ((await h.send("GET", `/actions?${query}`)).json["data"] as unknown as object[]).length;
   expect([await count("by=CURL"), await count("name=orde"), await count("name=other"), await count("limit=1")]).toEqual(
     [1, 2, 0, 1],
   );
   expect(await count("action=delete-topics")).toBe(0);
-  expect((await h.ask("GET", "/actions?action=dance")).status).toBe(422);
+  expect((await h.send("GET", "/actions?action=dance")).status).toBe(422);
 });
 
 test("requests to the controller carry the actor", async () => {
@@ -47,21 +47,21 @@ test("requests to the controller carry the actor", async () => {
     if (options.to === "controller") actors.push(caller?.actor?.software);
     return call(apiKey, body, options);
   };
-  await h.ask("PUT", "/topics/a", undefined, curl);
-  await h.ask("PATCH", "/topics/a/config", { "retention.ms": "1" }, curl);
-  await h.ask("PATCH", "/topics/a", { partitions: 3 }, curl);
-  await h.ask("DELETE", "/topics/a", undefined, curl);
+  await h.send("PUT", "/topics/a", undefined, curl);
+  await h.send("PATCH", "/topics/a/config", { "retention.ms": "1" }, curl);
+  await h.send("PATCH", "/topics/a", { partitions: 3 }, curl);
+  await h.send("DELETE", "/topics/a", undefined, curl);
   expect(actors).toEqual(Array.from({ length: 4 }, () => "curl/8.5.0"));
 });
 
 test("the cluster's name and colour can be set and cleared", async () => {
   const h = await serve();
-  expect((await h.ask("PATCH", "/cluster", { name: " production ", colour: "red" })).json).toMatchObject({
+  expect((await h.send("PATCH", "/cluster", { name: " production ", colour: "red" })).json).toMatchObject({
     name: "production",
     colour: "red",
   });
-  expect((await h.ask("PATCH", "/cluster", { name: null })).json).toMatchObject({ name: null, colour: "red" });
-  expect((await h.ask("GET", "/cluster")).json).toMatchObject({ name: null, colour: "red" });
+  expect((await h.send("PATCH", "/cluster", { name: null })).json).toMatchObject({ name: null, colour: "red" });
+  expect((await h.send("GET", "/cluster")).json).toMatchObject({ name: null, colour: "red" });
   for (const wrong of [{ colour: "mauve" }, { name: "" }, { nam: "x" }, {}])
-    expect((await h.ask("PATCH", "/cluster", wrong)).status).toBe(422);
+    expect((await h.send("PATCH", "/cluster", wrong)).status).toBe(422);
 });

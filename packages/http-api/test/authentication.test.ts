@@ -31,7 +31,7 @@ const security = memorySecurity(accounts, {
       : { ok: false, reason: "invalid" },
 });
 let serviceUrl = "";
-const { ask, app } = await serve({
+const { send, app } = await serve({
   security,
   guard: { clusterId: "C1", token: TOKEN, tickets: ["printed"], allowedOrigins: [PAGE] },
   services: () => ({ connect: serviceUrl }),
@@ -47,12 +47,12 @@ const cookieOf = ({ headers }: { headers: Record<string, unknown> }) => ({
   cookie: String(headers["set-cookie"]).split(";")[0]!,
 });
 const signIn = async (username: string) =>
-  cookieOf(await ask("POST", "/session", { username, password: passwords.get(username) }));
-const status = async (headers: Headers) => (await ask("GET", "/topics", undefined, headers)).status;
+  cookieOf(await send("POST", "/session", { username, password: passwords.get(username) }));
+const status = async (headers: Headers) => (await send("GET", "/topics", undefined, headers)).status;
 const userOf = async (headers: Headers) =>
-  ((await ask("GET", "/session", undefined, headers)).json as unknown as SessionReply).security?.user;
+  ((await send("GET", "/session", undefined, headers)).json as unknown as SessionReply).security?.user;
 const issue = async (path: string, body: object, headers: Headers) => {
-  const response = await ask("POST", path, body, headers);
+  const response = await send("POST", path, body, headers);
   expect(response.status, response.text).toBe(201);
   return { id: String(response.json["id"]), headers: bearer(response.json["token"]) };
 };
@@ -61,15 +61,15 @@ const redeem = (ticket: unknown) =>
 
 test("HA1, HA3: invalid credentials get 401, or 503 before the metadata is loaded", async () => {
   const [wrong, unknown] = [
-    await ask("GET", "/session", undefined, basic("bob", "guess")),
-    await ask("GET", "/session", undefined, basic("mallory", "guess")),
+    await send("GET", "/session", undefined, basic("bob", "guess")),
+    await send("GET", "/session", undefined, basic("mallory", "guess")),
   ];
   expect([wrong.status, wrong.headers["www-authenticate"]]).toEqual([401, 'Basic realm="vitrine", charset="UTF-8"']);
   expect({ ...unknown.json, instance: "" }).toEqual({ ...wrong.json, instance: "" });
   expect(await userOf({})).toBeNull();
   expect(await status({ ...(await signIn("bob")), ...bearer("wrong") })).toBe(401);
   const { authorization } = (await issue("/tokens", { name: "query" }, basic("admin"))).headers;
-  expect((await ask("GET", `/tokens?access_token=${authorization.slice(7)}`)).status).toBe(401);
+  expect((await send("GET", `/tokens?access_token=${authorization.slice(7)}`)).status).toBe(401);
   state.isLoaded = false;
   const statuses = [await status(basic("alice")), await status({ authorization })];
   state.isLoaded = true;
@@ -114,7 +114,7 @@ test("HA6: a session ends when idle, when old, at sign-out and when displaced by
   vi.advanceTimersByTime(3_600_000);
   expect(await status(busy)).toBe(401);
   const [other, first, ended] = [await signIn("alice"), await signIn("bob"), await signIn("bob")];
-  expect((await ask("DELETE", "/session", undefined, { ...ended, ...OWN_PAGE })).status).toBe(204);
+  expect((await send("DELETE", "/session", undefined, { ...ended, ...OWN_PAGE })).status).toBe(204);
   expect([await status(first), await status(ended)]).toEqual([200, 401]);
   for (let count = 0; count < ENTRIES_PER_USER_MAX; count++) await signIn("bob");
   expect([await status(other), await status(first)]).toEqual([200, 401]);
@@ -126,7 +126,7 @@ test("HA6, HA10, HA11: a password change ends sessions and page tokens, but not 
   const page = await issue("/page-tokens", { topics: ["orders"] }, api.headers);
   const old = basic("alice");
   const change = (current: string, headers: Headers) =>
-    ask("PUT", "/session/password", { current_password: current, password: "a new password" }, headers);
+    send("PUT", "/session/password", { current_password: current, password: "a new password" }, headers);
   for (const headers of [api.headers, page.headers]) expect((await change("alice-password", headers)).status).toBe(403);
   expect((await change("guess", own)).status).toBe(403);
   const renewed = cookieOf(await change("alice-password", own));
@@ -147,19 +147,19 @@ test("HA7: the cookie's name differs by cluster, port and path prefix", () => {
 test("HA8: other pages cannot use the cookie, or sign in or out", async () => {
   const session = await signIn("bob");
   const post = async (headers: Headers) =>
-    (await ask("POST", "/tickets", undefined, { ...session, ...headers })).status;
+    (await send("POST", "/tickets", undefined, { ...session, ...headers })).status;
   const foreign = { origin: PAGE, "sec-fetch-site": "same-site" };
   expect([await post(OWN_PAGE), await post({ origin: "http://localhost:8080" })]).toEqual([201, 201]);
   expect([await post({}), await post({ origin: PAGE }), await post(foreign)]).toEqual([401, 401, 401]);
   expect(await status({ ...session, "sec-fetch-site": "same-site", "sec-fetch-mode": "navigate" })).toBe(401);
-  expect((await ask("DELETE", "/session", undefined, { ...session, ...foreign })).status).toBe(403);
-  expect((await ask("POST", "/session", { username: "bob", password: "bob-password" }, foreign)).status).toBe(403);
+  expect((await send("DELETE", "/session", undefined, { ...session, ...foreign })).status).toBe(403);
+  expect((await send("POST", "/session", { username: "bob", password: "bob-password" }, foreign)).status).toBe(403);
   expect(await status({ ...session, "sec-fetch-site": "none" })).toBe(200);
 });
 
 test("HA9: a ticket opens one session, which does not outlast the one that requested it", async () => {
   vi.useFakeTimers({ toFake: ["Date"] });
-  const ticket = async (headers: Headers) => (await ask("POST", "/tickets", undefined, headers)).json["ticket"];
+  const ticket = async (headers: Headers) => (await send("POST", "/tickets", undefined, headers)).json["ticket"];
   const late = await ticket(basic("bob"));
   const session = { ...(await signIn("bob")), ...OWN_PAGE };
   const endMs = Date.now() + SESSION_MS;
@@ -178,23 +178,23 @@ test("HA10: tokens are managed by their owners and administrators, and create no
   const full = await issue("/tokens", { name: "full", expires_in_days: 1 }, basic("bob"));
   const limited = await issue("/tokens", { name: "limited", scope: [READ_ORDERS] }, basic("bob"));
   const names = async (headers: Headers) =>
-    (await ask("GET", "/tokens?owner=bob", undefined, headers)).text.match(/(?<="name":")\w+/g)?.toSorted() ?? [];
+    (await send("GET", "/tokens?owner=bob", undefined, headers)).text.match(/(?<="name":")\w+/g)?.toSorted() ?? [];
   for (const headers of [basic("admin"), basic("bob"), full.headers])
     expect(await names(headers)).toEqual(["full", "limited"]);
   expect([await names(limited.headers), await names(basic("alice"))]).toEqual([["limited"], []]);
   for (const headers of [limited.headers, basic("alice")])
-    expect((await ask("DELETE", `/tokens/${full.id}`, undefined, headers)).status).toBe(404);
-  expect((await ask("POST", "/tokens", { name: "child" }, full.headers)).status).toBe(403);
-  expect((await ask("POST", "/tickets", undefined, full.headers)).status).toBe(403);
+    expect((await send("DELETE", `/tokens/${full.id}`, undefined, headers)).status).toBe(404);
+  expect((await send("POST", "/tokens", { name: "child" }, full.headers)).status).toBe(403);
+  expect((await send("POST", "/tickets", undefined, full.headers)).status).toBe(403);
   vi.advanceTimersByTime(86_400_000);
   expect([await status(full.headers), await status(limited.headers)]).toEqual([401, 200]);
-  expect((await ask("DELETE", `/tokens/${limited.id}`, undefined, basic("admin"))).status).toBe(204);
+  expect((await send("DELETE", `/tokens/${limited.id}`, undefined, basic("admin"))).status).toBe(204);
   expect(await status(limited.headers)).toBe(401);
 });
 
 test("HA11: a page token has at most its creator's permissions, scope and lifetime", async () => {
   vi.useFakeTimers({ toFake: ["Date"] });
-  const create = (body: object, headers: Headers) => ask("POST", "/page-tokens", body, headers);
+  const create = (body: object, headers: Headers) => send("POST", "/page-tokens", body, headers);
   const denied = await create({ topics: ["orders"], operations: ["READ", "WRITE"] }, basic("alice"));
   expect([denied.status, denied.json["detail"]]).toEqual([403, "User:alice is not authorized to WRITE topic orders"]);
   for (const body of [{ topics: ["billing-*"] }, { topics: ["orders"], groups: ["g"] }])
@@ -208,7 +208,7 @@ test("HA11: a page token has at most its creator's permissions, scope and lifeti
   vi.advanceTimersByTime(86_400_000 - 1_000);
   const child = await issue("/page-tokens", { topics: ["*"] }, parent.headers);
   expect(await userOf(child.headers)).toMatchObject({ scope: [READ_ORDERS], expires_ms: Date.now() + 1_000 });
-  await ask("DELETE", `/tokens/${parent.id}`, undefined, parent.headers);
+  await send("DELETE", `/tokens/${parent.id}`, undefined, parent.headers);
   expect([await status(child.headers), await status(shop.headers)]).toEqual([401, 401]);
   const topics = Array.from({ length: 50 }, (_, index) => `${index}`.padEnd(200, "x"));
   expect((await create({ topics }, basic("admin"))).status).toBe(422);
@@ -218,7 +218,7 @@ test("HA12: a provider's user shares a local user's ACLs but not its password, a
   expect(await userOf(bearer("jwt.carol"))).toMatchObject({ principal: "User:carol", has_password: false });
   const alice = bearer("jwt.alice");
   expect(await userOf(alice)).toMatchObject({ principal: "User:alice", has_password: false });
-  expect((await ask("POST", "/tokens", { name: "t" }, alice)).status).toBe(403);
+  expect((await send("POST", "/tokens", { name: "t" }, alice)).status).toBe(403);
   expect(await status((await issue("/page-tokens", { topics: ["orders"] }, alice)).headers)).toBe(200);
   for (const name of ["admin", "ANONYMOUS"]) expect(await status(bearer(`jwt.${name}`))).toBe(401);
   const password = passwords.get("admin")!;
@@ -255,14 +255,14 @@ test("HA14: a forwarded request asserts the principal, and ends with the caller'
     host: "127.0.0.1",
     scope: [{ resourceType: "TOPIC", resourceName: "orders", patternType: "LITERAL", operation: "READ" }],
   });
-  await ask("DELETE", `/tokens/${token.id}`, undefined, basic("bob"));
+  await send("DELETE", `/tokens/${token.id}`, undefined, basic("bob"));
   await expect(text(body!)).rejects.toThrow("terminated");
   service.close();
 });
 
 test("HA15: a cluster attached beside this one admits only administrators", async () => {
   const attached = await serve({ security: administratorsOnly(security) });
-  const topics = async (headers: Headers) => (await attached.ask("GET", "/topics", undefined, headers)).status;
+  const topics = async (headers: Headers) => (await attached.send("GET", "/topics", undefined, headers)).status;
   expect([await topics({}), await topics(basic("alice")), await topics(await signIn("admin"))]).toEqual([
     401, 403, 200,
   ]);
@@ -270,12 +270,12 @@ test("HA15: a cluster attached beside this one admits only administrators", asyn
 
 test("HA16: the start-up token authorizes process control and nothing else", async () => {
   // 501: the caller was admitted, but this server has no lab.
-  const stopLab = async (headers: Headers) => (await ask("DELETE", "/lab", undefined, headers)).status;
+  const stopLab = async (headers: Headers) => (await send("DELETE", "/lab", undefined, headers)).status;
   expect(await Promise.all([bearer(TOKEN), basic("admin"), basic("bob"), {}].map(stopLab))).toEqual([
     501, 501, 403, 401,
   ]);
   expect([await status(bearer(TOKEN)), await userOf(bearer(TOKEN))]).toEqual([401, null]);
-  expect((await ask("POST", "/tickets", undefined, bearer(TOKEN))).status).toBe(401);
+  expect((await send("POST", "/tickets", undefined, bearer(TOKEN))).status).toBe(401);
 });
 
 test("without authentication, callers are User:ANONYMOUS with its ACLs, and process control needs the token", async () => {
@@ -283,12 +283,12 @@ test("without authentication, callers are User:ANONYMOUS with its ACLs, and proc
   const open = await serve({
     security: memorySecurity(memoryAccounts([alter]).accounts, { requiresAuthentication: false }),
   });
-  expect((await open.ask("GET", "/topics/orders", undefined, basic("admin"))).json["detail"]).toMatch(
+  expect((await open.send("GET", "/topics/orders", undefined, basic("admin"))).json["detail"]).toMatch(
     /^User:ANONYMOUS /,
   );
-  expect((await open.ask("DELETE", "/lab")).status).toBe(401);
-  expect((await open.ask("DELETE", "/lab", undefined, bearer(TOKEN))).status).toBe(501);
-  expect((await open.ask("POST", "/page-tokens", { topics: ["orders"] })).status).toBe(501);
+  expect((await open.send("DELETE", "/lab")).status).toBe(401);
+  expect((await open.send("DELETE", "/lab", undefined, bearer(TOKEN))).status).toBe(501);
+  expect((await open.send("POST", "/page-tokens", { topics: ["orders"] })).status).toBe(501);
 });
 
 test("fuzzing: damaged credentials never throw, and never give another identity", async () => {

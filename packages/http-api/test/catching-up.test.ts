@@ -1,7 +1,7 @@
 /** A process that has not caught up with the metadata waits or returns 503; health checks and process control keep working. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { DEFERRED_FRAMES_MAX } from "../src/subscriptions/deferred-frames.ts";
-import { Line, liveServer, type LiveServer, until } from "./live-server.ts";
+import { TestSocket, liveServer, type LiveServer, until } from "./live-server.ts";
 import { MemoryEngine } from "./memory-engine.ts";
 
 class StartingEngine extends MemoryEngine {
@@ -96,38 +96,38 @@ describe("a process that cannot catch up", () => {
   });
 
   test("closes a WebSocket that exceeds the limit on deferred frames", async () => {
-    const line = await Line.ready(server.port);
-    line.send({ t: "sub", id: 1, topics: ["orders"] });
-    line.send(Array.from({ length: DEFERRED_FRAMES_MAX }, () => ({ t: "credit", id: 1, records: 1 })));
-    expect((await line.closed()).reason).toContain("waiting for this process to start");
+    const client = await TestSocket.ready(server.port);
+    client.send({ t: "sub", id: 1, topics: ["orders"] });
+    client.send(Array.from({ length: DEFERRED_FRAMES_MAX }, () => ({ t: "credit", id: 1, records: 1 })));
+    expect((await client.closed()).reason).toContain("waiting for this process to start");
   });
 });
 
 test("a request that arrives during the start is served after it", async () => {
   const { engine, server } = await start();
-  const { askedCount } = engine;
+  const { askedCount: checkCount } = engine;
   const response = fetch(`${server.url}/topics/orders`);
-  await until(() => engine.askedCount > askedCount);
+  await until(() => engine.askedCount > checkCount);
   engine.catchUp();
   expect((await response).status).toBe(200);
 });
 
 test("WebSocket subscriptions made during the start begin after it, in order and without an error", async () => {
   const { engine, server } = await start();
-  const line = await Line.ready(server.port);
-  line.send([
+  const client = await TestSocket.ready(server.port);
+  client.send([
     { t: "sub", id: "ended", view: "topic:orders" },
     { t: "unsub", id: "ended" },
     { t: "sub", id: "ended", view: "topics" },
     { t: "sub", id: "records", topics: ["orders"] },
     { t: "sub", id: "quorum", view: "quorum" },
   ]);
-  await line.next("snap", ({ id }) => id === "quorum");
-  expect(line.all.filter(({ id }) => id !== undefined && id !== "quorum")).toEqual([]);
+  await client.next("snap", ({ id }) => id === "quorum");
+  expect(client.all.filter(({ id }) => id !== undefined && id !== "quorum")).toEqual([]);
   engine.catchUp();
-  await line.next("subbed", ({ id }) => id === "records");
-  const snaps = line.all.filter(({ t, id }) => t === "snap" && id === "ended");
+  await client.next("subbed", ({ id }) => id === "records");
+  const snaps = client.all.filter(({ t, id }) => t === "snap" && id === "ended");
   expect(snaps.map(({ rows }) => (rows as unknown[]).length)).toEqual([1, 1]);
-  expect(line.all.filter(({ t }) => t === "error")).toEqual([]);
-  line.close();
+  expect(client.all.filter(({ t }) => t === "error")).toEqual([]);
+  client.close();
 });

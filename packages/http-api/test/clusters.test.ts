@@ -52,41 +52,41 @@ async function sideBySide(prod: MemoryEngine, options: Partial<HttpApiOptions> =
 
 test("each cluster is served under its name, and other paths go to the first", async () => {
   const prod = new MemoryEngine();
-  const { engine, ask } = await sideBySide(prod);
+  const { engine, send } = await sideBySide(prod);
   engine.create("mine");
   prod.create("theirs");
   const topicsAt = async (path: string) =>
-    (await ask("GET", path)).json["data"] as unknown as readonly { readonly name: string }[];
+    (await send("GET", path)).json["data"] as unknown as readonly { readonly name: string }[];
   for (const path of ["/topics", "/v1/topics", "/clusters/local/topics", "/v1/clusters/local/topics"])
     expect((await topicsAt(path)).map(({ name }) => name)).toEqual(["mine"]);
   for (const path of ["/clusters/prod/topics", "/v1/clusters/prod/topics", "/clusters/prod/v1/topics"])
     expect((await topicsAt(path)).map(({ name }) => name)).toEqual(["theirs"]);
-  const written = await ask("POST", "/clusters/prod/topics/theirs/values", "x");
+  const written = await send("POST", "/clusters/prod/topics/theirs/values", "x");
   expect(written.headers["location"]).toMatch(/^\/clusters\/prod\/(?:v1\/)?topics\/theirs\//);
-  expect((await ask("GET", "/clusters/prod/clusters")).json).toMatchObject({
+  expect((await send("GET", "/clusters/prod/clusters")).json).toMatchObject({
     data: [
       { name: "local", path: "/", state: "up", attached: false, reason: null },
       { name: "prod", path: "/clusters/prod/" },
     ],
   });
-  expect((await ask("GET", "/clusters/staging/topics")).json).toMatchObject({
+  expect((await send("GET", "/clusters/staging/topics")).json).toMatchObject({
     status: 404,
     detail: expect.stringContaining('"staging"') as string,
   });
   // The first cluster's console is served from the root.
-  const page = await ask("GET", "/clusters/local/c/x", undefined, { accept: "text/html" });
+  const page = await send("GET", "/clusters/local/c/x", undefined, { accept: "text/html" });
   expect(page).toMatchObject({ status: 307, headers: { location: "/c/x" } });
-  const elsewhere = await ask("GET", "/clusters/local//evil.example/", undefined, { accept: "text/html" });
+  const elsewhere = await send("GET", "/clusters/local//evil.example/", undefined, { accept: "text/html" });
   expect(elsewhere.headers["location"]).toBe("/evil.example/");
 });
 
 test("each cluster applies its own guard, and counts its own requests", async () => {
-  const { ask } = await sideBySide(new MemoryEngine());
-  const foreign = await ask("GET", "/clusters/prod/topics", undefined, { origin: "http://evil.example" });
+  const { send } = await sideBySide(new MemoryEngine());
+  const foreign = await send("GET", "/clusters/prod/topics", undefined, { origin: "http://evil.example" });
   expect(foreign.status).toBe(403);
-  await ask("GET", "/clusters/prod/topics");
+  await send("GET", "/clusters/prod/topics");
   const counted = async (path: string) =>
-    (await ask("GET", path)).text.split("\n").filter((line) => /^vitrine_http_requests.*topics/.test(line));
+    (await send("GET", path)).text.split("\n").filter((line) => /^vitrine_http_requests.*topics/.test(line));
   expect(await counted("/metrics")).toEqual([]);
   expect(await counted("/clusters/prod/metrics")).toHaveLength(2);
 });
@@ -112,15 +112,15 @@ test("a cluster that has never responded reports its outage instead of appearing
       return { sinceMs, reason: "no broker answers at kafka:9092" };
     }
   })();
-  const { ask } = await sideBySide(prod);
-  expect((await ask("GET", "/clusters/prod/topics")).json).toMatchObject({
+  const { send } = await sideBySide(prod);
+  expect((await send("GET", "/clusters/prod/topics")).json).toMatchObject({
     status: 503,
     detail: "no broker answers at kafka:9092 (since 2026-01-02T00:00:00.000Z)",
     retriable: true,
     side_effects: "none",
   });
-  expect((await ask("GET", "/clusters")).json).toMatchObject({
+  expect((await send("GET", "/clusters")).json).toMatchObject({
     data: [{}, { state: "down", cluster_id: null, down_since_ms: sinceMs, reason: "no broker answers at kafka:9092" }],
   });
-  expect((await ask("GET", "/clusters/prod/livez")).status).toBe(200);
+  expect((await send("GET", "/clusters/prod/livez")).status).toBe(200);
 });

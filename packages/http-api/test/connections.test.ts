@@ -10,7 +10,7 @@ import type { WebSocket } from "ws";
 import { capacityFor } from "../src/http/capacity.ts";
 import { createHttpServer, listenHttp, liveEndpoints } from "../src/index.ts";
 import { SocketWriter, UnsentBytes } from "../src/live/socket-writer.ts";
-import { Line, until } from "./live-server.ts";
+import { TestSocket, until } from "./live-server.ts";
 import { MemoryEngine } from "./memory-engine.ts";
 
 const GIB = 2 ** 30;
@@ -41,8 +41,8 @@ test("the limits follow the scarcest resource, and the advice names it", () => {
 test("refused connections are counted, and logged once", async () => {
   const { app, port, warnings } = await serve();
   app.server.maxConnections = 1;
-  await Line.ready(port);
-  for (let refused = 0; refused < 2; refused++) await once(connect(port, "127.0.0.1"), "close");
+  await TestSocket.ready(port);
+  for (let rejected = 0; rejected < 2; rejected++) await once(connect(port, "127.0.0.1"), "close");
   expect(warnings).toEqual([expect.stringMatching(/refused, because 1 are open; .*add a gateway/)]);
   const { body } = await app.inject("/metrics");
   expect(body).toContain("vitrine_http_refused_connections_total 2\n");
@@ -53,7 +53,7 @@ test("a subscriber does not retain its upgrade request", async () => {
   const { app, port } = await serve();
   const requests: WeakRef<object>[] = [];
   app.server.on("upgrade", (request) => requests.push(new WeakRef(request)));
-  const line = await Line.ready(port);
+  const line = await TestSocket.ready(port);
   line.send({ t: "sub", id: 1, topics: ["feed"] });
   await line.next("subbed");
   const inspector = new Session();
@@ -66,7 +66,7 @@ test("a subscriber does not retain its upgrade request", async () => {
 test("a message of any length is one write, and a repeated one is framed once", async () => {
   const { app, port } = await serve();
   const accepted = once(app.websocketServer, "connection");
-  const line = await Line.ready(port);
+  const line = await TestSocket.ready(port);
   const [socket, { socket: stream }] = (await accepted) as [WebSocket, { socket: Socket }];
   const writer = new SocketWriter(socket, stream, new UnsentBytes());
   const write = vi.spyOn(stream, "write");

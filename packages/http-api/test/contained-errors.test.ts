@@ -27,7 +27,7 @@ const fail = (): never => {
 
 test("B57 an invalid group does not hide the others", () => {
   const { live, errors, logger } = liveCluster();
-  const tell = (group: string, members: string) => {
+  const report = (group: string, members: string) => {
     const fields = {
       group,
       coordinator_partition: 7,
@@ -38,8 +38,8 @@ test("B57 an invalid group does not hide the others", () => {
     const protocol = { type: "classic", protocol_type: "consumer", protocol: "range", generation: 4 };
     live.groups.take(1, "coordinated", coordinatedColumns.row({ ...fields, ...protocol, members }));
   };
-  tell("broken", '[{"member_id":"m","client_id":"c","assigned":null}]');
-  tell("whole", "[]");
+  report("broken", '[{"member_id":"m","client_id":"c","assigned":null}]');
+  report("whole", "[]");
   live.second();
   expect(live.tables.snapshot("groups").map(([id]) => id)).toEqual(["whole"]);
   expect(errors.counts.get("view")).toBeGreaterThan(0);
@@ -75,7 +75,7 @@ test("B57 a failing gauge is NaN, and the others are unaffected", async () => {
   const h = await serve({ errors, brokerMetrics: fail });
   h.engine.create("orders");
   h.engine.brokers = fail;
-  const page = (await h.ask("GET", "/metrics")).text;
+  const page = (await h.send("GET", "/metrics")).text;
   expect(page).toMatch(/^vitrine_brokers_active NaN$/im);
   expect(page).toMatch(/^vitrine_topics 1$/m);
   expect(page).toMatch(/^vitrine_broker_up 0$/m);
@@ -86,13 +86,13 @@ test("B57 an unexpected error, even a broken invariant, is a 500 that is logged 
   const { errors, logger } = contained();
   const h = await serve({ errors });
   h.engine.topics = () => invariant(false, "no such thing") ?? [];
-  const { status, json } = await h.ask("GET", "/topics");
+  const { status, json } = await h.send("GET", "/topics");
   expect(status).toBe(500);
   expect(logger).toMatchObject([
     ["unexpected error in the response to GET /topics: InvariantViolation: no such thing", {}],
   ]);
   expect(json["instance"]).toBe(`/v1/requests/${logger[0]![1]["request"] as string}`);
-  expect((await h.ask("GET", "/")).status).toBe(200);
+  expect((await h.send("GET", "/")).status).toBe(200);
 });
 
 test("B57 a stream that fails after starting is aborted instead of hanging", async () => {
@@ -101,9 +101,9 @@ test("B57 a stream that fails after starting is aborted instead of hanging", asy
   h.engine.create("orders");
   const call = h.engine.call.bind(h.engine);
   h.engine.call = (apiKey, body, options) => (apiKey === 1 ? fail() : call(apiKey, body, options));
-  await h.ask("POST", "/topics/orders/values", "alice");
+  await h.send("POST", "/topics/orders/values", "alice");
   const streamed = { "content-type": "application/x-ndjson" };
-  await expect(h.ask("GET", "/topics/orders/search?filter=alice", undefined, streamed)).rejects.toThrow("terminated");
+  await expect(h.send("GET", "/topics/orders/search?filter=alice", undefined, streamed)).rejects.toThrow("terminated");
   expect(logger).toMatchObject([
     ["unexpected error in the stream of /topics/:topic/search: TypeError: cannot read this", {}],
   ]);

@@ -44,20 +44,20 @@ test("a preflight from another origin gets no CORS headers", async () => {
 });
 
 test("an allowed page can read responses, their headers and errors", async () => {
-  const { ask } = await shop();
+  const { send } = await shop();
   const readable = { "access-control-allow-origin": SHOP, "access-control-expose-headers": "*" };
-  expect(await ask("PUT", "/v1/topics/orders", undefined, page)).toMatchObject({ status: 201, headers: readable });
-  expect(await ask("GET", "/v1/topics/none", undefined, page)).toMatchObject({ status: 404, headers: readable });
-  expect(await ask("DELETE", "/v1/livez", undefined, page)).toMatchObject({ status: 405, headers: readable });
-  const own = await ask("GET", "/v1/topics/orders");
+  expect(await send("PUT", "/v1/topics/orders", undefined, page)).toMatchObject({ status: 201, headers: readable });
+  expect(await send("GET", "/v1/topics/none", undefined, page)).toMatchObject({ status: 404, headers: readable });
+  expect(await send("DELETE", "/v1/livez", undefined, page)).toMatchObject({ status: 405, headers: readable });
+  const own = await send("GET", "/v1/topics/orders");
   expect(own.headers).toMatchObject({ vary: "Origin" });
   expect(own.headers).not.toHaveProperty("access-control-allow-origin");
 });
 
 test("a cacheable range varies by origin", async () => {
-  const { ask } = await shop();
-  await ask("POST", "/topics/orders/records", { value: 1 }, page);
-  const { headers } = await ask("GET", "/topics/orders/records?offset=0&until=1", undefined, page);
+  const { send } = await shop();
+  await send("POST", "/topics/orders/records", { value: 1 }, page);
+  const { headers } = await send("GET", "/topics/orders/records?offset=0&until=1", undefined, page);
   expect(headers).toMatchObject({ etag: expect.any(String), vary: "Accept, Accept-Encoding, Origin" });
 });
 
@@ -76,9 +76,9 @@ test("event streams and sockets are open to the same pages", async () => {
   gone.abort();
   const upgrade = async (origin: string) => {
     const socket = new WebSocket(`ws://127.0.0.1:${port}/v1/ws`, [WS_SUBPROTOCOL], { origin });
-    const said = await Promise.race([once(socket, "open").then(() => "open"), once(socket, "unexpected-response")]);
+    const output = await Promise.race([once(socket, "open").then(() => "open"), once(socket, "unexpected-response")]);
     socket.terminate();
-    return said;
+    return output;
   };
   expect(await upgrade(SHOP)).toBe("open");
   expect(await upgrade("http://evil.test")).toMatchObject([{}, { statusCode: 403 }]);

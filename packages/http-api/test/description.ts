@@ -9,7 +9,7 @@ export interface OpenApi {
   readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>>;
 }
 
-export interface Answered {
+export interface CheckedResponse {
   readonly method: string;
   /** Path and query, with or without /v1. */
   readonly url: string;
@@ -34,7 +34,7 @@ export class Description {
   }
 
   /** Describes how the response violates the document. Returns null if it conforms or its path is undocumented. */
-  fault({ method, url, status, contentType, text }: Answered): string | null {
+  fault({ method, url, status, contentType, text }: CheckedResponse): string | null {
     const path = url.split("?")[0]!;
     const versioned = path.startsWith("/v1/") ? path : `/v1${path}`;
     const operation = this.#routes.find(({ pattern }) => pattern.test(versioned))?.methods[method.toLowerCase()];

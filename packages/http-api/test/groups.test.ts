@@ -31,7 +31,7 @@ describe("reset targets", () => {
 });
 
 describe("requests that are rejected before reaching a coordinator", async () => {
-  const { ask } = await serve();
+  const { send } = await serve();
 
   test.each([
     ["POST", "/groups/g/members", { topics: [] }, 422],
@@ -43,6 +43,6 @@ describe("requests that are rejected before reaching a coordinator", async () =>
     ["POST", "/groups/g/offsets/reset", { to: "nowhere" }, 422],
     ["HEAD", "/groups/g/members/m/records", undefined, 405],
   ] as const)("%s %s %j is %i", async (method, url, body, status) => {
-    expect((await ask(method, url, body)).status).toBe(status);
+    expect((await send(method, url, body)).status).toBe(status);
   });
 });

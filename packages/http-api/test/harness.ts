@@ -15,15 +15,15 @@ export interface Harness {
   readonly engine: MemoryEngine;
   readonly app: FastifyInstance;
   /** Sends a request, and parses a JSON response. Throws if the response does not match /openapi.json. */
-  readonly ask: (
+  readonly send: (
     method: InjectOptions["method"] & string,
     url: string,
     body?: string | Buffer | object,
     headers?: Record<string, string>,
-  ) => Promise<Answer>;
+  ) => Promise<TestResponse>;
 }
 
-export interface Answer {
+export interface TestResponse {
   readonly status: number;
   readonly headers: Record<string, unknown>;
   readonly text: string;
@@ -50,7 +50,7 @@ export async function serve({
   });
   let base: Promise<string> | null = null;
   let description: Description | null = null;
-  const ask: Harness["ask"] = async (method, url, body, headers = {}) => {
+  const send: Harness["send"] = async (method, url, body, headers = {}) => {
     const isObject = typeof body === "object" && !Buffer.isBuffer(body);
     const payload = isObject ? JSON.stringify(body) : body;
     const all = { ...(isObject ? { "content-type": "application/json" } : {}), ...headers };
@@ -66,9 +66,9 @@ export async function serve({
         ...given,
       });
       const { statusCode: status, headers: got, payload: text } = response;
-      const fault = description.fault({ method, url, status, contentType: String(got["content-type"]), text });
-      if (fault !== null) throw new Error(`${method} ${url}, /openapi.json: ${fault}`);
-      return answer(status, got, text);
+      const violation = description.fault({ method, url, status, contentType: String(got["content-type"]), text });
+      if (violation !== null) throw new Error(`${method} ${url}, /openapi.json: ${violation}`);
+      return result(status, got, text);
     }
     // A streamed reply needs a socket.
     base ??= app.listen({ port: 0, host: "127.0.0.1" });
@@ -77,14 +77,14 @@ export async function serve({
       headers: all,
       ...(payload === undefined ? {} : { body: typeof payload === "string" ? payload : new Uint8Array(payload) }),
     });
-    return answer(response.status, Object.fromEntries(response.headers), await response.text());
+    return result(response.status, Object.fromEntries(response.headers), await response.text());
   };
-  return { engine, app, ask };
+  return { engine, app, send };
 }
 
-function answer(status: number, headers: Record<string, unknown>, text: string): Answer {
+function result(status: number, headers: Record<string, unknown>, text: string): TestResponse {
   try {
-    return { status, headers, text, json: JSON.parse(text) as Answer["json"] };
+    return { status, headers, text, json: JSON.parse(text) as TestResponse["json"] };
   } catch {
     // The body is not JSON.
     return { status, headers, text, json: {} };
@@ -96,7 +96,7 @@ async function descriptionOf(app: FastifyInstance): Promise<Description> {
 }
 
 /** Values of a partition as text, read back through the API. */
-export async function valuesOf({ ask }: Harness, topic: string): Promise<string[]> {
-  const { json } = await ask("GET", `/topics/${topic}/records?value_format=text&limit=10000`);
+export async function valuesOf({ send }: Harness, topic: string): Promise<string[]> {
+  const { json } = await send("GET", `/topics/${topic}/records?value_format=text&limit=10000`);
   return (json["records"] as unknown as { value: string }[]).map((record) => record.value);
 }

@@ -9,7 +9,7 @@ import { afterAll, expect, onTestFinished, test } from "vitest";
 import { startBroker } from "../../connect/test/one-broker.ts";
 import { createHttpServer, liveEndpoints } from "../src/index.ts";
 import { PAGE_TOKEN_PREFIX } from "../src/security/tokens.ts";
-import { Line } from "./live-server.ts";
+import { TestSocket } from "./live-server.ts";
 import { memoryAccounts, memorySecurity, SECRET } from "./memory-accounts.ts";
 
 const ADMIN = { authorization: `Basic ${btoa("admin:admin-password")}` };
@@ -76,8 +76,8 @@ async function valuesOf(response: Response): Promise<string[]> {
   return valuesIn(text);
 }
 
-async function connect(headers: Record<string, string>): Promise<Line> {
-  const line = await Line.ready(port, headers);
+async function connect(headers: Record<string, string>): Promise<TestSocket> {
+  const line = await TestSocket.ready(port, headers);
   onTestFinished(() => line.close());
   return line;
 }

@@ -18,17 +18,17 @@ interface Page {
  */
 async function keyed() {
   const h = await serve();
-  await h.ask("PUT", "/topics/keyed", { partitions: 3 });
+  await h.send("PUT", "/topics/keyed", { partitions: 3 });
   for (let at = 0; at < 600; at += 10) {
     const records = Array.from({ length: 10 }, (_, i) => {
       const n = at + i;
       const key = `k${n % 50}`;
       return { key: n % 3 === 0 ? JSON.stringify(key) : key, value: n, timestamp: n * 60_000 };
     });
-    await h.ask("POST", `/topics/keyed/partitions/${(at / 10) % 3}/records`, { records });
+    await h.send("POST", `/topics/keyed/partitions/${(at / 10) % 3}/records`, { records });
   }
   const read = async (query: string) => {
-    const { status, json } = await h.ask("GET", `/topics/keyed/records?${query}`);
+    const { status, json } = await h.send("GET", `/topics/keyed/records?${query}`);
     expect(status, JSON.stringify(json)).toBe(200);
     return json as unknown as Page;
   };
@@ -36,7 +36,7 @@ async function keyed() {
 }
 
 /** Gives the leaders a key index that returns a few ranges per request. Returns a counter of later Fetch requests. */
-function knowKeys({ engine }: Awaited<ReturnType<typeof serve>>): () => number {
+function enableKeyIndex({ engine }: Awaited<ReturnType<typeof serve>>): () => number {
   const call = engine.call.bind(engine);
   const before = engine.calls.length;
   engine.call = async <Body>(apiKey: number, body: unknown, options: Parameters<typeof call>[2]) => {
@@ -44,13 +44,13 @@ function knowKeys({ engine }: Awaited<ReturnType<typeof serve>>): () => number {
     const [topic] = apiKey === 2 ? (body as ListOffsetsRequest).topics : [];
     if (topic === undefined || !result.ok) return result;
     const rows = (result.body as { topics: { partitions: object[] }[] }).topics[0]!.partitions;
-    for (const [index, asked] of topic.partitions.entries()) {
-      const question = keyQuestionOf(asked);
-      if (question === null) continue;
-      const { hash, from, upTo, order } = question;
+    for (const [index, requested] of topic.partitions.entries()) {
+      const lookup = keyQuestionOf(requested);
+      if (lookup === null) continue;
+      const { hash, from, upTo, order } = lookup;
       const batches = engine.byName
         .get(topic.name)!
-        .logs[asked.partitionIndex]!.batches.filter(({ base, last }) => last >= from && base < upTo);
+        .logs[requested.partitionIndex]!.batches.filter(({ base, last }) => last >= from && base < upTo);
       const spans: { from: number; upTo: number }[] = [];
       let reached = order === "newest" ? from : upTo;
       for (const { bytes, base, last } of order === "newest" ? batches.toReversed() : batches) {
@@ -74,7 +74,7 @@ test("a key's records are paginated in either order, with the same results with 
   const h = await keyed();
   const wanted = Array.from({ length: 12 }, (_, i) => 7 + 50 * i);
   const all = async () => {
-    const answers: unknown[] = [];
+    const responses: unknown[] = [];
     for (const order of ["newest", "oldest"]) {
       const pages: Page[] = [];
       for (let cursor = ""; pages.at(-1)?.up_to_date !== true;) {
@@ -83,15 +83,15 @@ test("a key's records are paginated in either order, with the same results with 
       }
       const found = pages.flatMap(values);
       expect(found.toSorted((a, b) => a - b)).toEqual(wanted);
-      answers.push(pages.map(values));
+      responses.push(pages.map(values));
       const later = await h.read(`key=k7&order=${order}&partitions=0&timestamp=${100 * 60_000}`);
-      answers.push(values(later), later.search.total);
+      responses.push(values(later), later.search.total);
     }
-    return answers;
+    return responses;
   };
   const scanned = await all();
   expect((await h.read("key=k7")).search).toMatchObject({ looked: 600, total: 600, indexed: 0 });
-  const fetches = knowKeys(h);
+  const fetches = enableKeyIndex(h);
   expect(await all()).toEqual(scanned);
   const before = fetches();
   const { search, records } = await h.read("key=k7");
@@ -103,8 +103,8 @@ test("a key's records are paginated in either order, with the same results with 
 
 test("a filter that requires a key uses the index, with the same results", async () => {
   const h = await keyed();
-  const ask = async (filter: string) =>
-    (await h.ask("GET", `/topics/keyed/search?filter=${encodeURIComponent(filter)}`, undefined, STREAMED)).text
+  const send = async (filter: string) =>
+    (await h.send("GET", `/topics/keyed/search?filter=${encodeURIComponent(filter)}`, undefined, STREAMED)).text
       .split("\n")
       .filter((line) => line.startsWith('{"p":'));
   const filters = [
@@ -115,41 +115,43 @@ test("a filter that requires a key uses the index, with the same results", async
     "not key = k7",
   ];
   const scanned = [];
-  for (const filter of filters) scanned.push(await ask(filter));
+  for (const filter of filters) scanned.push(await send(filter));
   expect(scanned.map((lines) => lines.length)).toEqual([12, 6, 6, 13, 500]);
-  knowKeys(h);
-  for (const [at, filter] of filters.entries()) expect(await ask(filter)).toEqual(scanned[at]);
+  enableKeyIndex(h);
+  for (const [at, filter] of filters.entries()) expect(await send(filter)).toEqual(scanned[at]);
 });
 
 test("latest_by_key returns each key's newest record, and respects the time range", async () => {
   const h = await keyed();
-  await h.ask("POST", "/topics/keyed/partitions/0/records", { records: [{ key: "k1", value: null, tombstone: true }] });
-  const ask = async (query: string) => {
-    const { text } = await h.ask("GET", `/topics/keyed/search?latest_by_key=1&${query}`, undefined, STREAMED);
+  await h.send("POST", "/topics/keyed/partitions/0/records", {
+    records: [{ key: "k1", value: null, tombstone: true }],
+  });
+  const send = async (query: string) => {
+    const { text } = await h.send("GET", `/topics/keyed/search?latest_by_key=1&${query}`, undefined, STREAMED);
     return text
       .split("\n")
       .filter((line) => line.startsWith('{"p":'))
       .map((line) => JSON.parse(line) as { readonly p: number; readonly k: string; readonly v: number | null });
   };
-  const latest = await ask("partitions=0");
+  const latest = await send("partitions=0");
   const newest = new Map<string, number | null>();
   for (let n = 0; n < 600; n++)
     if (Math.floor(n / 10) % 3 === 0) newest.set(n % 3 === 0 ? JSON.stringify(`k${n % 50}`) : `k${n % 50}`, n);
   newest.set("k1", null);
   expect(new Map(latest.map(({ k, v }) => [k, v]))).toEqual(newest);
   expect(latest).toHaveLength(newest.size);
-  const early = await ask(`partitions=0&until=${40 * 60_000}`);
+  const early = await send(`partitions=0&until=${40 * 60_000}`);
   expect(early.map(({ v }) => v)).toEqual([39, 38, 37, 36, 35, 34, 33, 32, 31, 30, 9, 8, 7, 6, 5, 4, 3, 2, 1, 0]);
   // The filter applies only to each key's newest record.
-  expect(await ask("partitions=0&filter=value+%3C+100")).toEqual([]);
+  expect(await send("partitions=0&filter=value+%3C+100")).toEqual([]);
   for (const wrong of ["order=oldest", "cursor=0:5"])
-    expect((await h.ask("GET", `/topics/keyed/search?latest_by_key=1&${wrong}`)).status).toBe(422);
+    expect((await h.send("GET", `/topics/keyed/search?latest_by_key=1&${wrong}`)).status).toBe(422);
 });
 
 test("a key lookup rejects incompatible read parameters", async () => {
   const h = await keyed();
   for (const wrong of ["key=a&offset=5", "key=a&order=newest&wait=5s", "key=a&order=oldest&follow=1", "order=oldest"]) {
-    const { status, json } = await h.ask("GET", `/topics/keyed/records?${wrong}`);
+    const { status, json } = await h.send("GET", `/topics/keyed/records?${wrong}`);
     expect([status, json["errors"]]).toMatchObject([422, [{ pointer: expect.stringMatching(/^\?/) }]]);
   }
 });

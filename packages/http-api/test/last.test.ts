@@ -3,7 +3,7 @@ import { buildBatch, buildControlBatch, patchBatch } from "@vitrine/protocol";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { serve } from "./harness.ts";
 import type { Harness } from "./harness.ts";
-import { Line, liveServer, type LiveServer, produce } from "./live-server.ts";
+import { TestSocket, liveServer, type LiveServer, produce } from "./live-server.ts";
 import { MemoryEngine } from "./memory-engine.ts";
 
 const engine = new MemoryEngine();
@@ -31,7 +31,7 @@ afterAll(() => server.close());
 
 test("over HTTP", async () => {
   const offsets = async (n: number) => {
-    const { json } = await h.ask("GET", `/topics/state/records?offset=-${n}`);
+    const { json } = await h.send("GET", `/topics/state/records?offset=-${n}`);
     return (json["records"] as unknown as { offset: number }[]).map(({ offset }) => offset);
   };
   expect(await offsets(10)).toEqual(lastTen);
@@ -41,7 +41,7 @@ test("over HTTP", async () => {
 });
 
 test("over a WebSocket and over SSE", async () => {
-  const line = await Line.ready(server.port);
+  const line = await TestSocket.ready(server.port);
   line.send({ t: "sub", id: 1, topics: ["state"], from: "-10" });
   await line.next("caught_up");
   const frames = line.all.filter((frame) => frame.t === "records");
@@ -68,7 +68,7 @@ test("the count applies separately to partitions that share a leader", async () 
       Array.from({ length: p }, () => "x".repeat(30_000)),
       p,
     );
-  const { json } = await h.ask("GET", "/topics/many/records?offset=-3&max_bytes=16777216");
+  const { json } = await h.send("GET", "/topics/many/records?offset=-3&max_bytes=16777216");
   const counts = Map.groupBy(json["records"] as unknown as { partition: number }[], (row) => row.partition);
   expect(Array.from({ length: 12 }, (_, p) => counts.get(p)?.length ?? 0)).toEqual([
     0, 1, 2, 3, 3, 3, 3, 3, 3, 3, 3, 3,

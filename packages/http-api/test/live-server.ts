@@ -52,7 +52,7 @@ export async function liveServer(
 export type Frame = Record<string, unknown> & { readonly t: string };
 
 /** One socket that queues received frames until the test takes them. */
-export class Line {
+export class TestSocket {
   readonly socket: WebSocket;
   readonly #frames: Frame[] = [];
   /** All frames received so far. */
@@ -78,20 +78,20 @@ export class Line {
   }
 
   /** Connects, and waits for `welcome`. */
-  static async ready(port: number, headers?: Record<string, string>): Promise<Line> {
-    const line = await Line.opened(port, headers);
-    line.send({ t: "hello", client: "test" });
-    await line.next("welcome");
-    return line;
+  static async ready(port: number, headers?: Record<string, string>): Promise<TestSocket> {
+    const client = await TestSocket.opened(port, headers);
+    client.send({ t: "hello", client: "test" });
+    await client.next("welcome");
+    return client;
   }
 
-  static async opened(port: number, headers?: Record<string, string>): Promise<Line> {
-    const line = new Line(port, headers);
+  static async opened(port: number, headers?: Record<string, string>): Promise<TestSocket> {
+    const client = new TestSocket(port, headers);
     await new Promise((resolve, reject) => {
-      line.socket.once("open", resolve);
-      line.socket.once("error", reject);
+      client.socket.once("open", resolve);
+      client.socket.once("error", reject);
     });
-    return line;
+    return client;
   }
 
   send(frame: unknown): void {

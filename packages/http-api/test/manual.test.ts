@@ -17,7 +17,7 @@ async function serveManual(pathPrefix = "") {
   onTestFinished(() => rmSync(docsDir, { recursive: true }));
   for (const [name, text] of Object.entries(PAGES)) writeFileSync(join(docsDir, `${name}.md`), text);
   const server = await serve({ docsDir, pathPrefix });
-  const get = async (path: string) => (await server.ask("GET", path)).text;
+  const get = async (path: string) => (await server.send("GET", path)).text;
   const search = (query: string) => get(`/docs?q=${encodeURIComponent(query)}`);
   const results = async (query: string) =>
     Array.from((await search(query)).matchAll(/<li><a href="([^"]+)">[^<]*<\/a><p/g), ([, href]) => href);
@@ -46,7 +46,7 @@ test("the query and the excerpts stay text, and a query that is too long is reje
   const { search, server } = await serveManual();
   expect(await search("stays")).toContain("A &#60;b&#62; <mark>stays</mark> text.");
   expect(await search('"><script>alert(1)</script>')).not.toContain("<script");
-  expect((await server.ask("GET", `/docs?q=${"a".repeat(201)}`)).status).toBe(422);
+  expect((await server.send("GET", `/docs?q=${"a".repeat(201)}`)).status).toBe(422);
 });
 
 test("search follows edited and deleted pages", async () => {

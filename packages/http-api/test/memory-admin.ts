@@ -66,7 +66,7 @@ const CONFIGS: ReadonlyMap<string, readonly [type: number, value: string]> = new
 ]);
 
 /** Returns undefined for other API keys. */
-export function answerAdmin(state: MemoryState, apiKey: number, body: unknown): unknown {
+export function handleAdmin(state: MemoryState, apiKey: number, body: unknown): unknown {
   switch (apiKey) {
     case 19:
       return createTopics(state, body as CreateTopicsRequest);
@@ -89,16 +89,16 @@ export function answerAdmin(state: MemoryState, apiKey: number, body: unknown): 
 
 function createTopics(state: MemoryState, request: CreateTopicsRequest): unknown {
   const topic = request.topics[0]!;
-  const fault = (error: ErrorName, errorMessage: string) =>
+  const failure = (error: ErrorName, errorMessage: string) =>
     newCreateTopicsResponse({ topics: [{ ...emptyCreated(topic.name), errorCode: errorCode(error), errorMessage }] });
-  if (checkTopicName(topic.name) !== null) return fault("INVALID_TOPIC_EXCEPTION", "illegal name");
-  if (state.byName.has(topic.name)) return fault("TOPIC_ALREADY_EXISTS", "it exists");
+  if (checkTopicName(topic.name) !== null) return failure("INVALID_TOPIC_EXCEPTION", "illegal name");
+  if (state.byName.has(topic.name)) return failure("TOPIC_ALREADY_EXISTS", "it exists");
   const other = [...state.byName.keys()].find((name) => metricTopicName(name) === metricTopicName(topic.name));
   if (other !== undefined)
-    return fault("INVALID_TOPIC_EXCEPTION", `Topic '${topic.name}' collides with existing topic: ${other}`);
+    return failure("INVALID_TOPIC_EXCEPTION", `Topic '${topic.name}' collides with existing topic: ${other}`);
   const replication = topic.replicationFactor === -1 ? state.defaultReplication : topic.replicationFactor;
   if (replication > 3)
-    return fault("INVALID_REPLICATION_FACTOR", `replication factor ${replication} is above the 3 brokers there are`);
+    return failure("INVALID_REPLICATION_FACTOR", `replication factor ${replication} is above the 3 brokers there are`);
   if (!request.validateOnly)
     state.create(
       topic.name,
@@ -146,7 +146,7 @@ function deleteRecords(state: MemoryState, request: DeleteRecordsRequest): unkno
 function offsetForLeaderEpoch(state: MemoryState, request: OffsetForLeaderEpochRequest): unknown {
   const topics = request.topics.map(({ topic, partitions }) => ({
     topic,
-    partitions: partitions.map(({ partition, leaderEpoch: asked }) => {
+    partitions: partitions.map(({ partition, leaderEpoch: requested }) => {
       const { batches, end } = state.byName.get(topic)!.logs[partition]!;
       const starts = new Map<number, number>();
       for (const { bytes, base } of batches) {
@@ -154,13 +154,13 @@ function offsetForLeaderEpoch(state: MemoryState, request: OffsetForLeaderEpochR
         if (!starts.has(epoch)) starts.set(epoch, base);
       }
       const known = [...starts];
-      const higher = known.findIndex(([epoch]) => epoch > asked);
-      const nothing = asked < 0 || known.length === 0;
+      const higher = known.findIndex(([epoch]) => epoch > requested);
+      const nothing = requested < 0 || known.length === 0;
       const [leaderEpoch, endOffset] = nothing
         ? [-1, -1]
         : higher < 0
           ? [known.at(-1)![0], end]
-          : [higher === 0 ? asked : known[higher - 1]![0], known[higher]![1]];
+          : [higher === 0 ? requested : known[higher - 1]![0], known[higher]![1]];
       return { errorCode: 0, partition, leaderEpoch, endOffset };
     }),
   }));

@@ -29,7 +29,7 @@ import type {
   ListOffsetsRequest,
   ProduceRequest,
 } from "@vitrine/protocol/types";
-import { answerAdmin } from "./memory-admin.ts";
+import { handleAdmin } from "./memory-admin.ts";
 import type { MemoryState, Topic } from "./memory-admin.ts";
 
 export type Fault =
@@ -58,7 +58,7 @@ export class MemoryEngine implements SharedEngine, MemoryState {
   readonly byName = new Map<string, Topic>();
   /** Cluster-wide settings. */
   readonly settings = new Map<string, string>();
-  readonly acted: Action[] = [];
+  readonly auditEntries: Action[] = [];
   readonly #listeners = new Set<() => void>();
   readonly #appendListeners = new Set<() => void>();
   #offset = 1;
@@ -117,13 +117,13 @@ export class MemoryEngine implements SharedEngine, MemoryState {
   }
 
   actions(): readonly Action[] {
-    return this.acted;
+    return this.auditEntries;
   }
 
   noteAction(type: ActionType, changes: readonly ActionChange[], caller?: Caller): void {
-    this.acted.push({
-      id: this.acted.length,
-      timeMs: 1_700_000_000_000 + this.acted.length,
+    this.auditEntries.push({
+      id: this.auditEntries.length,
+      timeMs: 1_700_000_000_000 + this.auditEntries.length,
       type,
       by: caller!.actor!,
       changes,
@@ -152,13 +152,13 @@ export class MemoryEngine implements SharedEngine, MemoryState {
     this.calls.push({ apiKey, body });
     await Promise.resolve();
     if (options.to === "controller" && !this.quorum) return { ok: false, reason: "no-controller" };
-    const answer = await this.#answer(apiKey, body, options);
-    if (typeof answer === "object" && answer !== null && "lost" in answer)
-      return { ok: false, reason: answer.lost as CallFailure };
-    return { ok: true, body: answer as Body, servedBy: 1 };
+    const response = await this.#respond(apiKey, body, options);
+    if (typeof response === "object" && response !== null && "lost" in response)
+      return { ok: false, reason: response.lost as CallFailure };
+    return { ok: true, body: response as Body, servedBy: 1 };
   }
 
-  #answer(apiKey: number, body: unknown, options: CallOptions): unknown {
+  #respond(apiKey: number, body: unknown, options: CallOptions): unknown {
     switch (apiKey) {
       case 0:
         return this.#produce(body as ProduceRequest, options);
@@ -167,9 +167,9 @@ export class MemoryEngine implements SharedEngine, MemoryState {
       case 2:
         return this.#listOffsets(body as ListOffsetsRequest);
       default: {
-        const answer = answerAdmin(this, apiKey, body);
-        if (answer === undefined) throw new Error(`the memory engine has no API ${apiKey}`);
-        return answer;
+        const response = handleAdmin(this, apiKey, body);
+        if (response === undefined) throw new Error(`the memory engine has no API ${apiKey}`);
+        return response;
       }
     }
   }
@@ -237,13 +237,13 @@ export class MemoryEngine implements SharedEngine, MemoryState {
   }
 
   async #producePartition(name: string, index: number, records: Uint8Array | null, options: CallOptions) {
-    const place = `${name}-${index}`;
-    await Promise.race([this.holds.get(place), aborted(options.signal)]);
+    const key = `${name}-${index}`;
+    await Promise.race([this.holds.get(key), aborted(options.signal)]);
     if (options.signal?.aborted === true) return { lost: "timeout" };
-    const fault = this.faults.get(place);
+    const fault = this.faults.get(key);
     if (fault !== undefined) {
-      if (fault.times === 1) this.faults.delete(place);
-      else if (fault.times !== undefined) this.faults.set(place, { ...fault, times: fault.times - 1 });
+      if (fault.times === 1) this.faults.delete(key);
+      else if (fault.times !== undefined) this.faults.set(key, { ...fault, times: fault.times - 1 });
     }
     const topic = this.byName.get(name);
     const reply = (row: Parameters<typeof newProduceResponsePartitionProduceResponse>[0]) =>
@@ -283,24 +283,24 @@ export class MemoryEngine implements SharedEngine, MemoryState {
     const log = topic.logs[index]!;
     const bytes = Uint8Array.from(records);
     patchBatch(bytes, log.end, topic.partitions[index]!.leaderEpoch);
-    const { facts } = splitBatches(bytes).batches[0]!;
+    const { facts: header } = splitBatches(bytes).batches[0]!;
     const base = log.end;
-    log.end = facts.lastOffset + 1;
-    log.batches.push({ bytes, base, last: facts.lastOffset, timestampMs: facts.maxTimestampMs });
+    log.end = header.lastOffset + 1;
+    log.batches.push({ bytes, base, last: header.lastOffset, timestampMs: header.maxTimestampMs });
     for (const listener of this.#appendListeners) listener();
     return base;
   }
 
   async #fetch(request: FetchRequest, options: CallOptions): Promise<unknown> {
-    const asked = request.topics[0]!;
-    const topic = [...this.byName.values()].find((row) => row.id === asked.topicId);
+    const requested = request.topics[0]!;
+    const topic = [...this.byName.values()].find((row) => row.id === requested.topicId);
     const deadline = performance.now() + request.maxWaitMs;
     for (;;) {
-      const partitions = asked.partitions.map((partition) => this.#read(topic, partition, request.maxBytes));
+      const partitions = requested.partitions.map((partition) => this.#read(topic, partition, request.maxBytes));
       const something = partitions.some((row) => row.errorCode !== 0 || (row.records?.length ?? 0) > 0);
       if (something || performance.now() >= deadline || options.signal?.aborted === true) {
         if (options.signal?.aborted === true && !something) return { lost: "timeout" };
-        return newFetchResponse({ responses: [{ topic: asked.topic, topicId: asked.topicId, partitions }] });
+        return newFetchResponse({ responses: [{ topic: requested.topic, topicId: requested.topicId, partitions }] });
       }
       await this.#append(deadline - performance.now(), options.signal);
     }
@@ -320,25 +320,25 @@ export class MemoryEngine implements SharedEngine, MemoryState {
     return promise;
   }
 
-  #read(topic: Topic | undefined, asked: FetchRequestFetchPartition, maxBytes: number) {
-    const log = topic?.logs[asked.partition];
-    const row = newFetchResponsePartitionData({ partitionIndex: asked.partition });
+  #read(topic: Topic | undefined, requested: FetchRequestFetchPartition, maxBytes: number) {
+    const log = topic?.logs[requested.partition];
+    const row = newFetchResponsePartitionData({ partitionIndex: requested.partition });
     if (log === undefined) return { ...row, errorCode: errorCode("UNKNOWN_TOPIC_ID") };
-    const end = this.learning.get(`${topic!.name}-${asked.partition}`) ?? log.end;
+    const end = this.learning.get(`${topic!.name}-${requested.partition}`) ?? log.end;
     const positions = { highWatermark: end, lastStableOffset: end, logStartOffset: log.start };
-    if (asked.fetchOffset < log.start || asked.fetchOffset > log.end)
+    if (requested.fetchOffset < log.start || requested.fetchOffset > log.end)
       return { ...row, ...positions, errorCode: errorCode("OFFSET_OUT_OF_RANGE") };
     const chosen: Uint8Array[] = [];
     let bytes = 0;
-    const damagedAt = this.damaged.get(`${topic!.name}-${asked.partition}`);
+    const damagedAt = this.damaged.get(`${topic!.name}-${requested.partition}`);
     for (const batch of log.batches) {
-      if (batch.last < asked.fetchOffset) continue;
+      if (batch.last < requested.fetchOffset) continue;
       if (batch.last >= end) break;
       if (batch.base === damagedAt) {
         if (chosen.length === 0) return { ...row, ...positions, errorCode: errorCode("CORRUPT_MESSAGE") };
         break;
       }
-      if (chosen.length > 0 && bytes + batch.bytes.length > Math.min(maxBytes, asked.partitionMaxBytes)) break;
+      if (chosen.length > 0 && bytes + batch.bytes.length > Math.min(maxBytes, requested.partitionMaxBytes)) break;
       chosen.push(batch.bytes);
       bytes += batch.bytes.length;
     }

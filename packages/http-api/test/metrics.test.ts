@@ -59,7 +59,7 @@ async function scrape(readings: readonly BrokerReading[]): Promise<string[]> {
   const left = [...readings];
   const h = await serve({ brokerMetrics: () => left.shift()! });
   const pages: string[] = [];
-  for (const _ of readings) pages.push((await h.ask("GET", "/metrics")).text);
+  for (const _ of readings) pages.push((await h.send("GET", "/metrics")).text);
   return pages;
 }
 

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { serve } from "./harness.ts";
 
 const h = await serve();
-const text = (await h.ask("GET", "/openapi.json")).text;
+const text = (await h.send("GET", "/openapi.json")).text;
 
 test("the document is valid OpenAPI 3.1", async () => {
   expect(await new Validator().validate(text)).toEqual({ valid: true });
@@ -12,15 +12,15 @@ test("the document is valid OpenAPI 3.1", async () => {
 
 test("every schema in it is JSON Schema 2020-12", () => {
   const ajv = new Ajv2020({ strict: false, validateFormats: false });
-  const faults: string[] = [];
+  const errors: string[] = [];
   let count = 0;
   JSON.parse(text, (key, value: unknown) => {
     if (key !== "schema") return value;
     count += 1;
-    if (ajv.validateSchema(value as object) !== true) faults.push(ajv.errorsText());
+    if (ajv.validateSchema(value as object) !== true) errors.push(ajv.errorsText());
     return value;
   });
-  expect(faults).toEqual([]);
+  expect(errors).toEqual([]);
   expect(count).toBeGreaterThan(100);
 });
 
@@ -30,12 +30,12 @@ test("a body that may be omitted is not described as required", () => {
 });
 
 test("an unsupported method gets 405, even if it requires a body", async () => {
-  const answer = await h.ask("QUERY", "/topics");
-  expect(answer).toMatchObject({ status: 405, headers: { allow: "GET, HEAD" } });
+  const response = await h.send("QUERY", "/topics");
+  expect(response).toMatchObject({ status: 405, headers: { allow: "GET, HEAD" } });
 });
 
 test("every route appears under a heading of the API reference", async () => {
-  const page = (await h.ask("GET", "/docs/api")).text;
+  const page = (await h.send("GET", "/docs/api")).text;
   const { paths } = JSON.parse(text) as {
     paths: Record<string, Record<string, { operationId?: string; tags?: string[] }>>;
   };

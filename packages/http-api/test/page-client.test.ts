@@ -130,8 +130,8 @@ test("binary values are produced as bytes, and an invalid record is rejected", a
   engine.create("blobs");
   const cluster = await open(engine);
   await cluster.produce("blobs", [{ value: Uint8Array.of(0, 255) }, { value: Uint8Array.of(7, 254).buffer }]);
-  const answer = await fetch(`${cluster.url}/topics/blobs/records`);
-  expect(await answer.json()).toMatchObject({ records: [{ value: "AP8=", encoding: "base64" }, { value: "B/4=" }] });
+  const response = await fetch(`${cluster.url}/topics/blobs/records`);
+  expect(await response.json()).toMatchObject({ records: [{ value: "AP8=", encoding: "base64" }, { value: "B/4=" }] });
   for (const wrong of ["hello", { key: "7" }, null, { value: undefined }])
     await expect(cluster.produce("blobs", wrong as never)).rejects.toThrow("produce() requires records such as");
 });
@@ -154,11 +154,11 @@ test("watchTopics reports the topics by name, initially and after changes", asyn
 
 test("/client.js is revalidated by ETag", async () => {
   const clientFile = join(mkdtempSync(join(tmpdir(), "vitrine-client-")), "client.js");
-  const { ask } = await serve({ clientFile });
-  expect(await ask("GET", "/client.js")).toMatchObject({ status: 404, json: { title: "Not built" } });
+  const { send } = await serve({ clientFile });
+  expect(await send("GET", "/client.js")).toMatchObject({ status: 404, json: { title: "Not built" } });
   writeFileSync(clientFile, "export {};");
-  const first = await ask("GET", "/client.js");
+  const first = await send("GET", "/client.js");
   expect(first).toMatchObject({ status: 200, text: "export {};", headers: { "cache-control": "no-cache" } });
-  const again = await ask("GET", "/client.js", undefined, { "if-none-match": String(first.headers["etag"]) });
+  const again = await send("GET", "/client.js", undefined, { "if-none-match": String(first.headers["etag"]) });
   expect(again).toMatchObject({ status: 304, text: "" });
 });

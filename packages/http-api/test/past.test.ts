@@ -11,10 +11,10 @@ const NOON = Date.parse("2025-01-02T12:00:00Z");
 
 /** A history with offsets 10, 11 and 12, a minute apart. */
 class ViewHistory implements ClusterHistory {
-  readonly #moments: PastCluster[] = [];
+  readonly #states: PastCluster[] = [];
 
   keep(engine: Engine, hasQuorum: boolean | null = true): void {
-    const at = this.#moments.length;
+    const at = this.#states.length;
     const [topics, brokers] = [[...engine.topics()], [...engine.brokers()]];
     const then: Engine = Object.assign(new ViewEngine(), {
       topics: () => topics,
@@ -23,13 +23,13 @@ class ViewHistory implements ClusterHistory {
       metadataPosition: () => ({ offset: Offset(10 + at), epoch: 1 }),
       ages: () => new Map<number, number>(),
     });
-    this.#moments.push({ offset: Offset(10 + at), timestampMs: NOON + at * 60_000, hasQuorum, engine: then });
+    this.#states.push({ offset: Offset(10 + at), timestampMs: NOON + at * 60_000, hasQuorum, engine: then });
   }
 
-  first = () => this.#moments[0] ?? null;
-  last = () => this.#moments.at(-1) ?? null;
-  atOffset = (offset: number) => this.#moments.findLast((moment) => moment.offset <= offset) ?? null;
-  atTime = (timestampMs: number) => this.#moments.findLast((moment) => moment.timestampMs <= timestampMs) ?? null;
+  first = () => this.#states[0] ?? null;
+  last = () => this.#states.at(-1) ?? null;
+  atOffset = (offset: number) => this.#states.findLast((state) => state.offset <= offset) ?? null;
+  atTime = (timestampMs: number) => this.#states.findLast((state) => state.timestampMs <= timestampMs) ?? null;
   quorumLosses = () => [];
   steps = (): readonly ClusterStep[] => [];
 }

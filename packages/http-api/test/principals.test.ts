@@ -15,7 +15,7 @@ import { startBroker } from "../../connect/test/one-broker.ts";
 import { nodeReport } from "../../live/test/view-engine.ts";
 import { createHttpServer, liveEndpoints, type NodeCalls } from "../src/index.ts";
 import { serve, TOKEN } from "./harness.ts";
-import { Line } from "./live-server.ts";
+import { TestSocket } from "./live-server.ts";
 import { Users } from "./users.ts";
 
 const USERS = ["alice", "bob"] as const;
@@ -180,9 +180,9 @@ test("a principal cannot use another principal's group member", async () => {
 });
 
 test("a WebSocket member's name does not give another principal that membership", async () => {
-  const lines: Line[] = [];
+  const lines: TestSocket[] = [];
   for (const user of USERS) {
-    const line = await Line.ready(port, { authorization: `User ${user}` });
+    const line = await TestSocket.ready(port, { authorization: `User ${user}` });
     lines.push(line);
     line.send({ t: "sub", id: 1, group: "sockets", member: "m1", topics: ["orders"] });
     const isJoin = (request: (typeof requests)[number]) =>
@@ -299,7 +299,9 @@ test("shared caches may not store a caller's responses", async () => {
 });
 
 test("WebSocket and SSE streams show no hidden name in snapshots, deltas or events", async () => {
-  const [alice, bob] = await Promise.all(USERS.map((user) => Line.ready(port, { authorization: `User ${user}` })));
+  const [alice, bob] = await Promise.all(
+    USERS.map((user) => TestSocket.ready(port, { authorization: `User ${user}` })),
+  );
   for (const line of [alice!, bob!]) line.send(VIEWS.map((view) => ({ t: "sub", id: view, view, from: "earliest" })));
   await Promise.all([alice!, bob!].map((line) => line.next("snap", ({ id }) => id === VIEWS.at(-1))));
   const stream = await send("bob", "GET", "/live?view=events&view=topic:*&from=earliest&accept=text/event-stream");

@@ -53,7 +53,7 @@ test.each(FAULTS)("%s", async (_name, set, status, problem) => {
   const h = await serve();
   h.engine.create("t");
   set(h.engine);
-  expect(await h.ask("POST", "/topics/t/values?timeout=300ms", "x")).toMatchObject({ status, json: problem });
+  expect(await h.send("POST", "/topics/t/values?timeout=300ms", "x")).toMatchObject({ status, json: problem });
 });
 
 test.each([
@@ -67,7 +67,7 @@ test.each([
   const h = await serve();
   h.engine.create("t");
   h.engine.faults.set("t-0", fault);
-  expect((await h.ask("POST", "/topics/t/values?timeout=5s", "x")).status).toBe(201);
+  expect((await h.send("POST", "/topics/t/values?timeout=5s", "x")).status).toBe(201);
   expect(await valuesOf(h, "t")).toEqual(["x"]);
 });
 
@@ -76,7 +76,7 @@ test("without a leader or quorum, the timeout gives the cause and reports no sid
   h.engine.create("t");
   h.engine.setLeader("t", 0, -1);
   h.engine.quorum = false;
-  const { status, json } = await h.ask("POST", "/topics/t/values?timeout=100ms", "x");
+  const { status, json } = await h.send("POST", "/topics/t/values?timeout=100ms", "x");
   expect(status).toBe(503);
   expect(json).toMatchObject({ side_effects: "none", quorum: false, leader: -1 });
   expect(json["detail"]).toContain("the controller quorum is lost");
@@ -86,26 +86,26 @@ test("a leader change ends the wait for the unresponsive old leader", async () =
   const h = await serve();
   h.engine.create("t");
   h.engine.holds.set("t-0", new Promise<void>(() => {}));
-  const answer = h.ask("POST", "/topics/t/values?timeout=60s", "x");
+  const response = h.send("POST", "/topics/t/values?timeout=60s", "x");
   await expect.poll(() => h.engine.calls.length, { timeout: 10_000 }).toBeGreaterThan(0);
   h.engine.holds.delete("t-0");
   h.engine.setLeader("t", 0, 2);
-  expect(await answer).toMatchObject({ status: 201, headers: { "vitrine-leader": "2" } });
+  expect(await response).toMatchObject({ status: 201, headers: { "vitrine-leader": "2" } });
 });
 
 test("a write waits up to its timeout for live replicas to catch up", async () => {
   const h = await serve();
   h.engine.create("t", 1, { "min.insync.replicas": "2" });
   h.engine.faults.set("t-0", { error: "NOT_ENOUGH_REPLICAS" });
-  expect(await h.ask("POST", "/topics/t/values?timeout=300ms", "x")).toMatchObject({
+  expect(await h.send("POST", "/topics/t/values?timeout=300ms", "x")).toMatchObject({
     status: 503,
     json: { kafka_error: "NOT_ENOUGH_REPLICAS", side_effects: "none" },
   });
-  const asked = h.engine.calls.length;
-  const answer = h.ask("POST", "/topics/t/values?timeout=30s", "x");
-  await expect.poll(() => h.engine.calls.length, { timeout: 10_000 }).toBeGreaterThan(asked + 1);
+  const requested = h.engine.calls.length;
+  const response = h.send("POST", "/topics/t/values?timeout=30s", "x");
+  await expect.poll(() => h.engine.calls.length, { timeout: 10_000 }).toBeGreaterThan(requested + 1);
   h.engine.faults.delete("t-0");
-  expect((await answer).status).toBe(201);
+  expect((await response).status).toBe(201);
 });
 
 test("a rejection after a lost response reports possible side effects", async () => {
@@ -119,8 +119,8 @@ test("a rejection after a lost response reports possible side effects", async ()
     if (h.engine.batches("t").length === 1) h.engine.faults.set("t-0", { error: "NOT_ENOUGH_REPLICAS" });
     return result as never;
   };
-  const answer = await h.ask("POST", "/topics/t/values?timeout=300ms", "x", { "idempotency-key": "a" });
-  expect(answer.json).toMatchObject({
+  const response = await h.send("POST", "/topics/t/values?timeout=300ms", "x", { "idempotency-key": "a" });
+  expect(response.json).toMatchObject({
     side_effects: "possible",
     detail: expect.stringContaining("may have been written"),
   });
@@ -131,7 +131,7 @@ test("a write waits for a starting leader to load its topics", async () => {
   h.engine.create("t");
   h.engine.faults.set("t-0", { error: "UNKNOWN_TOPIC_OR_PARTITION" });
   // Longer than a topic may be missing from the metadata.
-  expect(await h.ask("POST", "/topics/t/values?timeout=2300ms", "x")).toMatchObject({
+  expect(await h.send("POST", "/topics/t/values?timeout=2300ms", "x")).toMatchObject({
     status: 504,
     json: {
       retriable: true,
@@ -146,7 +146,7 @@ test("timestamps too far apart for one batch are rejected, and do not block late
   h.engine.create("t");
   const post = (...timestamps: number[]) => {
     const body = JSON.stringify(timestamps.map((timestamp) => ({ value: "v", timestamp })));
-    return h.ask("POST", "/topics/t/records", body, { "content-type": "application/json" });
+    return h.send("POST", "/topics/t/records", body, { "content-type": "application/json" });
   };
   expect((await post(0, Number.MAX_SAFE_INTEGER)).text).toContain("too far apart");
   // Separate requests would share a batch.

@@ -14,14 +14,19 @@ beforeAll(async () => {
   h = await serve();
   h.engine.create("t", 2);
   for (let i = 0; i < 20; i++)
-    await h.ask("POST", `/topics/t/partitions/${i % 2}/records`, { value: i, timestamp: 1_000 + i });
-  await h.ask("DELETE", "/topics/t/partitions/0/records?before=3");
+    await h.send("POST", `/topics/t/partitions/${i % 2}/records`, { value: i, timestamp: 1_000 + i });
+  await h.send("DELETE", "/topics/t/partitions/0/records?before=3");
 });
 
 async function read(url: string) {
-  const { status, json } = await h.ask("GET", url);
+  const { status, json } = await h.send("GET", url);
   const records = (json["records"] ?? []) as unknown as { partition: number; offset: number }[];
-  return { status, places: records.map((record) => `${record.partition}:${record.offset}`), next: json["next"], json };
+  return {
+    status,
+    positions: records.map((record) => `${record.partition}:${record.offset}`),
+    next: json["next"],
+    json,
+  };
 }
 
 test.each([
@@ -49,19 +54,19 @@ test.each([
     "0:10@0,1:1@0",
   ],
   ["clamp", "/topics/t/partitions/0/records?offset=0&limit=1&clamp=1", ["0:3"], "0:4@0"],
-])("%s", async (_name, url, places, next) => {
-  expect(await read(url)).toMatchObject({ status: 200, places, next: next + h.engine.mark("t") });
+])("%s", async (_name, url, positions, next) => {
+  expect(await read(url)).toMatchObject({ status: 200, positions, next: next + h.engine.mark("t") });
 });
 
 test("one response reads up to the limit from three leaders, even with small batches", async () => {
   h.engine.create("wide", 3);
-  for (let i = 0; i < 360; i++) await h.ask("POST", `/topics/wide/partitions/${i % 3}/values`, "x".repeat(900));
+  for (let i = 0; i < 360; i++) await h.send("POST", `/topics/wide/partitions/${i % 3}/values`, "x".repeat(900));
   const leaders = new Set(h.engine.topic("wide")!.partitions.map(({ leader }) => leader));
   expect(leaders.size).toBe(3);
   const all = await read("/topics/wide/records?offset=earliest&limit=1000");
-  expect(all.places).toHaveLength(360);
+  expect(all.positions).toHaveLength(360);
   expect(all).toMatchObject({ next: `0:120@0,1:120@0,2:120@0${h.engine.mark("wide")}`, json: { up_to_date: true } });
-  expect((await read("/topics/wide/records?offset=earliest&limit=200")).places).toHaveLength(200);
+  expect((await read("/topics/wide/records?offset=earliest&limit=200")).positions).toHaveLength(200);
 });
 
 test.each([
@@ -72,31 +77,31 @@ test.each([
   h.engine.create(name);
   h.engine.setIsr(name, 0, isr);
   h.engine.damaged.set(`${name}-0`, 5);
-  for (let i = 0; i < 7; i++) await h.ask("POST", `/topics/${name}/values`, "x");
+  for (let i = 0; i < 7; i++) await h.send("POST", `/topics/${name}/values`, "x");
   const { status: got, json } = await read(`/topics/${name}/partitions/0/records?offset=5&limit=1`);
   expect(got).toBe(status);
   expect(json).toMatchObject({ kafka_error: "CORRUPT_MESSAGE", retriable, side_effects: "none", offset: 5 });
   expect(json["detail"]).toContain(`the batch at offset 5 of ${name}-0 on broker 1 is damaged`);
-  expect((await read(`/topics/${name}/partitions/0/records?offset=6`)).places).toEqual(["0:6"]);
+  expect((await read(`/topics/${name}/partitions/0/records?offset=6`)).positions).toEqual(["0:6"]);
   // The preceding records are returned, and the next read gets the error.
-  expect((await read(`/topics/${name}/partitions/0/records?offset=0`)).places).toHaveLength(5);
+  expect((await read(`/topics/${name}/partitions/0/records?offset=0`)).positions).toHaveLength(5);
 });
 
 test("an oversized or undecodable batch is reported as such, not as a broker failure", async () => {
   h.engine.create("odd");
   const value = new Uint8Array(129 << 20);
   const bomb = buildBatch([{ key: null, value, timestampMs: 1 }], { compression: "gzip" });
-  await h.ask("POST", "/topics/odd/values", "before");
+  await h.send("POST", "/topics/odd/values", "before");
   h.engine.store("odd", bomb);
   h.engine.store("odd", noRecords());
-  await h.ask("POST", "/topics/odd/values", "after");
-  expect((await read("/topics/odd/records?offset=0")).places).toEqual(["0:0"]);
+  await h.send("POST", "/topics/odd/values", "after");
+  expect((await read("/topics/odd/records?offset=0")).positions).toEqual(["0:0"]);
   const [tooLarge, none] = [await read("/topics/odd/records?offset=1"), await read("/topics/odd/records?offset=2")];
   expect([tooLarge.status, none.status]).toEqual([500, 500]);
   expect(tooLarge.json).toMatchObject({ kafka_error: "MESSAGE_TOO_LARGE", retriable: false, offset: 1 });
   expect(tooLarge.json["detail"]).toMatch(/decompresses to more than this server's limit of 134217728 bytes/);
   expect(none.json).toMatchObject({ kafka_error: "INVALID_RECORD", retriable: false, offset: 2 });
-  expect((await read("/topics/odd/records?offset=3")).places).toEqual(["0:3"]);
+  expect((await read("/topics/odd/records?offset=3")).positions).toEqual(["0:3"]);
 });
 
 test("following next reads everything once", async () => {
@@ -104,7 +109,7 @@ test("following next reads everything once", async () => {
   let url = "/topics/t/records?limit=3";
   for (let i = 0; i < 20; i++) {
     const page = await read(url);
-    seen.push(...page.places);
+    seen.push(...page.positions);
     if (page.json["up_to_date"] === (true as unknown)) break;
     url = `/topics/t/records?limit=3&cursor=${String(page.next)}`;
   }
@@ -113,7 +118,7 @@ test("following next reads everything once", async () => {
 });
 
 test("headers contain the next position", async () => {
-  const { headers } = await h.ask("GET", "/v1/topics/t/partitions/0/records?offset=3&limit=1");
+  const { headers } = await h.send("GET", "/v1/topics/t/partitions/0/records?offset=3&limit=1");
   const id = h.engine.mark("t");
   expect(headers).toMatchObject({
     "next-cursor": `0:4@0${id}`,
@@ -125,30 +130,30 @@ test("headers contain the next position", async () => {
 });
 
 test("outside the log: 410 below, 416 beyond, both with the bounds", async () => {
-  expect(await h.ask("GET", "/topics/t/partitions/0/records?offset=2")).toMatchObject({
+  expect(await h.send("GET", "/topics/t/partitions/0/records?offset=2")).toMatchObject({
     status: 410,
     json: { log_start: 3, end: 10, kafka_code: 1 },
   });
-  expect(await h.ask("GET", "/topics/t/partitions/0/records?offset=11")).toMatchObject({
+  expect(await h.send("GET", "/topics/t/partitions/0/records?offset=11")).toMatchObject({
     status: 416,
     json: { log_start: 3, end: 10 },
   });
-  expect((await h.ask("GET", "/topics/t/partitions/0/records?offset=10")).status).toBe(200);
+  expect((await h.send("GET", "/topics/t/partitions/0/records?offset=10")).status).toBe(200);
 });
 
 test("cursor reads and single-record reads wait for a new leader's high watermark", async () => {
   h.engine.create("elected");
-  for (const value of ["a", "b"]) await h.ask("POST", "/topics/elected/records", { value });
+  for (const value of ["a", "b"]) await h.send("POST", "/topics/elected/records", { value });
   h.engine.learning.set("elected-0", 1);
   const after = await read("/topics/elected/records?cursor=0:2@0");
-  expect(after).toMatchObject({ status: 200, places: [], next: `0:2@0${h.engine.mark("elected")}` });
+  expect(after).toMatchObject({ status: 200, positions: [], next: `0:2@0${h.engine.mark("elected")}` });
   const next = read("/topics/elected/records?cursor=0:2@0&wait=20s");
-  const one = h.ask("GET", "/topics/elected/partitions/0/records/1");
+  const one = h.send("GET", "/topics/elected/partitions/0/records/1");
   await expect.poll(() => h.engine.calls.findLast(({ apiKey }) => apiKey === 2)?.body).toMatchObject(LATEST);
   h.engine.learning.clear();
-  await h.ask("POST", "/topics/elected/records", { value: "c" });
+  await h.send("POST", "/topics/elected/records", { value: "c" });
   expect(await one).toMatchObject({ status: 200, json: { value: "b" } });
-  expect(await next).toMatchObject({ status: 200, places: ["0:2"] });
+  expect(await next).toMatchObject({ status: 200, positions: ["0:2"] });
 });
 
 test("a starting leader that has not loaded its topics does not cause a 404", async () => {
@@ -161,10 +166,10 @@ test("a starting leader that has not loaded its topics does not cause a 404", as
     const unknown = partitions.map(({ partition: partitionIndex }) =>
       newFetchResponsePartitionData({ partitionIndex, errorCode: errorCode("UNKNOWN_TOPIC_ID") }),
     );
-    const answer = newFetchResponse({ responses: [{ topic: "there", topicId, partitions: unknown }] });
-    return { ok: true, body: answer as never, servedBy: 1 };
+    const response = newFetchResponse({ responses: [{ topic: "there", topicId, partitions: unknown }] });
+    return { ok: true, body: response as never, servedBy: 1 };
   };
-  expect(await own.ask("GET", "/topics/there/records?offset=0")).toMatchObject({
+  expect(await own.send("GET", "/topics/there/records?offset=0")).toMatchObject({
     status: 503,
     json: { kafka_error: "LEADER_NOT_AVAILABLE", retriable: true },
   });
@@ -179,7 +184,7 @@ test.each([
   ["/topic/t", "did you mean /topics?"],
   ["/nothing", "GET / lists the endpoints"],
 ])("the unknown path %s gets a hint", async (url, hint) => {
-  const { status, json } = await h.ask("GET", url);
+  const { status, json } = await h.send("GET", url);
   expect([status, json["detail"]]).toEqual([404, `no endpoint exists at "${url}"`]);
   expect(json["hint"]).toEqual(typeof hint === "string" ? hint : expect.stringMatching(hint));
 });
@@ -197,19 +202,19 @@ test.each([
   ["/topics/t/records?follow=1&wait=1s", 422, "?wait cannot be used on a tail"],
   ["/topics/t/partitions/x/records", 422, "partition is not an integer"],
 ])("%s is %d", async (url, status, detail) => {
-  const answer = await h.ask("GET", url);
-  expect(answer.status).toBe(status);
-  expect(answer.json["detail"]).toContain(detail);
-  expect(answer.headers["content-type"]).toBe("application/problem+json");
+  const response = await h.send("GET", url);
+  expect(response.status).toBe(status);
+  expect(response.json["detail"]).toContain(detail);
+  expect(response.headers["content-type"]).toBe("application/problem+json");
 });
 
 test("a long poll returns with the first new record, or empty at its timeout", async () => {
   h.engine.create("poll", 3);
-  const empty = await h.ask("GET", "/topics/poll/records?wait=20ms");
+  const empty = await h.send("GET", "/topics/poll/records?wait=20ms");
   expect(empty.json).toMatchObject({ records: [], up_to_date: true });
-  const waiting = h.ask("GET", "/topics/poll/records", undefined, { prefer: "wait=20" });
+  const waiting = h.send("GET", "/topics/poll/records", undefined, { prefer: "wait=20" });
   await expect.poll(() => h.engine.calls.filter((call) => call.apiKey === 1).length).toBeGreaterThan(3);
-  await h.ask("POST", "/topics/poll/partitions/1/values", "hi");
+  await h.send("POST", "/topics/poll/partitions/1/values", "hi");
   expect((await waiting).json).toMatchObject({
     records: [{ partition: 1, value: "hi" }],
     next: `0:0,1:1@0,2:0${h.engine.mark("poll")}`,
@@ -218,37 +223,37 @@ test("a long poll returns with the first new record, or empty at its timeout", a
 
 test("a closed range has an ETag for revalidation, and an open one is not cacheable", async () => {
   const url = "/topics/t/partitions/0/records?offset=4&until=6";
-  const first = await h.ask("GET", url);
+  const first = await h.send("GET", url);
   expect(first.headers["cache-control"]).toBe("no-cache");
-  const again = await h.ask("GET", url, undefined, { "if-none-match": String(first.headers["etag"]) });
+  const again = await h.send("GET", url, undefined, { "if-none-match": String(first.headers["etag"]) });
   expect(again).toMatchObject({ status: 304, text: "" });
-  expect((await h.ask("GET", "/topics/t/partitions/0/records?offset=4&until=11")).headers).toMatchObject({
+  expect((await h.send("GET", "/topics/t/partitions/0/records?offset=4&until=11")).headers).toMatchObject({
     "cache-control": "no-store",
   });
 });
 
 test("NDJSON has short names, one record per line, also for values that hold line breaks", async () => {
   h.engine.create("nl");
-  await h.ask("POST", "/topics/nl/values", '{"a":\n\r1}', { "content-type": "application/json" });
-  const { text, headers } = await h.ask("GET", "/topics/nl/records", undefined, { accept: "application/x-ndjson" });
+  await h.send("POST", "/topics/nl/values", '{"a":\n\r1}', { "content-type": "application/json" });
+  const { text, headers } = await h.send("GET", "/topics/nl/records", undefined, { accept: "application/x-ndjson" });
   expect(headers["content-type"]).toBe("application/x-ndjson");
   expect(text.trimEnd().split("\n")).toHaveLength(1);
   expect(JSON.parse(text)).toMatchObject({ p: 0, o: 0, k: null, v: { a: 1 } });
-  expect((await h.ask("GET", "/topics/nl/values", undefined, { accept: "application/x-ndjson" })).text).toBe(
+  expect((await h.send("GET", "/topics/nl/values", undefined, { accept: "application/x-ndjson" })).text).toBe(
     '{"a":  1}\n',
   );
-  expect((await h.ask("GET", "/topics/nl/values?raw=1")).text).toBe('{"a":\n\r1}');
-  expect((await h.ask("GET", "/topics/nl/values", undefined, { accept: "application/json" })).json).toMatchObject({
+  expect((await h.send("GET", "/topics/nl/values?raw=1")).text).toBe('{"a":\n\r1}');
+  expect((await h.send("GET", "/topics/nl/values", undefined, { accept: "application/json" })).json).toMatchObject({
     values: [{ a: 1 }],
     next: `0:1@0${h.engine.mark("nl")}`,
   });
-  expect((await h.ask("GET", "/topics/nl/records", undefined, { accept: "image/png" })).status).toBe(406);
+  expect((await h.send("GET", "/topics/nl/records", undefined, { accept: "image/png" })).status).toBe(406);
 });
 
 test("a raw value is a sandboxed download with its stored content type", async () => {
   h.engine.create("blobs");
-  await h.ask("POST", "/topics/blobs/values", "<script>alert(1)</script>", { "content-type": "text/html" });
-  const raw = await h.ask("GET", "/topics/blobs/partitions/0/records/0/value");
+  await h.send("POST", "/topics/blobs/values", "<script>alert(1)</script>", { "content-type": "text/html" });
+  const raw = await h.send("GET", "/topics/blobs/partitions/0/records/0/value");
   expect(raw.text).toBe("<script>alert(1)</script>");
   expect(raw.headers).toMatchObject({
     "content-type": "text/html",
@@ -256,33 +261,33 @@ test("a raw value is a sandboxed download with its stored content type", async (
     "x-content-type-options": "nosniff",
     "content-security-policy": "default-src 'none'; sandbox",
   });
-  await h.ask("POST", "/topics/blobs/records", { value: 1, headers: { "content-type": "text/html\r\nx-evil: 1" } });
-  expect((await h.ask("GET", "/topics/blobs/partitions/0/records/1/value")).headers["content-type"]).toBe(
+  await h.send("POST", "/topics/blobs/records", { value: 1, headers: { "content-type": "text/html\r\nx-evil: 1" } });
+  expect((await h.send("GET", "/topics/blobs/partitions/0/records/1/value")).headers["content-type"]).toBe(
     "application/json",
   );
-  expect((await h.ask("GET", "/topics/blobs/partitions/0/records/7/value")).status).toBe(416);
-  expect((await h.ask("GET", "/topics/blobs/partitions/0/records/1")).json).toMatchObject({ offset: 1, value: 1 });
+  expect((await h.send("GET", "/topics/blobs/partitions/0/records/7/value")).status).toBe(416);
+  expect((await h.send("GET", "/topics/blobs/partitions/0/records/1")).json).toMatchObject({ offset: 1, value: 1 });
 });
 
 test.each(["/records/0/value", "/records/0", "/records?offset=0&until=1", "/values?offset=0&until=1"])(
   "%s is always revalidated, and changes when the topic is recreated",
   async (path) => {
     const url = `/topics/remade/partitions/0${path}`;
-    const ask = (tag: string) => h.ask("GET", url, undefined, { "if-none-match": tag });
+    const send = (tag: string) => h.send("GET", url, undefined, { "if-none-match": tag });
     h.engine.create("remade");
-    await h.ask("POST", "/topics/remade/values", "old");
-    const { headers } = await h.ask("GET", url);
+    await h.send("POST", "/topics/remade/values", "old");
+    const { headers } = await h.send("GET", url);
     const tag = String(headers["etag"]);
     expect(headers["cache-control"]).toBe("no-cache");
     expect(tag).toContain(h.engine.topic("remade")!.topicId);
     for (const held of [tag, `W/${tag}`, `"another", ${tag}`, `"a,b" , W/${tag}`, "*"])
-      expect(await ask(held)).toMatchObject({ status: 304, text: "", headers: { etag: tag } });
+      expect(await send(held)).toMatchObject({ status: 304, text: "", headers: { etag: tag } });
     for (const other of ['"another"', tag.slice(1, -1), `"${tag.slice(2)}`])
-      expect((await ask(other)).status).toBe(200);
-    await h.ask("DELETE", "/topics/remade");
+      expect((await send(other)).status).toBe(200);
+    await h.send("DELETE", "/topics/remade");
     h.engine.create("remade");
-    await h.ask("POST", "/topics/remade/values", "new");
-    const again = await ask(tag);
+    await h.send("POST", "/topics/remade/values", "new");
+    const again = await send(tag);
     expect(again.status).toBe(200);
     expect(again.text).toContain("new");
   },
@@ -290,9 +295,9 @@ test.each(["/records/0/value", "/records/0", "/records?offset=0&until=1", "/valu
 
 test("a leaderless partition is reported beside the others' records, or gets 503 if read alone", async () => {
   h.engine.create("half", 2);
-  await h.ask("POST", "/topics/half/partitions/0/values", "a");
+  await h.send("POST", "/topics/half/partitions/0/values", "a");
   h.engine.setLeader("half", 1, -1);
-  const tail = await h.ask("GET", "/topics/half/records?cursor=0:0,1:0");
+  const tail = await h.send("GET", "/topics/half/records?cursor=0:0,1:0");
   expect(tail).toMatchObject({
     status: 200,
     headers: { "vitrine-unavailable": "1" },
@@ -308,22 +313,22 @@ test("a leaderless partition is reported beside the others' records, or gets 503
 test("a leader change ends the wait for the unresponsive old leader", async () => {
   const own = await serve();
   own.engine.create("moves");
-  await own.ask("POST", "/topics/moves/values", "here");
+  await own.send("POST", "/topics/moves/values", "here");
   const silent = own.engine.topic("moves")!.partitions[0]!.leader;
   const call = own.engine.call.bind(own.engine);
-  const asked = Promise.withResolvers<void>();
+  const requested = Promise.withResolvers<void>();
   own.engine.call = (apiKey, body, options) => {
     if (typeof options.to !== "object" || options.to.node !== silent) return call(apiKey, body, options);
-    asked.resolve();
+    requested.resolve();
     // The request never times out, so only cancelling it lets the read continue.
     return new Promise((resolve) =>
       options.signal?.addEventListener("abort", () => resolve({ ok: false, reason: "timeout" }), { once: true }),
     );
   };
-  const answer = own.ask("GET", "/topics/moves/records?offset=-1");
-  await Promise.race([asked.promise, answer]);
+  const response = own.send("GET", "/topics/moves/records?offset=-1");
+  await Promise.race([requested.promise, response]);
   own.engine.setLeader("moves", 0, silent === 1 ? 2 : 1);
-  expect(await answer).toMatchObject({ status: 200, text: expect.stringContaining("here") });
+  expect(await response).toMatchObject({ status: 200, text: expect.stringContaining("here") });
 });
 
 test("a multi-partition read also waits long enough for an unresponsive leader to be replaced", async () => {
@@ -335,7 +340,7 @@ test("a multi-partition read also waits long enough for an unresponsive leader t
     if (apiKey === ApiKey.ListOffsets) waitedMs.push(options.timeoutMs);
     return call(apiKey, body, options);
   };
-  expect(await own.ask("GET", "/topics/wide/records?offset=-3")).toMatchObject({ status: 200 });
+  expect(await own.send("GET", "/topics/wide/records?offset=-3")).toMatchObject({ status: 200 });
   expect(waitedMs.length).toBeGreaterThan(0);
   for (const ms of waitedMs) expect(ms).toBeGreaterThan(SESSION_MS);
 });

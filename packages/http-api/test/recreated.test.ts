@@ -5,7 +5,7 @@ import { LiveSocket } from "@vitrine/live-client";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { serve } from "./harness.ts";
 import type { Harness } from "./harness.ts";
-import { Line, liveServer, type LiveServer, produce, until } from "./live-server.ts";
+import { TestSocket, liveServer, type LiveServer, produce, until } from "./live-server.ts";
 import { MemoryEngine } from "./memory-engine.ts";
 
 const engine = new MemoryEngine();
@@ -18,11 +18,11 @@ beforeAll(async () => {
 afterAll(() => server.close());
 
 /** Creates a topic with five records, and recreates it with eight. Returns a cursor at the end of the old one. */
-async function again(name: string, partitions = 1, after = partitions): Promise<string> {
+async function recreate(name: string, partitions = 1, after = partitions): Promise<string> {
   engine.create(name, partitions);
   await produce(server, name, ["old", "old", "old", "old", "old"]);
-  const cursor = String((await h.ask("GET", `/topics/${name}/records`)).json["next"]);
-  await h.ask("DELETE", `/topics/${name}`);
+  const cursor = String((await h.send("GET", `/topics/${name}/records`)).json["next"]);
+  await h.send("DELETE", `/topics/${name}`);
   engine.create(name, after);
   await produce(server, name, [0, 1, 2, 3, 4, 5, 6, 7]);
   return cursor;
@@ -32,19 +32,19 @@ const offsets = (json: Record<string, unknown>) => (json["records"] as { offset:
 const all = [0, 1, 2, 3, 4, 5, 6, 7];
 
 test("a read with an old cursor starts at the first record, and reports the gap in the body and a header", async () => {
-  const cursor = await again("plain");
-  const { json, headers } = await h.ask("GET", `/topics/plain/records?cursor=${cursor}`);
+  const cursor = await recreate("plain");
+  const { json, headers } = await h.send("GET", `/topics/plain/records?cursor=${cursor}`);
   expect(offsets(json)).toEqual(all);
   expect(json["gaps"]).toEqual([{ partition: 0, from: 5, to: 0, reason: "topic_recreated" }]);
   expect(headers["vitrine-gap"]).toBe("topic_recreated");
-  const values = await h.ask("GET", `/topics/plain/values?cursor=${cursor}`);
+  const values = await h.send("GET", `/topics/plain/values?cursor=${cursor}`);
   expect(values).toMatchObject({ text: "0\n1\n2\n3\n4\n5\n6\n7\n", headers: { "vitrine-gap": "topic_recreated" } });
   const stop = new AbortController();
   const follow = await fetch(`${server.url}/topics/plain/values?follow=1&cursor=${cursor}`, { signal: stop.signal });
   expect(follow.headers.get("vitrine-gap")).toBe("topic_recreated");
   stop.abort();
   // The next read does not report the gap again.
-  const next = await h.ask("GET", `/topics/plain/records?cursor=${String(json["next"])}`);
+  const next = await h.send("GET", `/topics/plain/records?cursor=${String(json["next"])}`);
   expect(next.json).toMatchObject({ records: [], up_to_date: true });
   expect(next.json).not.toHaveProperty("gaps");
 });
@@ -58,7 +58,7 @@ test("a process with stale metadata accepts a cursor of the new topic", async ()
   const fresh = engine.byName.get("late")!;
   const cursor = `0:2${engine.mark("late")}`;
   engine.byName.set("late", stale);
-  const reading = h.ask("GET", `/topics/late/records?cursor=${cursor}`);
+  const reading = h.send("GET", `/topics/late/records?cursor=${cursor}`);
   setTimeout(() => {
     engine.byName.set("late", fresh);
     engine.changed();
@@ -69,17 +69,17 @@ test("a process with stale metadata accepts a cursor of the new topic", async ()
 });
 
 test("a cursor without a topic id refers to the current topic", async () => {
-  await again("by-hand");
-  const { json } = await h.ask("GET", "/topics/by-hand/records?cursor=0:5");
+  await recreate("by-hand");
+  const { json } = await h.send("GET", "/topics/by-hand/records?cursor=0:5");
   expect(offsets(json)).toEqual([5, 6, 7]);
   expect(json).not.toHaveProperty("gaps");
 });
 
 test("an unknown partition is allowed in the old topic's cursor, but not in the current topic's", async () => {
-  const cursor = await again("smaller", 3, 1);
-  const { json } = await h.ask("GET", `/topics/smaller/records?cursor=${cursor}`);
+  const cursor = await recreate("smaller", 3, 1);
+  const { json } = await h.send("GET", `/topics/smaller/records?cursor=${cursor}`);
   expect(json["gaps"]).toEqual([{ partition: 0, from: 5, to: 0, reason: "topic_recreated" }]);
-  expect((await h.ask("GET", "/topics/smaller/records?cursor=0:5,2:0")).status).toBe(404);
+  expect((await h.send("GET", "/topics/smaller/records?cursor=0:5,2:0")).status).toBe(404);
 });
 
 /** Reads server-sent events up to `end`, and disconnects. */
@@ -102,7 +102,7 @@ test.each([1, 12])("SSE with Last-Event-ID, %d partitions: a gap, then every rec
   await produce(server, name, ["old", "old"]);
   const before = await events(`/topics/${name}/records?offset=earliest`, "", "caught_up");
   const id = /id: (\S+)\nevent: caught_up/.exec(before)![1]!;
-  await h.ask("DELETE", `/topics/${name}`);
+  await h.send("DELETE", `/topics/${name}`);
   engine.create(name, partitions);
   await produce(server, name, ["new", "new", "new"]);
   const after = await events(`/topics/${name}/records`, id, "caught_up");
@@ -119,8 +119,8 @@ test.each([1, 12])("SSE with Last-Event-ID, %d partitions: a gap, then every rec
 test("a multi-topic subscription reports which topic was recreated", async () => {
   engine.create("steady");
   await produce(server, "steady", [1, 2]);
-  const cursor = await again("fresh");
-  const line = await Line.ready(server.port);
+  const cursor = await recreate("fresh");
+  const line = await TestSocket.ready(server.port);
   line.send({ t: "sub", id: 1, topics: ["steady", "fresh"], from: { steady: "0:1", fresh: cursor } });
   expect(await line.next("gap")).toEqual({
     t: "gap",
@@ -144,10 +144,10 @@ test("a multi-topic subscription reports which topic was recreated", async () =>
 test("an open tail continues in the recreated topic", async () => {
   engine.create("open", 2);
   await produce(server, "open", [1, 2, 3]);
-  const line = await Line.ready(server.port);
+  const line = await TestSocket.ready(server.port);
   line.send({ t: "sub", id: 1, topics: ["open"], from: "earliest" });
   await line.next("caught_up");
-  await h.ask("DELETE", "/topics/open");
+  await h.send("DELETE", "/topics/open");
   engine.create("open", 1);
   const { topicId } = engine.topic("open")!;
   expect(await line.next("gap")).toMatchObject({ p: 0, from: 3, to: 0, reason: "topic_recreated", topic_id: topicId });
@@ -164,21 +164,21 @@ test.each(["websocket", "sse"] as const)(
     const first = await liveServer(engine);
     await produce(first, name, [0, 1, 2]);
     const socket = new LiveSocket({ gateways: [first.url, server.url], transport, random: () => 0 });
-    const told: string[] = [];
+    const reported: string[] = [];
     socket.records(
       { topics: [name], from: "earliest" },
       {
-        records: ({ records }) => void told.push(...records.map((record) => String(record.offset))),
-        gap: ({ reason, from, to }) => void told.push(`${reason} ${from} ${to}`),
+        records: ({ records }) => void reported.push(...records.map((record) => String(record.offset))),
+        gap: ({ reason, from, to }) => void reported.push(`${reason} ${from} ${to}`),
       },
     );
     socket.start();
-    await until(() => told.length >= 3);
+    await until(() => reported.length >= 3);
     await first.close();
     engine.create(name);
     await produce(server, name, ["a", "b", "c", "d"]);
-    await until(() => told.length >= 8);
-    expect(told).toEqual(["0", "1", "2", "topic_recreated 3 0", "0", "1", "2", "3"]);
+    await until(() => reported.length >= 8);
+    expect(reported).toEqual(["0", "1", "2", "topic_recreated 3 0", "0", "1", "2", "3"]);
     socket.stop();
   },
 );

@@ -44,31 +44,35 @@ function* chunked(parts: Iterable<Buffer>): Iterable<Buffer> {
 }
 
 test("an oversized Content-Length gets its error response, even if the whole body is sent", async () => {
-  const h = await serve({ limits: { closedBodyBytes: 1_000 } });
-  const answer = await upload(h, ["POST /topics/t/values HTTP/1.1", `Content-Length: ${100 * 64 * 1024}`], blocks(100));
-  expect(answer.error).toBeNull();
-  expect(answer.text).toMatch(/^HTTP\/1\.1 413 /);
-  expect(answer.text.toLowerCase()).toContain("\r\nconnection: close\r\n");
-  expect(answer.text).toContain('"type":"/problems/body-too-large"');
+  const h = await serve({ limits: { bufferedBodyBytes: 1_000 } });
+  const response = await upload(
+    h,
+    ["POST /topics/t/values HTTP/1.1", `Content-Length: ${100 * 64 * 1024}`],
+    blocks(100),
+  );
+  expect(response.error).toBeNull();
+  expect(response.text).toMatch(/^HTTP\/1\.1 413 /);
+  expect(response.text.toLowerCase()).toContain("\r\nconnection: close\r\n");
+  expect(response.text).toContain('"type":"/problems/body-too-large"');
 });
 
 test("a body that exceeds the limit after decompression", async () => {
-  const h = await serve({ limits: { closedBodyBytes: 1_000 } });
+  const h = await serve({ limits: { bufferedBodyBytes: 1_000 } });
   const bomb = gzipSync(Buffer.alloc(300 << 20, "x"), { level: 1 });
-  const answer = await upload(
+  const response = await upload(
     h,
     ["POST /topics/t/values HTTP/1.1", "Content-Encoding: gzip", `Content-Length: ${bomb.length}`],
     [bomb],
   );
-  expect(answer.error).toBeNull();
-  expect(answer.text).toContain('"type":"/problems/body-too-large"');
+  expect(response.error).toBeNull();
+  expect(response.text).toContain('"type":"/problems/body-too-large"');
 });
 
 test.each([["receipts"], ["return=minimal"]])(
   "a stream that is ended at a record over the limit (%s)",
   async (prefer) => {
     const h = await serve({ limits: { recordBytes: 100 } });
-    const answer = await upload(
+    const response = await upload(
       h,
       [
         "POST /topics/t/values HTTP/1.1",
@@ -80,9 +84,9 @@ test.each([["receipts"], ["return=minimal"]])(
       ],
       chunked([Buffer.from("1\n"), ...blocks(100)]),
     );
-    expect(answer.error).toBeNull();
-    expect(answer.text).toContain('"status":413');
-    if (prefer === "receipts") expect(answer.text.endsWith("\r\n0\r\n\r\n")).toBe(true);
+    expect(response.error).toBeNull();
+    expect(response.text).toContain('"status":413');
+    if (prefer === "receipts") expect(response.text.endsWith("\r\n0\r\n\r\n")).toBe(true);
   },
 );
 
@@ -91,13 +95,13 @@ test("an endless upload is disconnected after the response", async () => {
   function* endless() {
     for (;;) yield* blocks(1);
   }
-  const answer = await upload(
+  const response = await upload(
     h,
     ["POST /topics/t/values HTTP/1.1", "Content-Type: application/x-ndjson", "Transfer-Encoding: chunked"],
     chunked(endless()),
   );
   // The connection may be reset, so a client that does not read may miss the response.
-  expect(answer.error === null || /ECONNRESET|EPIPE/.test(answer.error)).toBe(true);
+  expect(response.error === null || /ECONNRESET|EPIPE/.test(response.error)).toBe(true);
 });
 
 test("a keep-alive connection is reusable after the rest of the body arrives", async () => {

@@ -9,7 +9,7 @@ import { LiveCluster } from "@vitrine/live";
 import { afterAll, expect, test, vi } from "vitest";
 import { startBroker } from "../../connect/test/one-broker.ts";
 import { createHttpServer, liveEndpoints } from "../src/index.ts";
-import { Line } from "./live-server.ts";
+import { TestSocket } from "./live-server.ts";
 import { Users } from "./users.ts";
 
 // Only `checkAccess` runs the periodic check, so the tests need not wait for it.
@@ -94,43 +94,43 @@ test.each([
 
 test("a WebSocket loses only the denied subscriptions, and its views follow the permissions", async () => {
   users.set("bob", ...MEMBER, "DESCRIBE CLUSTER");
-  const line = await Line.ready(port, headersOf("bob"));
-  line.send({ t: "sub", id: "denied", topics: ["orders", "other"] });
-  expect(await line.next("error")).toMatchObject({ id: "denied", problem: { required: { resource_name: "other" } } });
-  line.send([
+  const client = await TestSocket.ready(port, headersOf("bob"));
+  client.send({ t: "sub", id: "denied", topics: ["orders", "other"] });
+  expect(await client.next("error")).toMatchObject({ id: "denied", problem: { required: { resource_name: "other" } } });
+  client.send([
     { t: "sub", id: "topics", view: "topics", hz: 0.1 },
     { t: "sub", id: "quorum", view: "quorum" },
     { t: "sub", id: "records", topics: ["orders"], credit: { records: 0, bytes: 0 } },
     { t: "sub", id: "group", group: "sockets", topics: ["orders"] },
   ]);
-  await line.next("assigned");
+  await client.next("assigned");
   users.set("bob", "READ TOPIC other");
   checkAccess();
-  const framesOf = (t: string) => line.all.filter((frame) => frame.t === t);
+  const framesOf = (t: string) => client.all.filter((frame) => frame.t === t);
   await expect.poll(() => framesOf("error").map(({ id }) => id)).toEqual(["denied", "quorum", "records", "group"]);
   const listed = () =>
     framesOf("snap").flatMap(({ id, rows }) => (id === "topics" ? [(rows as string[][]).map(([name]) => name)] : []));
   await expect.poll(listed).toEqual([["orders"], ["other"]]);
   await expect.poll(() => members("sockets")).toBe(0);
-  line.close();
+  client.close();
 });
 
 test("an auth frame replaces the credentials of a WebSocket, but not its user", async () => {
   users.set("carol", ...MEMBER);
-  const [line, other] = await Promise.all([1, 2].map(() => Line.ready(port, headersOf("carol.1"))));
+  const [client, other] = await Promise.all([1, 2].map(() => TestSocket.ready(port, headersOf("carol.1"))));
   other!.send({ t: "auth", token: "alice" });
   expect((await other!.closed()).code).toBe(CLOSE.identityChange);
 
-  line!.send({ t: "auth", token: "carol.2" });
-  await line!.next("authed");
+  client!.send({ t: "auth", token: "carol.2" });
+  await client!.next("authed");
   users.revoked.add("carol.1");
   checkAccess();
-  line!.send({ t: "sub", id: 1, group: "renewed", topics: ["orders"], grace_ms: 60_000 });
-  await line!.next("assigned");
+  client!.send({ t: "sub", id: 1, group: "renewed", topics: ["orders"], grace_ms: 60_000 });
+  await client!.next("assigned");
   users.revoked.add("carol.2");
   checkAccess();
-  expect(await line!.next("error")).toMatchObject({ problem: { type: "/problems/credentials-revoked" } });
-  expect((await line!.closed()).code).toBe(CLOSE.unauthenticated);
+  expect(await client!.next("error")).toMatchObject({ problem: { type: "/problems/credentials-revoked" } });
+  expect((await client!.closed()).code).toBe(CLOSE.unauthenticated);
   await expect.poll(() => members("renewed")).toBe(0);
 });
 

@@ -24,16 +24,16 @@ const hint = expect.stringMatching(/--command-config.*kafka-acls\.sh --add/);
 const ofTopic = { status: 403, kafka_error: "TOPIC_AUTHORIZATION_FAILED", side_effects: "none", hint };
 
 /** A cluster that returns Kafka's authorization errors for some requests. */
-async function attached(answers: readonly (readonly [apiKey: number, body: object])[]): Promise<Harness> {
+async function attached(responses: readonly (readonly [apiKey: number, body: object])[]): Promise<Harness> {
   const harness = await serve();
   const { engine } = harness;
   const call = engine.call.bind(engine);
-  const given = new Map(answers);
+  const given = new Map(responses);
   engine.call = (apiKey, body, options) => {
-    const answer = given.get(apiKey);
-    return answer === undefined
+    const response = given.get(apiKey);
+    return response === undefined
       ? call(apiKey, body, options)
-      : Promise.resolve({ ok: true, body: answer as never, servedBy: 1 });
+      : Promise.resolve({ ok: true, body: response as never, servedBy: 1 });
   };
   return { ...harness, engine: Object.assign(engine, { isAttached: true as const }) };
 }
@@ -54,9 +54,9 @@ test("an unauthorized topic gets 403 on every route, and a missing one still get
     ["GET", "/topics/green/config", undefined],
     ["POST", "/topics/green/values", "hello"],
   ] as const)
-    expect((await h.ask(method, url, body)).json, `${method} ${url}`).toMatchObject({ ...ofTopic, detail });
+    expect((await h.send(method, url, body)).json, `${method} ${url}`).toMatchObject({ ...ofTopic, detail });
   const other = await attached([metadataOf(errorCode("UNKNOWN_TOPIC_OR_PARTITION"))]);
-  expect((await other.ask("GET", "/topics/green")).json).toMatchObject({ status: 404 });
+  expect((await other.send("GET", "/topics/green")).json).toMatchObject({ status: 404 });
 });
 
 test("a tail does not report a topic that became unauthorized as deleted", async () => {
@@ -97,9 +97,9 @@ test("losing and regaining access to a topic causes no deletion or creation even
 test("errors omit the internal details in Kafka's messages", async () => {
   const errorMessage =
     "Request Request(processor=2, connectionId=127.0.0.1:1-127.0.0.1:2-0) needs DESCRIBE permission.";
-  const refusal = { errorCode: errorCode("CLUSTER_AUTHORIZATION_FAILED"), errorMessage };
-  const h = await attached([[ApiKey.ListPartitionReassignments, newListPartitionReassignmentsResponse(refusal)]]);
-  expect((await h.ask("GET", "/reassignments")).json).toMatchObject({
+  const rejection = { errorCode: errorCode("CLUSTER_AUTHORIZATION_FAILED"), errorMessage };
+  const h = await attached([[ApiKey.ListPartitionReassignments, newListPartitionReassignmentsResponse(rejection)]]);
+  expect((await h.send("GET", "/reassignments")).json).toMatchObject({
     status: 403,
     detail: "reassignments cannot be listed: You are not authorized to perform this operation on the cluster.",
     hint,
@@ -118,7 +118,7 @@ test("a denied topic creation is distinguished from a denied write", async () =>
     metadataOf(errorCode("UNKNOWN_TOPIC_OR_PARTITION")),
     [ApiKey.CreateTopics, newCreateTopicsResponse({ topics })],
   ]);
-  expect((await h.ask("POST", "/topics/green/values", "hello")).json).toMatchObject({
+  expect((await h.send("POST", "/topics/green/values", "hello")).json).toMatchObject({
     ...ofTopic,
     detail:
       "green does not exist and cannot be created: You are not authorized to perform this operation on the topic.",
@@ -134,7 +134,7 @@ test("a denied topic creation is distinguished from a denied write", async () =>
     }));
     return Promise.resolve({ ok: true, body: newProduceResponse({ responses }) as never, servedBy: 1 });
   };
-  expect((await h.ask("POST", "/topics/read-only/values", "hello")).json).toMatchObject({
+  expect((await h.send("POST", "/topics/read-only/values", "hello")).json).toMatchObject({
     ...ofTopic,
     detail: "this server's Kafka user is not authorized to write to read-only",
   });
@@ -146,9 +146,9 @@ test("an authentication failure is reported as the cause, instead of a lost quor
   h.engine.setLeader("orders", 0, -1);
   const reason = "no broker answers at kafka:9092: kafka:9092 does not believe who we are";
   Object.assign(h.engine, { outage: () => ({ sinceMs: 1, reason }) });
-  expect((await h.ask("POST", "/topics/orders/values?timeout=1s", "hello")).json).toMatchObject({
+  expect((await h.send("POST", "/topics/orders/values?timeout=1s", "hello")).json).toMatchObject({
     status: 503,
     detail: `nothing was written within 1000 ms: ${reason}`,
   });
-  expect((await h.ask("GET", "/readyz?verbose=1")).text).toContain(`brokers are active; ${reason}\n`);
+  expect((await h.send("GET", "/readyz?verbose=1")).text).toContain(`brokers are active; ${reason}\n`);
 });

@@ -16,16 +16,16 @@ interface Line {
 }
 
 async function topicWith(records: readonly Written[], partitions = 3) {
-  const { ask, engine } = await serve();
-  await ask("PUT", "/topics/t", { partitions });
+  const { send, engine } = await serve();
+  await send("PUT", "/topics/t", { partitions });
   const write = async (more: readonly Written[]) => {
     const batch = more[0]?.value.pad ? 10 : 200;
     for (let at = 0; at < more.length; at += batch)
-      expect((await ask("POST", "/topics/t/records", more.slice(at, at + batch))).status).toBeLessThan(202);
+      expect((await send("POST", "/topics/t/records", more.slice(at, at + batch))).status).toBeLessThan(202);
   };
   await write(records);
   const lines = async (query: string) => {
-    const { text } = await ask("GET", `/topics/t/search?${query}`, undefined, STREAMED);
+    const { text } = await send("GET", `/topics/t/search?${query}`, undefined, STREAMED);
     return text.split("\n").flatMap((line) => (line === "" ? [] : [JSON.parse(line) as Line]));
   };
   const search = async (query: string) => {

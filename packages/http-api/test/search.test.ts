@@ -13,7 +13,7 @@ const STREAMED = { "content-type": "application/x-ndjson" };
 /** 600 numbered orders in three partitions, a minute apart. */
 async function orders() {
   const h = await serve();
-  await h.ask("PUT", "/topics/orders", { partitions: 3 });
+  await h.send("PUT", "/topics/orders", { partitions: 3 });
   for (const partition of [0, 1, 2]) {
     const lines = Array.from({ length: 200 }, (_, i) => {
       const n = 3 * i + partition;
@@ -21,7 +21,7 @@ async function orders() {
       return `${JSON.stringify({ key: `k${n % 7}`, value, timestamp: n * 60_000 })}\n`;
     });
     for (let at = 0; at < lines.length; at += 20)
-      await h.ask(
+      await h.send(
         "POST",
         `/topics/orders/partitions/${partition}/records`,
         lines.slice(at, at + 20).join(""),
@@ -29,7 +29,7 @@ async function orders() {
       );
   }
   const search = async (query: string) => {
-    const { status, text } = await h.ask("GET", `/topics/orders/search?${query}`, undefined, STREAMED);
+    const { status, text } = await h.send("GET", `/topics/orders/search?${query}`, undefined, STREAMED);
     expect(status).toBe(200);
     const lines = text
       .trimEnd()
@@ -41,7 +41,7 @@ async function orders() {
 }
 
 test("a search covers the whole topic newest first, and resumes after its limit", async () => {
-  const { search, ask } = await orders();
+  const { search, send } = await orders();
   const all = await search("filter=alice");
   expect(all.found).toEqual([542, 442, 342, 242, 142, 42]);
   expect(all.last).toMatchObject({ state: "done", looked: 600, total: 600, found: 6 });
@@ -64,13 +64,13 @@ test("a search covers the whole topic newest first, and resumes after its limit"
   const range = `timestamp=${100 * 60_000}&until=${300 * 60_000}`;
   expect((await search(`filter=alice&${range}`)).found).toEqual([242, 142]);
   expect((await search("filter=key+%3D+k0+and+value.n+%3C+30&partitions=0")).found).toEqual([21, 0]);
-  expect((await ask("GET", "/topics/orders/search?filter=total+%3E+5")).json).toMatchObject({
+  expect((await send("GET", "/topics/orders/search?filter=total+%3E+5")).json).toMatchObject({
     errors: [{ pointer: "?filter", detail: expect.stringContaining('unknown field "total"') }],
   });
 });
 
 test("?records= returns exactly the given partitions and offsets", async () => {
-  const { search, ask, engine } = await orders();
+  const { search, send, engine } = await orders();
   const before = engine.calls.length;
   const picked = "records=0:7,0:100-102,2:199,2:5000";
   expect((await search(picked)).found).toEqual([599, 306, 303, 300, 21]);
@@ -82,8 +82,8 @@ test("?records= returns exactly the given partitions and offsets", async () => {
   const page = await search(`${picked}&limit=2`);
   expect(page.found).toEqual([599, 306]);
   expect((await search(`${picked}&cursor=${encodeURIComponent(page.last.next)}`)).found).toEqual([303, 300, 21]);
-  const refusal = async (records: string) => (await ask("GET", `/topics/orders/search?records=${records}`)).status;
-  expect([await refusal("7"), await refusal("3:0")]).toEqual([422, 404]);
+  const rejection = async (records: string) => (await send("GET", `/topics/orders/search?records=${records}`)).status;
+  expect([await rejection("7"), await rejection("3:0")]).toEqual([422, 404]);
 });
 
 /** A single-partition topic with batches of ten numbers, for searches that race with changes. */
@@ -91,11 +91,11 @@ async function numbers(count: number) {
   const h = await serve();
   h.engine.create("numbers");
   for (let at = 0; at < count; at += 10)
-    await h.ask("POST", "/topics/numbers/records", {
+    await h.send("POST", "/topics/numbers/records", {
       records: Array.from({ length: 10 }, (_, i) => ({ value: at + i })),
     });
   const lines = async (query: string) => {
-    const { text } = await h.ask("GET", `/topics/numbers/search?filter=&${query}`, undefined, STREAMED);
+    const { text } = await h.send("GET", `/topics/numbers/search?filter=&${query}`, undefined, STREAMED);
     return text
       .trimEnd()
       .split("\n")
@@ -105,13 +105,13 @@ async function numbers(count: number) {
 }
 
 /** Runs the change before the first Fetch, after the search has resolved its offsets. */
-function beforeFetch({ engine }: Awaited<ReturnType<typeof serve>>, happen: () => void) {
+function beforeFetch({ engine }: Awaited<ReturnType<typeof serve>>, change: () => void) {
   const call = engine.call.bind(engine);
   let isFirst = true;
   engine.call = (apiKey, body, options) => {
     if (apiKey === 1 && isFirst) {
       isFirst = false;
-      happen();
+      change();
     }
     return call(apiKey, body, options);
   };
@@ -149,17 +149,17 @@ test("a cursor of a deleted topic is rejected", async () => {
   const h = await numbers(10);
   const { next } = (await h.lines("limit=3")).at(-1)!.search!;
   h.engine.create("numbers");
-  const { json } = await h.ask("GET", `/topics/numbers/search?filter=&cursor=${encodeURIComponent(next)}`);
+  const { json } = await h.send("GET", `/topics/numbers/search?filter=&cursor=${encodeURIComponent(next)}`);
   expect(json).toMatchObject({ status: 422, errors: [{ pointer: "?cursor" }] });
 });
 
 test("a search skips the rest of the range after a damaged batch, and reports the count", async () => {
-  const { search, engine, ask } = await orders();
+  const { search, engine, send } = await orders();
   engine.damaged.set("orders-1", 100);
   const { found, last } = await search("filter=alice");
   expect(found).toEqual([542, 442, 342, 242, 142, 42].filter((n) => n % 3 !== 1 || n < 300));
   expect(last).toMatchObject({ state: "done", looked: 600, skipped: 100 });
-  const file = ask("GET", "/topics/orders/search?filter=alice&download=ndjson", undefined, STREAMED);
+  const file = send("GET", "/topics/orders/search?filter=alice&download=ndjson", undefined, STREAMED);
   await expect(file, "a file that is not whole").rejects.toThrow("terminated");
 });
 
@@ -172,12 +172,12 @@ test("a search decodes only if its filter reads the data, and counts records who
       values.map(([, n]) => (n === 2 ? { fault: "over budget", isUnfinished: true } : { schema, json: `{"n":${n}}` })),
     );
   };
-  const { ask } = await serve({ schemas: () => Promise.resolve({ decode } as never) });
-  await ask("PUT", "/topics/t", { partitions: 1 });
+  const { send } = await serve({ schemas: () => Promise.resolve({ decode } as never) });
+  await send("PUT", "/topics/t", { partitions: 1 });
   const values = ["\0\u0001", "\0\u0002", '{"n":3}', "\0\u0004"];
-  await ask("POST", "/topics/t/records", { records: values.map((text) => ({ value_text: text })) });
+  await send("POST", "/topics/t/records", { records: values.map((text) => ({ value_text: text })) });
   const search = async (query: string) => {
-    const { text } = await ask("GET", `/topics/t/search?${query}`, undefined, STREAMED);
+    const { text } = await send("GET", `/topics/t/search?${query}`, undefined, STREAMED);
     const lines = text
       .trimEnd()
       .split("\n")
@@ -197,10 +197,10 @@ test("a search decodes every record once, and records with an unknown schema in 
     batches.push(values.length);
     return Promise.resolve(values.map(() => ({ fault: "unknown schema" })));
   };
-  const { ask } = await serve({ schemas: () => Promise.resolve({ decode } as never) });
-  await ask("PUT", "/topics/t", { partitions: 1 });
-  await ask("POST", "/topics/t/records", { records: Array.from({ length: 900 }, () => ({ value_text: "\0abc" })) });
-  const { text } = await ask("GET", "/topics/t/search?filter=abc&limit=1000", undefined, STREAMED);
+  const { send } = await serve({ schemas: () => Promise.resolve({ decode } as never) });
+  await send("PUT", "/topics/t", { partitions: 1 });
+  await send("POST", "/topics/t/records", { records: Array.from({ length: 900 }, () => ({ value_text: "\0abc" })) });
+  const { text } = await send("GET", "/topics/t/search?filter=abc&limit=1000", undefined, STREAMED);
   expect(JSON.parse(text.trimEnd().split("\n").at(-1)!)).toMatchObject({ search: { state: "done", found: 900 } });
   expect(batches).toEqual([250, 650]);
 });
@@ -225,23 +225,23 @@ const AWKWARD = [
 ].map((record, at) => ({ ...record, timestamp: at * 1_000 }));
 
 test("an NDJSON download can be produced again byte for byte", async () => {
-  const { ask, engine } = await serve();
+  const { send, engine } = await serve();
   for (const name of ["dead", "again"]) engine.create(name);
-  await ask("POST", "/topics/dead/records", AWKWARD);
-  const file = await ask("GET", "/topics/dead/search?filter=&order=oldest&download=ndjson", undefined, STREAMED);
+  await send("POST", "/topics/dead/records", AWKWARD);
+  const file = await send("GET", "/topics/dead/search?filter=&order=oldest&download=ndjson", undefined, STREAMED);
   expect(file.headers["content-disposition"]).toBe('attachment; filename="dead.ndjson"');
   expect(file.text.trimEnd().split("\n")).toHaveLength(AWKWARD.length);
-  await ask("POST", "/topics/again/records", file.text, STREAMED);
+  await send("POST", "/topics/again/records", file.text, STREAMED);
   const contents = async (topic: string) =>
-    (await ask("GET", `/topics/${topic}/records?value_format=base64`)).json["records"];
+    (await send("GET", `/topics/${topic}/records?value_format=base64`)).json["records"];
   expect(await contents("again")).toEqual(await contents("dead"));
 });
 
 test("a CSV download prevents formula injection in spreadsheets", async () => {
-  const { ask, engine } = await serve();
+  const { send, engine } = await serve();
   engine.create("dead");
-  await ask("POST", "/topics/dead/records", AWKWARD);
-  const { text, headers } = await ask(
+  await send("POST", "/topics/dead/records", AWKWARD);
+  const { text, headers } = await send(
     "GET",
     "/topics/dead/search?filter=&order=oldest&download=csv",
     undefined,

@@ -20,7 +20,7 @@ test("the gateway proxies the method, path, query and body to a service, without
   const page = { "sec-fetch-site": "same-origin", cookie: "secret=1" };
   for (const before of ["", "/v1"])
     expect(
-      await h.ask("PUT", `${before}/services/connect/connectors/a%2Fb/config?x=1`, { a: "1" }, page),
+      await h.send("PUT", `${before}/services/connect/connectors/a%2Fb/config?x=1`, { a: "1" }, page),
     ).toMatchObject({
       status: 201,
       headers: { location: "/x" },
@@ -31,19 +31,19 @@ test("the gateway proxies the method, path, query and body to a service, without
         names: ["connection", "content-length", "content-type", "host", "vitrine-actor"],
       },
     });
-  expect((await h.ask("GET", "/services/connect/")).json).toMatchObject({ method: "GET", url: "/", body: "" });
+  expect((await h.send("GET", "/services/connect/")).json).toMatchObject({ method: "GET", url: "/", body: "" });
   // Two slashes must not select another host or port.
   const other = createServer((_request, reply) => reply.end("{}")).listen(0, "127.0.0.1");
   await once(other, "listening");
   const elsewhere = `//127.0.0.1:${(other.address() as AddressInfo).port}/x`;
-  expect((await h.ask("GET", `/services/connect${elsewhere}`)).json).toMatchObject({ url: elsewhere });
+  expect((await h.send("GET", `/services/connect${elsewhere}`)).json).toMatchObject({ url: elsewhere });
   other.close();
-  expect((await h.ask("GET", "/services/other/x")).status).toBe(404);
-  expect((await h.ask("GET", "/services/taken/x")).json["detail"]).toContain("its port was in use at start-up");
+  expect((await h.send("GET", "/services/other/x")).status).toBe(404);
+  expect((await h.send("GET", "/services/taken/x")).json["detail"]).toContain("its port was in use at start-up");
   server.close();
   server.closeAllConnections();
   await once(server, "close");
-  expect(await h.ask("GET", "/services/connect/")).toMatchObject({
+  expect(await h.send("GET", "/services/connect/")).toMatchObject({
     status: 503,
     json: { title: "Service not responding" },
   });
@@ -55,7 +55,7 @@ test("a change whose response from a service is lost has possible side effects",
   const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const h = await serve({ services: () => ({ connect: address }) });
   const sideEffectsOf = async (method: "GET" | "DELETE") =>
-    (await h.ask(method, "/services/connect/connectors/a")).json["side_effects"];
+    (await h.send(method, "/services/connect/connectors/a")).json["side_effects"];
   expect([await sideEffectsOf("DELETE"), await sideEffectsOf("GET")]).toEqual(["possible", "none"]);
   server.close();
   await once(server, "close");
@@ -63,8 +63,8 @@ test("a change whose response from a service is lost has possible side effects",
 });
 
 test("a connection is reusable after a body that the service did not read", async () => {
-  const open = async (answer: RequestListener) => {
-    const server = createServer(answer).listen(0, "127.0.0.1");
+  const open = async (response: RequestListener) => {
+    const server = createServer(response).listen(0, "127.0.0.1");
     await once(server, "listening");
     return { server, address: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
   };
@@ -75,7 +75,7 @@ test("a connection is reusable after a body that the service did not read", asyn
   const { app } = await serve({ services: () => ({ early: early.address, gone: gone.address }) });
   const base = await app.listen({ port: 0, host: "127.0.0.1" });
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
-  const ask = async (path: string, body: string) => {
+  const send = async (path: string, body: string) => {
     const sent = httpRequest(base + path, { method: "POST", agent }).end(body);
     const [reply] = (await once(sent, "response")) as [AsyncIterable<Buffer> & { readonly statusCode: number }];
     for await (const chunk of reply) expect(chunk.length).toBeGreaterThan(0);
@@ -83,7 +83,7 @@ test("a connection is reusable after a body that the service did not read", asyn
   };
   const large = "x".repeat(5_000_000);
   for (const path of ["/services/gone/x", "/services/early/x"])
-    expect([await ask(path, large), await ask("/services/none/x", "")]).toEqual([expect.any(Number), 404]);
+    expect([await send(path, large), await send("/services/none/x", "")]).toEqual([expect.any(Number), 404]);
   agent.destroy();
   early.server.close();
 });

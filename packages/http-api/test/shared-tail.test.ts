@@ -7,7 +7,7 @@ import { runSoon } from "../src/shared-tail/delivery-queue.ts";
 import { TailState } from "../src/shared-tail/state/tail-state.ts";
 import { TailReader } from "../src/shared-tail/tail-reader.ts";
 import { serve } from "./harness.ts";
-import { Line, liveServer, until } from "./live-server.ts";
+import { TestSocket, liveServer, until } from "./live-server.ts";
 import { Subscriber, TailGateway } from "./tail-gateway.ts";
 import { TOPIC, TransactionalEngine } from "./transactional-engine.ts";
 import { Users } from "./users.ts";
@@ -35,7 +35,7 @@ test("TL2: fetches and encodings do not grow with WebSocket, SSE, NDJSON and lon
   engine.create(TOPIC);
   const server = await liveServer(engine);
   const encode = vi.spyOn(JsonBytes.prototype, "value");
-  const lines: Line[] = [];
+  const lines: TestSocket[] = [];
   const streams: { text: string }[] = [];
   onTestFinished(async () => {
     encode.mockRestore();
@@ -53,7 +53,7 @@ test("TL2: fetches and encodings do not grow with WebSocket, SSE, NDJSON and lon
   };
   const costWith = async (count: number) => {
     while (lines.length < count) {
-      const line = await Line.ready(server.port);
+      const line = await TestSocket.ready(server.port);
       line.send({ t: "sub", id: lines.push(line), topics: [TOPIC] });
       await line.next("caught_up");
       await follow("accept=text/event-stream");
@@ -230,12 +230,12 @@ test("TL12: without the cluster's ACLs, a feed fetches as its readers' user and 
   engine.create(TOPIC);
   users.set("bob", `READ TOPIC ${TOPIC}`);
   engine.denied.add("bob");
-  const { ask } = await serve({ engine, security: users.security });
+  const { send } = await serve({ engine, security: users.security });
   const poll = (user: string) =>
-    ask("GET", `/topics/${TOPIC}/records?offset=0&wait=60s`, undefined, { authorization: `User ${user}` });
-  await ask("GET", "/metrics");
+    send("GET", `/topics/${TOPIC}/records?offset=0&wait=60s`, undefined, { authorization: `User ${user}` });
+  await send("GET", "/metrics");
   const allowed = [poll("alice"), poll("alice")];
-  const metrics = async () => (await ask("GET", "/metrics")).text;
+  const metrics = async () => (await send("GET", "/metrics")).text;
   await expect.poll(metrics, { timeout: 20_000 }).toMatch(/vitrine_http_shared_tail_readers [12]/);
   engine.write(0, [null]);
   const responses = await Promise.all([...allowed, poll("bob"), poll("bob")]);

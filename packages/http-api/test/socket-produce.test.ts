@@ -4,7 +4,7 @@ import { connect } from "@vitrine/live-client/browser";
 import { openQueue } from "@vitrine/live-client/queues";
 import { readRecords } from "@vitrine/protocol";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { Line, liveServer, until } from "./live-server.ts";
+import { TestSocket, liveServer, until } from "./live-server.ts";
 import { MemoryEngine } from "./memory-engine.ts";
 
 async function setUp(partitions = 1) {
@@ -132,26 +132,26 @@ test("WB6 add opens a connection for concurrent calls, and closes it when idle",
 });
 
 test("WP5 a resent frame is not written if the partition count has changed", async () => {
-  const line = await Line.ready((await setUp(2)).server.port);
-  line.send({ ...FRAME, producer: { id: "a", seq: 0, resent_partitions: 1 } });
-  expect(await line.next("error")).toMatchObject({ id: 1, problem: { side_effects: "possible", retriable: false } });
+  const client = await TestSocket.ready((await setUp(2)).server.port);
+  client.send({ ...FRAME, producer: { id: "a", seq: 0, resent_partitions: 1 } });
+  expect(await client.next("error")).toMatchObject({ id: 1, problem: { side_effects: "possible", retriable: false } });
 });
 
 test("WP6 a write without a key is redirected from a partition without a leader", async () => {
   const { server, topic } = await setUp(2);
   Object.assign(topic.partitions[0]!, { leader: -1 });
-  const line = await Line.ready(server.port);
-  line.send({ ...FRAME, keyless_partition: 0 });
-  expect(await line.next("produced")).toMatchObject({ results: [{ redirected: true }], keyless_partition: 1 });
+  const client = await TestSocket.ready(server.port);
+  client.send({ ...FRAME, keyless_partition: 0 });
+  expect(await client.next("produced")).toMatchObject({ results: [{ redirected: true }], keyless_partition: 1 });
 });
 
 test("WP7 the frames in progress are limited, and their ids are in use", async () => {
   const { server, hold } = await setUp();
-  const [line, release] = [await Line.ready(server.port), hold()];
-  line.send(range(PRODUCE_LIMITS.frames + 1).map((id) => ({ ...FRAME, id })));
-  expect(await line.next("error")).toMatchObject({ id: PRODUCE_LIMITS.frames, problem: { status: 429 } });
-  line.send(FRAME);
-  expect(await line.closed()).toMatchObject({ code: 4409 });
+  const [client, release] = [await TestSocket.ready(server.port), hold()];
+  client.send(range(PRODUCE_LIMITS.frames + 1).map((id) => ({ ...FRAME, id })));
+  expect(await client.next("error")).toMatchObject({ id: PRODUCE_LIMITS.frames, problem: { status: 429 } });
+  client.send(FRAME);
+  expect(await client.closed()).toMatchObject({ code: 4409 });
   release();
 });
 
@@ -161,7 +161,7 @@ test.each([
 ])("WP1 %s rejects the call", async (_, state, status) => {
   const { engine, server, batches } = await setUp();
   Object.assign(engine, state);
-  const line = await Line.ready(server.port);
-  line.send(FRAME);
-  expect([await line.next("error"), batches()]).toMatchObject([{ problem: { status } }, []]);
+  const client = await TestSocket.ready(server.port);
+  client.send(FRAME);
+  expect([await client.next("error"), batches()]).toMatchObject([{ problem: { status } }, []]);
 });

@@ -17,11 +17,11 @@ async function until(
   path: string,
   headers: Record<string, string>,
   done: (text: string) => boolean,
-  act?: () => Promise<unknown>,
+  action?: () => Promise<unknown>,
 ): Promise<string> {
   const stop = new AbortController();
   const response = await fetch(base + path, { headers, signal: stop.signal });
-  await act?.();
+  await action?.();
   let text = "";
   for await (const chunk of response.body!.pipeThrough(new TextDecoderStream())) {
     text += chunk;
@@ -35,20 +35,20 @@ const sse = { accept: "text/event-stream" };
 
 test("SSE starts at the latest offset, confirms immediately, and resumes from Last-Event-ID without a gap", async () => {
   h.engine.create("s", 2);
-  await h.ask("POST", "/topics/s/partitions/0/values", "before");
+  await h.send("POST", "/topics/s/partitions/0/values", "before");
   const first = await until(
     "/topics/s/records",
     sse,
     (text) => text.includes("one"),
-    () => h.ask("POST", "/topics/s/partitions/0/values", "one"),
+    () => h.send("POST", "/topics/s/partitions/0/values", "one"),
   );
   expect(first.startsWith(": connected\nretry: 2000\n\n")).toBe(true);
   expect(first).not.toContain("before");
   expect(first).toContain('event: records\ndata: {"p":0,"r":[{"o":1,');
   const id = /id: (\S+)\nevent: records/.exec(first)![1]!;
   expect(id).toBe(`0:2@0,1:0${h.engine.mark("s")}`);
-  await h.ask("POST", "/topics/s/partitions/1/values", "two");
-  await h.ask("POST", "/topics/s/partitions/0/values", "three");
+  await h.send("POST", "/topics/s/partitions/1/values", "two");
+  await h.send("POST", "/topics/s/partitions/0/values", "three");
   const again = await until(
     "/topics/s/records",
     { ...sse, "last-event-id": id },
@@ -59,7 +59,7 @@ test("SSE starts at the latest offset, confirms immediately, and resumes from La
 
 test("an undecodable batch causes an error event", async () => {
   h.engine.create("odd");
-  await h.ask("POST", "/topics/odd/values", "before");
+  await h.send("POST", "/topics/odd/values", "before");
   h.engine.store("odd", noRecords());
   const text = await until("/topics/odd/records?offset=0", sse, (seen) => /event: error\ndata: .*\n/.test(seen));
   expect(text).toContain('"before"');
@@ -75,14 +75,14 @@ test.each([
 ])("a batch %s causes an error event, and can be skipped", async (kind, change) => {
   const topic = `old${kind.length}`;
   h.engine.create(topic);
-  for (const value of ["before", "odd", "after"]) await h.ask("POST", `/topics/${topic}/values`, value);
+  for (const value of ["before", "odd", "after"]) await h.send("POST", `/topics/${topic}/values`, value);
   const { buffer, byteOffset } = h.engine.batches(topic)[1]!;
   change(new DataView(buffer, byteOffset));
   const text = await until(`/topics/${topic}/records?offset=0`, sse, (seen) => /event: error\ndata: .*\n/.test(seen));
   expect(text).toContain('"before"');
   expect(text).toMatch(/event: error\ndata: .*the batch at offset 1 of/);
-  expect((await h.ask("GET", `/topics/${topic}/records?offset=1`)).json).toMatchObject({ status: 500 });
-  expect((await h.ask("GET", `/topics/${topic}/records?offset=2`)).text).toContain("after");
+  expect((await h.send("GET", `/topics/${topic}/records?offset=1`)).json).toMatchObject({ status: 500 });
+  expect((await h.send("GET", `/topics/${topic}/records?offset=2`)).text).toContain("after");
 });
 
 test("event ids for many partitions use the compact form, and can be resumed", async () => {
@@ -91,22 +91,22 @@ test("event ids for many partitions use the compact form, and can be resumed", a
     "/topics/wide/records",
     sse,
     (seen) => seen.includes('"x"'),
-    () => h.ask("POST", "/topics/wide/partitions/11/values", "x"),
+    () => h.send("POST", "/topics/wide/partitions/11/values", "x"),
   );
   const id = /id: (b:\S+)\nevent: records/.exec(text)![1]!;
-  await h.ask("POST", "/topics/wide/partitions/11/values", "y");
+  await h.send("POST", "/topics/wide/partitions/11/values", "y");
   const again = await until("/topics/wide/records", { ...sse, "last-event-id": id }, (seen) => seen.includes('"y"'));
   expect(again).not.toContain('"x"');
 });
 
 test("NDJSON tails can start at earliest, values are streamed as lines, and ?accept= selects the type", async () => {
   h.engine.create("n");
-  await h.ask("POST", "/topics/n/values", "a\r");
+  await h.send("POST", "/topics/n/values", "a\r");
   const text = await until(
     "/topics/n/records?follow=1&offset=earliest",
     {},
     (seen) => seen.split("\n").length > 2,
-    () => h.ask("POST", "/topics/n/values", "b"),
+    () => h.send("POST", "/topics/n/values", "b"),
   );
   expect(
     text
@@ -123,15 +123,15 @@ test("NDJSON tails can start at earliest, values are streamed as lines, and ?acc
 test("retention that overtakes the reader causes a gap, and a deleted topic ends the tail with an error", async () => {
   h.engine.create("g");
   for (let i = 0; i < 4; i++)
-    await h.ask("POST", "/topics/g/values", String(i), { "content-type": "application/json" });
-  await h.ask("DELETE", "/topics/g/partitions/0/records?before=3");
+    await h.send("POST", "/topics/g/values", String(i), { "content-type": "application/json" });
+  await h.send("DELETE", "/topics/g/partitions/0/records?before=3");
   const text = await until(
     "/topics/g/records?cursor=0:1@0",
     sse,
     (seen) => seen.includes("event: error"),
     async () => {
-      await h.ask("POST", "/topics/g/values", "4", { "content-type": "application/json" });
-      await expect.poll(async () => (await h.ask("DELETE", "/topics/g?missing_ok=1")).status).toBe(204);
+      await h.send("POST", "/topics/g/values", "4", { "content-type": "application/json" });
+      await expect.poll(async () => (await h.send("DELETE", "/topics/g?missing_ok=1")).status).toBe(204);
     },
   );
   expect(text).toContain('event: gap\ndata: {"p":0,"from":1,"to":3,"reason":"retention","next":"0:3"}');
@@ -145,11 +145,11 @@ test("a tail follows a leader change and includes new partitions", async () => {
     sse,
     (seen) => seen.includes('"b"') && seen.includes('"c"'),
     async () => {
-      await h.ask("POST", "/topics/m/values", "a");
+      await h.send("POST", "/topics/m/values", "a");
       h.engine.setLeader("m", 0, 3);
-      await h.ask("POST", "/topics/m/values", "b");
-      await h.ask("PATCH", "/topics/m", { partitions: 2 });
-      await h.ask("POST", "/topics/m/partitions/1/values", "c");
+      await h.send("POST", "/topics/m/values", "b");
+      await h.send("PATCH", "/topics/m", { partitions: 2 });
+      await h.send("POST", "/topics/m/partitions/1/values", "c");
     },
   );
   expect(text).toContain('"a"');
@@ -157,7 +157,7 @@ test("a tail follows a leader change and includes new partitions", async () => {
 
 test("a stalled client does not make the server fetch the whole log", async () => {
   h.engine.create("stall");
-  for (let i = 0; i < 40; i++) await h.ask("POST", "/topics/stall/values", Buffer.alloc(1_000_000, 97));
+  for (let i = 0; i < 40; i++) await h.send("POST", "/topics/stall/values", Buffer.alloc(1_000_000, 97));
   const socket = connect(Number(new URL(base).port), "127.0.0.1");
   socket.pause();
   const fetches = () =>
@@ -200,7 +200,7 @@ test.each(["half", "destroy"] as const)("a truncated stream (%s) produces its co
     `POST /topics/${topic}/values HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/x-ndjson\r\nTransfer-Encoding: chunked\r\n\r\nc\r\n{"a":1}\n{"b"\r\n`,
     end,
   );
-  expect((await h.ask("GET", `/topics/${topic}/values`)).text).toBe('{"a":1}\n');
+  expect((await h.send("GET", `/topics/${topic}/values`)).text).toBe('{"a":1}\n');
   if (end === "half") expect(text).toContain('"type":"/problems/body-cut"');
 });
 
@@ -226,23 +226,23 @@ test("an EventSource gets a retriable error as an event, and other clients get i
   const full = await serve({ limits: { tailsMax: 0 } });
   full.engine.create("t");
   for (const header of [{ "cache-control": "no-cache" }, { "last-event-id": "0:0" }]) {
-    const told = await full.ask("GET", "/topics/t/records", undefined, { ...sse, ...header });
-    expect(told).toMatchObject({ status: 200, headers: { "content-type": "text/event-stream" } });
-    expect(told.text).toMatch(/^retry: 2000\nevent: error\ndata: \{"type":"\/problems\/too-many-tails".*\}\n\n$/);
+    const reported = await full.send("GET", "/topics/t/records", undefined, { ...sse, ...header });
+    expect(reported).toMatchObject({ status: 200, headers: { "content-type": "text/event-stream" } });
+    expect(reported.text).toMatch(/^retry: 2000\nevent: error\ndata: \{"type":"\/problems\/too-many-tails".*\}\n\n$/);
   }
-  expect((await full.ask("GET", "/topics/t/records", undefined, sse)).status).toBe(503);
+  expect((await full.send("GET", "/topics/t/records", undefined, sse)).status).toBe(503);
   const wrong = { ...sse, "last-event-id": "nonsense" };
-  expect((await full.ask("GET", "/topics/t/records", undefined, wrong)).status).toBe(422);
+  expect((await full.send("GET", "/topics/t/records", undefined, wrong)).status).toBe(422);
 });
 
 test("a tail whose client disconnected before it started releases its slot", async () => {
   const own = await serve({ limits: { tailsMax: 1 } });
   own.engine.create("slow");
   const call = own.engine.call.bind(own.engine);
-  const [asked, answer] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const [requested, response] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   own.engine.call = async (apiKey, body, options) => {
-    asked.resolve();
-    await answer.promise;
+    requested.resolve();
+    await response.promise;
     return call(apiKey, body, options);
   };
   const url = `${await own.app.listen({ port: 0, host: "127.0.0.1" })}/topics/slow/records`;
@@ -250,10 +250,10 @@ test("a tail whose client disconnected before it started releases its slot", asy
   const closed = Promise.withResolvers<void>();
   own.app.server.on("connection", (socket) => socket.once("close", () => closed.resolve()));
   const first = fetch(url, { headers: sse, signal: stop.signal }).catch(() => null);
-  await asked.promise;
+  await requested.promise;
   stop.abort();
   await Promise.all([first, closed.promise]);
-  answer.resolve();
+  response.resolve();
   await expect
     .poll(async () => {
       const again = new AbortController();

@@ -21,38 +21,38 @@ const MARKED: readonly [string, (text: string) => Buffer][] = [
 test.each(MARKED)("%s: the byte-order mark is stripped from all text bodies", async (_name, save) => {
   const h = await serve();
   const envelopes = '{"key":"a","value":1}\r\n{"key":"b","value":"Zoë"}\r\n';
-  await h.ask("POST", "/topics/streamed/records", save(envelopes), ndjson);
+  await h.send("POST", "/topics/streamed/records", save(envelopes), ndjson);
   expect(await valuesOf(h, "streamed")).toEqual(["1", '"Zoë"']);
-  await h.ask("POST", "/topics/lines/values?split=lines", save("eins\nzwei ë\n"), plain);
+  await h.send("POST", "/topics/lines/values?split=lines", save("eins\nzwei ë\n"), plain);
   expect(await valuesOf(h, "lines")).toEqual(["eins", "zwei ë"]);
   const json = { "content-type": "application/json" };
-  await h.ask("POST", "/topics/value/values", save('{"n":"Zoë"}\n'), json);
+  await h.send("POST", "/topics/value/values", save('{"n":"Zoë"}\n'), json);
   expect(await valuesOf(h, "value")).toEqual(['{"n":"Zoë"}']);
   // /records parses curl's default content type as JSON.
   for (const type of [json, { "content-type": "application/x-www-form-urlencoded" }])
-    expect((await h.ask("POST", "/topics/closed/records", save('[{"value":"Zoë"},{"value":2}]'), type)).status).toBe(
+    expect((await h.send("POST", "/topics/closed/records", save('[{"value":"Zoë"},{"value":2}]'), type)).status).toBe(
       200,
     );
   expect(await valuesOf(h, "closed")).toEqual(['"Zoë"', "2", '"Zoë"', "2"]);
-  expect((await h.ask("PUT", "/topics/made", save('{"partitions":3}'), json)).status).toBe(201);
+  expect((await h.send("PUT", "/topics/made", save('{"partitions":3}'), json)).status).toBe(201);
   expect(h.engine.topic("made")?.partitions).toHaveLength(3);
 });
 
 test("the charset of the content type is converted", async () => {
   const h = await serve();
   const latin1 = (text: string) => Buffer.from(text, "latin1");
-  await h.ask("POST", "/topics/t/values", latin1('{"n":"Zoë"}'), {
+  await h.send("POST", "/topics/t/values", latin1('{"n":"Zoë"}'), {
     "content-type": "application/json; charset=ISO-8859-1",
   });
-  await h.ask("POST", "/topics/t/values", latin1('"ä"\n"ö"\n'), {
+  await h.send("POST", "/topics/t/values", latin1('"ä"\n"ö"\n'), {
     "content-type": 'application/x-ndjson;charset="latin1"',
   });
-  await h.ask("POST", "/topics/t/values?split=lines", latin1("grüß\n"), {
+  await h.send("POST", "/topics/t/values?split=lines", latin1("grüß\n"), {
     "content-type": "text/plain; charset=windows-1252",
   });
   expect(await valuesOf(h, "t")).toEqual(['{"n":"Zoë"}', '"ä"', '"ö"', "grüß"]);
   expect(
-    await h.ask("POST", "/topics/t/values", "1", { "content-type": "application/json; charset=utf-7" }),
+    await h.send("POST", "/topics/t/values", "1", { "content-type": "application/json; charset=utf-7" }),
   ).toMatchObject({
     status: 415,
     json: { type: "/problems/unsupported-charset" },
@@ -63,7 +63,7 @@ test("an undeclared non-UTF-8 line is rejected with a preview and a hint, and it
   const h = await serve();
   const body = Buffer.from("one\nZoë\nthree\n", "latin1");
   for (const type of [plain, { "content-type": "application/x-www-form-urlencoded" }]) {
-    const receipts = lines((await h.ask("POST", "/topics/t/values?split=lines", body, type)).text);
+    const receipts = lines((await h.send("POST", "/topics/t/values?split=lines", body, type)).text);
     expect(receipts).toMatchObject([
       { n: 0, offset: expect.any(Number) },
       { n: 1, error: { status: 400, type: "/problems/not-utf-8", byte: 2 } },
@@ -72,7 +72,7 @@ test("an undeclared non-UTF-8 line is rejected with a preview and a hint, and it
     expect(JSON.stringify(receipts[1])).toMatch(/Zoë.*charset=windows-1252.*application\/octet-stream/);
   }
   expect(await valuesOf(h, "t")).toEqual(["one", "three", "one", "three"]);
-  const json = await h.ask("POST", "/topics/t/values", Buffer.from('{"n":"Zoë"}', "latin1"), {
+  const json = await h.send("POST", "/topics/t/values", Buffer.from('{"n":"Zoë"}', "latin1"), {
     "content-type": "application/json",
   });
   expect(json).toMatchObject({ status: 400, json: { type: "/problems/invalid-json", byte: 8 } });
@@ -80,15 +80,15 @@ test("an undeclared non-UTF-8 line is rejected with a preview and a hint, and it
   // The second byte of this character in Shift_JIS is a backslash.
   const japanese = Buffer.from([0x7b, 0x22, 0x6e, 0x22, 0x3a, 0x22, 0x83, 0x5c, 0x22, 0x7d]);
   const typed = (charset: string) => ({ "content-type": `application/json${charset}` });
-  expect((await h.ask("POST", "/topics/t/values", japanese, typed(""))).text).toContain("not UTF-8");
-  expect((await h.ask("POST", "/topics/japanese/values", japanese, typed("; charset=shift_jis"))).status).toBe(201);
+  expect((await h.send("POST", "/topics/t/values", japanese, typed(""))).text).toContain("not UTF-8");
+  expect((await h.send("POST", "/topics/japanese/values", japanese, typed("; charset=shift_jis"))).status).toBe(201);
   expect(await valuesOf(h, "japanese")).toEqual(['{"n":"ソ"}']);
 });
 
 test("NDJSON that is sent as JSON or with curl's default type gets a hint", async () => {
   const h = await serve();
-  const answer = await h.ask("POST", "/topics/t/records", '{"value":1}\n{"value":2}\n');
-  expect(answer).toMatchObject({
+  const response = await h.send("POST", "/topics/t/records", '{"value":1}\n{"value":2}\n');
+  expect(response).toMatchObject({
     status: 400,
     json: { line: 2, hint: expect.stringContaining("application/x-ndjson") },
   });
@@ -96,7 +96,7 @@ test("NDJSON that is sent as JSON or with curl's default type gets a hint", asyn
 
 test("a CSV without its content type, and a container file, get hints", async () => {
   const h = await serve();
-  expect(await h.ask("POST", "/topics/t/records", "id,name\n1,a\n")).toMatchObject({
+  expect(await h.send("POST", "/topics/t/records", "id,name\n1,a\n")).toMatchObject({
     status: 400,
     json: { hint: expect.stringContaining("Content-Type: text/csv") },
   });
@@ -105,7 +105,7 @@ test("a CSV without its content type, and a container file, get hints", async ()
     [Buffer.from("PK\u0003\u0004\u0014\u0000"), "as CSV"],
   ] as const)
     for (const type of ["text/csv", "application/x-ndjson"]) {
-      const { text } = await h.ask("POST", "/topics/t/records", file, { "content-type": type });
+      const { text } = await h.send("POST", "/topics/t/records", file, { "content-type": type });
       expect(lines(text)).toMatchObject([{ error: { status: 415, hint: expect.stringContaining(hint) }, taken: 0 }]);
     }
 });
@@ -113,7 +113,7 @@ test("a CSV without its content type, and a container file, get hints", async ()
 test("JSON that is sent as NDJSON gets a hint", async () => {
   const h = await serve();
   for (const body of ['[{"value":1},{"value":2}]', '[\n{"value":1},\n{"value":2}\n]\n']) {
-    const { text } = await h.ask("POST", "/topics/t/records", body, ndjson);
+    const { text } = await h.send("POST", "/topics/t/records", body, ndjson);
     expect(lines(text)).toMatchObject([{ error: { hint: expect.stringContaining("Content-Type: application/json") } }]);
   }
 });
@@ -122,9 +122,9 @@ test("binary bodies retain their byte-order mark and encoding", async () => {
   const h = await serve();
   const bytes = Buffer.from([0xef, 0xbb, 0xbf, 0x5a, 0xeb, 0x0d]);
   const types = [{}, { "content-type": "application/octet-stream" }, plain, { "content-type": "image/png" }];
-  for (const type of types) expect((await h.ask("POST", "/topics/t/values", bytes, type)).status).toBe(201);
-  await h.ask("POST", "/topics/t/values?split=lines", bytes, { "content-type": "application/octet-stream" });
-  const { json } = await h.ask("GET", "/topics/t/records?value_format=base64");
+  for (const type of types) expect((await h.send("POST", "/topics/t/values", bytes, type)).status).toBe(201);
+  await h.send("POST", "/topics/t/values?split=lines", bytes, { "content-type": "application/octet-stream" });
+  const { json } = await h.send("GET", "/topics/t/records?value_format=base64");
   expect((json["records"] as unknown as { value: string }[]).map(({ value }) => value)).toEqual(
     Array.from({ length: 5 }, () => bytes.toString("base64")),
   );
@@ -133,7 +133,7 @@ test("binary bodies retain their byte-order mark and encoding", async () => {
 test("an error in mid-stream reports that the preceding records were written", async () => {
   const h = await serve();
   const body = Buffer.concat([Buffer.from("\ufeff1\n2\n", "utf16le"), Buffer.from([0x33])]);
-  const receipts = lines((await h.ask("POST", "/topics/t/values", body, ndjson)).text);
+  const receipts = lines((await h.send("POST", "/topics/t/values", body, ndjson)).text);
   expect(receipts).toMatchObject([
     { offset: 0 },
     { offset: 1 },
@@ -143,9 +143,9 @@ test("an error in mid-stream reports that the preceding records were written", a
 
 test("split=newlines: CR LF and CR end a line as LF does", async () => {
   const h = await serve();
-  await h.ask("POST", "/topics/t/values?split=newlines", "one\r\ntwo\rthree\n", plain);
+  await h.send("POST", "/topics/t/values?split=newlines", "one\r\ntwo\rthree\n", plain);
   expect(await valuesOf(h, "t")).toEqual(["one", "two", "three"]);
-  const cr = await h.ask("POST", "/topics/t/values?split=lines", "one\rtwo\r", plain);
+  const cr = await h.send("POST", "/topics/t/values?split=lines", "one\rtwo\r", plain);
   expect(lines(cr.text)).toMatchObject([
     { error: { type: "/problems/lines-end-in-cr", side_effects: "none" }, taken: 0 },
   ]);
@@ -160,41 +160,41 @@ test("text/csv: each row becomes a JSON object with its own receipt, on both rou
     ["b", "values?split=rows&key=id"],
     ["c", "records?key=id"],
   ]) {
-    const { status, text } = await h.ask("POST", `/topics/${topic}/${route}`, body, csv);
+    const { status, text } = await h.send("POST", `/topics/${topic}/${route}`, body, csv);
     expect(status).toBe(200);
     expect(lines(text)).toMatchObject([{ offset: 0 }, { n: 1, error: { status: 422, line: 3 } }, { n: 2, offset: 1 }]);
-    const { json } = await h.ask("GET", `/topics/${topic}/records`);
+    const { json } = await h.send("GET", `/topics/${topic}/records`);
     expect(json["records"]).toMatchObject([
       { key: "7", value: { id: "7", name: "Zoë" } },
       { key: "9", value: { id: "9", name: "Max" } },
     ]);
   }
-  await h.ask("POST", "/topics/t/values?types=infer&separator=comma", "1,x;y\n", {
+  await h.send("POST", "/topics/t/values?types=infer&separator=comma", "1,x;y\n", {
     "content-type": "text/csv; header=absent",
   });
-  await h.ask("POST", "/topics/t/values?split=lines", "1,2\n", csv);
-  await h.ask("POST", "/topics/t/values?split=none", "a,b\n1,2\n", csv);
+  await h.send("POST", "/topics/t/values?split=lines", "1,2\n", csv);
+  await h.send("POST", "/topics/t/values?split=none", "a,b\n1,2\n", csv);
   expect(await valuesOf(h, "t")).toEqual(['[1,"x;y"]', "1,2", "a,b\n1,2\n"]);
 });
 
 test("a CSV whose line breaks curl -d stripped writes nothing, and the response explains why", async () => {
   const h = await serve();
   const csv = { "content-type": "text/csv" };
-  const remark = { records: 0, taken: 0, hint: expect.stringContaining("--data-binary") };
-  expect(lines((await h.ask("POST", "/topics/t/records", "id,name1,Zoë2,Max", csv)).text)).toEqual([remark]);
+  const warning = { records: 0, taken: 0, hint: expect.stringContaining("--data-binary") };
+  expect(lines((await h.send("POST", "/topics/t/records", "id,name1,Zoë2,Max", csv)).text)).toEqual([warning]);
   const minimal = { ...csv, prefer: "return=minimal" };
-  expect((await h.ask("POST", "/topics/t/records", "id,name1,Zoë2,Max", minimal)).json).toMatchObject(remark);
-  expect((await h.ask("POST", "/topics/t/records", "id,name\n", csv)).text).toBe("");
-  expect((await h.ask("POST", "/topics/t/records", "id,name\n1,Zoë", csv)).text).not.toContain("hint");
+  expect((await h.send("POST", "/topics/t/records", "id,name1,Zoë2,Max", minimal)).json).toMatchObject(warning);
+  expect((await h.send("POST", "/topics/t/records", "id,name\n", csv)).text).toBe("");
+  expect((await h.send("POST", "/topics/t/records", "id,name\n1,Zoë", csv)).text).not.toContain("hint");
 });
 
 test("split=none stores a CSV unchanged, as one record with its content type", async () => {
   const h = await serve();
-  const sent = await h.ask("POST", "/topics/t/values?key=k&split=none", "a,b\n1,2\n", { "content-type": "text/csv" });
+  const sent = await h.send("POST", "/topics/t/values?key=k&split=none", "a,b\n1,2\n", { "content-type": "text/csv" });
   expect(sent).toMatchObject({ status: 201, json: { offsets: [{ first_offset: 0, last_offset: 0 }] } });
-  const { json } = await h.ask("GET", "/topics/t/records");
+  const { json } = await h.send("GET", "/topics/t/records");
   expect(json["records"]).toMatchObject([{ key: "k", headers: [["content-type", "text/csv"]], value: "a,b\n1,2\n" }]);
-  const other = await h.ask("POST", "/topics/t/values?split=rows", "{}", { "content-type": "application/json" });
+  const other = await h.send("POST", "/topics/t/values?split=rows", "{}", { "content-type": "application/json" });
   expect(other).toMatchObject({
     status: 415,
     json: { detail: 'split=rows requires text/csv, not "application/json"' },
@@ -210,14 +210,14 @@ test("an event whose data is a CSV is one record", async () => {
     "ce-id": "1",
     "content-type": "text/csv",
   };
-  await h.ask("POST", "/topics/t/values", "a,b\n1,2\n", event);
+  await h.send("POST", "/topics/t/values", "a,b\n1,2\n", event);
   expect(await valuesOf(h, "t")).toEqual(["a,b\n1,2\n"]);
 });
 
 test("CSV parameters are rejected for other bodies", async () => {
   const h = await serve();
   expect(
-    await h.ask("POST", "/topics/t/records?types=infer", "{}", { "content-type": "application/json" }),
+    await h.send("POST", "/topics/t/records?types=infer", "{}", { "content-type": "application/json" }),
   ).toMatchObject({
     status: 422,
     json: { detail: "?types applies only to text/csv rows" },

@@ -103,10 +103,10 @@ export class TransactionalEngine extends MemoryEngine {
   async #fetch(request: FetchRequest, { signal }: CallOptions, caller?: Caller): Promise<CallResult<unknown>> {
     this.calls.push({ apiKey: ApiKey.Fetch, body: request });
     const { topic, topicId, partitions: wanted } = request.topics[0]!;
-    let isOver = request.maxWaitMs === 0;
+    let isFinished = request.maxWaitMs === 0;
     const over = Promise.withResolvers<void>();
     const end = () => {
-      isOver = true;
+      isFinished = true;
       over.resolve();
     };
     const timer = setTimeout(end, request.maxWaitMs);
@@ -115,10 +115,10 @@ export class TransactionalEngine extends MemoryEngine {
       const isDenied = this.denied.has(caller?.principal.name ?? "");
       const error = isDenied ? "TOPIC_AUTHORIZATION_FAILED" : this.topicById(topicId) ? null : "UNKNOWN_TOPIC_ID";
       const partitions = wanted.map((row) => (error ? failed(row, error) : this.#read(row, request.isolationLevel)));
-      const hasNews = partitions.some(
+      const hasResult = partitions.some(
         (row) => row.errorCode !== 0 || row.divergingEpoch.endOffset >= 0 || row.records!.length > 0,
       );
-      if (hasNews || isOver) {
+      if (hasResult || isFinished) {
         clearTimeout(timer);
         return { ok: true, servedBy: 1, body: newFetchResponse({ responses: [{ topic, topicId, partitions }] }) };
       }

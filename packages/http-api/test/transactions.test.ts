@@ -30,7 +30,7 @@ interface Held {
 async function withTransactions() {
   const h = await serve();
   h.engine.create("orders", 2);
-  for (let i = 0; i < 5; i++) await h.ask("POST", "/topics/orders/partitions/0/values", `${i}`);
+  for (let i = 0; i < 5; i++) await h.send("POST", "/topics/orders/partitions/0/values", `${i}`);
   const held: Held[] = [
     { transactionalId: "till 1/a", state: "Ongoing", producerId: 7, producerEpoch: 3, partitions: [0, 1] },
     { transactionalId: "till-2", state: "CompleteCommit", producerId: 8, producerEpoch: 0, partitions: [] },
@@ -42,7 +42,7 @@ async function withTransactions() {
   const silent = new Set<number>();
   const markers: unknown[] = [];
   const others = h.engine.call.bind(h.engine);
-  const answer = (apiKey: number, body: unknown, node: number): unknown => {
+  const response = (apiKey: number, body: unknown, node: number): unknown => {
     switch (apiKey) {
       case ApiKey.FindCoordinator: {
         const [key] = (body as RequestOf<10>).coordinatorKeys;
@@ -119,15 +119,15 @@ async function withTransactions() {
   h.engine.call = (async (apiKey: number, body: unknown, options: Parameters<Engine["call"]>[2]) => {
     const node = typeof options.to === "object" ? options.to.node : 1;
     if (silent.has(node)) return { ok: false, reason: "timeout" };
-    const answered = answer(apiKey, body, node);
-    return answered === undefined ? others(apiKey, body, options) : { ok: true, body: answered, servedBy: node };
+    const responded = response(apiKey, body, node);
+    return responded === undefined ? others(apiKey, body, options) : { ok: true, body: responded, servedBy: node };
   }) as typeof h.engine.call;
   return { ...h, held, open, silent, markers };
 }
 
 test("transactions are listed with their partitions, and described with the offsets that they block", async () => {
-  const { ask, silent } = await withTransactions();
-  const list = await ask("GET", "/transactions");
+  const { send, silent } = await withTransactions();
+  const list = await send("GET", "/transactions");
   expect(list.json).toHaveProperty("data.1.partitions", {});
   expect(list.json).toMatchObject({
     data: [
@@ -136,16 +136,16 @@ test("transactions are listed with their partitions, and described with the offs
     ],
   });
   const ids = async (query: string) =>
-    ((await ask("GET", `/transactions?${query}`)).json["data"] as unknown as { transactional_id: string }[]).map(
+    ((await send("GET", `/transactions?${query}`)).json["data"] as unknown as { transactional_id: string }[]).map(
       (row) => row.transactional_id,
     );
   expect(await ids("open=1")).toEqual(["till 1/a"]);
   expect(await ids("prefix=till-")).toEqual(["till-2"]);
   expect(await ids("state=CompleteCommit")).toEqual(["till-2"]);
   expect(await ids("state=CompleteCommit&open=1")).toEqual([]);
-  expect((await ask("GET", "/transactions?state=Odd")).status).toBe(422);
+  expect((await send("GET", "/transactions?state=Odd")).status).toBe(422);
 
-  const one = await ask("GET", "/transactions/till%201%2Fa");
+  const one = await send("GET", "/transactions/till%201%2Fa");
   expect(one.json).toMatchObject({
     timeout_ms: 60_000,
     positions: [
@@ -154,50 +154,50 @@ test("transactions are listed with their partitions, and described with the offs
     ],
   });
   expect(Number(one.json["open_ms"])).toBeGreaterThanOrEqual(5_000);
-  expect((await ask("GET", "/transactions?open=1&positions=1")).json).toMatchObject({
+  expect((await send("GET", "/transactions?open=1&positions=1")).json).toMatchObject({
     data: [{ positions: [{ held_back: 3 }, { held_back: 0 }] }],
   });
-  expect(await ask("GET", "/transactions/nobody")).toMatchObject({
+  expect(await send("GET", "/transactions/nobody")).toMatchObject({
     status: 404,
     json: { kafka_error: "TRANSACTIONAL_ID_NOT_FOUND", hint: "GET /transactions lists the existing transactional ids" },
   });
   silent.add(3);
-  expect((await ask("GET", "/transactions")).headers["vitrine-unavailable"]).toBe("3");
+  expect((await send("GET", "/transactions")).headers["vitrine-unavailable"]).toBe("3");
 });
 
 test("an abort supports a dry run, and fences the producer once the transaction has ended", async () => {
-  const { ask, held } = await withTransactions();
+  const { send, held } = await withTransactions();
   const verdict =
     "its writes to 2 partitions are aborted; producer 7 (epoch 3) is fenced: its next write is rejected, and the application must create a new producer";
-  expect((await ask("POST", "/transactions/till%201%2Fa/abort?dry_run=1")).json).toMatchObject({ verdict });
+  expect((await send("POST", "/transactions/till%201%2Fa/abort?dry_run=1")).json).toMatchObject({ verdict });
   expect(held[0]!.state).toBe("Ongoing");
-  expect((await ask("POST", "/transactions/till%201%2Fa/abort")).json).toMatchObject({ verdict, state: "Ongoing" });
+  expect((await send("POST", "/transactions/till%201%2Fa/abort")).json).toMatchObject({ verdict, state: "Ongoing" });
   expect(held[0]).toMatchObject({ state: "Empty", producerEpoch: 5 });
-  expect((await ask("POST", "/transactions/nobody/abort")).status).toBe(404);
+  expect((await send("POST", "/transactions/nobody/abort")).status).toBe(404);
 });
 
 test("only a hanging transaction can be aborted in a single partition", async () => {
-  const { ask, markers, silent } = await withTransactions();
+  const { send, markers, silent } = await withTransactions();
   const producers = "/topics/orders/partitions/0/producers";
-  expect((await ask("GET", producers)).json).toMatchObject({
+  expect((await send("GET", producers)).json).toMatchObject({
     data: [
       { producer_id: 7, first_offset: 2, transactional_id: "till 1/a", hanging: false },
       { producer_id: 8, first_offset: null, transactional_id: null, hanging: false },
       { producer_id: 9, first_offset: 1, transactional_id: null, hanging: true },
     ],
   });
-  expect(await ask("POST", `${producers}/7/abort`)).toMatchObject({
+  expect(await send("POST", `${producers}/7/abort`)).toMatchObject({
     status: 409,
     json: { transactional_id: "till 1/a", hint: "POST /transactions/till%201%2Fa/abort aborts the whole transaction" },
   });
-  expect((await ask("POST", `${producers}/8/abort`)).status).toBe(409);
-  expect((await ask("POST", `${producers}/10/abort`)).status).toBe(404);
+  expect((await send("POST", `${producers}/8/abort`)).status).toBe(409);
+  expect((await send("POST", `${producers}/10/abort`)).status).toBe(404);
   silent.add(3);
-  expect((await ask("POST", `${producers}/9/abort`)).status).toBe(503);
+  expect((await send("POST", `${producers}/9/abort`)).status).toBe(503);
   silent.clear();
-  expect((await ask("POST", `${producers}/9/abort?dry_run=1`)).json).toMatchObject({ first_offset: 1, dry_run: true });
+  expect((await send("POST", `${producers}/9/abort?dry_run=1`)).json).toMatchObject({ first_offset: 1, dry_run: true });
   expect(markers).toEqual([]);
-  expect((await ask("POST", `${producers}/9/abort`)).status).toBe(200);
+  expect((await send("POST", `${producers}/9/abort`)).status).toBe(200);
   expect(markers).toMatchObject([{ producerId: 9, coordinatorEpoch: 0, transactionResult: false }]);
-  expect((await ask("POST", `${producers}/9/abort`)).status).toBe(409);
+  expect((await send("POST", `${producers}/9/abort`)).status).toBe(409);
 });

@@ -19,7 +19,7 @@ import { serve, type Harness } from "./harness.ts";
 /** Emulates a coordinator that assigns partitions 0 and 1 to a single member. */
 function coordinate({ engine }: Harness, topic: string): void {
   const assignment = writeAssignment([0, 1].map((partition) => ({ topic, partition })));
-  const answers = new Map<number, object>([
+  const responses = new Map<number, object>([
     [ApiKey.FindCoordinator, newFindCoordinatorResponse({ nodeId: 1 })],
     [ApiKey.JoinGroup, newJoinGroupResponse({ generationId: 1, memberId: "me", leader: "other" })],
     [ApiKey.SyncGroup, newSyncGroupResponse({ assignment })],
@@ -29,10 +29,10 @@ function coordinate({ engine }: Harness, topic: string): void {
   ]);
   const call = engine.call.bind(engine);
   engine.call = (apiKey, body, options) => {
-    const answer = answers.get(apiKey);
-    return answer === undefined
+    const response = responses.get(apiKey);
+    return response === undefined
       ? call(apiKey, body, options)
-      : Promise.resolve({ ok: true, body: answer as never, servedBy: 1 });
+      : Promise.resolve({ ok: true, body: response as never, servedBy: 1 });
   };
 }
 
@@ -61,9 +61,9 @@ test("a topic that may not be read is 403 for every reader", async () => {
   coordinate(h, "secret");
   forbidReading(h);
   const forbidden = { status: 403, kafka_error: "TOPIC_AUTHORIZATION_FAILED", retriable: false };
-  expect((await h.ask("GET", "/topics/secret/records")).json).toMatchObject(forbidden);
-  await h.ask("POST", "/groups/g/members", { topics: ["secret"], member: "m" });
-  expect((await h.ask("GET", "/groups/g/members/m/records?wait=60s")).json).toMatchObject(forbidden);
+  expect((await h.send("GET", "/topics/secret/records")).json).toMatchObject(forbidden);
+  await h.send("POST", "/groups/g/members", { topics: ["secret"], member: "m" });
+  expect((await h.send("GET", "/groups/g/members/m/records?wait=60s")).json).toMatchObject(forbidden);
   const base = await h.app.listen({ port: 0, host: "127.0.0.1" });
   const { body } = await fetch(`${base}/topics/secret/records`, { headers: { accept: "text/event-stream" } });
   let text = "";
@@ -80,10 +80,10 @@ test("a member gets a damaged batch's error once it has no other records", async
     [0, "damaged"],
     [1, "other"],
   ])
-    await h.ask("POST", `/topics/torn/partitions/${partition}/values`, String(value));
+    await h.send("POST", `/topics/torn/partitions/${partition}/values`, String(value));
   h.engine.damaged.set("torn-0", 1);
-  await h.ask("POST", "/groups/g/members", { topics: ["torn"], member: "m" });
-  const poll = async (wait = "30s") => (await h.ask("GET", `/groups/g/members/m/records?wait=${wait}&limit=1`)).json;
+  await h.send("POST", "/groups/g/members", { topics: ["torn"], member: "m" });
+  const poll = async (wait = "30s") => (await h.send("GET", `/groups/g/members/m/records?wait=${wait}&limit=1`)).json;
   expect(await poll()).toMatchObject({ records: [{ partition: 0 }] });
   expect(await poll()).toMatchObject({ records: [{ partition: 1 }] });
   // The error is reported only after a poll finds no records in the other partitions.
@@ -93,6 +93,6 @@ test("a member gets a damaged batch's error once it has no other records", async
       kafka_error: "CORRUPT_MESSAGE",
       detail: expect.stringContaining("the batch at offset 1 of torn-0"),
     });
-  await h.ask("POST", "/topics/torn/partitions/1/values", "more");
+  await h.send("POST", "/topics/torn/partitions/1/values", "more");
   expect(await poll()).toMatchObject({ records: [{ partition: 1, offset: 1 }] });
 });

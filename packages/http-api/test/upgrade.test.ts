@@ -16,13 +16,13 @@ afterAll(() => server.close());
 /** Sends the requests sequentially on one connection, and returns the responses. */
 async function exchange(...requests: string[]): Promise<string[]> {
   const socket = connect(server.port, "127.0.0.1").setEncoding("latin1");
-  const answers: string[] = [];
+  const responses: string[] = [];
   for (const request of requests) {
     socket.write(request);
-    answers.push(String((await once(socket, "data"))[0]));
+    responses.push(String((await once(socket, "data"))[0]));
   }
   socket.destroy();
-  return answers;
+  return responses;
 }
 
 const offer = (protocol: string) =>
@@ -31,13 +31,13 @@ const offer = (protocol: string) =>
 test.each(["h2c", "TLS/1.2", "h2c, websocket"])(
   "an upgrade to %s is ignored: the request and its body are served, and the connection stays open",
   async (protocol) => {
-    const answers = await exchange(
+    const responses = await exchange(
       `GET /topics/orders HTTP/1.1\r\n${offer(protocol)}\r\n`,
       `POST /topics/orders/values HTTP/1.1\r\n${offer(protocol)}Content-Length: 5\r\n\r\nhello`,
       `POST /topics/orders/values HTTP/1.1\r\n${offer(protocol)}Transfer-Encoding: chunked\r\n\r\n5\r\nworld\r\n0\r\n\r\n`,
       "GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n",
     );
-    expect(answers.map((answer) => answer.slice(0, 12))).toEqual([
+    expect(responses.map((response) => response.slice(0, 12))).toEqual([
       "HTTP/1.1 200",
       "HTTP/1.1 201",
       "HTTP/1.1 201",

@@ -2,18 +2,18 @@
 import { ApiKey, type FetchRequest } from "@vitrine/protocol";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { RECORDS_BUFFER, VIEWS_BUFFER } from "../src/subscriptions/session-subscriptions.ts";
-import { type Frame, Line, liveServer, type LiveServer, produce, until } from "./live-server.ts";
+import { type Frame, TestSocket, liveServer, type LiveServer, produce, until } from "./live-server.ts";
 import { MemoryEngine } from "./memory-engine.ts";
 
 let engine: MemoryEngine;
 let server: LiveServer;
-let stalled: Line;
-let reader: Line;
+let stalled: TestSocket;
+let reader: TestSocket;
 
 beforeEach(async () => {
   engine = new MemoryEngine();
   server = await liveServer(engine);
-  [stalled, reader] = [await Line.ready(server.port), await Line.ready(server.port)];
+  [stalled, reader] = [await TestSocket.ready(server.port), await TestSocket.ready(server.port)];
 });
 afterEach(async () => {
   stalled.close();
@@ -23,10 +23,10 @@ afterEach(async () => {
 
 const numbers = (count: number) => Array.from({ length: count }, (_, i) => i);
 
-async function readOffsets(line: Line, count: number): Promise<number[]> {
+async function readOffsets(client: TestSocket, count: number): Promise<number[]> {
   const offsets: number[] = [];
   while (offsets.length < count)
-    offsets.push(...((await line.next("records"))["r"] as { o: number }[]).map(({ o }) => o));
+    offsets.push(...((await client.next("records"))["r"] as { o: number }[]).map(({ o }) => o));
   return offsets;
 }
 

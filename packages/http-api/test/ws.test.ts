@@ -3,7 +3,7 @@ import { WS_LIMITS, WS_SUBPROTOCOL } from "@vitrine/api";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { WebSocket } from "ws";
 import { asyncApiDocument } from "../src/index.ts";
-import { Line, liveServer, type LiveServer } from "./live-server.ts";
+import { TestSocket, liveServer, type LiveServer } from "./live-server.ts";
 import { ViewEngine } from "../../live/test/view-engine.ts";
 
 const engine = new ViewEngine();
@@ -21,7 +21,7 @@ afterAll(async () => {
 });
 
 /** Attempts an upgrade, and returns its error response. */
-function refused(
+function rejectedUpgrade(
   protocols: string[],
   headers: Record<string, string> = {},
   path = "/v1/ws",
@@ -41,19 +41,19 @@ function refused(
 
 describe("the upgrade", () => {
   test("an unsupported subprotocol is rejected with 400", async () => {
-    expect(await refused(["graphql-ws"])).toEqual([400, "/problems/unknown-subprotocol"]);
+    expect(await rejectedUpgrade(["graphql-ws"])).toEqual([400, "/problems/unknown-subprotocol"]);
   });
   test("a foreign origin is rejected with 403", async () => {
-    expect(await refused([WS_SUBPROTOCOL], { origin: "http://evil.example" })).toEqual([
+    expect(await rejectedUpgrade([WS_SUBPROTOCOL], { origin: "http://evil.example" })).toEqual([
       403,
       "/problems/foreign-origin",
     ]);
   });
   test("a foreign host name is rejected (DNS rebinding)", async () => {
-    expect(await refused([WS_SUBPROTOCOL], { host: "evil.example" })).toEqual([421, "/problems/wrong-host"]);
+    expect(await rejectedUpgrade([WS_SUBPROTOCOL], { host: "evil.example" })).toEqual([421, "/problems/wrong-host"]);
   });
   test("another path is 404", async () => {
-    expect(await refused([WS_SUBPROTOCOL], {}, "/v2/ws")).toEqual([404, "/problems/unknown-path"]);
+    expect(await rejectedUpgrade([WS_SUBPROTOCOL], {}, "/v2/ws")).toEqual([404, "/problems/unknown-path"]);
   });
   test("a request without an upgrade gets an error that names the protocol", async () => {
     const response = await fetch(`${server.url}/v1/ws`);
@@ -63,9 +63,12 @@ describe("the upgrade", () => {
   test("sockets beyond the limit are rejected with 503", async () => {
     // Uses the default hello timeout, because a timed-out socket would free its slot.
     const narrow = await liveServer(engine, { socketsMax: 2 });
-    const first = await Line.opened(narrow.port);
-    const second = await Line.opened(narrow.port);
-    expect(await refused([WS_SUBPROTOCOL], {}, "/v1/ws", narrow.port)).toEqual([503, "/problems/too-many-sockets"]);
+    const first = await TestSocket.opened(narrow.port);
+    const second = await TestSocket.opened(narrow.port);
+    expect(await rejectedUpgrade([WS_SUBPROTOCOL], {}, "/v1/ws", narrow.port)).toEqual([
+      503,
+      "/problems/too-many-sockets",
+    ]);
     first.close();
     second.close();
     await Promise.all([first.closed(), second.closed()]);
@@ -75,51 +78,51 @@ describe("the upgrade", () => {
 
 describe("close codes", () => {
   test("4408 no hello in time", async () => {
-    expect((await (await Line.opened(hasty.port)).closed()).code).toBe(4408);
+    expect((await (await TestSocket.opened(hasty.port)).closed()).code).toBe(4408);
   });
   test("4008 missed pongs; any frame counts as a pong", async () => {
     vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
     onTestFinished(() => void vi.useRealTimers());
-    const line = await Line.ready(server.port);
+    const client = await TestSocket.ready(server.port);
     const missTwoPings = async () => {
       vi.advanceTimersByTime(2 * WS_LIMITS.ping_ms);
-      await line.next("ping");
-      await line.next("ping");
+      await client.next("ping");
+      await client.next("ping");
     };
     for (const frame of [{ t: "pong" }, { t: "pause" }]) {
       await missTwoPings();
-      line.send(frame);
+      client.send(frame);
       // WebSocket's own ping is not a frame of the protocol; its pong shows that the server has read the frame.
-      line.socket.ping();
-      await once(line.socket, "pong");
+      client.socket.ping();
+      await once(client.socket, "pong");
     }
     await missTwoPings();
     vi.advanceTimersByTime(WS_LIMITS.ping_ms);
-    expect((await line.closed()).code).toBe(4008);
+    expect((await client.closed()).code).toBe(4008);
   });
   test.each([
-    ["the first frame is not hello", (line: Line) => line.send({ t: "sub", id: 1, view: "cluster" })],
-    ["no JSON", (line: Line) => line.socket.send("hello")],
-    ["JSON that is no object", (line: Line) => line.socket.send("[1]")],
-    ["binary", (line: Line) => line.socket.send(Buffer.from("{}"))],
-  ])("4400 %s", async (_what, act) => {
-    const line = await Line.opened(server.port);
-    act(line);
-    expect((await line.closed()).code).toBe(4400);
+    ["the first frame is not hello", (client: TestSocket) => client.send({ t: "sub", id: 1, view: "cluster" })],
+    ["no JSON", (client: TestSocket) => client.socket.send("hello")],
+    ["JSON that is no object", (client: TestSocket) => client.socket.send("[1]")],
+    ["binary", (client: TestSocket) => client.socket.send(Buffer.from("{}"))],
+  ])("4400 %s", async (_what, action) => {
+    const client = await TestSocket.opened(server.port);
+    action(client);
+    expect((await client.closed()).code).toBe(4400);
   });
   test("4409 an id that is in use", async () => {
-    const line = await Line.ready(server.port);
-    line.send([
+    const client = await TestSocket.ready(server.port);
+    client.send([
       { t: "sub", id: 1, view: "cluster" },
       { t: "sub", id: 1, view: "quorum" },
     ]);
-    expect((await line.closed()).code).toBe(4409);
+    expect((await client.closed()).code).toBe(4409);
   });
   test("4400 and 4409 are sent even if the reason exceeds the size of a close frame", async () => {
-    const first = await Line.opened(server.port);
+    const first = await TestSocket.opened(server.port);
     first.send({ t: "\u{20ac}".repeat(50) });
     expect((await first.closed()).code).toBe(4400);
-    const second = await Line.ready(server.port);
+    const second = await TestSocket.ready(server.port);
     const sub = { t: "sub", id: "\u{20ac}".repeat(40), view: "cluster" };
     second.send(sub);
     second.send(sub);
@@ -128,26 +131,26 @@ describe("close codes", () => {
     expect(reason).toMatch(/^subscription \u{20ac}+$/u);
   });
   test("4413 a frame over 1 MiB", async () => {
-    const line = await Line.ready(server.port);
-    line.socket.send(JSON.stringify({ t: "hello", client: "x".repeat(1_100_000) }));
-    expect((await line.closed()).code).toBe(4413);
+    const client = await TestSocket.ready(server.port);
+    client.socket.send(JSON.stringify({ t: "hello", client: "x".repeat(1_100_000) }));
+    expect((await client.closed()).code).toBe(4413);
   });
   test("4429 more than 100 messages a second; credits and pongs are not counted", async () => {
-    const line = await Line.ready(server.port);
-    line.send(Array.from({ length: 500 }, () => ({ t: "pong" })));
-    line.send(Array.from({ length: 500 }, () => ({ t: "credit", id: 1, records: 1 })));
-    line.send({ t: "sub", id: "alive", view: "cluster" });
-    await line.next("subbed");
-    line.send(Array.from({ length: 101 }, () => ({ t: "pause" })));
-    expect((await line.closed()).code).toBe(4429);
+    const client = await TestSocket.ready(server.port);
+    client.send(Array.from({ length: 500 }, () => ({ t: "pong" })));
+    client.send(Array.from({ length: 500 }, () => ({ t: "credit", id: 1, records: 1 })));
+    client.send({ t: "sub", id: "alive", view: "cluster" });
+    await client.next("subbed");
+    client.send(Array.from({ length: 101 }, () => ({ t: "pause" })));
+    expect((await client.closed()).code).toBe(4429);
   });
   test("4000 with goodbye when the server closes", async () => {
     const own = await liveServer(engine, { alt: () => ["ws://127.0.0.1:1/v1/ws"] });
-    const line = await Line.ready(own.port);
+    const client = await TestSocket.ready(own.port);
     const closing = own.close();
-    const goodbye = await line.next("goodbye");
+    const goodbye = await client.next("goodbye");
     expect(goodbye).toMatchObject({ reason: "restart", alt: ["ws://127.0.0.1:1/v1/ws"] });
-    expect((await line.closed()).code).toBe(4000);
+    expect((await client.closed()).code).toBe(4000);
     await closing;
   });
 });
@@ -164,79 +167,79 @@ describe("a bad subscription is an error, never a close", () => {
     [{ t: "subscribe", id: 7 }, "/problems/unknown-frame", "valid frame types are"],
     [{ t: "unsup", id: 7 }, "/problems/unknown-frame", "did you mean unsub?"],
   ])("%o", async (frame, type, hint) => {
-    const line = await Line.ready(server.port);
-    line.send(frame);
-    const error = await line.next("error");
+    const client = await TestSocket.ready(server.port);
+    client.send(frame);
+    const error = await client.next("error");
     expect(error["id"]).toBe(7);
     expect(error["problem"]).toMatchObject({ type });
     expect((error["problem"] as { hint?: string }).hint ?? "").toContain(hint);
-    line.send({ t: "sub", id: 7, view: "cluster" });
-    await line.next("snap");
-    line.close();
+    client.send({ t: "sub", id: 7, view: "cluster" });
+    await client.next("snap");
+    client.close();
   });
 
   test("the 65th subscription", async () => {
-    const line = await Line.ready(server.port);
-    line.send(Array.from({ length: 65 }, (_, id) => ({ t: "sub", id, view: "clusters" })));
-    expect((await line.next("error"))["id"]).toBe(64);
-    line.close();
+    const client = await TestSocket.ready(server.port);
+    client.send(Array.from({ length: 65 }, (_, id) => ({ t: "sub", id, view: "clusters" })));
+    expect((await client.next("error"))["id"]).toBe(64);
+    client.close();
   });
 });
 
 describe("views", () => {
   test("snap, delta and event frames have consecutive numbers, and the snap names its columns", async () => {
-    const line = await Line.ready(server.port);
-    line.send({ t: "sub", id: "v", view: "topic:orders", hz: 20 });
-    expect((await line.next("subbed"))["hz"]).toBe(4);
-    const snap = await line.next("snap");
+    const client = await TestSocket.ready(server.port);
+    client.send({ t: "sub", id: "v", view: "topic:orders", hz: 20 });
+    expect((await client.next("subbed"))["hz"]).toBe(4);
+    const snap = await client.next("snap");
     expect((snap["cols"] as string[]).slice(0, 6)).toEqual(["p", "leader", "epoch", "log_start", "hw", "lso"]);
     expect(snap["rows"]).toHaveLength(2);
     expect(snap["info"]).toMatchObject({ replicas: { 0: [1, 2, 3], 1: [2, 3, 1] } });
     engine.setPartition("orders", 0, { leader: 2, isr: [2, 3] });
-    const event = await line.next("event");
+    const event = await client.next("event");
     expect(event["e"]).toMatchObject({ type: "leader", topic: "orders", p: 0, leader: 2, from: 1, isr: [2, 3] });
-    const delta = await line.next("delta");
+    const delta = await client.next("delta");
     expect((delta["rows"] as unknown[][]).map((row) => row.slice(0, 2))).toEqual([[0, 2]]);
     expect([snap["seq"], event["seq"], delta["seq"]]).toEqual([1, 2, 3]);
-    line.close();
+    client.close();
   });
 
   test("a connection's first partition view gets 10 Hz, its second 4 Hz, and metrics 1 Hz", async () => {
-    const line = await Line.ready(server.port);
-    line.send([
+    const client = await TestSocket.ready(server.port);
+    client.send([
       { t: "sub", id: 1, view: "partition:orders/0", hz: 10 },
       { t: "sub", id: 2, view: "partition:orders/1", hz: 10 },
       { t: "sub", id: 3, view: "metrics", hz: 10 },
     ]);
-    const granted = [await line.next("subbed"), await line.next("subbed"), await line.next("subbed")];
+    const granted = [await client.next("subbed"), await client.next("subbed"), await client.next("subbed")];
     expect(granted.map((frame) => frame["hz"])).toEqual([10, 4, 1]);
-    line.close();
+    client.close();
   });
 
   test("a pause stops deltas but not events, and resuming sends one snapshot", async () => {
-    const line = await Line.ready(server.port);
-    line.send({ t: "sub", id: 1, view: "topic:orders" });
-    await line.next("snap");
-    line.send({ t: "pause" });
-    line.send({ t: "sub", id: 2, view: "clusters" });
-    await line.next("snap", (frame) => frame["id"] === 2);
+    const client = await TestSocket.ready(server.port);
+    client.send({ t: "sub", id: 1, view: "topic:orders" });
+    await client.next("snap");
+    client.send({ t: "pause" });
+    client.send({ t: "sub", id: 2, view: "clusters" });
+    await client.next("snap", (frame) => frame["id"] === 2);
     engine.setPartition("orders", 1, { leader: 3 });
-    await line.next("event");
-    line.send({ t: "resume", id: 1 });
-    const snap = await line.next("snap");
+    await client.next("event");
+    client.send({ t: "resume", id: 1 });
+    const snap = await client.next("snap");
     expect((snap["rows"] as unknown[][]).find((row) => row[0] === 1)?.[1]).toBe(3);
-    expect(line.all.filter((frame) => frame.t === "delta" && frame["id"] === 1)).toEqual([]);
-    line.close();
+    expect(client.all.filter((frame) => frame.t === "delta" && frame["id"] === 1)).toEqual([]);
+    client.close();
   });
 
   test("a reconnecting client gets its missed events, and then a snapshot", async () => {
-    const line = await Line.ready(server.port);
-    line.send({ t: "sub", id: 1, view: "events" });
-    const { next } = await line.next("snap");
-    line.close();
+    const client = await TestSocket.ready(server.port);
+    client.send({ t: "sub", id: 1, view: "events" });
+    const { next } = await client.next("snap");
+    client.close();
     engine.setPartition("orders", 0, { leader: 3 });
     engine.setPartition("orders", 0, { leader: 1 });
-    const again = await Line.ready(server.port);
+    const again = await TestSocket.ready(server.port);
     again.send({ t: "sub", id: 1, view: "events", from: next });
     const events = [await again.next("event"), await again.next("event")];
     expect(events.map((event) => (event["e"] as { leader: number }).leader)).toEqual([3, 1]);
@@ -247,10 +250,10 @@ describe("views", () => {
   });
 
   test("the clock frame reports the age of each node's data", async () => {
-    const line = await Line.ready(server.port);
-    line.send({ t: "sub", id: 1, view: "clusters" });
-    expect((await line.next("clock"))["ages"]).toEqual({ 1: 7, 2: 7, 3: 7 });
-    line.close();
+    const client = await TestSocket.ready(server.port);
+    client.send({ t: "sub", id: 1, view: "clusters" });
+    expect((await client.next("clock"))["ages"]).toEqual({ 1: 7, 2: 7, 3: 7 });
+    client.close();
   });
 });
 
@@ -283,8 +286,8 @@ test.each([
   [{ view: "cluster", topic: ["orders"] }, "sub: /topic is not a field of a view subscription"],
   [{ topics: ["orders"], hz: 4 }, "sub: /hz is not a field of a record subscription"],
 ])("%j gets a readable error", async (members, detail) => {
-  const line = await Line.ready(server.port);
-  line.send({ t: "sub", id: 1, ...members });
-  expect((await line.next("error"))["problem"]).toMatchObject({ detail, type: "/problems/invalid-frame" });
-  line.close();
+  const client = await TestSocket.ready(server.port);
+  client.send({ t: "sub", id: 1, ...members });
+  expect((await client.next("error"))["problem"]).toMatchObject({ detail, type: "/problems/invalid-frame" });
+  client.close();
 });

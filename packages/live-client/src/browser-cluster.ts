@@ -33,17 +33,21 @@ export function openCluster(address: string | undefined, { token }: ConnectOptio
   const post = async (topic: string, body: string) => http.produce(topic, body);
   const producer: Producer = new Producer({ post, socketOptions }, socket.connection);
   const closed = new AbortController();
-  explainSilence(socket, url, page?.origin);
+  warnIfUnreachable(socket, url, page?.origin);
   socket.start();
   return {
     url,
-    subscribe(topics, onRecords, { from, partitions, filter, onCaughtUp, onGap, onError = tellConsole } = {}) {
+    subscribe(topics, onRecords, { from, partitions, filter, onCaughtUp, onGap, onError = logProblem } = {}) {
       const names = listOf(topics);
       const wanted = filter && definedFields({ key: filter.key, key_prefix: filter.keyPrefix });
       const handle = subscribeWaiting(
         socket,
         { topics: names, ...definedFields({ from, partitions, filter: wanted }) },
-        { records: given(onRecords), failed: onError, ...definedFields({ gap: onGap, caughtUp: onCaughtUp }) },
+        {
+          records: toRecordsHandler(onRecords),
+          failed: onError,
+          ...definedFields({ gap: onGap, caughtUp: onCaughtUp }),
+        },
       );
       return {
         pause: () => handle.pause(),
@@ -52,11 +56,11 @@ export function openCluster(address: string | undefined, { token }: ConnectOptio
         cursor: (topic = names[0] ?? "") => handle.cursors().get(topic) ?? null,
       };
     },
-    joinGroup(group, topics, onRecords, { member, from, onAssigned, onGap, onError = tellConsole } = {}) {
+    joinGroup(group, topics, onRecords, { member, from, onAssigned, onGap, onError = logProblem } = {}) {
       const handle = socket.group(
         { group, topics: listOf(topics), ...definedFields({ member, from }) },
         {
-          records: given(onRecords),
+          records: toRecordsHandler(onRecords),
           failed: onError,
           ...definedFields({ gap: onGap }),
           ...(onAssigned === undefined ? {} : { assigned: ({ partitions }) => onAssigned(partitions) }),
@@ -67,7 +71,7 @@ export function openCluster(address: string | undefined, { token }: ConnectOptio
     produce: async (topic, records) => producer.produce(topic, envelopesJson("produce", records)),
     watchTopics: (listener) => watchRows(socket, "topics", topicOf, listener),
     watchGroups: (listener) => watchRows(socket, "groups", groupOf, listener),
-    watchTable(name, listener, { onError = tellConsole, ...options } = {}) {
+    watchTable(name, listener, { onError = logProblem, ...options } = {}) {
       const stopped = new AbortController();
       const signal = AbortSignal.any([stopped.signal, closed.signal]);
       const changes = `${url}/sql/tables/${encodeURIComponent(name)}/changes`;
@@ -86,7 +90,7 @@ export function openCluster(address: string | undefined, { token }: ConnectOptio
 }
 
 /** Browsers hide why a connection failed, so this logs the likely causes once. */
-function explainSilence(socket: LiveSocket, url: string, origin: string | undefined): void {
+function warnIfUnreachable(socket: LiveSocket, url: string, origin: string | undefined): void {
   const stop = socket.onStatus(({ state, attempt, isUnauthorized }) => {
     if (state === "live") stop();
     if (state !== "waiting" || isUnauthorized || attempt < 2) return;
@@ -101,7 +105,7 @@ function listOf(topics: string | readonly string[]): readonly string[] {
   return typeof topics === "string" ? [topics] : topics;
 }
 
-function given<Value>(onRecords: OnRecords<Value>) {
+function toRecordsHandler<Value>(onRecords: OnRecords<Value>) {
   return ({ topic, partition, records }: RecordsEvent) =>
     // A filter may remove every record, leaving only the next position.
     records.length === 0 ? undefined : onRecords(records.map((record) => recordOf<Value>(topic, partition, record)));
@@ -113,7 +117,7 @@ function recordOf<Value>(topic: string, partition: number, record: TailRecord): 
   return { topic, partition, offset, timestampMs, key, keyBase64, headers, value, text, encoding };
 }
 
-function tellConsole({ detail }: Problem): void {
+function logProblem({ detail }: Problem): void {
   console.error(`Vitrine: ${detail}`);
 }
 

@@ -15,7 +15,7 @@ import {
 import { objectOf } from "@vitrine/core";
 import { definedFields } from "./defined-fields.ts";
 import type { GroupHandlers, GroupRequest } from "./live-types.ts";
-import type { SubscriptionLine } from "./subscription-line.ts";
+import type { SubscriptionChannel } from "./subscription-line.ts";
 import { Subscription } from "./subscription.ts";
 
 /** The minimum interval between acknowledgements. A revocation is acknowledged immediately. */
@@ -29,16 +29,16 @@ const ACK_MS = 1_000;
 export class GroupSubscription extends Subscription {
   readonly #request: GroupRequest;
   readonly #handlers: GroupHandlers;
-  readonly #line: SubscriptionLine;
+  readonly #channel: SubscriptionChannel;
   /** Processed and not yet acknowledged, by topic. */
   #processed = new Map<string, Cursor>();
   #ackTimer: ReturnType<typeof setTimeout> | null = null;
 
-  constructor(request: GroupRequest, handlers: GroupHandlers, line: SubscriptionLine) {
-    super(request, handlers, line, "the member leaves the group, and the batch is redelivered to another member");
+  constructor(request: GroupRequest, handlers: GroupHandlers, channel: SubscriptionChannel) {
+    super(request, handlers, channel, "the member leaves the group, and the batch is redelivered to another member");
     this.#request = request;
     this.#handlers = handlers;
-    this.#line = line;
+    this.#channel = channel;
   }
 
   subFrame(id: SubId): ClientFrame {
@@ -93,7 +93,7 @@ export class GroupSubscription extends Subscription {
   }
 
   /** After a retriable commit failure, the next acknowledgement includes the same offsets. */
-  onRefusal(_problem: Problem): void {
+  onReject(_problem: Problem): void {
     this.#ackLater();
   }
 
@@ -115,12 +115,12 @@ export class GroupSubscription extends Subscription {
     this.#stopTimer();
     if (this.#request.commit === "delivered") return;
     if (this.#processed.size === 0) {
-      if (always) this.#line.send({ t: "ack", id: this.id, commit: false });
+      if (always) this.#channel.send({ t: "ack", id: this.id, commit: false });
       return;
     }
     const cursors = Array.from(this.#processed, ([topic, at]) => [topic, formatCursor(at)] as const);
     const next = this.#request.topics.length === 1 ? cursors[0]![1] : Object.fromEntries(cursors);
-    this.#line.send({ t: "ack", id: this.id, next });
+    this.#channel.send({ t: "ack", id: this.id, next });
   }
 
   #ackLater(): void {

@@ -20,7 +20,7 @@ export type {
   WatchOptions,
 } from "./live-types.ts";
 export { openNodeLine } from "./node-line.ts";
-export type { NodeLineHandlers } from "./node-line.ts";
+export type { NodeConnectionHandlers } from "./node-line.ts";
 export { noAnswer, ProblemError, problemOf } from "./problem-error.ts";
 export { sseEvents } from "./sse-events.ts";
 export { parseRecordsFrame } from "./tail-record.ts";

@@ -15,7 +15,7 @@ import {
 import { Backoff } from "./backoff.ts";
 import type { LiveSocketOptions, LiveStatus } from "./live-types.ts";
 import { openSse } from "./sse-transport.ts";
-import { tellAll } from "./tell-all.ts";
+import { notifyAll } from "./tell-all.ts";
 import type { Transport } from "./transport.ts";
 import { TransportChoice } from "./transport-choice.ts";
 import { openWebSocket } from "./ws-transport.ts";
@@ -64,7 +64,7 @@ export class LiveConnection {
   readonly #choice = new TransportChoice();
   #timer: ReturnType<typeof setTimeout> | null = null;
   #watchdog: ReturnType<typeof setInterval> | null = null;
-  #heardAt: number | null = null;
+  #lastFrameAt: number | null = null;
   #goodbyeMs: number | null = null;
   #token: string | undefined;
   /** Counts dropped connections, so that a token that arrives too late opens nothing. */
@@ -110,7 +110,7 @@ export class LiveConnection {
 
   /** Milliseconds since the last frame, or null before the first. */
   ageMs(): number | null {
-    return this.#heardAt === null ? null : performance.now() - this.#heardAt;
+    return this.#lastFrameAt === null ? null : performance.now() - this.#lastFrameAt;
   }
 
   start(): void {
@@ -195,7 +195,7 @@ export class LiveConnection {
   }
 
   /** Whether to continue with the transport that just connected. */
-  #isKept(): boolean {
+  #acceptsTransport(): boolean {
     const { transport } = this.#status;
     const isChosen = (this.#options.transport ?? "auto") === "auto" && transport !== null;
     return !isChosen || this.#choice.welcomed(transport);
@@ -253,7 +253,7 @@ export class LiveConnection {
   }
 
   #onText(text: string, chars: number): void {
-    this.#heardAt = performance.now();
+    this.#lastFrameAt = performance.now();
     if (text.startsWith('{"t":"records"')) this.#traffic.records(text, chars);
     else this.#onFrame(JSON.parse(text) as Exclude<ServerFrame, { t: "records" }>, text);
   }
@@ -261,7 +261,7 @@ export class LiveConnection {
   #onFrame(frame: Exclude<ServerFrame, { t: "records" }>, text: string): void {
     switch (frame.t) {
       case "welcome":
-        if (!this.#isKept()) {
+        if (!this.#acceptsTransport()) {
           this.#connect();
           return;
         }
@@ -315,6 +315,6 @@ export class LiveConnection {
   /** Listeners may subscribe, stop or retry, so call this last, or check `#drops` afterwards. */
   #set(change: Partial<LiveStatus>): void {
     this.#status = { ...this.#status, ...change };
-    tellAll(this.#listeners, (listener) => listener(this.#status));
+    notifyAll(this.#listeners, (listener) => listener(this.#status));
   }
 }

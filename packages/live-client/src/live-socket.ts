@@ -19,9 +19,9 @@ import type {
   WatchOptions,
 } from "./live-types.ts";
 import { RecordSubscription } from "./record-subscription.ts";
-import type { SubscriptionLine } from "./subscription-line.ts";
+import type { SubscriptionChannel } from "./subscription-line.ts";
 import { parseRecordsFrame } from "./tail-record.ts";
-import { tellAll } from "./tell-all.ts";
+import { notifyAll } from "./tell-all.ts";
 import { isViewFrame, ViewSubscription } from "./view-subscription.ts";
 
 type ReaderSubscription = RecordSubscription | GroupSubscription;
@@ -115,7 +115,7 @@ export class LiveSocket {
     const subscription = new RecordSubscription(
       request,
       handlers,
-      this.#lineOf(() => subscription),
+      this.#channelOf(() => subscription),
     );
     this.#readers.add(subscription);
     this.#subscribe(subscription);
@@ -141,7 +141,7 @@ export class LiveSocket {
     const subscription = new GroupSubscription(
       request,
       handlers,
-      this.#lineOf(() => subscription),
+      this.#channelOf(() => subscription),
     );
     this.#readers.add(subscription);
     this.#subscribe(subscription);
@@ -181,7 +181,7 @@ export class LiveSocket {
       case "clock":
         this.#ages = frame.ages;
         this.#agesAt = performance.now();
-        tellAll(this.#clockListeners, (listener) => listener(frame.ts));
+        notifyAll(this.#clockListeners, (listener) => listener(frame.ts));
         return;
       case "error":
         if (frame.id !== undefined) this.#onError(frame.id, frame.problem);
@@ -236,13 +236,13 @@ export class LiveSocket {
     const target = this.#byId.get(id);
     if (target instanceof GroupSubscription && problem.retriable) {
       // A retriable commit failure does not end the subscription.
-      target.onRefusal(problem);
+      target.onReject(problem);
       return;
     }
     this.#byId.delete(id);
     if (target instanceof ViewSubscription) {
       this.#views.delete(target.view);
-      tellAll(target.watchers.keys(), (watcher) => watcher.failed?.(problem));
+      notifyAll(target.watchers.keys(), (watcher) => watcher.failed?.(problem));
     } else if (target !== undefined) {
       this.#readers.delete(target);
       target.fail(problem);
@@ -273,7 +273,7 @@ export class LiveSocket {
     this.#byId.delete(subscription.id);
   }
 
-  #lineOf(reader: () => ReaderSubscription): SubscriptionLine {
+  #channelOf(reader: () => ReaderSubscription): SubscriptionChannel {
     return { send: (frame) => this.#sendTo(reader(), frame), ended: () => this.#forget(reader()) };
   }
 

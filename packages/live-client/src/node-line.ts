@@ -5,7 +5,7 @@ import type { OpenTransport } from "./transport.ts";
 import { socketTransport, webSocketUrl } from "./ws-transport.ts";
 
 /** Callbacks of the gateway's connection to one broker. */
-export interface NodeLineHandlers {
+export interface NodeConnectionHandlers {
   frame(frame: ViewMessageFrame): void;
   /** Called for every view or clock frame. */
   heard(): void;
@@ -15,7 +15,7 @@ export interface NodeLineHandlers {
 /** Watches one broker's `node` view for the gateway, and reconnects until closed. */
 export function openNodeLine(
   baseUrl: string,
-  handlers: NodeLineHandlers,
+  handlers: NodeConnectionHandlers,
   connect = (url: string, protocols: string[]) => new WebSocket(url, protocols),
 ): { close(): void } {
   const websocket: OpenTransport = (base, events) =>
@@ -25,7 +25,7 @@ export function openNodeLine(
   socket.onStatus((status) => {
     if (status.state === "waiting" || status.state === "refused") handlers.down();
     // A broker's rejection of its own gateway can only be temporary.
-    if (status.state === "refused") setTimeout(() => socket.retryNow(), REFUSED_MS);
+    if (status.state === "refused") setTimeout(() => socket.retryNow(), RETRY_MS);
   });
   socket.onClock(() => handlers.heard());
   socket.watch("node", {
@@ -38,4 +38,4 @@ export function openNodeLine(
   return { close: () => socket.stop() };
 }
 
-const REFUSED_MS = 5_000;
+const RETRY_MS = 5_000;

@@ -4,7 +4,7 @@ import { itemSlices, memberSlices } from "./json-slices.ts";
 type Filter = NonNullable<SubRecordsFrame["filter"]>;
 
 /** Filters an SSE `records` event as the server does for a WebSocket. The positions are unchanged. */
-export function withoutOthers(frame: string, filter: Filter): string {
+export function filterRecords(frame: string, filter: Filter): string {
   const members = memberSlices(frame, 0);
   const wanted = itemSlices(members.get("r") ?? "[]", 0).filter((record) => isWanted(record, filter));
   members.set("r", `[${wanted.join(",")}]`);
@@ -13,11 +13,11 @@ export function withoutOthers(frame: string, filter: Filter): string {
 
 function isWanted(record: string, { key, key_prefix: prefix, header }: Filter): boolean {
   const members = memberSlices(record, 0);
-  const has = JSON.parse(members.get("k") ?? "null") as string | null;
+  const recordKey = JSON.parse(members.get("k") ?? "null") as string | null;
   const headers = JSON.parse(members.get("h") ?? "[]") as readonly (readonly [string, string | null])[];
   return (
-    (key === undefined || has === key) &&
-    (prefix === undefined || has?.startsWith(prefix) === true) &&
+    (key === undefined || recordKey === key) &&
+    (prefix === undefined || recordKey?.startsWith(prefix) === true) &&
     (header === undefined || headers.some(([name, value]) => name === header.name && value === header.value))
   );
 }

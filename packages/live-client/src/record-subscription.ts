@@ -9,7 +9,7 @@ import {
   type SubId,
 } from "@vitrine/api";
 import type { RecordsHandlers, RecordsRequest } from "./live-types.ts";
-import type { SubscriptionLine } from "./subscription-line.ts";
+import type { SubscriptionChannel } from "./subscription-line.ts";
 import { Subscription } from "./subscription.ts";
 import type { RecordBatch } from "./tail-record.ts";
 
@@ -20,18 +20,18 @@ import type { RecordBatch } from "./tail-record.ts";
 export class RecordSubscription extends Subscription {
   readonly #request: RecordsRequest;
   readonly #handlers: RecordsHandlers;
-  readonly #line: SubscriptionLine;
+  readonly #channel: SubscriptionChannel;
   readonly #cursors = new Map<string, Cursor>();
   #from: RecordsRequest["from"];
   #gen = 0;
   /** The `gen` expected in frames, or null if there has been no seek on this connection. */
-  #lineGen: number | null = null;
+  #expectedGen: number | null = null;
 
-  constructor(request: RecordsRequest, handlers: RecordsHandlers, line: SubscriptionLine) {
-    super(request, handlers, line, "the cursor remains before that batch");
+  constructor(request: RecordsRequest, handlers: RecordsHandlers, channel: SubscriptionChannel) {
+    super(request, handlers, channel, "the cursor remains before that batch");
     this.#request = request;
     this.#handlers = handlers;
-    this.#line = line;
+    this.#channel = channel;
     this.#from = request.from;
   }
 
@@ -40,7 +40,7 @@ export class RecordSubscription extends Subscription {
   }
 
   subFrame(id: SubId): ClientFrame {
-    this.#lineGen = null;
+    this.#expectedGen = null;
     const { partitions, sampleRate } = this.#request;
     const from = this.#resumeFrom();
     return {
@@ -64,11 +64,11 @@ export class RecordSubscription extends Subscription {
   }
 
   override onRecords(batch: RecordBatch, chars: number): void {
-    if (batch.gen === this.#lineGen) super.onRecords(batch, chars);
+    if (batch.gen === this.#expectedGen) super.onRecords(batch, chars);
   }
 
   onGap(frame: GapFrame): void {
-    if ((frame.gen ?? null) !== this.#lineGen) return;
+    if ((frame.gen ?? null) !== this.#expectedGen) return;
     const topic = frame.topic ?? this.#request.topics[0]!;
     const { p = 0, from = 0, to = 0, reason } = frame;
     this.topicIds.follow(topic, frame.topic_id);
@@ -80,7 +80,7 @@ export class RecordSubscription extends Subscription {
   }
 
   onCaughtUp(frame: CaughtUpFrame): void {
-    if ((frame.gen ?? null) !== this.#lineGen) return;
+    if ((frame.gen ?? null) !== this.#expectedGen) return;
     const topic = frame.topic ?? this.#request.topics[0]!;
     const next = this.topicIds.read(topic, frame.next);
     this.queue.add(() => {
@@ -92,10 +92,10 @@ export class RecordSubscription extends Subscription {
   seek(from: string): void {
     this.queue.restart();
     this.#gen++;
-    this.#lineGen = this.#gen;
+    this.#expectedGen = this.#gen;
     this.#from = from;
     this.#cursors.clear();
-    this.#line.send({ t: "seek", id: this.id, from, gen: this.#gen });
+    this.#channel.send({ t: "seek", id: this.id, from, gen: this.#gen });
   }
 
   #resumeFrom(): RecordsRequest["from"] {

@@ -13,12 +13,12 @@ import {
   type SubViewFrame,
 } from "@vitrine/api";
 import { ProblemError, problemOf } from "./problem-error.ts";
-import { withoutOthers } from "./record-filter.ts";
+import { filterRecords } from "./record-filter.ts";
 import { sseEvents } from "./sse-events.ts";
 import type { Transport, TransportEvents } from "./transport.ts";
 
 /** View changes within this period reopen the stream only once. */
-const GATHER_MS = 30;
+const DEBOUNCE_MS = 30;
 
 interface StreamOptions {
   readonly body?: string;
@@ -129,7 +129,7 @@ class SseTransport implements Transport {
     this.#timer ??= setTimeout(() => {
       this.#timer = null;
       void this.#openViews();
-    }, GATHER_MS);
+    }, DEBOUNCE_MS);
   }
 
   async #openViews(): Promise<void> {
@@ -175,7 +175,7 @@ class SseTransport implements Transport {
     this.#records.set(frame.id, stream);
     const from = typeof frame.from === "string" ? frame.from : "latest";
     const position = positionParameter(from);
-    const inBody = position === "cursor" && from.length > ADDRESS_CURSOR_MAX;
+    const inBody = position === "cursor" && from.length > URL_CURSOR_MAX;
     const params = new URLSearchParams(inBody ? {} : { [position]: from });
     if (frame.partitions !== undefined) params.set("partitions", frame.partitions.join(","));
     if (frame.isolation !== undefined) params.set("isolation", frame.isolation);
@@ -186,7 +186,7 @@ class SseTransport implements Transport {
       stream,
       (type, data, cursor) => {
         if (type === "records") {
-          const wanted = frame.filter === undefined ? data : withoutOthers(data, frame.filter);
+          const wanted = frame.filter === undefined ? data : filterRecords(data, frame.filter);
           this.#events.frame(`{"t":"records","id":${id},${wanted.slice(1)}`, data.length);
         } else if (type === "caught_up") this.#emit({ t: "caught_up", id: frame.id, next: cursor ?? "" });
         else if (type === "error") this.#emit({ t: "error", id: frame.id, problem: JSON.parse(data) as unknown });
@@ -195,7 +195,7 @@ class SseTransport implements Transport {
       {
         ...(inBody ? { body: JSON.stringify({ cursor: from }) } : {}),
         ids: [frame.id],
-        isFinal: isForGood,
+        isFinal: isPermanent,
       },
     );
   }
@@ -259,12 +259,12 @@ class SseTransport implements Transport {
 }
 
 /** Whether a retry would fail too, even later and with a new token. */
-function isForGood(status: number): boolean {
+function isPermanent(status: number): boolean {
   return status >= 400 && status < 500 && status !== 429 && status !== 401;
 }
 
 /** A longer cursor is sent in the body, because servers and proxies limit URLs to a few thousand characters. */
-const ADDRESS_CURSOR_MAX = 1_000;
+const URL_CURSOR_MAX = 1_000;
 
 /** The parameter of the REST route that takes this position. */
 function positionParameter(from: string): string {

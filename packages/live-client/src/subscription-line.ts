@@ -1,7 +1,7 @@
 import type { ClientFrame } from "@vitrine/api";
 
 /** A subscription's handle on its connection. */
-export interface SubscriptionLine {
+export interface SubscriptionChannel {
   /** Drops the frame unless the subscription is active on the current connection. */
   send(frame: ClientFrame): void;
   /** Removes a failed subscription, so that it is not resumed after a reconnect. */

@@ -3,7 +3,7 @@ import { CreditAccount } from "./credit-account.ts";
 import { definedFields } from "./defined-fields.ts";
 import type { GroupHandlers, GroupRequest, RecordsHandlers, RecordsRequest } from "./live-types.ts";
 import { handlerFailed } from "./problem-error.ts";
-import type { SubscriptionLine } from "./subscription-line.ts";
+import type { SubscriptionChannel } from "./subscription-line.ts";
 import type { RecordBatch } from "./tail-record.ts";
 import { TopicIds } from "./topic-ids.ts";
 import { WorkQueue } from "./work-queue.ts";
@@ -17,7 +17,7 @@ export abstract class Subscription {
   readonly queue: WorkQueue;
   readonly #request: RecordsRequest | GroupRequest;
   readonly #handlers: Handlers;
-  readonly #line: SubscriptionLine;
+  readonly #channel: SubscriptionChannel;
   readonly #credit: CreditAccount;
   #paused = false;
 
@@ -25,16 +25,16 @@ export abstract class Subscription {
   constructor(
     request: RecordsRequest | GroupRequest,
     handlers: Handlers,
-    line: SubscriptionLine,
+    channel: SubscriptionChannel,
     afterFailure: string,
   ) {
     this.#request = request;
     this.#handlers = handlers;
-    this.#line = line;
+    this.#channel = channel;
     this.#credit = new CreditAccount(request);
     this.queue = new WorkQueue((error) => {
-      line.send({ t: "unsub", id: this.id });
-      line.ended();
+      channel.send({ t: "unsub", id: this.id });
+      channel.ended();
       this.fail(handlerFailed(error, afterFailure));
     });
   }
@@ -81,21 +81,21 @@ export abstract class Subscription {
   }
 
   credit(records: number, bytes: number): void {
-    this.#line.send({ t: "credit", id: this.id, records, bytes });
+    this.#channel.send({ t: "credit", id: this.id, records, bytes });
   }
 
   pause(): void {
     this.#paused = true;
-    this.#line.send({ t: "pause", id: this.id });
+    this.#channel.send({ t: "pause", id: this.id });
   }
 
   resume(): void {
     this.#paused = false;
-    this.#line.send({ t: "resume", id: this.id });
+    this.#channel.send({ t: "resume", id: this.id });
   }
 
   close(): void {
     this.queue.close();
-    this.#line.send({ t: "unsub", id: this.id });
+    this.#channel.send({ t: "unsub", id: this.id });
   }
 }

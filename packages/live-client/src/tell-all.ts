@@ -2,10 +2,10 @@
  * Calls every listener even if one throws, so the connection and the other listeners continue. The exception is
  * reported as an uncaught error.
  */
-export function tellAll<Listener>(listeners: Iterable<Listener>, tell: (listener: Listener) => void): void {
+export function notifyAll<Listener>(listeners: Iterable<Listener>, notify: (listener: Listener) => void): void {
   for (const listener of listeners)
     try {
-      tell(listener);
+      notify(listener);
     } catch (error) {
       report(error);
     }

@@ -23,17 +23,17 @@ test("SSE is used if a proxy blocks WebSockets, also after a reconnect", () => {
   expect(connect(choice, proxy)).toEqual(["websocket", "sse", "websocket", "sse"]);
 });
 
-test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])("a server that returns after %d attempts is reached by WebSocket", (away) => {
+test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])("a server that returns after %d attempts is reached by WebSocket", (waiting) => {
   const choice = new TransportChoice();
-  const tried = connect(choice, (before) => (before < away ? [] : ["websocket", "sse"]));
+  const tried = connect(choice, (before) => (before < waiting ? [] : ["websocket", "sse"]));
   expect(tried.at(-1)).toBe("websocket");
-  expect(tried.length).toBeLessThanOrEqual(away + 2);
+  expect(tried.length).toBeLessThanOrEqual(waiting + 2);
 });
 
 test("an outage during the probe does not affect the later choice", () => {
   const choice = new TransportChoice();
-  const answers = [[], [], ["sse"], [], [], [], ["websocket", "sse"]];
-  expect(connect(choice, (tried) => answers[tried] ?? ["websocket", "sse"]).at(-1)).toBe("websocket");
+  const responses = [[], [], ["sse"], [], [], [], ["websocket", "sse"]];
+  expect(connect(choice, (tried) => responses[tried] ?? ["websocket", "sse"]).at(-1)).toBe("websocket");
 });
 
 test("after a WebSocket has worked, a restart causes no SSE probe, but a new proxy is still detected", () => {

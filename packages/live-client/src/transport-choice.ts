@@ -1,7 +1,7 @@
 /** Number of consecutive WebSocket connections that must fail before `welcome` for SSE to be tried. */
-const DOUBTED_AFTER = 2;
+const SSE_AFTER_FAILURES = 2;
 /** Where a WebSocket has worked, the cause is probably a restart, and SSE probes would double the new server's load. */
-const DOUBTED_AFTER_SUCCESS = 7;
+const SSE_AFTER_FAILURES_ONCE_CONNECTED = 7;
 
 /**
  * Chooses between WebSocket and SSE. A failing WebSocket may mean a blocking proxy or a server outage. SSE has fewer
@@ -10,7 +10,7 @@ const DOUBTED_AFTER_SUCCESS = 7;
  */
 export class TransportChoice {
   #failures = 0;
-  #doubtedAfter = DOUBTED_AFTER;
+  #sseAfterFailures = SSE_AFTER_FAILURES;
   #finding: "none" | "reachable" | "blocked" = "none";
 
   /** A WebSocket failed right after SSE connected, so SSE can be used without a backoff. */
@@ -21,15 +21,15 @@ export class TransportChoice {
   /** `attempt` counts earlier failures of both transports. Every third attempt uses a WebSocket. */
   next(attempt: number): "websocket" | "sse" {
     if (this.#finding !== "none") return this.isBlocked ? "sse" : "websocket";
-    return this.#failures >= this.#doubtedAfter && attempt % 3 !== 0 ? "sse" : "websocket";
+    return this.#failures >= this.#sseAfterFailures && attempt % 3 !== 0 ? "sse" : "websocket";
   }
 
   /** Returns false if the caller should reconnect immediately with the transport from `next`. */
   welcomed(kind: "websocket" | "sse"): boolean {
-    const isKept = kind === "websocket" || this.isBlocked;
-    if (kind === "websocket") [this.#failures, this.#doubtedAfter] = [0, DOUBTED_AFTER_SUCCESS];
-    this.#finding = isKept ? "none" : "reachable";
-    return isKept;
+    const isAccepted = kind === "websocket" || this.isBlocked;
+    if (kind === "websocket") [this.#failures, this.#sseAfterFailures] = [0, SSE_AFTER_FAILURES_ONCE_CONNECTED];
+    this.#finding = isAccepted ? "none" : "reachable";
+    return isAccepted;
   }
 
   /** Records a connection that ended before `welcome`. */

@@ -1,7 +1,7 @@
 import type { ClientFrame, ServerFrame, SubId } from "@vitrine/api";
 import { definedFields } from "./defined-fields.ts";
 import type { ViewMessageFrame, WatchHandlers, WatchOptions } from "./live-types.ts";
-import { tellAll } from "./tell-all.ts";
+import { notifyAll } from "./tell-all.ts";
 
 /** One view subscription. Tracks its event cursor, and resubscribes when it detects a gap in the sequence numbers. */
 export class ViewSubscription {
@@ -36,7 +36,7 @@ export class ViewSubscription {
     if (seq !== this.#seq + 1) return false;
     this.#seq = seq;
     if (frame.t === "snap" || frame.t === "event") this.#next = frame.next;
-    tellAll(this.watchers.keys(), (watcher) => watcher.frame(frame));
+    notifyAll(this.watchers.keys(), (watcher) => watcher.frame(frame));
     return true;
   }
 }

@@ -5,7 +5,7 @@ import { ONE_TOPIC } from "./sse-transport.ts";
 import { watchRows } from "./watch-rows.ts";
 
 /** The minimum interval between retries for a topic that exists but is still rejected. */
-const AGAIN_MS = 1_000;
+const RETRY_MS = 1_000;
 /**
  * SSE needs one stream per topic. Browsers allow six connections per server, of which views and writes need one each.
  */
@@ -25,7 +25,7 @@ export function subscribeWaiting(
   /** The last cursors of ended subscriptions. */
   const cursors = new Map<string, string>();
   const subscriptions = new Set<RecordsHandle>();
-  const away = new Set<string>();
+  const waiting = new Set<string>();
   const timers = new Set<ReturnType<typeof setTimeout>>();
   let stopWatching: (() => void) | null = null;
   let turn: Promise<void> = Promise.resolve();
@@ -70,24 +70,24 @@ export function subscribeWaiting(
     const missing = String(problem["topic"]);
     if (isMissing && !handle.cursors().has(missing)) starts.set(missing, "earliest");
     const others = isMissing ? topics.filter((topic) => topic !== missing) : [];
-    for (const topic of topics) if (!others.includes(topic)) away.add(topic);
+    for (const topic of topics) if (!others.includes(topic)) waiting.add(topic);
     if (others.length > 0) open(others);
-    stopWatching ??= watchRows(socket, "topics", (cell) => String(cell("name")), openWhatIsThere);
+    stopWatching ??= watchRows(socket, "topics", (cell) => String(cell("name")), openAvailable);
   };
 
-  const openWhatIsThere = (names: readonly string[]): void => {
-    const there = [...away].filter((topic) => names.includes(topic));
-    if (there.length === 0) return;
-    for (const topic of there) away.delete(topic);
+  const openAvailable = (names: readonly string[]): void => {
+    const available = [...waiting].filter((topic) => names.includes(topic));
+    if (available.length === 0) return;
+    for (const topic of available) waiting.delete(topic);
     const timer = setTimeout(
       () => {
         timers.delete(timer);
-        open(there);
+        open(available);
       },
-      Math.max(0, openedAt + AGAIN_MS - performance.now()),
+      Math.max(0, openedAt + RETRY_MS - performance.now()),
     );
     timers.add(timer);
-    if (away.size === 0) unwatch();
+    if (waiting.size === 0) unwatch();
   };
 
   const unwatch = (): void => {

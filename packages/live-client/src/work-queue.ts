@@ -1,7 +1,7 @@
 /**
  * `isCurrent` returns false once the queue has been restarted or closed, so that a task can detect that it is stale.
  */
-export type Work = (stands: () => boolean) => void | Promise<void>;
+export type Work = (isCurrent: () => boolean) => void | Promise<void>;
 
 /**
  * Processes a subscription's frames sequentially in arrival order, so that a truncation notice cannot overtake the
@@ -25,8 +25,8 @@ export class WorkQueue {
 
   add(work: Work): void {
     const run = this.#run;
-    const stands = () => !this.#isClosed && run === this.#run;
-    this.#tail = this.#tail.then(() => (stands() ? work(stands) : undefined)).catch(this.#onFailed);
+    const isCurrent = () => !this.#isClosed && run === this.#run;
+    this.#tail = this.#tail.then(() => (isCurrent() ? work(isCurrent) : undefined)).catch(this.#onFailed);
   }
 
   /** Discards the queued tasks, after a reconnect or a seek. */

@@ -15,10 +15,10 @@ export function webSocketUrl(baseUrl: string): string {
 /** Takes over a WebSocket that is connecting. */
 export function socketTransport(socket: WebSocket, events: TransportEvents): Transport {
   let opened = false;
-  let over = false;
+  let isClosed = false;
   const finish = (code: number, reason: string) => {
-    if (over) return;
-    over = true;
+    if (isClosed) return;
+    isClosed = true;
     events.closed(code, reason);
   };
   socket.addEventListener("open", () => {
@@ -27,7 +27,7 @@ export function socketTransport(socket: WebSocket, events: TransportEvents): Tra
   });
   socket.addEventListener("message", (event) => {
     const data: unknown = event.data;
-    if (!over && typeof data === "string") deliver(data, events);
+    if (!isClosed && typeof data === "string") deliver(data, events);
   });
   socket.addEventListener("close", (event) => finish(event.code, event.reason));
   socket.addEventListener("error", () => {
@@ -42,7 +42,7 @@ export function socketTransport(socket: WebSocket, events: TransportEvents): Tra
     send,
     sendAll: send,
     close() {
-      over = true;
+      isClosed = true;
       socket.close();
     },
   };

@@ -33,7 +33,7 @@ describe("a subscription to several topics over SSE opens one stream per topic",
 
 describe("a status listener", () => {
   /** A started socket on scripted connections. `action` runs the first time that the socket reaches `state`. */
-  function start(state: LiveStatus["state"], act: (socket: LiveSocket) => unknown) {
+  function start(state: LiveStatus["state"], action: (socket: LiveSocket) => unknown) {
     const connections: TransportEvents[] = [];
     const sent: ClientFrame[] = [];
     const open: OpenTransport = (_url, events) => {
@@ -44,7 +44,7 @@ describe("a status listener", () => {
     const stopListening = socket.onStatus((status) => {
       if (status.state !== state) return;
       stopListening();
-      act(socket);
+      action(socket);
     });
     socket.start();
     const welcome = () => connections.at(-1)!.frame('{"t":"welcome","session":"s","broker":null}', 0);

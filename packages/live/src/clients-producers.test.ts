@@ -57,10 +57,12 @@ describe("the connections of a broker", () => {
   test("a rejected connection remains listed with its reason and zero rates", () => {
     const tables = new LiveTables();
     const rows = new ClientRows(tables, 1);
-    const refusal = "Produce version 1 carries an old message format";
-    rows.second(1_000, [report({ clientId: null, softwareName: null, softwareVersion: null, refusal, closedMs: 950 })]);
+    const rejection = "Produce version 1 carries an old message format";
+    rows.second(1_000, [
+      report({ clientId: null, softwareName: null, softwareVersion: null, refusal: rejection, closedMs: 950 }),
+    ]);
     expect(clientsOf(tables)).toMatchObject([
-      { client_id: "", software: null, refusal, request_rate: 0, out_bytes: 0 },
+      { client_id: "", software: null, refusal: rejection, request_rate: 0, out_bytes: 0 },
     ]);
   });
 
@@ -102,7 +104,7 @@ describe("the connections of a broker", () => {
     merge.silence(1);
     expect(clientsOf(tables)).toEqual([]);
     expect(tables.info("clients").value).toEqual({ omitted: 0 });
-    merge.speak(1);
+    merge.restore(1);
     expect(clientsOf(tables).map(({ id }) => id)).toEqual(["1/client-1"]);
     expect(tables.info("clients").value).toEqual({ omitted: 3 });
   });

@@ -9,12 +9,12 @@ import {
   nodeColumns,
   type Row,
   type Verdict,
-  verdict,
+  evaluateCluster,
 } from "@vitrine/api";
 import { CLUSTER_COLOUR, CLUSTER_NAME } from "@vitrine/core";
 import type { NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import type { NodeBoard } from "./nodes/node-board.ts";
+import type { NodeTracker } from "./nodes/node-board.ts";
 import type { PartitionSums } from "./topics/partition-sums.ts";
 
 export interface SummaryParts {
@@ -22,7 +22,7 @@ export interface SummaryParts {
   readonly version: string;
   readonly tables: LiveTables;
   readonly sums: PartitionSums;
-  readonly nodes: NodeBoard;
+  readonly nodes: NodeTracker;
   readonly voters: () => readonly NodeId[];
   readonly hasQuorum: (nowMs: number) => boolean;
   readonly isQuorumUnknown?: boolean;
@@ -54,8 +54,8 @@ export class ClusterSummary {
     const rows = tables.snapshot("nodes");
     const voters = this.#parts.voters();
     const quorum = { has: this.#parts.hasQuorum(nowMs), voters };
-    const judged =
-      this.#parts.isQuorumUnknown === true ? UNKNOWN_PAST : verdict({ nodes: rows, health, quorum, nowMs });
+    const status =
+      this.#parts.isQuorumUnknown === true ? UNKNOWN_PAST : evaluateCluster({ nodes: rows, health, quorum, nowMs });
     const counts = countsOf(rows, health, topics);
     const controller = engine.controllerId();
     const info: ClusterInfo = {
@@ -63,7 +63,7 @@ export class ClusterSummary {
       name: engine.clusterSetting(CLUSTER_NAME),
       colour: engine.clusterSetting(CLUSTER_COLOUR),
       version: this.#parts.version,
-      verdict: judged,
+      verdict: status,
       controller,
       quorum: { leader: quorum.has ? controller : -1, epoch: engine.metadataPosition().epoch, ...quorum },
       counts,
@@ -71,7 +71,7 @@ export class ClusterSummary {
       process_control: this.#parts.processControl === true,
     };
     tables.setInfo("cluster", info);
-    tables.set("clusters", engine.clusterId, this.#clusterRow(judged, counts));
+    tables.set("clusters", engine.clusterId, this.#clusterRow(status, counts));
   }
 
   /** Adds this second's sample to the `metrics` table, and removes those older than five minutes. */
@@ -107,14 +107,14 @@ export class ClusterSummary {
     return this.#parts.sums.health(deadNodes(this.#parts.tables.rows("nodes")));
   }
 
-  #clusterRow(judged: Verdict, counts: ClusterInfo["counts"]): Row {
+  #clusterRow(status: Verdict, counts: ClusterInfo["counts"]): Row {
     const { engine, version } = this.#parts;
     return clusterColumns.row({
       id: engine.clusterId,
       name: engine.clusterSetting(CLUSTER_NAME) ?? "local",
       kind: "own",
-      level: judged.level,
-      text: judged.text,
+      level: status.level,
+      text: status.text,
       version,
       brokers: counts.brokers,
       brokers_online: counts.brokers_online,

@@ -108,7 +108,7 @@ interface World {
   nowMs: number;
 }
 
-function carryOut(world: World, step: Op): void {
+function apply(world: World, step: Op): void {
   const { engine, cluster, watchers } = world;
   switch (step.op) {
     case "create":
@@ -200,7 +200,7 @@ describe("live views", () => {
     fc.assert(
       fc.property(fc.array(op, { maxLength: 60 }), (steps) => {
         const world = newWorld();
-        for (const step of steps) carryOut(world, step);
+        for (const step of steps) apply(world, step);
         for (const watcher of world.watchers) {
           watcher.isBlocked = false;
           watcher.subscription.resume();
@@ -234,7 +234,7 @@ describe("live views", () => {
     fc.assert(
       fc.property(fc.array(op, { maxLength: 60 }), (steps) => {
         const [whole, resting] = [newWorld(), newWorld(1)];
-        for (const world of [whole, resting]) for (const step of steps) carryOut(world, step);
+        for (const world of [whole, resting]) for (const step of steps) apply(world, step);
         const contentOf = (world: World, name: string) => {
           const { rows, info } = viewQuery(world.cluster.tables, parseView(name)!, 1).snapshot();
           return { rows: rows.map((row) => JSON.stringify(row)).toSorted(), info };
@@ -258,11 +258,11 @@ describe("live views", () => {
   test("a change after an idle period is sent at the next tick, and frequent changes at 4 Hz", () => {
     const world = newWorld();
     world.engine.create("a", 1);
-    const told: number[] = [];
+    const reported: number[] = [];
     const startMs = world.nowMs;
     const write = ([message]: readonly ViewMessage[]) => {
       // Events are sent immediately, so only deltas count.
-      if (message?.t === "delta") told.push(world.nowMs - startMs);
+      if (message?.t === "delta") reported.push(world.nowMs - startMs);
     };
     const sink = { write, blocked: () => false };
     world.hub.subscribe({ view: parseView("topic:a")!, sink }).begin();
@@ -272,7 +272,7 @@ describe("live views", () => {
       if (changed.has(ms)) world.engine.setPartition("a", 0, { isr: ms % 100 === 0 ? [1] : [1, 2] });
       world.hub.tick(world.nowMs);
     }
-    expect(told).toEqual([900, 2_000, 2_250, 2_500]);
+    expect(reported).toEqual([900, 2_000, 2_250, 2_500]);
     world.hub.close();
   });
 
@@ -281,11 +281,11 @@ describe("live views", () => {
       fc.property(fc.array(op, { maxLength: 30 }), fc.array(op, { maxLength: 30 }), (before, after) => {
         const world = newWorld();
         const steady = new Watcher(world.hub, "events");
-        for (const step of before) carryOut(world, step);
+        for (const step of before) apply(world, step);
         const first = new Watcher(world.hub, "events");
         first.subscription.close();
         const seen = steady.view.events.length;
-        for (const step of after) carryOut(world, step);
+        for (const step of after) apply(world, step);
         const second = new Watcher(world.hub, "events", first.view.next!);
         expect(second.view.events.map((event) => event.e)).toEqual(
           steady.view.events.slice(seen).map((event) => event.e),

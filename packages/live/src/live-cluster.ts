@@ -15,15 +15,15 @@ import { ClusterSummary } from "./cluster-summary.ts";
 import { topicCompaction } from "./topics/compaction-rows.ts";
 import { topicDamage } from "./topics/damage-rows.ts";
 import { EventRing } from "./events/event-ring.ts";
-import { GroupBoard } from "./groups/group-board.ts";
+import { GroupTracker } from "./groups/group-board.ts";
 import { GroupEnds } from "./groups/group-ends.ts";
 import { GroupRows } from "./groups/group-rows.ts";
 import { MetadataRows } from "./metadata-rows.ts";
-import { type KnownNode, NodeBoard } from "./nodes/node-board.ts";
-import { PartitionBoard } from "./topics/partition-board.ts";
+import { type KnownNode, NodeTracker } from "./nodes/node-board.ts";
+import { PartitionTracker } from "./topics/partition-board.ts";
 import { PartitionSums } from "./topics/partition-sums.ts";
 import { ProcessStates } from "./nodes/process-states.ts";
-import { QuorumBoard } from "./nodes/quorum-board.ts";
+import { QuorumTracker } from "./nodes/quorum-board.ts";
 import { QuorumWatch } from "./nodes/quorum-watch.ts";
 import type { LiveSource } from "./source.ts";
 import { TopicRows } from "./topics/topic-rows.ts";
@@ -92,10 +92,10 @@ export interface PositionFeed {
 export class LiveCluster implements LiveSource {
   readonly tables = new LiveTables();
   readonly events: EventRing;
-  readonly partitions = new PartitionBoard(this.tables);
-  readonly nodes: NodeBoard;
-  readonly quorum = new QuorumBoard(this.tables);
-  readonly groups = new GroupBoard();
+  readonly partitions = new PartitionTracker(this.tables);
+  readonly nodes: NodeTracker;
+  readonly quorum = new QuorumTracker(this.tables);
+  readonly groups = new GroupTracker();
   readonly errors: ContainedErrors;
   readonly selfId: NodeId | null;
   readonly minutes: KeptMinutes | null;
@@ -126,7 +126,7 @@ export class LiveCluster implements LiveSource {
     this.#options = options;
     this.#engine = engine;
     this.#isResting = options.restsUntilWatched === true;
-    this.nodes = new NodeBoard(this.tables, { knowsSince: options.isPast !== true });
+    this.nodes = new NodeTracker(this.tables, { knowsSince: options.isPast !== true });
     this.#nowMs = options.nowMs ?? Date.now;
     this.errors = options.errors ?? new ContainedErrors({ nowMs: () => performance.now() });
     this.selfId = engine.selfId;
@@ -135,7 +135,7 @@ export class LiveCluster implements LiveSource {
     const { partitions, nodes, tables } = this;
     const voters = options.voters ?? (() => nodes.controllers());
     const hasQuorum = (nowMs: number) =>
-      this.#quorumWatch.judge(
+      this.#quorumWatch.evaluate(
         nowMs,
         engine.hasQuorum(),
         voters().map((id) => nodes.stateOf(id)),
@@ -144,10 +144,10 @@ export class LiveCluster implements LiveSource {
     this.#metadata = new MetadataRows({ engine, partitions, nodes, hasQuorum, onlyLedBy });
     this.#groupRows = new GroupRows({
       tables,
-      board: this.groups,
+      tracker: this.groups,
       errors: this.errors,
       ends: new GroupEnds(engine, tables),
-      coordinatorOf: (partition, told) => this.#coordinatorOf(partition, told),
+      coordinatorOf: (partition, reporter) => this.#coordinatorOf(partition, reporter),
       leaderOf: (topic, partition) => engine.topic(topic)?.partitions[partition]?.leader ?? -1,
     });
     this.#transactionRows = new TransactionRows({ engine, tables, errors: this.errors });
@@ -319,7 +319,7 @@ export class LiveCluster implements LiveSource {
   }
 
   /** Publishes events that are not derived from metadata: those of groups and repairs. */
-  tell(events: readonly LiveEvent[]): void {
+  publish(events: readonly LiveEvent[]): void {
     this.#push(events, this.#nowMs());
   }
 
@@ -370,15 +370,15 @@ export class LiveCluster implements LiveSource {
    * Returns the partition's leader, or the reporting broker if the metadata lacks the partition. Returns -1 if that
    * broker cannot serve clients.
    */
-  #coordinatorOf(partition: number, told: NodeId): NodeId {
-    const leader = this.#engine.topic(OFFSETS_TOPIC)?.partitions[partition]?.leader ?? told;
+  #coordinatorOf(partition: number, reporter: NodeId): NodeId {
+    const leader = this.#engine.topic(OFFSETS_TOPIC)?.partitions[partition]?.leader ?? reporter;
     const state = leader < 0 ? "down" : this.nodes.stateOf(leader);
     return state !== null && isGone(state) ? -1 : leader;
   }
 
   /** Contains errors, so that one failing part does not stop the others from updating. */
-  #part(name: string, draw: () => void): void {
-    this.errors.run("view", `the live views: ${name}`, draw);
+  #part(name: string, update: () => void): void {
+    this.errors.run("view", `the live views: ${name}`, update);
   }
 
   #wake(): void {

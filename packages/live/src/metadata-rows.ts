@@ -9,8 +9,8 @@ import {
   topicDeletedEvent,
   topicEvent,
 } from "./events/metadata-events.ts";
-import type { NodeBoard } from "./nodes/node-board.ts";
-import type { PartitionBoard } from "./topics/partition-board.ts";
+import type { NodeTracker } from "./nodes/node-board.ts";
+import type { PartitionTracker } from "./topics/partition-board.ts";
 
 /** The result of one metadata diff. */
 export interface MetadataChanges {
@@ -35,9 +35,9 @@ interface RowChange {
  */
 export class MetadataRows {
   readonly #engine: Engine;
-  readonly #partitions: PartitionBoard;
-  readonly #nodes: NodeBoard;
-  readonly #judgeQuorum: (nowMs: number) => boolean;
+  readonly #partitions: PartitionTracker;
+  readonly #nodes: NodeTracker;
+  readonly #checkQuorum: (nowMs: number) => boolean;
   #onlyLedBy: NodeId | null;
   #topics = new Map<string, TopicInfo>();
   #brokers = new Map<number, BrokerInfo>();
@@ -49,8 +49,8 @@ export class MetadataRows {
 
   constructor(parts: {
     readonly engine: Engine;
-    readonly partitions: PartitionBoard;
-    readonly nodes: NodeBoard;
+    readonly partitions: PartitionTracker;
+    readonly nodes: NodeTracker;
     readonly hasQuorum: (nowMs: number) => boolean;
     /** Partitions that others lead get no row until `showAll`. */
     readonly onlyLedBy: NodeId | null;
@@ -58,7 +58,7 @@ export class MetadataRows {
     this.#engine = parts.engine;
     this.#partitions = parts.partitions;
     this.#nodes = parts.nodes;
-    this.#judgeQuorum = parts.hasQuorum;
+    this.#checkQuorum = parts.hasQuorum;
     this.#onlyLedBy = parts.onlyLedBy;
   }
 
@@ -181,7 +181,7 @@ export class MetadataRows {
 
   #syncController(events: LiveEvent[], nowMs: number): void {
     const controller = this.#engine.controllerId();
-    const hasQuorum = this.#judgeQuorum(nowMs);
+    const hasQuorum = this.#checkQuorum(nowMs);
     const lost = hasQuorum !== this.#hasQuorum;
     // No controller is known during an election. Only the new controller, or a change in quorum availability, is an
     // event.

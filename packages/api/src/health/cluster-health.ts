@@ -19,7 +19,7 @@ export interface Verdict {
   readonly causes: readonly VerdictCause[];
 }
 
-export interface VerdictInput {
+export interface HealthInput {
   readonly nodes: Iterable<Row>;
   readonly health: ClusterHealth;
   readonly quorum: { readonly has: boolean; readonly voters: readonly number[] };
@@ -90,39 +90,45 @@ export function clusterHealth(partitions: Iterable<Row>, nodes: Iterable<Row>): 
  * Summarizes the cluster's health: "Writable; 3 partitions are under-replicated because broker 2 has been down for 41
  * s".
  */
-export function verdict(input: VerdictInput): Verdict {
+export function evaluateCluster(input: HealthInput): Verdict {
   // Rows arrive in order of last change, which must not affect the message.
   const nodes = [...input.nodes].toSorted((a, b) => nodeColumns.get(a, "id") - nodeColumns.get(b, "id"));
   const causes: VerdictCause[] = [];
   const { health } = input;
-  const troubled = nodes.filter((node) => nodeColumns.get(node, "state") !== "online");
-  const why = because(input, nodes);
+  const unhealthy = nodes.filter((node) => nodeColumns.get(node, "state") !== "online");
+  const explanation = explainCauses(input, nodes);
   if (!input.quorum.has) causes.push(noQuorum(input, nodes));
   if (health.offline > 0) causes.push(offlineCause(health));
   if (health.belowMinIsr > 0) causes.push(belowMinIsrCause(health));
   if (health.underReplicated > 0) causes.push(underReplicatedCause(health));
-  for (const node of troubled) causes.push(nodeCause(node, input.nowMs));
+  for (const node of unhealthy) causes.push(nodeCause(node, input.nowMs));
   for (const [node, count] of health.missing) {
-    if (!troubled.some((row) => nodeColumns.get(row, "id") === node)) causes.push(catchingUp(node, count));
+    if (!unhealthy.some((row) => nodeColumns.get(row, "id") === node)) causes.push(catchingUp(node, count));
   }
   const level = causes.some((cause) => cause.level === "critical") ? "critical" : causes.length > 0 ? "warning" : "ok";
-  return { level, text: sentence(input, nodes, troubled, why), causes };
+  return { level, text: statusMessage(input, nodes, unhealthy, explanation), causes };
 }
 
-function sentence(input: VerdictInput, nodes: readonly Row[], troubled: readonly Row[], why: string): string {
+function statusMessage(
+  input: HealthInput,
+  nodes: readonly Row[],
+  unhealthy: readonly Row[],
+  explanation: string,
+): string {
   const { health } = input;
   if (!input.quorum.has) return noQuorum(input, nodes).text;
   if (health.offline > 0) {
-    return `${partitionsAre(health.offline, "offline")}${why}: reads and writes there fail until a leader is available`;
+    return `${partitionsAre(health.offline, "offline")}${explanation}: reads and writes there fail until a leader is available`;
   }
   if (health.belowMinIsr > 0) {
     return (
       `Writes with acks=all are rejected on ${partitions(health.belowMinIsr)}: fewer in-sync replicas than ` +
-      `min.insync.replicas${why}`
+      `min.insync.replicas${explanation}`
     );
   }
-  if (health.underReplicated > 0) return `Writable; ${partitionsAre(health.underReplicated, "under-replicated")}${why}`;
-  if (troubled.length > 0) return `Writable; ${list(troubled.map((node) => nodeText(node, input.nowMs)))}`;
+  if (health.underReplicated > 0)
+    return `Writable; ${partitionsAre(health.underReplicated, "under-replicated")}${explanation}`;
+  if (unhealthy.length > 0) return `Writable; ${list(unhealthy.map((node) => nodeText(node, input.nowMs)))}`;
   const brokers = nodes.filter((node) => nodeColumns.get(node, "roles").includes("broker")).length;
   if (brokers === 0) return "No brokers are known yet";
   const online = brokers === 1 ? "the broker is online" : `all ${brokers} brokers are online`;
@@ -131,7 +137,7 @@ function sentence(input: VerdictInput, nodes: readonly Row[], troubled: readonly
 }
 
 /** " because broker 2 has been down for 41 s", or "" when nothing explains it. */
-function because(input: VerdictInput, nodes: readonly Row[]): string {
+function explainCauses(input: HealthInput, nodes: readonly Row[]): string {
   const reasons: string[] = [];
   const behind: string[] = [];
   for (const node of nodes) {
@@ -142,22 +148,23 @@ function because(input: VerdictInput, nodes: readonly Row[]): string {
     else if (input.health.missing.has(id)) behind.push(`broker ${id} is catching up`);
   }
   // Lagging brokers are listed only if all brokers are online.
-  const told = reasons.length === 0 ? behind : reasons;
-  return told.length === 0 ? "" : ` because ${list(told)}`;
+  const reported = reasons.length === 0 ? behind : reasons;
+  return reported.length === 0 ? "" : ` because ${list(reported)}`;
 }
 
-function noQuorum(input: VerdictInput, nodes: readonly Row[]): VerdictCause {
+function noQuorum(input: HealthInput, nodes: readonly Row[]): VerdictCause {
   const { voters } = input.quorum;
-  const away = nodes.filter(
+  const unavailable = nodes.filter(
     (node) =>
       voters.includes(nodeColumns.get(node, "id")) && !["online", "fenced"].includes(nodeColumns.get(node, "state")),
   );
-  const who = away.length === 0 ? "" : ` because ${list(away.map((node) => nodeText(node, input.nowMs)))}`;
+  const explanation =
+    unavailable.length === 0 ? "" : ` because ${list(unavailable.map((node) => nodeText(node, input.nowMs)))}`;
   return {
     kind: "no-quorum",
     level: "critical",
     text:
-      `No controller quorum${who}: no elections or metadata changes; reads continue on partitions with a live ` +
+      `No controller quorum${explanation}: no elections or metadata changes; reads continue on partitions with a live ` +
       "leader, and writes with acks=all time out if an in-sync replica is down",
     link: "/quorum",
   };
@@ -210,8 +217,8 @@ function nodeText(node: Row, nowMs: number): string {
   const kind = nodeColumns.get(node, "roles").includes("broker") ? "broker" : "controller";
   const since = nodeColumns.get(node, "state_since");
   const state = STATE_TEXT[nodeColumns.get(node, "state")];
-  const said = since === null ? `is ${state}` : `has been ${state} for ${durationText(nowMs - since)}`;
-  return `${kind} ${nodeColumns.get(node, "id")} ${said}`;
+  const status = since === null ? `is ${state}` : `has been ${state} for ${durationText(nowMs - since)}`;
+  return `${kind} ${nodeColumns.get(node, "id")} ${status}`;
 }
 
 /** 41 s, 3 min, 2 h, 5 d. */

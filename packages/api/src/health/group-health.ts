@@ -2,10 +2,10 @@
 import { unreachable } from "@vitrine/core";
 import { isRebalancing, type GroupState } from "../views/group-rows.ts";
 import type { GroupVerdictKind, VerdictLevel } from "./health-status.ts";
-import type { PartitionJudgement } from "./partition-health.ts";
+import type { PartitionHealth } from "./partition-health.ts";
 import { durationText } from "./cluster-health.ts";
 
-export interface GroupJudgement {
+export interface GroupHealth {
   readonly verdict: GroupVerdictKind;
   readonly level: VerdictLevel;
   readonly text: string;
@@ -13,13 +13,13 @@ export interface GroupJudgement {
   readonly drainS: number | null;
 }
 
-export interface GroupLook {
+export interface GroupHealthInput {
   readonly state: GroupState;
   readonly members: number;
   readonly coordinator: number;
   /** When the group entered its state, or null if unknown. */
   readonly stateSinceMs: number | null;
-  readonly partitions: readonly (PartitionJudgement & { readonly name: string; readonly lag: number | null })[];
+  readonly partitions: readonly (PartitionHealth & { readonly name: string; readonly lag: number | null })[];
   readonly lag: number | null;
   readonly commitMs: number | null;
   readonly nowMs: number;
@@ -38,25 +38,25 @@ const WORST_FIRST: readonly GroupVerdictKind[] = [
   "idle",
 ];
 
-export function judgeGroup(look: GroupLook): GroupJudgement {
-  const worst = WORST_FIRST.find((kind) => look.partitions.some((partition) => partition.verdict === kind));
-  const drainS = worst === "draining" ? drainOf(look) : null;
-  if (look.coordinator < 0) {
+export function evaluateGroup(group: GroupHealthInput): GroupHealth {
+  const worst = WORST_FIRST.find((kind) => group.partitions.some((partition) => partition.verdict === kind));
+  const drainS = worst === "draining" ? drainOf(group) : null;
+  if (group.coordinator < 0) {
     return of("unknown", "warning", "Coordinator unreachable: showing the last known state", drainS);
   }
-  if (isRebalancing(look.state)) {
-    const since = look.stateSinceMs === null ? "" : ` for ${durationText(look.nowMs - look.stateSinceMs)}`;
+  if (isRebalancing(group.state)) {
+    const since = group.stateSinceMs === null ? "" : ` for ${durationText(group.nowMs - group.stateSinceMs)}`;
     return of(
       "rebalancing",
       "ok",
-      `Rebalancing${since}: partitions are being reassigned among ${members(look.members)}`,
+      `Rebalancing${since}: partitions are being reassigned among ${members(group.members)}`,
       drainS,
     );
   }
-  if (worst === undefined) return of("idle", "ok", noPartitions(look), null);
-  if (worst === "stalled" && look.commitMs === null)
+  if (worst === undefined) return of("idle", "ok", noPartitions(group), null);
+  if (worst === "stalled" && group.commitMs === null)
     return of("unknown", "ok", "No committed offsets: only the group's members know their positions", null);
-  return of(worst, levelOf(worst, look), sentence(worst, look, drainS), drainS);
+  return of(worst, levelOf(worst, group), statusMessage(worst, group, drainS), drainS);
 }
 
 const LEVELS: Record<GroupVerdictKind, VerdictLevel> = {
@@ -73,24 +73,24 @@ const LEVELS: Record<GroupVerdictKind, VerdictLevel> = {
 };
 
 /** If the group has members, its unassigned partitions often belong to a topic that it no longer subscribes to. */
-function levelOf(worst: GroupVerdictKind, { members: count }: GroupLook): VerdictLevel {
+function levelOf(worst: GroupVerdictKind, { members: count }: GroupHealthInput): VerdictLevel {
   return worst === "stopped" && count > 0 ? "warning" : LEVELS[worst];
 }
 
-function of(verdict: GroupVerdictKind, level: VerdictLevel, text: string, drainS: number | null): GroupJudgement {
+function of(verdict: GroupVerdictKind, level: VerdictLevel, text: string, drainS: number | null): GroupHealth {
   return { verdict, level, text, drainS };
 }
 
-function sentence(kind: GroupVerdictKind, look: GroupLook, drainS: number | null): string {
-  const which = look.partitions.filter((partition) => partition.verdict === kind);
-  const where = which.length === 1 ? which[0]!.name : `${which.length} partitions`;
-  const count = which.reduce((sum, partition) => sum + (partition.lag ?? 0), 0);
+function statusMessage(kind: GroupVerdictKind, group: GroupHealthInput, drainS: number | null): string {
+  const affected = group.partitions.filter((partition) => partition.verdict === kind);
+  const where = affected.length === 1 ? affected[0]!.name : `${affected.length} partitions`;
+  const count = affected.reduce((sum, partition) => sum + (partition.lag ?? 0), 0);
   const waiting = `lag of ${records(count)} on ${where}`;
   switch (kind) {
     case "stopped": {
-      const last = look.commitMs === null ? "" : `; last commit ${durationText(look.nowMs - look.commitMs)} ago`;
-      const unread = which.length === 1 ? "no member is assigned to it" : "no member is assigned to them";
-      return `Stopped: ${waiting}, and ${look.members === 0 ? "the group has no members" : unread}${last}`;
+      const last = group.commitMs === null ? "" : `; last commit ${durationText(group.nowMs - group.commitMs)} ago`;
+      const unread = affected.length === 1 ? "no member is assigned to it" : "no member is assigned to them";
+      return `Stopped: ${waiting}, and ${group.members === 0 ? "the group has no members" : unread}${last}`;
     }
     case "stalled":
       return `Stalled: ${waiting}, and no offsets are being committed there`;
@@ -103,7 +103,7 @@ function sentence(kind: GroupVerdictKind, look: GroupLook, drainS: number | null
     case "draining":
       return `Draining: ${waiting}${drainS === null ? "" : `, about ${durationText(drainS * 1_000)} remaining`}`;
     case "caught_up":
-      return look.lag === 0 ? "Caught up: no lag" : `Keeping up: lag of ${records(look.lag ?? 0)}`;
+      return group.lag === 0 ? "Caught up: no lag" : `Keeping up: lag of ${records(group.lag ?? 0)}`;
     case "idle":
       return "Idle: no consumers and no lag";
     case "unknown":
@@ -115,13 +115,13 @@ function sentence(kind: GroupVerdictKind, look: GroupLook, drainS: number | null
   }
 }
 
-function noPartitions(look: GroupLook): string {
-  if (look.members === 0) return "No members and no committed offsets";
+function noPartitions(group: GroupHealthInput): string {
+  if (group.members === 0) return "No members and no committed offsets";
   return "No partitions assigned yet";
 }
 
 /** Partitions drain in parallel, so the slowest one determines the time. */
-function drainOf({ partitions }: GroupLook): number | null {
+function drainOf({ partitions }: GroupHealthInput): number | null {
   const seconds = partitions.flatMap(({ verdict, lag, lagRate }) =>
     verdict === "draining" && lag !== null && lagRate < 0 ? [lag / -lagRate] : [],
   );

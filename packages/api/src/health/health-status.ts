@@ -8,7 +8,7 @@ export type VerdictLevel = "ok" | "warning" | "critical";
  * stopped: lag and no consumer. rewound: a committed offset decreased. rebalancing: partitions are being reassigned.
  * idle: no consumer and no lag. unknown: not observed for long enough.
  */
-export const GROUP_VERDICTS = [
+export const GROUP_STATUSES = [
   "caught_up",
   "idle",
   "draining",
@@ -21,4 +21,4 @@ export const GROUP_VERDICTS = [
   "unknown",
 ] as const;
 
-export type GroupVerdictKind = (typeof GROUP_VERDICTS)[number];
+export type GroupVerdictKind = (typeof GROUP_STATUSES)[number];

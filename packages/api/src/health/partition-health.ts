@@ -13,20 +13,20 @@ export interface LagSample {
 }
 
 /** The period of samples that a health status is based on. */
-export const VERDICT_WINDOW_MS = 60_000;
+export const HEALTH_WINDOW_MS = 60_000;
 /** The minimum span of samples needed to detect a trend. */
-const ENOUGH_MS = 10_000;
+const TREND_SPAN_MS_MIN = 10_000;
 /** A commit this recent indicates an active consumer. It is twice the default auto-commit interval. */
 const COMMITTING_MS = 10_000;
 /** A consumer at most this far behind the end is caught up. It is three times the default auto-commit interval. */
-const KEEPS_UP_MS = 15_000;
+const CAUGHT_UP_MS = 15_000;
 /** A consumer is stalled after this long without a commit, or twice its observed commit interval if that is longer. */
 const STALLED_MS = 30_000;
 
 /** Whether a partition is assigned to a member, unassigned, or being reassigned. */
-export type PartitionReader = "member" | "nobody" | "changing";
+export type PartitionReader = "member" | "unassigned" | "changing";
 
-export interface PartitionJudgement {
+export interface PartitionHealth {
   readonly verdict: GroupVerdictKind;
   /** Records committed per second over the window. */
   readonly rate: number;
@@ -35,7 +35,7 @@ export interface PartitionJudgement {
 }
 
 /** `samples` are ordered oldest first, and the last one is current. */
-export function judgePartition(samples: readonly LagSample[], reader: PartitionReader): PartitionJudgement {
+export function evaluatePartition(samples: readonly LagSample[], reader: PartitionReader): PartitionHealth {
   const first = samples[0];
   const last = samples.at(-1);
   if (first === undefined || last === undefined) return { verdict: "unknown", rate: 0, lagRate: 0 };
@@ -44,8 +44,8 @@ export function judgePartition(samples: readonly LagSample[], reader: PartitionR
   const rate = spanMs <= 0 ? 0 : Math.max(0, (committed * 1_000) / spanMs);
   const trend = trendOf(samples);
   const commits = commitsIn(samples);
-  const isRead = reader !== "nobody" || goesOn(commits, last.atMs);
-  const verdict = verdictOf(samples, { first, last, spanMs, reader, isRead, commits, trend });
+  const isRead = reader !== "unassigned" || isCommitting(commits, last.atMs);
+  const verdict = statusOf(samples, { first, last, spanMs, reader, isRead, commits, trend });
   return { verdict, rate: isRead ? rate : 0, lagRate: trend.perSecond };
 }
 
@@ -66,27 +66,27 @@ interface Window {
   readonly trend: Trend;
 }
 
-function verdictOf(
+function statusOf(
   samples: readonly LagSample[],
   { first, last, spanMs, reader, isRead, commits, trend }: Window,
 ): GroupVerdictKind {
-  if (commits.wentBack) return "rewound";
+  if (commits.hasRewound) return "rewound";
   if (last.lag === 0) return reader === "member" ? "caught_up" : "idle";
   if (reader === "changing") return "rebalancing";
   if (!isRead) return "stopped";
-  if (behindMs(samples, last) <= Math.max(KEEPS_UP_MS, 2 * commits.apartMs)) return "caught_up";
-  if (spanMs < ENOUGH_MS) return "unknown";
-  if (last.atMs - (commits.lastMs ?? first.atMs) >= Math.max(STALLED_MS, 2 * commits.apartMs)) return "stalled";
+  if (behindMs(samples, last) <= Math.max(CAUGHT_UP_MS, 2 * commits.intervalMs)) return "caught_up";
+  if (spanMs < TREND_SPAN_MS_MIN) return "unknown";
+  if (last.atMs - (commits.lastMs ?? first.atMs) >= Math.max(STALLED_MS, 2 * commits.intervalMs)) return "stalled";
   if (commits.lastMs === null) return first.lag === 0 ? "caught_up" : "unknown";
   // The sawtooth's amplitude is the inflow between two commits. It can skew either average by up to half of that.
   const inflow = (last.committed + last.lag - Math.max(0, first.committed) - first.lag) / spanMs;
-  const tolerance = (inflow * Math.max(commits.apartMs, KEEPS_UP_MS / 3)) / 2;
+  const tolerance = (inflow * Math.max(commits.intervalMs, CAUGHT_UP_MS / 3)) / 2;
   if (Math.abs(trend.change) <= tolerance) return "behind";
   return trend.change < 0 ? "draining" : "growing";
 }
 
 /** Detects a standalone consumer. Two commits are required, because a single one may be an offset reset. */
-function goesOn({ count, lastMs }: Commits, nowMs: number): boolean {
+function isCommitting({ count, lastMs }: Commits, nowMs: number): boolean {
   return count > 1 && lastMs !== null && nowMs - lastMs <= COMMITTING_MS;
 }
 
@@ -95,31 +95,31 @@ interface Commits {
   /** When the last commit was observed, or null if there was none. */
   readonly lastMs: number | null;
   /** The longest interval between two commits. */
-  readonly apartMs: number;
-  readonly wentBack: boolean;
+  readonly intervalMs: number;
+  readonly hasRewound: boolean;
 }
 
 function commitsIn(samples: readonly LagSample[]): Commits {
   let count = 0;
   let lastMs: number | null = null;
-  let apartMs = 0;
-  let wentBack = false;
+  let intervalMs = 0;
+  let hasRewound = false;
   for (let i = 1; i < samples.length; i++) {
     const { atMs, committed } = samples[i]!;
     const before = samples[i - 1]!.committed;
     if (committed === before) continue;
-    if (committed < before) wentBack = true;
-    if (lastMs !== null) apartMs = Math.max(apartMs, atMs - lastMs);
+    if (committed < before) hasRewound = true;
+    if (lastMs !== null) intervalMs = Math.max(intervalMs, atMs - lastMs);
     lastMs = atMs;
     count++;
   }
-  return { count, lastMs, apartMs, wentBack };
+  return { count, lastMs, intervalMs, hasRewound };
 }
 
 /** How long ago the end offset was at the current committed offset. Infinity if that was before the window. */
 function behindMs(samples: readonly LagSample[], { atMs, committed }: LagSample): number {
-  const there = samples.findLast((sample) => Math.max(0, sample.committed) + sample.lag <= committed);
-  return there === undefined ? Infinity : atMs - there.atMs;
+  const reached = samples.findLast((sample) => Math.max(0, sample.committed) + sample.lag <= committed);
+  return reached === undefined ? Infinity : atMs - reached.atMs;
 }
 
 function trendOf(samples: readonly LagSample[]): Trend {

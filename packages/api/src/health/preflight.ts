@@ -97,7 +97,7 @@ export interface PreflightReport {
 /** Predicts the effect of an action on leaders, writes and the quorum, as figures and messages. */
 export function preflight(input: PreflightInput): PreflightReport {
   const quorum = quorumAfter(input);
-  const removes = !bringsBack(input);
+  const removes = !restoresNode(input);
   const moves: LeaderMove[] = [];
   const below: PartitionLoss[] = [];
   const leaderless: PartitionLoss[] = [];
@@ -106,28 +106,28 @@ export function preflight(input: PreflightInput): PreflightReport {
     for (const topic of input.topics)
       for (const partition of topic.partitions) {
         if (!partition.replicas.includes(input.node)) continue;
-        const fate = fateOf(topic, partition, input.node, active, quorum.lost);
+        const outcome = outcomeOf(topic, partition, input.node, active, quorum.lost);
         const loss = {
           topic: topic.name,
           partition: partition.partition,
-          isr: fate.isr,
-          min_insync_replicas: fate.minIsr,
+          isr: outcome.isr,
+          min_insync_replicas: outcome.minIsr,
         };
         if (partition.leader === input.node)
           moves.push({
             topic: topic.name,
             partition: partition.partition,
             from: input.node,
-            to: fate.leader,
-            epoch: fate.leader === -1 ? partition.leaderEpoch : partition.leaderEpoch + 1,
+            to: outcome.leader,
+            epoch: outcome.leader === -1 ? partition.leaderEpoch : partition.leaderEpoch + 1,
           });
-        if (partition.leader !== -1 && fate.leader === -1) leaderless.push(loss);
-        else if (fate.refusesWrites && partition.isr.length >= fate.minIsr) below.push(loss);
+        if (partition.leader !== -1 && outcome.leader === -1) leaderless.push(loss);
+        else if (outcome.rejectsWrites && partition.isr.length >= outcome.minIsr) below.push(loss);
       }
   }
   const severity = severityOf(quorum, { moves: moves.length, below: below.length, leaderless: leaderless.length });
   const report = { verb: input.verb, node: input.node, moves, below_min_isr: below, leaderless, quorum };
-  const sentences = sentencesOf(input, report);
+  const sentences = messagesOf(input, report);
   return {
     ...report,
     severity,
@@ -141,14 +141,14 @@ type Quorum = PreflightReport["quorum"];
 type Findings = Pick<PreflightReport, "moves" | "below_min_isr" | "leaderless" | "quorum">;
 
 /** Whether the action returns a node to the cluster. This includes restarting a node that is not alive. */
-function bringsBack({ verb, node, nodes }: Pick<PreflightInput, "verb" | "node" | "nodes">): boolean {
+function restoresNode({ verb, node, nodes }: Pick<PreflightInput, "verb" | "node" | "nodes">): boolean {
   if (verb === "unfreeze" || verb === "rejoin") return true;
   return verb === "restart" && nodes.some((row) => row.id === node && !row.alive);
 }
 
 function quorumAfter(input: PreflightInput): Quorum {
   const { voters, node } = input;
-  const returns = bringsBack(input);
+  const returns = restoresNode(input);
   const byId = new Map(input.nodes.map((row) => [row.id, row]));
   const majority = Math.floor(voters.length / 2) + 1;
   const aliveBefore = voters.filter((id) => byId.get(id)?.alive === true);
@@ -168,24 +168,24 @@ function quorumAfter(input: PreflightInput): Quorum {
   };
 }
 
-interface Fate {
+interface PartitionOutcome {
   readonly leader: NodeId;
   readonly isr: readonly NodeId[];
   readonly minIsr: number;
-  readonly refusesWrites: boolean;
+  readonly rejectsWrites: boolean;
 }
 
 /**
  * Without a quorum there are no elections or ISR changes, so the node's partitions stay leaderless and acks=all writes
  * time out.
  */
-function fateOf(
+function outcomeOf(
   topic: PreflightTopic,
   partition: PreflightPartition,
   node: NodeId,
   active: ReadonlySet<NodeId>,
   quorumLost: boolean,
-): Fate {
+): PartitionOutcome {
   // As in Kafka, min.insync.replicas is capped at the replica count.
   const minIsr = Math.min(topic.minInsyncReplicas, partition.replicas.length);
   const inSync = partition.isr.includes(node);
@@ -194,13 +194,13 @@ function fateOf(
       leader: partition.leader === node ? -1 : partition.leader,
       isr: partition.isr,
       minIsr,
-      refusesWrites: inSync,
+      rejectsWrites: inSync,
     };
   const isr = partition.isr.filter((id) => id !== node);
   // The last ISR member is not removed (KIP-966), because it may be the only replica with all committed records.
   const isrAfter = isr.length === 0 ? partition.isr : isr;
   const leader = partition.leader === node ? nextLeader(topic, partition, isr, active) : partition.leader;
-  return { leader, isr: isrAfter, minIsr, refusesWrites: isr.length < minIsr };
+  return { leader, isr: isrAfter, minIsr, rejectsWrites: isr.length < minIsr };
 }
 
 function nextLeader(
@@ -224,7 +224,7 @@ function severityOf(quorum: Quorum, counts: { moves: number; below: number; lead
   return counts.moves > 0 || quorum.controller_moves ? "notice" : "none";
 }
 
-const ACTS: Record<ProcessAction, string> = {
+const ACTION_LABELS: Record<ProcessAction, string> = {
   stop: "Stopping",
   kill: "Killing",
   restart: "Restarting",
@@ -234,10 +234,10 @@ const ACTS: Record<ProcessAction, string> = {
   rejoin: "Rejoining",
 };
 
-function sentencesOf(input: PreflightInput, found: Findings): string[] {
+function messagesOf(input: PreflightInput, found: Findings): string[] {
   const own = input.nodes.find((row) => row.id === input.node);
   const noun = own !== undefined && !own.roles.includes("broker") ? "controller" : "broker";
-  const act = `${ACTS[input.verb]} ${noun} ${input.node}`;
+  const action = `${ACTION_LABELS[input.verb]} ${noun} ${input.node}`;
   const rest: string[] = [];
   const { quorum, moves, leaderless, below_min_isr: below } = found;
   if (quorum.lost) {
@@ -268,20 +268,20 @@ function sentencesOf(input: PreflightInput, found: Findings): string[] {
     );
   if ((input.verb === "freeze" || input.verb === "isolate") && moves.length > 0 && !quorum.lost)
     rest.push("The failure is detected only by missed heartbeats, so leaders move after the session timeout.");
-  return [headline(act, bringsBack(input), found), ...rest];
+  return [headline(action, restoresNode(input), found), ...rest];
 }
 
-function headline(act: string, returns: boolean, found: Findings): string {
-  if (returns) return `${act} brings it back: it catches up and rejoins the ISRs.`;
-  if (found.quorum.lost) return `${act} loses the controller quorum.`;
+function headline(action: string, returns: boolean, found: Findings): string {
+  if (returns) return `${action} brings it back: it catches up and rejoins the ISRs.`;
+  if (found.quorum.lost) return `${action} loses the controller quorum.`;
   if (found.leaderless.length > 0)
-    return `${act} leaves ${counted(found.leaderless.length, "partition")} without a leader.`;
+    return `${action} leaves ${counted(found.leaderless.length, "partition")} without a leader.`;
   if (found.below_min_isr.length > 0)
-    return `${act} stops writes with acks=all to ${counted(found.below_min_isr.length, "partition")}.`;
+    return `${action} stops writes with acks=all to ${counted(found.below_min_isr.length, "partition")}.`;
   if (found.moves.length > 0)
-    return `${act} moves ${counted(found.moves.length, "leader")}; all partitions stay writable.`;
-  if (found.quorum.controller_moves) return `${act} moves the active controller; all partitions stay writable.`;
-  return `${act} moves no leaders; no partitions are affected.`;
+    return `${action} moves ${counted(found.moves.length, "leader")}; all partitions stay writable.`;
+  if (found.quorum.controller_moves) return `${action} moves the active controller; all partitions stay writable.`;
+  return `${action} moves no leaders; no partitions are affected.`;
 }
 
 function nameOf(loss: PartitionLoss): string {

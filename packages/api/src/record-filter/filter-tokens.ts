@@ -12,7 +12,7 @@ export type FilterOperator = (typeof FILTER_OPERATORS)[number];
 /** Text operators are words, so that they need no quotes: `value.name contains li`. */
 export const TEXT_OPERATORS = ["contains", "startswith", "endswith"] as const;
 
-export interface FilterFault {
+export interface FilterError {
   readonly ok: false;
   /** The character position in the filter. */
   readonly at: number;
@@ -25,10 +25,10 @@ const BOUNDARY = /^(?:[\s()"=<>]|![=~]|&&|\|\|)/;
 const LOGIC_SYMBOLS = { "&&": "and", "||": "or", "!": "not" } as const;
 
 /** The logical operator that a word stands for, as a keyword or as a symbol. */
-export function logicOf(word: FilterToken | undefined): "and" | "or" | "not" | null {
-  if (word?.kind === "logic") return LOGIC_SYMBOLS[word.text];
-  if (word?.kind !== "word" || word.isQuoted) return null;
-  return Object.values(LOGIC_SYMBOLS).find((keyword) => keyword === word.text.toLowerCase()) ?? null;
+export function logicOf(token: FilterToken | undefined): "and" | "or" | "not" | null {
+  if (token?.kind === "logic") return LOGIC_SYMBOLS[token.text];
+  if (token?.kind !== "word" || token.isQuoted) return null;
+  return Object.values(LOGIC_SYMBOLS).find((keyword) => keyword === token.text.toLowerCase()) ?? null;
 }
 
 /** For an operator of another query language, which would otherwise be searched for as text. */
@@ -36,34 +36,34 @@ export function unknownOperator(text: string): string {
   return `${text} is not an operator; use =, !=, <, >, contains, startswith, endswith, exists, and, or, not, or quote it to search for the text`;
 }
 
-export function tokenizeFilter(text: string): readonly FilterToken[] | FilterFault {
-  const words: FilterToken[] = [];
+export function tokenizeFilter(text: string): readonly FilterToken[] | FilterError {
+  const tokens: FilterToken[] = [];
   for (let at = 0; at < text.length;) {
-    const letter = text[at]!;
-    if (SPACE.test(letter)) {
+    const character = text[at]!;
+    if (SPACE.test(character)) {
       at++;
       continue;
     }
     const operator = FILTER_OPERATORS.find((known) => text.startsWith(known, at));
     const pair = text.slice(at, at + 2);
-    if (pair === "=~" || (pair === "!~" && !expectsOperand(words)))
+    if (pair === "=~" || (pair === "!~" && !expectsOperand(tokens)))
       return { ok: false, at, detail: unknownOperator(pair) };
-    if (letter === "(" || letter === ")") {
-      words.push({ kind: letter === "(" ? "open" : "close", at, text: letter });
+    if (character === "(" || character === ")") {
+      tokens.push({ kind: character === "(" ? "open" : "close", at, text: character });
       at++;
     } else if (operator !== undefined) {
-      words.push({ kind: "operator", at, text: operator });
+      tokens.push({ kind: "operator", at, text: operator });
       at += operator.length;
     } else if (pair === "&&" || pair === "||") {
-      words.push({ kind: "logic", at, text: pair });
+      tokens.push({ kind: "logic", at, text: pair });
       at += 2;
-    } else if (letter === "!" && !expectsOperand(words)) {
-      words.push({ kind: "logic", at, text: letter });
+    } else if (character === "!" && !expectsOperand(tokens)) {
+      tokens.push({ kind: "logic", at, text: character });
       at++;
-    } else if (letter === '"' || letter === "'") {
+    } else if (character === '"' || character === "'") {
       const quoted = readQuoted(text, at);
       if (quoted === null) return { ok: false, at, detail: "missing closing quotation mark" };
-      words.push({ kind: "word", at, text: quoted.text, isQuoted: true });
+      tokens.push({ kind: "word", at, text: quoted.text, isQuoted: true });
       at = quoted.end;
     } else {
       let end = at + 1;
@@ -72,19 +72,19 @@ export function tokenizeFilter(text: string): readonly FilterToken[] | FilterFau
         const quoted = text[end] === '"' ? readQuoted(text, end) : null;
         end = quoted === null ? end + 1 : quoted.end;
       }
-      words.push({ kind: "word", at, text: text.slice(at, end), isQuoted: false });
+      tokens.push({ kind: "word", at, text: text.slice(at, end), isQuoted: false });
       at = end;
     }
   }
-  return words;
+  return tokens;
 }
 
-export function isWord(word: FilterToken | undefined, text: string): boolean {
-  return word?.kind === "word" && !word.isQuoted && word.text.toLowerCase() === text;
+export function isWord(token: FilterToken | undefined, text: string): boolean {
+  return token?.kind === "word" && !token.isQuoted && token.text.toLowerCase() === text;
 }
 
-function expectsOperand(words: readonly FilterToken[]): boolean {
-  const [field, last] = [words.at(-2), words.at(-1)];
+function expectsOperand(tokens: readonly FilterToken[]): boolean {
+  const [field, last] = [tokens.at(-2), tokens.at(-1)];
   if (last?.kind === "operator") return true;
   return field?.kind === "word" && logicOf(field) === null && TEXT_OPERATORS.some((known) => isWord(last, known));
 }
@@ -93,9 +93,9 @@ function expectsOperand(words: readonly FilterToken[]): boolean {
 function readQuoted(text: string, from: number): { readonly text: string; readonly end: number } | null {
   let read = "";
   for (let at = from + 1; at < text.length; at++) {
-    const letter = text[at]!;
-    if (letter === text[from]) return { text: read, end: at + 1 };
-    if (letter === "\\" && at + 1 < text.length) at++;
+    const character = text[at]!;
+    if (character === text[from]) return { text: read, end: at + 1 };
+    if (character === "\\" && at + 1 < text.length) at++;
     read += text[at]!;
   }
   return null;

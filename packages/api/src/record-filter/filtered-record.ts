@@ -48,10 +48,10 @@ export class FilteredRecord {
         return found === undefined ? undefined : memberOf(path.length > 1 ? jsonOf(found[1]) : found[1], path.slice(1));
       }
       case "key":
-        if (path.length === 0) return wholeText(this.#source.key());
+        if (path.length === 0) return unquoteJson(this.#source.key());
         return memberOf((this.#key ??= { json: jsonOf(this.#source.key()) }).json, path);
       case "value":
-        if (path.length === 0) return wholeText(this.#source.value());
+        if (path.length === 0) return unquoteJson(this.#source.value());
         return memberOf((this.#value ??= { json: jsonOf(this.#source.value()) }).json, path);
     }
   }
@@ -96,16 +96,16 @@ function readNumber(source: string, double: number): unknown {
 }
 
 /** A JSON string is compared without its quotes, as it is displayed. */
-export function wholeText(text: string): string;
-export function wholeText(text: string | null): string | null;
-export function wholeText(text: string | null): string | null {
+export function unquoteJson(text: string): string;
+export function unquoteJson(text: string | null): string | null;
+export function unquoteJson(text: string | null): string | null {
   const json = text?.startsWith('"') === true ? jsonOf(text) : null;
   return typeof json === "string" ? json : text;
 }
 
 /** Quotes a key or value for use in a filter, as in `key = "..."`. */
 export function quotedWord(text: string): string {
-  return `"${wholeText(text)?.replaceAll(/["\\]/g, "\\$&")}"`;
+  return `"${unquoteJson(text)?.replaceAll(/["\\]/g, "\\$&")}"`;
 }
 
 function memberOf(json: FilterValue, path: readonly (string | number)[]): FilterValue {

@@ -7,7 +7,7 @@ import { compareDecimals } from "@vitrine/formats/decimal";
 import { ExactNumber } from "@vitrine/formats/json";
 import { FILTER_FIELDS, type FilteredRecord, type FilterField, type FilterValue } from "./filtered-record.ts";
 import {
-  type FilterFault,
+  type FilterError,
   type FilterOperator,
   type FilterToken,
   tokenizeFilter,
@@ -31,134 +31,134 @@ const FOREIGN_AFTER_MEMBER = /^(?:i?like|between|regexp?|eq|ne|[gl][te])$/i;
 const FOREIGN_AFTER_NUMBER = /^(?:[-+*/%,;]+|xor)$/i;
 
 /** Returns the predicate, or the first syntax error. An empty filter matches all records. */
-export function parseRecordFilter(text: string): { readonly ok: true; readonly matches: RecordFilter } | FilterFault {
+export function parseRecordFilter(text: string): { readonly ok: true; readonly matches: RecordFilter } | FilterError {
   if (text.length > FILTER_CHARS_MAX)
     return { ok: false, at: FILTER_CHARS_MAX, detail: `a filter can have at most ${FILTER_CHARS_MAX} characters` };
-  const words = tokenizeFilter(text);
-  return "ok" in words ? words : new FilterParser(words, text.length).parse();
+  const tokens = tokenizeFilter(text);
+  return "ok" in tokens ? tokens : new FilterParser(tokens, text.length).parse();
 }
 
 class FilterParser {
-  readonly #words: readonly FilterToken[];
+  readonly #tokens: readonly FilterToken[];
   readonly #end: number;
   #next = 0;
   #depth = 0;
-  #fault: FilterFault | null = null;
+  #error: FilterError | null = null;
 
-  constructor(words: readonly FilterToken[], end: number) {
-    this.#words = words;
+  constructor(tokens: readonly FilterToken[], end: number) {
+    this.#tokens = tokens;
     this.#end = end;
   }
 
-  parse(): { readonly ok: true; readonly matches: RecordFilter } | FilterFault {
-    if (this.#words.length === 0) return { ok: true, matches: () => true };
-    const matches = this.#any();
-    const left = this.#words[this.#next];
-    if (left !== undefined) this.#wrong(`unexpected ${left.text}`, left.at);
-    return this.#fault ?? { ok: true, matches };
+  parse(): { readonly ok: true; readonly matches: RecordFilter } | FilterError {
+    if (this.#tokens.length === 0) return { ok: true, matches: () => true };
+    const matches = this.#parseOr();
+    const left = this.#tokens[this.#next];
+    if (left !== undefined) this.#fail(`unexpected ${left.text}`, left.at);
+    return this.#error ?? { ok: true, matches };
   }
 
-  #any(): RecordFilter {
-    const terms = [this.#all()];
-    while (this.#takeLogic("or")) terms.push(this.#all());
+  #parseOr(): RecordFilter {
+    const terms = [this.#parseAnd()];
+    while (this.#takeLogic("or")) terms.push(this.#parseAnd());
     return terms.length === 1 ? terms[0]! : (record) => terms.some((term) => term(record));
   }
 
   /** `and` is optional between terms. */
-  #all(): RecordFilter {
-    const terms = [this.#one()];
-    while (this.#fault === null && (this.#takeLogic("and") || this.#beginsTerm())) terms.push(this.#one());
+  #parseAnd(): RecordFilter {
+    const terms = [this.#parseTerm()];
+    while (this.#error === null && (this.#takeLogic("and") || this.#beginsTerm())) terms.push(this.#parseTerm());
     return terms.length === 1 ? terms[0]! : (record) => terms.every((term) => term(record));
   }
 
   #beginsTerm(): boolean {
-    const word = this.#words[this.#next];
-    return word !== undefined && word.kind !== "close" && word.kind !== "operator" && logicOf(word) !== "or";
+    const token = this.#tokens[this.#next];
+    return token !== undefined && token.kind !== "close" && token.kind !== "operator" && logicOf(token) !== "or";
   }
 
-  #one(): RecordFilter {
+  #parseTerm(): RecordFilter {
     if (this.#takeLogic("not")) {
-      const term = this.#nested(() => this.#one());
+      const term = this.#nested(() => this.#parseTerm());
       return (record) => !term(record);
     }
-    const word = this.#words[this.#next];
-    if (word === undefined) return this.#wrong("unexpected end of filter", this.#end);
+    const token = this.#tokens[this.#next];
+    if (token === undefined) return this.#fail("unexpected end of filter", this.#end);
     this.#next++;
-    if (word.kind === "open") {
-      const inner = this.#nested(() => this.#any());
-      if (this.#words[this.#next]?.kind === "close") this.#next++;
-      else this.#wrong("missing closing parenthesis", word.at);
+    if (token.kind === "open") {
+      const inner = this.#nested(() => this.#parseOr());
+      if (this.#tokens[this.#next]?.kind === "close") this.#next++;
+      else this.#fail("missing closing parenthesis", token.at);
       return inner;
     }
-    if (word.kind !== "word" || logicOf(word) !== null)
-      return this.#wrong(`expected a field or search text before ${word.text}`, word.at);
-    const comparison = word.isQuoted ? null : this.#takeComparison();
+    if (token.kind !== "word" || logicOf(token) !== null)
+      return this.#fail(`expected a field or search text before ${token.text}`, token.at);
+    const comparison = token.isQuoted ? null : this.#takeComparison();
     if (comparison === null) {
-      if (!word.isQuoted) this.#checkText(word);
-      const text = word.text.toLowerCase();
+      if (!token.isQuoted) this.#checkText(token);
+      const text = token.text.toLowerCase();
       return (record) => record.contains(text);
     }
-    return this.#comparison(word, comparison);
+    return this.#comparison(token, comparison);
   }
 
   /** Rejects an unquoted word only where it cannot be a search text: `key.pem` and `value in stock` can. */
   #checkText({ text, at }: FilterToken): void {
-    if (FOREIGN_SYMBOL.test(text)) this.#wrong(unknownOperator(text), at);
-    const place = parsePath(text);
-    const [next, after] = [this.#words[this.#next], this.#words[this.#next + 1]];
-    if (place === null || next === undefined) return;
+    if (FOREIGN_SYMBOL.test(text)) this.#fail(unknownOperator(text), at);
+    const target = parsePath(text);
+    const [next, after] = [this.#tokens[this.#next], this.#tokens[this.#next + 1]];
+    if (target === null || next === undefined) return;
     const isList = isWord(next, "in") && after?.kind === "open";
     const isPattern = isWord(next, "like") && after?.kind === "word" && after.isQuoted && after.text.includes("%");
-    if (isList || isPattern) this.#wrong(unknownOperator(next.text), next.at);
-    if (place.path.length === 0) return;
+    if (isList || isPattern) this.#fail(unknownOperator(next.text), next.at);
+    if (target.path.length === 0) return;
     this.#rejectNext(isWord(after, "null") ? /^is$/i : FOREIGN_AFTER_MEMBER);
     const isCall = next.kind === "open" && next.at === at + text.length;
     if (isCall || (isWord(next, "not") && TEXT_OPERATORS.some((known) => isWord(after, known))))
-      this.#wrong(`${text} needs a comparison, such as = 1, contains x or exists; quote it to search for the text`, at);
+      this.#fail(`${text} needs a comparison, such as = 1, contains x or exists; quote it to search for the text`, at);
   }
 
   /** Any word is a valid literal, except a number followed by an arithmetic operator or a list separator. */
   #checkOperand({ text, at }: FilterToken): void {
     if (isDecimal(text)) this.#rejectNext(FOREIGN_AFTER_NUMBER);
-    else if (/^\d+[,;]$/.test(text) && this.#words[this.#next + 1]?.kind === "operator")
-      this.#wrong(`${text} ends with a separator; join conditions with and, or quote the text`, at);
+    else if (/^\d+[,;]$/.test(text) && this.#tokens[this.#next + 1]?.kind === "operator")
+      this.#fail(`${text} ends with a separator; join conditions with and, or quote the text`, at);
   }
 
   #rejectNext(foreign: RegExp): void {
-    const next = this.#words[this.#next];
+    const next = this.#tokens[this.#next];
     if (next?.kind === "word" && !next.isQuoted && foreign.test(next.text))
-      this.#wrong(unknownOperator(next.text), next.at);
+      this.#fail(unknownOperator(next.text), next.at);
   }
 
   #nested(read: () => RecordFilter): RecordFilter {
-    if (++this.#depth > DEPTH_MAX) return this.#wrong("parentheses are nested too deeply", this.#end);
+    if (++this.#depth > DEPTH_MAX) return this.#fail("parentheses are nested too deeply", this.#end);
     const filter = read();
     this.#depth--;
     return filter;
   }
 
   #takeComparison(): Comparison | null {
-    const word = this.#words[this.#next];
-    if (word?.kind === "operator") {
+    const token = this.#tokens[this.#next];
+    if (token?.kind === "operator") {
       this.#next++;
-      return word.text;
+      return token.text;
     }
-    const textOperator = [...TEXT_OPERATORS, "exists" as const].find((known) => isWord(word, known));
+    const textOperator = [...TEXT_OPERATORS, "exists" as const].find((known) => isWord(token, known));
     if (textOperator !== undefined) this.#next++;
     return textOperator ?? null;
   }
 
-  #comparison(word: FilterToken, comparison: Comparison): RecordFilter {
-    const place = parsePath(word.text);
-    if (place === null)
-      return this.#wrong(
-        `unknown field "${word.text}"; try value.${word.text}, headers.NAME, or one of: ${FILTER_FIELDS.join(", ")}`,
-        word.at,
+  #comparison(token: FilterToken, comparison: Comparison): RecordFilter {
+    const target = parsePath(token.text);
+    if (target === null)
+      return this.#fail(
+        `unknown field "${token.text}"; try value.${token.text}, headers.NAME, or one of: ${FILTER_FIELDS.join(", ")}`,
+        token.at,
       );
-    const { field, path } = place;
+    const { field, path } = target;
     if (comparison === "exists") return (record) => (record.at(field, path) ?? null) !== null;
-    const operand = this.#words[this.#next];
-    if (operand?.kind !== "word") return this.#wrong(`expected a value to compare ${word.text} with`, this.#end);
+    const operand = this.#tokens[this.#next];
+    if (operand?.kind !== "word") return this.#fail(`expected a value to compare ${token.text} with`, this.#end);
     this.#next++;
     if (!operand.isQuoted && !TEXT_OPERATORS.some((known) => known === comparison)) this.#checkOperand(operand);
     const test = testOf(comparison, operand);
@@ -166,14 +166,14 @@ class FilterParser {
   }
 
   #takeLogic(logic: "and" | "or" | "not"): boolean {
-    if (logicOf(this.#words[this.#next]) !== logic) return false;
+    if (logicOf(this.#tokens[this.#next]) !== logic) return false;
     this.#next++;
     return true;
   }
 
   /** Only the first error is reported. */
-  #wrong(detail: string, at: number): RecordFilter {
-    this.#fault ??= { ok: false, at, detail };
+  #fail(detail: string, at: number): RecordFilter {
+    this.#error ??= { ok: false, at, detail };
     return () => false;
   }
 }
@@ -193,15 +193,15 @@ function parsePath(text: string): { readonly field: FilterField; readonly path: 
     if (step === null) return null;
     path.push(step[1] ?? (step[2] === undefined ? step[3]!.replaceAll(/\\(.)/g, "$1") : Number(step[2])));
   }
-  const isWhole =
+  const isValid =
     field === "partition" || field === "offset" ? path.length === 0 : field !== "headers" || path.length > 0;
-  return isWhole ? { field, path } : null;
+  return isValid ? { field, path } : null;
 }
 
 type ValueTest = (value: FilterValue, record: FilteredRecord) => boolean;
 
-function testOf(comparison: FilterOperator | TextOperator, word: FilterToken & { readonly kind: "word" }): ValueTest {
-  const { text, isQuoted } = word;
+function testOf(comparison: FilterOperator | TextOperator, token: FilterToken & { readonly kind: "word" }): ValueTest {
+  const { text, isQuoted } = token;
   const lower = text.toLowerCase();
   const has = (check: (found: string) => boolean) => (value: FilterValue) => {
     const found = textOf(value);

@@ -5,19 +5,19 @@ import { tokenizeFilter, logicOf } from "./filter-tokens.ts";
  * there is none or the filter cannot be tokenized.
  */
 export function requiredKey(text: string): string | null {
-  const words = tokenizeFilter(text);
-  if ("ok" in words) return null;
+  const tokens = tokenizeFilter(text);
+  if ("ok" in tokens) return null;
   let depth = 0;
   let found: string | null = null;
-  for (const [at, word] of words.entries()) {
-    if (word.kind === "open") depth++;
-    else if (word.kind === "close") depth--;
+  for (const [at, token] of tokens.entries()) {
+    if (token.kind === "open") depth++;
+    else if (token.kind === "close") depth--;
     if (depth > 0) continue;
-    if (logicOf(word) === "or") return null;
-    if (word.kind !== "word" || word.isQuoted) continue;
-    const [operator, operand] = [words[at + 1], words[at + 2]];
+    if (logicOf(token) === "or") return null;
+    if (token.kind !== "word" || token.isQuoted) continue;
+    const [operator, operand] = [tokens[at + 1], tokens[at + 2]];
     const isEqual = operator?.kind === "operator" && operator.text.startsWith("=");
-    if (word.text !== "key" || !isEqual || operand?.kind !== "word" || logicOf(words[at - 1]) === "not") continue;
+    if (token.text !== "key" || !isEqual || operand?.kind !== "word" || logicOf(tokens[at - 1]) === "not") continue;
     // A record without a key equals `null`.
     if (operand.isQuoted || operand.text !== "null") found ??= operand.text;
   }

@@ -30,19 +30,19 @@ const PART = /^(\d{1,9}):(\d{1,16})(?:@(\d{1,10}))?$/;
 export function parseCursor(text: string): Cursor | null {
   if (text.length === 0 || text.length > PARTITIONS_MAX * 40) return null;
   const cursor = new Map<number, Position>();
-  let nameless: number[] = [];
+  let withoutTopic: number[] = [];
   for (const part of text.split(",")) {
-    const { text: place, topic } = splitTopic(part);
-    const match = place === null ? null : PART.exec(place);
+    const { text: positionText, topic } = splitTopic(part);
+    const match = positionText === null ? null : PART.exec(positionText);
     if (!match) return null;
     const partition = Number(match[1]);
     const position = { offset: Number(match[2]), epoch: match[3] === undefined ? -1 : Number(match[3]) };
-    if (!isOnTheWire(partition, position) || cursor.has(partition) || cursor.size >= PARTITIONS_MAX) return null;
+    if (!fitsProtocol(partition, position) || cursor.has(partition) || cursor.size >= PARTITIONS_MAX) return null;
     cursor.set(partition, position);
-    nameless.push(partition);
+    withoutTopic.push(partition);
     if (topic === undefined) continue;
-    for (const row of nameless) cursor.set(row, { ...cursor.get(row)!, topic });
-    nameless = [];
+    for (const row of withoutTopic) cursor.set(row, { ...cursor.get(row)!, topic });
+    withoutTopic = [];
   }
   return cursor;
 }
@@ -56,7 +56,7 @@ export function splitTopic(text: string): { readonly text: string | null; readon
 }
 
 /** Whether a partition and position from a client fit the Kafka protocol's integer types. */
-export function isOnTheWire(partition: number, { offset, epoch }: Position): boolean {
+export function fitsProtocol(partition: number, { offset, epoch }: Position): boolean {
   return partition <= INT32_MAX && Number.isSafeInteger(offset) && epoch <= INT32_MAX;
 }
 
@@ -64,7 +64,7 @@ export function isOnTheWire(partition: number, { offset, epoch }: Position): boo
 export function formatCursor(cursor: Cursor, topicId?: string): string {
   return [...positionsByTopic(cursor, topicId)]
     .map(([topic, positions]) => {
-      const parts = [...positions].map(([partition, position]) => formatPlace(partition, position));
+      const parts = [...positions].map(([partition, position]) => formatPart(partition, position));
       return `${parts.join(",")}${topic === "" ? "" : `~${topic}`}`;
     })
     .join(",");
@@ -84,10 +84,10 @@ export function positionsByTopic(cursor: Cursor, topicId = ""): Map<string, Curs
 /** Formats a single-partition cursor. */
 export function formatPosition(partition: number, position: Position, topicId?: string): string {
   const topic = (position.topic ?? topicId ?? "").slice(0, ID_CHARS);
-  return `${formatPlace(partition, position)}${topic === "" ? "" : `~${topic}`}`;
+  return `${formatPart(partition, position)}${topic === "" ? "" : `~${topic}`}`;
 }
 
-function formatPlace(partition: number, position: Position): string {
+function formatPart(partition: number, position: Position): string {
   const epoch = position.epoch < 0 ? "" : `@${position.epoch}`;
   return `${partition}:${position.offset}${epoch}`;
 }

@@ -15,13 +15,13 @@ const schemaOf = (part: string) =>
     ),
   );
 
-const faultOf = (part: string) =>
+const errorOf = (part: string) =>
   Type.Optional(Type.String({ description: `why a ${part} with a schema id could not be decoded` }));
 
-export const DECODED_VALUE = { schema: schemaOf("value"), schema_fault: faultOf("value") };
+export const DECODED_VALUE = { schema: schemaOf("value"), schema_fault: errorOf("value") };
 
 export const DECODED_KEY = {
   json: Type.Optional(Type.Unknown({ description: "with value_format=schema: the decoded key" })),
   schema: schemaOf("key"),
-  fault: faultOf("key"),
+  fault: errorOf("key"),
 };

@@ -4,17 +4,17 @@ import type { Static } from "typebox";
 import type { LiveEvent } from "../views/events.ts";
 import { OffsetSchema } from "./common.ts";
 
-const Moment = Type.Object({
+const HistoryPoint = Type.Object({
   at: Type.Integer({ minimum: 0, description: "metadata log offset, for ?at=" }),
   ts: Type.Integer({ description: "milliseconds since 1970" }),
 });
 
 export const HistoryReply = Type.Object({
-  first: Type.Union([Moment, Type.Null()], { description: "start of the retained history" }),
-  last: Type.Union([Moment, Type.Null()]),
+  first: Type.Union([HistoryPoint, Type.Null()], { description: "start of the retained history" }),
+  last: Type.Union([HistoryPoint, Type.Null()]),
   data: Type.Array(
     Type.Object({
-      ...Moment.properties,
+      ...HistoryPoint.properties,
       changes: Type.Integer({ description: "number of changes, including those omitted from `events`" }),
       events: Type.Array(Type.Object({ text: Type.String(), e: Type.Object({}, { additionalProperties: true }) })),
     }),
@@ -31,7 +31,7 @@ export const HistoryReply = Type.Object({
   next: Type.Union([OffsetSchema, Type.Null()], { description: "pass as `before` to get the preceding steps" }),
 });
 
-export interface HistoryStep extends Static<typeof Moment> {
+export interface HistoryStep extends Static<typeof HistoryPoint> {
   readonly changes: number;
   readonly events: readonly { readonly text: string; readonly e: LiveEvent }[];
 }

@@ -114,7 +114,7 @@ export const ReadRecord = Type.Object({
 export type ReadRecord = Static<typeof ReadRecord>;
 
 /** Progress counters of a search. */
-export const SearchFigures = Type.Object({
+export const SearchProgress = Type.Object({
   looked: Type.Integer(),
   total: Type.Integer({ description: "number of offsets to search" }),
   found: Type.Integer(),
@@ -132,7 +132,7 @@ export const ReadReply = Type.Object({
       "cursor for the next read: comma-separated partition:offset@leaderEpoch, then ~ and a prefix of the topic id",
   }),
   up_to_date: Type.Boolean(),
-  search: Type.Optional(SearchFigures),
+  search: Type.Optional(SearchProgress),
   high_watermark: Type.Record(Type.String(), OffsetSchema),
   log_start: Type.Record(Type.String(), OffsetSchema),
   gaps: Type.Optional(

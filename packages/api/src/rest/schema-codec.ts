@@ -4,7 +4,7 @@ import type { Static } from "typebox";
 import { literals, strictObject } from "./common.ts";
 
 const bounded = { maxItems: 1_000 } as const;
-const Fault = Type.Object({ fault: Type.String() });
+const CodecError = Type.Object({ fault: Type.String() });
 
 const Base64 = Type.String({ pattern: "^[A-Za-z0-9+/]*={0,2}$", description: "base64" });
 const Part = Type.Optional(
@@ -40,7 +40,7 @@ export const DecodeReply = Type.Object({
         text: Type.String({ description: "the JSON text that `/encode` takes" }),
         exact: Type.Boolean({ description: "whether encoding `text` gives the same bytes" }),
       }),
-      Fault,
+      CodecError,
       Type.Null({ description: "the bytes do not begin with a schema id" }),
     ]),
   ),
@@ -76,7 +76,7 @@ export const EncodeReply = Type.Object({
           Type.String({ description: "base64, for the header __key_schema_id or __value_schema_id" }),
         ),
       }),
-      Fault,
+      CodecError,
     ]),
   ),
 });

@@ -8,11 +8,11 @@ import { ReplicaDamage } from "./damage.ts";
 const SettingText = Type.String({ maxLength: 32_767 });
 
 /** Larger JSON numbers lose precision and must be sent as strings. */
-const WHOLE_MAX = Number.MAX_SAFE_INTEGER;
+const INTEGER_MAX = Number.MAX_SAFE_INTEGER;
 /** Kafka's config values are strings, but JSON numbers and booleans are accepted too. */
 const SettingValue = Type.Union([
   SettingText,
-  Type.Number({ minimum: -WHOLE_MAX, maximum: WHOLE_MAX }),
+  Type.Number({ minimum: -INTEGER_MAX, maximum: INTEGER_MAX }),
   Type.Boolean(),
 ]);
 

@@ -114,9 +114,9 @@ export function foldFrame(state: ClusterView, frame: ViewFrame): FoldResult {
 function foldSnap(state: ClusterView, frame: SnapFrame, changed: string[]): void {
   state.version++;
   state.serverCols = sameItems(frame.cols, state.cols) || state.view.kind === "node" ? null : frame.cols;
-  const kept = new Set<string>();
-  for (const sent of frame.rows) kept.add(putRow(state, sent, changed));
-  for (const key of state.rows.keys()) if (!kept.has(key)) dropRow(state, key, changed);
+  const retained = new Set<string>();
+  for (const sent of frame.rows) retained.add(putRow(state, sent, changed));
+  for (const key of state.rows.keys()) if (!retained.has(key)) dropRow(state, key, changed);
   putInfo(state, frame.info ?? null);
   state.ts = frame.ts;
   if (frame.next !== undefined) state.next = frame.next;
@@ -147,32 +147,42 @@ function patchFromEvent(state: ClusterView, e: LiveEvent, ts: number, changed: s
     case "leader":
     case "isr": {
       const key = partitionRowKey(state.view, e.topic, e.p);
-      const held = key === null ? undefined : state.rows.get(key);
-      if (key === null || held === undefined || partitionColumns.get(held.row, "partition_epoch") > e.partition_epoch)
+      const existing = key === null ? undefined : state.rows.get(key);
+      if (
+        key === null ||
+        existing === undefined ||
+        partitionColumns.get(existing.row, "partition_epoch") > e.partition_epoch
+      )
         return;
-      const replicas = partitionColumns.get(held.row, "replicas");
+      const replicas = partitionColumns.get(existing.row, "replicas");
       const isr = maskOf(e.isr, replicas);
       const fields = { leader: e.leader, epoch: e.epoch, partition_epoch: e.partition_epoch, isr };
-      replaceRow(state, key, held, partitionColumns.patch(held.row, fields).slice(0, held.row.length), changed);
+      replaceRow(
+        state,
+        key,
+        existing,
+        partitionColumns.patch(existing.row, fields).slice(0, existing.row.length),
+        changed,
+      );
       return;
     }
     case "broker":
     case "process": {
       if (state.view.kind !== "cluster" || e.state === null) return;
       const key = String(e.type === "broker" ? e.broker : e.node);
-      const held = state.rows.get(key);
+      const existing = state.rows.get(key);
       // An event that repeats the current state must not reset `state_since`.
-      if (held === undefined || nodeColumns.get(held.row, "state") === e.state) return;
-      replaceRow(state, key, held, nodeColumns.patch(held.row, { state: e.state, state_since: ts }), changed);
+      if (existing === undefined || nodeColumns.get(existing.row, "state") === e.state) return;
+      replaceRow(state, key, existing, nodeColumns.patch(existing.row, { state: e.state, state_since: ts }), changed);
       return;
     }
     case "group": {
       if (state.view.kind !== "groups") return;
-      const held = state.rows.get(e.group);
-      if (held === undefined || groupColumns.get(held.row, "generation") > e.generation) return;
-      const since = groupColumns.get(held.row, "state") === e.state ? {} : { state_since: ts };
+      const existing = state.rows.get(e.group);
+      if (existing === undefined || groupColumns.get(existing.row, "generation") > e.generation) return;
+      const since = groupColumns.get(existing.row, "state") === e.state ? {} : { state_since: ts };
       const fields = { state: e.state, members: e.members, generation: e.generation, ...since };
-      replaceRow(state, e.group, held, groupColumns.patch(held.row, fields), changed);
+      replaceRow(state, e.group, existing, groupColumns.patch(existing.row, fields), changed);
       return;
     }
     default:
@@ -196,19 +206,19 @@ function partitionRowKey(view: ViewSpec, topic: string, partition: number): stri
 function putRow(state: ClusterView, sent: Row, changed: string[]): string {
   const row = state.serverCols === null ? sent : reorderRow(sent, state.serverCols, state.cols);
   const key = rowKey(state.view, row);
-  const held = state.rows.get(key);
-  if (held === undefined) {
+  const existing = state.rows.get(key);
+  if (existing === undefined) {
     state.rows.set(key, { row, version: state.version });
     state.membershipVersion = state.version;
     changed.push(key);
-  } else replaceRow(state, key, held, row, changed);
+  } else replaceRow(state, key, existing, row, changed);
   return key;
 }
 
-function replaceRow(state: ClusterView, key: string, held: ViewRow, row: Row, changed: string[]): void {
-  if (sameRow(held.row, row)) return;
-  held.row = row;
-  held.version = state.version;
+function replaceRow(state: ClusterView, key: string, existing: ViewRow, row: Row, changed: string[]): void {
+  if (sameRow(existing.row, row)) return;
+  existing.row = row;
+  existing.version = state.version;
   changed.push(key);
 }
 

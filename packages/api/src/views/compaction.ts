@@ -41,16 +41,16 @@ export function topicOfCompaction(key: string): string {
 /** Sums the rows of one topic. Returns null if no broker has reported it. */
 export function compactionOf(rows: readonly Row[]): Compaction | null {
   if (rows.length === 0) return null;
-  const told = rows.map((row) => compactionColumns.fields(row));
-  const sum = (of: (fields: CompactionFields) => number) => told.reduce((total, fields) => total + of(fields), 0);
+  const reports = rows.map((row) => compactionColumns.fields(row));
+  const sum = (of: (fields: CompactionFields) => number) => reports.reduce((total, fields) => total + of(fields), 0);
   const [clean, dirty] = [sum((fields) => fields.clean), sum((fields) => fields.dirty)];
-  const runs = told.flatMap(({ last_run }) => last_run ?? []);
+  const runs = reports.flatMap(({ last_run }) => last_run ?? []);
   return {
     partitions: sum((fields) => fields.partitions),
     clean_bytes: clean,
     dirty_bytes: dirty,
     dirty_ratio: dirty === 0 ? 0 : dirty / (clean + dirty),
-    due_ratio: told[0]!.due_ratio,
+    due_ratio: reports[0]!.due_ratio,
     last_run_ms: runs.length === 0 ? null : Math.max(...runs),
     won_bytes: sum((fields) => fields.won),
     uncleanable: sum((fields) => fields.uncleanable),

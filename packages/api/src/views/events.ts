@@ -298,12 +298,12 @@ function describeProcess(e: ProcessEvent): string {
 function describeGroup(e: GroupEvent): string {
   const reason = e.reason === null ? "" : `: ${e.reason}`;
   const members = e.members === 1 ? "1 member" : `${e.members} members`;
-  const who = e.member === null ? "A member" : `Member ${e.member}`;
+  const member = e.member === null ? "A member" : `Member ${e.member}`;
   switch (e.change) {
     case "member-joined":
-      return `${who} joined group ${e.group}, ${members} now${reason}`;
+      return `${member} joined group ${e.group}, ${members} now${reason}`;
     case "member-left":
-      return `${who} left group ${e.group}, ${members} now${reason}`;
+      return `${member} left group ${e.group}, ${members} now${reason}`;
     case "coordinator":
       return `Broker ${e.coordinator} is now the coordinator of group ${e.group}${reason}`;
     case "deleted":

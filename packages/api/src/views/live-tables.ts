@@ -75,37 +75,37 @@ export class LiveTables {
 
   /** Inserts or replaces a row, and returns whether it changed. The caller must not mutate the row afterwards. */
   set(table: TableName, key: string, row: Row): boolean {
-    const held = this.#table(table);
-    const entry = held.entries.get(key);
+    const stored = this.#table(table);
+    const entry = stored.entries.get(key);
     if (entry === undefined) {
-      const made: Entry = { key, row, version: 0, older: null, newer: null };
-      held.entries.set(key, made);
-      held.size++;
-      this.#append(held, made);
+      const created: Entry = { key, row, version: 0, older: null, newer: null };
+      stored.entries.set(key, created);
+      stored.size++;
+      this.#append(stored, created);
       return true;
     }
     if (entry.row !== null && sameRow(entry.row, row)) return false;
     if (entry.row === null) {
-      held.tombstones--;
-      held.size++;
+      stored.tombstones--;
+      stored.size++;
     }
     entry.row = row;
-    this.#unlink(held, entry);
-    this.#append(held, entry);
+    this.#unlink(stored, entry);
+    this.#append(stored, entry);
     return true;
   }
 
   /** Returns whether the row existed. */
   remove(table: TableName, key: string): boolean {
-    const held = this.#table(table);
-    const entry = held.entries.get(key);
+    const stored = this.#table(table);
+    const entry = stored.entries.get(key);
     if (entry === undefined || entry.row === null) return false;
     entry.row = null;
-    held.size--;
-    held.tombstones++;
-    this.#unlink(held, entry);
-    this.#append(held, entry);
-    if (held.tombstones > this.#tombstonesMax) this.#dropOldestTombstones(held);
+    stored.size--;
+    stored.tombstones++;
+    this.#unlink(stored, entry);
+    this.#append(stored, entry);
+    if (stored.tombstones > this.#tombstonesMax) this.#dropOldestTombstones(stored);
     return true;
   }
 
@@ -143,12 +143,12 @@ export class LiveTables {
     version: number,
     filter?: { row(row: Row, key: string): boolean; gone(key: string): boolean },
   ): TableChanges {
-    const held = this.#tables.get(table);
-    if (held === undefined) return { rows: [], gone: [] };
-    if (version < held.floor) return "lost";
+    const stored = this.#tables.get(table);
+    if (stored === undefined) return { rows: [], gone: [] };
+    if (version < stored.floor) return "lost";
     const rows: Row[] = [];
     const gone: string[] = [];
-    for (let entry = held.newest; entry !== null && entry.version > version; entry = entry.older) {
+    for (let entry = stored.newest; entry !== null && entry.version > version; entry = entry.older) {
       if (entry.row === null) {
         if (filter === undefined || filter.gone(entry.key)) gone.push(entry.key);
       } else if (filter === undefined || filter.row(entry.row, entry.key)) rows.push(entry.row);
@@ -160,8 +160,8 @@ export class LiveTables {
   /** Sets a view's `info` document. It is compared as JSON, so it should be small. */
   setInfo(name: string, value: unknown): boolean {
     const text = JSON.stringify(value);
-    const held = this.#infos.get(name);
-    if (held?.text === text) return false;
+    const stored = this.#infos.get(name);
+    if (stored?.text === text) return false;
     this.#infos.set(name, { value, text, version: ++this.#version });
     return true;
   }
@@ -207,8 +207,8 @@ export class LiveTables {
 
   /** Drops a tenth of them at once, because each search passes all older live rows. */
   #dropOldestTombstones(table: Table): void {
-    const keptCount = this.#tombstonesMax - Math.floor(this.#tombstonesMax / 10);
-    for (let entry = table.oldest; entry !== null && table.tombstones > keptCount;) {
+    const retainedCount = this.#tombstonesMax - Math.floor(this.#tombstonesMax / 10);
+    for (let entry = table.oldest; entry !== null && table.tombstones > retainedCount;) {
       const { newer } = entry;
       if (entry.row === null) {
         this.#unlink(table, entry);

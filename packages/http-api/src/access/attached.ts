@@ -2,7 +2,7 @@ import type { Engine } from "@vitrine/engine";
 import { rejectAs, rejectRequest } from "@vitrine/operations";
 
 /** Rejects a Vitrine-only feature with 501 on an attached cluster. `what` starts the error message. */
-export function refuseWhereAttached({ isAttached }: Engine, what: string): void {
+export function rejectIfAttached({ isAttached }: Engine, what: string): void {
   if (isAttached !== true) return;
   rejectRequest({
     status: 501,
@@ -14,7 +14,7 @@ export function refuseWhereAttached({ isAttached }: Engine, what: string): void 
 }
 
 /** Reports the outage of a cluster that has never responded, which would otherwise appear empty. */
-export function refuseUnattached(engine: Engine): void {
+export function rejectIfNeverConnected(engine: Engine): void {
   const outage = engine.clusterId === "" ? (engine.outage?.() ?? null) : null;
   if (outage === null) return;
   const { sinceMs, reason } = outage;

@@ -48,9 +48,9 @@ export async function requireCaughtUp(engine: Engine): Promise<void> {
 }
 
 function startingProblem(engine: Engine) {
-  const who = engine.selfId === null ? "the gateway" : `broker ${engine.selfId}`;
+  const server = engine.selfId === null ? "the gateway" : `broker ${engine.selfId}`;
   const quorum = engine.hasQuorum();
-  return kafkaProblem("BROKER_NOT_AVAILABLE", `${who} is starting and has not caught up with the cluster metadata`, {
+  return kafkaProblem("BROKER_NOT_AVAILABLE", `${server} is starting and has not caught up with the cluster metadata`, {
     retriable: true,
     quorum,
     hint: quorum ? "retry in a moment" : "a majority of the controllers is required; start them and retry",

@@ -6,7 +6,7 @@ import { CommittedTimes, Reassignments } from "@vitrine/operations";
 import { Queues } from "@vitrine/queues";
 import { MemberSessions } from "../groups/member-sessions.ts";
 import type { HttpApiOptions, HttpContext } from "../options.ts";
-import { TopicMaker } from "../produce/auto-create.ts";
+import { TopicAutoCreator } from "../produce/auto-create.ts";
 import { ProducerPool } from "../transactions/producer-pool.ts";
 
 export interface Services {
@@ -14,7 +14,7 @@ export interface Services {
   readonly engine: Engine;
   readonly producer: Producer;
   readonly transactionalProducers: ProducerPool;
-  readonly topics: TopicMaker;
+  readonly topics: TopicAutoCreator;
   readonly times: CommittedTimes;
   readonly sessions: MemberSessions;
   readonly queues: Queues;
@@ -37,7 +37,7 @@ export class PrincipalServices {
   /** Without the check of subjects; routes use `request.context.schemas`. */
   readonly schemas: HttpApiOptions["schemas"];
   /** Least recently used first. */
-  readonly #held = new Map<string, { readonly services: Services; readonly usedMs: number }>();
+  readonly #entries = new Map<string, { readonly services: Services; readonly usedMs: number }>();
   readonly #cluster: Cluster;
   readonly #context: ProcessLimits;
 
@@ -50,21 +50,21 @@ export class PrincipalServices {
 
   of(caller: Caller, nowMs = performance.now()): Services {
     const key = principalKey(caller.principal);
-    const services = this.#held.get(key)?.services ?? this.#create(caller);
-    this.#held.delete(key);
+    const services = this.#entries.get(key)?.services ?? this.#create(caller);
+    this.#entries.delete(key);
     this.#evict(nowMs);
-    this.#held.set(key, { services, usedMs: nowMs });
+    this.#entries.set(key, { services, usedMs: nowMs });
     return services;
   }
 
   all(): Services[] {
-    return Array.from(this.#held.values(), ({ services }) => services);
+    return Array.from(this.#entries.values(), ({ services }) => services);
   }
 
   #evict(nowMs: number): void {
-    for (const [key, { services, usedMs }] of this.#held) {
-      if (this.#held.size < PRINCIPALS_MAX && nowMs - usedMs < IDLE_MS) return;
-      if (services.sessions.isEmpty && !services.queues.hasSessions) this.#held.delete(key);
+    for (const [key, { services, usedMs }] of this.#entries) {
+      if (this.#entries.size < PRINCIPALS_MAX && nowMs - usedMs < IDLE_MS) return;
+      if (services.sessions.isEmpty && !services.queues.hasSessions) this.#entries.delete(key);
     }
   }
 
@@ -81,7 +81,7 @@ export class PrincipalServices {
         (transactionalId) => new Producer(engine, { ...producerOptions, transactionalId }),
         principal,
       ),
-      topics: new TopicMaker(engine, engine.isAttached ? engine : this.#cluster.internal),
+      topics: new TopicAutoCreator(engine, engine.isAttached ? engine : this.#cluster.internal),
       times: new CommittedTimes(engine),
       sessions: new MemberSessions(engine, () => members.take(principal)),
       queues: new Queues(engine),

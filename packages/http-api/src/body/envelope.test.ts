@@ -14,7 +14,7 @@ function read(text: string) {
   }));
 }
 
-function refusal(text: string) {
+function rejection(text: string) {
   try {
     read(text);
   } catch (error) {
@@ -103,7 +103,7 @@ test.each([
   ['{"value":01}', 400, "(byte 10, line 1, column 11)", ""],
   ['{\n "value":tru}', 400, "line 2, column 13", ""],
 ])("%s is rejected", (text, status, detail, hint) => {
-  const problem = refusal(text);
+  const problem = rejection(text);
   expect(problem.status).toBe(status);
   expect(problem.detail).toContain(detail);
   expect(problem.hint ?? "").toContain(hint);

@@ -49,7 +49,11 @@ export function parseRecordsBody(bytes: Uint8Array, now: number): Envelope[] {
     const first = bytes[text.start];
     if (first === OPEN_BRACKET) return parseList(bytes, text, now, "");
     if (first !== OPEN_BRACE)
-      throw wrong("", 'must be an envelope object, an array of them, or {"records":[...]}', "did you mean /values?");
+      throw invalidEnvelope(
+        "",
+        'must be an envelope object, an array of them, or {"records":[...]}',
+        "did you mean /values?",
+      );
     let list: Span | null = null;
     let members = 0;
     walkObject(bytes, text.start, text.end, (name, value) => {
@@ -58,9 +62,9 @@ export function parseRecordsBody(bytes: Uint8Array, now: number): Envelope[] {
     });
     if (list === null) return [parseEnvelope(bytes, text, now, "")];
     if (members > 1)
-      throw wrong("", "has other fields besides records", "put key, headers and partition into each record");
+      throw invalidEnvelope("", "has other fields besides records", "put key, headers and partition into each record");
     const span: Span = list;
-    if (bytes[span.start] !== OPEN_BRACKET) throw wrong("/records", "must be an array");
+    if (bytes[span.start] !== OPEN_BRACKET) throw invalidEnvelope("/records", "must be an array");
     return parseList(bytes, span, now, "/records");
   });
 }
@@ -81,7 +85,11 @@ export function parseRecordLine(bytes: Uint8Array, now: number): Envelope {
   return withPosition(bytes, () => {
     const text = scanText(bytes);
     if (bytes[text.start] === OPEN_BRACKET)
-      throw wrong("", "must be an envelope object", "send an array of envelopes with Content-Type: application/json");
+      throw invalidEnvelope(
+        "",
+        "must be an envelope object",
+        "send an array of envelopes with Content-Type: application/json",
+      );
     return parseEnvelope(bytes, text, now, "");
   });
 }
@@ -112,7 +120,7 @@ export function parseAddressedRecords(
   pointer: string,
 ): AddressedEnvelope[] {
   const envelopes: AddressedEnvelope[] = [];
-  if (bytes[list.start] !== OPEN_BRACKET) throw wrong(pointer, "must be an array");
+  if (bytes[list.start] !== OPEN_BRACKET) throw invalidEnvelope(pointer, "must be an array");
   walkArray(bytes, list.start, list.end, (element) => {
     const at = `${pointer}/${envelopes.length}`;
     const read = readEnvelope(bytes, element, at, ADDRESSED_MEMBERS);
@@ -129,11 +137,11 @@ function parseEnvelope(bytes: Uint8Array, span: Span, now: number, pointer: stri
 
 function readEnvelope(bytes: Uint8Array, span: Span, pointer: string, known: readonly string[]): EnvelopeReader {
   if (bytes[span.start] !== OPEN_BRACE)
-    throw wrong(pointer, "must be an envelope object", 'wrap it: {"value": ...}, or did you mean /values?');
+    throw invalidEnvelope(pointer, "must be an envelope object", 'wrap it: {"value": ...}, or did you mean /values?');
   const members = new Map<string, Span>();
   walkObject(bytes, span.start, span.end, (name, value) => {
     if (!known.includes(name)) throw unknownMember(pointer, name);
-    if (members.has(name)) throw wrong(`${pointer}/${name}`, "is specified twice");
+    if (members.has(name)) throw invalidEnvelope(`${pointer}/${name}`, "is specified twice");
     members.set(name, value);
   });
   return new EnvelopeReader(bytes, members, pointer);
@@ -163,36 +171,37 @@ class EnvelopeReader {
     const plain = this.#members.get("key");
     const base64 = this.#members.get("key_b64");
     if (plain !== undefined && base64 !== undefined)
-      throw wrong(`${this.#pointer}/key_b64`, "cannot be combined with key");
+      throw invalidEnvelope(`${this.#pointer}/key_b64`, "cannot be combined with key");
     if (base64 !== undefined) return this.#base64("key_b64", base64);
-    if (plain === undefined || this.#isWord(plain, "null")) return null;
+    if (plain === undefined || this.#isLiteral(plain, "null")) return null;
     return this.#isString(plain) ? this.#textBytes(plain) : this.#raw(plain);
   }
 
   keyJson(): Pick<Envelope, "keyJson"> {
     const plain = this.#members.get("key");
     if (plain === undefined) return this.#members.has("key_b64") ? { keyJson: null } : {};
-    return this.#isWord(plain, "null") ? {} : { keyJson: this.#raw(plain) };
+    return this.#isLiteral(plain, "null") ? {} : { keyJson: this.#raw(plain) };
   }
 
   value(): Uint8Array | null {
     const given = ["value", "value_text", "value_b64"].filter((name) => this.#members.has(name));
-    if (given.length > 1) throw wrong(`${this.#pointer}/${given[1]!}`, `cannot be combined with ${given[0]!}`);
+    if (given.length > 1)
+      throw invalidEnvelope(`${this.#pointer}/${given[1]!}`, `cannot be combined with ${given[0]!}`);
     const value = this.#members.get("value");
     if (this.#flag("tombstone")) {
-      if (given.length > 0 && (value === undefined || !this.#isWord(value, "null")))
-        throw wrong(`${this.#pointer}/tombstone`, "cannot be true for a record with a value");
+      if (given.length > 0 && (value === undefined || !this.#isLiteral(value, "null")))
+        throw invalidEnvelope(`${this.#pointer}/tombstone`, "cannot be true for a record with a value");
       return null;
     }
     if (value !== undefined) return this.#raw(value);
     const text = this.#members.get("value_text");
     if (text !== undefined) {
-      if (!this.#isString(text)) throw this.#noString("value_text");
+      if (!this.#isString(text)) throw this.#notStringError("value_text");
       return this.#textBytes(text);
     }
     const base64 = this.#members.get("value_b64");
     if (base64 !== undefined) return this.#base64("value_b64", base64);
-    throw wrong(
+    throw invalidEnvelope(
       this.#pointer,
       "has no value",
       'specify "value", "value_text", "value_b64" or "tombstone": true; or did you mean /values?',
@@ -201,7 +210,7 @@ class EnvelopeReader {
 
   headers(): NewRecord["headers"] {
     const span = this.#members.get("headers");
-    if (span === undefined || this.#isWord(span, "null")) return [];
+    if (span === undefined || this.#isLiteral(span, "null")) return [];
     const headers: { key: string; value: Uint8Array | null }[] = [];
     const first = this.#bytes[span.start];
     if (first === OPEN_BRACE)
@@ -215,51 +224,51 @@ class EnvelopeReader {
           walkArray(this.#bytes, pair.start, pair.end, (part) => parts.push(part));
         const [name, value, encoding] = parts;
         const at = `headers/${headers.length}`;
-        const isKnown = encoding === undefined || this.#isWord(encoding, '"base64"');
+        const isKnown = encoding === undefined || this.#isLiteral(encoding, '"base64"');
         if (parts.length > 3 || !isKnown || name === undefined || value === undefined || !this.#isString(name))
-          throw wrong(`${this.#pointer}/${at}`, 'must be ["name", "value"] or ["name", "...", "base64"]');
+          throw invalidEnvelope(`${this.#pointer}/${at}`, 'must be ["name", "value"] or ["name", "...", "base64"]');
         const bytes = encoding ? this.#base64(at, value) : this.#headerValue(value, String(headers.length));
         headers.push({ key: this.#text(name), value: bytes });
       });
-    else throw wrong(`${this.#pointer}/headers`, "must be an object or an array of pairs");
+    else throw invalidEnvelope(`${this.#pointer}/headers`, "must be an object or an array of pairs");
     return headers;
   }
 
   timestamp(now: number): Pick<NewRecord, "timestampMs" | "hasOwnTimestamp"> {
     const span = this.#members.get("timestamp");
-    if (span === undefined || this.#isWord(span, "null")) return { timestampMs: now };
+    if (span === undefined || this.#isLiteral(span, "null")) return { timestampMs: now };
     const text = this.#isString(span) ? this.#text(span) : this.#ascii(span);
     const ms = /^\d{1,16}$/.test(text) ? Number(text) : this.#isString(span) ? parseDateMs(text) : Number.NaN;
     if (!Number.isSafeInteger(ms) || ms < 0)
-      throw wrong(`${this.#pointer}/timestamp`, "must be milliseconds since 1970 or an ISO 8601 time");
+      throw invalidEnvelope(`${this.#pointer}/timestamp`, "must be milliseconds since 1970 or an ISO 8601 time");
     return { timestampMs: ms, hasOwnTimestamp: true };
   }
 
   topic(): string {
     const span = this.#members.get("topic");
-    if (span === undefined) throw wrong(this.#pointer, "has no topic");
+    if (span === undefined) throw invalidEnvelope(this.#pointer, "has no topic");
     return this.#string("topic", span);
   }
 
   partition(): number | null {
     const span = this.#members.get("partition");
-    if (span === undefined || this.#isWord(span, "null")) return null;
+    if (span === undefined || this.#isLiteral(span, "null")) return null;
     const text = this.#ascii(span);
-    if (!/^\d{1,9}$/.test(text)) throw wrong(`${this.#pointer}/partition`, "must be a partition number");
+    if (!/^\d{1,9}$/.test(text)) throw invalidEnvelope(`${this.#pointer}/partition`, "must be a partition number");
     return Number(text);
   }
 
   #flag(name: string): boolean {
     const span = this.#members.get(name);
-    if (span === undefined || this.#isWord(span, "false")) return false;
-    if (this.#isWord(span, "true")) return true;
-    throw wrong(`${this.#pointer}/${name}`, "must be true or false");
+    if (span === undefined || this.#isLiteral(span, "false")) return false;
+    if (this.#isLiteral(span, "true")) return true;
+    throw invalidEnvelope(`${this.#pointer}/${name}`, "must be true or false");
   }
 
   #headerValue(span: Span, name: string): Uint8Array | null {
-    if (this.#isWord(span, "null")) return null;
+    if (this.#isLiteral(span, "null")) return null;
     if (!this.#isString(span))
-      throw wrong(
+      throw invalidEnvelope(
         `${this.#pointer}/headers/${name}`,
         "must be a string or null",
         "header values are bytes: send JSON as a string",
@@ -268,17 +277,18 @@ class EnvelopeReader {
   }
 
   #string(name: string, span: Span): string {
-    if (!this.#isString(span)) throw this.#noString(name);
+    if (!this.#isString(span)) throw this.#notStringError(name);
     return this.#text(span);
   }
 
-  #noString(name: string): ProblemError {
-    return wrong(`${this.#pointer}/${name}`, "must be a string");
+  #notStringError(name: string): ProblemError {
+    return invalidEnvelope(`${this.#pointer}/${name}`, "must be a string");
   }
 
   #base64(name: string, span: Span): Uint8Array {
     const text = this.#string(name, span);
-    if (!/^[A-Za-z0-9+/_-]*={0,2}$/.test(text)) throw wrong(`${this.#pointer}/${name}`, "is not valid base64");
+    if (!/^[A-Za-z0-9+/_-]*={0,2}$/.test(text))
+      throw invalidEnvelope(`${this.#pointer}/${name}`, "is not valid base64");
     return Buffer.from(text, "base64");
   }
 
@@ -302,12 +312,12 @@ class EnvelopeReader {
     return this.#bytes[span.start] === QUOTE;
   }
 
-  #isWord(span: Span, word: string): boolean {
+  #isLiteral(span: Span, word: string): boolean {
     return span.end - span.start === word.length && this.#ascii(span) === word;
   }
 }
 
-export function wrong(pointer: string, detail: string, hint?: string): ProblemError {
+export function invalidEnvelope(pointer: string, detail: string, hint?: string): ProblemError {
   const error: FieldError = hint === undefined ? { pointer, detail } : { pointer, detail, hint };
   return new ProblemError(
     httpProblem({
@@ -331,7 +341,7 @@ function unknownMember(pointer: string, name: string): ProblemError {
       "can be produced again. Send bare values to /values"
     : `${near === undefined ? "" : `did you mean ${near}? `}/records takes envelopes: did you mean /values, or wrap the data in "value"?`;
   const path = `${pointer}/${name.slice(0, 100).replaceAll("~", "~0").replaceAll("/", "~1")}`;
-  return wrong(path, "is not an envelope field", hint);
+  return invalidEnvelope(path, "is not an envelope field", hint);
 }
 
 /** Validates and trims a JSON body for `/values`. Fails with 400 if it is invalid. */

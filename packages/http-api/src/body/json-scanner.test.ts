@@ -83,7 +83,7 @@ test("property and element spans parse to the same values as the whole document"
   );
 });
 
-const FAULTS: readonly [string, number, string][] = [
+const INVALID_INPUTS: readonly [string, number, string][] = [
   ["", 0, "expected a value but the input ended"],
   ['{"a":1,}', 7, "expected a property name in double quotes but found '}'"],
   ["[1,]", 3, "expected a value but found ']'"],
@@ -98,7 +98,7 @@ const FAULTS: readonly [string, number, string][] = [
   ['"abc', 0, "unterminated string"],
   ["\ufeff1", 0, "expected a value but found byte 0xef"],
 ];
-test.each(FAULTS)("%j fails at byte %d", (text, at, message) => {
+test.each(INVALID_INPUTS)("%j fails at byte %d", (text, at, message) => {
   try {
     scanText(bytes(text));
     expect.unreachable();

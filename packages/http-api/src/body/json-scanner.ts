@@ -223,8 +223,8 @@ export function scanText(bytes: Uint8Array, start = 0, end = bytes.length): Span
     );
   }
   // The scanner accepts non-ASCII bytes only inside strings.
-  const fault = stringBits < 0x80 ? -1 : firstNotUtf8(bytes.subarray(start, end));
-  if (fault !== -1) throw new JsonSyntaxError("the text is not UTF-8", start + fault);
+  const invalidAt = stringBits < 0x80 ? -1 : firstNotUtf8(bytes.subarray(start, end));
+  if (invalidAt !== -1) throw new JsonSyntaxError("the text is not UTF-8", start + invalidAt);
   return { start: from, end: to };
 }
 
@@ -337,11 +337,11 @@ const knownNames: (KnownName | null)[] = Array.from({ length: 64 }, () => null);
 function decodeName(bytes: Uint8Array, start: number, end: number): string {
   const length = end - start;
   if (length > NAME_BYTES_MAX) return decodeString(bytes, start, end);
-  const place = (length * 8 + bytes[start + 1]!) % knownNames.length;
-  const known = knownNames[place]!;
+  const slot = (length * 8 + bytes[start + 1]!) % knownNames.length;
+  const known = knownNames[slot]!;
   if (known !== null && isAt(bytes, start, length, known.literal)) return known.text;
   const text = decodeString(bytes, start, end);
-  knownNames[place] = { literal: Uint8Array.from(bytes.subarray(start, end)), text };
+  knownNames[slot] = { literal: Uint8Array.from(bytes.subarray(start, end)), text };
   return text;
 }
 

@@ -1,15 +1,15 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { LineCutter } from "./line-cutter.ts";
-import type { LineCutterOptions } from "./line-cutter.ts";
+import { LineBodySplitter } from "./line-cutter.ts";
+import type { LineBodyOptions } from "./line-cutter.ts";
 
-const TEXT: LineCutterOptions = { mode: "lines", content: "text", ends: null, charset: null, recordBytes: 1_000 };
-const NDJSON: LineCutterOptions = { ...TEXT, content: "json", ends: "first" };
+const TEXT: LineBodyOptions = { mode: "lines", content: "text", ends: null, charset: null, recordBytes: 1_000 };
+const NDJSON: LineBodyOptions = { ...TEXT, content: "json", ends: "first" };
 
-function cut(options: LineCutterOptions, chunks: readonly Uint8Array[]): string[] {
-  const cutter = new LineCutter(options);
-  const lines = chunks.flatMap((chunk) => cutter.push(chunk));
-  return [...lines, ...cutter.end()].map((line) => Buffer.from(line).toString());
+function cut(options: LineBodyOptions, chunks: readonly Uint8Array[]): string[] {
+  const splitter = new LineBodySplitter(options);
+  const lines = chunks.flatMap((chunk) => splitter.push(chunk));
+  return [...lines, ...splitter.end()].map((line) => Buffer.from(line).toString());
 }
 
 /** All ways to split a short text into two chunks. */
@@ -27,9 +27,9 @@ test("split=lines preserves a CR before LF, and split=newlines strips all line e
 test("split=newlines yields the lines that an editor shows, regardless of chunk boundaries", () => {
   const part = fc.constantFrom("a", "é", "\r", "\n", "\r\n");
   fc.assert(
-    fc.property(fc.array(part, { maxLength: 12 }), fc.nat(), (parts, place) => {
+    fc.property(fc.array(part, { maxLength: 12 }), fc.nat(), (parts, position) => {
       const bytes = Buffer.from(parts.join(""));
-      const at = place % (bytes.length + 1);
+      const at = position % (bytes.length + 1);
       const lines = bytes.toString().split(/\r\n|\r|\n/);
       if (lines.at(-1) === "") lines.pop();
       expect(cut({ ...TEXT, ends: "any" }, [bytes.subarray(0, at), bytes.subarray(at)])).toEqual(lines);
@@ -51,11 +51,11 @@ test("byte-order marks of concatenated files are stripped from JSON lines, but n
 });
 
 test("text with CR-only line endings is rejected with a hint, even if it exceeds the record limit", () => {
-  const refused = expect.objectContaining({
+  const rejected = expect.objectContaining({
     problem: expect.objectContaining({ hint: expect.stringContaining("split=newlines") }),
   });
   for (const text of ["one\rtwo\r", `one\r${"two\r".repeat(1_000)}`])
-    expect(() => cut(TEXT, [Buffer.from(text)])).toThrow(refused);
+    expect(() => cut(TEXT, [Buffer.from(text)])).toThrow(rejected);
   expect(cut(TEXT, [Buffer.from("10%\r50%\r100%\ndone")])).toEqual(["10%\r50%\r100%", "done"]);
   expect(cut({ ...TEXT, content: "bytes" }, [Buffer.from("one\rtwo")])).toEqual(["one\rtwo"]);
 });
@@ -73,6 +73,6 @@ test("single-line arrays and a malformed line are ordinary lines", () => {
 });
 
 test("binary content is not transcoded", () => {
-  const cutter = new LineCutter({ ...TEXT, content: "bytes" });
-  expect(cutter.push(Buffer.from([0xef, 0xbb, 0xbf, 0xff, 0x0a]))).toEqual([Buffer.from([0xef, 0xbb, 0xbf, 0xff])]);
+  const splitter = new LineBodySplitter({ ...TEXT, content: "bytes" });
+  expect(splitter.push(Buffer.from([0xef, 0xbb, 0xbf, 0xff, 0x0a]))).toEqual([Buffer.from([0xef, 0xbb, 0xbf, 0xff])]);
 });

@@ -8,12 +8,12 @@ import { refuse } from "@vitrine/operations";
 import { opensArray, skipSpace } from "./json-scanner.ts";
 import { LineEnds } from "./line-ends.ts";
 import type { LineEndRule } from "./line-ends.ts";
-import type { RecordCutter } from "./record-cutter.ts";
+import type { BodySplitter } from "./record-cutter.ts";
 import { Utf8Converter } from "./text-encoding.ts";
 
 const CR = 0x0d;
 
-export interface LineCutterOptions {
+export interface LineBodyOptions {
   readonly mode: SplitMode;
   readonly recordBytes: number;
   /** `bytes` are not transcoded. */
@@ -24,15 +24,15 @@ export interface LineCutterOptions {
   readonly ends: LineEndRule | null;
 }
 
-export class LineCutter implements RecordCutter<Uint8Array> {
-  readonly #options: LineCutterOptions;
+export class LineBodySplitter implements BodySplitter<Uint8Array> {
+  readonly #options: LineBodyOptions;
   readonly #splitter: RecordSplitter;
   readonly #converter: Utf8Converter | null;
   readonly #ends: LineEnds | null;
   /** Whether a non-blank line has been returned. */
   #begun = false;
 
-  constructor(options: LineCutterOptions) {
+  constructor(options: LineBodyOptions) {
     this.#options = options;
     this.#splitter = new RecordSplitter(options.mode, options.recordBytes);
     this.#converter = options.content === "bytes" ? null : new Utf8Converter(options.charset);
@@ -44,20 +44,20 @@ export class LineCutter implements RecordCutter<Uint8Array> {
   }
 
   push(chunk: Uint8Array): readonly Uint8Array[] {
-    return this.#cut(this.#converter === null ? chunk : this.#converter.push(chunk));
+    return this.#split(this.#converter === null ? chunk : this.#converter.push(chunk));
   }
 
   end(): readonly Uint8Array[] {
-    const lines = this.#converter === null ? [] : this.#cut(this.#converter.end());
+    const lines = this.#converter === null ? [] : this.#split(this.#converter.end());
     const last = this.#splitter.end();
     if (last === null) return lines;
     this.#checkLineEnds(last);
-    return [...lines, this.#options.content === "json" ? withoutMark(last) : last];
+    return [...lines, this.#options.content === "json" ? withoutBom(last) : last];
   }
 
-  #cut(text: Uint8Array): readonly Uint8Array[] {
-    const cut = this.#splitter.push(this.#ends === null ? text : this.#ends.push(text));
-    const lines = this.#options.content === "json" ? cut.map(withoutMark) : cut;
+  #split(text: Uint8Array): readonly Uint8Array[] {
+    const rawLines = this.#splitter.push(this.#ends === null ? text : this.#ends.push(text));
+    const lines = this.#options.content === "json" ? rawLines.map(withoutBom) : rawLines;
     if (!this.#begun) {
       const first = lines.find((line) => skipSpace(line, 0, line.length) < line.length);
       if (first !== undefined) {
@@ -77,7 +77,7 @@ export class LineCutter implements RecordCutter<Uint8Array> {
 }
 
 /** Strips a byte-order mark, which concatenated files can have at the start of any line. */
-function withoutMark(line: Uint8Array): Uint8Array {
+function withoutBom(line: Uint8Array): Uint8Array {
   return line[0] === 0xef && line[1] === 0xbb && line[2] === 0xbf ? line.subarray(3) : line;
 }
 

@@ -17,7 +17,7 @@ export interface BodyLimits {
 }
 
 /** The abort function of the body being read from each socket, for use after an HTTP parse error. */
-const openBodies = new WeakMap<object, (why: string) => void>();
+const openBodies = new WeakMap<object, (reason: string) => void>();
 
 /** Each socket's current response, which Node does not expose. */
 const replies = new WeakMap<object, ServerResponse>();
@@ -32,10 +32,10 @@ export function afterReply(socket: object, then: () => void): void {
 }
 
 /** Aborts the body being read from the socket. Returns false if there is none. */
-export function cutBody(socket: object, why: string): boolean {
-  const cut = openBodies.get(socket);
-  cut?.(why);
-  return cut !== undefined;
+export function abortBody(socket: object, reason: string): boolean {
+  const abort = openBodies.get(socket);
+  abort?.(reason);
+  return abort !== undefined;
 }
 
 const rejectedBodies = new WeakMap<IncomingMessage, ProblemError>();
@@ -43,7 +43,7 @@ const rejectedBodies = new WeakMap<IncomingMessage, ProblemError>();
 /** Fails the current or future reading of the body with this problem. */
 export function rejectBody(request: IncomingMessage, problem: Problem): void {
   rejectedBodies.set(request, new ProblemError(problem, { connection: "close" }));
-  if (!request.complete) cutBody(request.socket, problem.detail);
+  if (!request.complete) abortBody(request.socket, problem.detail);
 }
 
 /**
@@ -56,14 +56,14 @@ export async function* bodyChunks(request: IncomingMessage, limits: BodyLimits):
   if (limits.bytesMax !== null && codings.length === 0 && declared > limits.bytesMax) tooLarge(limits.bytesMax);
   const source = decoded(request, codings);
   const { socket } = request;
-  const cut = (why: string) => reader.fail(new BodyCut(why));
-  const reader = new ChunkReader(source, limits.idleMs, () => cut(`no data received for ${limits.idleMs / 1000} s`));
-  openBodies.set(socket, cut);
+  const abort = (reason: string) => reader.fail(new IncompleteBodyError(reason));
+  const reader = new ChunkReader(source, limits.idleMs, () => abort(`no data received for ${limits.idleMs / 1000} s`));
+  openBodies.set(socket, abort);
   let total = 0;
   try {
     for (;;) {
       const chunk = reader.take() ?? (await reader.next());
-      if (rejectedBodies.has(request)) throw new BodyCut("the body was rejected");
+      if (rejectedBodies.has(request)) throw new IncompleteBodyError("the body was rejected");
       if (chunk === null) return;
       total += chunk.length;
       if (limits.bytesMax !== null && total > limits.bytesMax) tooLarge(limits.bytesMax);
@@ -72,9 +72,10 @@ export async function* bodyChunks(request: IncomingMessage, limits: BodyLimits):
       if (source === request && total === declared) return;
     }
   } catch (error) {
-    if (error instanceof ProblemError || error instanceof BodyCut) throw rejectedBodies.get(request) ?? error;
-    if (isZlibError(error)) throw new BodyCut(`the body is not valid ${codings.join(", ")} data`, false);
-    throw new BodyCut("the connection closed before the body was complete");
+    if (error instanceof ProblemError || error instanceof IncompleteBodyError)
+      throw rejectedBodies.get(request) ?? error;
+    if (isZlibError(error)) throw new IncompleteBodyError(`the body is not valid ${codings.join(", ")} data`, false);
+    throw new IncompleteBodyError("the connection closed before the body was complete");
   } finally {
     reader.stop();
     openBodies.delete(socket);
@@ -91,7 +92,7 @@ function declaredBytes({ headers }: IncomingMessage): number {
 /**
  * Fast path for a body that is already fully buffered, as short ones are. Returns null if the general path is needed.
  */
-function bodyAtHand(request: IncomingMessage, bytesMax: number): Buffer | null {
+function bufferedBody(request: IncomingMessage, bytesMax: number): Buffer | null {
   const declared = declaredBytes(request);
   if (declared === 0 || declared > bytesMax || request.headers["content-encoding"] !== undefined) return null;
   if (request.destroyed || request.readableLength !== declared || rejectedBodies.has(request)) return null;
@@ -109,8 +110,8 @@ function letEnd(request: IncomingMessage): void {
  * The body ended early because of a closed connection, an idle timeout or corrupt compression. The data before that
  * point is valid.
  */
-export class BodyCut extends Error {
-  override readonly name = "BodyCut";
+export class IncompleteBodyError extends Error {
+  override readonly name = "IncompleteBodyError";
   /** False for corrupt compression, which a retry would repeat. */
   readonly retriable: boolean;
 
@@ -125,13 +126,13 @@ export async function readBody(
   request: IncomingMessage,
   limits: { bytesMax: number; idleMs: number },
 ): Promise<Buffer> {
-  const atHand = bodyAtHand(request, limits.bytesMax);
-  if (atHand !== null) return atHand;
+  const buffered = bufferedBody(request, limits.bytesMax);
+  if (buffered !== null) return buffered;
   const chunks: Buffer[] = [];
   try {
     for await (const chunk of bodyChunks(request, limits)) chunks.push(chunk);
   } catch (error) {
-    if (!(error instanceof BodyCut)) throw error;
+    if (!(error instanceof IncompleteBodyError)) throw error;
     refuse(
       httpProblem({
         status: 400,

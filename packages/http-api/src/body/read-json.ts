@@ -10,7 +10,7 @@ import { Compile } from "typebox/compile";
 import type { Validator } from "typebox/compile";
 import { closest } from "@vitrine/core";
 import { refuse, rejectRequest } from "@vitrine/operations";
-import { nameChoices, type SchemaFault } from "../errors/schema-faults.ts";
+import { nameChoices, type SchemaViolation } from "../errors/schema-faults.ts";
 import { JsonSyntaxError, lineAndColumn, scanText } from "./json-scanner.ts";
 import { mediaType } from "./media-type.ts";
 import { ENCODING_HINT, firstNotUtf8, readAsWindows1252 } from "./not-utf8.ts";
@@ -77,14 +77,14 @@ export function syntaxProblem(bytes: Uint8Array, error: JsonSyntaxError) {
   const at = notUtf8 === -1 ? error.at : notUtf8;
   const message = notUtf8 === -1 ? error.message : "the text is not UTF-8";
   const hint = notUtf8 === -1 ? (formHint(bytes) ?? error.hint) : ENCODING_HINT;
-  const place = lineAndColumn(bytes, at);
+  const position = lineAndColumn(bytes, at);
   return httpProblem({
     status: 400,
     slug: "invalid-json",
     title: "Invalid JSON",
-    detail: `${message} (byte ${at}, line ${place.line}, column ${place.column})${notUtf8 === -1 ? "" : `; ${readAsWindows1252(bytes, at)}`}`,
+    detail: `${message} (byte ${at}, line ${position.line}, column ${position.column})${notUtf8 === -1 ? "" : `; ${readAsWindows1252(bytes, at)}`}`,
     hint,
-    extra: { byte: at, ...place },
+    extra: { byte: at, ...position },
   });
 }
 
@@ -94,21 +94,22 @@ function formHint(bytes: Uint8Array): string | undefined {
   return name === undefined ? undefined : `send JSON, not form fields: {"${name}":...}`;
 }
 
-function schemaProblem(schema: object, faults: readonly SchemaFault[]) {
+function schemaProblem(schema: object, violations: readonly SchemaViolation[]) {
   const names = Object.keys((schema as { properties?: object }).properties ?? {});
   const errors: FieldError[] = [];
-  for (const fault of nameChoices(faults.slice(0, 20))) {
-    const extra = (fault.params as { additionalProperties?: readonly string[] }).additionalProperties;
-    const reaching = extra?.find((name) => name === "__proto__" || name === "constructor");
-    if (reaching !== undefined) return forbiddenMember(reaching);
-    if (fault.keyword === "additionalProperties" && extra !== undefined)
+  for (const violation of nameChoices(violations.slice(0, 20))) {
+    const extra = (violation.params as { additionalProperties?: readonly string[] }).additionalProperties;
+    const forbidden = extra?.find((name) => name === "__proto__" || name === "constructor");
+    if (forbidden !== undefined) return forbiddenMember(forbidden);
+    if (violation.keyword === "additionalProperties" && extra !== undefined)
       for (const name of extra)
         errors.push({
-          pointer: `${fault.instancePath}/${name.replaceAll("~", "~0").replaceAll("/", "~1")}`,
+          pointer: `${violation.instancePath}/${name.replaceAll("~", "~0").replaceAll("/", "~1")}`,
           detail: "is not a known field",
-          ...(fault.instancePath === "" ? { hint: memberHint(name, names) } : {}),
+          ...(violation.instancePath === "" ? { hint: memberHint(name, names) } : {}),
         });
-    else if (fault.keyword !== "boolean") errors.push({ pointer: fault.instancePath, detail: fault.message });
+    else if (violation.keyword !== "boolean")
+      errors.push({ pointer: violation.instancePath, detail: violation.message });
   }
   const first: FieldError = errors[0] ?? { pointer: "", detail: "does not match the schema" };
   return httpProblem({

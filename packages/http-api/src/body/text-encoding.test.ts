@@ -4,9 +4,9 @@ import { ProblemError } from "@vitrine/operations";
 import { Utf8Converter, toUtf8 } from "./text-encoding.ts";
 
 /** Splits the bytes at these positions, and converts them chunk by chunk. */
-function convert(bytes: Buffer, places: readonly number[], charset: string | null = null): string {
+function convert(bytes: Buffer, positions: readonly number[], charset: string | null = null): string {
   const converter = new Utf8Converter(charset);
-  const ends = [...places.map((place) => place % (bytes.length + 1)), bytes.length].toSorted((a, b) => a - b);
+  const ends = [...positions.map((position) => position % (bytes.length + 1)), bytes.length].toSorted((a, b) => a - b);
   const parts = ends.map((end, i) => converter.push(bytes.subarray(i === 0 ? 0 : ends[i - 1], end)));
   return Buffer.concat([...parts, converter.end()]).toString();
 }
@@ -26,9 +26,9 @@ const SAVED: readonly [string, (text: string) => Buffer, string | null][] = [
 test.each(SAVED)("%s is converted to UTF-8, regardless of chunk boundaries", (_name, save, charset) => {
   const characters = fc.constantFrom("a", "7", "{", "\n", "\r", "ë", "€", "漢", "😀", "\ufeff");
   fc.assert(
-    fc.property(fc.string({ unit: characters, maxLength: 12 }), fc.array(fc.nat()), (text, places) => {
+    fc.property(fc.string({ unit: characters, maxLength: 12 }), fc.array(fc.nat()), (text, positions) => {
       fc.pre(!text.startsWith("\ufeff"));
-      expect(convert(save(text), places, charset)).toBe(text);
+      expect(convert(save(text), positions, charset)).toBe(text);
     }),
   );
 });

@@ -10,24 +10,24 @@ import { refuse, rejectRequest } from "@vitrine/operations";
 import { BYTES_HINT } from "./not-utf8.ts";
 
 /** A byte prefix that identifies an encoding. Its first `markBytes` are a byte-order mark. */
-interface TextBeginning {
+interface TextSignature {
   readonly bytes: readonly number[];
   readonly encoding: string;
   readonly markBytes: number;
 }
 
 /** The magic number of a container format that is often sent instead of the text inside it. */
-interface FileBeginning {
+interface FileSignature {
   readonly bytes: readonly number[];
   readonly file: string;
   readonly hint: string;
 }
 
-type Beginning = TextBeginning | FileBeginning;
+type Signature = TextSignature | FileSignature;
 
 /** Matches any ASCII character except NUL. In UTF-16, such characters alternate with zero bytes. */
 const ASCII = -1;
-const BEGINNINGS: readonly Beginning[] = [
+const SIGNATURES: readonly Signature[] = [
   { bytes: [0xef, 0xbb, 0xbf], encoding: "utf-8", markBytes: 3 },
   { bytes: [0xff, 0xfe, 0, 0], encoding: "utf-32le", markBytes: 4 },
   { bytes: [0, 0, 0xfe, 0xff], encoding: "utf-32be", markBytes: 4 },
@@ -62,30 +62,30 @@ export class Utf8Converter {
   push(chunk: Uint8Array): Uint8Array {
     if (this.#head === null) return this.#convert(chunk);
     const head = this.#head.length === 0 ? chunk : Buffer.concat([this.#head, chunk]);
-    const beginning = beginningOf(head);
-    if (beginning === "unknown") {
+    const signature = signatureOf(head);
+    if (signature === "unknown") {
       this.#head = head;
       return new Uint8Array(0);
     }
-    return this.#begin(head, beginning);
+    return this.#begin(head, signature);
   }
 
   /** Returns the remaining bytes. Fails with 400 if the text ends inside a character. */
   end(): Uint8Array {
     const head = this.#head;
     const rest =
-      head === null ? new Uint8Array(0) : this.#begin(head, BEGINNINGS.find((known) => begins(head, known)) ?? null);
+      head === null ? new Uint8Array(0) : this.#begin(head, SIGNATURES.find((known) => begins(head, known)) ?? null);
     if (this.#decoder === null) return rest;
     return Buffer.concat([rest, decode(this.#decoder, null)]);
   }
 
-  #begin(head: Uint8Array, beginning: Beginning | null): Uint8Array {
+  #begin(head: Uint8Array, signature: Signature | null): Uint8Array {
     this.#head = null;
-    if (beginning === null) return this.#convert(head);
-    if ("file" in beginning) refuse(noText(beginning));
-    const { encoding, markBytes } = beginning;
+    if (signature === null) return this.#convert(head);
+    if ("file" in signature) refuse(binaryFileProblem(signature));
+    const { encoding, markBytes } = signature;
     if (markBytes > 0) this.#decoder = encoding === "utf-8" ? null : decoderOf(encoding);
-    else if (!this.#declared) refuse(unmarked(encoding));
+    else if (!this.#declared) refuse(missingBomProblem(encoding));
     return this.#convert(head.subarray(markBytes));
   }
 
@@ -102,21 +102,21 @@ export function toUtf8(bytes: Uint8Array, charset: string | null): Uint8Array {
   return last.length === 0 ? first : Buffer.concat([first, last]);
 }
 
-function begins(head: Uint8Array, { bytes }: Beginning): boolean {
-  return head.length >= bytes.length && beginsAsFar(head, bytes);
+function begins(head: Uint8Array, { bytes }: Signature): boolean {
+  return head.length >= bytes.length && matchesPrefix(head, bytes);
 }
 
 /** Compares up to the shorter length. */
-function beginsAsFar(head: Uint8Array, bytes: readonly number[]): boolean {
+function matchesPrefix(head: Uint8Array, bytes: readonly number[]): boolean {
   for (let i = 0; i < head.length && i < bytes.length; i++)
     if (bytes[i] === ASCII ? head[i]! === 0 || head[i]! >= 0x80 : head[i] !== bytes[i]) return false;
   return true;
 }
 
 /** Returns null if no signature matches, and "unknown" if more bytes are needed. */
-function beginningOf(head: Uint8Array): Beginning | null | "unknown" {
-  for (const known of BEGINNINGS)
-    if (beginsAsFar(head, known.bytes)) return head.length >= known.bytes.length ? known : "unknown";
+function signatureOf(head: Uint8Array): Signature | null | "unknown" {
+  for (const known of SIGNATURES)
+    if (matchesPrefix(head, known.bytes)) return head.length >= known.bytes.length ? known : "unknown";
   return null;
 }
 
@@ -155,7 +155,7 @@ function decode(decoder: TextDecoder, chunk: Uint8Array | null): Uint8Array {
   }
 }
 
-function noText({ file, hint }: FileBeginning): Problem {
+function binaryFileProblem({ file, hint }: FileSignature): Problem {
   const detail = `expected text, but the body is ${file}`;
   return httpProblem({
     status: 415,
@@ -166,7 +166,7 @@ function noText({ file, hint }: FileBeginning): Problem {
   });
 }
 
-function unmarked(encoding: string): Problem {
+function missingBomProblem(encoding: string): Problem {
   return httpProblem({
     status: 400,
     slug: "not-utf-8",

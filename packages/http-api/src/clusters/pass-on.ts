@@ -13,15 +13,15 @@ export interface ServedClusters {
   instanceOf(name: string): FastifyInstance | null;
 }
 
-const passedOn = new WeakSet<FastifyRequest>();
+const dispatched = new WeakSet<FastifyRequest>();
 
 /** Whether the request was dispatched to a cluster's instance, which then counts it in its own metrics. */
-export function isPassedOn(request: FastifyRequest): boolean {
-  return passedOn.has(request);
+export function isDispatched(request: FastifyRequest): boolean {
+  return dispatched.has(request);
 }
 
 /** Must precede every other hook: the target cluster's instance applies its own guard and hooks. */
-export function passOnToClusters(app: FastifyInstance, clusters: ServedClusters): void {
+export function dispatchToClusters(app: FastifyInstance, clusters: ServedClusters): void {
   app.addHook("onRequest", (request, reply, done) => {
     const path = readClusterPath(request.url);
     const instance = path === null ? null : clusters.instanceOf(path.name);
@@ -32,7 +32,7 @@ export function passOnToClusters(app: FastifyInstance, clusters: ServedClusters)
       void reply.redirect(path.rest.replace(/^[/\\]+/, "/"), 307);
       return;
     }
-    passedOn.add(request);
+    dispatched.add(request);
     reply.hijack();
     request.raw.url = path.rest;
     instance.routing(request.raw, reply.raw);

@@ -57,7 +57,7 @@ export function setErrorReplies(app: FastifyInstance, routes: RouteTable, errors
       errors.take("answer", `the response to ${route}`, error, { request: request.id });
     }
     if (reply.sent) return;
-    if (problem.retriable && isEventSource(request)) void sendEnd(reply, problem);
+    if (problem.retriable && isEventSource(request)) void sendErrorEvent(reply, problem);
     else void sendProblem(reply, problem, error instanceof ProblemError ? error.headers : {});
   });
   app.setNotFoundHandler((request, reply) => sendProblem(reply, ...routes.missing(request)));
@@ -73,7 +73,7 @@ function isEventSource({ headers }: FastifyRequest): boolean {
 }
 
 /** Sends a stream with only an error event, so that the client reconnects later from its last position. */
-function sendEnd(reply: FastifyReply, problem: Problem): FastifyReply {
+function sendErrorEvent(reply: FastifyReply, problem: Problem): FastifyReply {
   const data = problemText(problem, reply.request.id).trimEnd();
   return reply
     .code(200)
@@ -85,13 +85,13 @@ function sendEnd(reply: FastifyReply, problem: Problem): FastifyReply {
  * Fastify ignores handler errors once a stream has started, which would leave the client waiting. This destroys the
  * connection instead, so that the client sees an incomplete response.
  */
-export function breakFailedStreams(app: FastifyInstance, errors: ContainedErrors): void {
+export function abortFailedStreams(app: FastifyInstance, errors: ContainedErrors): void {
   app.addHook("onRoute", (route) => {
     const { handler } = route;
     route.handler = function (request, reply) {
-      const answer: unknown = handler.call(this, request, reply);
-      if (!(answer instanceof Promise)) return answer;
-      return answer.catch((error: unknown) => {
+      const result: unknown = handler.call(this, request, reply);
+      if (!(result instanceof Promise)) return result;
+      return result.catch((error: unknown) => {
         if (!reply.sent) throw error;
         errors.take("answer", `the stream of ${route.url}`, error, { request: request.id });
         if (!reply.raw.writableEnded) reply.raw.destroy();
@@ -103,7 +103,7 @@ export function breakFailedStreams(app: FastifyInstance, errors: ContainedErrors
 /** Tracks the registered paths, so that a wrong method gets 405 with Allow and a misspelled path gets a hint. */
 export class RouteTable {
   readonly #routes: { readonly segments: readonly string[]; readonly method: string }[] = [];
-  readonly #words = new Set<string>();
+  readonly #leadingSegments = new Set<string>();
 
   /** `url` is in router syntax, where `::` is a literal colon. */
   add(url: string, methods: readonly string[]): void {
@@ -111,13 +111,13 @@ export class RouteTable {
       .split("/")
       .slice(1)
       .map((segment) => segment.replaceAll("::", ":"));
-    for (const word of segments.slice(0, 2)) if (/^[a-z]/.test(word)) this.#words.add(word);
+    for (const word of segments.slice(0, 2)) if (/^[a-z]/.test(word)) this.#leadingSegments.add(word);
     for (const method of methods) this.#routes.push({ segments, method });
   }
 
   /** Whether this is the first or second segment of a registered path. */
-  knows(word: string): boolean {
-    return this.#words.has(word);
+  hasSegment(word: string): boolean {
+    return this.#leadingSegments.has(word);
   }
 
   /** The methods that the path supports. */
@@ -149,7 +149,7 @@ export class RouteTable {
       return [httpProblem(hint === null ? problem : { ...problem, hint }), { allow: list }];
     }
     const word = path.split("/").find((part) => part !== "" && part !== "v1") ?? "";
-    const near = closest(word, this.#words);
+    const near = closest(word, this.#leadingSegments);
     const first = near === undefined || near === word ? "GET / lists the endpoints" : `did you mean /${near}?`;
     const patterns = this.#routes.map(({ segments }) => segments);
     return [

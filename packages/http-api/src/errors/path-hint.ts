@@ -16,22 +16,22 @@ export function pathHint(path: string, patterns: readonly Pattern[]): string | n
   const segments = path.split("/", SEGMENTS_MAX).slice(1);
   for (let known = segments.length; known > (segments[0] === "v1" ? 1 : 0); known--) {
     const below = patterns.filter((pattern) => pattern.length > known && begins(pattern, segments.slice(0, known)));
-    const words = [...new Set(below.map((pattern) => pattern[known]!).filter(isNamed))].sort();
-    const place = `/${segments.slice(0, known).join("/")}`.slice(0, 200);
+    const choices = [...new Set(below.map((pattern) => pattern[known]!).filter(isNamed))].sort();
+    const prefix = `/${segments.slice(0, known).join("/")}`.slice(0, 200);
     const word = segments[known];
     if (word === undefined) {
       const longer = below.toSorted((a, b) => a.length - b.length)[0];
       if (longer !== undefined)
-        return `the path is incomplete; try ${place}/${longer.slice(known).map(shown).join("/")}`;
+        return `the path is incomplete; try ${prefix}/${longer.slice(known).map(shown).join("/")}`;
     } else if (
       word === "" &&
       patterns.some((pattern) => pattern.length === known && begins(pattern, segments.slice(0, known)))
     )
-      return `remove the trailing slash: ${place}`;
-    else if (words.length > 0) {
-      const near = closest(word, words);
-      if (near === undefined) return `endpoints under ${place}: ${words.join(", ")}`;
-      return `did you mean ${[place, near, ...segments.slice(known + 1)].join("/").slice(0, 300)}?`;
+      return `remove the trailing slash: ${prefix}`;
+    else if (choices.length > 0) {
+      const near = closest(word, choices);
+      if (near === undefined) return `endpoints under ${prefix}: ${choices.join(", ")}`;
+      return `did you mean ${[prefix, near, ...segments.slice(known + 1)].join("/").slice(0, 300)}?`;
     }
   }
   return null;

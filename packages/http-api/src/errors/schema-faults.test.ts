@@ -15,11 +15,13 @@ test.each([
   [{ commit: "auto" }, ["/commit must be one of manual, delivered"]],
   [{ commit: 5 }, ["/commit must be one of manual, delivered"]],
   [{ t: "sob", commit: "auto" }, ["/commit must be one of manual, delivered", "/t must be sub"]],
-])("%j: one error lists the allowed constants", (value, told) => {
-  expect(nameChoices(check.Errors(value)).map((fault) => `${fault.instancePath} ${fault.message}`)).toEqual(told);
+])("%j: one error lists the allowed constants", (value, reported) => {
+  expect(nameChoices(check.Errors(value)).map((violation) => `${violation.instancePath} ${violation.message}`)).toEqual(
+    reported,
+  );
 });
 
 test("errors are unchanged for a union with non-constant alternatives", () => {
-  const faults = check.Errors({ from: true });
-  expect(nameChoices(faults)).toEqual(faults);
+  const violations = check.Errors({ from: true });
+  expect(nameChoices(violations)).toEqual(violations);
 });

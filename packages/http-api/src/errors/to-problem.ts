@@ -5,8 +5,8 @@ import { foreseenProblem } from "@vitrine/operations";
 
 /** An unexpected error becomes a 500 that reveals no internals. */
 export function toProblem(error: unknown): Problem {
-  const foreseen = foreseenProblem(error);
-  if (foreseen !== null) return foreseen;
+  const expected = foreseenProblem(error);
+  if (expected !== null) return expected;
   const known = error as { readonly statusCode?: number; readonly code?: string; readonly message?: string };
   const status = known.statusCode ?? 500;
   if (status >= 400 && status < 500 && typeof known.code === "string" && known.code.startsWith("FST_"))

@@ -21,9 +21,9 @@ export function notCommitted(
   error: ErrorName,
   { group, member }: { readonly group: string; readonly member: string },
   { topic, partition, sideEffects = "none" }: TopicPartition & { readonly sideEffects?: SideEffects },
-  why = errorInfo(error).message,
+  reason = errorInfo(error).message,
 ) {
   const outcome = sideEffects === "possible" ? "may or may not have been committed" : "was not committed";
-  const detail = `${topic}-${partition} ${outcome} for member ${member} of group ${group}: ${why}`;
+  const detail = `${topic}-${partition} ${outcome} for member ${member} of group ${group}: ${reason}`;
   return groupFailure(error, group, detail, { sideEffects, reason: { kind: "member-not-committed" } });
 }

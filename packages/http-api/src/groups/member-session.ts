@@ -353,8 +353,8 @@ export class MemberSession {
 }
 
 /** The failure for a member that this process does not host. */
-export function memberGone(group: string, member: string, why: string) {
-  return failureOf("UNKNOWN_MEMBER_ID", `member ${member} of group ${group} has no session on this server: ${why}`, {
+export function memberGone(group: string, member: string, reason: string) {
+  return failureOf("UNKNOWN_MEMBER_ID", `member ${member} of group ${group} has no session on this server: ${reason}`, {
     group,
     member,
     reason: { kind: "member-gone" },

@@ -15,7 +15,7 @@ import { memberGone, MemberSession } from "./member-session.ts";
 /** The limit on REST and WebSocket group members per process. Each sends a heartbeat every three seconds. */
 const MEMBERS_MAX = 1_000;
 /** The number of departed members whose reason for leaving is retained. */
-const GONE_MAX = 1_000;
+const DEPARTED_MAX = 1_000;
 
 /** Counts the members that this process hosts across all callers. */
 export function memberLimit(): SharedLimit {
@@ -34,7 +34,7 @@ export class MemberSessions {
   readonly #engine: Engine;
   readonly #takeSlot: () => () => void;
   readonly #sessions = new Map<string, MemberSession>();
-  readonly #gone = new Map<string, string>();
+  readonly #departed = new Map<string, string>();
 
   constructor(engine: Engine, takeSlot: () => () => void) {
     this.#engine = engine;
@@ -67,7 +67,7 @@ export class MemberSessions {
   /** Fails with an explanatory 404 if this process does not host the member. */
   async find(group: string, member: string): Promise<MemberSession> {
     const known = this.#sessions.get(keyOf(group, member));
-    return known ?? fail(memberGone(group, member, await this.#why(group, member)));
+    return known ?? fail(memberGone(group, member, await this.#explainMissing(group, member)));
   }
 
   /** The local member that owns the partition, if any. */
@@ -102,21 +102,22 @@ export class MemberSessions {
     const key = keyOf(group, member);
     // A session that ends during construction is registered after this, and fails on its next use.
     this.#sessions.delete(key);
-    this.#gone.delete(key);
-    this.#gone.set(key, reason);
-    if (this.#gone.size > GONE_MAX) for (const oldest of this.#gone.keys()) if (this.#gone.delete(oldest)) break;
+    this.#departed.delete(key);
+    this.#departed.set(key, reason);
+    if (this.#departed.size > DEPARTED_MAX)
+      for (const oldest of this.#departed.keys()) if (this.#departed.delete(oldest)) break;
   }
 
-  async #why(group: string, member: string): Promise<string> {
-    const reason = this.#gone.get(keyOf(group, member));
+  async #explainMissing(group: string, member: string): Promise<string> {
+    const reason = this.#departed.get(keyOf(group, member));
     if (reason !== undefined) return `it left the group: ${reason}`;
     const home = /^(gateway|broker(\d+))-[0-9a-f]{10}$/.exec(member);
     if (home !== null && !member.startsWith(this.#prefix())) {
       const where = home[2] === undefined ? "the gateway" : `broker ${home[2]}`;
       return `${where} hosts it, if that process is still running; poll there`;
     }
-    const there = await new Admin(this.#engine).findGroup(group).catch(() => null);
-    const other = there?.members.find((row) => row.instanceId === member);
+    const description = await new Admin(this.#engine).findGroup(group).catch(() => null);
+    const other = description?.members.find((row) => row.instanceId === member);
     if (other !== undefined)
       return (
         `the group has a member with that name (client ${other.clientId} at ${other.host}), hosted by another ` +

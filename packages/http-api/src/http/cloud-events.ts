@@ -89,14 +89,14 @@ export function eventsOfBatch(body: Uint8Array): { readonly events: readonly Uin
     const isList = body[text.start] === 0x5b;
     if (isList)
       walkArray(body, text.start, text.end, ({ start, end }) => {
-        if (body[start] !== 0x7b) refuse(noEvent(`/${events.length} is not a valid event: it must be an object`));
+        if (body[start] !== 0x7b) refuse(invalidBatch(`/${events.length} is not a valid event: it must be an object`));
         events.push(body.subarray(start, end));
       });
-    else refuse(noEvent(`${EVENT_BATCH} must be an array of events`));
+    else refuse(invalidBatch(`${EVENT_BATCH} must be an array of events`));
   });
   return { events, type: EVENT };
 }
 
-function noEvent(detail: string) {
+function invalidBatch(detail: string) {
   return httpProblem({ status: 422, slug: "invalid-batch", title: "Invalid CloudEvents batch", detail });
 }

@@ -6,8 +6,8 @@ import { ProblemError } from "@vitrine/operations";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { CREDENTIALS_ENDED } from "../security/rejections.ts";
 
-const SENT_ON = ["accept", "content-type", "content-length", "transfer-encoding", "prefer"] as const;
-const GIVEN_BACK = [
+const REQUEST_HEADERS = ["accept", "content-type", "content-length", "transfer-encoding", "prefer"] as const;
+const RESPONSE_HEADERS = [
   "content-type",
   "location",
   "cache-control",
@@ -18,7 +18,7 @@ const GIVEN_BACK = [
 
 const REVALIDATE_MS = 1_000;
 
-export interface Onward {
+export interface ProxyTarget {
   /** Default: the protocol of the brokers' HTTP ports. */
   readonly isHttps?: boolean;
   readonly hostname: string;
@@ -34,30 +34,34 @@ export interface Onward {
   /** The decompressed body, if it has already been read. */
   readonly body?: Uint8Array | undefined;
   readonly signal?: AbortSignal;
-  readonly silenceMs: number;
+  readonly idleTimeoutMs: number;
   /** Disables the idle timeout once the response has started. */
   readonly isEndless?: boolean;
 }
 
-export class NoAnswer extends Error {
+export class NoResponseError extends Error {
   /** If true, the request may have taken effect. */
   readonly wasConnected: boolean;
 
-  constructor(why: string, wasConnected: boolean) {
-    super(why);
+  constructor(message: string, wasConnected: boolean) {
+    super(message);
     this.wasConnected = wasConnected;
   }
 }
 
 /** Rejects with `NoResponseError`. The request is never retried. */
-export async function passOn(request: FastifyRequest, reply: FastifyReply, onward: Onward): Promise<FastifyReply> {
-  const answer = await sendOnward(request, onward);
-  for (const name of GIVEN_BACK) {
-    const value = answer.headers[name];
+export async function proxyRequest(
+  request: FastifyRequest,
+  reply: FastifyReply,
+  target: ProxyTarget,
+): Promise<FastifyReply> {
+  const response = await sendUpstream(request, target);
+  for (const name of RESPONSE_HEADERS) {
+    const value = response.headers[name];
     if (value !== undefined) reply.header(name, value);
   }
-  if (onward.servedBy !== undefined) reply.header("vitrine-served-by", onward.servedBy);
-  return reply.code(answer.statusCode ?? 502).send(answer);
+  if (target.servedBy !== undefined) reply.header("vitrine-served-by", target.servedBy);
+  return reply.code(response.statusCode ?? 502).send(response);
 }
 
 /**
@@ -88,11 +92,11 @@ export function requestAsCaller(
 }
 
 /** Resolves with the response, which the caller must read. Rejects with `NoResponseError`. */
-export function sendOnward(request: FastifyRequest, onward: Onward): Promise<IncomingMessage> {
+export function sendUpstream(request: FastifyRequest, target: ProxyTarget): Promise<IncomingMessage> {
   const { raw, method } = request;
-  const { hostname, port, path, body, signal, silenceMs } = onward;
-  const headers: Record<string, string> = { ...onward.headers };
-  for (const name of SENT_ON) {
+  const { hostname, port, path, body, signal, idleTimeoutMs } = target;
+  const headers: Record<string, string> = { ...target.headers };
+  for (const name of REQUEST_HEADERS) {
     const value = raw.headers[name];
     if (value !== undefined) headers[name] = String(value);
   }
@@ -101,18 +105,18 @@ export function sendOnward(request: FastifyRequest, onward: Onward): Promise<Inc
     headers["content-length"] = String(body.length);
   }
   return new Promise((resolve, reject) => {
-    const options = { hostname, port, path, method, headers, timeout: silenceMs, ...(signal ? { signal } : {}) };
-    const outgoing = requestAsCaller(request, options, onward.isHttps).once("response", resolve);
-    if (onward.isEndless === true) outgoing.once("response", () => outgoing.setTimeout(0));
+    const options = { hostname, port, path, method, headers, timeout: idleTimeoutMs, ...(signal ? { signal } : {}) };
+    const outgoing = requestAsCaller(request, options, target.isHttps).once("response", resolve);
+    if (target.isEndless === true) outgoing.once("response", () => outgoing.setTimeout(0));
     let wasConnected = false;
     outgoing.once("socket", (socket) => {
       if (socket.connecting)
         socket.once("encrypted" in socket ? "secureConnect" : "connect", () => (wasConnected = true));
       else wasConnected = true;
     });
-    outgoing.once("timeout", () => outgoing.destroy(new Error(`no response within ${silenceMs / 1_000} s`)));
+    outgoing.once("timeout", () => outgoing.destroy(new Error(`no response within ${idleTimeoutMs / 1_000} s`)));
     outgoing.on("error", (error) =>
-      reject(error instanceof ProblemError ? error : new NoAnswer(error.message, wasConnected)),
+      reject(error instanceof ProblemError ? error : new NoResponseError(error.message, wasConnected)),
     );
     if (body !== undefined) {
       outgoing.end(body);

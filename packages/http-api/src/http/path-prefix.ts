@@ -18,7 +18,7 @@ export function addPrefix(app: FastifyInstance, prefix: string): void {
   if (prefix === "") return;
   app.addHook<unknown>("onSend", (_request, reply, payload, done) => {
     const location = reply.getHeader("location");
-    if (typeof location === "string" && isOwn(location)) reply.header("location", `${prefix}${location}`);
+    if (typeof location === "string" && isLocalPath(location)) reply.header("location", `${prefix}${location}`);
     const link = reply.getHeader("link");
     if (typeof link === "string") reply.header("link", link.replaceAll("</", `<${prefix}/`));
     const isPage = String(reply.getHeader("content-type")).startsWith("text/html") && typeof payload === "string";
@@ -27,6 +27,6 @@ export function addPrefix(app: FastifyInstance, prefix: string): void {
 }
 
 /** Whether the URL is a local path, unlike `//another.host`. */
-function isOwn(url: string): boolean {
+function isLocalPath(url: string): boolean {
   return url.startsWith("/") && !url.startsWith("//");
 }

@@ -37,19 +37,19 @@ interface ObjectSchema {
   readonly additionalProperties?: unknown;
 }
 
-export type ParameterPlace = "querystring" | "params" | "headers";
+export type ParameterLocation = "querystring" | "params" | "headers";
 
 /** A name from a route's schema. Unlike a name that a caller chose, it is safe as the key of a plain object. */
 type DeclaredName = string & { readonly isDeclared: true };
 
 type Parsed =
   | { readonly value: string | number | boolean }
-  | { readonly wrong: string; readonly kafka?: ErrorName | undefined };
+  | { readonly message: string; readonly kafka?: ErrorName | undefined };
 
 /** Compiles a schema of parameters into the function that Fastify calls per request. */
 export function parameterParser(
   schema: unknown,
-  place: ParameterPlace,
+  location: ParameterLocation,
 ): (data: unknown) => { value: unknown } | { error: Error } {
   const object = schema as ObjectSchema;
   const fields = new Map(
@@ -60,7 +60,7 @@ export function parameterParser(
   );
   const required = object.required ?? [];
   const open = object.additionalProperties === true;
-  const pointerTo = (name: string) => (place === "querystring" ? `?${name}` : name);
+  const pointerTo = (name: string) => (location === "querystring" ? `?${name}` : name);
   return (data) => {
     const given = data as Record<string, string | string[] | undefined>;
     const values: Record<DeclaredName, string | number | boolean> = {};
@@ -74,9 +74,9 @@ export function parameterParser(
       }
       const text = given[known.name];
       const parsed: Parsed =
-        typeof text === "string" ? parse(text, known.field, known.pattern) : { wrong: "is specified more than once" };
-      if ("wrong" in parsed) {
-        errors.push({ pointer: pointerTo(name), detail: parsed.wrong });
+        typeof text === "string" ? parse(text, known.field, known.pattern) : { message: "is specified more than once" };
+      if ("message" in parsed) {
+        errors.push({ pointer: pointerTo(name), detail: parsed.message });
         kafka ??= parsed.kafka;
       } else values[known.name] = parsed.value;
     }
@@ -121,26 +121,26 @@ export function rejectParameter(pointer: string, detail: string, hint?: string):
 }
 
 function parse(text: string, field: FieldSchema, pattern: RegExp | null): Parsed {
-  if (text === NOT_UTF8) return { wrong: "is not UTF-8: ë, for example, is %C3%AB" };
+  if (text === NOT_UTF8) return { message: "is not UTF-8: ë, for example, is %C3%AB" };
   switch (field.type) {
     case "integer": {
       const value = Number(text);
-      if (!/^-?\d+$/.test(text) || !Number.isSafeInteger(value)) return { wrong: "is not an integer" };
-      if (field.minimum !== undefined && value < field.minimum) return { wrong: `must be at least ${field.minimum}` };
-      if (field.maximum !== undefined && value > field.maximum) return { wrong: `must be at most ${field.maximum}` };
+      if (!/^-?\d+$/.test(text) || !Number.isSafeInteger(value)) return { message: "is not an integer" };
+      if (field.minimum !== undefined && value < field.minimum) return { message: `must be at least ${field.minimum}` };
+      if (field.maximum !== undefined && value > field.maximum) return { message: `must be at most ${field.maximum}` };
       return { value };
     }
     case "boolean":
       if (text === "1" || text === "true" || text === "") return { value: true };
       if (text === "0" || text === "false") return { value: false };
-      return { wrong: "must be 1 or 0" };
+      return { message: "must be 1 or 0" };
     default:
       if (field.enum !== undefined && !field.enum.includes(text))
-        return { wrong: `must be one of ${field.enum.join(", ")}`, kafka: field["x-kafka-error"] };
+        return { message: `must be one of ${field.enum.join(", ")}`, kafka: field["x-kafka-error"] };
       if (field.maxLength !== undefined && text.length > field.maxLength)
-        return { wrong: `is longer than ${field.maxLength} characters` };
+        return { message: `is longer than ${field.maxLength} characters` };
       if (pattern !== null && !pattern.test(text))
-        return { wrong: field.errorMessage ?? `does not match ${field.pattern}` };
+        return { message: field.errorMessage ?? `does not match ${field.pattern}` };
       return { value: text };
   }
 }

@@ -13,10 +13,10 @@ export class StreamReply {
   readonly gone: AbortSignal;
   readonly #gone = new AbortController();
   /** `writeAhead` calls whose data has not been flushed. */
-  #onTheirWay = 0;
-  readonly #taken = new Latch();
+  #pendingWrites = 0;
+  readonly #flushed = new Latch();
   /** Called if the caller loses access. By default the connection is closed, because bare data has no error format. */
-  onRevoked: (problem: Problem) => void = () => this.breakOff();
+  onRevoked: (problem: Problem) => void = () => this.abort();
 
   constructor(
     request: FastifyRequest,
@@ -37,7 +37,7 @@ export class StreamReply {
     const { raw } = reply;
     const onGone = () => {
       this.#gone.abort();
-      this.#taken.open();
+      this.#flushed.open();
     };
     // If the client has already disconnected, no close event follows. The microtask lets the caller add its listeners
     // first.
@@ -72,12 +72,12 @@ export class StreamReply {
    */
   async writeAhead(data: string | Uint8Array): Promise<void> {
     if (this.ended) return;
-    this.#onTheirWay += 1;
+    this.#pendingWrites += 1;
     this.#reply.raw.write(data, () => {
-      this.#onTheirWay -= 1;
-      this.#taken.open();
+      this.#pendingWrites -= 1;
+      this.#flushed.open();
     });
-    while (this.#onTheirWay > 1 && !this.gone.aborted) await this.#taken.wait();
+    while (this.#pendingWrites > 1 && !this.gone.aborted) await this.#flushed.wait();
   }
 
   /** Resolves when the socket has drained or closed. */
@@ -113,10 +113,10 @@ export class StreamReply {
   }
 
   /** Flushes and closes the connection without ending the response, so that the client sees it as incomplete. */
-  breakOff(): void {
+  abort(): void {
     this.#reply.raw.socket?.end();
     this.#gone.abort();
-    this.#taken.open();
+    this.#flushed.open();
   }
 }
 

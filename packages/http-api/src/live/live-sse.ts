@@ -23,7 +23,7 @@ import { pastRows, type PastViews } from "../past/past-views.ts";
 import { parameterProblem, rejectParameter } from "../http/query.ts";
 import { addRoute } from "../routes/add-route.ts";
 import { chartRoutes } from "../routes/charts.ts";
-import { InTypes, replies } from "../routes/schemas.ts";
+import { ByMediaType, replies } from "../routes/schemas.ts";
 import { errorLine, StreamReply } from "../http/stream-reply.ts";
 import { badEventCursor, unknownView } from "../subscriptions/subscription-problems.ts";
 import { viewDenial } from "./view-permissions.ts";
@@ -63,7 +63,7 @@ const EventsQuery = Type.Object({
 });
 
 const Lines = Type.String();
-const EventsReply = new InTypes({
+const EventsReply = new ByMediaType({
   "application/json": Type.Object({ data: Type.Array(Type.Object({})), next: Type.String() }),
   "application/x-ndjson": Lines,
   "text/event-stream": Lines,
@@ -89,10 +89,10 @@ export function registerLiveRoutes(app: FastifyInstance, context: HttpContext, p
       summary: "Live views, as SSE or one snapshot",
       querystring: LiveQuery,
       response: replies(
-        { 200: new InTypes({ "application/json": Type.Unknown(), "text/event-stream": Lines }) },
+        { 200: new ByMediaType({ "application/json": Type.Unknown(), "text/event-stream": Lines }) },
         [404, 406, 410, 422, 503],
       ),
-      options: { ...asTheyAre, onRequest: afterCatchingUp(asksForMetadata) },
+      options: { ...skipValidation, onRequest: afterCatchingUp(requiresMetadata) },
       handler: (request, reply) => live(request, reply, parts),
     });
     addRoute(app, "GET", `${prefix}/cluster/events`, {
@@ -107,16 +107,16 @@ export function registerLiveRoutes(app: FastifyInstance, context: HttpContext, p
         'NDJSON with follow=1 omits the snap: each line is an event, or {"gap": ...} if events were lost.',
       querystring: EventsQuery,
       response: replies({ 200: EventsReply }, [406, 422, 503]),
-      options: { ...asTheyAre },
+      options: { ...skipValidation },
       handler: (request, reply) => clusterEvents(request, reply, parts),
     });
   }
 }
 
 /** Bypasses the shared parameter parser, because `view` may be repeated. */
-const asTheyAre = { validatorCompiler: () => (value: unknown) => ({ value }) };
+const skipValidation = { validatorCompiler: () => (value: unknown) => ({ value }) };
 
-function asksForMetadata({ query }: FastifyRequest): boolean {
+function requiresMetadata({ query }: FastifyRequest): boolean {
   const { view = [], at } = query as { readonly view?: string | string[]; readonly at?: unknown };
   return at !== undefined || [view].flat().some((name) => needsMetadata(parseView(name)));
 }
@@ -193,12 +193,12 @@ async function sendSnaps(
 }
 
 /** Snapshots of a past point in time: `ts` is its time, and `at` its offset in the metadata log. */
-function pastSnaps(past: PastViews, moment: PastCluster, views: readonly ViewSpec[]): string[] {
-  const source = past.at(moment);
+function pastSnaps(past: PastViews, pointInTime: PastCluster, views: readonly ViewSpec[]): string[] {
+  const source = past.at(pointInTime);
   source.refresh();
   return views.map((view) => {
-    const { rows, info } = viewQuery(source.tables, view, null, moment.engine.visibility).snapshot();
-    const { timestampMs: nowMs, offset } = moment;
+    const { rows, info } = viewQuery(source.tables, view, null, pointInTime.engine.visibility).snapshot();
+    const { timestampMs: nowMs, offset } = pointInTime;
     return `"at":${offset},${snapBody({ view, nowMs, next: source.events.cursor, rows: pastRows(view, rows), info })}`;
   });
 }

@@ -75,7 +75,7 @@ export function serveWebSocket(
       // Query parameters of a WebSocket URL are ignored.
       schema: { hide: true, querystring: { type: "object", additionalProperties: true } },
       preHandler(request, reply, done) {
-        const problem = request.ws ? refusal(request, sockets) : null;
+        const problem = request.ws ? upgradeProblem(request, sockets) : null;
         if (problem !== null) return void sendProblem(reply, problem);
         if (request.ws) releaseResponse(reply);
         done();
@@ -120,7 +120,7 @@ function tokenCheck({ security }: HttpContext, request: FastifyRequest): Session
 }
 
 /** Why an upgrade that passed the guard is rejected, or null. */
-function refusal({ headers, principal }: FastifyRequest, sockets: SharedLimit): Problem | null {
+function upgradeProblem({ headers, principal }: FastifyRequest, sockets: SharedLimit): Problem | null {
   const offered = (headers["sec-websocket-protocol"] ?? "").split(",").map((name) => name.trim());
   if (!offered.includes(WS_SUBPROTOCOL)) {
     const detail = `this endpoint requires the subprotocol ${WS_SUBPROTOCOL}; send it in Sec-WebSocket-Protocol`;

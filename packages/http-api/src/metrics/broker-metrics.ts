@@ -101,13 +101,13 @@ const QUORUM_ROLES = ["leader", "follower", "candidate", "prospective", "unattac
 
 type Metrics = Registry<OpenMetricsContentType>;
 /** Updates a group of metric families from a reading. */
-type Show = (now: BrokerReading) => void;
+type Update = (now: BrokerReading) => void;
 
 /**
  * Calls `read` once per scrape. If it throws, `vitrine_broker_up` is 0 and the other metrics retain their last values.
  */
 export function brokerMetrics(registry: Metrics, read: () => BrokerReading, errors: ContainedErrors): void {
-  const shows: Show[] = [];
+  const updates: Update[] = [];
   // Families are collected in registration order, so this first one updates all the others.
   new Gauge({
     name: "vitrine_broker_up",
@@ -117,10 +117,10 @@ export function brokerMetrics(registry: Metrics, read: () => BrokerReading, erro
       const now = errors.run("metric", "broker metrics", read);
       this.set(now === undefined ? 0 : 1);
       if (now === undefined) return;
-      for (const show of shows) errors.run("metric", "broker metrics", () => show(now));
+      for (const update of updates) errors.run("metric", "broker metrics", () => update(now));
     },
   });
-  shows.push(
+  updates.push(
     trafficFamilies(registry),
     diskFamilies(registry),
     repairFamilies(registry),
@@ -134,7 +134,7 @@ export function brokerMetrics(registry: Metrics, read: () => BrokerReading, erro
   );
 }
 
-function certificateFamily(registry: Metrics): Show {
+function certificateFamily(registry: Metrics): Update {
   const help = "When a listener's TLS certificate expires, in seconds since 1970";
   const expiry = gauge(registry, "vitrine_certificate_expiry_timestamp_seconds", help, ["listener"]);
   return ({ certificates = [] }) => {
@@ -142,7 +142,7 @@ function certificateFamily(registry: Metrics): Show {
   };
 }
 
-function safeguardFamilies(registry: Metrics): Show {
+function safeguardFamilies(registry: Metrics): Update {
   const logs = gauge(registry, "vitrine_stray_logs", "Logs that are kept although the metadata does not explain them");
   const bytes = gauge(registry, "vitrine_stray_log_bytes", "Size of the stray logs");
   const recovering = gauge(registry, "vitrine_quorum_recovering", "1 while this voter recovers lost metadata");
@@ -158,7 +158,7 @@ function safeguardFamilies(registry: Metrics): Show {
   };
 }
 
-function trafficFamilies(registry: Metrics): Show {
+function trafficFamilies(registry: Metrics): Update {
   const named = new Set<string>();
   const pairs = (["records_in", "bytes_in", "records_out", "bytes_out"] as const).map((name) => ({
     field: FIELDS[name],
@@ -188,7 +188,7 @@ function trafficFamilies(registry: Metrics): Show {
   };
 }
 
-function diskFamilies(registry: Metrics): Show {
+function diskFamilies(registry: Metrics): Update {
   const commits = counter(registry, "vitrine_disk_commits", "Storage transactions committed");
   const committed = counter(registry, "vitrine_disk_committed_bytes", "Batch bytes committed to disk");
   const seconds = gauge(registry, "vitrine_disk_commit_seconds", "Duration of recent disk commits", ["quantile"]);
@@ -219,7 +219,7 @@ function diskFamilies(registry: Metrics): Show {
   };
 }
 
-function repairFamilies(registry: Metrics): Show {
+function repairFamilies(registry: Metrics): Update {
   const replicas = gauge(registry, "vitrine_damaged_replicas", "Replicas with unreadable offsets", ["state"]);
   const damaged = counter(registry, "vitrine_damaged_offsets", "Offsets that were found to be unreadable");
   const repaired = counter(registry, "vitrine_repaired_offsets", "Damaged offsets restored from a good copy");
@@ -239,7 +239,7 @@ function repairFamilies(registry: Metrics): Show {
   };
 }
 
-function writeStageFamily(registry: Metrics): Show {
+function writeStageFamily(registry: Metrics): Update {
   let last: BrokerReading["writeStages"] = new Map();
   readHistogram(registry, {
     name: "vitrine_write_stage_seconds",
@@ -252,7 +252,7 @@ function writeStageFamily(registry: Metrics): Show {
   };
 }
 
-function partitionFamilies(registry: Metrics): Show {
+function partitionFamilies(registry: Metrics): Update {
   const leaders = gauge(registry, "vitrine_broker_leaders", "Partitions that this broker leads");
   const urp = gauge(registry, "vitrine_broker_under_replicated", "Under-replicated partitions led by this broker");
   const belowMin = gauge(
@@ -286,23 +286,23 @@ function partitionFamilies(registry: Metrics): Show {
 }
 
 /** A client's metric name is a label, so that it cannot collide with the broker's families. */
-function clientFamilies(registry: Metrics): Show {
+function clientFamilies(registry: Metrics): Update {
   const labels = ["client_id", "client_instance_id", "metric", "attributes"];
   const help =
     "Metrics pushed by clients (KIP-714): latest gauge values, and sums since the first report to this broker";
   const values = gauge(registry, "vitrine_client_metric", help, labels);
   return ({ pushing = [] }) => {
     values.reset();
-    let room = CLIENT_SERIES_MAX;
+    let remaining = CLIENT_SERIES_MAX;
     for (const { clientId, instanceId, series } of pushing)
-      for (const { metric, attributes, total } of series.slice(0, room)) {
+      for (const { metric, attributes, total } of series.slice(0, remaining)) {
         values.set({ client_id: clientId, client_instance_id: instanceId, metric, attributes }, total);
-        room -= 1;
+        remaining -= 1;
       }
   };
 }
 
-function cleanerFamilies(registry: Metrics): Show {
+function cleanerFamilies(registry: Metrics): Update {
   const compactions = counter(registry, "vitrine_cleaner_compactions", "Partition compactions");
   const dirty = gauge(registry, "vitrine_cleaner_max_dirty_percent", "Highest dirty percentage of any log");
   const recopy = gauge(
@@ -330,7 +330,7 @@ function cleanerFamilies(registry: Metrics): Show {
   };
 }
 
-function quorumFamilies(registry: Metrics): Show {
+function quorumFamilies(registry: Metrics): Update {
   const role = gauge(registry, "vitrine_quorum_role", "1 for this node's current role in the metadata quorum", [
     "role",
   ]);

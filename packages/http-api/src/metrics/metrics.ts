@@ -4,7 +4,7 @@ import { areAttributesVisible } from "@vitrine/live";
 import type { FastifyInstance } from "fastify";
 import { Counter, Gauge, Histogram } from "prom-client";
 import { isCatchingUp } from "../access/catching-up.ts";
-import { isPassedOn } from "../clusters/pass-on.ts";
+import { isDispatched } from "../clusters/pass-on.ts";
 import type { HttpContext } from "../options.ts";
 import type { SharedTails } from "../shared-tail/shared-tails.ts";
 
@@ -16,12 +16,12 @@ export interface HttpGauges {
 
 export function instrument(app: FastifyInstance, context: HttpContext): void {
   const { registry } = context;
-  const refused = new Counter({
+  const rejected = new Counter({
     name: "vitrine_http_refused_connections",
     help: "Connections refused at the connection limit",
     registers: [registry],
   });
-  app.server.on("drop", () => refused.inc());
+  app.server.on("drop", () => rejected.inc());
   const requests = new Counter({
     name: "vitrine_http_requests",
     help: "Completed HTTP requests",
@@ -36,7 +36,7 @@ export function instrument(app: FastifyInstance, context: HttpContext): void {
     registers: [registry],
   });
   app.addHook("onResponse", (request, reply, done) => {
-    if (isPassedOn(request)) return done();
+    if (isDispatched(request)) return done();
     const route = request.routeOptions.url ?? "unknown";
     requests.inc({ method: request.method, route, status: String(reply.statusCode) });
     const elapsedMs = reply.elapsedTime;

@@ -4,7 +4,7 @@ import type { ClusterHistory, ClusterMoment, Engine, PastCluster, TopicInfo } fr
 import Type from "typebox";
 import { checkName, findTopic } from "@vitrine/kafka-client";
 import { refuse, rejectAs, rejectRequest } from "@vitrine/operations";
-import { refuseWhereAttached } from "../access/attached.ts";
+import { rejectIfAttached } from "../access/attached.ts";
 import type { RequestContext } from "../options.ts";
 import { durationMs, parseDateMs } from "../http/parse-date.ts";
 import { rejectParameter } from "../http/query.ts";
@@ -19,7 +19,7 @@ export const AtQuery = {
 };
 
 /** The tolerated clock skew between clients and controllers. A later time is rejected as being in the future. */
-const CLOCKS_DIFFER_MS = 60_000;
+const CLOCK_SKEW_MS_MAX = 60_000;
 
 /**
  * The context at `at`, or the current one. A historical context has only metadata, without process or compaction state.
@@ -48,7 +48,7 @@ export async function topicAt({ engine }: RequestContext, name: string, at: stri
 
 /** Rejects the request if `at` is invalid, before the retained history, or in the future. */
 export function clusterAt(engine: Engine, at: string): PastCluster {
-  refuseWhereAttached(engine, "cluster history is not available to Kafka clients");
+  rejectIfAttached(engine, "cluster history is not available to Kafka clients");
   const { history } = engine;
   const [first, last] = [history?.first() ?? null, history?.last() ?? null];
   if (history === undefined || first === null || last === null)
@@ -59,11 +59,11 @@ export function clusterAt(engine: Engine, at: string): PastCluster {
       detail: "cluster history is unavailable because this process has not read the metadata log yet",
       retriable: true,
     });
-  const found = momentOf(history, at, last);
+  const found = resolveAt(history, at, last);
   return found ?? refuse(beforeHistory(first));
 }
 
-function momentOf(history: ClusterHistory, at: string, last: ClusterMoment): PastCluster | null {
+function resolveAt(history: ClusterHistory, at: string, last: ClusterMoment): PastCluster | null {
   if (/^\d{1,15}$/.test(at)) {
     const offset = Number(at);
     if (offset > last.offset) refuse(notYet(`the metadata log ends at offset ${last.offset}`));
@@ -76,7 +76,7 @@ function momentOf(history: ClusterHistory, at: string, last: ClusterMoment): Pas
       "is not a valid point in time",
       "use a time such as 2026-11-20T09:30:00Z, an age such as -10m, or a metadata log offset such as 1042",
     );
-  if (timestampMs > Date.now() + CLOCKS_DIFFER_MS) refuse(notYet("that time is in the future"));
+  if (timestampMs > Date.now() + CLOCK_SKEW_MS_MAX) refuse(notYet("that time is in the future"));
   return history.atTime(timestampMs);
 }
 

@@ -8,11 +8,11 @@ import type { LiveSource } from "@vitrine/live";
 import { refuse } from "@vitrine/operations";
 
 /** The console requests several views of the same point in time in succession. */
-const MOMENTS_HELD = 4;
+const CACHED_MAX = 4;
 
 export class PastViews {
   readonly #source: LiveSource;
-  readonly #held: { key: string; visibility: Visibility | undefined; views: LiveSource }[] = [];
+  readonly #cache: { key: string; visibility: Visibility | undefined; views: LiveSource }[] = [];
 
   constructor(source: LiveSource) {
     this.#source = source;
@@ -22,22 +22,22 @@ export class PastViews {
   at(past: PastCluster): LiveSource {
     const key = `${past.offset}/${past.timestampMs}/${past.hasQuorum}`;
     const { visibility } = past.engine;
-    const known = this.#held.find((held) => held.key === key && held.visibility === visibility);
+    const known = this.#cache.find((cached) => cached.key === key && cached.visibility === visibility);
     if (known !== undefined) return known.views;
-    const views = this.#source.past?.(past) ?? refuse(notKept("live views"));
-    if (this.#held.push({ key, visibility, views }) > MOMENTS_HELD) this.#held.shift();
+    const views = this.#source.past?.(past) ?? refuse(noHistory("live views"));
+    if (this.#cache.push({ key, visibility, views }) > CACHED_MAX) this.#cache.shift();
     return views;
   }
 }
 
 /** Sets the columns that the metadata log does not record to null. Rejects views without history. */
 export function pastRows(view: ViewSpec, rows: readonly Row[]): readonly Row[] {
-  const unknown = unknownColumns(view) ?? refuse(notKept(`the view ${viewName(view)}`));
+  const unknown = unknownColumns(view) ?? refuse(noHistory(`the view ${viewName(view)}`));
   const isUnknown = viewCols(view).map((name) => unknown.has(name));
   return rows.map((row) => row.map((cell, index) => (isUnknown[index] ? null : cell)));
 }
 
-function notKept(what: string) {
+function noHistory(what: string) {
   return httpProblem({
     status: 422,
     slug: "not-kept",

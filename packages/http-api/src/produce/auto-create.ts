@@ -9,16 +9,16 @@ import type { Engine, TopicInfo } from "@vitrine/engine";
 import { Admin, checkName, FRESHNESS_MS, hiddenTopic, KafkaError, sleep, untilMetadata } from "@vitrine/kafka-client";
 import { problemOf, refuse, rejectAs } from "@vitrine/operations";
 
-const ASK_MS = 2_000;
+const CREATE_TIMEOUT_MS = 2_000;
 /** How long to wait for a new topic to appear in the local metadata before retrying the creation. */
-const ECHO_MS = 1_000;
+const METADATA_WAIT_MS = 1_000;
 const PAUSE_MS = 100;
 
-export class TopicMaker {
+export class TopicAutoCreator {
   readonly #engine: Engine;
   readonly #settings: Engine;
   /** Creations in progress, bounded by the requests in flight. */
-  readonly #asking = new Map<string, Promise<boolean>>();
+  readonly #creations = new Map<string, Promise<boolean>>();
 
   /** `settings` reads the broker config, which a producer is usually not authorized to describe. */
   constructor(engine: Engine, settings = engine) {
@@ -43,15 +43,17 @@ export class TopicMaker {
       const topic = engine.topic(name);
       if (topic !== undefined) return topic;
       const leftMs = deadline - performance.now();
-      if (leftMs <= 0) refuse(this.#notInTime(name, timeoutMs));
-      let asking = this.#asking.get(name);
-      if (asking === undefined) {
-        asking = this.#create(name, Math.min(ASK_MS, leftMs), caller).finally(() => this.#asking.delete(name));
-        this.#asking.set(name, asking);
+      if (leftMs <= 0) refuse(this.#timeoutProblem(name, timeoutMs));
+      let creation = this.#creations.get(name);
+      if (creation === undefined) {
+        creation = this.#create(name, Math.min(CREATE_TIMEOUT_MS, leftMs), caller).finally(() =>
+          this.#creations.delete(name),
+        );
+        this.#creations.set(name, creation);
       }
-      const isMade = await asking;
-      const until = Math.min(deadline, performance.now() + ECHO_MS);
-      if (isMade) await untilMetadata(engine, () => engine.topic(name) !== undefined, until, [name]);
+      const isCreated = await creation;
+      const until = Math.min(deadline, performance.now() + METADATA_WAIT_MS);
+      if (isCreated) await untilMetadata(engine, () => engine.topic(name) !== undefined, until, [name]);
       else await sleep(Math.min(PAUSE_MS, deadline - performance.now()), undefined, engine);
     }
   }
@@ -82,12 +84,12 @@ export class TopicMaker {
     });
   }
 
-  #notInTime(name: string, timeoutMs: number): Problem {
+  #timeoutProblem(name: string, timeoutMs: number): Problem {
     const engine = this.#engine;
-    const why = engine.hasQuorum()
+    const reason = engine.hasQuorum()
       ? `the controller did not create it within ${timeoutMs} ms`
       : "the controller quorum is lost until a majority of the controllers is available";
-    return kafkaProblem("LEADER_NOT_AVAILABLE", `topic ${name} does not exist and cannot be created: ${why}`, {
+    return kafkaProblem("LEADER_NOT_AVAILABLE", `topic ${name} does not exist and cannot be created: ${reason}`, {
       topic: name,
       quorum: engine.hasQuorum(),
     });

@@ -6,8 +6,8 @@
 import type { Problem } from "@vitrine/api";
 import { Latch } from "../latch.ts";
 import type { StreamReply } from "../http/stream-reply.ts";
-import { ReceiptSums } from "./receipt-sums.ts";
-import type { Place, ReceiptSink } from "./receipts.ts";
+import { ReceiptSummary } from "./receipt-sums.ts";
+import type { RecordMetadata, ReceiptSink } from "./receipts.ts";
 
 /** Below the shortest write timeout of common clients (5 s). */
 const RETRY_TIMEOUT_MS = 2_000;
@@ -26,24 +26,24 @@ export class ReceiptLines implements ReceiptSink {
   /** Bytes of these pieces. */
   #unread = 0;
   /** Completed socket writes. */
-  #moves = 0;
+  #completedWrites = 0;
   #isWriting = false;
-  #sums: ReceiptSums | null = null;
-  readonly #moved = new Latch();
+  #sums: ReceiptSummary | null = null;
+  readonly #writeCompleted = new Latch();
 
   constructor(out: StreamReply, unreadBytes: number) {
     this.#out = out;
     this.#unreadBytes = unreadBytes;
   }
 
-  written(n: number, place: Place): void {
+  written(n: number, metadata: RecordMetadata): void {
     this.taken += 1;
-    if (this.#sums !== null) this.#sums.written(n, place);
-    else this.#add(`{"n":${n},"partition":${place.partition},"offset":${place.offset}}\n`);
+    if (this.#sums !== null) this.#sums.written(n, metadata);
+    else this.#add(`{"n":${n},"partition":${metadata.partition},"offset":${metadata.offset}}\n`);
   }
 
-  refused(n: number, problem: Problem): void {
-    if (this.#sums !== null) this.#sums.refused(n, problem);
+  rejected(n: number, problem: Problem): void {
+    if (this.#sums !== null) this.#sums.rejected(n, problem);
     else this.#add(`${JSON.stringify({ n, error: problem })}\n`);
   }
 
@@ -55,9 +55,9 @@ export class ReceiptLines implements ReceiptSink {
   /** Resolves when the buffer has space, or the client turns out not to be reading. */
   async room(): Promise<void> {
     while (this.#sums === null && this.#unread > this.#unreadBytes && !this.#out.ended) {
-      const before = this.#moves;
-      await this.#moved.wait(RETRY_TIMEOUT_MS);
-      if (this.#moves === before) this.#sums = new ReceiptSums();
+      const before = this.#completedWrites;
+      await this.#writeCompleted.wait(RETRY_TIMEOUT_MS);
+      if (this.#completedWrites === before) this.#sums = new ReceiptSummary();
     }
   }
 
@@ -70,7 +70,7 @@ export class ReceiptLines implements ReceiptSink {
 
   #add(text: string): void {
     this.#text += text;
-    if (this.#text.length >= PIECE_CHARACTERS) this.#cut();
+    if (this.#text.length >= PIECE_CHARACTERS) this.#sealPiece();
   }
 
   #addSums(): void {
@@ -80,7 +80,7 @@ export class ReceiptLines implements ReceiptSink {
   }
 
   /** Stored as bytes, because a piece's many small strings need several times the memory. */
-  #cut(): void {
+  #sealPiece(): void {
     if (this.#text === "") return;
     const piece = Buffer.from(this.#text);
     this.#text = "";
@@ -89,7 +89,7 @@ export class ReceiptLines implements ReceiptSink {
   }
 
   #next(): Buffer | undefined {
-    if (this.#pieces.length === 0) this.#cut();
+    if (this.#pieces.length === 0) this.#sealPiece();
     return this.#pieces.shift();
   }
 
@@ -98,10 +98,10 @@ export class ReceiptLines implements ReceiptSink {
     for (let piece = this.#next(); piece !== undefined && !this.#out.ended; piece = this.#next()) {
       if (!this.#out.write(piece)) await this.#out.drained();
       this.#unread -= piece.length;
-      this.#moves += 1;
+      this.#completedWrites += 1;
       // The client is reading again: send the summaries, then resume one line per record.
       if (this.#pieces.length === 0) this.#addSums();
-      this.#moved.open();
+      this.#writeCompleted.open();
     }
     this.#isWriting = false;
   }

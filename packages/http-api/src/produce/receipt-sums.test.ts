@@ -1,6 +1,6 @@
 import { kafkaProblem } from "@vitrine/api";
 import { expect, test } from "vitest";
-import { ReceiptSums } from "./receipt-sums.ts";
+import { ReceiptSummary } from "./receipt-sums.ts";
 
 interface Line {
   readonly n: number;
@@ -12,7 +12,7 @@ interface Line {
   readonly error?: { readonly detail: string };
 }
 
-const linesOf = (sums: ReceiptSums) =>
+const linesOf = (sums: ReceiptSummary) =>
   sums
     .lines()
     .split("\n")
@@ -21,12 +21,12 @@ const linesOf = (sums: ReceiptSums) =>
 const problem = (detail: string) => kafkaProblem("INVALID_RECORD", detail);
 
 test("adjacent records in a partition are summarized in one line, and a single record has a plain receipt", () => {
-  const sums = new ReceiptSums();
+  const sums = new ReceiptSummary();
   expect(sums.isEmpty).toBe(true);
   for (let n = 5; n < 100; n++) sums.written(n, { partition: 2, offset: n + 10, timestamp: null });
-  sums.refused(100, problem("no key"));
-  sums.refused(101, problem("no key"));
-  sums.refused(102, problem("too old"));
+  sums.rejected(100, problem("no key"));
+  sums.rejected(101, problem("no key"));
+  sums.rejected(102, problem("too old"));
   sums.written(103, { partition: 0, offset: 7, timestamp: null });
   // Another producer wrote in between.
   sums.written(104, { partition: 0, offset: 9, timestamp: null });
@@ -40,11 +40,11 @@ test("adjacent records in a partition are summarized in one line, and a single r
 });
 
 test("the summary stays bounded and counts every record, despite alternating partitions and errors", () => {
-  const sums = new ReceiptSums();
+  const sums = new ReceiptSummary();
   const count = 300_000;
-  const refused = (n: number) => n % 10 === 9;
+  const rejected = (n: number) => n % 10 === 9;
   for (let n = 0; n < count; n++)
-    if (refused(n)) sums.refused(n, problem(`line ${n}`));
+    if (rejected(n)) sums.rejected(n, problem(`line ${n}`));
     else sums.written(n, { partition: n % 3, offset: n, timestamp: null });
   const lines = linesOf(sums);
   expect(lines.length).toBe(10_000 + 3 + 1_000 + 1);
@@ -56,6 +56,6 @@ test("the summary stays bounded and counts every record, despite alternating par
     lines
       .filter(({ error }) => error !== undefined)
       .slice(0, 1_000)
-      .every(({ n }) => refused(n)),
+      .every(({ n }) => rejected(n)),
   ).toBe(true);
 });

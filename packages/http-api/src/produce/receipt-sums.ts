@@ -4,10 +4,10 @@
  * one line for all rejected records. The ranges of those lines overlap other lines, so only `records` is exact.
  */
 import type { Problem } from "@vitrine/api";
-import type { Place, ReceiptSink } from "./receipts.ts";
+import type { RecordMetadata, ReceiptSink } from "./receipts.ts";
 
 const ROWS_MAX = 10_000;
-const FAULTS_MAX = 1_000;
+const ERRORS_MAX = 1_000;
 
 interface Row {
   readonly n: number;
@@ -21,22 +21,22 @@ interface WrittenRow extends Row {
   lastOffset: number;
 }
 
-interface RefusedRow extends Row {
+interface RejectedRow extends Row {
   readonly problem: Problem;
 }
 
-export class ReceiptSums implements ReceiptSink {
+export class ReceiptSummary implements ReceiptSink {
   readonly #written: WrittenRow[] = [];
-  readonly #refused: RefusedRow[] = [];
+  readonly #rejected: RejectedRow[] = [];
   /** The overflow, by partition. */
   readonly #moreWritten = new Map<number, WrittenRow>();
-  #moreRefused: RefusedRow | null = null;
+  #moreRejected: RejectedRow | null = null;
 
   get isEmpty(): boolean {
-    return this.#written.length === 0 && this.#refused.length === 0;
+    return this.#written.length === 0 && this.#rejected.length === 0;
   }
 
-  written(n: number, { partition, offset }: Place): void {
+  written(n: number, { partition, offset }: RecordMetadata): void {
     const last = this.#written.at(-1);
     const follows = last?.partition === partition && last.lastN + 1 === n && last.lastOffset + 1 === offset;
     const row = follows ? last : this.#written.length < ROWS_MAX ? undefined : this.#moreWritten.get(partition);
@@ -50,19 +50,19 @@ export class ReceiptSums implements ReceiptSink {
     else this.#moreWritten.set(partition, next);
   }
 
-  refused(n: number, problem: Problem): void {
-    const last = this.#refused.at(-1);
+  rejected(n: number, problem: Problem): void {
+    const last = this.#rejected.at(-1);
     const follows = last?.lastN === n - 1 && last.problem.detail === problem.detail;
     if (follows) extend(last, n);
-    else if (this.#refused.length < FAULTS_MAX) this.#refused.push({ n, lastN: n, records: 1, problem });
-    else if (this.#moreRefused === null) this.#moreRefused = { n, lastN: n, records: 1, problem };
-    else extend(this.#moreRefused, n);
+    else if (this.#rejected.length < ERRORS_MAX) this.#rejected.push({ n, lastN: n, records: 1, problem });
+    else if (this.#moreRejected === null) this.#moreRejected = { n, lastN: n, records: 1, problem };
+    else extend(this.#moreRejected, n);
   }
 
   /** The lines, in the order of their first records. */
   lines(): string {
-    const rows: (WrittenRow | RefusedRow)[] = [...this.#written, ...this.#moreWritten.values(), ...this.#refused];
-    if (this.#moreRefused !== null) rows.push(this.#moreRefused);
+    const rows: (WrittenRow | RejectedRow)[] = [...this.#written, ...this.#moreWritten.values(), ...this.#rejected];
+    if (this.#moreRejected !== null) rows.push(this.#moreRejected);
     return rows
       .toSorted((a, b) => a.n - b.n)
       .map((row) => `${JSON.stringify(receiptOf(row))}\n`)
@@ -75,7 +75,7 @@ function extend(row: Row, n: number): void {
   row.records += 1;
 }
 
-function receiptOf(row: WrittenRow | RefusedRow): object {
+function receiptOf(row: WrittenRow | RejectedRow): object {
   const { n, lastN, records } = row;
   const isWritten = "offset" in row;
   const first = isWritten ? { n, partition: row.partition, offset: row.offset } : { n, error: row.problem };

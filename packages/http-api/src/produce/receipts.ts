@@ -5,11 +5,11 @@ import { problemOf } from "@vitrine/operations";
 
 /** Receives each record's outcome. `n` is the record's index in the body. */
 export interface ReceiptSink {
-  written(n: number, place: Place): void;
-  refused(n: number, problem: Problem): void;
+  written(n: number, metadata: RecordMetadata): void;
+  rejected(n: number, problem: Problem): void;
 }
 
-export interface Place {
+export interface RecordMetadata {
   readonly partition: number;
   readonly offset: number;
   /** Set if the topic uses LogAppendTime. */
@@ -20,7 +20,7 @@ export interface Place {
 export class Submission {
   readonly partition: number;
   count = 0;
-  #whole: ProduceOutcome | null = null;
+  #outcome: ProduceOutcome | null = null;
   /** If outcomes arrive in parts: each record's outcome, and its position among the records that share it. */
   #parts: ({ readonly outcome: ProduceOutcome; readonly position: number } | undefined)[] | null = null;
 
@@ -31,7 +31,7 @@ export class Submission {
   /** `count` records from `index` on share this outcome. */
   onOutcome(index: number, count: number, outcome: ProduceOutcome): void {
     if (count === this.count) {
-      this.#whole = outcome;
+      this.#outcome = outcome;
       return;
     }
     this.#parts ??= [];
@@ -41,12 +41,12 @@ export class Submission {
   /** Returns false if the record has no outcome yet. */
   report(n: number, index: number, sink: ReceiptSink): boolean {
     const part = this.#parts?.[index];
-    const outcome = part?.outcome ?? this.#whole;
+    const outcome = part?.outcome ?? this.#outcome;
     if (outcome === null) return false;
     if (outcome.ok) {
       const offset = outcome.firstOffset + (part?.position ?? index);
       sink.written(n, { partition: this.partition, offset, timestamp: outcome.logAppendTimeMs });
-    } else sink.refused(n, problemOf(outcome.failure));
+    } else sink.rejected(n, problemOf(outcome.failure));
     return true;
   }
 }
@@ -57,7 +57,7 @@ type Entry =
   | { readonly n: number; readonly problem: Problem };
 
 /** Preserves body order: a record is reported only after all earlier records. */
-export class ReceiptBook {
+export class ReceiptQueue {
   readonly #sink: ReceiptSink;
   #entries: Entry[] = [];
   #head = 0;
@@ -96,7 +96,7 @@ export class ReceiptBook {
   }
 
   /** The next record of the body is invalid. */
-  addFault(problem: Problem): void {
+  addError(problem: Problem): void {
     this.#entries.push({ n: this.#count++, problem });
   }
 
@@ -105,7 +105,7 @@ export class ReceiptBook {
     for (; this.#head < this.#entries.length; this.#head++) {
       const entry = this.#entries[this.#head]!;
       if ("problem" in entry) {
-        this.#sink.refused(entry.n, entry.problem);
+        this.#sink.rejected(entry.n, entry.problem);
         this.#reported += 1;
         continue;
       }

@@ -6,13 +6,13 @@ import type { FastifyRequest } from "fastify";
 import { httpProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
 import { keyWriteDenial } from "../access/key-limit.ts";
-import { BodyCut, bodyChunks } from "../body/read-body.ts";
+import { IncompleteBodyError, bodyChunks } from "../body/read-body.ts";
 import { type NewRecord, type Producer, recordCheck, sizeOf } from "@vitrine/kafka-client";
 import { foreseenProblem, problemOf } from "@vitrine/operations";
-import type { RecordCutter } from "../body/record-cutter.ts";
+import type { BodySplitter } from "../body/record-cutter.ts";
 import { Latch } from "../latch.ts";
 import type { RequestContext } from "../options.ts";
-import { Submission, ReceiptBook } from "./receipts.ts";
+import { Submission, ReceiptQueue } from "./receipts.ts";
 import type { ReceiptSink } from "./receipts.ts";
 import { partitionFor, withDelay, type WriteOptions } from "./write-options.ts";
 
@@ -33,12 +33,12 @@ interface Run {
 
 export class StreamRun<Piece> {
   /** Why the stream ended early. The preceding records are unaffected. */
-  cut: Problem | null = null;
+  streamError: Problem | null = null;
   readonly #context: RequestContext;
   readonly #producer: Producer;
   readonly #write: StreamWrite<Piece>;
   readonly #receipts: StreamReceipts;
-  readonly #book: ReceiptBook;
+  readonly #queue: ReceiptQueue;
   #inFlightBytes = 0;
   #inFlightRecords = 0;
   readonly #progress = new Latch();
@@ -48,28 +48,28 @@ export class StreamRun<Piece> {
     this.#producer = producer;
     this.#write = write;
     this.#receipts = receipts;
-    this.#book = new ReceiptBook(receipts);
+    this.#queue = new ReceiptQueue(receipts);
   }
 
   /** Records seen. */
   get records(): number {
-    return this.#book.count;
+    return this.#queue.count;
   }
 
   /** Resolves when the body has ended and every record has its receipt. */
   async read(request: FastifyRequest): Promise<void> {
     const { limits } = this.#context;
-    const { cutter } = this.#write.source;
+    const { splitter } = this.#write.source;
     try {
       for await (const chunk of bodyChunks(request.raw, { bytesMax: null, idleMs: limits.streamIdleMs })) {
-        this.#produce(await cutter.push(chunk));
-        if (cutter.overflow) break;
-        await this.#room();
+        this.#produce(await splitter.push(chunk));
+        if (splitter.overflow) break;
+        await this.#waitForCapacity();
       }
-      if (!cutter.overflow) this.#produce(await cutter.end());
-      if (cutter.overflow) this.cut = this.#tooLong(limits.recordBytes);
+      if (!splitter.overflow) this.#produce(await splitter.end());
+      if (splitter.overflow) this.streamError = this.#tooLong(limits.recordBytes);
     } catch (error) {
-      this.cut = this.#cutProblem(error);
+      this.streamError = this.#streamProblem(error);
     }
     while (this.#inFlightRecords > 0) await this.#progress.wait();
   }
@@ -91,7 +91,7 @@ export class StreamRun<Piece> {
         const failure = check(record);
         const problem = keyWriteDenial(this.#context.keyLimit, record) ?? (failure && problemOf(failure));
         if (problem !== null) {
-          this.#book.addFault(problem);
+          this.#queue.addError(problem);
           continue;
         }
         const requested = parsed.partition ?? options.partition;
@@ -101,12 +101,12 @@ export class StreamRun<Piece> {
             : partitionFor(this.#producer, topic, record, requested);
         if (run?.submission.partition !== partition) run = runs.get(partition);
         if (run === undefined) runs.set(partition, (run = { submission: new Submission(partition), records: [] }));
-        this.#book.add(run.submission);
+        this.#queue.add(run.submission);
         run.records.push(withDelay(record, options));
       } catch (error) {
         const problem = foreseenProblem(error);
         if (problem === null) throw error;
-        this.#book.addFault(problem);
+        this.#queue.addError(problem);
       }
     }
     for (const one of runs.values()) this.#send(one);
@@ -132,14 +132,14 @@ export class StreamRun<Piece> {
   }
 
   #reportReceipts(): void {
-    this.#book.report();
+    this.#queue.report();
     this.#receipts.flush?.();
   }
 
   /** Resolves when the bytes in flight, the produce buffer and the unread receipts are below their limits. */
-  async #room(): Promise<void> {
+  async #waitForCapacity(): Promise<void> {
     await this.#producer.budget.room();
-    while (this.#inFlightBytes > this.#context.limits.streamInFlightBytes || this.#book.pending > PENDING_RECORDS_MAX)
+    while (this.#inFlightBytes > this.#context.limits.streamInFlightBytes || this.#queue.pending > PENDING_RECORDS_MAX)
       await this.#progress.wait();
     await this.#receipts.room?.();
   }
@@ -153,10 +153,10 @@ export class StreamRun<Piece> {
     );
   }
 
-  #cutProblem(error: unknown): Problem {
+  #streamProblem(error: unknown): Problem {
     const problem = foreseenProblem(error);
     if (problem !== null) return this.#afterRecords(problem);
-    if (error instanceof BodyCut) return this.#ended(400, "body-cut", "Incomplete body", error.message);
+    if (error instanceof IncompleteBodyError) return this.#ended(400, "body-cut", "Incomplete body", error.message);
     throw error;
   }
 
@@ -182,7 +182,7 @@ export interface StreamWrite<Piece> {
 
 /** How one body becomes records. */
 export interface StreamSource<Piece> {
-  readonly cutter: RecordCutter<Piece>;
+  readonly splitter: BodySplitter<Piece>;
   /** Returns null for a blank NDJSON line. Throws a `ProblemError` for an invalid record. */
   readonly parse: (piece: Piece, nowMs: number) => { record: NewRecord; partition: number | null } | null;
 }

@@ -36,45 +36,45 @@ export async function produceStream<Piece>(
   const receipts = new ReceiptLines(out, context.limits.streamUnreadBytes);
   const run = new StreamRun(context, producer, write, receipts);
   await run.read(request);
-  const { cut, records } = run;
+  const { streamError, records } = run;
   const { taken } = receipts;
   const hint = hintOf(write);
-  if (cut !== null) receipts.finish(`${JSON.stringify({ error: cut, records, taken })}\n`);
+  if (streamError !== null) receipts.finish(`${JSON.stringify({ error: streamError, records, taken })}\n`);
   else receipts.finish(hint === undefined ? "" : `${JSON.stringify({ records, taken, hint })}\n`);
-  if (cut === null) out.end();
+  if (streamError === null) out.end();
   else await endEarly(out, request.raw);
   return reply;
 }
 
 function hintOf<Piece>({ source }: StreamWrite<Piece>): string | undefined {
-  return source.cutter.remark ?? undefined;
+  return source.splitter.warning ?? undefined;
 }
 
 function sendTotals(
   reply: FastifyReply,
   { topic, hint }: { readonly topic: string; readonly hint: string | undefined },
-  { cut, records }: { readonly cut: Problem | null; readonly records: number },
+  { streamError, records }: { readonly streamError: Problem | null; readonly records: number },
   totals: Totals,
 ): FastifyReply {
   const { taken, failed, failures } = totals;
-  if (cut === null && taken === 0 && failed > 0) throw new ProblemError(failures[0]!.problem);
-  if (cut !== null) reply.header("connection", "close");
-  return reply.code(cut !== null ? 400 : failed > 0 ? 207 : 200).send({
+  if (streamError === null && taken === 0 && failed > 0) throw new ProblemError(failures[0]!.problem);
+  if (streamError !== null) reply.header("connection", "close");
+  return reply.code(streamError !== null ? 400 : failed > 0 ? 207 : 200).send({
     topic,
     records,
     taken,
     failed,
     offsets: totals.ranges(),
     ...(failed === 0 ? {} : { errors: failures }),
-    ...(cut === null ? {} : { error: cut }),
-    ...(cut !== null || hint === undefined ? {} : { hint }),
+    ...(streamError === null ? {} : { error: streamError }),
+    ...(streamError !== null || hint === undefined ? {} : { hint }),
   });
 }
 
 /** If the body was not read completely, the whole response is sent before the connection closes. */
 async function endEarly(out: StreamReply, body: IncomingMessage): Promise<void> {
   if (out.staysOpen) out.end();
-  const whole = await discardRest(body);
+  const isDrained = await discardRest(body);
   if (!out.staysOpen) out.end();
-  else if (!whole) body.socket.destroySoon();
+  else if (!isDrained) body.socket.destroySoon();
 }

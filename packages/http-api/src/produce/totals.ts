@@ -1,6 +1,6 @@
 /** The single summary for a streamed body whose client requested no receipts (`Prefer: return=minimal`). */
 import type { Problem, ProducedRange } from "@vitrine/api";
-import type { Place, ReceiptSink } from "./receipts.ts";
+import type { RecordMetadata, ReceiptSink } from "./receipts.ts";
 
 /** Ranges per partition, which other producers split. Beyond this, the last range is extended. */
 const RANGES_MAX = 1_000;
@@ -15,7 +15,7 @@ export class Totals implements ReceiptSink {
   taken = 0;
   failed = 0;
 
-  written(_n: number, { partition, offset, timestamp }: Place): void {
+  written(_n: number, { partition, offset, timestamp }: RecordMetadata): void {
     this.taken += 1;
     let ranges = this.#ranges.get(partition);
     if (ranges === undefined) this.#ranges.set(partition, (ranges = []));
@@ -26,7 +26,7 @@ export class Totals implements ReceiptSink {
     } else ranges.push({ partition, first_offset: offset, last_offset: offset, timestamp });
   }
 
-  refused(n: number, problem: Problem): void {
+  rejected(n: number, problem: Problem): void {
     this.failed += 1;
     if (this.failures.length < FAILURES_MAX) this.failures.push({ n, problem });
   }

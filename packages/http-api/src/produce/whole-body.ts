@@ -14,7 +14,7 @@ import { rejectParameter } from "../http/query.ts";
 import { partitionFor, withDelay } from "./write-options.ts";
 import type { WriteOptions } from "./write-options.ts";
 
-export interface WholeWrite {
+export interface BufferedWrite {
   readonly topic: TopicInfo;
   readonly options: WriteOptions;
   readonly records: readonly Envelope[];
@@ -22,7 +22,11 @@ export interface WholeWrite {
   readonly identity: CallerIdentity | null;
 }
 
-export async function produceWhole(producer: Producer, reply: FastifyReply, write: WholeWrite): Promise<FastifyReply> {
+export async function produceBatches(
+  producer: Producer,
+  reply: FastifyReply,
+  write: BufferedWrite,
+): Promise<FastifyReply> {
   const { topic, options, identity } = write;
   const { acks, timeoutMs } = options;
   const byPartition = groupByPartition(write.records, ({ record, partition }) =>
@@ -35,7 +39,7 @@ export async function produceWhole(producer: Producer, reply: FastifyReply, writ
   const sends = byPartition.map(async ([partition, group]) => {
     const records = group.map(({ record }) => withDelay(record, options));
     const delivery = { topic, partition, acks, timeoutMs };
-    const outcome = refusedBefore(records, check) ?? (await producer.send(delivery, records, identity));
+    const outcome = validateBatch(records, check) ?? (await producer.send(delivery, records, identity));
     return { partition, group, records, outcome };
   });
   if (acks === "0") {
@@ -83,7 +87,7 @@ function checkIdentity(identity: CallerIdentity, acks: Acks, partitionCount: num
 
 type Refusal = ProduceOutcome & { readonly ok: false };
 
-export function refusedBefore(
+export function validateBatch(
   records: readonly NewRecord[],
   check: (record: NewRecord) => Failure | null,
 ): Refusal | null {
@@ -95,13 +99,13 @@ export function refusedBefore(
 }
 
 /** Maximum number of errors reported; the first usually shows what to fix. */
-const FAULTS_MAX = 20;
+const ERRORS_MAX = 20;
 
 export function problemOfGroup(group: readonly Envelope[], { failure, faults = [] }: Refusal): Problem {
   const problem = problemOf(failure);
   if (faults.length === 0 || group.length === 1) return problem;
   const errors = faults
-    .slice(0, FAULTS_MAX)
+    .slice(0, ERRORS_MAX)
     .map(({ index, failure: { message } }) => ({ pointer: group[index]!.pointer, detail: message }));
   const detail = `${errors[0]!.pointer}: ${problem.detail}; none of the ${group.length} records in its batch were written`;
   return { ...problem, detail, errors };

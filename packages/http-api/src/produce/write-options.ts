@@ -116,11 +116,11 @@ export function partitionFor(
   producer: Producer,
   topic: TopicInfo,
   record: { key: Uint8Array | null },
-  asked: number | null,
+  requested: number | null,
 ): number {
-  if (asked !== null) {
-    if (topic.partitions[asked] === undefined) fail(noPartition(topic, asked));
-    return asked;
+  if (requested !== null) {
+    if (topic.partitions[requested] === undefined) fail(noPartition(topic, requested));
+    return requested;
   }
   if (topic.partitions.length === 0) rejectAs("LEADER_NOT_AVAILABLE", `${topic.name} has no partitions yet`);
   return producer.partitionFor(topic, record.key);

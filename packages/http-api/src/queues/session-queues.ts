@@ -15,7 +15,7 @@ import { readOnlyProblem } from "../access/read-only.ts";
 import { toProblem } from "../errors/to-problem.ts";
 import type { TailGate } from "../read/tail-gate.ts";
 import { frameDenial } from "../subscriptions/frame-permissions.ts";
-import type { SubscriptionHost, SubscriptionLine } from "../subscriptions/session-subscriptions.ts";
+import type { SubscriptionHost, SessionConnection } from "../subscriptions/session-subscriptions.ts";
 import { invalidFrame } from "../subscriptions/subscription-problems.ts";
 import { misplacedOption } from "./action-options.ts";
 import { jobsJson } from "./job-json.ts";
@@ -31,14 +31,14 @@ export interface QueueHost extends Pick<SubscriptionHost, "engine" | "context" |
 const UNSENT_BYTES_MAX = 2 * 1024 * 1024;
 
 export class SessionQueues {
-  readonly #line: SubscriptionLine;
+  readonly #connection: SessionConnection;
   readonly #host: QueueHost;
   readonly #receives = new Map<SubId, { readonly frame: ReceiveFrame; readonly ended: AbortController }>();
   readonly #acknowledgeIds = new Set<SubId>();
   #acknowledgements = 0;
 
-  constructor(line: SubscriptionLine, host: QueueHost) {
-    this.#line = line;
+  constructor(connection: SessionConnection, host: QueueHost) {
+    this.#connection = connection;
     this.#host = host;
   }
 
@@ -52,11 +52,11 @@ export class SessionQueues {
     if (this.#receives.size >= WS_LIMITS.receives) refuse(tooMany("receives"));
     checkQuota(engine, null, "fetch");
     this.#checkUnsent();
-    const release = gate.take(this.#line.identity.principal);
+    const release = gate.take(this.#connection.identity.principal);
     const ended = new AbortController();
     this.#receives.set(frame.id, { frame, ended });
     void this.#receive(frame, ended.signal)
-      .catch((error: unknown) => this.#line.error(frame.id, toProblem(error)))
+      .catch((error: unknown) => this.#connection.error(frame.id, toProblem(error)))
       .finally(() => {
         this.#receives.delete(frame.id);
         release();
@@ -80,8 +80,8 @@ export class SessionQueues {
     this.#acknowledgements += acknowledgements.length;
     void requireCaughtUp(engine)
       .then(() => this.#host.services().queues.acknowledge(queue, acknowledgements))
-      .then((results) => this.#line.sendJson({ t: "acknowledged", id, results }))
-      .catch((error: unknown) => this.#line.error(id, toProblem(error)))
+      .then((results) => this.#connection.sendJson({ t: "acknowledged", id, results }))
+      .catch((error: unknown) => this.#connection.error(id, toProblem(error)))
       .finally(() => {
         this.#acknowledgeIds.delete(id);
         this.#acknowledgements -= acknowledgements.length;
@@ -91,7 +91,7 @@ export class SessionQueues {
   /** Fails the receives that are no longer allowed. */
   reauthorize(): void {
     for (const { frame, ended } of this.#receives.values()) {
-      const denial = frameDenial(this.#line.identity, frame);
+      const denial = frameDenial(this.#connection.identity, frame);
       if (denial !== null) ended.abort(new ProblemError(denial));
     }
   }
@@ -113,10 +113,10 @@ export class SessionQueues {
       if (signal.reason instanceof ProblemError) throw signal.reason;
       if (signal.aborted || jobs.length === 0) {
         returnJobs();
-        return this.#line.sendJson({ t: "jobs", id, jobs: [] });
+        return this.#connection.sendJson({ t: "jobs", id, jobs: [] });
       }
       this.#checkUnsent();
-      this.#line.send(`{"t":"jobs","id":${JSON.stringify(id)},"jobs":[${texts.join(",")}]}`, returnJobs);
+      this.#connection.send(`{"t":"jobs","id":${JSON.stringify(id)},"jobs":[${texts.join(",")}]}`, returnJobs);
     } catch (error) {
       returnJobs();
       throw error;
@@ -124,7 +124,7 @@ export class SessionQueues {
   }
 
   #checkUnsent(): void {
-    const unsentBytes = this.#line.bufferedAmount;
+    const unsentBytes = this.#connection.bufferedAmount;
     if (unsentBytes <= (this.#host.overfull() ? 0 : UNSENT_BYTES_MAX)) return;
     const detail = `the client has not read ${unsentBytes} bytes of earlier frames; read them, then receive again`;
     refuse(httpProblem({ status: 429, slug: "unread-frames", title: "Unread frames", detail, retriable: true }));

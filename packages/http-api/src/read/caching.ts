@@ -10,7 +10,7 @@ import type { ReadOptions } from "./read-options.ts";
 import type { ReadResult } from "./read-records.ts";
 
 /** The response may be cached, but must be revalidated before each use. */
-const ASK_AGAIN = "no-cache";
+const REVALIDATE = "no-cache";
 
 /** Sets the cache headers, and returns whether the response has an ETag. The tag is weak for a compacted topic. */
 export function cacheHeaders(
@@ -47,16 +47,16 @@ export function cacheHeaders(
   const etag = `"${topic.topicId}-${part.partition}-${part.start.offset}-${part.next.offset}-${part.next.epoch}-${digest}"`;
   reply.headers({
     etag: compacted ? `W/${etag}` : etag,
-    "cache-control": ASK_AGAIN,
+    "cache-control": REVALIDATE,
   });
   return true;
 }
 
 /** How stored records decode changes with the registry: a schema may be restored, or a context selected. */
 export function decodingTag(records: readonly DecodedRecord[]): string {
-  const results = records.flatMap(({ offset, schema, schemaFault, decodedKey }) => {
+  const results = records.flatMap(({ offset, schema, schemaError, decodedKey }) => {
     const key = decodedKey && ("fault" in decodedKey ? decodedKey.fault : decodedKey.schema);
-    return (schema ?? schemaFault ?? key) === undefined ? [] : [[offset, schema ?? schemaFault, key]];
+    return (schema ?? schemaError ?? key) === undefined ? [] : [[offset, schema ?? schemaError, key]];
   });
   if (results.length === 0) return "";
   return `-${createHash("sha256").update(JSON.stringify(results)).digest("base64url").slice(0, 22)}`;
@@ -71,7 +71,7 @@ export function recordCacheHeaders(
 ): void {
   reply.headers({
     etag: `"${topic.topicId}-${at.partition}-${at.offset}-${at.epoch}-${format}"`,
-    "cache-control": ASK_AGAIN,
+    "cache-control": REVALIDATE,
   });
 }
 
@@ -80,7 +80,7 @@ export function preventSharedCaching(app: FastifyInstance): void {
   app.addHook("onSend", (request, reply, payload, done) => {
     const current = reply.getHeader("cache-control");
     if (request.routeOptions.config.permission !== "public" && current !== "no-store")
-      reply.header("cache-control", current === ASK_AGAIN ? `private, ${ASK_AGAIN}` : "no-store");
+      reply.header("cache-control", current === REVALIDATE ? `private, ${REVALIDATE}` : "no-store");
     done(null, payload);
   });
 }

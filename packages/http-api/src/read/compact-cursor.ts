@@ -3,17 +3,17 @@
  * (partition, offset, epoch + 1), then `~` and a prefix of the topic id, as in the text form.
  */
 import type { Position } from "@vitrine/core";
-import { type Cursor, isOnTheWire, positionsByTopic, splitTopic } from "@vitrine/api";
+import { type Cursor, fitsProtocol, positionsByTopic, splitTopic } from "@vitrine/api";
 
 /** `topicId` is the default for positions without one. */
 export function encodeCompactCursor(cursor: Cursor, topicId?: string): string {
   return Array.from(
     positionsByTopic(cursor, topicId),
-    ([topic, positions]) => `b:${pack(positions)}${topic === "" ? "" : `~${topic}`}`,
+    ([topic, positions]) => `b:${encodePositions(positions)}${topic === "" ? "" : `~${topic}`}`,
   ).join(",");
 }
 
-function pack(positions: Cursor): string {
+function encodePositions(positions: Cursor): string {
   const bytes: number[] = [];
   const varint = (value: number) => {
     let rest = value;
@@ -35,8 +35,8 @@ function pack(positions: Cursor): string {
 export function decodeCompactCursor(text: string): Cursor | null {
   const cursor = new Map<number, Position>();
   for (const part of text.split(",")) {
-    const { text: packed, topic } = splitTopic(part);
-    const positions = packed === null ? null : unpack(packed);
+    const { text: encoded, topic } = splitTopic(part);
+    const positions = encoded === null ? null : decodePositions(encoded);
     if (positions === null) return null;
     for (const [partition, position] of positions)
       cursor.set(partition, topic === undefined ? position : { ...position, topic });
@@ -44,7 +44,7 @@ export function decodeCompactCursor(text: string): Cursor | null {
   return cursor;
 }
 
-function unpack(text: string): Cursor | null {
+function decodePositions(text: string): Cursor | null {
   if (!/^b:[A-Za-z0-9_-]+$/.test(text)) return null;
   const bytes = Buffer.from(text.slice(2), "base64url");
   const numbers: number[] = [];
@@ -64,7 +64,7 @@ function unpack(text: string): Cursor | null {
   const cursor = new Map<number, Position>();
   for (let i = 0; i < numbers.length; i += 3) {
     const position = { offset: numbers[i + 1]!, epoch: numbers[i + 2]! - 1 };
-    if (!isOnTheWire(numbers[i]!, position)) return null;
+    if (!fitsProtocol(numbers[i]!, position)) return null;
     cursor.set(numbers[i]!, position);
   }
   return cursor;

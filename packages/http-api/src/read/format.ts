@@ -70,15 +70,15 @@ export function headersJson(headers: readonly RecordHeader[]): string {
   return `[${pairs.join(",")}]`;
 }
 
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 const LF = Buffer.from("\n");
 
 /** Raw values, one per line, so that a body produced as lines round-trips exactly. A tombstone is an empty line. */
 export function valueLines(records: readonly LogRecord[]): Buffer {
-  return Buffer.concat(records.flatMap((record) => [record.value ?? NOTHING, LF]));
+  return Buffer.concat(records.flatMap((record) => [record.value ?? EMPTY, LF]));
 }
 
 /** Raw values without separators. */
 export function valuesRaw(records: readonly LogRecord[]): Buffer {
-  return Buffer.concat(records.map((record) => record.value ?? NOTHING));
+  return Buffer.concat(records.map((record) => record.value ?? EMPTY));
 }

@@ -26,7 +26,7 @@ export function pieceOf(text: string): Piece {
 }
 
 /** Spare capacity at the end, because `raw` always writes whole 32-bit words. */
-const BEYOND_BYTES = 4;
+const PADDING_BYTES = 4;
 
 /** Integers are formatted in groups of this many digits, which fit in 32 bits. */
 const GROUP_DIGITS = 9;
@@ -49,7 +49,7 @@ export class JsonBytes {
 
   /** `expectedBytes` is the initial capacity. */
   constructor(expectedBytes: number) {
-    this.#bytes = Buffer.allocUnsafe(expectedBytes + BEYOND_BYTES);
+    this.#bytes = Buffer.allocUnsafe(expectedBytes + PADDING_BYTES);
     this.#view = viewOf(this.#bytes);
   }
 
@@ -57,7 +57,7 @@ export class JsonBytes {
     return this.#at;
   }
 
-  cut(length: number): void {
+  truncate(length: number): void {
     this.#at = length;
   }
 
@@ -71,7 +71,7 @@ export class JsonBytes {
   }
 
   raw({ words, length }: Piece): void {
-    this.#makeRoom(length);
+    this.#reserve(length);
     const view = this.#view;
     const at = this.#at;
     // The next write overwrites the last word's padding.
@@ -81,13 +81,13 @@ export class JsonBytes {
 
   /** Writes text without escaping. */
   text(text: string): void {
-    this.#makeRoom(Buffer.byteLength(text));
+    this.#reserve(Buffer.byteLength(text));
     this.#at += this.#bytes.write(text, this.#at);
   }
 
   /** `value` must be a safe integer. */
   integer(value: number): void {
-    this.#makeRoom(INTEGER_BYTES_MAX);
+    this.#reserve(INTEGER_BYTES_MAX);
     if (value < 0) {
       this.#bytes[this.#at++] = 0x2d;
       value = -value;
@@ -124,7 +124,7 @@ export class JsonBytes {
   }
 
   #json(value: Uint8Array): void {
-    this.#makeRoom(value.length);
+    this.#reserve(value.length);
     const start = this.#at;
     this.#bytes.set(value, start);
     this.#at += value.length;
@@ -136,7 +136,7 @@ export class JsonBytes {
   /** Writes the value in quotes if it is ASCII that needs no escaping. Otherwise returns false. */
   #plain(value: Uint8Array): boolean {
     const { length } = value;
-    this.#makeRoom(length + 2);
+    this.#reserve(length + 2);
     if (this.#from?.buffer !== value.buffer) this.#from = new DataView(value.buffer);
     const at = this.#at;
     if (!copyPlain(this.#from, value.byteOffset, length, this.#view, at + 1)) return false;
@@ -164,8 +164,8 @@ export class JsonBytes {
     this.#at = start + digits;
   }
 
-  #makeRoom(bytes: number): void {
-    const neededBytes = this.#at + bytes + BEYOND_BYTES;
+  #reserve(bytes: number): void {
+    const neededBytes = this.#at + bytes + PADDING_BYTES;
     if (neededBytes <= this.#bytes.length) return;
     // Doubling amortizes the copying.
     const more = Buffer.allocUnsafe(2 * neededBytes);

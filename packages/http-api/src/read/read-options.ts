@@ -213,7 +213,7 @@ export function preferredWait(prefer: string | undefined): number | null {
 }
 
 /** Fails with 422 if a tail has parameters that apply only to bounded reads. */
-export function refuseClosedParameters(query: ReadQuery): void {
+export function rejectBoundedParameters(query: ReadQuery): void {
   const closed = (["until", "limit", "wait"] as const).filter((name) => query[name] !== undefined);
   if (closed.length > 0)
     rejectRequest({

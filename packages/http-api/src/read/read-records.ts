@@ -84,7 +84,7 @@ export async function readForCaller(
       member.takePrivateSlot();
       return await readRecords(engine, topic, options, signal);
     }
-    const read = new ClosedRead(engine, topic, options, member.positions(), signal);
+    const read = new BoundedRead(engine, topic, options, member.positions(), signal);
     if (!(await read.runShared(member, ready))) {
       member.takePrivateSlot();
       await read.run();
@@ -111,7 +111,7 @@ export async function readRecords(
     isolation: options.isolation,
     deadline: performance.now() + START_RETRY_TIMEOUT_MS,
   });
-  const read = new ClosedRead(engine, topic, options, positions, signal);
+  const read = new BoundedRead(engine, topic, options, positions, signal);
   await read.run();
   const gaps = [...earlierPositions(topic, options.start)].flatMap(([partition, { offset: from }]) => {
     const to = positions.get(partition)?.offset;
@@ -120,7 +120,7 @@ export async function readRecords(
   return { ...read.result(), gaps };
 }
 
-class ClosedRead {
+class BoundedRead {
   readonly #engine: Engine;
   readonly #topic: TopicInfo;
   readonly #options: ReadOptions;
@@ -192,8 +192,8 @@ class ClosedRead {
       } else {
         await this.#round(open, 0);
         if (this.#failed.size > 0) {
-          const hopeless = [...this.#failed.values()].every(isPermanentReadError);
-          if (hopeless || performance.now() >= retryDeadlineMs || this.#count > 0) break;
+          const isPermanent = [...this.#failed.values()].every(isPermanentReadError);
+          if (isPermanent || performance.now() >= retryDeadlineMs || this.#count > 0) break;
           await sleep(Math.min(100, retryDeadlineMs - performance.now()), undefined, this.#engine);
         }
       }
@@ -267,7 +267,7 @@ class ClosedRead {
     const missing = this.#keys === null ? this.#options.limit - this.#count : Infinity;
     const bytes = Math.min(this.#options.bytes - this.#bytes, Math.max(FETCH_BYTES_MIN, missing * 2_048));
     const groups = Map.groupBy(parts, (part) => topic.partitions[part.partition]?.leader ?? -1);
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       [...groups].map(async ([leader, group]) => {
         if (leader === -1) return { group, outcome: { ok: false as const, reason: "LEADER_NOT_AVAILABLE" as const } };
         const outcome = await fetchFromLeader(this.#engine, {
@@ -280,15 +280,15 @@ class ClosedRead {
           signal,
           recordsMax: missing,
         });
-        const hasNews =
+        const hasResult =
           outcome.ok && outcome.chunks.some((chunk) => chunk.records.length > 0 || chunk.error !== "NONE");
-        if (waitMs > 0 && hasNews) stop.abort();
+        if (waitMs > 0 && hasResult) stop.abort();
         return { group, outcome };
       }),
     );
     unwatch();
     this.#signal.removeEventListener("abort", onAbort);
-    for (const { group, outcome } of answers) {
+    for (const { group, outcome } of responses) {
       if (outcome.ok) for (const chunk of outcome.chunks) await this.#take(chunk);
       else if (!(waitMs > 0 && outcome.reason === "timeout"))
         for (const part of group) this.#failed.set(part.partition, outcome.reason);
@@ -365,10 +365,10 @@ class ClosedRead {
   }
 
   async #outOfRange(part: PartRead): Promise<void> {
-    const ask = { partitions: [part.partition], isolation: this.#options.isolation, timeoutMs: 2_000 };
+    const request = { partitions: [part.partition], isolation: this.#options.isolation, timeoutMs: 2_000 };
     const [first, last] = await Promise.all([
-      new Admin(this.#engine).listOffsets(this.#topic, { ...ask, timestamp: EARLIEST }),
-      new Admin(this.#engine).listOffsets(this.#topic, { ...ask, timestamp: LATEST }),
+      new Admin(this.#engine).listOffsets(this.#topic, { ...request, timestamp: EARLIEST }),
+      new Admin(this.#engine).listOffsets(this.#topic, { ...request, timestamp: LATEST }),
     ]);
     const logStart = first.get(part.partition)!;
     const end = last.get(part.partition)!;

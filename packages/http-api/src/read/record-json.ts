@@ -8,7 +8,7 @@ import { headersJson, type ValueEncoding, oneLine, type ValueFormat } from "./fo
 import { JsonBytes, type Piece, pieceOf } from "./json-bytes.ts";
 
 /** The estimated JSON size of a record, excluding its key and value. */
-const MEMBERS_BYTES = 120;
+const RECORD_OVERHEAD_BYTES = 120;
 
 export interface WireFormat {
   readonly format: ValueFormat;
@@ -96,14 +96,14 @@ function putReadRecord(to: JsonBytes, record: DecodedRecord, partition: number, 
 }
 
 export function wireRecord(record: DecodedRecord, format: WireFormat): string {
-  const to = roomFor([record]);
+  const to = outputFor([record]);
   putWireRecord(to, record, format);
   return to.toString();
 }
 
 export function readRecord(record: DecodedRecord, partition: number, format: ValueFormat): string {
   return encodeOnce(record, `read ${format}`, () => {
-    const to = roomFor([record]);
+    const to = outputFor([record]);
     putReadRecord(to, record, partition, format);
     return to.toString();
   });
@@ -117,7 +117,7 @@ export function sharedLines(records: readonly DecodedRecord[], format: Required<
 
 /** One record per line. */
 export function wireLines(records: readonly DecodedRecord[], format: WireFormat): Buffer {
-  const to = roomFor(records);
+  const to = outputFor(records);
   for (const record of records) {
     putWireRecord(to, record, format);
     to.raw(LF);
@@ -126,9 +126,9 @@ export function wireLines(records: readonly DecodedRecord[], format: WireFormat)
 }
 
 /** Allocates an output buffer for the records, assuming no escaping, plus `extraBytes`. */
-export function roomFor(records: readonly DecodedRecord[], besideBytes = 0): JsonBytes {
-  let bytes = besideBytes;
-  for (const { key, value } of records) bytes += MEMBERS_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
+export function outputFor(records: readonly DecodedRecord[], extraBytes = 0): JsonBytes {
+  let bytes = extraBytes;
+  for (const { key, value } of records) bytes += RECORD_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
   return new JsonBytes(bytes);
 }
 
@@ -137,7 +137,7 @@ function putKey(to: JsonBytes, key: Uint8Array | null, names: Names): void {
   const before = to.length;
   to.raw(names.key);
   if (to.string(key)) return;
-  to.cut(before);
+  to.truncate(before);
   to.raw(names.keyBase64);
   to.text(`${Buffer.from(key).toString("base64")}"`);
 }
@@ -151,12 +151,12 @@ function putDecodedKey(to: JsonBytes, { decodedKey: read }: DecodedRecord, { key
 /** Writes the value, its encoding and schema, and the record's closing brace. */
 function putValue(
   to: JsonBytes,
-  { schema, schemaFault }: DecodedRecord,
+  { schema, schemaError }: DecodedRecord,
   value: Uint8Array,
   { format, names }: { readonly format: ValueFormat; readonly names: Names },
 ): void {
   to.raw(names.encodings[to.value(value, format)]);
   if (schema !== undefined) to.text(`,"schema":${JSON.stringify(schema)}`);
-  else if (schemaFault !== undefined) to.text(`,"schema_fault":${JSON.stringify(schemaFault)}`);
+  else if (schemaError !== undefined) to.text(`,"schema_fault":${JSON.stringify(schemaError)}`);
   to.raw(END);
 }

@@ -15,7 +15,7 @@ import { TailReader } from "../shared-tail/tail-reader.ts";
 import { StreamPump } from "./stream-pump.ts";
 import { valueLines, type ValueFormat } from "./format.ts";
 import { pieceOf } from "./json-bytes.ts";
-import { putWireRecord, roomFor, sharedLines, wireLines, wireRecord } from "./record-json.ts";
+import { putWireRecord, outputFor, sharedLines, wireLines, wireRecord } from "./record-json.ts";
 import { valueNdjson } from "./value-ndjson.ts";
 import { encodeCompactCursor } from "./compact-cursor.ts";
 import { type ReadOptions, TOO_LONG_ID } from "./read-options.ts";
@@ -82,7 +82,7 @@ function sseRecords(event: RecordsEvent, format: ValueFormat): string | Uint8Arr
     const texts = records.map((record) => encodeOnce(record, format, () => wireRecord(record, { format })));
     return before + texts.join(",") + after;
   }
-  const to = roomFor(records, before.length + after.length);
+  const to = outputFor(records, before.length + after.length);
   to.text(before);
   let isFirst = true;
   for (const record of records) {
@@ -119,8 +119,8 @@ function sseBody(event: Exclude<TailEvent, RecordsEvent>, { topicId }: TailReade
 function idOf(tail: TailReader): string {
   return SSE_IDS.of(tail.positions(), tail.topicId, (positions) => {
     if (positions.size <= TEXT_IDS_MAX) return formatCursor(positions, tail.topicId);
-    const packed = encodeCompactCursor(positions, tail.topicId);
-    return packed.length <= ID_CHARS_MAX ? packed : TOO_LONG_ID;
+    const encoded = encodeCompactCursor(positions, tail.topicId);
+    return encoded.length <= ID_CHARS_MAX ? encoded : TOO_LONG_ID;
   });
 }
 

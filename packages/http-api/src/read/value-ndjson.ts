@@ -4,13 +4,13 @@ import type { ValueFormat } from "./format.ts";
 import { JsonBytes, pieceOf } from "./json-bytes.ts";
 
 /** The overhead per value: two quotes or `null`, and a newline. */
-const AROUND_BYTES = 5;
+const OVERHEAD_BYTES = 5;
 const NULL = pieceOf("null");
 const LF = pieceOf("\n");
 
 export function valueNdjson(records: readonly Pick<LogRecord, "value">[], format: ValueFormat): Uint8Array {
   let expectedBytes = 0;
-  for (const { value } of records) expectedBytes += (value?.length ?? 0) + AROUND_BYTES;
+  for (const { value } of records) expectedBytes += (value?.length ?? 0) + OVERHEAD_BYTES;
   const lines = new JsonBytes(expectedBytes);
   for (const { value } of records) {
     if (value === null) lines.raw(NULL);

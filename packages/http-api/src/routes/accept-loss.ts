@@ -4,7 +4,7 @@ import { fail, findTopic, noPartition } from "@vitrine/kafka-client";
 import { rejectRequest } from "@vitrine/operations";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
-import { refuseWhereAttached } from "../access/attached.ts";
+import { rejectIfAttached } from "../access/attached.ts";
 import { onTopic } from "../access/permissions.ts";
 import { querySchema } from "../http/query.ts";
 import { addRoute } from "./add-route.ts";
@@ -24,7 +24,7 @@ export function acceptLossRoute(app: FastifyInstance): void {
     querystring: AcceptLossQuery,
     response: replies({ 200: AcceptLossReply }, [404, 409, 422, 501, 503, 504]),
     async handler({ engine, admin, params: { topic: name, partition }, query }) {
-      refuseWhereAttached(engine, "a loss cannot be accepted");
+      rejectIfAttached(engine, "a loss cannot be accepted");
       const topic = await findTopic(engine, name);
       if (topic.partitions[partition] === undefined) fail(noPartition(topic, partition));
       const loss = await admin.acceptLoss({ topic: name, partition }, { force: query.force === true });

@@ -17,7 +17,7 @@ import { replies } from "./schemas.ts";
 export const NodeParams = Type.Object({ id: Type.Integer({ minimum: 0, maximum: 2_147_483_647 }) });
 
 const PageQuery = querySchema({ ...ListQuery.properties, ...AtQuery });
-const MomentQuery = querySchema(AtQuery);
+const PointInTimeQuery = querySchema(AtQuery);
 
 export function brokerRoutes(app: FastifyInstance): void {
   addRoute(app, "GET", "/brokers", {
@@ -39,7 +39,7 @@ export function brokerRoutes(app: FastifyInstance): void {
     permission: VISIBLE_TOPICS,
     summary: "Describe a broker",
     params: NodeParams,
-    querystring: MomentQuery,
+    querystring: PointInTimeQuery,
     response: replies({ 200: BrokerSummary }, [404, 410, 422, 503]),
     handler(request, reply) {
       const { id } = request.params;
@@ -59,7 +59,7 @@ export function brokerRoutes(app: FastifyInstance): void {
     operationId: "describeCluster",
     permission: VISIBLE_TOPICS,
     summary: "Describe the cluster",
-    querystring: MomentQuery,
+    querystring: PointInTimeQuery,
     response: replies({ 200: ClusterReply }, [410, 422, 503]),
     handler({ query: { at }, context }, reply) {
       const past = at === undefined ? null : clusterAt(context.engine, at);

@@ -11,7 +11,7 @@ import { negotiate } from "../http/negotiation.ts";
 import { durationMs } from "../http/parse-date.ts";
 import { DURATION, querySchema } from "../http/query.ts";
 import { addRoute } from "./add-route.ts";
-import { InTypes, replies, TopicParams } from "./schemas.ts";
+import { ByMediaType, replies, TopicParams } from "./schemas.ts";
 
 const JSON_TYPE = "application/json";
 const NDJSON = "application/x-ndjson";
@@ -27,7 +27,7 @@ const ChartQuery = querySchema({
 });
 const GroupParams = Type.Object({ group: Type.String({ description: "id of the consumer group" }) });
 
-const Reply = new InTypes({
+const Reply = new ByMediaType({
   [JSON_TYPE]: Type.Object({
     step_ms: Type.Integer({ description: "interval between rows; a missing row is a gap in the data" }),
     data: Type.Array(Type.Object({ ts: Type.Integer() }, { additionalProperties: true })),
@@ -59,7 +59,7 @@ export function chartRoutes(app: FastifyInstance, prefix: string): void {
         : send(request, reply, {
             stepMs: MINUTE_MS,
             names: CLUSTER_SERIES,
-            rows: request.live.minutes(fromMs) ?? refuseOnBroker(),
+            rows: request.live.minutes(fromMs) ?? rejectOnBroker(),
           });
     },
   });
@@ -70,7 +70,7 @@ export function chartRoutes(app: FastifyInstance, prefix: string): void {
     handler(request, reply) {
       const rows =
         request.live.minutes(Date.now() - lastOf(request.query), { type: "topic", name: request.params.topic }) ??
-        refuseOnBroker();
+        rejectOnBroker();
       return send(request, reply, { stepMs: MINUTE_MS, names: TOPIC_SERIES, rows });
     },
   });
@@ -81,14 +81,14 @@ export function chartRoutes(app: FastifyInstance, prefix: string): void {
     handler(request, reply) {
       const rows =
         request.live.minutes(Date.now() - lastOf(request.query), { type: "group", name: request.params.group }) ??
-        refuseOnBroker();
+        rejectOnBroker();
       return send(request, reply, { stepMs: MINUTE_MS, names: GROUP_SERIES, rows });
     },
   });
 }
 
 /** Only the gateway has the metrics of all brokers. */
-function refuseOnBroker(): never {
+function rejectOnBroker(): never {
   const detail = "chart history is stored by the gateway, not by this broker";
   return rejectRequest({ status: 501, slug: "kept-elsewhere", title: "Not available on this broker", detail });
 }
@@ -104,15 +104,15 @@ function send(
 ): FastifyReply {
   const type = negotiate(request.headers.accept, request.query.accept, [JSON_TYPE, NDJSON, CSV]);
   const { names, rows, stepMs } = chart;
-  const document = ([ts, figures]: ChartRow) =>
-    `{"ts":${ts},${names.map((name, at) => `"${name}":${figures[at] ?? null}`).join(",")}}`;
+  const document = ([ts, values]: ChartRow) =>
+    `{"ts":${ts},${names.map((name, at) => `"${name}":${values[at] ?? null}`).join(",")}}`;
   reply
     .header("cache-control", "no-store")
     .type(type === CSV ? `${CSV}; charset=utf-8` : type)
     .serializer(String);
   if (type === JSON_TYPE) return reply.send(`{"step_ms":${stepMs},"data":[${rows.map(document).join(",")}]}\n`);
   if (type === NDJSON) return reply.send(rows.map((row) => `${document(row)}\n`).join(""));
-  const line = ([ts, figures]: ChartRow) =>
-    `${[new Date(ts).toISOString(), ...figures.map((value) => value ?? "")].join(",")}\r\n`;
+  const line = ([ts, values]: ChartRow) =>
+    `${[new Date(ts).toISOString(), ...values.map((value) => value ?? "")].join(",")}\r\n`;
   return reply.send(`${["time", ...names].join(",")}\r\n${rows.map(line).join("")}`);
 }

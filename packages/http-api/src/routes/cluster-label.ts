@@ -2,7 +2,7 @@
 import { ClusterReply, LabelClusterBody, httpProblem } from "@vitrine/api";
 import type { FastifyInstance } from "fastify";
 import { refuse } from "@vitrine/operations";
-import { refuseWhereAttached } from "../access/attached.ts";
+import { rejectIfAttached } from "../access/attached.ts";
 import { onCluster } from "../access/permissions.ts";
 import { readJson } from "../body/read-json.ts";
 import type { HttpContext } from "../options.ts";
@@ -10,7 +10,7 @@ import { addRoute } from "./add-route.ts";
 import { clusterReply } from "./brokers.ts";
 import { bodies, replies } from "./schemas.ts";
 
-function notSeen() {
+function notConfirmed() {
   return httpProblem({
     status: 504,
     slug: "not-kept",
@@ -31,8 +31,8 @@ export function clusterLabelRoutes(app: FastifyInstance, context: HttpContext): 
     response: replies({ 200: ClusterReply }, [400, 415, 422, 501, 503, 504]),
     async handler(request, reply) {
       const { engine, admin } = request;
-      refuseWhereAttached(engine, "the name and colour are stored as Vitrine broker settings");
-      const body = await readJson(request.raw, LabelClusterBody, { idleMs: context.limits.closedBodyIdleMs });
+      rejectIfAttached(engine, "the name and colour are stored as Vitrine broker settings");
+      const body = await readJson(request.raw, LabelClusterBody, { idleMs: context.limits.bufferedBodyIdleMs });
       const wanted = Object.entries(body).map(
         ([word, value]) => [`vitrine.cluster.${word}`, typeof value === "string" ? value.trim() : null] as const,
       );
@@ -41,7 +41,7 @@ export function clusterLabelRoutes(app: FastifyInstance, context: HttpContext): 
       const isSeen = await admin.awaitMetadata(() =>
         wanted.every(([name, value]) => engine.clusterSetting(name) === value),
       );
-      if (!isSeen) refuse(notSeen());
+      if (!isSeen) refuse(notConfirmed());
       return reply.header("cache-control", "no-store").send(clusterReply(request.context));
     },
   });

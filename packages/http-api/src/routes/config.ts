@@ -41,9 +41,9 @@ export function configRoutes(app: FastifyInstance, context: HttpContext): void {
     querystring: TopicConfigQuery,
     response: replies({ 200: ConfigList }, [404, 410, 422, 503, 504]),
     async handler(request, reply) {
-      const then = contextAt(request.context, request.query.at);
-      const topic = await topicAt(then, request.params.topic, request.query.at);
-      const rows = await configEntries(new Admin(then.engine), { type: "topic", name: topic.name });
+      const contextThen = contextAt(request.context, request.query.at);
+      const topic = await topicAt(contextThen, request.params.topic, request.query.at);
+      const rows = await configEntries(new Admin(contextThen.engine), { type: "topic", name: topic.name });
       reply.headers({ etag: configTag(topic), "cache-control": "no-cache" });
       return sendConfigs(request, reply, rows);
     },
@@ -77,7 +77,7 @@ export function configRoutes(app: FastifyInstance, context: HttpContext): void {
     async handler(request, reply) {
       const { engine, admin } = request;
       const topic = await findTopic(engine, request.params.topic);
-      const body = await readJson(request.raw, PatchConfigBody, { idleMs: context.limits.closedBodyIdleMs });
+      const body = await readJson(request.raw, PatchConfigBody, { idleMs: context.limits.bufferedBodyIdleMs });
       const changes = Object.entries(body).map(
         ([name, value]) => [name, value === null ? null : String(value)] as const,
       );

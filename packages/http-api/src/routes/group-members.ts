@@ -16,7 +16,7 @@ import { throwIfRevoked } from "../access/revocation.ts";
 import { readJson } from "../body/read-json.ts";
 import { findTopic } from "@vitrine/kafka-client";
 import { asOffsets, groupDetail } from "@vitrine/operations";
-import { holderOf, passToBroker } from "../groups/member-forward.ts";
+import { hostingBroker, forwardToBroker } from "../groups/member-forward.ts";
 import type { MemberSession, PollResult } from "../groups/member-session.ts";
 import { describeAnyGroup } from "../groups/share-groups.ts";
 import { negotiate } from "../http/negotiation.ts";
@@ -47,13 +47,13 @@ const JOIN_WAIT_MS = 10_000;
 const RecordTypes = ["application/json", "application/x-ndjson"] as const;
 
 export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, gate: TailGate): void {
-  const idleMs = context.limits.closedBodyIdleMs;
+  const idleMs = context.limits.bufferedBodyIdleMs;
   /** Forwards requests for a member that another broker hosts. */
   const preHandler = async (request: FastifyRequest, reply: FastifyReply) => {
     const { member } = request.params as Static<typeof MemberParams>;
-    const broker = holderOf(request.engine, member, request);
+    const broker = hostingBroker(request.engine, member, request);
     if (broker === null) return undefined;
-    return gate.count(reply, () => passToBroker(request, reply, { broker, signal: gate.signalOf(reply) }));
+    return gate.count(reply, () => forwardToBroker(request, reply, { broker, signal: gate.signalOf(reply) }));
   };
 
   addRoute(app, "POST", "/groups/:group/members", {
@@ -79,11 +79,11 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
       const signal = gate.signalOf(reply);
       await gate.count(reply, () => session.untilStable(Math.min(WAIT_MS_MAX, waitMs), signal));
       throwIfRevoked(reply);
-      const answer = session.reply();
+      const response = session.reply();
       return reply
         .code(session.isReady ? (created ? 201 : 200) : 202)
-        .header("location", answer.records)
-        .send(answer);
+        .header("location", response.records)
+        .send(response);
     },
   });
 

@@ -66,7 +66,7 @@ const OffsetsQuery = querySchema({
 type Group = { Params: Static<typeof GroupParams> };
 
 export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
-  const idleMs = context.limits.closedBodyIdleMs;
+  const idleMs = context.limits.bufferedBodyIdleMs;
 
   addRoute(app, "GET", "/groups", {
     tags: ["groups"],

@@ -10,11 +10,11 @@ import { visibleSeries } from "../metrics/metrics.ts";
 import type { HealthCheck, RouteOptions, HttpContext } from "../options.ts";
 import { querySchema } from "../http/query.ts";
 import { addRoute } from "./add-route.ts";
-import { InTypes, replies } from "./schemas.ts";
+import { ByMediaType, replies } from "./schemas.ts";
 
 const VerboseQuery = querySchema({ verbose: Type.Boolean({ description: "list each check on its own line" }) });
-const Metrics = new InTypes({ "application/openmetrics-text": Type.String() });
-const Text = new InTypes({ "text/plain": Type.String() });
+const Metrics = new ByMediaType({ "application/openmetrics-text": Type.String() });
+const Text = new ByMediaType({ "text/plain": Type.String() });
 
 export function healthRoutes(app: FastifyInstance, context: HttpContext, options: RouteOptions): void {
   for (const path of ["/livez", "/healthy"])

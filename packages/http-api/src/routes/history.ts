@@ -35,8 +35,8 @@ export function historyRoutes(app: FastifyInstance): void {
       const { history, visibility } = request.engine;
       const steps = history?.steps(before, limit) ?? [];
       const body: HistoryReply = {
-        first: momentOf(history?.first() ?? null),
-        last: momentOf(history?.last() ?? null),
+        first: historyPoint(history?.first() ?? null),
+        last: historyPoint(history?.last() ?? null),
         data: steps.flatMap((step): HistoryStep[] => {
           const events = stepEvents(step).filter((event) => isEventVisible(visibility, event));
           if (events.length === 0) return [];
@@ -53,6 +53,6 @@ export function historyRoutes(app: FastifyInstance): void {
   });
 }
 
-function momentOf(moment: ClusterMoment | null): { at: number; ts: number } | null {
-  return moment === null ? null : { at: moment.offset, ts: moment.timestampMs };
+function historyPoint(pointInTime: ClusterMoment | null): { at: number; ts: number } | null {
+  return pointInTime === null ? null : { at: pointInTime.offset, ts: pointInTime.timestampMs };
 }

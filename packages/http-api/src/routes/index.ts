@@ -6,7 +6,7 @@ import { dependentRoutes } from "../security/admin/dependent-routes.ts";
 import { acceptLossRoute } from "./accept-loss.ts";
 import { actionRoutes } from "./actions.ts";
 import { brokerRoutes } from "./brokers.ts";
-import { refuseUnattached } from "../access/attached.ts";
+import { rejectIfNeverConnected } from "../access/attached.ts";
 import { afterCatchingUp } from "../access/catching-up.ts";
 import { clusterListRoutes } from "./clusters.ts";
 import { clusterLabelRoutes } from "./cluster-label.ts";
@@ -52,16 +52,16 @@ export function apiRoutes(app: FastifyInstance, context: HttpContext, options: R
   healthRoutes(app, context, options);
   serviceRoutes(app, options.services ?? (() => ({})));
   // Routes that need a connection to the cluster.
-  void app.register((asking, _options, done) => {
-    asking.addHook("onRequest", (request, _reply, next) => {
-      refuseUnattached(request.engine);
+  void app.register((connected, _options, done) => {
+    connected.addHook("onRequest", (request, _reply, next) => {
+      rejectIfNeverConnected(request.engine);
       next();
     });
     // Needs no metadata: it is how an operator brings back the quorum that this process waits for.
-    processControlRoutes(asking, context);
-    void asking.register((informed, _informedOptions, registered) => {
-      informed.addHook("onRequest", afterCatchingUp());
-      clusterRoutes(informed, context, options, gate);
+    processControlRoutes(connected, context);
+    void connected.register((caughtUp, _caughtUpOptions, registered) => {
+      caughtUp.addHook("onRequest", afterCatchingUp());
+      clusterRoutes(caughtUp, context, options, gate);
       registered();
     });
     done();

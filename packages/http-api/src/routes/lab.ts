@@ -23,7 +23,7 @@ import { querySchema } from "../http/query.ts";
 import { errorLine, StreamReply } from "../http/stream-reply.ts";
 import { addRoute } from "./add-route.ts";
 import { preflightOf, requireStartupToken, topicDefaults } from "./process-control.ts";
-import { InTypes, NO_CONTENT_SCHEMA, replies } from "./schemas.ts";
+import { ByMediaType, NO_CONTENT_SCHEMA, replies } from "./schemas.ts";
 
 const LabParams = Type.Object({ scenario: Type.String({ description: LAB_SCENARIO_NAMES.join(", ") }) });
 const LabQuery = querySchema({
@@ -44,10 +44,10 @@ const Outlook = Type.Object(
     description: "dry run result: what prevents the run, the broker actions, and other topics under load",
   },
 );
-const LINES = new InTypes({ "application/x-ndjson": Type.String(), "application/json": Outlook });
+const LINES = new ByMediaType({ "application/x-ndjson": Type.String(), "application/json": Outlook });
 
 export function labRoutes(app: FastifyInstance, context: HttpContext, { lab, topicRates }: RouteOptions): void {
-  const theLab = (): Lab => lab ?? refuse(noLab());
+  const requireLab = (): Lab => lab ?? refuse(noLab());
 
   addRoute(app, "GET", "/lab", {
     tags: ["lab"],
@@ -56,8 +56,8 @@ export function labRoutes(app: FastifyInstance, context: HttpContext, { lab, top
     summary: "List the failure scenarios",
     response: replies({ 200: Scenarios }, [501]),
     handler(_request, reply) {
-      const answer: LabReply = { scenarios: LAB_SCENARIOS, running: theLab().running };
-      return reply.header("cache-control", "no-store").send(answer);
+      const response: LabReply = { scenarios: LAB_SCENARIOS, running: requireLab().running };
+      return reply.header("cache-control", "no-store").send(response);
     },
   });
 
@@ -76,17 +76,17 @@ export function labRoutes(app: FastifyInstance, context: HttpContext, { lab, top
     response: replies({ 200: LINES }, [401, 404, 409, 422, 501]),
     async handler(request, reply) {
       const name = scenarioOf(request.params.scenario);
-      const outlook = await outlookOf(request.context, theLab(), name, topicRates?.() ?? new Map());
+      const outlook = await outlookOf(request.context, requireLab(), name, topicRates?.() ?? new Map());
       if (request.query.dry_run === true) return reply.header("cache-control", "no-store").send(outlook);
       requireStartupToken(request, context);
       // Checked again, because another scenario may have started during the await.
-      const { hindrance } = theLab().prognosis(name, request.engine);
+      const { hindrance } = requireLab().prognosis(name, request.engine);
       if (hindrance !== null) refuse(cannot(name, hindrance));
       if (outlook.under_load.length > 0 && request.query.disturb !== true) refuse(wouldDisturb(outlook));
       request.engine.noteAction("control-process", [
         { of: "lab", name, field: "scenario", before: null, after: "started" },
       ]);
-      return play(context, theLab(), name, request, reply);
+      return runScenario(context, requireLab(), name, request, reply);
     },
   });
 
@@ -99,13 +99,13 @@ export function labRoutes(app: FastifyInstance, context: HttpContext, { lab, top
     response: replies({ 204: NO_CONTENT_SCHEMA }, [401, 501]),
     handler(request, reply) {
       requireStartupToken(request, context);
-      theLab().stop();
+      requireLab().stop();
       return reply.code(204).send();
     },
   });
 }
 
-async function play(
+async function runScenario(
   context: HttpContext,
   lab: Lab,
   name: LabScenarioName,

@@ -21,7 +21,7 @@ import { readRecords } from "../read/read-records.ts";
 import { inFormat } from "../schemas/decoded-records.ts";
 import type { TailGate } from "../read/tail-gate.ts";
 import { addRoute } from "./add-route.ts";
-import { InTypes, PartitionParams, replies } from "./schemas.ts";
+import { ByMediaType, PartitionParams, replies } from "./schemas.ts";
 
 const OffsetParams = Type.Object({
   ...PartitionParams.properties,
@@ -61,7 +61,7 @@ export function oneRecordRoutes(app: FastifyInstance, gate: TailGate): void {
     summary: "Read one value with its original bytes and content type, plus any CloudEvents attributes (binary mode)",
     params: OffsetParams,
     response: replies(
-      { 200: new InTypes({ "*/*": Type.Unknown() }), 304: Type.Null() },
+      { 200: new ByMediaType({ "*/*": Type.Unknown() }), 304: Type.Null() },
       [404, 410, 416, 422, 429, 503],
     ),
     async handler(request, reply) {
@@ -114,8 +114,8 @@ async function oneRecord(
  */
 async function endOf({ engine }: RequestContext, topic: TopicInfo, partition: number): Promise<number> {
   const deadline = performance.now() + END_KNOWN_MS;
-  const question = { topic, partitions: [partition], start: { from: "latest" }, isolation: "committed" } as const;
-  return (await startPositions(engine, { ...question, deadline })).get(partition)!.offset;
+  const request = { topic, partitions: [partition], start: { from: "latest" }, isolation: "committed" } as const;
+  return (await startPositions(engine, { ...request, deadline })).get(partition)!.offset;
 }
 
 function valueOf(topic: TopicInfo, partition: number, { value, offset, headers }: LogRecord): Uint8Array {
@@ -129,10 +129,10 @@ function valueOf(topic: TopicInfo, partition: number, { value, offset, headers }
 /** Every value is sent as a sandboxed download, so that a browser never executes it. */
 function sendRawValue(reply: FastifyReply, name: string, record: LogRecord, value: Uint8Array) {
   const stored = record.headers.findLast((header) => header.key.toLowerCase() === "content-type")?.value;
-  const said = stored === null || stored === undefined ? "" : Buffer.from(stored).toString("latin1");
+  const contentType = stored === null || stored === undefined ? "" : Buffer.from(stored).toString("latin1");
   // The stored type is validated to prevent header injection.
-  const type = /^[\w.+-]+\/[\w.+-]+(?:; ?[\w-]+=[\w."-]+)*$/.test(said)
-    ? said
+  const type = /^[\w.+-]+\/[\w.+-]+(?:; ?[\w-]+=[\w."-]+)*$/.test(contentType)
+    ? contentType
     : isJson(value)
       ? "application/json"
       : "application/octet-stream";

@@ -48,7 +48,7 @@ export function processControlRoutes(app: FastifyInstance, context: HttpContext)
       querystring: DryRunQuery,
       response: replies({ 200: Type.Union([ProcessReply, Report]) }, [401, 403, 404, 409, 422, 501, 503]),
       options: { config: { actsAsNode: true }, preHandler: afterCatchingUp(previewsOutage) },
-      handler: (request, reply) => act(context, kind, request, reply),
+      handler: (request, reply) => runAction(context, kind, request, reply),
     });
 }
 
@@ -61,7 +61,7 @@ function previewsOutage(request: FastifyRequest): boolean {
   return query.dry_run === true && !["restart", "unfreeze", "rejoin"].includes(params.verb);
 }
 
-async function act(
+async function runAction(
   context: HttpContext,
   kind: "broker" | "controller",
   request: ActionRequest,
@@ -87,10 +87,10 @@ async function act(
   // An unsupported action is reported without requiring the token.
   const unsupported = row.unsupported[verb];
   if (unsupported !== undefined)
-    refuse(refusal({ ok: false, reason: "unsupported", detail: unsupported }, kind, id, verb));
+    refuse(actionProblem({ ok: false, reason: "unsupported", detail: unsupported }, kind, id, verb));
   requireStartupToken(request, context);
   const result = await control.run({ verb, kind, id });
-  if (!result.ok) refuse(refusal(result, kind, id, verb));
+  if (!result.ok) refuse(actionProblem(result, kind, id, verb));
   request.engine.noteAction("control-process", [
     { of: kind, name: String(id), field: "process", before: row.state, after: result.reply.process.state },
   ]);
@@ -130,7 +130,7 @@ function unknownProcess(control: ProcessControl, kind: string, id: number) {
 
 const STATUS = { unknown: 404, unsupported: 501, conflict: 409, failed: 503 } as const;
 
-function refusal(result: ProcessResult & { ok: false }, kind: string, id: number, verb: ProcessAction) {
+function actionProblem(result: ProcessResult & { ok: false }, kind: string, id: number, verb: ProcessAction) {
   return httpProblem({
     status: STATUS[result.reason],
     slug: `process-${result.reason}`,
@@ -145,7 +145,7 @@ function refusal(result: ProcessResult & { ok: false }, kind: string, id: number
 export function preflightOf(
   engine: Engine,
   control: ProcessControl,
-  act: { verb: ProcessAction; node: number },
+  runAction: { verb: ProcessAction; node: number },
   defaults: TopicDefaults,
 ): PreflightReport {
   const rows = control.rows();
@@ -163,7 +163,7 @@ export function preflightOf(
     partitions: topic.partitions,
   }));
   const voters = rows.filter((row) => row.roles.includes("controller")).map((row) => row.id);
-  return preflight({ ...act, topics, nodes, voters, controllerId: engine.controllerId() });
+  return preflight({ ...runAction, topics, nodes, voters, controllerId: engine.controllerId() });
 }
 
 function isAlive(row: ProcessRow): boolean {

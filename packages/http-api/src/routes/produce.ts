@@ -4,7 +4,7 @@
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { ProduceReply, ReceiptLine, RecordEnvelope } from "@vitrine/api";
-import { refuseWhereAttached } from "../access/attached.ts";
+import { rejectIfAttached } from "../access/attached.ts";
 import { keyWriteDenial } from "../access/key-limit.ts";
 import { onTopic } from "../access/permissions.ts";
 import { jsonValue, parseRecordsBody } from "../body/envelope.ts";
@@ -21,14 +21,14 @@ import { checkQuota } from "../access/quota.ts";
 import type { NewRecord } from "@vitrine/kafka-client";
 import { refuse, rejectRequest } from "@vitrine/operations";
 import { produceStream } from "../produce/stream.ts";
-import { produceWhole, type WholeWrite } from "../produce/whole-body.ts";
+import { produceBatches, type BufferedWrite } from "../produce/whole-body.ts";
 import { ValuesQuery, WriteQuery, writeOptions } from "../produce/write-options.ts";
 import type { WriteOptions } from "../produce/write-options.ts";
 import { writeIdentity, WriteIdentityHeaders } from "../produce/identity-headers.ts";
 import { encodeAll, encodeEach, usesSchema, withSchemaOf } from "../schemas/write-with-schema.ts";
 import { addRoute } from "./add-route.ts";
 import { bodies, NO_CONTENT_SCHEMA, PartitionParams, replies, TopicParams } from "./schemas.ts";
-import { UNCHOSEN, csvSource, envelopeSource, valueSource } from "./stream-sources.ts";
+import { DEFAULT_TYPES, csvSource, envelopeSource, valueSource } from "./stream-sources.ts";
 
 export function produceRoutes(app: FastifyInstance): void {
   const receipts = {
@@ -91,7 +91,7 @@ type WriteRequest = FastifyRequest<{ Params: { topic: string; partition?: number
 
 function optionsOf(request: WriteRequest): WriteOptions {
   const options = writeOptions(request.query);
-  if (options.delayMs > 0) refuseWhereAttached(request.context.engine, "a job cannot be delayed");
+  if (options.delayMs > 0) rejectIfAttached(request.context.engine, "a job cannot be delayed");
   const { partition } = request.params;
   return partition === undefined ? options : { ...options, partition };
 }
@@ -148,7 +148,7 @@ async function produceValues(request: WriteRequest, reply: FastifyReply) {
   return produceBuffered(request, reply, { options, records, identity });
 }
 
-async function produceBuffered(request: WriteRequest, reply: FastifyReply, write: Omit<WholeWrite, "topic">) {
+async function produceBuffered(request: WriteRequest, reply: FastifyReply, write: Omit<BufferedWrite, "topic">) {
   const { context, services, params, query } = request;
   if (write.records.length === 0)
     rejectRequest({ status: 422, slug: "no-records", title: "No records", detail: "the body contains no records" });
@@ -160,13 +160,13 @@ async function produceBuffered(request: WriteRequest, reply: FastifyReply, write
     const denial = keyWriteDenial(context.keyLimit, record);
     if (denial !== null) refuse(denial);
   }
-  return produceWhole(services.producer, reply, { topic, options: write.options, records, identity: write.identity });
+  return produceBatches(services.producer, reply, { topic, options: write.options, records, identity: write.identity });
 }
 
 /** Reads a buffered body, after waiting for space in the produce buffer. */
 export async function readWholeBody({ raw, context: { limits }, services }: FastifyRequest): Promise<Buffer> {
   await services.producer.budget.room();
-  return readBody(raw, { bytesMax: limits.closedBodyBytes, idleMs: limits.closedBodyIdleMs });
+  return readBody(raw, { bytesMax: limits.bufferedBodyBytes, idleMs: limits.bufferedBodyIdleMs });
 }
 
 type Value = Pick<NewRecord, "value" | "headers">;
@@ -180,23 +180,23 @@ function valuesOf({ headers }: FastifyRequest, type: MediaType, body: Uint8Array
     const { events, type: each } = eventsOfBatch(text);
     return events.map((value) => ({ value, headers: [{ key: "content-type", value: Buffer.from(each) }] }));
   }
-  const isPlain = UNCHOSEN.has(type.name);
+  const isPlain = DEFAULT_TYPES.has(type.name);
   // A CloudEvent's content type is an attribute, and is always stored. Plain JSON and binary values do not need the
   // header.
-  const isTold = !isPlain && (isEvent(headers) || !SELF_EVIDENT.has(type.name));
-  const said = headers["content-type"] ?? "";
+  const storesType = !isPlain && (isEvent(headers) || !IMPLICIT_TYPES.has(type.name));
+  const contentType = headers["content-type"] ?? "";
   const isConverted = isJson && type.charset !== null && type.charset !== "utf-8";
-  const kept = isConverted ? said.replace(/charset="?[^";]*"?/i, "charset=utf-8") : said;
+  const storedType = isConverted ? contentType.replace(/charset="?[^";]*"?/i, "charset=utf-8") : contentType;
   const isWithoutData = isPlain && isEvent(headers) && body.length === 0;
   return [
     {
       value: isWithoutData ? null : isJson ? jsonValue(text) : body,
-      headers: [...(isTold ? [{ key: "content-type", value: Buffer.from(kept) }] : []), ...attributes],
+      headers: [...(storesType ? [{ key: "content-type", value: Buffer.from(storedType) }] : []), ...attributes],
     },
   ];
 }
 
-const SELF_EVIDENT = new Set(["application/json", "application/octet-stream"]);
+const IMPLICIT_TYPES = new Set(["application/json", "application/octet-stream"]);
 
 async function produceRecords(request: WriteRequest, reply: FastifyReply) {
   const { context } = request;

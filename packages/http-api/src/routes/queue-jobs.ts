@@ -60,7 +60,7 @@ const SUMMARIES: Readonly<Record<Acknowledgement["action"], string>> = {
 const ACKNOWLEDGE_BYTES_MAX = 8 * 1024 * 1024;
 
 export function queueJobRoutes(app: FastifyInstance, context: HttpContext, gate: TailGate): void {
-  const idleMs = context.limits.closedBodyIdleMs;
+  const idleMs = context.limits.bufferedBodyIdleMs;
   const signals = new ReceiveSignals(context.closing);
 
   addRoute(app, "POST", "/queues/:queue/receive", {

@@ -80,7 +80,7 @@ const RedriveQuery = querySchema({
 });
 
 export function queueRoutes(app: FastifyInstance, context: HttpContext): void {
-  const idleMs = context.limits.closedBodyIdleMs;
+  const idleMs = context.limits.bufferedBodyIdleMs;
 
   addRoute(app, "GET", "/queues", {
     tags: ["queues"],

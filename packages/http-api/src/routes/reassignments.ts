@@ -40,7 +40,7 @@ export function reassignmentRoutes(app: FastifyInstance, context: HttpContext): 
     body: bodies({ "application/json": ReassignBody }),
     response: replies({ 200: ReassignmentPlan, 202: ReassignmentPlan }, [400, 404, 409, 415, 422, 503, 504]),
     async handler(request, reply) {
-      const body = await readJson(request.raw, ReassignBody, { idleMs: context.limits.closedBodyIdleMs });
+      const body = await readJson(request.raw, ReassignBody, { idleMs: context.limits.bufferedBodyIdleMs });
       reply.header("cache-control", "no-store");
       if (request.query.dry_run === true) return reply.send(await request.services.reassignments.plan(body));
       const plan = await request.services.reassignments.start(body, request.admin);

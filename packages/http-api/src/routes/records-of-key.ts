@@ -19,7 +19,7 @@ import { planOf } from "../search/search-plan.ts";
 /** A page ends after this long, even if it is not full. Without a key index, all records must be scanned. */
 const PAGE_MS = 5_000;
 /** Read parameters that cannot be combined with a key lookup. */
-const OF_OTHER_READS = ["offset", "until", "wait", "follow", "clamp", "ids", "key_prefix"] as const;
+const INCOMPATIBLE_PARAMETERS = ["offset", "until", "wait", "follow", "clamp", "ids", "key_prefix"] as const;
 
 export const RecordsQuery = querySchema({
   ...ReadQuery.properties,
@@ -55,9 +55,9 @@ export async function recordsOfKey(
 ): Promise<FastifyReply> {
   const { engine } = context;
   const { until: _until, ...terms } = query;
-  const wrong = OF_OTHER_READS.find((name) => query[name] !== undefined);
-  if (wrong !== undefined)
-    rejectParameter(`?${wrong}`, "cannot be combined with key", "use /search to stream the records of a key");
+  const incompatible = INCOMPATIBLE_PARAMETERS.find((name) => query[name] !== undefined);
+  if (incompatible !== undefined)
+    rejectParameter(`?${incompatible}`, "cannot be combined with key", "use /search to stream the records of a key");
   const limit = query.limit ?? LIMIT_DEFAULT;
   const partitions = partition === null ? {} : { partitions: String(partition) };
   const search = new TopicSearch(engine, await planOf(context, topic, { ...terms, ...partitions }, limit));

@@ -18,7 +18,7 @@ import { readRecord, sharedLines, wireLines } from "../read/record-json.ts";
 import { valueNdjson } from "../read/value-ndjson.ts";
 import { inFormat } from "../schemas/decoded-records.ts";
 import { positionHeaders } from "../read/position-headers.ts";
-import { ReadQuery, ValuesReadQuery, readOptions, refuseClosedParameters } from "../read/read-options.ts";
+import { ReadQuery, ValuesReadQuery, readOptions, rejectBoundedParameters } from "../read/read-options.ts";
 import type { ReadOptions } from "../read/read-options.ts";
 import { readForCaller } from "../read/read-records.ts";
 import type { ReadResult } from "../read/read-records.ts";
@@ -29,20 +29,20 @@ import type { TailGate } from "../read/tail-gate.ts";
 import { isShared } from "../shared-tail/state/shared-record.ts";
 import { addRoute } from "./add-route.ts";
 import { recordsOfKey, RecordsQuery } from "./records-of-key.ts";
-import { InTypes, PartitionParams, TopicParams, bodies, replies } from "./schemas.ts";
+import { ByMediaType, PartitionParams, TopicParams, bodies, replies } from "./schemas.ts";
 
 const ReadHeaders = { prefer: "prefer", resume: "last-event-id" } as const;
 const RecordTypes = ["application/json", "application/x-ndjson", "text/event-stream"] as const;
 const ValueTypes = ["text/plain", "application/x-ndjson", "application/json", "application/octet-stream"] as const;
 
 const Lines = Type.String();
-const RecordsReply = new InTypes({
+const RecordsReply = new ByMediaType({
   "application/json": ReadReply,
   "application/x-ndjson": Lines,
   "text/event-stream": Lines,
 });
 const { records: _records, ...afterRecords } = ReadReply.properties;
-const ValuesReply = new InTypes({
+const ValuesReply = new ByMediaType({
   "text/plain": Lines,
   "application/x-ndjson": Lines,
   "application/json": Type.Object({ values: Type.Array(Type.Unknown()), ...afterRecords }),
@@ -105,7 +105,7 @@ interface CursorRead {
   readonly path: "records" | "values";
   readonly operationId: string;
   readonly query: typeof ReadQuery | typeof ValuesReadQuery;
-  readonly schema: InTypes;
+  readonly schema: ByMediaType;
   read(request: ReadRequest, reply: FastifyReply): Promise<FastifyReply>;
 }
 
@@ -126,7 +126,7 @@ function cursorInBody(app: FastifyInstance, context: HttpContext, route: CursorR
     response: replies({ 200: route.schema }, [400, 404, 406, 410, 413, 415, 416, 422, 429, 503]),
     options: { config: { allowedWhenReadOnly: true } },
     async handler(request, reply) {
-      const { cursor } = await readJson(request.raw, CursorBody, { idleMs: context.limits.closedBodyIdleMs });
+      const { cursor } = await readJson(request.raw, CursorBody, { idleMs: context.limits.bufferedBodyIdleMs });
       Object.assign(request.query, { cursor });
       return route.read(request, reply);
     },
@@ -151,7 +151,7 @@ function optionsOf(request: ReadRequest, topic: TopicInfo, fallback: "earliest" 
  * Resolves the topic and read options. A cursor with another topic id triggers a metadata refresh, because the topic
  * may just have been recreated.
  */
-async function askedFor(
+async function resolveRead(
   context: RequestContext,
   request: ReadRequest,
   known: TopicInfo,
@@ -170,17 +170,17 @@ async function records(gate: TailGate, request: ReadRequest, reply: FastifyReply
   const known = await findTopic(context.engine, request.params.topic);
   const type = negotiate(request.headers.accept, request.query.accept, RecordTypes);
   if (type === "text/event-stream" || request.query.follow === true) {
-    refuseClosedParameters(request.query);
-    const { topic, options } = await askedFor(context, request, known, "latest");
+    rejectBoundedParameters(request.query);
+    const { topic, options } = await resolveRead(context, request, known, "latest");
     if (type === "text/event-stream")
       return gate.hold(reply, () =>
         followSse(context, { request, reply }, topic, options, request.query.ids !== false),
       );
     return gate.hold(reply, () => followNdjson(context, { request, reply }, topic, options));
   }
-  const { topic, options } = await askedFor(context, request, known, "earliest");
+  const { topic, options } = await resolveRead(context, request, known, "earliest");
   checkQuota(context.engine, reply, "fetch");
-  const result = await closedRead(context, gate, reply, topic, options);
+  const result = await boundedRead(context, gate, reply, topic, options);
   resultHeaders(request, reply, topic, result);
   if (cacheHeaders(reply, topic, options, result, `records-${type}-${options.format}`) && isNotModified(request, reply))
     return reply.code(304).send();
@@ -221,15 +221,15 @@ async function values(gate: TailGate, request: ReadRequest, reply: FastifyReply)
   const known = await findTopic(context.engine, request.params.topic);
   const type = negotiate(request.headers.accept, request.query.accept, ValueTypes);
   if (request.query.follow === true) {
-    refuseClosedParameters(request.query);
-    const { topic, options } = await askedFor(context, request, known, "latest");
+    rejectBoundedParameters(request.query);
+    const { topic, options } = await resolveRead(context, request, known, "latest");
     return gate.hold(reply, () =>
       followValues(context, { request, reply }, topic, options, type === "application/x-ndjson"),
     );
   }
-  const { topic, options } = await askedFor(context, request, known, "earliest");
+  const { topic, options } = await resolveRead(context, request, known, "earliest");
   checkQuota(context.engine, reply, "fetch");
-  const result = await closedRead(context, gate, reply, topic, options);
+  const result = await boundedRead(context, gate, reply, topic, options);
   resultHeaders(request, reply, topic, result);
   const raw = request.query.raw === true || type === "application/octet-stream";
   if (
@@ -247,7 +247,7 @@ async function values(gate: TailGate, request: ReadRequest, reply: FastifyReply)
       const list = all.map((record) => (record.value === null ? "null" : valueText(record.value, options.format).json));
       return reply
         .type("application/json; charset=utf-8")
-        .send(`{"values":[${list.join(",")}],${tail(topic, result)}}\n`);
+        .send(`{"values":[${list.join(",")}],${trailingFields(topic, result)}}\n`);
     }
     default:
       return reply.type("text/plain; charset=utf-8").send(valueLines(all));
@@ -259,7 +259,7 @@ function sendNdjson(reply: FastifyReply, lines: Uint8Array): FastifyReply {
   return reply.header("content-type", "application/x-ndjson").send(lines);
 }
 
-async function closedRead(
+async function boundedRead(
   context: RequestContext,
   gate: TailGate,
   reply: FastifyReply,
@@ -281,7 +281,7 @@ function readReply(topic: TopicInfo, result: ReadResult, options: ReadOptions): 
   const list = result.parts.flatMap((part) =>
     part.records.map((record) => readRecord(record, part.partition, options.format)),
   );
-  return `{"records":[${list.join(",")}],${tail(topic, result)}}\n`;
+  return `{"records":[${list.join(",")}],${trailingFields(topic, result)}}\n`;
 }
 
 function cursorText(topic: TopicInfo, result: ReadResult): string {
@@ -289,7 +289,7 @@ function cursorText(topic: TopicInfo, result: ReadResult): string {
 }
 
 /** The response fields that follow the records. */
-function tail(topic: TopicInfo, result: ReadResult): string {
+function trailingFields(topic: TopicInfo, result: ReadResult): string {
   const numbers = (pick: (part: ReadResult["parts"][number]) => number) =>
     JSON.stringify(
       Object.fromEntries(

@@ -14,7 +14,7 @@ const PROBLEMS = [400, 404, 413, 415, 422, 501, 503];
 const base64Of = (bytes: Uint8Array) => Buffer.from(bytes).toString("base64");
 
 export function schemaCodecRoutes(app: FastifyInstance, context: HttpContext): void {
-  const limits = { idleMs: context.limits.closedBodyIdleMs, bytesMax: context.limits.closedBodyBytes };
+  const limits = { idleMs: context.limits.bufferedBodyIdleMs, bytesMax: context.limits.bufferedBodyBytes };
   addRoute(app, "POST", "/topics/:topic/decode", {
     tags: ["records"],
     operationId: "decodeWithSchema",

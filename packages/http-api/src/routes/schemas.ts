@@ -44,7 +44,7 @@ const STATUS_TEXT: Record<number, string> = {
 };
 
 /** A response with a media type other than JSON, or with several media types. */
-export class InTypes {
+export class ByMediaType {
   readonly types: Readonly<Record<string, TSchema>>;
 
   constructor(types: Readonly<Record<string, TSchema>>) {
@@ -59,7 +59,7 @@ const PROBLEM = { "application/problem+json": { schema: ProblemSchema } };
  * rejections by the guard and limits (host, origin, size).
  */
 export function replies(
-  good: Readonly<Record<number, TSchema | InTypes>>,
+  good: Readonly<Record<number, TSchema | ByMediaType>>,
   problems: readonly number[],
 ): Record<string, unknown> {
   const section = new Map<string, unknown>([
@@ -67,7 +67,7 @@ export function replies(
   ]);
   for (const [status, schema] of Object.entries(good)) {
     const description = STATUS_TEXT[Number(status)] ?? "";
-    const types = schema instanceof InTypes ? schema.types : { "application/json": schema };
+    const types = schema instanceof ByMediaType ? schema.types : { "application/json": schema };
     const isEmpty = status === "204" || status === "304";
     section.set(status, isEmpty ? { description, type: "null" } : { description, ...bodies(types) });
   }

@@ -22,7 +22,7 @@ import { StreamReply } from "../http/stream-reply.ts";
 import { wireRecord } from "../subscriptions/wire-record.ts";
 import type { TailGate } from "../read/tail-gate.ts";
 import { addRoute } from "./add-route.ts";
-import { bodies, InTypes, replies, TopicParams } from "./schemas.ts";
+import { bodies, ByMediaType, replies, TopicParams } from "./schemas.ts";
 
 /** The interval between progress lines while no records match. */
 const PROGRESS_MS = 250;
@@ -72,10 +72,10 @@ const SearchQuery = querySchema({
 });
 type SearchQuery = Static<typeof SearchQuery>;
 
-const { filter, key, records, cursor, start, end, ...inAddress } = SearchQuery.properties;
+const { filter, key, records, cursor, start, end, ...inUrl } = SearchQuery.properties;
 const SearchBody = strictObject({ filter, key, records, cursor, start, end });
 
-const FOUND = new InTypes({ "application/x-ndjson": Type.String(), "text/csv": Type.String() });
+const FOUND = new ByMediaType({ "application/x-ndjson": Type.String(), "text/csv": Type.String() });
 
 type SearchRequest = FastifyRequest<{ Params: Static<typeof TopicParams>; Querystring: SearchQuery }>;
 
@@ -101,12 +101,12 @@ export function searchRoutes(app: FastifyInstance, context: HttpContext, gate: T
     permission: onTopic("READ"),
     summary: "Same as GET, for parameters that are too long for a URL",
     params: TopicParams,
-    querystring: querySchema(inAddress),
+    querystring: querySchema(inUrl),
     body: bodies({ "application/json": SearchBody }),
     response: replies({ 200: FOUND }, [400, 404, 413, 415, 422, 429, 503]),
     options: { config: { allowedWhenReadOnly: true } },
     async handler(request, reply) {
-      const body = await readJson(request.raw, SearchBody, { idleMs: context.limits.closedBodyIdleMs });
+      const body = await readJson(request.raw, SearchBody, { idleMs: context.limits.bufferedBodyIdleMs });
       Object.assign(request.query, body);
       return search(gate, request, reply);
     },
@@ -147,12 +147,12 @@ async function stream(
 ): Promise<void> {
   const out = new StreamReply(request, reply, "application/x-ndjson");
   const signal = AbortSignal.any([out.gone, context.closing]);
-  const say = (state: string, more: object = {}) => {
+  const progressLine = (state: string, more: object = {}) => {
     const next = formatCursor(search.positions(), topic.topicId);
     return `${JSON.stringify({ search: { state, ...search.progress, next, end, ...more } })}\n`;
   };
-  out.endIfRevoked((problem) => say("failed", { problem }));
-  let saidMs = performance.now();
+  out.endIfRevoked((problem) => progressLine("failed", { problem }));
+  let reportedMs = performance.now();
   while (!signal.aborted && !search.isDone && !search.isFull) {
     const step = await search.step(signal);
     if (step.kind === "failed") {
@@ -162,7 +162,7 @@ async function stream(
             retriable: false,
           })
         : problemOf(unreadable(context.engine, topic.name, step.partition, step.error));
-      out.write(say("failed", { problem: JSON.parse(problemText(problem)) as object }));
+      out.write(progressLine("failed", { problem: JSON.parse(problemText(problem)) as object }));
       return out.end();
     }
     const records = await inFormatEach(context, topic.name, format, step.records);
@@ -170,12 +170,12 @@ async function stream(
       ({ partition, record }) => `${wireRecord(record, previewBytes, { format, partition })}\n`,
     );
     // A cursor always follows the records, so that a client that resumes does not receive them again.
-    const isDue = lines.length > 0 || performance.now() - saidMs >= PROGRESS_MS;
-    if (isDue) saidMs = performance.now();
-    const text = lines.join("") + (isDue ? say("looking") : "");
+    const isDue = lines.length > 0 || performance.now() - reportedMs >= PROGRESS_MS;
+    if (isDue) reportedMs = performance.now();
+    const text = lines.join("") + (isDue ? progressLine("looking") : "");
     if (text !== "" && !out.write(text)) await out.drained();
   }
-  if (!signal.aborted) out.write(say(search.isDone ? "done" : "limit"));
+  if (!signal.aborted) out.write(progressLine(search.isDone ? "done" : "limit"));
   out.end();
 }
 
@@ -211,11 +211,11 @@ async function download(
   out.write(head);
   while (!search.isDone && !search.isFull) {
     const step = await search.step(signal);
-    if (signal.aborted || step.kind === "failed") return out.breakOff();
+    if (signal.aborted || step.kind === "failed") return out.abort();
     const text = (await inFormatEach(context, name, format, step.records)).map(line).join("");
     if (text !== "" && !out.write(text)) await out.drained();
   }
   const { skipped, undecoded = 0 } = search.progress;
-  if (skipped + undecoded > 0) out.breakOff();
+  if (skipped + undecoded > 0) out.abort();
   else out.end();
 }

@@ -2,12 +2,12 @@
 import { httpProblem } from "@vitrine/api";
 import { ownValue } from "@vitrine/core";
 import { refuse } from "@vitrine/operations";
-import { CsvCutter } from "../body/csv/csv-cutter.ts";
+import { CsvBodySplitter } from "../body/csv/csv-cutter.ts";
 import type { CsvPiece } from "../body/csv/csv-cutter.ts";
 import { SEPARATORS } from "../body/csv/csv-head.ts";
 import { isBlank, jsonValue, parseRecordLine } from "../body/envelope.ts";
 import type { Envelope } from "../body/envelope.ts";
-import { LineCutter } from "../body/line-cutter.ts";
+import { LineBodySplitter } from "../body/line-cutter.ts";
 import type { MediaType } from "../body/media-type.ts";
 import { textLine } from "../body/not-utf8.ts";
 import type { StreamSource } from "../produce/stream-run.ts";
@@ -17,10 +17,10 @@ import { rejectParameter } from "../http/query.ts";
 const NDJSON = new Set(["application/x-ndjson", "application/jsonl", "application/ndjson", "application/x-jsonlines"]);
 const SEQUENCES = new Set(["application/json-seq"]);
 /** The types that curl and HTML forms send by default. */
-export const UNCHOSEN: ReadonlySet<string> = new Set(["", "application/x-www-form-urlencoded"]);
+export const DEFAULT_TYPES: ReadonlySet<string> = new Set(["", "application/x-www-form-urlencoded"]);
 const CSV_PARAMETERS = ["separator", "header_line", "types"] as const;
 const NO_HEADERS: readonly never[] = [];
-const LINES = new Set([...UNCHOSEN, "text/plain", "text/csv", "application/octet-stream"]);
+const LINES = new Set([...DEFAULT_TYPES, "text/plain", "text/csv", "application/octet-stream"]);
 
 interface JsonBody {
   readonly type: MediaType;
@@ -46,7 +46,7 @@ export function csvSource(
     if (given !== undefined) rejectParameter(`?${given}`, "applies only to text/csv rows");
     return null;
   }
-  const cutter = new CsvCutter({
+  const splitter = new CsvBodySplitter({
     charset: type.charset,
     recordBytes,
     separator: separator === undefined ? null : ownValue(SEPARATORS, separator)!,
@@ -57,7 +57,7 @@ export function csvSource(
     types: types === "infer" && query.schema === undefined ? "infer" : "text",
   });
   return {
-    cutter,
+    splitter,
     parse: (row, timestampMs) => ({
       record: { ...row.columns.record(row), headers: NO_HEADERS, timestampMs },
       partition,
@@ -73,13 +73,14 @@ export function valueSource(body: ValuesBody): StreamSource<Uint8Array> | null {
     partition: options.partition,
   });
   if (split === "none") return null;
-  const cutter = jsonCutter(body);
-  if (cutter !== null) return { cutter, parse: (text, nowMs) => (isBlank(text) ? null : bare(jsonValue(text), nowMs)) };
+  const splitter = jsonSplitter(body);
+  if (splitter !== null)
+    return { splitter, parse: (text, nowMs) => (isBlank(text) ? null : bare(jsonValue(text), nowMs)) };
   if (split === undefined) return null;
   if (!LINES.has(type.name)) refuse(notSplit(split, "text/plain", type));
   const content = type.name === "application/octet-stream" ? "bytes" : "text";
   return {
-    cutter: new LineCutter({
+    splitter: new LineBodySplitter({
       mode: "lines",
       content,
       ends: split === "newlines" ? "any" : null,
@@ -100,14 +101,15 @@ export function envelopeSource(
   body: JsonBody,
   withKey: (envelope: Envelope) => Envelope,
 ): StreamSource<Uint8Array> | null {
-  const cutter = jsonCutter(body);
-  if (cutter === null) return null;
-  return { cutter, parse: (text, nowMs) => (isBlank(text) ? null : withKey(parseRecordLine(text, nowMs))) };
+  const splitter = jsonSplitter(body);
+  if (splitter === null) return null;
+  return { splitter, parse: (text, nowMs) => (isBlank(text) ? null : withKey(parseRecordLine(text, nowMs))) };
 }
 
-function jsonCutter({ type: { name, charset }, recordBytes }: JsonBody): LineCutter | null {
+function jsonSplitter({ type: { name, charset }, recordBytes }: JsonBody): LineBodySplitter | null {
   // CR is whitespace in JSON, so CR-only line endings can safely be detected automatically.
-  if (NDJSON.has(name)) return new LineCutter({ mode: "lines", content: "json", ends: "first", charset, recordBytes });
+  if (NDJSON.has(name))
+    return new LineBodySplitter({ mode: "lines", content: "json", ends: "first", charset, recordBytes });
   if (!SEQUENCES.has(name)) return null;
-  return new LineCutter({ mode: "json-seq", content: "json", ends: null, charset, recordBytes });
+  return new LineBodySplitter({ mode: "json-seq", content: "json", ends: null, charset, recordBytes });
 }

@@ -30,7 +30,7 @@ const ListTopicsQuery = querySchema({
   internal: Type.Boolean({ description: "include internal topics" }),
   ...AtQuery,
 });
-const MomentQuery = querySchema(AtQuery);
+const PointInTimeQuery = querySchema(AtQuery);
 
 const EpochsQuery = querySchema({
   partitions: Type.String({
@@ -43,7 +43,7 @@ const EpochsQuery = querySchema({
 const EPOCHS_DEFAULT = 10;
 
 export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
-  const idleMs = context.limits.closedBodyIdleMs;
+  const idleMs = context.limits.bufferedBodyIdleMs;
   const detailOf = async (caller: RequestContext, name: string, newFrom: number) =>
     describe(caller, await findTopic(caller.engine, name), newFrom);
 
@@ -102,12 +102,12 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
     permission: onTopic("DESCRIBE"),
     summary: "Describe a topic: partitions, leaders, in-sync replicas, epochs, offsets and configuration",
     params: TopicParams,
-    querystring: MomentQuery,
+    querystring: PointInTimeQuery,
     response: replies({ 200: TopicDetail }, [404, 410, 422, 503]),
     async handler(request) {
       const { at } = request.query;
-      const then = contextAt(request.context, at);
-      return describe(then, await topicAt(then, request.params.topic, at));
+      const contextThen = contextAt(request.context, at);
+      return describe(contextThen, await topicAt(contextThen, request.params.topic, at));
     },
   });
 
@@ -170,8 +170,8 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
       checkName(name);
       if (isInternalTopic(name))
         rejectAs("TOPIC_AUTHORIZATION_FAILED", `${name} is an internal topic and cannot be deleted`, { topic: name });
-      const isGone = await request.admin.deleteTopic(name);
-      if (!isGone && request.query.missing_ok !== true) unknownTopic(engine, name);
+      const isDeleted = await request.admin.deleteTopic(name);
+      if (!isDeleted && request.query.missing_ok !== true) unknownTopic(engine, name);
       return reply.code(204).send();
     },
   });

@@ -7,7 +7,7 @@ import type { Static } from "typebox";
 import { fail, unreadable, noPartition, findTopic } from "@vitrine/kafka-client";
 import { refuse, rejectRequest } from "@vitrine/operations";
 import { onTopic } from "../access/permissions.ts";
-import { HOP, passToBroker } from "../groups/member-forward.ts";
+import { HOP, forwardToBroker } from "../groups/member-forward.ts";
 import type { RouteOptions, RequestContext } from "../options.ts";
 import { requestAsCaller } from "../http/pass-on.ts";
 import { durationMs } from "../http/parse-date.ts";
@@ -16,9 +16,9 @@ import { errorLine, StreamReply } from "../http/stream-reply.ts";
 import type { TailGate } from "../read/tail-gate.ts";
 import type { CommitLine } from "../trace/commit-lines.ts";
 import type { RecordFollower } from "../trace/record-follower.ts";
-import { beginTrace, tellTrace } from "../trace/record-trace.ts";
+import { beginTrace, streamTrace } from "../trace/record-trace.ts";
 import { addRoute } from "./add-route.ts";
-import { InTypes, PartitionParams, replies } from "./schemas.ts";
+import { ByMediaType, PartitionParams, replies } from "./schemas.ts";
 
 const TraceQuery = querySchema({
   wait: Type.String({ ...DURATION, description: "how long to wait for the record; default 30s, at most 60s" }),
@@ -54,7 +54,7 @@ export function traceRoutes(app: FastifyInstance, { followRecords: follower }: R
       "moved (the leader changed).",
     params: PartitionParams,
     querystring: TraceQuery,
-    response: replies({ 200: new InTypes({ [NDJSON]: Type.String() }) }, [404, 422, 501, 502, 503]),
+    response: replies({ 200: new ByMediaType({ [NDJSON]: Type.String() }) }, [404, 422, 501, 502, 503]),
     options: { exposeHeadRoute: false },
     async handler(request, reply) {
       const { engine } = request;
@@ -63,7 +63,7 @@ export function traceRoutes(app: FastifyInstance, { followRecords: follower }: R
       if (at === undefined) fail(noPartition(topic, request.params.partition));
       const { behind } = request.query;
       if (behind !== undefined && follower !== undefined)
-        return gate.hold(reply, () => tellCommits(follower, { request, reply, topic, behind }));
+        return gate.hold(reply, () => streamCommits(follower, { request, reply, topic, behind }));
       if (follower !== undefined && at.leader === engine.selfId)
         return gate.hold(reply, () => trace(request.context, follower, { request, reply, topic }));
       const broker = engine.broker(at.leader);
@@ -71,12 +71,14 @@ export function traceRoutes(app: FastifyInstance, { followRecords: follower }: R
         fail(unreadable(engine, topic.name, at.partition, "LEADER_NOT_AVAILABLE"));
       if (broker.httpPort === 0) refuse(noTrace(topic.name, at));
       const signal = gate.signalOf(reply);
-      return gate.count(reply, () => passToBroker(request, reply, { broker, signal, has: "leads the partition" }));
+      return gate.count(reply, () =>
+        forwardToBroker(request, reply, { broker, signal, relation: "leads the partition" }),
+      );
     },
   });
 }
 
-interface Asked {
+interface TraceExchange {
   readonly request: TraceRequest;
   readonly reply: FastifyReply;
   readonly topic: TopicInfo;
@@ -85,7 +87,7 @@ interface Asked {
 async function trace(
   { engine, closing }: RequestContext,
   follower: RecordFollower,
-  { request, reply, topic }: Asked,
+  { request, reply, topic }: TraceExchange,
 ): Promise<void> {
   const { partition, leader, leaderEpoch } = topic.partitions[request.params.partition]!;
   const at = { topic: topic.name, partition, leader, leaderEpoch };
@@ -95,7 +97,7 @@ async function trace(
     out.endIfRevoked(errorLine);
     const times = { waitMs: timeOf(request.query.wait, WAIT_MS), quietMs: timeOf(request.query.quiet, QUIET_MS) };
     const signal = AbortSignal.any([out.gone, closing]);
-    await tellTrace(
+    await streamTrace(
       { caller: { engine, send: (options) => requestAsCaller(request, options) }, follower, at },
       begun,
       out,
@@ -110,30 +112,30 @@ async function trace(
 }
 
 /** Streams commits past the offset until the caller disconnects or the timeout expires. */
-async function tellCommits(
+async function streamCommits(
   follower: RecordFollower,
-  { request, reply, topic, behind }: Asked & { readonly behind: number },
+  { request, reply, topic, behind }: TraceExchange & { readonly behind: number },
 ): Promise<void> {
   let out: StreamReply | null = null;
-  const place = { topic: topic.name, partition: request.params.partition, offset: behind };
+  const position = { topic: topic.name, partition: request.params.partition, offset: behind };
   const stop =
-    follower.commitsBehind(place, ({ group = "", clientId = null }) => {
+    follower.commitsBehind(position, ({ group = "", clientId = null }) => {
       if (request.engine.visibility?.canSee("group", group) === false) return;
       const line: CommitLine = { stage: "committed", group, client_id: clientId };
       out?.write(`${JSON.stringify(line)}\n`);
     }) ?? tooMany();
   out = new StreamReply(request, reply, NDJSON);
-  const { promise: over, resolve } = Promise.withResolvers<void>();
+  const { promise: ended, resolve } = Promise.withResolvers<void>();
   const timer = setTimeout(resolve, timeOf(request.query.wait, TIME_MS_MAX) + TIME_MS_MAX);
   out.gone.addEventListener("abort", () => resolve(), { once: true });
-  await over;
+  await ended;
   clearTimeout(timer);
   stop();
   out.end();
 }
 
-function timeOf(text: string | undefined, usualMs: number): number {
-  return Math.min(TIME_MS_MAX, text === undefined ? usualMs : (durationMs(text) ?? usualMs));
+function timeOf(text: string | undefined, defaultMs: number): number {
+  return Math.min(TIME_MS_MAX, text === undefined ? defaultMs : (durationMs(text) ?? defaultMs));
 }
 
 /** Only Vitrine brokers with an HTTP listener can trace records. */

@@ -7,13 +7,13 @@ import { authorize, authorizeTopics } from "../access/permissions.ts";
 import { mediaType } from "../body/media-type.ts";
 import { toUtf8 } from "../body/text-encoding.ts";
 import type { MemberIdentity } from "../groups/member-identity.ts";
-import { holderOf, passToBroker } from "../groups/member-forward.ts";
+import { hostingBroker, forwardToBroker } from "../groups/member-forward.ts";
 import type { MemberSessions } from "../groups/member-sessions.ts";
 import { WriteQuery, writeOptions } from "../produce/write-options.ts";
 import { querySchema } from "../http/query.ts";
 import { checkQuota } from "../access/quota.ts";
 import type { ProducerPool } from "../transactions/producer-pool.ts";
-import { refuseIdempotencyKey, runTransaction } from "../transactions/run-transaction.ts";
+import { rejectIdempotencyKey, runTransaction } from "../transactions/run-transaction.ts";
 import type { TailGate } from "../read/tail-gate.ts";
 import { offsetsByGroup, parseTransactionBody, type TransactionBody } from "../transactions/transaction-body.ts";
 import { addRoute } from "./add-route.ts";
@@ -46,7 +46,7 @@ export function transactionRunRoutes(app: FastifyInstance, gate: TailGate): void
     async handler(request, reply) {
       const { engine } = request;
       const { producer, topics, transactionalProducers: producers, sessions } = request.services;
-      if (request.headers["idempotency-key"] !== undefined) refuseIdempotencyKey();
+      if (request.headers["idempotency-key"] !== undefined) rejectIdempotencyKey();
       checkQuota(engine, reply, "produce");
       const { timeoutMs } = writeOptions(request.query);
       const body = await readWholeBody(request);
@@ -56,9 +56,9 @@ export function transactionRunRoutes(app: FastifyInstance, gate: TailGate): void
       // Only the process that hosts a member knows its generation. If the members are on different brokers, the target
       // rejects those that it does not host.
       const names = [...transaction.members.values()].filter((member) => typeof member === "string");
-      const broker = names.map((name) => holderOf(engine, name, request)).find((holder) => holder !== null);
+      const broker = names.map((name) => hostingBroker(engine, name, request)).find((holder) => holder !== null);
       if (broker)
-        return gate.count(reply, () => passToBroker(request, reply, { broker, signal: gate.signalOf(reply), body }));
+        return gate.count(reply, () => forwardToBroker(request, reply, { broker, signal: gate.signalOf(reply), body }));
       const records = await runTransaction({ engine, producer, topics, producers }, transaction, {
         members: await identitiesOf(sessions, transaction),
         timeoutMs,

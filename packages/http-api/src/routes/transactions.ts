@@ -64,8 +64,8 @@ export function transactionRoutes(app: FastifyInstance): void {
       const wanted = (name: string) =>
         (state === undefined || name === state) && (open !== true || OPEN_TRANSACTION_STATES.includes(name));
       const states = state === undefined && open !== true ? [] : TRANSACTION_STATES.filter(wanted);
-      const isNothing = states.length === 0 && (state !== undefined || open === true);
-      const listed = isNothing ? { transactions: [], unavailable: [] } : await admin.listTransactions({ states });
+      const matchesNone = states.length === 0 && (state !== undefined || open === true);
+      const listed = matchesNone ? { transactions: [], unavailable: [] } : await admin.listTransactions({ states });
       if (listed.unavailable.length > 0) reply.header("vitrine-unavailable", listed.unavailable.join(","));
       const rows = listed.transactions.filter((row) => row.transactionalId.startsWith(prefix));
       const { data } = pageOf(rows, (row) => row.transactionalId, request.query);

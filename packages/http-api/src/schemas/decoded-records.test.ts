@@ -4,12 +4,12 @@ import type { RequestContext } from "../options.ts";
 import { inFormatEach } from "./decoded-records.ts";
 
 test("records of several topics are decoded with one registry call per topic", async () => {
-  const asked: [topic: string, values: number][] = [];
+  const requested: [topic: string, values: number][] = [];
   const context = {
     schemas: () =>
       Promise.resolve({
         decode(topic: string, values: readonly Uint8Array[]) {
-          asked.push([topic, values.length]);
+          requested.push([topic, values.length]);
           return Promise.resolve(values.map((value) => ({ fault: `${topic} ${value[1]}` })));
         },
       }),
@@ -19,13 +19,13 @@ test("records of several topics are decoded with one registry call per topic", a
     record: { key: null, headers: [], value: Uint8Array.of(0, byte) } as unknown as LogRecord,
   }));
   const read = await inFormatEach(context, "", "schema", found);
-  expect(read.map(({ record }) => (record as { schemaFault?: string }).schemaFault)).toEqual([
+  expect(read.map(({ record }) => (record as { schemaError?: string }).schemaError)).toEqual([
     "odd 1",
     "even 2",
     "odd 3",
     "even 4",
   ]);
-  expect(asked).toEqual([
+  expect(requested).toEqual([
     ["odd", 2],
     ["even", 2],
   ]);

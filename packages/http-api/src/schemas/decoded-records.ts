@@ -10,7 +10,7 @@ import { registryOf } from "./write-with-schema.ts";
 /** A record with its value decoded to JSON, or with the decoding error. It has both the stored and the decoded key. */
 export interface DecodedRecord extends LogRecord {
   readonly schema?: SchemaOfValue;
-  readonly schemaFault?: string;
+  readonly schemaError?: string;
   readonly decodedKey?: ReadValue;
 }
 
@@ -66,7 +66,7 @@ export class RecordDecoder implements ValueDecoder {
     const read = this.#values.get(stored) ?? null;
     if (read === null) return record;
     return "fault" in read
-      ? { ...record, schemaFault: read.fault }
+      ? { ...record, schemaError: read.fault }
       : { ...record, value: Buffer.from(read.json), schema: read.schema };
   }
 

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { RequestContext } from "../options.ts";
 import { withSchemaOf } from "./write-with-schema.ts";
 
-const answering = (code: number, message: string) =>
+const responding = (code: number, message: string) =>
   ({
     schemas: () =>
       Promise.resolve({
@@ -16,7 +16,7 @@ test.each([
   [40401, "subject orders-value not found", { status: 404, retriable: false, hint: expect.anything() as unknown }],
   [50001, "the topic _schemas cannot be read: it has no leader", { status: 503, retriable: true }],
 ])("registry error code %d maps to its problem", async (code, message, problem) => {
-  await expect(withSchemaOf(answering(code, message), "orders", { schema: "latest" })).rejects.toMatchObject({
+  await expect(withSchemaOf(responding(code, message), "orders", { schema: "latest" })).rejects.toMatchObject({
     problem: { ...problem, detail: `?schema=latest: ${message}` },
   });
 });

@@ -174,7 +174,7 @@ type Parsed = ReturnType<StreamSource<unknown>["parse"]>;
 
 /** Each record succeeds or fails independently. The records of one chunk are encoded as a batch. */
 export function encodeEach<Piece>(source: StreamSource<Piece>, withSchema: WithSchema): StreamSource<Parsed | Error> {
-  const { cutter } = source;
+  const { splitter } = source;
   const encode = async (pieces: readonly Piece[]) => {
     const nowMs = Date.now();
     const parsed = pieces.map((piece) => {
@@ -193,14 +193,14 @@ export function encodeEach<Piece>(source: StreamSource<Piece>, withSchema: WithS
     });
   };
   return {
-    cutter: {
-      push: async (chunk) => encode(await cutter.push(chunk)),
-      end: async () => encode(await cutter.end()),
+    splitter: {
+      push: async (chunk) => encode(await splitter.push(chunk)),
+      end: async () => encode(await splitter.end()),
       get overflow() {
-        return cutter.overflow;
+        return splitter.overflow;
       },
-      get remark() {
-        return cutter.remark ?? null;
+      get warning() {
+        return splitter.warning ?? null;
       },
     },
     parse(piece) {

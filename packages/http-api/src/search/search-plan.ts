@@ -3,11 +3,11 @@ import { isInTopic, type Position } from "@vitrine/core";
 import {
   parseCursor,
   parseRecordFilter,
-  parseRecordPlaces,
+  parseRecordRanges,
   type RecordFilter,
   type RecordPlaces,
   requiredKey,
-  wholeText,
+  unquoteJson,
 } from "@vitrine/api";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { hashOfKeyText } from "@vitrine/protocol";
@@ -50,7 +50,7 @@ export async function planOf(
 ): Promise<SearchPlan> {
   const { engine, keyLimit } = context;
   const order: SearchOrder = query.order === "oldest" ? "oldest" : "newest";
-  if (query.latest_by_key === true) refuseWithLatest(query, order);
+  if (query.latest_by_key === true) checkLatestByKey(query, order);
   const matches = filterOf(query);
   // The progress of an index lookup would reveal where another visitor's records are.
   const key = query.key ?? requiredKey(query.filter ?? "");
@@ -58,11 +58,11 @@ export async function planOf(
   if (denial !== null) refuse(denial);
   const isolation = query.isolation === "uncommitted" ? "uncommitted" : "committed";
   const [start, end] = [beginOf(query), endOf(query)];
-  const places = placesOf(query);
+  const recordRanges = recordRangesOf(query);
   return {
     topic,
-    ranges: await rangesOf(engine, { topic, query, places, order, isolation, start, end }),
-    places,
+    ranges: await rangesOf(engine, { topic, query, places: recordRanges, order, isolation, start, end }),
+    places: recordRanges,
     order,
     matches,
     allowsKey: (stored) => allowsKey(keyLimit, stored),
@@ -76,7 +76,7 @@ export async function planOf(
 }
 
 /** The set of keys seen lasts for only one request, so such a search cannot be resumed. */
-function refuseWithLatest({ cursor }: SearchTerms, order: SearchOrder): void {
+function checkLatestByKey({ cursor }: SearchTerms, order: SearchOrder): void {
   if (order === "oldest") rejectParameter("?order", "must be newest when latest_by_key is set");
   if (cursor !== undefined)
     rejectParameter("?cursor", "cannot be combined with latest_by_key", "raise limit, or use download");
@@ -87,16 +87,16 @@ function filterOf({ filter: text, key }: SearchTerms): RecordFilter {
   const filter = parseRecordFilter(text ?? "");
   if (!filter.ok) rejectParameter("?filter", `${filter.detail}, at character ${filter.at + 1}`);
   if (key === undefined) return filter.matches;
-  const wanted = wholeText(key);
+  const wanted = unquoteJson(key);
   return (record) => record.at("key", []) === wanted && filter.matches(record);
 }
 
-function placesOf({ records }: SearchTerms): RecordPlaces | null {
+function recordRangesOf({ records }: SearchTerms): RecordPlaces | null {
   if (records === undefined) return null;
-  const places = parseRecordPlaces(records);
-  if (places === null)
+  const recordRanges = parseRecordRanges(records);
+  if (recordRanges === null)
     rejectParameter("?records", "is not a valid record list", "use partition:offset pairs or ranges: 0:17,0:20-24,2:9");
-  return places;
+  return recordRanges;
 }
 
 /** Invalid UTF-8 decodes to this character, so a key that contains it cannot be hashed for the index. */
@@ -112,7 +112,7 @@ async function decodingOf(
   topic: string,
   { filter, key }: SearchTerms,
 ): Promise<Pick<SearchPlan, "keyHash" | "decoder">> {
-  const text = key === undefined ? requiredKey(filter ?? "") : wholeText(key);
+  const text = key === undefined ? requiredKey(filter ?? "") : unquoteJson(key);
   const keyHash = text === null || text.includes(UNREADABLE) ? null : hashOfKeyText(text);
   if (schemas === null || (filter === undefined && key === undefined)) return { keyHash, decoder: null };
   // The stored bytes of a key with a schema still find it.
@@ -121,7 +121,7 @@ async function decodingOf(
   return { keyHash: decodesKeys ? null : keyHash, decoder: new RecordDecoder({ schemas }, topic, parts) };
 }
 
-interface RangeQuestion {
+interface RangeRequest {
   readonly topic: TopicInfo;
   readonly query: SearchTerms;
   readonly places: RecordPlaces | null;
@@ -134,24 +134,25 @@ interface RangeQuestion {
 /** The offset range to scan in each partition, bounded by the times, cursors and record list. */
 async function rangesOf(
   engine: Engine,
-  { topic, query, places, order, isolation, start: first, end }: RangeQuestion,
+  { topic, query, places: recordRanges, order, isolation, start: first, end }: RangeRequest,
 ): Promise<ReadonlyMap<number, OffsetRange>> {
   const listed = listedPartitions(topic, query.partitions);
-  for (const partition of places?.keys() ?? [])
+  for (const partition of recordRanges?.keys() ?? [])
     if (topic.partitions[partition] === undefined) fail(noPartition(topic, partition));
-  const wanted = places === null ? listed : listed.filter((partition) => places.has(partition));
+  const wanted = recordRanges === null ? listed : listed.filter((partition) => recordRanges.has(partition));
   const deadline = performance.now() + START_MS;
-  const ask = (start: TailStart) => startPositions(engine, { topic, partitions: wanted, start, isolation, deadline });
+  const resolveStart = (start: TailStart) =>
+    startPositions(engine, { topic, partitions: wanted, start, isolation, deadline });
   const cursor = cursorOf("?cursor", query.cursor, topic);
   const [lower, upper] = [cursorOf("?start", query.start, topic), cursorOf("?end", query.end, topic)];
   const [starts, latest, atTime] = await Promise.all([
-    ask(first),
-    ask({ from: "latest" }),
-    end.from === "timestamp" ? ask(end) : null,
+    resolveStart(first),
+    resolveStart({ from: "latest" }),
+    end.from === "timestamp" ? resolveStart(end) : null,
   ]);
   const ranges = new Map(
     wanted.map((partition): [number, OffsetRange] => {
-      const runs = places?.get(partition);
+      const runs = recordRanges?.get(partition);
       const from = Math.max(starts.get(partition)!.offset, runs?.[0]?.from ?? 0, lower?.get(partition)?.offset ?? 0);
       const until = Math.min(
         latest.get(partition)!.offset,

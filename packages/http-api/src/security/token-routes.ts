@@ -33,7 +33,7 @@ const DAY_MS = 86_400_000;
 const PAGE_TOKEN_SECONDS = 300;
 
 export function tokenRoutes(app: FastifyInstance, context: HttpContext): void {
-  const bodyLimits = { idleMs: context.limits.closedBodyIdleMs };
+  const bodyLimits = { idleMs: context.limits.bufferedBodyIdleMs };
   const store = (): TokenStore =>
     authenticatorOf(context).accounts.tokens ?? unsupported("an attached cluster has no API tokens; use a password");
 

@@ -7,13 +7,13 @@ import { ownValue } from "@vitrine/core";
 import { rejectRequest } from "@vitrine/operations";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import Type from "typebox";
-import { NoAnswer, type Onward, passOn } from "../http/pass-on.ts";
+import { NoResponseError, type ProxyTarget, proxyRequest } from "../http/pass-on.ts";
 
 /** Addresses by service name. Null if the service could not bind its port. */
 export type ServiceAddresses = Readonly<Partial<Record<string, string | null>>>;
 
 /** The first call starts the service, and some requests contact external systems. */
-const ANSWER_MS = 90_000;
+const RESPONSE_TIMEOUT_MS = 90_000;
 
 export function serviceRoutes(app: FastifyInstance, addresses: () => ServiceAddresses): void {
   app.route<{ Params: { name: string; "*": string } }>({
@@ -25,9 +25,9 @@ export function serviceRoutes(app: FastifyInstance, addresses: () => ServiceAddr
     handler(request, reply) {
       const { url, params } = request;
       const prefix = `/services/${params.name}`;
-      const onward = { path: url.slice(url.indexOf(`${prefix}/`) + prefix.length), silenceMs: ANSWER_MS };
+      const onward = { path: url.slice(url.indexOf(`${prefix}/`) + prefix.length), idleTimeoutMs: RESPONSE_TIMEOUT_MS };
       return callService(request, addresses(), params.name, (target) =>
-        passOn(request, reply, { ...target, ...onward }),
+        proxyRequest(request, reply, { ...target, ...onward }),
       );
     },
   });
@@ -38,7 +38,7 @@ export async function callService<Result>(
   request: FastifyRequest,
   addresses: ServiceAddresses,
   name: string,
-  send: (target: Pick<Onward, "isHttps" | "hostname" | "port">) => Promise<Result>,
+  send: (target: Pick<ProxyTarget, "isHttps" | "hostname" | "port">) => Promise<Result>,
 ): Promise<Result> {
   const address = ownValue(addresses as Record<string, string | null>, name);
   if (typeof address !== "string") {
@@ -57,7 +57,7 @@ export async function callService<Result>(
   try {
     return await send({ isHttps: protocol === "https:", hostname: String(hostname), port: Number(port) });
   } catch (error) {
-    if (!(error instanceof NoAnswer)) throw error;
+    if (!(error instanceof NoResponseError)) throw error;
     return rejectRequest({
       status: 503,
       slug: "service-away",

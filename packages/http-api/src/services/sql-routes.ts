@@ -3,10 +3,10 @@ import type { IncomingMessage } from "node:http";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import { onTopic } from "../access/permissions.ts";
-import { sendOnward } from "../http/pass-on.ts";
+import { sendUpstream } from "../http/pass-on.ts";
 import { querySchema } from "../http/query.ts";
 import { addRoute } from "../routes/add-route.ts";
-import { bodies, InTypes, replies, TopicParams } from "../routes/schemas.ts";
+import { bodies, ByMediaType, replies, TopicParams } from "../routes/schemas.ts";
 import { CREDENTIALS_ENDED } from "../security/rejections.ts";
 import { callService, type ServiceAddresses } from "./service-routes.ts";
 
@@ -53,7 +53,7 @@ export function sqlRoutes(app: FastifyInstance, addresses: () => ServiceAddresse
     }),
     body: SCRIPT_BODY,
     response: replies(
-      { 200: new InTypes({ "application/x-ndjson": Text, "text/event-stream": Text, "text/csv": Text }) },
+      { 200: new ByMediaType({ "application/x-ndjson": Text, "text/event-stream": Text, "text/csv": Text }) },
       [400, 403, 406, 413, 429, 503],
     ),
   });
@@ -89,7 +89,7 @@ export function sqlRoutes(app: FastifyInstance, addresses: () => ServiceAddresse
     querystring: querySchema({
       cursor: Type.String({ description: "the id of the last event received; Last-Event-ID takes precedence" }),
     }),
-    response: replies({ 200: new InTypes({ "text/event-stream": Text }) }, [400, 403, 404, 429, 503]),
+    response: replies({ 200: new ByMediaType({ "text/event-stream": Text }) }, [400, 403, 404, 429, 503]),
   });
   // ksqlDB's API.
   app.route({
@@ -109,9 +109,9 @@ async function forward(request: FastifyRequest, reply: FastifyReply, addresses: 
   const disconnected = new AbortController();
   const { raw } = reply;
   raw.once("close", () => raw.writableFinished || disconnected.abort());
-  const onward = { path, headers, signal: disconnected.signal, silenceMs: RESPONSE_MS, isEndless: true };
+  const onward = { path, headers, signal: disconnected.signal, idleTimeoutMs: RESPONSE_MS, isEndless: true };
   relay(
-    await callService(request, addresses, SERVICE, (target) => sendOnward(request, { ...target, ...onward })),
+    await callService(request, addresses, SERVICE, (target) => sendUpstream(request, { ...target, ...onward })),
     reply,
   );
 }

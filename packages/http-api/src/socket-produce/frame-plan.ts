@@ -5,12 +5,12 @@ import type { Identity } from "@vitrine/http-server";
 import { fail, noPartition, type ProduceOutcome, recordCheck } from "@vitrine/kafka-client";
 import { refuse, rejectRequest } from "@vitrine/operations";
 import { partitionOfKey } from "@vitrine/protocol";
-import { refuseWhereAttached } from "../access/attached.ts";
+import { rejectIfAttached } from "../access/attached.ts";
 import { keyWriteDenial } from "../access/key-limit.ts";
 import { type Envelope, parseRecordsBody } from "../body/envelope.ts";
 import { toProblem } from "../errors/to-problem.ts";
 import type { RequestContext } from "../options.ts";
-import { problemOfGroup, rangeOf, refusedBefore } from "../produce/whole-body.ts";
+import { problemOfGroup, rangeOf, validateBatch } from "../produce/whole-body.ts";
 import { withDelay } from "../produce/write-options.ts";
 import { encodeAll, withSchemaOf } from "../schemas/write-with-schema.ts";
 import type { Part } from "./partition-batch.ts";
@@ -37,7 +37,7 @@ export async function planFrame(context: RequestContext, identity: Identity, top
     const result: WriteResult = { offsets: [] };
     results.push(result);
     try {
-      if (delayMs > 0) refuseWhereAttached(context.engine, "a job cannot be delayed");
+      if (delayMs > 0) rejectIfAttached(context.engine, "a job cannot be delayed");
       const given = parseRecordsBody(Buffer.from(body), nowMs);
       const envelopes = withSchema === null ? given : await encodeAll(given, withSchema);
       checkEnvelopes(identity, topic, envelopes);
@@ -49,7 +49,7 @@ export async function planFrame(context: RequestContext, identity: Identity, top
         partition ?? (key === null ? keyless : partitionOfKey(key, topic.partitions.length));
       for (const [partition, group] of Map.groupBy(envelopes, partitionOf)) {
         const part = partOf(result, partition, group, delayMs);
-        const rejection = refusedBefore(part.records, check);
+        const rejection = validateBatch(part.records, check);
         if (rejection !== null) part.settle(rejection);
         else if (parts.has(partition)) parts.get(partition)!.push(part);
         else parts.set(partition, [part]);

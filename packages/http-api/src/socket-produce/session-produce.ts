@@ -4,13 +4,13 @@ import { principalText, producerOwner } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/engine";
 import { failureOf, type NewRecord, type ProduceOutcome, producerIdOf, untilMetadata } from "@vitrine/kafka-client";
 import { problemOf, refuse, rejectAs } from "@vitrine/operations";
-import { refuseUnattached } from "../access/attached.ts";
+import { rejectIfNeverConnected } from "../access/attached.ts";
 import { isCatchingUp, requireCaughtUp } from "../access/catching-up.ts";
 import type { Services } from "../access/principal-services.ts";
 import { checkQuota } from "../access/quota.ts";
 import { readOnlyProblem } from "../access/read-only.ts";
 import { toProblem } from "../errors/to-problem.ts";
-import type { SubscriptionHost, SubscriptionLine } from "../subscriptions/session-subscriptions.ts";
+import type { SubscriptionHost, SessionConnection } from "../subscriptions/session-subscriptions.ts";
 import { planFrame, randomPartition } from "./frame-plan.ts";
 import { sendParts } from "./partition-batch.ts";
 
@@ -35,14 +35,14 @@ const OVERHEAD_BYTES = 256;
 let pendingBytes = 0;
 
 export class SessionProduce {
-  readonly #line: SubscriptionLine;
+  readonly #connection: SessionConnection;
   readonly #host: ProduceHost;
   readonly #ids = new Set<SubId>();
   /** The last step in progress for each topic, and for each partition. */
   readonly #lastSteps = new Map<string, Promise<unknown>>();
 
-  constructor(line: SubscriptionLine, host: ProduceHost) {
-    this.#line = line;
+  constructor(connection: SessionConnection, host: ProduceHost) {
+    this.#connection = connection;
     this.#host = host;
   }
 
@@ -70,9 +70,9 @@ export class SessionProduce {
       const { topic, results, sends } = await this.#inOrder(name, () => this.#start(pending));
       await Promise.all(sends);
       const layout = { partitions: topic.partitions.length, keyless_partition: randomPartition(topic) };
-      this.#line.sendJson({ t: "produced", id, results, ...layout });
+      this.#connection.sendJson({ t: "produced", id, results, ...layout });
     } catch (error) {
-      this.#line.error(id, toProblem(error));
+      this.#connection.error(id, toProblem(error));
     } finally {
       this.#ids.delete(id);
       pendingBytes -= bytes;
@@ -81,7 +81,7 @@ export class SessionProduce {
 
   async #start(pending: Pending) {
     const topic = await this.#topicOf(pending);
-    const { parts, results } = await planFrame(this.#host.context, this.#line.identity, topic, pending.frame);
+    const { parts, results } = await planFrame(this.#host.context, this.#connection.identity, topic, pending.frame);
     const sends = Array.from(parts, ([partition, ofPartition]) =>
       this.#inOrder(`${topic.name}/${partition}`, () =>
         sendParts(ofPartition, this.#sender(pending, topic, partition)),
@@ -97,7 +97,7 @@ export class SessionProduce {
     if (!hasStarted()) {
       // Clients reconnect as soon as a restarted gateway listens.
       if (earlierCount !== undefined) await untilMetadata(engine, hasStarted, deadlineMs);
-      refuseUnattached(engine);
+      rejectIfNeverConnected(engine);
       await requireCaughtUp(engine);
     }
     const topic = await services.topics.topicFor(frame.topic, remainingMs(deadlineMs), engine);
@@ -111,7 +111,7 @@ export class SessionProduce {
   #sender({ frame: { producer }, services, deadlineMs }: Pending, topic: TopicInfo, partition: number) {
     const ownerOf = (producer?.id.length ?? 0) >= RANDOM_ID_LENGTH_MIN ? principalText : producerOwner;
     const identity = producer && {
-      producerId: producerIdOf("socket", ownerOf(this.#line.identity.principal), producer.id),
+      producerId: producerIdOf("socket", ownerOf(this.#connection.identity.principal), producer.id),
       producerEpoch: producer.seq,
     };
     return async (records: readonly NewRecord[], baseSequence: number): Promise<ProduceOutcome> => {

@@ -10,14 +10,14 @@ export const DEFERRED_FRAMES_MAX = 1_000;
 
 export class DeferredFrames {
   readonly #engine: Engine;
-  readonly #carryOut: (frame: ClientFrame) => void;
+  readonly #dispatch: (frame: ClientFrame) => void;
   readonly #frames: ClientFrame[] = [];
   readonly #ids = new Set<SubId>();
   #stopWatching: (() => void) | null = null;
 
-  constructor(engine: Engine, carryOut: (frame: ClientFrame) => void) {
+  constructor(engine: Engine, dispatch: (frame: ClientFrame) => void) {
     this.#engine = engine;
-    this.#carryOut = carryOut;
+    this.#dispatch = dispatch;
   }
 
   get isFull(): boolean {
@@ -39,7 +39,7 @@ export class DeferredFrames {
     // Without an id, these frames apply to all views, including deferred ones.
     const isForAll = id === undefined && this.#ids.size > 0 && (frame.t === "pause" || frame.t === "resume");
     if (isHeld || isForAll) this.#frames.push(frame);
-    if (!isHeld) this.#carryOut(frame);
+    if (!isHeld) this.#dispatch(frame);
   }
 
   /** Discards the deferred frames. */
@@ -53,7 +53,7 @@ export class DeferredFrames {
   #release(): void {
     if (isCatchingUp(this.#engine)) return;
     // A frame may close the socket, which clears the rest.
-    for (let frame = this.#frames.shift(); frame !== undefined; frame = this.#frames.shift()) this.#carryOut(frame);
+    for (let frame = this.#frames.shift(); frame !== undefined; frame = this.#frames.shift()) this.#dispatch(frame);
     this.clear();
   }
 }

@@ -67,7 +67,7 @@ export class GroupMembership {
       onRevoked: (partitions, leftMs) => new Promise((finish) => this.#onRevoked(partitions, leftMs, finish)),
       onLost: (partitions) => this.#release(partitions, "lost"),
       onEnded: (error, reason) =>
-        this.#end(error === null ? left(frame.group, reason) : refused(frame.group, error, reason)),
+        this.#end(error === null ? left(frame.group, reason) : rejected(frame.group, error, reason)),
     });
   }
 
@@ -253,7 +253,7 @@ function left(group: string, reason: string): Problem {
   });
 }
 
-function refused(group: string, error: Parameters<typeof kafkaProblem>[0], reason: string): Problem {
+function rejected(group: string, error: Parameters<typeof kafkaProblem>[0], reason: string): Problem {
   return kafkaProblem(error, `membership in group ${group} failed: ${reason}`, { group });
 }
 

@@ -12,7 +12,7 @@ import { GroupMembership } from "./group-membership.ts";
 export class GroupMemberships {
   readonly #limit: SharedLimit;
   /** With the principal that owns each membership, and the session that last used it. */
-  readonly #held = new Map<GroupMembership, { readonly owner: string; readonly session: string }>();
+  readonly #memberships = new Map<GroupMembership, { readonly owner: string; readonly session: string }>();
 
   constructor(limit: SharedLimit) {
     this.#limit = limit;
@@ -32,26 +32,26 @@ export class GroupMemberships {
     const owner = JSON.stringify([principalText(principal), principal.loginId]);
     const known = this.#find(owner, frame, resumed);
     if (known !== undefined) {
-      this.#held.set(known, { owner, session });
+      this.#memberships.set(known, { owner, session });
       return known;
     }
     const release = this.#limit.take(principal);
-    const made = new GroupMembership(engine, frame, () => {
-      this.#held.delete(made);
+    const created = new GroupMembership(engine, frame, () => {
+      this.#memberships.delete(created);
       release();
     });
-    this.#held.set(made, { owner, session });
-    return made;
+    this.#memberships.set(created, { owner, session });
+    return created;
   }
 
   /** Leaves all groups, waiting at most CLOSE_MS for the coordinators. */
   async closeAll(reason: string): Promise<void> {
-    const left = Promise.all(Array.from(this.#held.keys(), (membership) => membership.leave(reason)));
+    const left = Promise.all(Array.from(this.#memberships.keys(), (membership) => membership.leave(reason)));
     await waitAtMost(CLOSE_MS, left);
   }
 
   #find(owner: string, frame: SubGroupFrame, resumed: string | undefined): GroupMembership | undefined {
-    for (const [membership, held] of this.#held) {
+    for (const [membership, held] of this.#memberships) {
       if (held.owner !== owner || !isSame(membership.frame, frame)) continue;
       if (frame.member !== undefined || (held.session === resumed && membership.isParked)) return membership;
     }

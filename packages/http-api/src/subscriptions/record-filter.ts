@@ -1,4 +1,4 @@
-import { type SubRecordsFrame, wholeText } from "@vitrine/api";
+import { type SubRecordsFrame, unquoteJson } from "@vitrine/api";
 import type { LogRecord } from "@vitrine/kafka-client";
 
 /** `keyJson` is the schema-decoded key, or null if it was not decoded. */
@@ -14,14 +14,16 @@ export function recordFilter(spec: SubRecordsFrame["filter"]): RecordFilter | nu
   const { key: keyText, key_prefix: prefixText } = spec;
   if (keyText !== undefined) {
     const key = Buffer.from(keyText);
-    tests.push((record, keyJson) => (record.key !== null && key.equals(record.key)) || wholeText(keyJson) === keyText);
+    tests.push(
+      (record, keyJson) => (record.key !== null && key.equals(record.key)) || unquoteJson(keyJson) === keyText,
+    );
   }
   if (prefixText !== undefined) {
     const prefix = Buffer.from(prefixText);
     tests.push(
       (record, keyJson) =>
         (record.key !== null && prefix.equals(record.key.subarray(0, prefix.length))) ||
-        wholeText(keyJson)?.startsWith(prefixText) === true,
+        unquoteJson(keyJson)?.startsWith(prefixText) === true,
     );
   }
   if (spec.header !== undefined) {

@@ -54,7 +54,7 @@ interface Selection {
   readonly until: number;
 }
 
-interface Cut {
+interface BuiltFrame {
   readonly frame: string | null;
   readonly records: number;
 }
@@ -168,11 +168,11 @@ export class RecordPump {
     let [records, chars] = [0, 0];
     let event = this.#take();
     for (; event?.type === "records" && records < room && chars < charsMax; event = this.#take()) {
-      const cut = this.#nextFrame(event, room - records, charsMax - chars);
-      if (cut === null) break;
-      if (cut.frame !== null) frames.push(cut.frame);
-      records += cut.records;
-      chars += cut.frame?.length ?? 0;
+      const built = this.#nextFrame(event, room - records, charsMax - chars);
+      if (built === null) break;
+      if (built.frame !== null) frames.push(built.frame);
+      records += built.records;
+      chars += built.frame?.length ?? 0;
     }
     if (frames.length > 0) {
       const hasBacklog = event?.type === "records" || chars >= MESSAGE_CHARS / 2;
@@ -205,19 +205,19 @@ export class RecordPump {
   }
 
   /** null: the records are being decoded. */
-  #nextFrame(event: RecordsEvent, room: number, chars: number): Cut | null {
+  #nextFrame(event: RecordsEvent, room: number, chars: number): BuiltFrame | null {
     const { decoder } = this.#host;
     const { records } = event;
     if (decoder !== null && records.some((record) => decoder.mayDecode(record))) {
       const selection = this.#decoded;
       this.#decoded = null;
-      if (selection !== null && selection.indexes.length <= room) return this.#cut(event, selection, chars);
+      if (selection !== null && selection.indexes.length <= room) return this.#buildFrame(event, selection, chars);
       void this.#decode(event, decoder);
       return null;
     }
     const isWhole = this.#isPlain && this.#heldAt === 0 && records.length <= room;
     const list = isWhole && records[0] instanceof SharedRecord ? RECORD_LISTS.of(event, "", wholeList) : null;
-    if (list === null || list.length > chars) return this.#cut(event, this.#select(event, room, chars), chars);
+    if (list === null || list.length > chars) return this.#buildFrame(event, this.#select(event, room, chars), chars);
     this.#release();
     this.#host.moved?.(event.partition, event.next);
     const frame = RECORDS_FRAMES.of(event, this.#variant, () => this.#recordsFrame(event, list, event.next));
@@ -267,7 +267,7 @@ export class RecordPump {
   }
 
   /** Builds a frame from the selected records, up to `chars`, and advances within the held batch. */
-  #cut(event: RecordsEvent, selection: Selection, chars: number): Cut {
+  #buildFrame(event: RecordsEvent, selection: Selection, chars: number): BuiltFrame {
     const texts: string[] = [];
     let [at, used] = [selection.until, 0];
     for (const index of selection.indexes) {

@@ -5,7 +5,7 @@ import { type Authentication, type Identity } from "@vitrine/http-server";
 import { hasExpired, watchAccess } from "../access/access-watch.ts";
 import { toProblem } from "../errors/to-problem.ts";
 import type { SessionQueues } from "../queues/session-queues.ts";
-import type { SessionSubscriptions, SubscriptionLine } from "./session-subscriptions.ts";
+import type { SessionSubscriptions, SessionConnection } from "./session-subscriptions.ts";
 
 export interface AccessHost {
   /** The caller of the upgrade request. */
@@ -15,7 +15,7 @@ export interface AccessHost {
 }
 
 export class SessionAccess {
-  readonly #line: SubscriptionLine;
+  readonly #connection: SessionConnection;
   readonly #host: AccessHost;
   readonly #subs: SessionSubscriptions;
   readonly #queues: SessionQueues;
@@ -25,8 +25,8 @@ export class SessionAccess {
   #nextToken: string | null = null;
   #hasEnded = false;
 
-  constructor(line: SubscriptionLine, host: AccessHost, subs: SessionSubscriptions, queues: SessionQueues) {
-    this.#line = line;
+  constructor(connection: SessionConnection, host: AccessHost, subs: SessionSubscriptions, queues: SessionQueues) {
+    this.#connection = connection;
     this.#host = host;
     this.#subs = subs;
     this.#queues = queues;
@@ -71,11 +71,11 @@ export class SessionAccess {
     // The subscriptions send their requests as the principal that opened the connection.
     const [next, current] = [result.principal, this.#identity.principal];
     if (principalKey(next) !== principalKey(current) || next.visitorId !== current.visitorId)
-      return this.#line.close(CLOSE.identityChange, "the token has another user or scope; reconnect with it");
+      return this.#connection.close(CLOSE.identityChange, "the token has another user or scope; reconnect with it");
     this.#stopWatching();
     this.#identity = result;
     this.#stopWatching = this.#watch();
-    this.#line.sendJson({ t: "authed", ...this.expiry });
+    this.#connection.sendJson({ t: "authed", ...this.expiry });
   }
 
   #watch(): () => void {
@@ -93,7 +93,7 @@ export class SessionAccess {
   }
 
   #close(problem: Problem): void {
-    this.#line.error(undefined, problem);
-    this.#line.close(problem.status === 401 ? CLOSE.unauthenticated : CLOSE.identityChange, problem.detail);
+    this.#connection.error(undefined, problem);
+    this.#connection.close(problem.status === 401 ? CLOSE.unauthenticated : CLOSE.identityChange, problem.detail);
   }
 }

@@ -39,7 +39,7 @@ export interface SubscriptionHost {
 }
 
 /** The connection that carries the subscriptions. */
-export interface SubscriptionLine {
+export interface SessionConnection {
   /** The session id, with which a later connection can resume this one's group members. */
   readonly id: string;
   /** The id of the earlier session that this connection resumes. */
@@ -65,23 +65,23 @@ export const RECORDS_BUFFER = 256 * 1024;
 export const VIEWS_BUFFER = 1024 * 1024;
 
 export class SessionSubscriptions {
-  readonly #line: SubscriptionLine;
+  readonly #connection: SessionConnection;
   readonly #host: SubscriptionHost;
   readonly #subs = new Map<SubId, Subscription>();
   readonly #recordSocket: RecordSocket;
 
-  constructor(line: SubscriptionLine, host: SubscriptionHost) {
-    this.#line = line;
+  constructor(connection: SessionConnection, host: SubscriptionHost) {
+    this.#connection = connection;
     this.#host = host;
     this.#recordSocket = {
-      send: (text) => line.send(text),
-      sendBoth: (first, second) => line.sendBoth(first, second),
-      blocked: () => line.bufferedAmount > RECORDS_BUFFER || host.overfull(),
+      send: (text) => connection.send(text),
+      sendBoth: (first, second) => connection.sendBoth(first, second),
+      blocked: () => connection.bufferedAmount > RECORDS_BUFFER || host.overfull(),
       ended: (id, problem) => {
         // A revoked topic may look deleted to its tail before the next check of the permissions.
         const denial = this.#denialOf(id);
         this.#subs.delete(id);
-        line.error(id, denial ?? withRequired(problem));
+        connection.error(id, denial ?? withRequired(problem));
       },
     };
   }
@@ -98,11 +98,11 @@ export class SessionSubscriptions {
   /** An invalid subscription gets an `error` frame. A duplicate id closes the socket. */
   subscribe(frame: SubRecordsFrame | SubViewFrame | SubGroupFrame): void {
     if (this.#subs.has(frame.id)) {
-      this.#line.close(CLOSE.duplicateId, `subscription ${String(frame.id).slice(0, 40)} already exists`);
+      this.#connection.close(CLOSE.duplicateId, `subscription ${String(frame.id).slice(0, 40)} already exists`);
       return;
     }
     if (this.#subs.size >= WS_LIMITS.subs) {
-      this.#line.error(frame.id, tooManySubs());
+      this.#connection.error(frame.id, tooManySubs());
       return;
     }
     if ("view" in frame) this.#subscribeView(frame);
@@ -113,11 +113,11 @@ export class SessionSubscriptions {
   #subscribeView(frame: SubViewFrame): void {
     const view = parseView(frame.view);
     if (view === null) {
-      this.#line.error(frame.id, unknownView(frame.view));
+      this.#connection.error(frame.id, unknownView(frame.view));
       return;
     }
     if (frame.from !== undefined && !this.#host.live.isEventCursor(frame.from)) {
-      this.#line.error(frame.id, badEventCursor(frame.from));
+      this.#connection.error(frame.id, badEventCursor(frame.from));
       return;
     }
     const head = `"id":${JSON.stringify(frame.id)}`;
@@ -127,16 +127,16 @@ export class SessionSubscriptions {
       hz: focused ? Math.min(frame.hz ?? 4, 4) : frame.hz,
       from: frame.from,
       sink: {
-        write: (messages) => this.#line.send(viewText(head, messages)),
-        blocked: () => this.#line.bufferedAmount > VIEWS_BUFFER || this.#host.overfull(),
+        write: (messages) => this.#connection.send(viewText(head, messages)),
+        blocked: () => this.#connection.bufferedAmount > VIEWS_BUFFER || this.#host.overfull(),
         failed: (error) => {
           this.#subs.delete(frame.id);
-          this.#line.error(frame.id, toProblem(error));
+          this.#connection.error(frame.id, toProblem(error));
         },
       },
     });
     this.#subs.set(frame.id, { kind: "view", view: subscription, frame });
-    this.#line.sendJson({ t: "subbed", id: frame.id, hz: subscription.hz });
+    this.#connection.sendJson({ t: "subbed", id: frame.id, hz: subscription.hz });
     subscription.begin();
   }
 
@@ -155,11 +155,11 @@ export class SessionSubscriptions {
 
   #subscribeGroup(frame: SubGroupFrame): void {
     if (this.#host.engine.isReadOnly === true) {
-      this.#line.error(frame.id, readOnlyProblem("joining a consumer group", "subscribe without a group"));
+      this.#connection.error(frame.id, readOnlyProblem("joining a consumer group", "subscribe without a group"));
       return;
     }
-    const caller = { principal: this.#line.identity.principal, engine: this.#host.engine };
-    const membership = this.#host.groups.take(caller, frame, this.#line.id, this.#line.resumed);
+    const caller = { principal: this.#connection.identity.principal, engine: this.#host.engine };
+    const membership = this.#host.groups.take(caller, frame, this.#connection.id, this.#connection.resumed);
     const records = new GroupSubscription(frame, this.#recordSocket, this.#host.context, membership);
     this.#subs.set(frame.id, { kind: "records", records });
     records.open();
@@ -169,7 +169,7 @@ export class SessionSubscriptions {
     const records = this.#records(frame.id);
     if (records instanceof RecordSubscription) records.seek(frame);
     else if (records !== undefined)
-      this.#line.error(
+      this.#connection.error(
         frame.id,
         invalidFrame("a group member reads from the committed offsets: reset the group's offsets instead of seeking"),
       );
@@ -179,7 +179,7 @@ export class SessionSubscriptions {
     const records = this.#records(frame.id);
     if (records instanceof GroupSubscription) records.ack(frame);
     else if (records !== undefined)
-      this.#line.error(
+      this.#connection.error(
         frame.id,
         invalidFrame("ack applies only to group subscriptions; other subscribers track their own cursor"),
       );
@@ -190,13 +190,13 @@ export class SessionSubscriptions {
     try {
       const subbed = await records.open();
       if (records.closed) return;
-      this.#line.send(subbed);
+      this.#connection.send(subbed);
       records.start();
     } catch (error) {
       // The subscription was closed while it was opening.
       if (this.#records(records.id) !== records) return;
       this.#subs.delete(records.id);
-      this.#line.error(records.id, toProblem(error));
+      this.#connection.error(records.id, toProblem(error));
     }
   }
 
@@ -226,13 +226,13 @@ export class SessionSubscriptions {
       const denial = this.#denialOf(id);
       if (denial === null) continue;
       this.drop(id);
-      this.#line.error(id, denial);
+      this.#connection.error(id, denial);
     }
   }
 
   #denialOf(id: SubId): Problem | null {
     const sub = this.#subs.get(id);
-    return sub ? frameDenial(this.#line.identity, sub.kind === "view" ? sub.frame : sub.records.frame) : null;
+    return sub ? frameDenial(this.#connection.identity, sub.kind === "view" ? sub.frame : sub.records.frame) : null;
   }
 
   /** Ends all subscriptions. With `grace`, group members wait a while for the client to reconnect. */

@@ -19,7 +19,7 @@ import { type AccessHost, SessionAccess } from "./session-access.ts";
 import {
   SessionSubscriptions,
   type SubscriptionHost,
-  type SubscriptionLine,
+  type SessionConnection,
   VIEWS_BUFFER,
 } from "./session-subscriptions.ts";
 
@@ -36,7 +36,7 @@ export interface SessionTiming {
 }
 
 /** The connection is closed when this many bytes of responses are unread. */
-const ANSWERS_BUFFER = 4 * 1024 * 1024;
+const RESPONSES_BUFFER = 4 * 1024 * 1024;
 
 /** The maximum size of a close reason (RFC 6455, section 5.5). */
 const REASON_BYTES_MAX = 123;
@@ -55,7 +55,7 @@ const UNCOUNTED_FRAMES: ReadonlySet<unknown> = new Set([
 
 const CONNECTION_IDS = { count: 0 };
 
-export class Session implements SubscriptionLine {
+export class Session implements SessionConnection {
   /** Includes a random part, because the id allows resuming this session's group members. */
   readonly id = `s-${++CONNECTION_IDS.count}-${randomUUID().slice(-12)}`;
   readonly #socket: WebSocket;
@@ -124,7 +124,7 @@ export class Session implements SubscriptionLine {
 
   close(code: number, reason: string): void {
     if (this.#ended) return;
-    this.#socket.close(code, fitting(reason));
+    this.#socket.close(code, truncateReason(reason));
     // A client that does not read never completes the close handshake.
     const socket = this.#socket;
     const timer = setTimeout(() => socket.terminate(), CLOSE_WAIT_MS);
@@ -183,7 +183,7 @@ export class Session implements SubscriptionLine {
     try {
       const denial = frameDenial(this.identity, frame);
       if (denial !== null) refuse(denial);
-      this.#carryOut(frame);
+      this.#dispatch(frame);
     } catch (error) {
       this.error("id" in frame ? frame.id : undefined, toProblem(error));
     }
@@ -215,7 +215,7 @@ export class Session implements SubscriptionLine {
     });
   }
 
-  #carryOut(frame: ClientFrame): void {
+  #dispatch(frame: ClientFrame): void {
     switch (frame.t) {
       case "hello":
         this.close(CLOSE.malformed, "hello was already sent");
@@ -290,7 +290,7 @@ export class Session implements SubscriptionLine {
   /** Closes the connection of a client that has stopped reading. */
   #checkWritable(): boolean {
     if (this.#ended) return false;
-    if (this.#writer.piledUpBytes <= ANSWERS_BUFFER) return true;
+    if (this.#writer.piledUpBytes <= RESPONSES_BUFFER) return true;
     this.close(CLOSE.tooMany, "the client is not reading responses");
     return false;
   }
@@ -313,7 +313,7 @@ function textOf(data: WebSocket.RawData): string {
 }
 
 /** Truncates a close reason at a character boundary, because `ws` throws if it is too long. */
-function fitting(reason: string): string {
+function truncateReason(reason: string): string {
   const { read } = new TextEncoder().encodeInto(reason, new Uint8Array(REASON_BYTES_MAX));
   return reason.slice(0, read);
 }

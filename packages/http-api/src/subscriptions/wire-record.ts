@@ -9,20 +9,20 @@ import type { DecodedRecord } from "../schemas/decoded-records.ts";
 export function wireRecord(
   record: DecodedRecord,
   previewBytes: number,
-  whole: WireFormat = { format: "auto" },
+  options: WireFormat = { format: "auto" },
 ): string {
   const { value } = record;
-  if (value === null || value.length <= previewBytes) return wholeRecord(record, whole);
-  const head = value.subarray(0, wholeCharacters(value, previewBytes));
+  if (value === null || value.length <= previewBytes) return wholeRecord(record, options);
+  const head = value.subarray(0, characterBoundary(value, previewBytes));
   const text = wholeRecord(
     { ...record, value: head },
-    { ...whole, format: isUtf8(head) && whole.format !== "base64" ? "text" : "base64" },
+    { ...options, format: isUtf8(head) && options.format !== "base64" ? "text" : "base64" },
   );
   return `${text.slice(0, -1)},"size":${value.length}}`;
 }
 
 /** Moves back to a UTF-8 character boundary, so that truncated text is not mistaken for binary data. */
-function wholeCharacters(value: Uint8Array, end: number): number {
+function characterBoundary(value: Uint8Array, end: number): number {
   let at = end;
   while (at > 0 && end - at < 4 && (value[at]! & 0xc0) === 0x80) at--;
   return at;

@@ -24,19 +24,19 @@ export interface CommitLine {
 export function followCommits(
   { engine, send }: TraceCaller,
   at: { readonly topic: string; readonly partition: number; readonly offset: number },
-  tell: (mark: RecordMark) => void,
+  onMark: (mark: RecordMark) => void,
   signal: AbortSignal,
 ): void {
   for (const broker of engine.brokers())
     if (broker.id !== engine.selfId && broker.httpPort > 0 && !broker.fenced)
-      void readLines(broker, send, at, tell, signal).catch(() => {});
+      void readLines(broker, send, at, onMark, signal).catch(() => {});
 }
 
 async function readLines(
   { host, httpHost = host, httpPort }: BrokerInfo,
   send: TraceCaller["send"],
   { topic, partition, offset }: { readonly topic: string; readonly partition: number; readonly offset: number },
-  tell: (mark: RecordMark) => void,
+  onMark: (mark: RecordMark) => void,
   signal: AbortSignal,
 ): Promise<void> {
   const path = `/v1/topics/${topic}/partitions/${partition}/trace?behind=${offset}`;
@@ -50,7 +50,7 @@ async function readLines(
     const atMs = performance.now();
     for (const line of splitter.push(chunk) as Buffer[]) {
       const { stage, group, client_id: clientId } = JSON.parse(line.toString()) as CommitLine;
-      tell({ stage, atMs, group, clientId });
+      onMark({ stage, atMs, group, clientId });
     }
   }
 }

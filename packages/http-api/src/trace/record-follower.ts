@@ -26,7 +26,7 @@ export interface RecordFollower {
   nextRecord(
     topic: string,
     partition: number,
-    tell: (mark: RecordMark) => void,
+    onMark: (mark: RecordMark) => void,
   ): { readonly offset: number; readonly stop: () => void } | null;
   /**
    * Reports commits past an offset by groups that this broker coordinates. Returns a stop function, or null at the
@@ -34,6 +34,6 @@ export interface RecordFollower {
    */
   commitsBehind(
     at: { readonly topic: string; readonly partition: number; readonly offset: number },
-    tell: (mark: RecordMark) => void,
+    onMark: (mark: RecordMark) => void,
   ): (() => void) | null;
 }

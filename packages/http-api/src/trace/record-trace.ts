@@ -18,7 +18,7 @@ export interface TraceTimes {
 }
 
 /** Shorter than the timeout of a process that forwards the trace request. */
-const WHOLE_MS = 70_000;
+const TRACE_MS_MAX = 70_000;
 
 type TraceEnd = "done" | "nothing" | "moved" | "gone";
 
@@ -35,20 +35,20 @@ export function beginTrace(
 /** Queues trace marks, which arrive during a broker turn, until the response can take them. */
 export class MarkQueue {
   readonly #early: RecordMark[] = [];
-  #tell: ((mark: RecordMark) => void) | null = null;
+  #onMark: ((mark: RecordMark) => void) | null = null;
 
   take(mark: RecordMark): void {
-    if (this.#tell === null) this.#early.push(mark);
-    else this.#tell(mark);
+    if (this.#onMark === null) this.#early.push(mark);
+    else this.#onMark(mark);
   }
 
-  open(tell: (mark: RecordMark) => void): void {
-    for (const mark of this.#early.splice(0)) tell(mark);
-    this.#tell = tell;
+  open(onMark: (mark: RecordMark) => void): void {
+    for (const mark of this.#early.splice(0)) onMark(mark);
+    this.#onMark = onMark;
   }
 }
 
-export async function tellTrace(
+export async function streamTrace(
   {
     caller,
     follower,
@@ -60,11 +60,11 @@ export async function tellTrace(
 ): Promise<void> {
   const write = (line: object) => out.write(`${JSON.stringify(line)}\n`);
   const { promise: ended, resolve: end } = Promise.withResolvers<TraceEnd>();
-  const over = new AbortController();
+  const finished = new AbortController();
   let receivedMs: number | null = null;
   let timer = setTimeout(() => end("nothing"), waitMs);
-  const last = setTimeout(() => end("done"), WHOLE_MS);
-  const tell = (mark: RecordMark) => {
+  const last = setTimeout(() => end("done"), TRACE_MS_MAX);
+  const onMark = (mark: RecordMark) => {
     if (mark.stage === "lost") return end("moved");
     const { visibility } = caller.engine;
     if (mark.group !== undefined && visibility?.canSee("group", mark.group) === false) return;
@@ -78,19 +78,19 @@ export async function tellTrace(
     timer = setTimeout(() => end("done"), quietMs);
   };
   const { topic, partition, leader, leaderEpoch } = at;
-  const place = { topic, partition, offset };
-  write({ trace: { state: "waiting", ...place, leader, leader_epoch: leaderEpoch } });
-  const stopCommits = follower.commitsBehind(place, tell);
-  followCommits(caller, place, tell, over.signal);
-  marks.open(tell);
+  const position = { topic, partition, offset };
+  write({ trace: { state: "waiting", ...position, leader, leader_epoch: leaderEpoch } });
+  const stopCommits = follower.commitsBehind(position, onMark);
+  followCommits(caller, position, onMark, finished.signal);
+  marks.open(onMark);
   if (signal.aborted) end("gone");
   signal.addEventListener("abort", () => end("gone"), { once: true });
   const state = await ended;
   clearTimeout(timer);
   clearTimeout(last);
-  over.abort();
+  finished.abort();
   stopCommits?.();
-  if (state !== "gone") write({ trace: { state, ...place } });
+  if (state !== "gone") write({ trace: { state, ...position } });
   out.end();
 }
 

@@ -18,7 +18,7 @@ import {
 } from "@vitrine/kafka-client";
 import { foreseenProblem, ProblemError, problemOf, refuse, rejectAs, rejectRequest } from "@vitrine/operations";
 import { type MemberIdentity, notCommitted } from "../groups/member-identity.ts";
-import type { TopicMaker } from "../produce/auto-create.ts";
+import type { TopicAutoCreator } from "../produce/auto-create.ts";
 import { partitionFor } from "../produce/write-options.ts";
 import type { ProducerPool } from "./producer-pool.ts";
 import type { OffsetOfGroup, TransactionBody } from "./transaction-body.ts";
@@ -30,7 +30,7 @@ const SETTLED_MS = 10_000;
 export interface TransactionServices {
   readonly engine: Engine;
   readonly producer: Producer;
-  readonly topics: TopicMaker;
+  readonly topics: TopicAutoCreator;
   readonly producers: ProducerPool;
 }
 
@@ -156,7 +156,7 @@ function aborted(problem: Problem): Problem {
 }
 
 /** Ignoring the header would suggest that the request is safe to repeat. */
-export function refuseIdempotencyKey(): never {
+export function rejectIdempotencyKey(): never {
   return rejectRequest({
     status: 422,
     slug: "invalid-parameter",

@@ -26,12 +26,12 @@ test.each([
   [{ billing: { member_id: "m1", generation: 7, instance_id: 7 } }, "/members/billing/instance_id"],
   [["m1"], "/members"],
 ])("members %j are rejected with a JSON Pointer", (members, pointer) => {
-  let refusal: unknown;
+  let rejection: unknown;
   try {
     parse({ offsets, members });
   } catch (error) {
-    refusal = error;
+    rejection = error;
   }
-  expect(refusal).toBeInstanceOf(ProblemError);
-  expect(refusal).toMatchObject({ problem: { status: 422, errors: [{ pointer }] } });
+  expect(rejection).toBeInstanceOf(ProblemError);
+  expect(rejection).toMatchObject({ problem: { status: 422, errors: [{ pointer }] } });
 });

@@ -5,7 +5,7 @@
 import type { OffsetsByTopic } from "@vitrine/api";
 import { objectOf } from "@vitrine/core";
 import { asOffsets } from "@vitrine/operations";
-import { type AddressedEnvelope, parseAddressedRecords, withPosition, wrong } from "../body/envelope.ts";
+import { type AddressedEnvelope, parseAddressedRecords, withPosition, invalidEnvelope } from "../body/envelope.ts";
 import { scanText, walkObject, type Span } from "../body/json-scanner.ts";
 import type { MemberIdentity } from "../groups/member-identity.ts";
 
@@ -35,11 +35,11 @@ const PARTS = ["records", "offsets", "members"];
 export function parseTransactionBody(bytes: Uint8Array, now: number): TransactionBody {
   return withPosition(bytes, () => {
     const text = scanText(bytes);
-    if (bytes[text.start] !== OPEN_BRACE) throw wrong("", 'must be {"records":[...], "offsets":{...}}');
+    if (bytes[text.start] !== OPEN_BRACE) throw invalidEnvelope("", 'must be {"records":[...], "offsets":{...}}');
     const parts = new Map<string, Span>();
     walkObject(bytes, text.start, text.end, (name, value) => {
       if (!PARTS.includes(name))
-        throw wrong(`/${name.slice(0, 100)}`, "is not a known field; use records, offsets or members");
+        throw invalidEnvelope(`/${name.slice(0, 100)}`, "is not a known field; use records, offsets or members");
       parts.set(name, value);
     });
     const [records, offsets, members] = PARTS.map((name) => parts.get(name));
@@ -51,29 +51,30 @@ export function parseTransactionBody(bytes: Uint8Array, now: number): Transactio
     };
     for (const group of body.members.keys())
       if (!body.offsets.some((offset) => offset.group === group))
-        throw wrong(`/members/${group}`, "has no offsets to commit: /offsets does not include this group");
-    if (body.records.length === 0 && body.offsets.length === 0) throw wrong("", "has neither records nor offsets");
+        throw invalidEnvelope(`/members/${group}`, "has no offsets to commit: /offsets does not include this group");
+    if (body.records.length === 0 && body.offsets.length === 0)
+      throw invalidEnvelope("", "has neither records nor offsets");
     return body;
   });
 }
 
-function parseOffsets(said: unknown): OffsetOfGroup[] {
+function parseOffsets(input: unknown): OffsetOfGroup[] {
   const offsets: OffsetOfGroup[] = [];
-  for (const [group, topics] of entriesOf(said, "/offsets"))
+  for (const [group, topics] of entriesOf(input, "/offsets"))
     for (const [topic, partitions] of entriesOf(topics, `/offsets/${group}`))
       for (const [partition, offset] of entriesOf(partitions, `/offsets/${group}/${topic}`)) {
         const at = `/offsets/${group}/${topic}/${partition}`;
-        if (!/^\d{1,9}$/.test(partition)) throw wrong(at, "is not a partition number");
+        if (!/^\d{1,9}$/.test(partition)) throw invalidEnvelope(at, "is not a partition number");
         if (typeof offset !== "number" || !Number.isSafeInteger(offset) || offset < 0)
-          throw wrong(at, "must be the offset of the next record to read");
+          throw invalidEnvelope(at, "must be the offset of the next record to read");
         offsets.push({ group, topic, partition: Number(partition), offset });
       }
   return offsets;
 }
 
-function parseMembers(said: unknown): Map<string, string | MemberIdentity> {
+function parseMembers(input: unknown): Map<string, string | MemberIdentity> {
   const members = new Map<string, string | MemberIdentity>();
-  for (const [group, member] of entriesOf(said, "/members", '{"group":"member"}')) {
+  for (const [group, member] of entriesOf(input, "/members", '{"group":"member"}')) {
     const at = `/members/${group}`;
     members.set(group, typeof member === "string" && member !== "" ? member : parseIdentity(member, at));
   }
@@ -83,21 +84,22 @@ function parseMembers(said: unknown): Map<string, string | MemberIdentity> {
 const IDENTITY = 'must be a member name or {"member_id":"...","generation":7}';
 const IDENTITY_PARTS = ["member_id", "generation", "instance_id"];
 
-function parseIdentity(said: unknown, at: string): MemberIdentity {
-  const parts = new Map(typeof said === "object" && said !== null ? Object.entries(said) : []);
-  const strange = [...parts.keys()].find((name) => !IDENTITY_PARTS.includes(name));
+function parseIdentity(input: unknown, at: string): MemberIdentity {
+  const parts = new Map(typeof input === "object" && input !== null ? Object.entries(input) : []);
+  const unknownField = [...parts.keys()].find((name) => !IDENTITY_PARTS.includes(name));
   const [memberId, generation, instanceId = null] = IDENTITY_PARTS.map((name): unknown => parts.get(name));
-  const isWhole = typeof memberId === "string" && memberId !== "" && Number.isInteger(generation);
-  if (!isWhole || strange !== undefined) throw wrong(at, IDENTITY);
+  const isComplete = typeof memberId === "string" && memberId !== "" && Number.isInteger(generation);
+  if (!isComplete || unknownField !== undefined) throw invalidEnvelope(at, IDENTITY);
   if (Number(generation) < 0 || Number(generation) > GENERATION_MAX)
-    throw wrong(`${at}/generation`, "is not a valid generation");
-  if (instanceId !== null && typeof instanceId !== "string") throw wrong(`${at}/instance_id`, "must be a string");
+    throw invalidEnvelope(`${at}/generation`, "is not a valid generation");
+  if (instanceId !== null && typeof instanceId !== "string")
+    throw invalidEnvelope(`${at}/instance_id`, "must be a string");
   return { member: memberId, memberId, generation: Number(generation), instanceId };
 }
 
 function entriesOf(value: unknown, pointer: string, form = '{"group":{"topic":{"0":42}}}'): [string, unknown][] {
   if (typeof value !== "object" || value === null || Array.isArray(value))
-    throw wrong(pointer, `must be an object: ${form}`);
+    throw invalidEnvelope(pointer, `must be an object: ${form}`);
   return Object.entries(value);
 }
 

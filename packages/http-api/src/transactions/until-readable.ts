@@ -12,12 +12,12 @@ const LIST_MS = 1_000;
 
 export async function untilReadable(engine: Engine, ranges: readonly WrittenRange[]): Promise<void> {
   let open = ranges;
-  const ask = async () => {
+  const check = async () => {
     const topics = [...Map.groupBy(open, (range) => range.topic)];
     open = (await Promise.all(topics.map(([topic, of]) => unreadable(engine, topic, of)))).flat();
     return open.length === 0 ? true : null;
   };
-  await pollUntil(ask, { timeoutMs: READABLE_MS, wakeOn: engine });
+  await pollUntil(check, { timeoutMs: READABLE_MS, wakeOn: engine });
 }
 
 async function unreadable(

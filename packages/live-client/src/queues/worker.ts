@@ -1,7 +1,7 @@
 /** A worker's slots, its receive loop and its stop (WK1, WK5 to WK8, WK10, WK13). */
 import { Backoff } from "../backoff.ts";
 import { ProblemError } from "../problem-error.ts";
-import { tellAll } from "../tell-all.ts";
+import { notifyAll } from "../tell-all.ts";
 import { HungHandlers } from "./hung-handlers.ts";
 import { jobKey, parseJobs } from "./job-json.ts";
 import { type JobHost, JobRun } from "./job-run.ts";
@@ -63,8 +63,8 @@ class Worker<Value> {
       jobTimeoutMs,
       hung: new HungHandlers(),
       onHandled: (job, run) => this.#onHandled(jobKey(job), run),
-      onAccepted: (job) => tellAll([onAccepted], (listener) => listener?.(job)),
-      onError: (error, job) => tellAll([onError], (listener) => listener(error, job)),
+      onAccepted: (job) => notifyAll([onAccepted], (listener) => listener?.(job)),
+      onError: (error, job) => notifyAll([onError], (listener) => listener(error, job)),
     };
   }
 

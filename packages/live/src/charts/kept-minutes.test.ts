@@ -12,7 +12,7 @@ import {
 } from "@vitrine/api";
 import { randomBelow, seededRandom } from "@vitrine/core";
 import { afterAll, expect, test } from "vitest";
-import { KeptMinutes, MINUTES_KEPT } from "./kept-minutes.ts";
+import { KeptMinutes, MINUTES_RETAINED } from "./kept-minutes.ts";
 import { CLUSTER_SERIES } from "./minute.ts";
 
 const NOON = Date.parse("2025-01-02T12:00:00Z");
@@ -36,18 +36,18 @@ test("a minute has the average of each rate and the maximum of other values", ()
   const expected: (readonly [number, number])[] = [];
   for (let minute = 0; minute < 20; minute++) {
     const rates = Array.from({ length: 60 }, () => randomBelow(random, 1_000));
-    const trouble = Array.from({ length: 60 }, () => randomBelow(random, 5));
+    const worstUrp = Array.from({ length: 60 }, () => randomBelow(random, 5));
     for (const [at, rate] of rates.entries()) {
       const nowMs = NOON + minute * 60_000 + at * 1_000;
-      second(tables, nowMs, rate, trouble[at]);
+      second(tables, nowMs, rate, worstUrp[at]);
       minutes.take(tables, nowMs + 7);
     }
-    expected.push([rates.reduce((sum, rate) => sum + rate, 0) / 60, Math.max(...trouble)]);
+    expected.push([rates.reduce((sum, rate) => sum + rate, 0) / 60, Math.max(...worstUrp)]);
   }
   minutes.close();
-  const kept = [...minutes.since(NOON)];
-  expect(kept.map(({ ts }) => ts)).toEqual(expected.map((_, minute) => NOON + minute * 60_000));
-  for (const [at, { cluster, topics }] of kept.entries()) {
+  const retained = [...minutes.since(NOON)];
+  expect(retained.map(({ ts }) => ts)).toEqual(expected.map((_, minute) => NOON + minute * 60_000));
+  for (const [at, { cluster, topics }] of retained.entries()) {
     expect(cluster[0]).toBeCloseTo(expected[at]![0], 0);
     expect(cluster[CLUSTER_SERIES.indexOf("urp")]).toBe(expected[at]![1]);
     expect(Object.keys(topics)).toEqual(["__proto__"]);
@@ -82,27 +82,27 @@ test("the history survives a restart, a torn line is skipped, and the file stays
     minutes.take(tables, NOON + at * 60_000);
   };
   const first = new KeptMinutes({ file });
-  for (let at = 0; at < 3 * MINUTES_KEPT; at++) minute(first, at);
+  for (let at = 0; at < 3 * MINUTES_RETAINED; at++) minute(first, at);
   first.close();
-  expect(readFileSync(file, "utf8").split("\n").length).toBeLessThanOrEqual(2 * MINUTES_KEPT + 1);
+  expect(readFileSync(file, "utf8").split("\n").length).toBeLessThanOrEqual(2 * MINUTES_RETAINED + 1);
   appendFileSync(file, '{"ts":17357');
   const second_ = new KeptMinutes({ file });
-  const kept = [...second_.since(0)];
-  expect(kept.length).toBe(MINUTES_KEPT);
-  expect(kept.at(-1)).toMatchObject({ ts: NOON + (3 * MINUTES_KEPT - 1) * 60_000 });
-  expect(kept).toEqual([...first.since(0)]);
+  const retained = [...second_.since(0)];
+  expect(retained.length).toBe(MINUTES_RETAINED);
+  expect(retained.at(-1)).toMatchObject({ ts: NOON + (3 * MINUTES_RETAINED - 1) * 60_000 });
+  expect(retained).toEqual([...first.since(0)]);
 });
 
 test("an unwritable file does not affect the history in memory", () => {
-  const faults: unknown[] = [];
+  const errors: unknown[] = [];
   const minutes = new KeptMinutes({
     file: join(directory, "missing", "charts.ndjson"),
-    onFault: (error) => faults.push(error),
+    onFault: (error) => errors.push(error),
   });
   const tables = new LiveTables();
   second(tables, NOON, 3);
   minutes.take(tables, NOON);
   minutes.close();
   expect([...minutes.since(0)].length).toBe(1);
-  expect(faults.length).toBe(1);
+  expect(errors.length).toBe(1);
 });

@@ -6,7 +6,7 @@ import { appendFileSync, readFileSync, renameSync, writeFileSync } from "node:fs
 import type { LiveTables } from "@vitrine/api";
 import { type Minute, MINUTE_MS, MinuteSamples } from "./minute.ts";
 
-export const MINUTES_KEPT = 24 * 60;
+export const MINUTES_RETAINED = 24 * 60;
 /** With many long topic names, this limit shortens the history. */
 const CHARS_MAX = 16 * 1024 * 1024;
 
@@ -15,7 +15,7 @@ interface Line {
   readonly text: string;
 }
 
-export interface KeptMinutesOptions {
+export interface MetricHistoryOptions {
   /** Null to store the history only in memory. */
   readonly file: string | null;
   /** Called for each failed file read or write. These errors are not fatal. */
@@ -23,14 +23,14 @@ export interface KeptMinutesOptions {
 }
 
 export class KeptMinutes {
-  readonly #options: KeptMinutesOptions;
+  readonly #options: MetricHistoryOptions;
   readonly #samples = new MinuteSamples();
   #lines: Line[] = [];
   #chars = 0;
   /** The file's line count. The file is rewritten when half of its lines have expired. */
   #written = 0;
 
-  constructor(options: KeptMinutesOptions) {
+  constructor(options: MetricHistoryOptions) {
     this.#options = options;
     this.#load();
   }
@@ -38,13 +38,13 @@ export class KeptMinutes {
   /** Call once per second. */
   take(tables: LiveTables, nowMs: number): void {
     const minute = this.#samples.take(tables, nowMs);
-    if (minute !== null) this.#keep(minute);
+    if (minute !== null) this.#store(minute);
   }
 
   /** Stores the current partial minute, at shutdown. */
   close(): void {
     const minute = this.#samples.end();
-    if (minute !== null) this.#keep(minute);
+    if (minute !== null) this.#store(minute);
   }
 
   /** Minutes that begin at `fromMs` or later, oldest first. */
@@ -52,13 +52,13 @@ export class KeptMinutes {
     for (const { ts, text } of this.#lines) if (ts >= fromMs) yield JSON.parse(text) as Minute;
   }
 
-  #keep(minute: Minute): void {
+  #store(minute: Minute): void {
     const line = { ts: minute.ts, text: JSON.stringify(minute) };
     this.#add(line);
     const { file } = this.#options;
     if (file === null) return;
     this.#attempt(() => {
-      if (this.#written >= 2 * MINUTES_KEPT) return this.#rewrite(file);
+      if (this.#written >= 2 * MINUTES_RETAINED) return this.#rewrite(file);
       appendFileSync(file, `${line.text}\n`, { mode: 0o600 });
       this.#written += 1;
     });
@@ -74,14 +74,14 @@ export class KeptMinutes {
     }
     this.#lines.push(line);
     this.#chars += line.text.length;
-    const oldestMs = line.ts - MINUTES_KEPT * MINUTE_MS;
-    let gone = 0;
+    const oldestMs = line.ts - MINUTES_RETAINED * MINUTE_MS;
+    let expired = 0;
     for (const { ts, text } of this.#lines) {
       if (ts > oldestMs && this.#chars <= CHARS_MAX) break;
       this.#chars -= text.length;
-      gone += 1;
+      expired += 1;
     }
-    if (gone > 0) this.#lines.splice(0, gone);
+    if (expired > 0) this.#lines.splice(0, expired);
   }
 
   #load(): void {
@@ -103,9 +103,9 @@ export class KeptMinutes {
     this.#written = this.#lines.length;
   }
 
-  #attempt(act: () => void): void {
+  #attempt(operation: () => void): void {
     try {
-      act();
+      operation();
     } catch (error) {
       this.#options.onFault?.(error);
     }

@@ -26,14 +26,14 @@ export const GROUP_SERIES = ["lag", "lag_s"] as const;
 /**
  * Rates are per-minute averages. Other values are maxima, because an average would hide a failover. Null means unknown.
  */
-export type Figures = readonly (number | null)[];
+export type MetricValues = readonly (number | null)[];
 
 export interface Minute {
   /** The start of the minute. */
   readonly ts: number;
-  readonly cluster: Figures;
-  readonly topics: Readonly<Record<string, Figures>>;
-  readonly groups: Readonly<Record<string, Figures>>;
+  readonly cluster: MetricValues;
+  readonly topics: Readonly<Record<string, MetricValues>>;
+  readonly groups: Readonly<Record<string, MetricValues>>;
 }
 
 export const MINUTE_MS = 60_000;
@@ -58,16 +58,16 @@ export class MinuteSamples {
     const ended = startMs === this.#startMs ? null : this.end();
     this.#startMs = startMs;
     const sample = tables.get("metrics", String(Math.floor(nowMs / 1_000) * 1_000));
-    const isHeard = tables.snapshot("nodes").some((row) => nodeColumns.get(row, "in_msgs") !== null);
+    const hasReports = tables.snapshot("nodes").some((row) => nodeColumns.get(row, "in_msgs") !== null);
     if (sample !== undefined)
       this.#cluster.add(
-        CLUSTER_SERIES.map((name) => (isHeard || !RATES.has(name) ? metricsColumns.get(sample, name) : null)),
+        CLUSTER_SERIES.map((name) => (hasReports || !RATES.has(name) ? metricsColumns.get(sample, name) : null)),
       );
     // If no broker is reporting, the rows are stale.
-    if (isHeard && nowMs - this.#namedMs >= NAMED_EVERY_MS) {
+    if (hasReports && nowMs - this.#namedMs >= NAMED_EVERY_MS) {
       this.#namedMs = nowMs;
-      addTo(this.#topics, TOPIC_SERIES, largest(tables.rows("topics"), topicFigures));
-      addTo(this.#groups, GROUP_SERIES, largest(tables.rows("groups"), groupFigures));
+      addTo(this.#topics, TOPIC_SERIES, largest(tables.rows("topics"), topicValues));
+      addTo(this.#groups, GROUP_SERIES, largest(tables.rows("groups"), groupValues));
     }
     return ended;
   }
@@ -77,9 +77,9 @@ export class MinuteSamples {
     if (this.#cluster.isEmpty) return null;
     const minute = {
       ts: this.#startMs,
-      cluster: this.#cluster.figures(),
-      topics: objectOf([...this.#topics].map(([name, series]) => [name, series.figures()] as const)),
-      groups: objectOf([...this.#groups].map(([name, series]) => [name, series.figures()] as const)),
+      cluster: this.#cluster.values(),
+      topics: objectOf([...this.#topics].map(([name, series]) => [name, series.values()] as const)),
+      groups: objectOf([...this.#groups].map(([name, series]) => [name, series.values()] as const)),
     };
     this.#cluster = new Series(CLUSTER_SERIES);
     this.#topics = new Map();
@@ -89,32 +89,32 @@ export class MinuteSamples {
   }
 }
 
-type Named = readonly [name: string, figures: Figures];
+type Named = readonly [name: string, values: MetricValues];
 
-function topicFigures(row: Row): Named {
+function topicValues(row: Row): Named {
   return [topicColumns.get(row, "name"), [topicColumns.get(row, "in_msgs"), topicColumns.get(row, "in_bytes")]];
 }
 
-function groupFigures(row: Row): Named {
+function groupValues(row: Row): Named {
   return [groupColumns.get(row, "id"), [groupColumns.get(row, "lag"), groupColumns.get(row, "lag_s")]];
 }
 
-function largest(rows: Iterable<Row>, figuresOf: (row: Row) => Named): readonly Named[] {
-  const all = Array.from(rows, figuresOf);
+function largest(rows: Iterable<Row>, valuesOf: (row: Row) => Named): readonly Named[] {
+  const all = Array.from(rows, valuesOf);
   return all.length <= NAMED_MAX
     ? all
     : all.toSorted(([, a], [, b]) => (b[0] ?? -1) - (a[0] ?? -1)).slice(0, NAMED_MAX);
 }
 
 function addTo(held: Map<string, Series>, names: readonly string[], sample: readonly Named[]): void {
-  for (const [name, figures] of sample) {
+  for (const [name, values] of sample) {
     let series = held.get(name);
     if (series === undefined) {
       // The ranking may change between samples, but the names seen first in a minute stay.
       if (held.size >= NAMED_MAX) continue;
       held.set(name, (series = new Series(names)));
     }
-    series.add(figures);
+    series.add(values);
   }
 }
 
@@ -133,16 +133,16 @@ class Series {
     return this.#counts.every((count) => count === 0);
   }
 
-  add(figures: Figures): void {
-    for (const [at, figure] of figures.entries()) {
-      if (figure === null) continue;
+  add(values: MetricValues): void {
+    for (const [at, value] of values.entries()) {
+      if (value === null) continue;
       const sum = this.#sums[at] ?? 0;
-      this.#sums[at] = RATES.has(this.#names[at] ?? "") ? sum + figure : Math.max(sum, figure);
+      this.#sums[at] = RATES.has(this.#names[at] ?? "") ? sum + value : Math.max(sum, value);
       this.#counts[at] = (this.#counts[at] ?? 0) + 1;
     }
   }
 
-  figures(): Figures {
+  values(): MetricValues {
     return this.#sums.map((sum, at) => {
       const count = this.#counts[at] ?? 0;
       if (count === 0) return null;

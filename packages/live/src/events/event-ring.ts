@@ -20,7 +20,7 @@ export interface RingStart {
 }
 
 /** A few megabytes at most. Readers of evicted events get a gap. */
-const EVENTS_KEPT = 10_000;
+const EVENTS_RETAINED = 10_000;
 
 /** A ring buffer of recent cluster events, shared by all readers. The only state per reader is an index. */
 export class EventRing {
@@ -37,7 +37,7 @@ export class EventRing {
     this.#run = options.run;
     this.#position = options.position;
     this.#floor = options.position.offset;
-    this.#capacity = options.capacity ?? EVENTS_KEPT;
+    this.#capacity = options.capacity ?? EVENTS_RETAINED;
   }
 
   /** Index after the newest event. */

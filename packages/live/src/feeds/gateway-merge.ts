@@ -27,21 +27,21 @@ import { positionsOfRow } from "../topics/partition-board.ts";
 import { ProducerMerge } from "../producers/producer-merge.ts";
 import { pollQuorum } from "./quorum-poll.ts";
 
-export interface NodeLineHandlers {
+export interface NodeConnectionHandlers {
   frame(frame: SnapFrame | DeltaFrame | EventFrame | GapFrame): void;
   heard(): void;
   down(): void;
 }
 
 /** Opens and maintains a subscription to a broker's `node` view. live-client implements it. */
-export type OpenNodeLine = (baseUrl: string, handlers: NodeLineHandlers) => { close(): void };
+export type OpenNodeConnection = (baseUrl: string, handlers: NodeConnectionHandlers) => { close(): void };
 
-interface Line {
+interface BrokerConnection {
   readonly baseUrl: string;
   readonly close: () => void;
   /** On the monotonic clock. Null before the first frame. */
-  heardAt: number | null;
-  quiet: boolean;
+  lastContactMs: number | null;
+  isSilent: boolean;
   /** The partitions that it reported, whose rates are reset if it goes silent. */
   readonly partitions: Map<string, { readonly topic: string; readonly partition: number }>;
   readonly quorum: Map<NodeId, QuorumFields>;
@@ -50,23 +50,27 @@ interface Line {
 }
 
 /** A broker sends a frame every second. After this much silence, its rates are reset. */
-const QUIET_MS = 2_500;
+const SILENCE_MS = 2_500;
 
 export class GatewayMerge implements PositionFeed {
   readonly #cluster: LiveCluster;
   readonly #engine: Engine;
-  readonly #openLine: OpenNodeLine;
-  readonly #lines = new Map<NodeId, Line>();
+  readonly #connect: OpenNodeConnection;
+  readonly #connections = new Map<NodeId, BrokerConnection>();
   readonly #brokerRows: BrokerRows;
   readonly #producers: ProducerMerge;
   #stopEngine: (() => void) | null = null;
   /** The dedicated controller whose polled quorum state is shown. */
   #polled: NodeId | null = null;
 
-  constructor(parts: { readonly cluster: LiveCluster; readonly engine: Engine; readonly openLine: OpenNodeLine }) {
+  constructor(parts: {
+    readonly cluster: LiveCluster;
+    readonly engine: Engine;
+    readonly openLine: OpenNodeConnection;
+  }) {
     this.#cluster = parts.cluster;
     this.#engine = parts.engine;
-    this.#openLine = parts.openLine;
+    this.#connect = parts.openLine;
     this.#brokerRows = new BrokerRows(parts.cluster.tables);
     this.#producers = new ProducerMerge(parts.cluster.tables);
   }
@@ -74,14 +78,14 @@ export class GatewayMerge implements PositionFeed {
   /** Connects to all registered brokers, and follows changes to that set. */
   start(): void {
     this.#cluster.setFeed(this);
-    this.#stopEngine = this.#engine.onMetadata(() => this.#syncLines());
-    this.#syncLines();
+    this.#stopEngine = this.#engine.onMetadata(() => this.#syncConnections());
+    this.#syncConnections();
   }
 
   stop(): void {
     this.#stopEngine?.();
-    for (const line of this.#lines.values()) line.close();
-    this.#lines.clear();
+    for (const connection of this.#connections.values()) connection.close();
+    this.#connections.clear();
   }
 
   refresh(): void {
@@ -89,22 +93,23 @@ export class GatewayMerge implements PositionFeed {
   }
 
   second(nowMs: number): void {
-    this.#syncLines();
+    this.#syncConnections();
     const now = performance.now();
-    for (const [id, line] of this.#lines) {
-      if (line.heardAt !== null && now - line.heardAt > QUIET_MS) this.#goQuiet(id, line, nowMs);
+    for (const [id, connection] of this.#connections) {
+      if (connection.lastContactMs !== null && now - connection.lastContactMs > SILENCE_MS)
+        this.#markSilent(id, connection, nowMs);
     }
-    void this.#askController();
+    void this.#pollController();
   }
 
   /** A dedicated controller has no HTTP listener, so it is polled over the Kafka protocol. */
-  async #askController(): Promise<void> {
+  async #pollController(): Promise<void> {
     const controller = this.#engine.controllerId();
     if (this.#polled !== null && this.#polled !== controller) {
       this.#cluster.quorum.setSilent(this.#polled);
       this.#polled = null;
     }
-    if (controller < 0 || this.#lines.has(controller)) return;
+    if (controller < 0 || this.#connections.has(controller)) return;
     const polled = await pollQuorum(this.#engine, Date.now);
     if (polled === null || polled.leader !== this.#engine.controllerId()) return;
     this.#polled = polled.leader;
@@ -114,86 +119,87 @@ export class GatewayMerge implements PositionFeed {
   ages(): ReadonlyMap<NodeId, number> {
     const now = performance.now();
     const ages = new Map(this.#engine.ages());
-    for (const [id, line] of this.#lines) if (line.heardAt !== null) ages.set(id, now - line.heardAt);
+    for (const [id, connection] of this.#connections)
+      if (connection.lastContactMs !== null) ages.set(id, now - connection.lastContactMs);
     return ages;
   }
 
-  #syncLines(): void {
+  #syncConnections(): void {
     const brokers = new Map(this.#engine.brokers().map((broker) => [broker.id, broker]));
-    for (const [id, line] of this.#lines) {
+    for (const [id, connection] of this.#connections) {
       const broker = brokers.get(id);
-      if (broker !== undefined && baseUrlOf(broker) === line.baseUrl) continue;
-      line.close();
-      this.#lines.delete(id);
+      if (broker !== undefined && baseUrlOf(broker) === connection.baseUrl) continue;
+      connection.close();
+      this.#connections.delete(id);
       this.#brokerRows.clear(id);
     }
     for (const broker of brokers.values()) {
-      if (broker.httpPort > 0 && !this.#lines.has(broker.id)) this.#open(broker);
+      if (broker.httpPort > 0 && !this.#connections.has(broker.id)) this.#open(broker);
     }
   }
 
   #open(broker: BrokerInfo): void {
     const { id } = broker;
     const baseUrl = baseUrlOf(broker);
-    const line: Line = {
+    const connection: BrokerConnection = {
       baseUrl,
-      heardAt: null,
-      quiet: false,
+      lastContactMs: null,
+      isSilent: false,
       partitions: new Map(),
       quorum: new Map(),
       repairEvents: new Set(),
       close: () => opened.close(),
     };
-    this.#lines.set(id, line);
-    const opened = this.#openLine(baseUrl, {
+    this.#connections.set(id, connection);
+    const opened = this.#connect(baseUrl, {
       frame: (frame) =>
-        this.#cluster.errors.run("view", `the reports of broker ${id}`, () => this.#onFrame(id, line, frame)),
+        this.#cluster.errors.run("view", `the reports of broker ${id}`, () => this.#onFrame(id, connection, frame)),
       heard: () => {
-        line.heardAt = performance.now();
+        connection.lastContactMs = performance.now();
         this.#engine.heardFrom?.(id);
-        if (line.quiet) this.#brokerRows.speak(id);
-        line.quiet = false;
+        if (connection.isSilent) this.#brokerRows.restore(id);
+        connection.isSilent = false;
       },
       down: () => {
-        this.#goQuiet(id, line, Date.now());
+        this.#markSilent(id, connection, Date.now());
         this.#brokerRows.clear(id);
       },
     });
   }
 
-  #onFrame(id: NodeId, line: Line, frame: SnapFrame | DeltaFrame | EventFrame | GapFrame): void {
-    if (frame.t === "event" && frame.e.type === "group") this.#cluster.tell([frame.e]);
-    if (frame.t === "event" && frame.e.type === "repair") this.#onRepair(line, frame.e);
+  #onFrame(id: NodeId, connection: BrokerConnection, frame: SnapFrame | DeltaFrame | EventFrame | GapFrame): void {
+    if (frame.t === "event" && frame.e.type === "group") this.#cluster.publish([frame.e]);
+    if (frame.t === "event" && frame.e.type === "repair") this.#onRepair(connection, frame.e);
     if (frame.t !== "snap" && frame.t !== "delta") return;
     if (frame.t === "snap") {
-      line.quorum.clear();
+      connection.quorum.clear();
       this.#brokerRows.clear(id);
     }
     this.#onGroups(id, frame);
-    for (const key of (frame.t === "delta" && frame.gone) || []) this.#onGone(id, line, key);
+    for (const key of (frame.t === "delta" && frame.gone) || []) this.#onRemoved(id, connection, key);
     let quorumMoved = false;
     for (const sent of frame.rows) {
       const row = sent.slice(1);
-      if (sent[0] === "partitions") this.#onPartition(line, row);
+      if (sent[0] === "partitions") this.#onPartition(connection, row);
       else if (sent[0] === "nodes") this.#cluster.nodes.setReport(id, reportOf(row), frame.ts);
       else if (sent[0] === "quorum") {
-        line.quorum.set(quorumColumns.get(row, "node"), quorumColumns.fields(row));
+        connection.quorum.set(quorumColumns.get(row, "node"), quorumColumns.fields(row));
         quorumMoved = true;
       } else if (isBrokerTable(sent[0])) this.#brokerRows.set(id, sent[0], row);
       else if (sent[0] === "producers") this.#onProducer(id, row);
-      else if (sent[0] === "repair_events") this.#onRepair(line, JSON.parse(String(row[1])) as RepairEvent);
+      else if (sent[0] === "repair_events") this.#onRepair(connection, JSON.parse(String(row[1])) as RepairEvent);
     }
     if (isOmitted(frame.info)) this.#brokerRows.setOmitted(id, frame.info.omitted);
-    if (quorumMoved) this.#cluster.quorum.setReport(id, line.quorum.values());
+    if (quorumMoved) this.#cluster.quorum.setReport(id, connection.quorum.values());
   }
 
   /** Removals of partitions and nodes are ignored, because the metadata is authoritative for those. */
-  #onGone(id: NodeId, line: Line, key: string): void {
+  #onRemoved(id: NodeId, connection: BrokerConnection, key: string): void {
     const { table, key: rest } = splitKey(key);
     if (isBrokerTable(table)) return this.#brokerRows.remove(id, table, rest);
     switch (table) {
       case "quorum":
-        line.quorum.delete(Number(rest));
+        connection.quorum.delete(Number(rest));
         return;
       case "producers":
         this.#producers.remove(id, rest);
@@ -203,11 +209,11 @@ export class GatewayMerge implements PositionFeed {
     }
   }
 
-  #onRepair({ repairEvents }: Line, event: RepairEvent): void {
+  #onRepair({ repairEvents }: BrokerConnection, event: RepairEvent): void {
     if (repairEvents.has(event.id)) return;
     if (repairEvents.add(event.id).size > 2 * RETAINED_EVENTS_MAX)
       repairEvents.delete(repairEvents.values().next().value!);
-    this.#cluster.tell([event]);
+    this.#cluster.publish([event]);
   }
 
   #onProducer(id: NodeId, row: Row): void {
@@ -231,37 +237,37 @@ export class GatewayMerge implements PositionFeed {
       groups.take(id, sent[0], sent.slice(1));
     }
     for (const sent of frame.rows) if (sent[0] === "commits") groups.take(id, sent[0], sent.slice(1));
-    if (frame.t === "snap") groups.snapped(id, named);
+    if (frame.t === "snap") groups.applySnapshot(id, named);
   }
 
-  #onPartition(line: Line, row: Row): void {
+  #onPartition(connection: BrokerConnection, row: Row): void {
     const topic = partitionColumns.get(row, "topic");
     const partition = partitionColumns.get(row, "p");
     const positions = positionsOfRow(row);
     if (positions === null) return;
-    line.partitions.set(`${topic}/${partition}`, { topic, partition });
+    connection.partitions.set(`${topic}/${partition}`, { topic, partition });
     this.#cluster.partitions.setPositions(topic, partition, positions);
   }
 
   /** Resets a silent broker's rates and marks its quorum role as unknown. Its last positions remain. */
-  #goQuiet(id: NodeId, line: Line, nowMs: number): void {
-    if (line.quiet) return;
-    line.quiet = true;
-    for (const { topic, partition } of line.partitions.values()) {
-      if (this.#engine.topic(topic)?.partitions[partition]?.leader === id || !this.#leaderIsHeard(topic, partition)) {
+  #markSilent(id: NodeId, connection: BrokerConnection, nowMs: number): void {
+    if (connection.isSilent) return;
+    connection.isSilent = true;
+    for (const { topic, partition } of connection.partitions.values()) {
+      if (this.#engine.topic(topic)?.partitions[partition]?.leader === id || !this.#hasLeaderReport(topic, partition)) {
         this.#cluster.partitions.stopRates(topic, partition);
       }
     }
-    line.partitions.clear();
+    connection.partitions.clear();
     this.#cluster.quorum.setSilent(id);
     this.#brokerRows.silence(id);
     this.#cluster.nodes.stopRates(id, nowMs);
   }
 
   /** Whether the partition's current leader has reported it. */
-  #leaderIsHeard(topic: string, partition: number): boolean {
+  #hasLeaderReport(topic: string, partition: number): boolean {
     const leader = this.#engine.topic(topic)?.partitions[partition]?.leader ?? -1;
-    return this.#lines.get(leader)?.partitions.has(`${topic}/${partition}`) === true;
+    return this.#connections.get(leader)?.partitions.has(`${topic}/${partition}`) === true;
   }
 }
 

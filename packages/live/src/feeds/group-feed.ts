@@ -17,15 +17,15 @@ import { type ContainedErrors, type NodeId, unreachable } from "@vitrine/core";
 import { readAssignment, readSubscription } from "@vitrine/group-member";
 import { byTopic } from "@vitrine/kafka-client";
 import { revokingOf } from "@vitrine/operations";
-import type { GroupBoard } from "../groups/group-board.ts";
+import type { GroupTracker } from "../groups/group-board.ts";
 import type { CoordinatedGroup, GroupNotice, NodeGroups } from "../source.ts";
 
 /** The limit on events per coordinator change. Further groups are updated only in their rows. */
-const MOVES_TOLD_MAX = 50;
+const MOVE_EVENTS_MAX = 50;
 
 export class GroupFeed {
   readonly #tables: LiveTables;
-  readonly #board: GroupBoard;
+  readonly #tracker: GroupTracker;
   readonly #groups: NodeGroups;
   readonly #selfId: NodeId;
   readonly #errors: ContainedErrors;
@@ -35,14 +35,14 @@ export class GroupFeed {
 
   constructor(parts: {
     readonly tables: LiveTables;
-    readonly board: GroupBoard;
+    readonly tracker: GroupTracker;
     readonly groups: NodeGroups;
     readonly selfId: NodeId;
     readonly errors: ContainedErrors;
     readonly onEvents: (events: readonly GroupEvent[]) => void;
   }) {
     this.#tables = parts.tables;
-    this.#board = parts.board;
+    this.#tracker = parts.tracker;
     this.#groups = parts.groups;
     this.#selfId = parts.selfId;
     this.#errors = parts.errors;
@@ -70,7 +70,7 @@ export class GroupFeed {
     }
     for (const row of this.#tables.snapshot("coordinators")) {
       const key = String(row[0]);
-      if (!now.has(key)) this.#take("coordinators", key);
+      if (!now.has(key)) this.#remove("coordinators", key);
     }
   }
 
@@ -82,9 +82,9 @@ export class GroupFeed {
   #describe(id: string): void {
     const group = this.#groups.describe(id);
     if (group === null) {
-      for (const topic of this.#topics.get(id) ?? []) this.#take("commits", commitKey(id, topic));
+      for (const topic of this.#topics.get(id) ?? []) this.#remove("commits", commitKey(id, topic));
       this.#topics.delete(id);
-      this.#take("coordinated", id);
+      this.#remove("coordinated", id);
       return;
     }
     this.#put("coordinated", id, coordinatedRow(group));
@@ -102,16 +102,17 @@ export class GroupFeed {
       });
       this.#put("commits", commitKey(id, topic), row);
     }
-    for (const topic of this.#topics.get(id) ?? []) if (!topics.has(topic)) this.#take("commits", commitKey(id, topic));
+    for (const topic of this.#topics.get(id) ?? [])
+      if (!topics.has(topic)) this.#remove("commits", commitKey(id, topic));
     this.#topics.set(id, new Set(topics.keys()));
   }
 
   #put(table: "coordinators" | "coordinated" | "commits", key: string, row: Row): void {
-    if (this.#tables.set(table, key, row)) this.#board.take(this.#selfId, table, row);
+    if (this.#tables.set(table, key, row)) this.#tracker.take(this.#selfId, table, row);
   }
 
-  #take(table: "coordinators" | "coordinated" | "commits", key: string): void {
-    if (this.#tables.remove(table, key)) this.#board.gone(this.#selfId, table, key);
+  #remove(table: "coordinators" | "coordinated" | "commits", key: string): void {
+    if (this.#tables.remove(table, key)) this.#tracker.gone(this.#selfId, table, key);
   }
 
   #eventsOf(notice: GroupNotice): GroupEvent[] {
@@ -129,7 +130,7 @@ export class GroupFeed {
       case "groupDeleted":
         return [this.#event(notice.groupId, { change: "deleted", state: "Dead", members: 0, reason: notice.reason })];
       case "loaded":
-        return notice.groupIds.slice(0, MOVES_TOLD_MAX).map((id) => this.#event(id, { change: "coordinator" }));
+        return notice.groupIds.slice(0, MOVE_EVENTS_MAX).map((id) => this.#event(id, { change: "coordinator" }));
       case "unloaded":
         return [];
       default:

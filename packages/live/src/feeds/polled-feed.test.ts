@@ -21,7 +21,7 @@ const GROUPS = 2_000;
 const PARTITIONS = 10_000;
 
 /** Responds immediately, and counts the requests. */
-class AskedEngine extends ViewEngine {
+class CountingEngine extends ViewEngine {
   readonly asked = new Map<number, number>();
   partitionsAsked = 0;
 
@@ -30,14 +30,14 @@ class AskedEngine extends ViewEngine {
     this.asked.set(key, (this.asked.get(key) ?? 0) + 1);
     if (key === ApiKey.ListOffsets)
       for (const { partitions } of (body as ListOffsetsRequest).topics) this.partitionsAsked += partitions.length;
-    return Promise.resolve({ ok: true, body: this.#answer(key) as Body, servedBy: 1 });
+    return Promise.resolve({ ok: true, body: this.#respond(key) as Body, servedBy: 1 });
   }
 
   get total(): number {
     return [...this.asked.values()].reduce((sum, count) => sum + count, 0);
   }
 
-  #answer(apiKey: number): object {
+  #respond(apiKey: number): object {
     switch (apiKey) {
       case ApiKey.ListGroups: {
         const group = (at: number) => ({
@@ -68,7 +68,7 @@ class AskedEngine extends ViewEngine {
 }
 
 test("polling 10,000 partitions and 2,000 groups takes 5 requests per broker and 4 for each of 50 groups", async () => {
-  const engine = new AskedEngine();
+  const engine = new CountingEngine();
   for (let at = 0; at < 100; at++) engine.create(`topic-${at}`, PARTITIONS / 100);
   engine.create("__consumer_offsets", 50);
   const errors = new ContainedErrors({ nowMs: () => 0 });

@@ -10,7 +10,7 @@ import { NO_REPORT, type NodeReport } from "../nodes/node-board.ts";
 import { PolledGroups } from "./polled-groups.ts";
 import { pollQuorum } from "./quorum-poll.ts";
 
-const ASK_MS = 3_000;
+const REQUEST_TIMEOUT_MS = 3_000;
 /** Polling takes at most a tenth of the time. */
 const REST_PER_WORK = 9;
 /** Sizes change slowly, and DescribeLogDirs makes brokers check every file. */
@@ -35,7 +35,7 @@ export class PolledFeed implements PositionFeed {
   readonly #sizes = new Map<string, number>();
   readonly #disks = new Map<NodeId, Disk>();
   #sizesReadMs = Number.NEGATIVE_INFINITY;
-  #isAsking = false;
+  #isPolling = false;
   #restUntilMs = 0;
   #workBeforeMs = 0;
 
@@ -56,11 +56,11 @@ export class PolledFeed implements PositionFeed {
   }
 
   second(): void {
-    if (this.#isAsking || performance.now() < this.#restUntilMs) return;
-    this.#isAsking = true;
+    if (this.#isPolling || performance.now() < this.#restUntilMs) return;
+    this.#isPolling = true;
     const startedMs = performance.now();
     void this.#round().finally(() => {
-      this.#isAsking = false;
+      this.#isPolling = false;
       const nowMs = performance.now();
       const workMs = nowMs - startedMs;
       // One slow round may be due to an unresponsive broker. Two in a row indicate a large cluster.
@@ -94,7 +94,7 @@ export class PolledFeed implements PositionFeed {
       }
     const rates = new Map<NodeId, { inMsgs: number; inBytes: number }>();
     await Promise.all(
-      [...led].map(async ([node, partitions]) => rates.set(node, await this.#askLeader(node, partitions))),
+      [...led].map(async ([node, partitions]) => rates.set(node, await this.#pollLeader(node, partitions))),
     );
     const nowMs = Date.now();
     for (const { id, fenced } of this.#engine.brokers()) {
@@ -103,20 +103,20 @@ export class PolledFeed implements PositionFeed {
     }
   }
 
-  async #askLeader(
+  async #pollLeader(
     node: NodeId,
     partitions: readonly { readonly topic: TopicInfo; readonly partition: number }[],
   ): Promise<{ inMsgs: number; inBytes: number }> {
-    const asked = partitions.map(({ topic, partition }) => ({ topic: topic.name, partition }));
-    const ask = async (timestamp: number, isolation: "committed" | "uncommitted") => {
-      const question = { node, partitions: asked, timestamp, isolation, timeoutMs: ASK_MS };
-      const listed = await new Admin(this.#engine).listLeaderOffsets(question);
+    const queried = partitions.map(({ topic, partition }) => ({ topic: topic.name, partition }));
+    const listOffsets = async (timestamp: number, isolation: "committed" | "uncommitted") => {
+      const query = { node, partitions: queried, timestamp, isolation, timeoutMs: REQUEST_TIMEOUT_MS };
+      const listed = await new Admin(this.#engine).listLeaderOffsets(query);
       return new Map([...listed].flatMap(([key, { error, offset }]) => (error === "NONE" ? [[key, offset]] : [])));
     };
     const [starts, stable, ends] = await Promise.all([
-      ask(EARLIEST, "uncommitted"),
-      ask(LATEST, "committed"),
-      ask(LATEST, "uncommitted"),
+      listOffsets(EARLIEST, "uncommitted"),
+      listOffsets(LATEST, "committed"),
+      listOffsets(LATEST, "uncommitted"),
     ]);
     const total = { inMsgs: 0, inBytes: 0 };
     const atMs = performance.now();
@@ -161,7 +161,7 @@ export class PolledFeed implements PositionFeed {
     await Promise.all(
       this.#engine.brokers().map(async ({ id, fenced }) => {
         if (fenced) return;
-        const dirs = await new Admin(this.#engine).describeLogDirs(id, null, ASK_MS);
+        const dirs = await new Admin(this.#engine).describeLogDirs(id, null, REQUEST_TIMEOUT_MS);
         if (dirs === null) return;
         const disk = { usedBytes: 0, freeBytes: null as number | null };
         for (const { replicas, usableBytes } of dirs) {
@@ -175,11 +175,11 @@ export class PolledFeed implements PositionFeed {
         this.#disks.set(id, disk);
       }),
     );
-    this.#forgetGone();
+    this.#removeDeleted();
   }
 
   /** Removes the state of deleted partitions. */
-  #forgetGone(): void {
+  #removeDeleted(): void {
     for (const key of this.#seen.keys()) {
       const slash = key.lastIndexOf("/");
       if (!this.#cluster.hasPartition(key.slice(0, slash), Number(key.slice(slash + 1)))) this.#seen.delete(key);

@@ -17,7 +17,7 @@ import type { LiveCluster } from "../live-cluster.ts";
 const OFFSETS_TOPIC = "__consumer_offsets";
 /** With more groups than this, they are polled in rotation. */
 const GROUPS_PER_ROUND = 50;
-const AT_ONCE = 8;
+const CONCURRENCY = 8;
 /** ACLs usually hide the offsets topic. All groups are then filed under this partition, with this as its leader. */
 const UNKNOWN = -1;
 const UNKNOWN_PARTITION = { partition: UNKNOWN, epoch: 0 };
@@ -45,24 +45,24 @@ export class PolledGroups {
 
   async round(): Promise<void> {
     const partitions = this.#engine.topic(OFFSETS_TOPIC)?.partitions ?? [];
-    const board = this.#cluster.groups;
+    const tracker = this.#cluster.groups;
     const list = await new Admin(this.#engine).listGroups();
-    if (partitions.length === 0) board.take(UNKNOWN, "coordinators", coordinatorColumns.row(UNKNOWN_PARTITION));
+    if (partitions.length === 0) tracker.take(UNKNOWN, "coordinators", coordinatorColumns.row(UNKNOWN_PARTITION));
     for (const { partition, leader, leaderEpoch } of partitions)
       if (leader >= 0)
-        board.take(leader, "coordinators", coordinatorColumns.row({ partition, epoch: Math.max(0, leaderEpoch) }));
+        tracker.take(leader, "coordinators", coordinatorColumns.row({ partition, epoch: Math.max(0, leaderEpoch) }));
     // Share groups have no committed offsets; /queues reports them.
     const groups = list.groups.filter(({ type }) => type !== "share");
     const listed = new Map(groups.map((group) => [group.group, group]));
     // An unlisted group counts as deleted only if all brokers responded.
     if (list.unavailable.length === 0)
       for (const id of this.#known.keys()) if (!listed.has(id)) this.#forget(id, partitions.length);
-    const due = this.#turn(groups);
-    for (let at = 0; at < due.length; at += AT_ONCE)
-      await Promise.all(due.slice(at, at + AT_ONCE).map((group) => this.#read(group)));
+    const due = this.#nextBatch(groups);
+    for (let at = 0; at < due.length; at += CONCURRENCY)
+      await Promise.all(due.slice(at, at + CONCURRENCY).map((group) => this.#read(group)));
   }
 
-  #turn(groups: readonly ListedGroup[]): readonly ListedGroup[] {
+  #nextBatch(groups: readonly ListedGroup[]): readonly ListedGroup[] {
     if (groups.length <= GROUPS_PER_ROUND) return groups;
     const first = this.#next % groups.length;
     this.#next = first + GROUPS_PER_ROUND;
@@ -74,23 +74,24 @@ export class PolledGroups {
     const [found, committed] = await Promise.all([admin.findGroup(id), admin.fetchOffsets(id)]).catch(
       () => [null, []] as const,
     );
-    if (found !== null) this.#show({ found: groupDetail(found), committed, coordinator, ...this.#placeOf(id) });
+    if (found !== null)
+      this.#show({ found: groupDetail(found), committed, coordinator, ...this.#coordinatorPartitionOf(id) });
   }
 
-  #placeOf(id: string): { readonly partition: number; readonly epoch: number } {
+  #coordinatorPartitionOf(id: string): { readonly partition: number; readonly epoch: number } {
     const partitions = this.#engine.topic(OFFSETS_TOPIC)?.partitions ?? [];
     const info = partitions[groupPartition(id, partitions.length)];
     return info === undefined ? UNKNOWN_PARTITION : { partition: info.partition, epoch: Math.max(0, info.leaderEpoch) };
   }
 
-  #show(told: {
+  #show(reported: {
     readonly found: Omit<GroupDetail, "lag">;
     readonly committed: readonly Committed[];
     readonly coordinator: NodeId;
     readonly partition: number;
     readonly epoch: number;
   }): void {
-    const { found, committed, coordinator, partition, epoch } = told;
+    const { found, committed, coordinator, partition, epoch } = reported;
     const id = found.group;
     const nowMs = Date.now();
     const before = this.#known.get(id);

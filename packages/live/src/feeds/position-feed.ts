@@ -49,7 +49,7 @@ export class BrokerPositionFeed implements PositionFeed {
     this.#clientMetrics = new ClientMetricRows(cluster.tables, selfId);
     this.#compactions = new CompactionRows(cluster.tables, selfId);
     this.#damage =
-      node.repairs && new DamageRows(cluster.tables, selfId, node.repairs, (event) => cluster.tell([event]));
+      node.repairs && new DamageRows(cluster.tables, selfId, node.repairs, (event) => cluster.publish([event]));
     this.#producers = new ProducerRows(cluster.tables, node);
     for (const positions of node.partitions()) this.#take(positions);
     this.#groups =
@@ -57,11 +57,11 @@ export class BrokerPositionFeed implements PositionFeed {
         ? null
         : new GroupFeed({
             tables: cluster.tables,
-            board: cluster.groups,
+            tracker: cluster.groups,
             groups: node.groups,
             selfId,
             errors: cluster.errors,
-            onEvents: (events) => cluster.tell(events),
+            onEvents: (events) => cluster.publish(events),
           });
     cluster.setFeed(this);
   }

@@ -4,7 +4,7 @@ import type { Engine } from "@vitrine/engine";
 import type { DescribeQuorumResponseReplicaState } from "@vitrine/protocol/types";
 import { Admin } from "@vitrine/kafka-client";
 
-const ANSWER_MS = 800;
+const REQUEST_TIMEOUT_MS = 800;
 
 export interface PolledQuorum {
   readonly leader: NodeId;
@@ -17,7 +17,7 @@ export interface PolledQuorum {
  * leader.
  */
 export async function pollQuorum(engine: Engine, nowMs: () => number): Promise<PolledQuorum | null> {
-  const quorum = await new Admin(engine).describeQuorum(ANSWER_MS);
+  const quorum = await new Admin(engine).describeQuorum(REQUEST_TIMEOUT_MS);
   if (quorum === null) return null;
   const { leaderId, leaderEpoch, highWatermark, currentVoters, observers } = quorum;
   const end = currentVoters.find((state) => state.replicaId === leaderId)?.logEndOffset ?? highWatermark;

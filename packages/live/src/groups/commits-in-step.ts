@@ -1,14 +1,14 @@
 import type { Ends } from "@vitrine/core";
-import type { HeldCommit } from "./group-board.ts";
+import type { TrackedCommit } from "./group-board.ts";
 
 /** A committed offset and log bounds that are consistent with each other. */
-export interface InStep {
-  readonly commit: HeldCommit | null;
+export interface OffsetPair {
+  readonly commit: TrackedCommit | null;
   readonly bounds: Ends;
 }
 
 interface Shown {
-  readonly commit: HeldCommit | null;
+  readonly commit: TrackedCommit | null;
   /** When the committed offset first exceeded the reported end offset, or null if it does not. */
   readonly aheadSinceMs: number | null;
 }
@@ -26,27 +26,27 @@ const PARTITIONS_MAX = 100_000;
  * previous commit is shown; if there is none, the end offset is shown as unknown. A manual commit past the end is shown
  * after END_FOLLOWS_MS.
  */
-export class CommitsInStep {
+export class ConsistentOffsets {
   readonly #shown = new Map<string, Shown>();
 
-  take(key: string, commit: HeldCommit | null, bounds: Ends, nowMs: number): InStep {
+  take(key: string, commit: TrackedCommit | null, bounds: Ends, nowMs: number): OffsetPair {
     const shown = this.#shown.get(key);
     if (commit === null || bounds.end === null || commit.offset <= bounds.end) {
-      this.#keep(key, { commit, aheadSinceMs: null });
+      this.#store(key, { commit, aheadSinceMs: null });
       return { commit, bounds };
     }
     const since = shown?.aheadSinceMs ?? nowMs;
     if (nowMs - since >= END_FOLLOWS_MS) return { commit, bounds };
     const before = shown?.commit ?? null;
-    this.#keep(key, { commit: before, aheadSinceMs: since });
+    this.#store(key, { commit: before, aheadSinceMs: since });
     return before === null ? { commit, bounds: { ...bounds, end: null } } : { commit: before, bounds };
   }
 
-  keepOnly(keys: ReadonlySet<string>): void {
+  retainOnly(keys: ReadonlySet<string>): void {
     for (const key of this.#shown.keys()) if (!keys.has(key)) this.#shown.delete(key);
   }
 
-  #keep(key: string, shown: Shown): void {
+  #store(key: string, shown: Shown): void {
     if (this.#shown.has(key) || this.#shown.size < PARTITIONS_MAX) this.#shown.set(key, shown);
   }
 }

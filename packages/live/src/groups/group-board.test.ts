@@ -1,6 +1,6 @@
 import { commitColumns, coordinatedColumns, coordinatorColumns, type Row } from "@vitrine/api";
 import { expect, test } from "vitest";
-import { GroupBoard } from "./group-board.ts";
+import { GroupTracker } from "./group-board.ts";
 
 const coordinates = (partition: number, epoch: number): Row => coordinatorColumns.row({ partition, epoch });
 
@@ -24,60 +24,60 @@ function commits(id: string, epoch: number, offset: number): Row {
   return commitColumns.row({ group: id, topic: "orders", coordinator_epoch: epoch, ...one });
 }
 
-const ids = (board: GroupBoard) => [...board.groups()].map((held) => held.id);
-const offset = (board: GroupBoard, id: string) => board.get(id)?.commits.get("orders")?.get(0)?.offset;
+const ids = (tracker: GroupTracker) => [...tracker.groups()].map((held) => held.id);
+const offset = (tracker: GroupTracker, id: string) => tracker.get(id)?.commits.get("orders")?.get(0)?.offset;
 
 test("a former coordinator's late report is ignored", () => {
-  const board = new GroupBoard();
-  board.take(2, "coordinators", coordinates(7, 5));
-  board.take(2, "coordinated", group("billing", 5, 1));
-  board.take(2, "commits", commits("billing", 5, 90));
-  board.take(1, "coordinated", group("billing", 4, 3));
-  board.take(1, "commits", commits("billing", 4, 10));
-  expect(board.get("billing")).toMatchObject({ node: 2, members: [{ member_id: "m0" }] });
-  expect(offset(board, "billing")).toBe(90);
+  const tracker = new GroupTracker();
+  tracker.take(2, "coordinators", coordinates(7, 5));
+  tracker.take(2, "coordinated", group("billing", 5, 1));
+  tracker.take(2, "commits", commits("billing", 5, 90));
+  tracker.take(1, "coordinated", group("billing", 4, 3));
+  tracker.take(1, "commits", commits("billing", 4, 10));
+  expect(tracker.get("billing")).toMatchObject({ node: 2, members: [{ member_id: "m0" }] });
+  expect(offset(tracker, "billing")).toBe(90);
 });
 
 test("members reported by an earlier release get their assignment as their target", () => {
-  const board = new GroupBoard();
-  const told = coordinatedColumns.fields(group("billing", 4));
+  const tracker = new GroupTracker();
+  const reported = coordinatedColumns.fields(group("billing", 4));
   const members = JSON.stringify([{ member_id: "m", assigned: { orders: [0] } }]);
-  board.take(1, "coordinated", coordinatedColumns.row({ ...told, members }));
-  expect(board.get("billing")?.members).toEqual([
+  tracker.take(1, "coordinated", coordinatedColumns.row({ ...reported, members }));
+  expect(tracker.get("billing")?.members).toEqual([
     { member_id: "m", assigned: { orders: [0] }, target: { orders: [0] }, revoking: {} },
   ]);
 });
 
 test("groups survive a coordinator change, unless the successor does not report them", () => {
-  const board = new GroupBoard();
-  board.take(1, "coordinators", coordinates(7, 4));
-  board.take(1, "coordinated", group("billing", 4));
-  board.take(1, "coordinated", group("audit", 4));
-  board.gone(1, "coordinators", "7");
-  board.gone(1, "coordinated", "billing");
-  board.gone(1, "coordinated", "audit");
-  expect(ids(board)).toEqual(["billing", "audit"]);
-  board.take(2, "coordinators", coordinates(7, 5));
-  board.take(2, "coordinated", group("billing", 5));
-  expect(ids(board)).toEqual(["billing"]);
+  const tracker = new GroupTracker();
+  tracker.take(1, "coordinators", coordinates(7, 4));
+  tracker.take(1, "coordinated", group("billing", 4));
+  tracker.take(1, "coordinated", group("audit", 4));
+  tracker.gone(1, "coordinators", "7");
+  tracker.gone(1, "coordinated", "billing");
+  tracker.gone(1, "coordinated", "audit");
+  expect(ids(tracker)).toEqual(["billing", "audit"]);
+  tracker.take(2, "coordinators", coordinates(7, 5));
+  tracker.take(2, "coordinated", group("billing", 5));
+  expect(ids(tracker)).toEqual(["billing"]);
 });
 
 test("the current coordinator can delete a group", () => {
-  const board = new GroupBoard();
-  board.take(1, "coordinators", coordinates(7, 4));
-  board.take(1, "coordinated", group("billing", 4));
-  board.takeChanged();
-  board.gone(1, "coordinated", "billing");
-  expect(ids(board)).toEqual([]);
-  expect([...board.takeChanged()]).toEqual(["billing"]);
+  const tracker = new GroupTracker();
+  tracker.take(1, "coordinators", coordinates(7, 4));
+  tracker.take(1, "coordinated", group("billing", 4));
+  tracker.takeChanged();
+  tracker.gone(1, "coordinated", "billing");
+  expect(ids(tracker)).toEqual([]);
+  expect([...tracker.takeChanged()]).toEqual(["billing"]);
 });
 
 test("a coordinator's snapshot removes only its own unlisted groups", () => {
-  const board = new GroupBoard();
-  board.take(1, "coordinators", coordinates(7, 4));
-  board.take(1, "coordinated", group("billing", 4));
-  board.snapped(2, new Set());
-  expect(ids(board)).toEqual(["billing"]);
-  board.snapped(1, new Set());
-  expect(ids(board)).toEqual([]);
+  const tracker = new GroupTracker();
+  tracker.take(1, "coordinators", coordinates(7, 4));
+  tracker.take(1, "coordinated", group("billing", 4));
+  tracker.applySnapshot(2, new Set());
+  expect(ids(tracker)).toEqual(["billing"]);
+  tracker.applySnapshot(1, new Set());
+  expect(ids(tracker)).toEqual([]);
 });

@@ -9,21 +9,21 @@ import {
 import type { NodeId } from "@vitrine/core";
 
 /** A group's committed offset in one partition. */
-export interface HeldCommit {
+export interface TrackedCommit {
   readonly offset: number;
   readonly commitMs: number;
   readonly metadata: string;
 }
 
 /** A group as last reported by its coordinator. */
-export interface HeldGroup {
+export interface TrackedGroup {
   readonly id: string;
   fields: CoordinatedFields;
   members: readonly GroupMemberInfo[];
   /** The reporting broker. */
   node: NodeId;
   /** Commits by topic and partition. */
-  readonly commits: Map<string, Map<number, HeldCommit>>;
+  readonly commits: Map<string, Map<number, TrackedCommit>>;
 }
 
 interface Coordinator {
@@ -32,7 +32,7 @@ interface Coordinator {
 }
 
 /** Brokers of earlier releases have only classic groups, and report no `target` or `revoking`. */
-type ToldMember = Omit<GroupMemberInfo, "target" | "revoking"> & Partial<GroupMemberInfo>;
+type ReportedMember = Omit<GroupMemberInfo, "target" | "revoking"> & Partial<GroupMemberInfo>;
 
 /** Groups beyond this limit are not shown. */
 const GROUPS_MAX = 20_000;
@@ -42,16 +42,16 @@ const GROUPS_MAX = 20_000;
  * partition, the later leader epoch wins, regardless of arrival order. Once a coordinator has loaded, groups it does
  * not report do not exist. A failed coordinator's last report remains until its successor reports.
  */
-export class GroupBoard {
-  readonly #groups = new Map<string, HeldGroup>();
+export class GroupTracker {
+  readonly #groups = new Map<string, TrackedGroup>();
   readonly #coordinators = new Map<number, Coordinator>();
   readonly #changed = new Set<string>();
 
-  groups(): Iterable<HeldGroup> {
+  groups(): Iterable<TrackedGroup> {
     return this.#groups.values();
   }
 
-  get(id: string): HeldGroup | undefined {
+  get(id: string): TrackedGroup | undefined {
     return this.#groups.get(id);
   }
 
@@ -87,13 +87,13 @@ export class GroupBoard {
   }
 
   /** After a broker's snapshot, removes the groups of its partitions that the snapshot did not include. */
-  snapped(node: NodeId, named: ReadonlySet<string>): void {
+  applySnapshot(node: NodeId, named: ReadonlySet<string>): void {
     for (const group of this.#groups.values()) {
       if (!named.has(group.id) && this.#isCoordinatedBy(group, node)) this.#drop(group.id);
     }
   }
 
-  #isCoordinatedBy(group: HeldGroup, node: NodeId): boolean {
+  #isCoordinatedBy(group: TrackedGroup, node: NodeId): boolean {
     return this.#coordinators.get(group.fields.coordinator_partition)?.node === node;
   }
 
@@ -113,7 +113,7 @@ export class GroupBoard {
     const fields = coordinatedColumns.fields(row);
     const known = this.#groups.get(fields.group);
     if (known !== undefined && known.fields.coordinator_epoch > fields.coordinator_epoch) return;
-    const members = (JSON.parse(fields.members) as ToldMember[]).map(wholeMember);
+    const members = (JSON.parse(fields.members) as ReportedMember[]).map(withDefaults);
     if (known === undefined) {
       if (this.#groups.size >= GROUPS_MAX) return;
       this.#groups.set(fields.group, { id: fields.group, fields, members, node, commits: new Map() });
@@ -125,7 +125,7 @@ export class GroupBoard {
     const fields = commitColumns.fields(row);
     const group = this.#groups.get(fields.group);
     if (group === undefined || group.fields.coordinator_epoch > fields.coordinator_epoch) return;
-    const commits = new Map<number, HeldCommit>();
+    const commits = new Map<number, TrackedCommit>();
     fields.partitions.forEach((partition, index) =>
       commits.set(partition, {
         offset: fields.offsets[index]!,
@@ -143,6 +143,6 @@ export class GroupBoard {
   }
 }
 
-function wholeMember(told: ToldMember): GroupMemberInfo {
-  return { target: told.assigned, revoking: {}, ...told };
+function withDefaults(reported: ReportedMember): GroupMemberInfo {
+  return { target: reported.assigned, revoking: {}, ...reported };
 }

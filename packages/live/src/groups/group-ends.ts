@@ -11,14 +11,14 @@ import { Admin } from "@vitrine/kafka-client";
 
 /** The limit on timestamp lookups per round. The rest wait for a later one. */
 const TIMES_MAX = 500;
-const NOTHING: Ends = { logStart: null, end: null };
+const UNKNOWN_ENDS: Ends = { logStart: null, end: null };
 
 export class GroupEnds {
   readonly #engine: Engine;
   readonly #tables: LiveTables;
   readonly #times: CommittedTimes;
   #remote = new Map<string, Map<number, Ends>>();
-  #isAsking = false;
+  #isPolling = false;
 
   constructor(engine: Engine, tables: LiveTables) {
     this.#engine = engine;
@@ -31,7 +31,7 @@ export class GroupEnds {
     const row = this.#tables.get("partitions", partitionKey(topic, partition));
     if (row !== undefined && partitionColumns.get(row, "positions_epoch") >= 0)
       return { logStart: partitionColumns.get(row, "log_start"), end: partitionColumns.get(row, "hw") };
-    return this.#remote.get(topic)?.get(partition) ?? NOTHING;
+    return this.#remote.get(topic)?.get(partition) ?? UNKNOWN_ENDS;
   }
 
   /** The lag of a committed offset. It is 0 if only transaction markers follow. */
@@ -41,25 +41,25 @@ export class GroupEnds {
 
   /** Fetches the timestamps that are not cached. Never rejects. */
   readTimes(times: readonly TimeQuery[]): Promise<void> {
-    return this.#times.read(times.filter((question) => this.#times.known(question) === undefined).slice(0, TIMES_MAX));
+    return this.#times.read(times.filter((query) => this.#times.known(query) === undefined).slice(0, TIMES_MAX));
   }
 
   /** A record's timestamp, or undefined if it has not been fetched. */
-  timeAt(question: TimeQuery): number | null | undefined {
-    return this.#times.known(question);
+  timeAt(query: TimeQuery): number | null | undefined {
+    return this.#times.known(query);
   }
 
   /** Fetches missing end offsets and timestamps. Returns immediately if a round is in progress. Never rejects. */
-  async ask(unknown: ReadonlyMap<string, ReadonlySet<number>>, times: readonly TimeQuery[]): Promise<void> {
-    if (this.#isAsking) return;
-    this.#isAsking = true;
+  async fetchMissing(unknown: ReadonlyMap<string, ReadonlySet<number>>, times: readonly TimeQuery[]): Promise<void> {
+    if (this.#isPolling) return;
+    this.#isPolling = true;
     try {
       const [ends] = await Promise.all([endsOf(new Admin(this.#engine), unknown), this.readTimes(times)]);
       this.#remote = ends;
     } catch {
       // A topic may have been deleted. The next round uses a new list.
     } finally {
-      this.#isAsking = false;
+      this.#isPolling = false;
     }
   }
 }

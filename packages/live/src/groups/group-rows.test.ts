@@ -22,7 +22,7 @@ function cluster() {
   return { live, pass, now: () => nowMs };
 }
 
-function tell(
+function publish(
   { live }: ReturnType<typeof cluster>,
   offsets: readonly number[],
   assigned: Record<string, number[]> = {},
@@ -77,7 +77,7 @@ test("lag is the end minus the committed or start offset, and the worst partitio
   position(at, 0, 0, 10);
   position(at, 1, 5, 30);
   position(at, 2, 2, 9);
-  tell(at, [10, 12], { orders: [0, 1, 2] });
+  publish(at, [10, 12], { orders: [0, 1, 2] });
   at.pass(1_000);
   const row = groupColumns.fields(at.live.tables.get("groups", "billing")!);
   expect(row).toMatchObject({
@@ -96,7 +96,7 @@ test("deleted records do not count towards lag, time lag or health", () => {
   const at = cluster();
   position(at, 0, 0, 10);
   position(at, 1, 0, 10);
-  tell(at, [3, 3]);
+  publish(at, [3, 3]);
   at.pass(5_000);
   expect(groupColumns.fields(at.live.tables.get("groups", "billing")!)).toMatchObject({ lag: 14, verdict: "stopped" });
   position(at, 0, 10, 10);
@@ -112,7 +112,7 @@ test("deleted records do not count towards lag, time lag or health", () => {
 test("a group that is caught up is zero seconds behind", () => {
   const at = cluster();
   position(at, 0, 0, 10);
-  tell(at, [10], { orders: [0] });
+  publish(at, [10], { orders: [0] });
   at.pass(1_000);
   expect(groupColumns.fields(at.live.tables.get("groups", "billing")!)).toMatchObject({
     lag: 0,
@@ -123,7 +123,7 @@ test("a group that is caught up is zero seconds behind", () => {
 
 test("an unknown end offset makes the lag unknown, not zero", () => {
   const at = cluster();
-  tell(at, [10]);
+  publish(at, [10]);
   at.pass(1_000);
   expect(groupColumns.fields(at.live.tables.get("groups", "billing")!)).toMatchObject({ lag: null, worst_lag: null });
 });
@@ -131,7 +131,7 @@ test("an unknown end offset makes the lag unknown, not zero", () => {
 test("a group's partition rows exist while it is watched, and name their owners", () => {
   const at = cluster();
   position(at, 0, 0, 10);
-  tell(at, [4], { orders: [0] });
+  publish(at, [4], { orders: [0] });
   at.pass(1_000);
   expect(at.live.tables.size("group_partitions")).toBe(0);
   const stop = at.live.watch({ kind: "group", group: "billing" });
@@ -153,11 +153,11 @@ test("a group's partition rows exist while it is watched, and name their owners"
 test("a group with lag and no commits for a minute is stalled, or stopped if it has no members", () => {
   const at = cluster();
   position(at, 0, 0, 10);
-  tell(at, [4], { orders: [0] });
+  publish(at, [4], { orders: [0] });
   for (let i = 0; i < 65; i++) at.pass(1_000);
   const verdict = () => groupColumns.get(at.live.tables.get("groups", "billing")!, "verdict");
   expect(verdict()).toBe("stalled");
-  tell(at, [4]);
+  publish(at, [4]);
   at.pass(1_000);
   expect(verdict()).toBe("stopped");
 });
@@ -166,17 +166,17 @@ test("an unassigned partition with any lag is never caught up", () => {
   const at = cluster();
   position(at, 0, 0, 10);
   position(at, 1, 0, 10);
-  tell(at, [10, 10], { orders: [0, 1] });
+  publish(at, [10, 10], { orders: [0, 1] });
   const stop = at.live.watch({ kind: "group", group: "billing" });
   at.pass(1_000);
-  const verdictOf = (p: number) =>
+  const statusOf = (p: number) =>
     groupPartitionColumns.get(at.live.tables.get("group_partitions", `orders/${p}/billing`)!, "verdict");
-  expect([verdictOf(0), verdictOf(1)]).toEqual(["caught_up", "caught_up"]);
-  tell(at, [10, 10], { orders: [0] });
+  expect([statusOf(0), statusOf(1)]).toEqual(["caught_up", "caught_up"]);
+  publish(at, [10, 10], { orders: [0] });
   position(at, 0, 0, 13);
   position(at, 1, 0, 13);
   at.pass(1_000);
-  expect([verdictOf(0), verdictOf(1)]).toEqual(["caught_up", "stopped"]);
+  expect([statusOf(0), statusOf(1)]).toEqual(["caught_up", "stopped"]);
   expect(groupColumns.fields(at.live.tables.get("groups", "billing")!)).toMatchObject({
     lag: 6,
     verdict: "stopped",
@@ -188,7 +188,7 @@ test("an unassigned partition with any lag is never caught up", () => {
 test("a commit that is ahead of the reported end offset waits for it", () => {
   const at = cluster();
   position(at, 0, 0, 10);
-  tell(at, [8], { orders: [0] });
+  publish(at, [8], { orders: [0] });
   const stop = at.live.watch({ kind: "group", group: "billing" });
   at.pass(1_000);
   const shown = () => {
@@ -196,7 +196,7 @@ test("a commit that is ahead of the reported end offset waits for it", () => {
     const { committed, end, lag } = groupPartitionColumns.fields(row);
     return { committed, end, lag };
   };
-  tell(at, [25], { orders: [0] });
+  publish(at, [25], { orders: [0] });
   at.pass(1_000);
   expect(shown()).toEqual({ committed: 8, end: 10, lag: 2 });
   position(at, 0, 0, 30);
@@ -208,7 +208,7 @@ test("a commit that is ahead of the reported end offset waits for it", () => {
 test("a first commit ahead of the end offset has unknown lag, and is shown if it stays ahead", () => {
   const at = cluster();
   position(at, 0, 0, 10);
-  tell(at, [25], { orders: [0] });
+  publish(at, [25], { orders: [0] });
   const stop = at.live.watch({ kind: "group", group: "billing" });
   at.pass(1_000);
   const shown = () => {
@@ -226,14 +226,14 @@ test("a topic's row counts its groups and the worst lag on one of its partitions
   const at = cluster();
   position(at, 0, 0, 10);
   position(at, 1, 0, 4);
-  tell(at, [4, 3]);
+  publish(at, [4, 3]);
   at.pass(1_000);
   expect(at.live.tables.get("topics", "orders")!.slice(-2)).toEqual([1, 6]);
 });
 
 test("a group whose coordinator is down has no coordinator", () => {
   const at = cluster();
-  tell(at, [4]);
+  publish(at, [4]);
   at.live.applyProcesses([
     {
       kind: "broker",

@@ -11,12 +11,12 @@ import {
   groupPartitionColumns,
   groupPartitionKey,
   type GroupViewInfo,
-  judgeGroup,
+  evaluateGroup,
   LAG_SAMPLE_MS,
   LAG_SAMPLES,
   type LiveTables,
   MEMBERS_SHOWN,
-  type PartitionJudgement,
+  type PartitionHealth,
   type PartitionReader,
   partitionOfGroup,
   TOPICS_SHOWN,
@@ -24,24 +24,24 @@ import {
 } from "@vitrine/api";
 import { type ContainedErrors, type NodeId, firstWaiting, partitionKey } from "@vitrine/core";
 import { secondsSince } from "@vitrine/operations";
-import { CommitsInStep } from "./commits-in-step.ts";
-import type { GroupBoard, HeldCommit, HeldGroup } from "./group-board.ts";
+import { ConsistentOffsets } from "./commits-in-step.ts";
+import type { GroupTracker, TrackedCommit, TrackedGroup } from "./group-board.ts";
 import type { GroupEnds } from "./group-ends.ts";
 import { LagSamples } from "./lag-samples.ts";
-import { type RowQuestion, WaitingTimes } from "./waiting-times.ts";
+import { type RowQuery, WaitingTimes } from "./waiting-times.ts";
 
 /** A group's current progress in one partition. */
-interface Standing {
+interface PartitionProgress {
   readonly topic: string;
   readonly partition: number;
-  readonly commit: HeldCommit | null;
+  readonly commit: TrackedCommit | null;
   readonly owner: { readonly member_id: string; readonly client_id: string } | null;
   readonly logStart: number | null;
   readonly end: number | null;
   readonly lag: number | null;
   readonly waitingFrom: number | null;
   readonly lagS: number | null;
-  readonly judged: PartitionJudgement;
+  readonly health: PartitionHealth;
 }
 
 /** The group columns of a topic's row. */
@@ -52,11 +52,11 @@ export interface TopicGroups {
 
 export interface GroupRowsParts {
   readonly tables: LiveTables;
-  readonly board: GroupBoard;
+  readonly tracker: GroupTracker;
   readonly ends: GroupEnds;
   readonly errors: ContainedErrors;
   /** The coordinator of a `__consumer_offsets` partition, or -1 if it is unreachable. */
-  readonly coordinatorOf: (partition: number, told: NodeId) => NodeId;
+  readonly coordinatorOf: (partition: number, reporter: NodeId) => NodeId;
   readonly leaderOf: (topic: string, partition: number) => NodeId;
 }
 
@@ -73,7 +73,7 @@ const NO_TOPICS: ReadonlySet<string> = new Set();
 
 export class GroupRows {
   readonly #parts: GroupRowsParts;
-  readonly #inStep = new CommitsInStep();
+  readonly #consistentOffsets = new ConsistentOffsets();
   readonly #samples = new LagSamples();
   readonly #times: WaitingTimes;
   readonly #history = new Map<string, [ts: number, lag: number | null, lagS: number | null][]>();
@@ -113,7 +113,7 @@ export class GroupRows {
 
   /** Updates the groups that have changed. */
   refresh(nowMs: number): void {
-    for (const id of this.#parts.board.takeChanged()) this.#contained(id, () => this.#showOne(id, nowMs));
+    for (const id of this.#parts.tracker.takeChanged()) this.#contained(id, () => this.#showOne(id, nowMs));
   }
 
   /**
@@ -129,44 +129,44 @@ export class GroupRows {
     if (sample) this.#sampledMs = nowMs;
     const topics = new Map<string, { groups: Set<string>; lag: number | null }>();
     const keys = new Set<string>();
-    const questions: RowQuestion[] = [];
+    const queries: RowQuery[] = [];
     const unknown = new Map<string, Set<number>>();
-    const looked = this.#listWatchers > 0;
-    const show = (group: HeldGroup) => {
-      const standings = this.#standings(group, nowMs);
-      const fields = this.#showGroup(group, standings, nowMs);
-      const asked = looked || this.#watched.has(group.id);
-      for (const at of standings) {
+    const isListViewed = this.#listWatchers > 0;
+    const show = (group: TrackedGroup) => {
+      const progress = this.#groupProgress(group, nowMs);
+      const fields = this.#showGroup(group, progress, nowMs);
+      const isViewed = isListViewed || this.#watched.has(group.id);
+      for (const at of progress) {
         const key = groupPartitionKey(at.topic, at.partition, group.id);
         keys.add(key);
         const topic = topics.get(at.topic) ?? { groups: new Set(), lag: null };
         topic.groups.add(group.id);
         if (at.lag !== null) topic.lag = Math.max(topic.lag ?? 0, at.lag);
         topics.set(at.topic, topic);
-        if (asked && at.end === null) unknown.set(at.topic, (unknown.get(at.topic) ?? new Set()).add(at.partition));
-        if ((asked || mayBeMarkers(at)) && at.lag !== null && at.lag > 0 && at.waitingFrom !== null)
-          questions.push({ key, topic: at.topic, partition: at.partition, offset: at.waitingFrom });
+        if (isViewed && at.end === null) unknown.set(at.topic, (unknown.get(at.topic) ?? new Set()).add(at.partition));
+        if ((isViewed || mayBeMarkers(at)) && at.lag !== null && at.lag > 0 && at.waitingFrom !== null)
+          queries.push({ key, topic: at.topic, partition: at.partition, offset: at.waitingFrom });
       }
       if (sample) this.#remember(group.id, [nowMs, fields.lag, fields.lag_s]);
-      if (this.#watched.has(group.id)) this.#showPartitions(group, standings, fields);
+      if (this.#watched.has(group.id)) this.#showPartitions(group, progress, fields);
     };
-    for (const group of this.#parts.board.groups()) this.#contained(group.id, () => show(group));
-    this.#inStep.keepOnly(keys);
-    this.#samples.keepOnly(keys);
-    this.#times.keepOnly(keys);
-    if (unknown.size > 0 || questions.length > 0) void this.#times.ask(unknown, questions, nowMs);
+    for (const group of this.#parts.tracker.groups()) this.#contained(group.id, () => show(group));
+    this.#consistentOffsets.retainOnly(keys);
+    this.#samples.retainOnly(keys);
+    this.#times.retainOnly(keys);
+    if (unknown.size > 0 || queries.length > 0) void this.#times.fetchMissing(unknown, queries, nowMs);
     return this.#setTopics(topics);
   }
 
   /** Checks the small lags of one group, or of all, before a one-time snapshot: it cannot wait for the next round. */
   async gathered(id: string | null, nowMs: () => number): Promise<void> {
-    const { board, ends } = this.#parts;
-    const groups = [...board.groups()].filter((group) => id === null || group.id === id);
-    const questions = groups
-      .flatMap((group) => this.#standings(group, nowMs()).filter(mayBeMarkers))
+    const { tracker, ends } = this.#parts;
+    const groups = [...tracker.groups()].filter((group) => id === null || group.id === id);
+    const queries = groups
+      .flatMap((group) => this.#groupProgress(group, nowMs()).filter(mayBeMarkers))
       .map(({ topic, partition, waitingFrom }) => ({ topic, partition, offset: waitingFrom ?? 0 }));
-    if (questions.length === 0) return;
-    await Promise.race([ends.readTimes(questions), delay(GATHER_MS, undefined, { ref: false })]);
+    if (queries.length === 0) return;
+    await Promise.race([ends.readTimes(queries), delay(GATHER_MS, undefined, { ref: false })]);
     for (const group of groups) this.#contained(group.id, () => this.#showOne(group.id, nowMs()));
   }
 
@@ -194,7 +194,7 @@ export class GroupRows {
   }
 
   #showOne(id: string, nowMs: number): void {
-    const group = this.#parts.board.get(id);
+    const group = this.#parts.tracker.get(id);
     if (group === undefined) {
       this.#parts.tables.remove("groups", id);
       this.#history.delete(id);
@@ -202,9 +202,9 @@ export class GroupRows {
       if (this.#watched.has(id)) this.#parts.tables.setInfo(`group:${id}`, noGroup(id));
       return;
     }
-    const standings = this.#standings(group, nowMs);
-    const fields = this.#showGroup(group, standings, nowMs);
-    if (this.#watched.has(id)) this.#showPartitions(group, standings, fields);
+    const progress = this.#groupProgress(group, nowMs);
+    const fields = this.#showGroup(group, progress, nowMs);
+    if (this.#watched.has(id)) this.#showPartitions(group, progress, fields);
   }
 
   #hide(id: string): void {
@@ -213,17 +213,17 @@ export class GroupRows {
     this.#parts.tables.removeInfo(`group:${id}`);
   }
 
-  #standings(group: HeldGroup, nowMs: number): Standing[] {
+  #groupProgress(group: TrackedGroup, nowMs: number): PartitionProgress[] {
     const owners = new Map<string, { member_id: string; client_id: string }>();
-    const standings: Standing[] = [];
+    const progress: PartitionProgress[] = [];
     for (const member of group.members) {
       for (const [topic, partitions] of Object.entries(member.assigned))
         for (const partition of partitions) owners.set(partitionKey(topic, partition), member);
     }
-    const add = (topic: string, partition: number, commit: HeldCommit | null) => {
+    const add = (topic: string, partition: number, commit: TrackedCommit | null) => {
       const owner = owners.get(partitionKey(topic, partition)) ?? null;
       owners.delete(partitionKey(topic, partition));
-      standings.push(this.#standing({ group, topic, partition, commit, owner, nowMs }));
+      progress.push(this.#partitionProgress({ group, topic, partition, commit, owner, nowMs }));
     };
     for (const [topic, commits] of group.commits)
       for (const [partition, commit] of commits) add(topic, partition, commit);
@@ -231,57 +231,69 @@ export class GroupRows {
       const slash = key.lastIndexOf("/");
       add(key.slice(0, slash), Number(key.slice(slash + 1)), null);
     }
-    return standings;
+    return progress;
   }
 
-  #standing(at: {
-    readonly group: HeldGroup;
+  #partitionProgress(at: {
+    readonly group: TrackedGroup;
     readonly topic: string;
     readonly partition: number;
-    readonly commit: HeldCommit | null;
-    readonly owner: Standing["owner"];
+    readonly commit: TrackedCommit | null;
+    readonly owner: PartitionProgress["owner"];
     readonly nowMs: number;
-  }): Standing {
+  }): PartitionProgress {
     const { group, topic, partition, owner, nowMs } = at;
     const key = groupPartitionKey(topic, partition, group.id);
-    const { commit, bounds } = this.#inStep.take(key, at.commit, this.#parts.ends.endsOf(topic, partition), nowMs);
+    const { commit, bounds } = this.#consistentOffsets.take(
+      key,
+      at.commit,
+      this.#parts.ends.endsOf(topic, partition),
+      nowMs,
+    );
     const committed = commit?.offset ?? null;
     const lag = this.#parts.ends.lagOf(at, committed, bounds);
     const waitingFrom = firstWaiting(committed, bounds);
-    const judged: PartitionJudgement =
+    const health: PartitionHealth =
       lag === null
         ? { verdict: "unknown", rate: 0, lagRate: 0 }
-        : this.#samples.judge(key, { atMs: nowMs, committed: committed ?? -1, lag }, readerOf(group, owner));
-    if (lag === 0) this.#times.nothingWaits(key, nowMs);
+        : this.#samples.evaluate(key, { atMs: nowMs, committed: committed ?? -1, lag }, readerOf(group, owner));
+    if (lag === 0) this.#times.markCaughtUp(key, nowMs);
     const time =
       lag === null || lag === 0 || waitingFrom === null
         ? undefined
         : this.#times.timeOf({ key, topic, partition, offset: waitingFrom }, nowMs);
     const lagS = lag === 0 ? 0 : time === undefined || time === null ? null : secondsSince(time, nowMs);
-    return { topic, partition, commit, owner, ...bounds, lag, waitingFrom, lagS, judged };
+    return { topic, partition, commit, owner, ...bounds, lag, waitingFrom, lagS, health };
   }
 
-  #showGroup(group: HeldGroup, standings: readonly Standing[], nowMs: number): GroupFields {
-    const fields = this.#fields(group, standings, nowMs);
+  #showGroup(group: TrackedGroup, progress: readonly PartitionProgress[], nowMs: number): GroupFields {
+    const fields = this.#fields(group, progress, nowMs);
     this.#parts.tables.set("groups", group.id, groupColumns.row(fields));
     return fields;
   }
 
-  #fields({ id, fields, members, node }: HeldGroup, standings: readonly Standing[], nowMs: number): GroupFields {
-    const lags = standings.flatMap((at) => at.lag ?? []);
-    const seconds = standings.flatMap((at) => at.lagS ?? []);
-    const lag = standings.length > 0 && lags.length === 0 ? null : lags.reduce((sum, one) => sum + one, 0);
-    const worst = standings.reduce<Standing | null>((most, at) => ((at.lag ?? 0) > (most?.lag ?? 0) ? at : most), null);
-    const commits = standings.flatMap((at) => at.commit?.commitMs ?? []);
+  #fields(
+    { id, fields, members, node }: TrackedGroup,
+    progress: readonly PartitionProgress[],
+    nowMs: number,
+  ): GroupFields {
+    const lags = progress.flatMap((at) => at.lag ?? []);
+    const seconds = progress.flatMap((at) => at.lagS ?? []);
+    const lag = progress.length > 0 && lags.length === 0 ? null : lags.reduce((sum, one) => sum + one, 0);
+    const worst = progress.reduce<PartitionProgress | null>(
+      (most, at) => ((at.lag ?? 0) > (most?.lag ?? 0) ? at : most),
+      null,
+    );
+    const commits = progress.flatMap((at) => at.commit?.commitMs ?? []);
     const commitMs = commits.length === 0 ? null : Math.max(...commits);
-    const topics = [...new Set(standings.map((at) => at.topic))].sort();
+    const topics = [...new Set(progress.map((at) => at.topic))].sort();
     const coordinator = this.#parts.coordinatorOf(fields.coordinator_partition, node);
-    const judged = judgeGroup({
+    const health = evaluateGroup({
       state: fields.state,
       members: members.length,
       coordinator,
       stateSinceMs: fields.state_since,
-      partitions: standings.map((at) => ({ ...at.judged, name: partitionKey(at.topic, at.partition), lag: at.lag })),
+      partitions: progress.map((at) => ({ ...at.health, name: partitionKey(at.topic, at.partition), lag: at.lag })),
       lag,
       commitMs,
       nowMs,
@@ -298,26 +310,26 @@ export class GroupRows {
       coordinator,
       topics: topics.slice(0, TOPICS_SHOWN),
       topics_count: topics.length,
-      partitions: standings.length,
+      partitions: progress.length,
       lag,
       worst_lag: worst?.lag ?? null,
       worst: worst === null ? null : partitionKey(worst.topic, worst.partition),
       // Null if any timestamp is unknown, because that partition may have the largest time lag.
       lag_s: seconds.length < lags.length || lag === null ? null : Math.max(0, ...seconds),
       commit_ts: commitMs,
-      level: judged.level,
-      verdict: judged.verdict,
-      verdict_text: judged.text,
-      drain_s: judged.drainS,
+      level: health.level,
+      verdict: health.verdict,
+      verdict_text: health.text,
+      drain_s: health.drainS,
     };
   }
 
-  #showPartitions(group: HeldGroup, standings: readonly Standing[], fields: GroupFields): void {
+  #showPartitions(group: TrackedGroup, progress: readonly PartitionProgress[], fields: GroupFields): void {
     const { tables, leaderOf } = this.#parts;
-    const kept = new Set<string>();
-    for (const at of standings) {
+    const retained = new Set<string>();
+    for (const at of progress) {
       const key = groupPartitionKey(at.topic, at.partition, group.id);
-      kept.add(key);
+      retained.add(key);
       this.#shown.add(key);
       tables.set(
         "group_partitions",
@@ -325,29 +337,29 @@ export class GroupRows {
         groupPartitionColumns.row(partitionFields(at, leaderOf(at.topic, at.partition))),
       );
     }
-    this.#clearPartitions(group.id, kept);
+    this.#clearPartitions(group.id, retained);
     tables.setInfo(`group:${group.id}`, infoOf(group, fields, this.#history.get(group.id) ?? []));
   }
 
-  #clearPartitions(id: string, kept: ReadonlySet<string>): void {
+  #clearPartitions(id: string, retained: ReadonlySet<string>): void {
     for (const key of this.#shown) {
-      if (kept.has(key) || partitionOfGroup(key, id) === null) continue;
+      if (retained.has(key) || partitionOfGroup(key, id) === null) continue;
       this.#shown.delete(key);
       this.#parts.tables.remove("group_partitions", key);
     }
   }
 }
 
-function mayBeMarkers({ lag, judged }: Standing): boolean {
-  return lag !== null && lag > 0 && lag <= MARKER_LAG_MAX && judged.verdict !== "caught_up";
+function mayBeMarkers({ lag, health }: PartitionProgress): boolean {
+  return lag !== null && lag > 0 && lag <= MARKER_LAG_MAX && health.verdict !== "caught_up";
 }
 
-function readerOf({ fields }: HeldGroup, owner: Standing["owner"]): PartitionReader {
+function readerOf({ fields }: TrackedGroup, owner: PartitionProgress["owner"]): PartitionReader {
   if (owner !== null) return "member";
-  return isRebalancing(fields.state) ? "changing" : "nobody";
+  return isRebalancing(fields.state) ? "changing" : "unassigned";
 }
 
-function partitionFields(at: Standing, leader: NodeId): GroupPartitionFields {
+function partitionFields(at: PartitionProgress, leader: NodeId): GroupPartitionFields {
   return {
     topic: at.topic,
     p: at.partition,
@@ -360,13 +372,13 @@ function partitionFields(at: Standing, leader: NodeId): GroupPartitionFields {
     client_id: at.owner?.client_id ?? null,
     commit_ts: at.commit?.commitMs ?? null,
     metadata: at.commit?.metadata ?? "",
-    rate: Math.round(at.judged.rate * 10) / 10,
-    verdict: at.judged.verdict,
+    rate: Math.round(at.health.rate * 10) / 10,
+    verdict: at.health.verdict,
     leader,
   };
 }
 
-function infoOf(group: HeldGroup, summary: GroupFields, history: GroupViewInfo["history"]): GroupViewInfo {
+function infoOf(group: TrackedGroup, summary: GroupFields, history: GroupViewInfo["history"]): GroupViewInfo {
   const members = group.members.toSorted(
     (a, b) => a.client_id.localeCompare(b.client_id) || a.member_id.localeCompare(b.member_id),
   );

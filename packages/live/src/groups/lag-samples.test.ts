@@ -13,16 +13,16 @@ const curves = JSON.parse(readFileSync(new URL("../../test/lag-curves.json", imp
 >;
 
 /** The sequence of distinct statuses, once there are enough samples. */
-function verdictsOf(curve: keyof typeof curves): string[] {
+function statusesOf(curve: keyof typeof curves): string[] {
   const samples = new LagSamples();
-  const verdicts = curves[curve].map(
-    ([second, committed, lag]) => samples.judge("t/0", { atMs: second * 1_000, committed, lag }, "member").verdict,
+  const statuses = curves[curve].map(
+    ([second, committed, lag]) => samples.evaluate("t/0", { atMs: second * 1_000, committed, lag }, "member").verdict,
   );
-  return verdicts.slice(30).filter((verdict, at, all) => verdict !== all[at - 1]);
+  return statuses.slice(30).filter((verdict, at, all) => verdict !== all[at - 1]);
 }
 
 test("V4 V6 recorded sawtooth lag gives a status that does not flap", () => {
-  expect(verdictsOf("keeps up")).toEqual(["caught_up"]);
-  expect(verdictsOf("falls behind")).toEqual(["growing"]);
-  expect(verdictsOf("drains")).toEqual(["draining", "caught_up"]);
+  expect(statusesOf("keeps up")).toEqual(["caught_up"]);
+  expect(statusesOf("falls behind")).toEqual(["growing"]);
+  expect(statusesOf("drains")).toEqual(["draining", "caught_up"]);
 });

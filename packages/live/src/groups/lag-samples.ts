@@ -1,9 +1,9 @@
 import {
-  judgePartition,
+  evaluatePartition,
   type LagSample,
-  type PartitionJudgement,
+  type PartitionHealth,
   type PartitionReader,
-  VERDICT_WINDOW_MS,
+  HEALTH_WINDOW_MS,
 } from "@vitrine/api";
 
 /** The interval between retained samples. The newest sample is always current. */
@@ -16,10 +16,10 @@ export class LagSamples {
   readonly #byKey = new Map<string, LagSample[]>();
 
   /** Adds a sample, and evaluates the partition's health. */
-  judge(key: string, now: LagSample, reader: PartitionReader): PartitionJudgement {
+  evaluate(key: string, now: LagSample, reader: PartitionReader): PartitionHealth {
     let samples = this.#byKey.get(key);
     if (samples === undefined) {
-      if (this.#byKey.size >= PARTITIONS_MAX) return judgePartition([now], reader);
+      if (this.#byKey.size >= PARTITIONS_MAX) return evaluatePartition([now], reader);
       samples = [];
       this.#byKey.set(key, samples);
     }
@@ -29,11 +29,11 @@ export class LagSamples {
     const replaces = last !== undefined && before !== undefined && now.atMs - before.atMs < SAMPLE_MS;
     if (replaces && now.committed >= last.committed) samples.pop();
     samples.push(now);
-    while (samples.length > 2 && now.atMs - samples[1]!.atMs >= VERDICT_WINDOW_MS) samples.shift();
-    return judgePartition(samples, reader);
+    while (samples.length > 2 && now.atMs - samples[1]!.atMs >= HEALTH_WINDOW_MS) samples.shift();
+    return evaluatePartition(samples, reader);
   }
 
-  keepOnly(keys: ReadonlySet<string>): void {
+  retainOnly(keys: ReadonlySet<string>): void {
     for (const key of this.#byKey.keys()) if (!keys.has(key)) this.#byKey.delete(key);
   }
 }

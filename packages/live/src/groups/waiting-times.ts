@@ -7,53 +7,53 @@ import type { TimeQuery } from "@vitrine/operations";
 import type { GroupEnds } from "./group-ends.ts";
 
 /** A timestamp lookup, with the key of its row. */
-export interface RowQuestion extends TimeQuery {
+export interface RowQuery extends TimeQuery {
   readonly key: string;
 }
 
-interface Held {
+interface Entry {
   readonly time: number | null;
   readonly readAtMs: number;
 }
 
 /** A previous timestamp is reused for three rounds, after which the time lag is unknown. */
-const HELD_MS = 3_000;
+const REUSE_MS = 3_000;
 
 export class WaitingTimes {
-  readonly #ends: Pick<GroupEnds, "ask" | "timeAt">;
-  readonly #held = new Map<string, Held>();
+  readonly #ends: Pick<GroupEnds, "fetchMissing" | "timeAt">;
+  readonly #entries = new Map<string, Entry>();
 
-  constructor(ends: Pick<GroupEnds, "ask" | "timeAt">) {
+  constructor(ends: Pick<GroupEnds, "fetchMissing" | "timeAt">) {
     this.#ends = ends;
   }
 
   /** Returns null if the record has no timestamp, and undefined if it has not been fetched. */
-  timeOf(question: RowQuestion, nowMs: number): number | null | undefined {
-    const known = this.#ends.timeAt(question);
+  timeOf(query: RowQuery, nowMs: number): number | null | undefined {
+    const known = this.#ends.timeAt(query);
     if (known !== undefined) return known;
-    const held = this.#held.get(question.key);
-    return held !== undefined && nowMs - held.readAtMs <= HELD_MS ? held.time : undefined;
+    const entry = this.#entries.get(query.key);
+    return entry !== undefined && nowMs - entry.readAtMs <= REUSE_MS ? entry.time : undefined;
   }
 
   /** Records that the row has no lag now, so its next unconsumed record must be newer. */
-  nothingWaits(key: string, nowMs: number): void {
-    this.#held.set(key, { time: nowMs, readAtMs: nowMs });
+  markCaughtUp(key: string, nowMs: number): void {
+    this.#entries.set(key, { time: nowMs, readAtMs: nowMs });
   }
 
   /** Fetches missing timestamps and end offsets. */
-  async ask(
+  async fetchMissing(
     unknownEnds: ReadonlyMap<string, ReadonlySet<number>>,
-    questions: readonly RowQuestion[],
+    queries: readonly RowQuery[],
     nowMs: number,
   ): Promise<void> {
-    await this.#ends.ask(unknownEnds, questions);
-    for (const question of questions) {
-      const time = this.#ends.timeAt(question);
-      if (time !== undefined) this.#held.set(question.key, { time, readAtMs: nowMs });
+    await this.#ends.fetchMissing(unknownEnds, queries);
+    for (const query of queries) {
+      const time = this.#ends.timeAt(query);
+      if (time !== undefined) this.#entries.set(query.key, { time, readAtMs: nowMs });
     }
   }
 
-  keepOnly(keys: ReadonlySet<string>): void {
-    for (const key of this.#held.keys()) if (!keys.has(key)) this.#held.delete(key);
+  retainOnly(keys: ReadonlySet<string>): void {
+    for (const key of this.#entries.keys()) if (!keys.has(key)) this.#entries.delete(key);
   }
 }

@@ -6,7 +6,7 @@ const TABLES = ["clients", "client_metrics", "compactions", "damage"] as const s
 export type BrokerTable = (typeof TABLES)[number];
 
 /** The rows that one broker reported. */
-interface Held {
+interface Entry {
   readonly rows: Readonly<Record<BrokerTable, Map<string, Row>>>;
   omitted: number;
   isSilent: boolean;
@@ -19,7 +19,7 @@ interface Held {
  */
 export class BrokerRows {
   readonly #tables: LiveTables;
-  readonly #byNode = new Map<NodeId, Held>();
+  readonly #byNode = new Map<NodeId, Entry>();
 
   constructor(tables: LiveTables) {
     this.#tables = tables;
@@ -43,19 +43,19 @@ export class BrokerRows {
 
   /** Hides the rows of a broker that is connected but silent. */
   silence(node: NodeId): void {
-    const held = this.#byNode.get(node);
-    if (held === undefined || held.isSilent) return;
-    held.isSilent = true;
-    for (const table of TABLES) for (const key of held.rows[table].keys()) this.#tables.remove(table, key);
+    const entry = this.#byNode.get(node);
+    if (entry === undefined || entry.isSilent) return;
+    entry.isSilent = true;
+    for (const table of TABLES) for (const key of entry.rows[table].keys()) this.#tables.remove(table, key);
     this.#showOmitted();
   }
 
   /** Restores the rows when the broker reports again on the same connection. */
-  speak(node: NodeId): void {
-    const held = this.#byNode.get(node);
-    if (held?.isSilent !== true) return;
-    held.isSilent = false;
-    for (const table of TABLES) for (const [key, row] of held.rows[table]) this.#tables.set(table, key, row);
+  restore(node: NodeId): void {
+    const entry = this.#byNode.get(node);
+    if (entry?.isSilent !== true) return;
+    entry.isSilent = false;
+    for (const table of TABLES) for (const [key, row] of entry.rows[table]) this.#tables.set(table, key, row);
     this.#showOmitted();
   }
 
@@ -65,23 +65,23 @@ export class BrokerRows {
     this.#byNode.delete(node);
   }
 
-  #of(node: NodeId): Held {
-    let held = this.#byNode.get(node);
-    if (held === undefined) {
+  #of(node: NodeId): Entry {
+    let entry = this.#byNode.get(node);
+    if (entry === undefined) {
       const rows = () => new Map<string, Row>();
-      held = {
+      entry = {
         rows: { clients: rows(), client_metrics: rows(), compactions: rows(), damage: rows() },
         omitted: 0,
         isSilent: false,
       };
-      this.#byNode.set(node, held);
+      this.#byNode.set(node, entry);
     }
-    return held;
+    return entry;
   }
 
   #showOmitted(): void {
     let omitted = 0;
-    for (const held of this.#byNode.values()) if (!held.isSilent) omitted += held.omitted;
+    for (const entry of this.#byNode.values()) if (!entry.isSilent) omitted += entry.omitted;
     this.#tables.setInfo("clients", { omitted });
   }
 }

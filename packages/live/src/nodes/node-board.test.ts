@@ -1,6 +1,6 @@
 import { LiveTables, nodeColumns, type ProcessRow } from "@vitrine/api";
 import { expect, test } from "vitest";
-import { NodeBoard } from "./node-board.ts";
+import { NodeTracker } from "./node-board.ts";
 
 const processIs = (state: ProcessRow["state"], pid: number): ProcessRow => ({
   kind: "broker",
@@ -34,7 +34,7 @@ const report = {
 
 test("a starting process does not show the previous process's uptime or connections", () => {
   const tables = new LiveTables();
-  const nodes = new NodeBoard(tables);
+  const nodes = new NodeTracker(tables);
   const shown = () => nodeColumns.fields([...tables.rows("nodes")][0]!);
   nodes.setProcess(processIs("running", 1), 0);
   nodes.setReport(2, report, 0);

@@ -27,7 +27,7 @@ export interface NodeLoad {
   readonly urp: number;
 }
 
-interface Held {
+interface Entry {
   known: KnownNode | null;
   broker: BrokerInfo | null;
   process: ProcessRow | null;
@@ -59,9 +59,9 @@ export const NO_REPORT = {
  * Rows of the `nodes` table, combined from the configuration, the metadata, the supervisor and each process's own
  * report.
  */
-export class NodeBoard {
+export class NodeTracker {
   readonly #tables: LiveTables;
-  readonly #held = new Map<NodeId, Held>();
+  readonly #entries = new Map<NodeId, Entry>();
   readonly #knowsSince: boolean;
   #controller: NodeId = -1;
 
@@ -72,82 +72,87 @@ export class NodeBoard {
   }
 
   setKnown(node: KnownNode, nowMs: number): void {
-    this.#change(node.id, nowMs, (held) => (held.known = node));
+    this.#change(node.id, nowMs, (entry) => (entry.known = node));
   }
 
   setBroker(broker: BrokerInfo, nowMs: number): void {
-    this.#change(broker.id, nowMs, (held) => (held.broker = broker));
+    this.#change(broker.id, nowMs, (entry) => (entry.broker = broker));
   }
 
   /** The row remains if the configuration or the supervisor still lists the node. */
   removeBroker(id: NodeId, nowMs: number): void {
-    this.#change(id, nowMs, (held) => (held.broker = null));
-    const held = this.#held.get(id);
-    if (held === undefined || held.known !== null || held.process !== null) return;
-    this.#held.delete(id);
+    this.#change(id, nowMs, (entry) => (entry.broker = null));
+    const entry = this.#entries.get(id);
+    if (entry === undefined || entry.known !== null || entry.process !== null) return;
+    this.#entries.delete(id);
     this.#tables.remove("nodes", String(id));
   }
 
   setProcess(process: ProcessRow, nowMs: number): void {
-    this.#change(process.id, nowMs, (held) => (held.process = process), process.since_ms);
+    this.#change(process.id, nowMs, (entry) => (entry.process = process), process.since_ms);
   }
 
   setReport(id: NodeId, report: NodeReport, nowMs: number): void {
-    this.#change(id, nowMs, (held) => (held.report = report));
+    this.#change(id, nowMs, (entry) => (entry.report = report));
   }
 
   /** Clears a silent node's live metrics, retaining its disk usage and process identity. */
   stopRates(id: NodeId, nowMs: number): void {
-    this.#change(id, nowMs, (held) => {
-      if (held.report !== null)
-        held.report = { ...NO_REPORT, ...keptOf(held.report), pid: held.report.pid, up_since: held.report.up_since };
+    this.#change(id, nowMs, (entry) => {
+      if (entry.report !== null)
+        entry.report = {
+          ...NO_REPORT,
+          ...storageOf(entry.report),
+          pid: entry.report.pid,
+          up_since: entry.report.up_since,
+        };
     });
   }
 
   setLoad(id: NodeId, load: NodeLoad, nowMs: number): void {
-    this.#change(id, nowMs, (held) => (held.load = load));
+    this.#change(id, nowMs, (entry) => (entry.load = load));
   }
 
   setController(id: NodeId, nowMs: number): void {
     if (id === this.#controller) return;
     const before = this.#controller;
     this.#controller = id;
-    for (const node of [before, id]) if (this.#held.has(node)) this.#change(node, nowMs, () => undefined);
+    for (const node of [before, id]) if (this.#entries.has(node)) this.#change(node, nowMs, () => undefined);
   }
 
   /** Returns null for an unknown node. */
   stateOf(id: NodeId): NodeState | null {
-    return this.#held.get(id)?.state ?? null;
+    return this.#entries.get(id)?.state ?? null;
   }
 
   controllers(): NodeId[] {
     const controllers: NodeId[] = [];
-    for (const [id, held] of this.#held)
-      if (rolesOf(held.process, held.known).includes("controller")) controllers.push(id);
+    for (const [id, entry] of this.#entries)
+      if (rolesOf(entry.process, entry.known).includes("controller")) controllers.push(id);
     return controllers;
   }
 
   ids(): IterableIterator<NodeId> {
-    return this.#held.keys();
+    return this.#entries.keys();
   }
 
-  #change(id: NodeId, nowMs: number, apply: (held: Held) => void, sinceMs?: number): void {
-    let held = this.#held.get(id);
-    if (held === undefined) {
+  #change(id: NodeId, nowMs: number, apply: (entry: Entry) => void, sinceMs?: number): void {
+    let entry = this.#entries.get(id);
+    if (entry === undefined) {
       const load = { leaders: 0, replicas: 0, urp: 0 };
-      held = { known: null, broker: null, process: null, report: null, load, state: "starting", since: null };
-      this.#held.set(id, held);
+      entry = { known: null, broker: null, process: null, report: null, load, state: "starting", since: null };
+      this.#entries.set(id, entry);
     }
-    apply(held);
-    const state = stateOf(held);
-    if (state !== held.state || held.since === null) held.since = this.#knowsSince ? (sinceMs ?? nowMs) : null;
-    held.state = state;
-    this.#tables.set("nodes", String(id), nodeColumns.row(fieldsOf(id, held, this.#controller)));
+    apply(entry);
+    const state = stateOf(entry);
+    if (state !== entry.state || entry.since === null) entry.since = this.#knowsSince ? (sinceMs ?? nowMs) : null;
+    entry.state = state;
+    this.#tables.set("nodes", String(id), nodeColumns.row(fieldsOf(id, entry, this.#controller)));
   }
 }
 
 /** The supervisor's process state takes precedence. For a running process, the metadata determines the state. */
-function stateOf({ process, broker, known }: Held): NodeState {
+function stateOf({ process, broker, known }: Entry): NodeState {
   switch (process?.state) {
     case "exited":
       return process.exit?.reason === "asked" || process.exit?.code === 0 ? "stopped" : "down";
@@ -172,18 +177,18 @@ function rolesOf(process: ProcessRow | null, known: KnownNode | null): readonly 
   return process?.roles ?? known?.roles ?? ["broker"];
 }
 
-function fieldsOf(id: NodeId, held: Held, controller: NodeId): NodeFields {
-  const { broker, known, process, load } = held;
+function fieldsOf(id: NodeId, entry: Entry, controller: NodeId): NodeFields {
+  const { broker, known, process, load } = entry;
   const gone = process?.state === "exited";
   // In these states, the last report came from the previous process.
   const isSilent = gone || process?.state === "starting";
-  const report = isSilent || held.report === null ? { ...NO_REPORT, ...keptOf(held.report) } : held.report;
+  const report = isSilent || entry.report === null ? { ...NO_REPORT, ...storageOf(entry.report) } : entry.report;
   return {
     ...report,
     id,
     roles: rolesOf(process, known),
-    state: held.state,
-    state_since: held.since,
+    state: entry.state,
+    state_since: entry.since,
     pid: process === null ? report.pid : process.pid,
     up_since: isSilent ? null : report.up_since,
     epoch: broker?.epoch ?? -1,
@@ -198,7 +203,7 @@ function fieldsOf(id: NodeId, held: Held, controller: NodeId): NodeFields {
 }
 
 /** The storage columns, which remain valid after the process exits. */
-function keptOf(report: NodeReport | null): Partial<NodeReport> {
+function storageOf(report: NodeReport | null): Partial<NodeReport> {
   return report === null
     ? {}
     : { disk_used: report.disk_used, disk_free: report.disk_free, durability: report.durability };

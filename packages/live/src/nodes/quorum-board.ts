@@ -5,7 +5,7 @@ import type { NodeId, QuorumReport } from "@vitrine/core";
  * Rows of the `quorum` table, assembled from node reports. Each node knows its own role, epoch, vote and log; only the
  * leader knows the others' progress and last fetch times. A leader with a later epoch overrides an earlier one.
  */
-export class QuorumBoard {
+export class QuorumTracker {
   readonly #tables: LiveTables;
   /** By reporting node, and then by reported node. */
   readonly #reports = new Map<NodeId, ReadonlyMap<NodeId, QuorumFields>>();

@@ -11,13 +11,13 @@ function world() {
   const cluster = new LiveCluster({ engine, version: "1", run: "r", nowMs: () => clock.nowMs });
   cluster.applyProcesses([1, 2, 3].map((id) => process(id, "running")));
   cluster.second();
-  const told: boolean[] = [];
+  const reported: boolean[] = [];
   let seen = cluster.events.end;
   const events = () => {
     const fresh: LiveEvent[] = [...cluster.events.from(seen)].map((entry) => entry.e);
     seen = cluster.events.end;
-    for (const e of fresh) if (e.type === "controller") told.push(e.has_quorum);
-    return told;
+    for (const e of fresh) if (e.type === "controller") reported.push(e.has_quorum);
+    return reported;
   };
   const verdict = () => {
     cluster.refresh();

@@ -3,7 +3,7 @@ import type { NodeState } from "@vitrine/api";
 /** Longer than a normal election, during which having no leader is not a quorum loss. */
 const ELECTION_MS = 1_000;
 
-const UNHEARD: ReadonlySet<NodeState> = new Set<NodeState>(["down", "stopped", "frozen", "isolated"]);
+const UNREACHABLE: ReadonlySet<NodeState> = new Set<NodeState>(["down", "stopped", "frozen", "isolated"]);
 
 /**
  * Decides whether to report the controller quorum as available. Silence counts as a loss only after it has lasted
@@ -13,11 +13,11 @@ export class QuorumWatch {
   /** Null while the quorum is reachable. There is no grace period before the first contact. */
   #silentSinceMs: number | null = Number.NEGATIVE_INFINITY;
 
-  judge(nowMs: number, heard: boolean, voters: readonly (NodeState | null)[]): boolean {
-    if (heard) this.#silentSinceMs = null;
+  evaluate(nowMs: number, isReachable: boolean, voters: readonly (NodeState | null)[]): boolean {
+    if (isReachable) this.#silentSinceMs = null;
     else this.#silentSinceMs ??= nowMs;
-    const away = voters.filter((state) => state !== null && UNHEARD.has(state)).length;
-    if (away > 0 && voters.length - away < Math.floor(voters.length / 2) + 1) return false;
+    const unreachable = voters.filter((state) => state !== null && UNREACHABLE.has(state)).length;
+    if (unreachable > 0 && voters.length - unreachable < Math.floor(voters.length / 2) + 1) return false;
     return this.#silentSinceMs === null || nowMs - this.#silentSinceMs < ELECTION_MS;
   }
 }

@@ -1,7 +1,7 @@
 import { type LiveTables, producerColumns, producerKey, type Row } from "@vitrine/api";
 import { type NodeId, partitionKey } from "@vitrine/core";
 
-interface Held {
+interface Entry {
   readonly node: NodeId;
   readonly epoch: number;
   readonly keys: Set<string>;
@@ -13,7 +13,7 @@ interface Held {
  */
 export class ProducerMerge {
   readonly #tables: LiveTables;
-  readonly #byPartition = new Map<string, Held>();
+  readonly #byPartition = new Map<string, Entry>();
 
   constructor(tables: LiveTables) {
     this.#tables = tables;
@@ -22,25 +22,25 @@ export class ProducerMerge {
   set(node: NodeId, row: Row): void {
     const partition = partitionKey(producerColumns.get(row, "topic"), producerColumns.get(row, "p"));
     const epoch = producerColumns.get(row, "leader_epoch");
-    let held = this.#byPartition.get(partition);
-    if (held !== undefined && epoch < held.epoch) return;
-    if (held === undefined || held.node !== node || held.epoch !== epoch) {
-      for (const key of held?.keys ?? []) this.#tables.remove("producers", key);
-      held = { node, epoch, keys: new Set() };
-      this.#byPartition.set(partition, held);
+    let entry = this.#byPartition.get(partition);
+    if (entry !== undefined && epoch < entry.epoch) return;
+    if (entry === undefined || entry.node !== node || entry.epoch !== epoch) {
+      for (const key of entry?.keys ?? []) this.#tables.remove("producers", key);
+      entry = { node, epoch, keys: new Set() };
+      this.#byPartition.set(partition, entry);
     }
     const key = producerKey(row);
-    held.keys.add(key);
+    entry.keys.add(key);
     this.#tables.set("producers", key, row);
   }
 
   /** Ignored unless the partition's rows came from this broker. */
   remove(node: NodeId, key: string): void {
     const partition = key.slice(0, key.lastIndexOf("/"));
-    const held = this.#byPartition.get(partition);
-    if (held?.node !== node || !held.keys.delete(key)) return;
+    const entry = this.#byPartition.get(partition);
+    if (entry?.node !== node || !entry.keys.delete(key)) return;
     this.#tables.remove("producers", key);
-    if (held.keys.size === 0) this.#byPartition.delete(partition);
+    if (entry.keys.size === 0) this.#byPartition.delete(partition);
   }
 
   /** Removes the rows of a deleted partition. */

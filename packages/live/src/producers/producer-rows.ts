@@ -34,8 +34,8 @@ export class ProducerRows {
     );
     const keys = rows.map((row) => producerKey(row));
     rows.forEach((row, at) => this.#tables.set("producers", keys[at]!, row));
-    const kept = new Set(keys);
-    for (const old of before?.keys ?? []) if (!kept.has(old)) this.#tables.remove("producers", old);
+    const retained = new Set(keys);
+    for (const old of before?.keys ?? []) if (!retained.has(old)) this.#tables.remove("producers", old);
     if (keys.length === 0) this.#shown.delete(key);
     else this.#shown.set(key, { topic, partition, keys });
   }

@@ -42,10 +42,10 @@ class TransactionEngine extends ViewEngine {
     this.asked++;
     const node = typeof options?.to === "object" ? options.to.node : 1;
     if (this.silent.has(node)) return Promise.resolve({ ok: false, reason: "timeout" });
-    return Promise.resolve({ ok: true, body: this.#answer(apiKey, body, node) as Body, servedBy: node });
+    return Promise.resolve({ ok: true, body: this.#respond(apiKey, body, node) as Body, servedBy: node });
   }
 
-  #answer(apiKey: number | undefined, body: unknown, node: number): unknown {
+  #respond(apiKey: number | undefined, body: unknown, node: number): unknown {
     const open = [...this.open];
     switch (apiKey) {
       case ApiKey.ListTransactions: {
@@ -109,8 +109,8 @@ const NOT_AVAILABLE = errorCode("COORDINATOR_NOT_AVAILABLE");
 function watched() {
   const engine = new TransactionEngine();
   const tables = new LiveTables();
-  const told: string[] = [];
-  const errors = new ContainedErrors({ nowMs: () => 0, logger: (_level, message) => told.push(message) });
+  const reported: string[] = [];
+  const errors = new ContainedErrors({ nowMs: () => 0, logger: (_level, message) => reported.push(message) });
   const rows = new TransactionRows({ engine, tables, errors });
   const shown = () => tables.snapshot("transactions").map((row) => transactionColumns.fields(row));
   const info = () => tables.info("transactions").value as TransactionsViewInfo | null;
@@ -118,7 +118,7 @@ function watched() {
   const until = (check: () => void) =>
     vi.waitFor(() => {
       rows.second();
-      expect(told).toEqual([]);
+      expect(reported).toEqual([]);
       check();
     }, 30_000);
   return { engine, tables, rows, shown, info, until };

@@ -22,7 +22,7 @@ import { describeTransactions, isOpen, withPositions } from "@vitrine/operations
 import { Admin } from "@vitrine/kafka-client";
 
 /** Short, so that an unresponsive broker does not delay the others' rows. */
-const ASK_MS = 1_000;
+const REQUEST_TIMEOUT_MS = 1_000;
 /** If there are too many transactions to show, those open for longer than this take priority. */
 const LONG_MS = 10_000;
 
@@ -59,7 +59,7 @@ export class TransactionRows {
   /** Starts a poll, unless one is in progress or there are no viewers. */
   second(): void {
     if (this.#watchers === 0 || this.#round !== null) return;
-    this.#round = this.#ask()
+    this.#round = this.#poll()
       .catch((error: unknown) => this.#parts.errors.take("view", "the transactions view", error))
       .finally(() => {
         this.#round = null;
@@ -71,27 +71,27 @@ export class TransactionRows {
     await this.#round;
   }
 
-  async #ask(): Promise<void> {
+  async #poll(): Promise<void> {
     const { engine } = this.#parts;
     const admin = new Admin(engine);
     const lost = Array.from(this.#shown.values()).filter(({ coordinator }) => coordinator < 0);
     // Looked up before listing, so that a transaction missing from its coordinator's list is known to have ended.
     const successors = await admin.findTransactionCoordinators(lost.map(({ id }) => id));
-    const asked = engine.brokers().flatMap(({ id, fenced }) => (fenced ? [] : [id]));
-    const listed = await admin.listTransactions({ states: OPEN_TRANSACTION_STATES }, ASK_MS);
+    const queried = engine.brokers().flatMap(({ id, fenced }) => (fenced ? [] : [id]));
+    const listed = await admin.listTransactions({ states: OPEN_TRANSACTION_STATES }, REQUEST_TIMEOUT_MS);
     const chosen = await this.#choose(listed.transactions);
     const described = (await describeTransactions(admin, chosen)).filter(isOpen);
-    const rows = (await withPositions(admin, described, ASK_MS)).map((row) =>
+    const rows = (await withPositions(admin, described, REQUEST_TIMEOUT_MS)).map((row) =>
       fieldsOf(row, this.#shown.get(row.transactional_id)),
     );
     if (this.#watchers === 0) return;
-    const told = new Set(listed.transactions.map(({ transactionalId }) => transactionalId));
-    const answered = new Set(asked.filter((id) => !listed.unavailable.includes(id)));
+    const reported = new Set(listed.transactions.map(({ transactionalId }) => transactionalId));
+    const responded = new Set(queried.filter((id) => !listed.unavailable.includes(id)));
     for (const row of this.#shown.values()) {
-      if (told.has(row.id)) continue;
+      if (reported.has(row.id)) continue;
       // If any broker did not respond, the transaction may have moved to it.
       const coordinator = successors.get(row.id) ?? (listed.unavailable.length === 0 ? row.coordinator : -1);
-      if (!answered.has(coordinator)) rows.push({ ...row, coordinator: -1 });
+      if (!responded.has(coordinator)) rows.push({ ...row, coordinator: -1 });
     }
     this.#show(rows);
     this.#parts.tables.setInfo("transactions", {
@@ -104,7 +104,7 @@ export class TransactionRows {
   async #choose<Row extends { readonly transactionalId: string }>(listed: readonly Row[]): Promise<readonly Row[]> {
     if (listed.length <= TRANSACTIONS_SHOWN) return listed;
     const filters = { states: OPEN_TRANSACTION_STATES, openMs: LONG_MS };
-    const { transactions } = await new Admin(this.#parts.engine).listTransactions(filters, ASK_MS);
+    const { transactions } = await new Admin(this.#parts.engine).listTransactions(filters, REQUEST_TIMEOUT_MS);
     const long = new Set(transactions.map(({ transactionalId }) => transactionalId));
     const rank = ({ transactionalId: id }: Row) => (long.has(id) ? 0 : 2) + (this.#shown.has(id) ? 0 : 1);
     return listed.toSorted((a, b) => rank(a) - rank(b)).slice(0, TRANSACTIONS_SHOWN);
@@ -112,9 +112,9 @@ export class TransactionRows {
 
   #show(rows: readonly TransactionFields[]): void {
     const { tables } = this.#parts;
-    const kept = new Set(rows.map(({ id }) => id));
+    const retained = new Set(rows.map(({ id }) => id));
     for (const id of this.#shown.keys()) {
-      if (kept.has(id)) continue;
+      if (retained.has(id)) continue;
       this.#shown.delete(id);
       tables.remove("transactions", id);
     }

@@ -4,7 +4,7 @@ import { LiveTables } from "@vitrine/api";
 import { expect, test } from "vitest";
 import { BrokerRows } from "../nodes/broker-rows.ts";
 import { CompactionRows, topicCompaction } from "./compaction-rows.ts";
-import { NodeBoard } from "../nodes/node-board.ts";
+import { NodeTracker } from "../nodes/node-board.ts";
 
 const report = (change: Partial<CompactionReport> = {}): CompactionReport => ({
   topic: "prices",
@@ -27,7 +27,7 @@ function rowsOf(broker: number, ...reports: readonly CompactionReport[]) {
 
 test("a topic's compaction sums its leaders' reports, excluding removed brokers", () => {
   const tables = new LiveTables();
-  const nodes = new NodeBoard(tables);
+  const nodes = new NodeTracker(tables);
   for (const id of [1, 2]) nodes.setKnown({ id, roles: ["broker"], host: "h", peerPort: 1 }, 0);
   const merge = new BrokerRows(tables);
   for (const row of rowsOf(1, report())) merge.set(1, "compactions", row);

@@ -11,7 +11,7 @@ export type ShownPositions = Omit<PartitionPositions, "topic" | "partition" | "b
 /** The limit on reports that are waiting for metadata. */
 const EARLY_MAX = 20_000;
 
-interface Held {
+interface Entry {
   topic: string;
   partition: number;
   info: PartitionInfo;
@@ -24,9 +24,9 @@ interface Held {
  * metadata log, and positions come from the leader. Positions are ordered by leader epoch, never by arrival time: a
  * former leader's late report is ignored, and a dead leader's last report remains until its successor reports.
  */
-export class PartitionBoard {
+export class PartitionTracker {
   readonly #tables: LiveTables;
-  readonly #held = new Map<string, Held>();
+  readonly #entries = new Map<string, Entry>();
   /** Reports that are ahead of the local metadata, applied when it catches up. At the limit, the oldest is dropped. */
   readonly #early = new Map<string, ShownPositions>();
 
@@ -36,11 +36,12 @@ export class PartitionBoard {
 
   setMetadata(topic: string, info: PartitionInfo, minIsr: number): void {
     const key = partitionKey(topic, info.partition);
-    const held = this.#held.get(key);
-    if (held === undefined) this.#held.set(key, { topic, partition: info.partition, info, minIsr, positions: null });
+    const entry = this.#entries.get(key);
+    if (entry === undefined)
+      this.#entries.set(key, { topic, partition: info.partition, info, minIsr, positions: null });
     else {
-      held.info = info;
-      held.minIsr = minIsr;
+      entry.info = info;
+      entry.minIsr = minIsr;
     }
     const early = this.#early.get(key);
     if (early !== undefined && early.leaderEpoch <= info.leaderEpoch) {
@@ -53,51 +54,51 @@ export class PartitionBoard {
   /** Applies a leader's report, unless one from a later epoch has been applied. */
   setPositions(topic: string, partition: number, positions: ShownPositions): void {
     const key = partitionKey(topic, partition);
-    const held = this.#held.get(key);
-    if (held === undefined || positions.leaderEpoch > held.info.leaderEpoch) this.#keepEarly(key, positions);
-    else if (positions.leaderEpoch >= (held.positions?.leaderEpoch ?? 0)) {
-      held.positions = positions;
+    const entry = this.#entries.get(key);
+    if (entry === undefined || positions.leaderEpoch > entry.info.leaderEpoch) this.#storeEarly(key, positions);
+    else if (positions.leaderEpoch >= (entry.positions?.leaderEpoch ?? 0)) {
+      entry.positions = positions;
       this.#show(key);
     }
   }
 
   get size(): number {
-    return this.#held.size;
+    return this.#entries.size;
   }
 
   has(topic: string, partition: number): boolean {
-    return this.#held.has(partitionKey(topic, partition));
+    return this.#entries.has(partitionKey(topic, partition));
   }
 
   /** Resets the rates of a partition whose leader is unreachable. */
   stopRates(topic: string, partition: number): void {
     const key = partitionKey(topic, partition);
-    const held = this.#held.get(key);
-    if (held?.positions == null || (held.positions.inMsgs === 0 && held.positions.inBytes === 0)) return;
-    held.positions = { ...held.positions, inMsgs: 0, inBytes: 0 };
+    const entry = this.#entries.get(key);
+    if (entry?.positions == null || (entry.positions.inMsgs === 0 && entry.positions.inBytes === 0)) return;
+    entry.positions = { ...entry.positions, inMsgs: 0, inBytes: 0 };
     this.#show(key);
   }
 
   remove(topic: string, partition: number): void {
     const key = partitionKey(topic, partition);
-    this.#held.delete(key);
+    this.#entries.delete(key);
     this.#early.delete(key);
     this.#tables.remove("partitions", key);
   }
 
-  #keepEarly(key: string, positions: ShownPositions): void {
+  #storeEarly(key: string, positions: ShownPositions): void {
     this.#early.delete(key);
     this.#early.set(key, positions);
     if (this.#early.size > EARLY_MAX) for (const oldest of this.#early.keys()) if (this.#early.delete(oldest)) break;
   }
 
   #show(key: string): void {
-    const held = this.#held.get(key);
-    if (held !== undefined) this.#tables.set("partitions", key, rowOf(held));
+    const entry = this.#entries.get(key);
+    if (entry !== undefined) this.#tables.set("partitions", key, rowOf(entry));
   }
 }
 
-function rowOf({ topic, info, minIsr, positions }: Held): Row {
+function rowOf({ topic, info, minIsr, positions }: Entry): Row {
   const replicas = info.replicas.map((node) => positions?.replicas.find((replica) => replica.node === node));
   return partitionColumns.row({
     p: info.partition,

@@ -2,7 +2,7 @@ import { partitionKey } from "@vitrine/core";
 import { clusterHealth, deadNodes, LiveTables, partitionColumns, worstLag } from "@vitrine/api";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { NodeBoard } from "../nodes/node-board.ts";
+import { NodeTracker } from "../nodes/node-board.ts";
 import { PartitionSums } from "./partition-sums.ts";
 
 const row = (topic: string, p: number, { leader, isr, hw }: { leader: number; isr: number; hw: number }) =>
@@ -42,7 +42,7 @@ test("incremental sums equal a full recomputation, whichever nodes are down", ()
     fc.property(fc.array(change, { maxLength: 80 }), fc.constantFrom("running", "exited"), (changes, state) => {
       // So few tombstones that some reads need a snapshot.
       const tables = new LiveTables({ tombstonesMax: 2 });
-      const nodes = new NodeBoard(tables);
+      const nodes = new NodeTracker(tables);
       nodes.setProcess(
         {
           kind: "broker",

@@ -94,7 +94,7 @@ export class PartitionTally {
   }
 }
 
-const NOTHING = new PartitionTally();
+const EMPTY_TALLY = new PartitionTally();
 
 export class PartitionSums {
   readonly #tables: LiveTables;
@@ -117,7 +117,7 @@ export class PartitionSums {
 
   of(topic: string): PartitionTally {
     this.refresh();
-    return this.#topics.get(topic) ?? NOTHING;
+    return this.#topics.get(topic) ?? EMPTY_TALLY;
   }
 
   worstLag(): number {
@@ -151,13 +151,13 @@ export class PartitionSums {
     if (version === this.#version) return;
     const changes = this.#tables.changesSince("partitions", this.#version);
     this.#version = version;
-    if (changes === "lost") this.#beginAnew();
+    if (changes === "lost") this.#reset();
     const { rows, gone } = changes === "lost" ? { rows: this.#tables.snapshot("partitions"), gone: [] } : changes;
-    for (const key of gone) this.#take(key);
+    for (const key of gone) this.#remove(key);
     for (const row of rows) this.#put(row);
   }
 
-  #beginAnew(): void {
+  #reset(): void {
     this.#all = new PartitionTally();
     this.#topics.clear();
     this.#rows.clear();
@@ -167,7 +167,7 @@ export class PartitionSums {
   #put(row: Row): void {
     const topic = partitionColumns.get(row, "topic");
     const key = partitionKey(topic, partitionColumns.get(row, "p"));
-    this.#take(key);
+    this.#remove(key);
     this.#rows.set(key, row);
     const tally = this.#topics.get(topic) ?? new PartitionTally();
     this.#topics.set(topic, tally);
@@ -177,7 +177,7 @@ export class PartitionSums {
     if (lag > 0) this.#lags.set(key, lag);
   }
 
-  #take(key: string): void {
+  #remove(key: string): void {
     const row = this.#rows.get(key);
     if (!row) return;
     this.#rows.delete(key);

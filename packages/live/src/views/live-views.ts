@@ -2,14 +2,14 @@
 import { groupColumns, metricsColumns, type ViewSpec } from "@vitrine/api";
 import { type NodeId, ownValue } from "@vitrine/core";
 import type { Visibility, VisibilitySource } from "@vitrine/engine";
-import { CLUSTER_SERIES, type Figures } from "../charts/minute.ts";
+import { CLUSTER_SERIES, type MetricValues } from "../charts/minute.ts";
 import type { RingEntry } from "../events/event-ring.ts";
 import type { LiveSource } from "../source.ts";
 import { snapBody, type ViewHub, type ViewRequest, type ViewSubscription } from "./view-hub.ts";
 import { viewQuery } from "./view-query.ts";
 import { visibleEntry, visibleLag } from "./visible.ts";
 
-export type ChartRow = readonly [ts: number, figures: Figures];
+export type ChartRow = readonly [ts: number, values: MetricValues];
 
 export class LiveViews {
   readonly #source: LiveSource;
@@ -81,8 +81,8 @@ export class LiveViews {
     const visibility = this.#visibility();
     if (visibility !== undefined && !(of ? visibility.canSee(of.type, of.name) : visibility.seesCluster)) return [];
     const rows = [...minutes.since(fromMs)].flatMap((minute): ChartRow[] => {
-      const figures = of === undefined ? minute.cluster : ownValue(minute[`${of.type}s`], of.name);
-      return figures === undefined ? [] : [[minute.ts, figures]];
+      const values = of === undefined ? minute.cluster : ownValue(minute[`${of.type}s`], of.name);
+      return values === undefined ? [] : [[minute.ts, values]];
     });
     return visibility !== undefined && of?.type === "group" ? this.#visibleLag(visibility, of.name, rows) : rows;
   }

@@ -78,7 +78,7 @@ const QUIET_TICK_MS = 150;
  * Views with at most this interval stay due while idle, so their first change is sent at the next tick. Slower views
  * have totals that change constantly.
  */
-const CLOSE_MS = 250;
+const FAST_INTERVAL_MS = 250;
 
 /**
  * Serves live views from one source to all subscribers. On each tick it reads and encodes the changes for the due
@@ -128,7 +128,7 @@ export class ViewHub {
     };
     return {
       hz,
-      begin: () => this.#draw(sub, () => this.#begin(sub, options.from)),
+      begin: () => this.#update(sub, () => this.#begin(sub, options.from)),
       pause: () => {
         sub.paused = true;
       },
@@ -136,7 +136,7 @@ export class ViewHub {
         if (!sub.paused) return;
         sub.paused = false;
         sub.needsSnap = true;
-        this.#draw(sub, () => this.#snap(sub));
+        this.#update(sub, () => this.#snap(sub));
       },
       close: () => this.#remove(sub),
     };
@@ -161,18 +161,18 @@ export class ViewHub {
     const version = this.#source.tables.version;
     for (const sub of due) {
       const { seq } = sub;
-      this.#draw(sub, () => {
+      this.#update(sub, () => {
         this.#sendEvents(sub);
         if (sub.needsSnap) this.#snap(sub);
         else this.#delta(sub, nowMs, version, bodies);
       });
       // At most one frame is sent per interval. A fast view that has not had one stays due.
-      if (sub.seq !== seq || sub.intervalMs > CLOSE_MS)
+      if (sub.seq !== seq || sub.intervalMs > FAST_INTERVAL_MS)
         sub.dueMs = (Math.floor(nowMs / sub.intervalMs) + 1) * sub.intervalMs;
     }
     // Push-only subscribers catch up on events that they missed while blocked.
     for (const sub of waiting) {
-      this.#draw(sub, () => {
+      this.#update(sub, () => {
         this.#sendEvents(sub);
         if (sub.needsSnap) this.#snap(sub);
       });
@@ -180,10 +180,10 @@ export class ViewHub {
   }
 
   /** An error ends only this subscription, and is reported to its sink. */
-  #draw(sub: Sub, draw: () => void): void {
+  #update(sub: Sub, update: () => void): void {
     try {
       this.#followVisibility(sub);
-      draw();
+      update();
     } catch (error) {
       this.#errors.take("view", `the view ${sub.name}`, error);
       this.#remove(sub);
@@ -218,7 +218,7 @@ export class ViewHub {
   }
 
   #pushEvents(): void {
-    for (const sub of this.#subs) this.#draw(sub, () => this.#sendEvents(sub));
+    for (const sub of this.#subs) this.#update(sub, () => this.#sendEvents(sub));
   }
 
   #sendEvents(sub: Sub): void {

@@ -9,7 +9,7 @@ import {
   partitionColumns,
   type Row,
   topicColumns,
-  verdict,
+  evaluateCluster,
 } from "@vitrine/api";
 import type { Visibility } from "@vitrine/engine";
 import { countsOf } from "../cluster-summary.ts";
@@ -45,10 +45,10 @@ export function visibleClusterInfo(visibility: Visibility, tables: LiveTables, i
   if (!visibility.seesCluster) {
     const { health, topics } = totalsOf(visibility, tables);
     const nodes = tables.snapshot("nodes");
-    const judged = info.health_unknown
+    const status = info.health_unknown
       ? info.verdict
-      : verdict({ nodes, health, quorum: info.quorum, nowMs: Date.now() });
-    return { ...info, verdict: judged, counts: countsOf(nodes, health, topics) };
+      : evaluateCluster({ nodes, health, quorum: info.quorum, nowMs: Date.now() });
+    return { ...info, verdict: status, counts: countsOf(nodes, health, topics) };
   }
   // A cause that affects a single partition links to its topic.
   const causes = info.verdict.causes.map((cause) => {

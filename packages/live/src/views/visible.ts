@@ -183,13 +183,13 @@ function visibleTopicRow(visibility: Visibility, row: Row): Row {
 
 function visibleTransactionRow(visibility: Visibility, row: Row): Row {
   const fields = transactionColumns.fields(row);
-  const isKept = (_cell: unknown, index: number) => isPartitionVisible(visibility, fields.partitions[index] ?? "");
-  const partitions = fields.partitions.filter(isKept);
+  const isVisible = (_cell: unknown, index: number) => isPartitionVisible(visibility, fields.partitions[index] ?? "");
+  const partitions = fields.partitions.filter(isVisible);
   return transactionColumns.row({
     ...fields,
     partitions,
-    first_offsets: fields.first_offsets.filter(isKept),
-    held_back: fields.held_back.filter(isKept),
+    first_offsets: fields.first_offsets.filter(isVisible),
+    held_back: fields.held_back.filter(isVisible),
     partitions_count: visibility.seesCluster ? fields.partitions_count : partitions.length,
   });
 }

@@ -93,7 +93,7 @@ function checkNames(names: readonly string[], line: number): void {
       seen.set(name, i);
       continue;
     }
-    const fault =
+    const detail =
       before === undefined
         ? `column ${i + 1} of line ${line} has no name`
         : `columns ${before + 1} and ${i + 1} of line ${line} are both named ${shown(name)}`;
@@ -101,7 +101,7 @@ function checkNames(names: readonly string[], line: number): void {
       status: 422,
       slug: "column-names",
       title: "Missing or duplicate column names",
-      detail: fault,
+      detail,
       hint:
         "give every column a unique name; if the names are on another line, set header_line=N; if there is no " +
         "header, send Content-Type: text/csv; header=absent",

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { ProblemError } from "@vitrine/operations";
-import { CsvCutter } from "./csv-cutter.ts";
+import { CsvBodySplitter } from "./csv-cutter.ts";
 import type { CsvOptions } from "./csv-cutter.ts";
 
 const PLAIN: CsvOptions = {
@@ -16,9 +16,9 @@ const PLAIN: CsvOptions = {
 
 /** Returns each row's JSON or `line N: status` if it was rejected, followed by any fatal error. */
 async function read(chunks: readonly (string | Buffer)[], options: Partial<CsvOptions> = {}): Promise<string[]> {
-  const cutter = new CsvCutter({ ...PLAIN, ...options });
+  const splitter = new CsvBodySplitter({ ...PLAIN, ...options });
   const out: string[] = [];
-  const told = (work: () => string) => {
+  const reported = (work: () => string) => {
     try {
       out.push(work());
     } catch (error) {
@@ -30,13 +30,13 @@ async function read(chunks: readonly (string | Buffer)[], options: Partial<CsvOp
   };
   try {
     for (const chunk of [...chunks.map((text) => Buffer.from(text)), null])
-      for (const row of chunk === null ? await cutter.end() : await cutter.push(chunk))
-        told(() => {
+      for (const row of chunk === null ? await splitter.end() : await splitter.push(chunk))
+        reported(() => {
           const { key, value } = row.columns.record(row);
           return (key === null ? "" : `${Buffer.from(key).toString()} `) + Buffer.from(value).toString();
         });
   } catch (error) {
-    told(() => {
+    reported(() => {
       throw error;
     });
   }
@@ -66,10 +66,10 @@ test.each([
 test("any cells in RFC 4180 format round-trip", async () => {
   const cell = fc.string({ unit: fc.constantFrom("a", "7", '"', ",", ";", "\n", "\r", "é", " ", "\\"), maxLength: 6 });
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.tuple(cell, cell), { maxLength: 6 }), fc.nat(), async (rows, place) => {
+    fc.asyncProperty(fc.array(fc.tuple(cell, cell), { maxLength: 6 }), fc.nat(), async (rows, position) => {
       const quoted = (text: string) => `"${text.replaceAll('"', '""')}"`;
       const bytes = Buffer.from(["a,b", ...rows.map((row) => row.map(quoted).join(","))].join("\r\n"));
-      const at = place % (bytes.length + 1);
+      const at = position % (bytes.length + 1);
       const wanted = rows
         .filter((row) => row.some((text) => text.trim() !== ""))
         .map(([a, b]) => JSON.stringify({ a, b }));
@@ -113,10 +113,10 @@ test("a key column sets the key, and an empty cell gives a null key", async () =
 
 test("types=infer applies only lossless conversions", async () => {
   const text = ["7", "-1.5", "0", "true", "FALSE"];
-  const kept = ["007", "1e5", "12345678901234567890", "1.50", "+1", "-0", ".5", "1,5", "NaN", "", "yes", " 1"];
-  const row = [...text, ...kept].map((cell) => `"${cell}"`).join(";");
+  const stored = ["007", "1e5", "12345678901234567890", "1.50", "+1", "-0", ".5", "1,5", "NaN", "", "yes", " 1"];
+  const row = [...text, ...stored].map((cell) => `"${cell}"`).join(";");
   const [first] = await read([`${row}\n`], { named: false, separator: ";", types: "infer" });
-  expect(first).toBe(`[7,-1.5,0,true,false,${kept.map((cell) => JSON.stringify(cell)).join(",")}]`);
+  expect(first).toBe(`[7,-1.5,0,true,false,${stored.map((cell) => JSON.stringify(cell)).join(",")}]`);
 });
 
 test("a quote inside an unquoted cell is literal", async () => {
@@ -153,8 +153,8 @@ test.each<[string, string | Buffer, Partial<CsvOptions>, RegExp]>([
   ["a gzip file", Buffer.from([0x1f, 0x8b, 8, 0]), {}, /^415 .*gzip file.* \| add the header Content-Encoding: gzip/],
   ["a row without an end", `a,b\n1,2\n3,"${"x".repeat(200_000)}`, {}, /^413 .*starting at line 3/],
   ["a first row without an end", "x".repeat(300_000), {}, /^413 .*starting at line 1/],
-])("%s is rejected with a specific error", async (_name, text, options, refusal) => {
-  expect((await read([text], options)).at(-1)).toMatch(refusal);
+])("%s is rejected with a specific error", async (_name, text, options, rejection) => {
+  expect((await read([text], options)).at(-1)).toMatch(rejection);
 });
 
 test("an ambiguous CSV is accepted with explicit options", async () => {

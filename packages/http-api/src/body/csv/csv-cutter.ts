@@ -6,7 +6,7 @@ import { httpProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
 import { CsvError, Parser } from "csv-parse";
 import { ProblemError, refuse } from "@vitrine/operations";
-import type { RecordCutter } from "../record-cutter.ts";
+import type { BodySplitter } from "../record-cutter.ts";
 import { Utf8Converter } from "../text-encoding.ts";
 import { CsvColumns } from "./csv-columns.ts";
 import type { CsvRow, CsvTypes } from "./csv-columns.ts";
@@ -35,11 +35,11 @@ export interface CsvPiece extends CsvRow {
   readonly columns: CsvColumns;
 }
 
-export class CsvCutter implements RecordCutter<CsvPiece> {
+export class CsvBodySplitter implements BodySplitter<CsvPiece> {
   /** Never set, because an oversized row throws a problem with its line number instead. */
   readonly overflow = false;
   /** Whether a line break has been read. Null before any input. */
-  #isBroken: boolean | null = null;
+  #hasLineBreak: boolean | null = null;
   readonly #options: CsvOptions;
   readonly #converter: Utf8Converter;
   readonly #head: CsvHead;
@@ -48,7 +48,7 @@ export class CsvCutter implements RecordCutter<CsvPiece> {
   /** The line on which the next row starts. */
   #line = 1;
   /** A fatal parser error, thrown after the preceding rows have been returned. */
-  #fault: Problem | null = null;
+  #problem: Problem | null = null;
 
   constructor(options: CsvOptions) {
     const { charset, separator, headerLine, recordBytes } = options;
@@ -58,26 +58,26 @@ export class CsvCutter implements RecordCutter<CsvPiece> {
   }
 
   /** A CSV without line breaks is parsed as a header only, and produces no records. */
-  get remark(): string | null {
-    return this.#columns !== null && this.#options.named && this.#isBroken === false
+  get warning(): string | null {
+    return this.#columns !== null && this.#options.named && this.#hasLineBreak === false
       ? `the CSV has a header line but no rows; ${LINE_BREAKS_HINT}`
       : null;
   }
 
   push(chunk: Uint8Array): Promise<readonly CsvPiece[]> {
-    return this.#hinted(() => this.#push(chunk));
+    return this.#withLineBreakHint(() => this.#push(chunk));
   }
 
   end(): Promise<readonly CsvPiece[]> {
-    return this.#hinted(() => this.#end());
+    return this.#withLineBreakHint(() => this.#end());
   }
 
   /** Adds a hint to errors in a single-line CSV, whose line breaks were probably stripped. */
-  async #hinted(work: () => Promise<readonly CsvPiece[]>): Promise<readonly CsvPiece[]> {
+  async #withLineBreakHint(work: () => Promise<readonly CsvPiece[]>): Promise<readonly CsvPiece[]> {
     try {
       return await work();
     } catch (error) {
-      if (this.#isBroken !== false || !(error instanceof ProblemError)) throw error;
+      if (this.#hasLineBreak !== false || !(error instanceof ProblemError)) throw error;
       const { problem } = error;
       const others = problem.hint === undefined ? "" : `; otherwise ${problem.hint}`;
       return refuse({ ...problem, hint: `the text has no line break; ${LINE_BREAKS_HINT}${others}` });
@@ -86,7 +86,7 @@ export class CsvCutter implements RecordCutter<CsvPiece> {
 
   async #push(chunk: Uint8Array): Promise<readonly CsvPiece[]> {
     const text = this.#converter.push(chunk);
-    this.#isBroken ||= text.includes(LF) || text.includes(CR);
+    this.#hasLineBreak ||= text.includes(LF) || text.includes(CR);
     if (this.#parser !== null) return this.#parse(this.#parser, text);
     const beginning = this.#head.push(text);
     return beginning === null ? [] : this.#parse(this.#begin(beginning), beginning.rest);
@@ -98,15 +98,15 @@ export class CsvCutter implements RecordCutter<CsvPiece> {
       const beginning = this.#head.end();
       pieces.push(...(await this.#parse(this.#begin(beginning), beginning.rest)));
     }
-    if (this.#fault === null && this.#parser !== null) {
+    if (this.#problem === null && this.#parser !== null) {
       this.#parser.end();
       try {
         for await (const cells of this.#parser) this.#add(cells as string[], pieces);
       } catch (error) {
-        this.#fault = this.#faultOf(error);
+        this.#problem = this.#problemOf(error);
       }
     }
-    if (this.#fault !== null) refuse(this.#fault);
+    if (this.#problem !== null) refuse(this.#problem);
     if (this.#columns === null && this.#options.headerLine !== null) refuse(NO_HEADER);
     return pieces;
   }
@@ -130,14 +130,14 @@ export class CsvCutter implements RecordCutter<CsvPiece> {
   }
 
   async #parse(parser: Parser, text: Uint8Array): Promise<readonly CsvPiece[]> {
-    if (this.#fault !== null) refuse(this.#fault);
+    if (this.#problem !== null) refuse(this.#problem);
     const pieces: CsvPiece[] = [];
     const { promise: written, resolve } = Promise.withResolvers<Error | null | undefined>();
     parser.write(text, resolve);
     // `write` parses synchronously, so the rows can be read before an error destroys the parser.
     for (let cells = read(parser); cells !== null; cells = read(parser)) this.#add(cells, pieces);
     const error = await written;
-    if (error != null) this.#fault = this.#faultOf(error);
+    if (error != null) this.#problem = this.#problemOf(error);
     return pieces;
   }
 
@@ -156,7 +156,7 @@ export class CsvCutter implements RecordCutter<CsvPiece> {
     pieces.push({ ...row, columns: this.#columns });
   }
 
-  #faultOf(error: unknown): Problem {
+  #problemOf(error: unknown): Problem {
     if (!(error instanceof CsvError)) throw error;
     const { recordBytes } = this.#options;
     const extra = { line: this.#line };

@@ -66,7 +66,7 @@ export function aclRoutes(app: FastifyInstance, context: HttpContext): void {
     body: bodies({ "application/json": CreateAclsBody }),
     response: replies({ 201: AclsReply }, [400, 409, 415, 422, 503]),
     async handler({ raw, admin }, reply) {
-      const limits = { idleMs: context.limits.closedBodyIdleMs, bytesMax: BODY_BYTES_MAX };
+      const limits = { idleMs: context.limits.bufferedBodyIdleMs, bytesMax: BODY_BYTES_MAX };
       const acls = (await readJson(raw, CreateAclsBody, limits)).acls.map(aclOfRow);
       for (const [index, acl] of acls.entries()) {
         const detail = aclMistake(acl);

@@ -1,7 +1,7 @@
 /** Lists and deletes ACLs including those of subjects, which Kafka's filter for any resource type leaves out. */
 import type { Acl, AclFilter } from "@vitrine/core";
 import type { Admin } from "@vitrine/kafka-client";
-import { refuseWhereAttached } from "../../access/attached.ts";
+import { rejectIfAttached } from "../../access/attached.ts";
 
 export async function listAcls(admin: Admin, filter: AclFilter): Promise<Acl[]> {
   return (await Promise.all(withSubjects(admin, filter).map((one) => admin.describeAcls(one)))).flat();
@@ -13,7 +13,7 @@ export function deleteAcls(admin: Admin, filter: AclFilter): Promise<Acl[]> {
 
 export function rejectSubjectsWhereAttached({ engine }: Admin, filters: readonly AclFilter[]): void {
   if (filters.some(({ resourceType }) => resourceType === "SUBJECT"))
-    refuseWhereAttached(engine, "Kafka has no SUBJECT ACLs, so subjects have the permissions of their topics");
+    rejectIfAttached(engine, "Kafka has no SUBJECT ACLs, so subjects have the permissions of their topics");
 }
 
 function withSubjects(admin: Admin, filter: AclFilter): AclFilter[] {

@@ -24,7 +24,7 @@ import { ApiKey, DENIALS_TAG, jsonTag, newDescribeAclsRequest, tagJson } from "@
 import { type Decision, type Denial, mergeDenials } from "@vitrine/security";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
-import { refuseWhereAttached } from "../../access/attached.ts";
+import { rejectIfAttached } from "../../access/attached.ts";
 import { readJson } from "../../body/read-json.ts";
 import { querySchema, rejectParameter } from "../../http/query.ts";
 import type { HttpContext } from "../../options.ts";
@@ -61,7 +61,7 @@ const ReportedDenial = Type.Object({
   request: Type.String({ maxLength: 200 }),
 });
 
-interface Question {
+interface AccessCheck {
   readonly principal: string;
   readonly operation: AclOperation;
   readonly resourceType: AclResourceType;
@@ -70,7 +70,7 @@ interface Question {
 
 export function decisionRoutes(app: FastifyInstance, context: HttpContext, local: LocalAuthorizer | undefined): void {
   const authorizerOf = (engine: Engine): LocalAuthorizer => {
-    refuseWhereAttached(engine, "Kafka does not report its authorization decisions");
+    rejectIfAttached(engine, "Kafka does not report its authorization decisions");
     if (local?.isEnabled !== true)
       rejectAs("SECURITY_DISABLED", "no authorizer is configured: all operations are allowed");
     return local;
@@ -89,9 +89,9 @@ export function decisionRoutes(app: FastifyInstance, context: HttpContext, local
       if (!resourceName) rejectParameter("?resource_name", `is required for ${resourceType}`);
       const operation = query.operation as AclOperation;
       if (operation === "ALL") rejectParameter("?operation", "must be a single operation such as READ, not ALL");
-      const question = { principal: withPrincipalType(query.principal), operation, resourceType, resourceName };
+      const check = { principal: withPrincipalType(query.principal), operation, resourceType, resourceName };
       const decision = authorizer.decide(
-        principalOf(question.principal, query.host),
+        principalOf(check.principal, query.host),
         operation,
         resourceType,
         resourceName,
@@ -100,8 +100,8 @@ export function decisionRoutes(app: FastifyInstance, context: HttpContext, local
         allowed: decision.isAllowed,
         reason: decision.reason,
         acl: decision.acl && aclRow(decision.acl),
-        explanation: explain(question, decision),
-        suggested_acl: decision.isAllowed ? null : suggestedAcl(question, decision.reason),
+        explanation: explain(check, decision),
+        suggested_acl: decision.isAllowed ? null : suggestedAcl(check, decision.reason),
       };
       return reply.header("cache-control", "no-store").send(body);
     },
@@ -139,7 +139,7 @@ export function decisionRoutes(app: FastifyInstance, context: HttpContext, local
     async handler({ engine, principal: caller, raw }, reply) {
       const access = authorizerOf(engine);
       if (!isNode(caller)) rejectAs("CLUSTER_AUTHORIZATION_FAILED", "only the cluster's own services report denials");
-      const body = await readJson(raw, ReportedDenial, { idleMs: context.limits.closedBodyIdleMs });
+      const body = await readJson(raw, ReportedDenial, { idleMs: context.limits.bufferedBodyIdleMs });
       const { principal, operation, resource_type: resourceType, resource_name: resourceName } = body;
       const decision = access.authorizer.decide(principal, operation, resourceType, resourceName);
       if (!decision.isAllowed)
@@ -165,7 +165,7 @@ function principalOf(text: string, address: string | undefined): Principal {
   };
 }
 
-function explain({ principal, operation, resourceType, resourceName }: Question, decision: Decision): string {
+function explain({ principal, operation, resourceType, resourceName }: AccessCheck, decision: Decision): string {
   const resource = resourceType === "CLUSTER" ? "the cluster" : `${resourceType} ${resourceName}`;
   const outcome = `${principal} ${decision.isAllowed ? "may" : "may not"} ${operation} ${resource}`;
   if (decision.acl !== null) return `${outcome}, because of the ACL "${aclText(decision.acl)}".`;
@@ -181,8 +181,8 @@ function explain({ principal, operation, resourceType, resourceName }: Question,
  * No ALLOW overrides a DENY or a token's scope, and access to a reserved resource should not be one click away. An ACL
  * for a resource named `*` would cover all resources.
  */
-function suggestedAcl(question: Question, reason: Decision["reason"]) {
-  const { principal, operation, resourceType, resourceName } = question;
+function suggestedAcl(check: AccessCheck, reason: Decision["reason"]) {
+  const { principal, operation, resourceType, resourceName } = check;
   if (reason !== "no-acl" || resourceName === "" || resourceName === "*" || principal === "User:*") return null;
   return aclRow({
     principal,

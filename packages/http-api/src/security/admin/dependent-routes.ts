@@ -51,7 +51,7 @@ export function dependentRoutes(app: FastifyInstance, context: HttpContext, addr
     async handler(request) {
       const { name: user } = request.params;
       const actor = actorOf(request);
-      const { to } = await readJson(request.raw, TransferBody, { idleMs: context.limits.closedBodyIdleMs });
+      const { to } = await readJson(request.raw, TransferBody, { idleMs: context.limits.bufferedBodyIdleMs });
       if (to === user) rejectOwner(`${to} is the current owner; name another user`);
       if (isBlocked(store?.stateOf(to))) rejectOwner(`${to} is disabled or deleted; name another user`);
       // Only the caller's own groups are known.

@@ -4,7 +4,7 @@ import { json } from "node:stream/consumers";
 import { errorMessageOf } from "@vitrine/core";
 import { rejectRequest } from "@vitrine/operations";
 import type { FastifyRequest } from "fastify";
-import { NoAnswer, requestAsCaller } from "../../http/pass-on.ts";
+import { NoResponseError, requestAsCaller } from "../../http/pass-on.ts";
 import { callService, type ServiceAddresses } from "../../services/service-routes.ts";
 
 /** The first call starts the service. */
@@ -30,7 +30,7 @@ export async function ownedQueries(
       const parsed = (await json(response)) as { queries?: string[]; detail?: string; message?: string };
       return { status: response.statusCode, body: parsed };
     } catch (error) {
-      throw new NoAnswer(errorMessageOf(error), true);
+      throw new NoResponseError(errorMessageOf(error), true);
     }
   });
   if (body.queries !== undefined) return body.queries;

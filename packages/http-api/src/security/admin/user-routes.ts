@@ -98,7 +98,7 @@ export function userRoutes(app: FastifyInstance, context: HttpContext, security:
       const { name } = request.params;
       const actor = actorOf(request);
       const { password, role, disabled } = await readJson(raw, PutUserBody, {
-        idleMs: context.limits.closedBodyIdleMs,
+        idleMs: context.limits.bufferedBodyIdleMs,
       });
       checkName(name, password !== undefined);
       const before = await readUser(admin, name);
@@ -202,8 +202,8 @@ async function setRole(admin: Admin, name: string, acls: readonly Acl[], role: R
   // In this order, administrators who change their own role keep their permission until the last step.
   await admin.createAcls(wanted);
   await admin.deleteAcls(acls.filter((acl) => obsolete.has(aclKey(acl))));
-  const kept = acls.filter((acl) => !obsolete.has(aclKey(acl)));
-  return [...new Map([...kept, ...wanted].map((acl) => [aclKey(acl), acl])).values()];
+  const retained = acls.filter((acl) => !obsolete.has(aclKey(acl)));
+  return [...new Map([...retained, ...wanted].map((acl) => [aclKey(acl), acl])).values()];
 }
 
 function checkName(name: string, hasPassword: boolean): void {
