@@ -9,7 +9,7 @@ import type { Lab, ProcessControl } from "@vitrine/operations";
 import type { BrokerReading } from "./metrics/broker-metrics.ts";
 import type { KeyLimit } from "./access/key-limit.ts";
 import type { SharedLimit } from "./access/shared-limit.ts";
-import type { ServedClusters } from "./clusters/pass-on.ts";
+import type { ServedClusters } from "./clusters/dispatch.ts";
 import type { ControlGuard, GuardOptions } from "./access/control-guard.ts";
 import { processCapacity } from "./http/capacity.ts";
 import type { ApiSecurity } from "./security/api-security.ts";

@@ -19,7 +19,7 @@ import { brokerMetrics } from "./metrics/broker-metrics.ts";
 import { memberLimit } from "./groups/member-sessions.ts";
 import { rememberReply } from "./body/read-body.ts";
 import { withoutCluster } from "./clusters/cluster-path.ts";
-import { dispatchToClusters } from "./clusters/pass-on.ts";
+import { dispatchToClusters } from "./clusters/dispatch.ts";
 import { addPrefix } from "./http/path-prefix.ts";
 import { parameterParser, type ParameterLocation } from "./http/query.ts";
 import { rejectWrite } from "./access/read-only.ts";

@@ -15,7 +15,7 @@ import {
 import { objectOf } from "@vitrine/core";
 import { definedFields } from "./defined-fields.ts";
 import type { GroupHandlers, GroupRequest } from "./live-types.ts";
-import type { SubscriptionChannel } from "./subscription-line.ts";
+import type { SubscriptionChannel } from "./subscription-channel.ts";
 import { Subscription } from "./subscription.ts";
 
 /** The minimum interval between acknowledgements. A revocation is acknowledged immediately. */

@@ -19,8 +19,8 @@ export type {
   WatchHandlers,
   WatchOptions,
 } from "./live-types.ts";
-export { openNodeLine } from "./node-line.ts";
-export type { NodeConnectionHandlers } from "./node-line.ts";
+export { openNodeLine } from "./node-connection.ts";
+export type { NodeConnectionHandlers } from "./node-connection.ts";
 export { noAnswer, ProblemError, problemOf } from "./problem-error.ts";
 export { sseEvents } from "./sse-events.ts";
 export { parseRecordsFrame } from "./tail-record.ts";

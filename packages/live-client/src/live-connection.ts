@@ -15,7 +15,7 @@ import {
 import { Backoff } from "./backoff.ts";
 import type { LiveSocketOptions, LiveStatus } from "./live-types.ts";
 import { openSse } from "./sse-transport.ts";
-import { notifyAll } from "./tell-all.ts";
+import { notifyAll } from "./notify-listeners.ts";
 import type { Transport } from "./transport.ts";
 import { TransportChoice } from "./transport-choice.ts";
 import { openWebSocket } from "./ws-transport.ts";

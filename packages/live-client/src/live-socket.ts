@@ -19,9 +19,9 @@ import type {
   WatchOptions,
 } from "./live-types.ts";
 import { RecordSubscription } from "./record-subscription.ts";
-import type { SubscriptionChannel } from "./subscription-line.ts";
+import type { SubscriptionChannel } from "./subscription-channel.ts";
 import { parseRecordsFrame } from "./tail-record.ts";
-import { notifyAll } from "./tell-all.ts";
+import { notifyAll } from "./notify-listeners.ts";
 import { isViewFrame, ViewSubscription } from "./view-subscription.ts";
 
 type ReaderSubscription = RecordSubscription | GroupSubscription;

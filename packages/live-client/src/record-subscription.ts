@@ -9,7 +9,7 @@ import {
   type SubId,
 } from "@vitrine/api";
 import type { RecordsHandlers, RecordsRequest } from "./live-types.ts";
-import type { SubscriptionChannel } from "./subscription-line.ts";
+import type { SubscriptionChannel } from "./subscription-channel.ts";
 import { Subscription } from "./subscription.ts";
 import type { RecordBatch } from "./tail-record.ts";
 

@@ -3,7 +3,7 @@ import { CreditAccount } from "./credit-account.ts";
 import { definedFields } from "./defined-fields.ts";
 import type { GroupHandlers, GroupRequest, RecordsHandlers, RecordsRequest } from "./live-types.ts";
 import { handlerFailed } from "./problem-error.ts";
-import type { SubscriptionChannel } from "./subscription-line.ts";
+import type { SubscriptionChannel } from "./subscription-channel.ts";
 import type { RecordBatch } from "./tail-record.ts";
 import { TopicIds } from "./topic-ids.ts";
 import { WorkQueue } from "./work-queue.ts";

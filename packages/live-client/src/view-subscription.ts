@@ -1,7 +1,7 @@
 import type { ClientFrame, ServerFrame, SubId } from "@vitrine/api";
 import { definedFields } from "./defined-fields.ts";
 import type { ViewMessageFrame, WatchHandlers, WatchOptions } from "./live-types.ts";
-import { notifyAll } from "./tell-all.ts";
+import { notifyAll } from "./notify-listeners.ts";
 
 /** One view subscription. Tracks its event cursor, and resubscribes when it detects a gap in the sequence numbers. */
 export class ViewSubscription {

@@ -14,7 +14,7 @@ import {
 import { CLUSTER_COLOUR, CLUSTER_NAME } from "@vitrine/core";
 import type { NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import type { NodeTracker } from "./nodes/node-board.ts";
+import type { NodeTracker } from "./nodes/node-tracker.ts";
 import type { PartitionSums } from "./topics/partition-sums.ts";
 
 export interface SummaryParts {

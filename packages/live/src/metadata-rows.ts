@@ -9,8 +9,8 @@ import {
   topicDeletedEvent,
   topicEvent,
 } from "./events/metadata-events.ts";
-import type { NodeTracker } from "./nodes/node-board.ts";
-import type { PartitionTracker } from "./topics/partition-board.ts";
+import type { NodeTracker } from "./nodes/node-tracker.ts";
+import type { PartitionTracker } from "./topics/partition-tracker.ts";
 
 /** The result of one metadata diff. */
 export interface MetadataChanges {

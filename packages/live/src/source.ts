@@ -14,7 +14,7 @@ import type {
   PushingClient,
 } from "@vitrine/core";
 import type { PastCluster } from "@vitrine/engine";
-import type { KeptMinutes } from "./charts/kept-minutes.ts";
+import type { KeptMinutes } from "./charts/metric-history.ts";
 import type { EventRing } from "./events/event-ring.ts";
 import type { StageSums } from "./nodes/recent-writes.ts";
 

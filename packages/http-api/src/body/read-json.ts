@@ -10,7 +10,7 @@ import { Compile } from "typebox/compile";
 import type { Validator } from "typebox/compile";
 import { closest } from "@vitrine/core";
 import { refuse, rejectRequest } from "@vitrine/operations";
-import { nameChoices, type SchemaViolation } from "../errors/schema-faults.ts";
+import { nameChoices, type SchemaViolation } from "../errors/schema-violations.ts";
 import { JsonSyntaxError, lineAndColumn, scanText } from "./json-scanner.ts";
 import { mediaType } from "./media-type.ts";
 import { ENCODING_HINT, firstNotUtf8, readAsWindows1252 } from "./not-utf8.ts";

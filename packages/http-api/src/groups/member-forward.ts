@@ -6,7 +6,7 @@ import { httpProblem, kafkaProblem } from "@vitrine/api";
 import type { BrokerInfo, Engine } from "@vitrine/engine";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { ProblemError } from "@vitrine/operations";
-import { NoResponseError, proxyRequest } from "../http/pass-on.ts";
+import { NoResponseError, proxyRequest } from "../http/proxy.ts";
 
 /** The header that marks a forwarded request. */
 export const HOP = "vitrine-hop";

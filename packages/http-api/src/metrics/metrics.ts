@@ -4,7 +4,7 @@ import { areAttributesVisible } from "@vitrine/live";
 import type { FastifyInstance } from "fastify";
 import { Counter, Gauge, Histogram } from "prom-client";
 import { isCatchingUp } from "../access/catching-up.ts";
-import { isDispatched } from "../clusters/pass-on.ts";
+import { isDispatched } from "../clusters/dispatch.ts";
 import type { HttpContext } from "../options.ts";
 import type { SharedTails } from "../shared-tail/shared-tails.ts";
 

@@ -6,7 +6,7 @@
 import type { Problem } from "@vitrine/api";
 import { Latch } from "../latch.ts";
 import type { StreamReply } from "../http/stream-reply.ts";
-import { ReceiptSummary } from "./receipt-sums.ts";
+import { ReceiptSummary } from "./receipt-summary.ts";
 import type { RecordMetadata, ReceiptSink } from "./receipts.ts";
 
 /** Below the shortest write timeout of common clients (5 s). */

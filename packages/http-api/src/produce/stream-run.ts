@@ -9,7 +9,7 @@ import { keyWriteDenial } from "../access/key-limit.ts";
 import { IncompleteBodyError, bodyChunks } from "../body/read-body.ts";
 import { type NewRecord, type Producer, recordCheck, sizeOf } from "@vitrine/kafka-client";
 import { foreseenProblem, problemOf } from "@vitrine/operations";
-import type { BodySplitter } from "../body/record-cutter.ts";
+import type { BodySplitter } from "../body/body-splitter.ts";
 import { Latch } from "../latch.ts";
 import type { RequestContext } from "../options.ts";
 import { Submission, ReceiptQueue } from "./receipts.ts";

@@ -21,7 +21,7 @@ import { checkQuota } from "../access/quota.ts";
 import type { NewRecord } from "@vitrine/kafka-client";
 import { refuse, rejectRequest } from "@vitrine/operations";
 import { produceStream } from "../produce/stream.ts";
-import { produceBatches, type BufferedWrite } from "../produce/whole-body.ts";
+import { produceBatches, type BufferedWrite } from "../produce/buffered-body.ts";
 import { ValuesQuery, WriteQuery, writeOptions } from "../produce/write-options.ts";
 import type { WriteOptions } from "../produce/write-options.ts";
 import { writeIdentity, WriteIdentityHeaders } from "../produce/identity-headers.ts";

@@ -2,12 +2,12 @@
 import { httpProblem } from "@vitrine/api";
 import { ownValue } from "@vitrine/core";
 import { refuse } from "@vitrine/operations";
-import { CsvBodySplitter } from "../body/csv/csv-cutter.ts";
-import type { CsvPiece } from "../body/csv/csv-cutter.ts";
+import { CsvBodySplitter } from "../body/csv/csv-body-splitter.ts";
+import type { CsvPiece } from "../body/csv/csv-body-splitter.ts";
 import { SEPARATORS } from "../body/csv/csv-head.ts";
 import { isBlank, jsonValue, parseRecordLine } from "../body/envelope.ts";
 import type { Envelope } from "../body/envelope.ts";
-import { LineBodySplitter } from "../body/line-cutter.ts";
+import { LineBodySplitter } from "../body/line-body-splitter.ts";
 import type { MediaType } from "../body/media-type.ts";
 import { textLine } from "../body/not-utf8.ts";
 import type { StreamSource } from "../produce/stream-run.ts";

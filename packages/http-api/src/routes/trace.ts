@@ -9,7 +9,7 @@ import { refuse, rejectRequest } from "@vitrine/operations";
 import { onTopic } from "../access/permissions.ts";
 import { HOP, forwardToBroker } from "../groups/member-forward.ts";
 import type { RouteOptions, RequestContext } from "../options.ts";
-import { requestAsCaller } from "../http/pass-on.ts";
+import { requestAsCaller } from "../http/proxy.ts";
 import { durationMs } from "../http/parse-date.ts";
 import { DURATION, querySchema } from "../http/query.ts";
 import { errorLine, StreamReply } from "../http/stream-reply.ts";

@@ -7,7 +7,7 @@ import { ownValue } from "@vitrine/core";
 import { rejectRequest } from "@vitrine/operations";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import Type from "typebox";
-import { NoResponseError, type ProxyTarget, proxyRequest } from "../http/pass-on.ts";
+import { NoResponseError, type ProxyTarget, proxyRequest } from "../http/proxy.ts";
 
 /** Addresses by service name. Null if the service could not bind its port. */
 export type ServiceAddresses = Readonly<Partial<Record<string, string | null>>>;

@@ -3,7 +3,7 @@ import type { IncomingMessage } from "node:http";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import { onTopic } from "../access/permissions.ts";
-import { sendUpstream } from "../http/pass-on.ts";
+import { sendUpstream } from "../http/proxy.ts";
 import { querySchema } from "../http/query.ts";
 import { addRoute } from "../routes/add-route.ts";
 import { bodies, ByMediaType, replies, TopicParams } from "../routes/schemas.ts";

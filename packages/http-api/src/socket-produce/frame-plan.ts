@@ -10,7 +10,7 @@ import { keyWriteDenial } from "../access/key-limit.ts";
 import { type Envelope, parseRecordsBody } from "../body/envelope.ts";
 import { toProblem } from "../errors/to-problem.ts";
 import type { RequestContext } from "../options.ts";
-import { problemOfGroup, rangeOf, validateBatch } from "../produce/whole-body.ts";
+import { problemOfGroup, rangeOf, validateBatch } from "../produce/buffered-body.ts";
 import { withDelay } from "../produce/write-options.ts";
 import { encodeAll, withSchemaOf } from "../schemas/write-with-schema.ts";
 import type { Part } from "./partition-batch.ts";

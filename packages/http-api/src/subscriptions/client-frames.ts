@@ -1,7 +1,7 @@
 import { CLIENT_FRAMES, type ClientFrame, type FieldError, httpProblem, type Problem } from "@vitrine/api";
 import { Compile, type Validator } from "typebox/compile";
 import { closest } from "@vitrine/core";
-import { nameChoices } from "../errors/schema-faults.ts";
+import { nameChoices } from "../errors/schema-violations.ts";
 import { subSchemaName } from "./frame-permissions.ts";
 
 /** A validated frame, or its validation problem. */

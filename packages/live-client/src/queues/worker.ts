@@ -1,7 +1,7 @@
 /** A worker's slots, its receive loop and its stop (WK1, WK5 to WK8, WK10, WK13). */
 import { Backoff } from "../backoff.ts";
 import { ProblemError } from "../problem-error.ts";
-import { notifyAll } from "../tell-all.ts";
+import { notifyAll } from "../notify-listeners.ts";
 import { HungHandlers } from "./hung-handlers.ts";
 import { jobKey, parseJobs } from "./job-json.ts";
 import { type JobHost, JobRun } from "./job-run.ts";

@@ -21,9 +21,9 @@ import type { NodeId } from "@vitrine/core";
 import type { BrokerInfo, Engine } from "@vitrine/engine";
 import { BrokerRows, isBrokerTable } from "../nodes/broker-rows.ts";
 import type { LiveCluster, PositionFeed } from "../live-cluster.ts";
-import { NO_REPORT, type NodeReport } from "../nodes/node-board.ts";
+import { NO_REPORT, type NodeReport } from "../nodes/node-tracker.ts";
 import { RETAINED_EVENTS_MAX } from "../topics/damage-rows.ts";
-import { positionsOfRow } from "../topics/partition-board.ts";
+import { positionsOfRow } from "../topics/partition-tracker.ts";
 import { ProducerMerge } from "../producers/producer-merge.ts";
 import { pollQuorum } from "./quorum-poll.ts";
 

@@ -17,7 +17,7 @@ import { type ContainedErrors, type NodeId, unreachable } from "@vitrine/core";
 import { readAssignment, readSubscription } from "@vitrine/group-member";
 import { byTopic } from "@vitrine/kafka-client";
 import { revokingOf } from "@vitrine/operations";
-import type { GroupTracker } from "../groups/group-board.ts";
+import type { GroupTracker } from "../groups/group-tracker.ts";
 import type { CoordinatedGroup, GroupNotice, NodeGroups } from "../source.ts";
 
 /** The limit on events per coordinator change. Further groups are updated only in their rows. */

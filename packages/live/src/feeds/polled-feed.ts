@@ -6,7 +6,7 @@ import { type NodeId, partitionKey } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { Admin, EARLIEST, LATEST } from "@vitrine/kafka-client";
 import type { LiveCluster, PositionFeed } from "../live-cluster.ts";
-import { NO_REPORT, type NodeReport } from "../nodes/node-board.ts";
+import { NO_REPORT, type NodeReport } from "../nodes/node-tracker.ts";
 import { PolledGroups } from "./polled-groups.ts";
 import { pollQuorum } from "./quorum-poll.ts";
 

@@ -5,10 +5,10 @@ import { ClientRows } from "../nodes/client-rows.ts";
 import { CompactionRows } from "../topics/compaction-rows.ts";
 import { DamageRows } from "../topics/damage-rows.ts";
 import { GroupFeed } from "./group-feed.ts";
-import type { NodeReport } from "../nodes/node-board.ts";
+import type { NodeReport } from "../nodes/node-tracker.ts";
 import { ProducerRows } from "../producers/producer-rows.ts";
 import { RecentWrites } from "../nodes/recent-writes.ts";
-import { quorumFieldsOf } from "../nodes/quorum-board.ts";
+import { quorumFieldsOf } from "../nodes/quorum-tracker.ts";
 import type { NodeMetrics, NodePositions } from "../source.ts";
 
 interface Tracked {

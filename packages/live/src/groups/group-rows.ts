@@ -24,8 +24,8 @@ import {
 } from "@vitrine/api";
 import { type ContainedErrors, type NodeId, firstWaiting, partitionKey } from "@vitrine/core";
 import { secondsSince } from "@vitrine/operations";
-import { ConsistentOffsets } from "./commits-in-step.ts";
-import type { GroupTracker, TrackedCommit, TrackedGroup } from "./group-board.ts";
+import { ConsistentOffsets } from "./consistent-offsets.ts";
+import type { GroupTracker, TrackedCommit, TrackedGroup } from "./group-tracker.ts";
 import type { GroupEnds } from "./group-ends.ts";
 import { LagSamples } from "./lag-samples.ts";
 import { type RowQuery, WaitingTimes } from "./waiting-times.ts";

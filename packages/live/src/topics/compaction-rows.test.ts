@@ -4,7 +4,7 @@ import { LiveTables } from "@vitrine/api";
 import { expect, test } from "vitest";
 import { BrokerRows } from "../nodes/broker-rows.ts";
 import { CompactionRows, topicCompaction } from "./compaction-rows.ts";
-import { NodeTracker } from "../nodes/node-board.ts";
+import { NodeTracker } from "../nodes/node-tracker.ts";
 
 const report = (change: Partial<CompactionReport> = {}): CompactionReport => ({
   topic: "prices",

@@ -2,7 +2,7 @@ import { partitionKey } from "@vitrine/core";
 import { clusterHealth, deadNodes, LiveTables, partitionColumns, worstLag } from "@vitrine/api";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { NodeTracker } from "../nodes/node-board.ts";
+import { NodeTracker } from "../nodes/node-tracker.ts";
 import { PartitionSums } from "./partition-sums.ts";
 
 const row = (topic: string, p: number, { leader, isr, hw }: { leader: number; isr: number; hw: number }) =>

@@ -15,7 +15,7 @@ import {
   worstLag,
 } from "@vitrine/api";
 import { type NodeId, partitionKey } from "@vitrine/core";
-import type { NodeLoad } from "../nodes/node-board.ts";
+import type { NodeLoad } from "../nodes/node-tracker.ts";
 
 interface NodeCounts {
   leaders: number;

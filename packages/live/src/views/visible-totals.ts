@@ -13,7 +13,7 @@ import {
 } from "@vitrine/api";
 import type { Visibility } from "@vitrine/engine";
 import { countsOf } from "../cluster-summary.ts";
-import { NO_REPORT } from "../nodes/node-board.ts";
+import { NO_REPORT } from "../nodes/node-tracker.ts";
 import { PartitionTally } from "../topics/partition-sums.ts";
 
 interface Totals {

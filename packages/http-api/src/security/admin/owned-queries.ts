@@ -4,7 +4,7 @@ import { json } from "node:stream/consumers";
 import { errorMessageOf } from "@vitrine/core";
 import { rejectRequest } from "@vitrine/operations";
 import type { FastifyRequest } from "fastify";
-import { NoResponseError, requestAsCaller } from "../../http/pass-on.ts";
+import { NoResponseError, requestAsCaller } from "../../http/proxy.ts";
 import { callService, type ServiceAddresses } from "../../services/service-routes.ts";
 
 /** The first call starts the service. */

@@ -1,6 +1,6 @@
 import { LiveTables, nodeColumns, type ProcessRow } from "@vitrine/api";
 import { expect, test } from "vitest";
-import { NodeTracker } from "./node-board.ts";
+import { NodeTracker } from "./node-tracker.ts";
 
 const processIs = (state: ProcessRow["state"], pid: number): ProcessRow => ({
   kind: "broker",

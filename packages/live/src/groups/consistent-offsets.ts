@@ -1,5 +1,5 @@
 import type { Ends } from "@vitrine/core";
-import type { TrackedCommit } from "./group-board.ts";
+import type { TrackedCommit } from "./group-tracker.ts";
 
 /** A committed offset and log bounds that are consistent with each other. */
 export interface OffsetPair {

@@ -1,7 +1,7 @@
 import { Type } from "typebox";
 import { Compile } from "typebox/compile";
 import { expect, test } from "vitest";
-import { nameChoices } from "./schema-faults.ts";
+import { nameChoices } from "./schema-violations.ts";
 
 const check = Compile(
   Type.Object({

@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { ProblemError } from "@vitrine/operations";
-import { CsvBodySplitter } from "./csv-cutter.ts";
-import type { CsvOptions } from "./csv-cutter.ts";
+import { CsvBodySplitter } from "./csv-body-splitter.ts";
+import type { CsvOptions } from "./csv-body-splitter.ts";
 
 const PLAIN: CsvOptions = {
   charset: null,

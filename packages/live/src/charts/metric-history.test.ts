@@ -12,7 +12,7 @@ import {
 } from "@vitrine/api";
 import { randomBelow, seededRandom } from "@vitrine/core";
 import { afterAll, expect, test } from "vitest";
-import { KeptMinutes, MINUTES_RETAINED } from "./kept-minutes.ts";
+import { KeptMinutes, MINUTES_RETAINED } from "./metric-history.ts";
 import { CLUSTER_SERIES } from "./minute.ts";
 
 const NOON = Date.parse("2025-01-02T12:00:00Z");

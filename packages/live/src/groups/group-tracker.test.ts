@@ -1,6 +1,6 @@
 import { commitColumns, coordinatedColumns, coordinatorColumns, type Row } from "@vitrine/api";
 import { expect, test } from "vitest";
-import { GroupTracker } from "./group-board.ts";
+import { GroupTracker } from "./group-tracker.ts";
 
 const coordinates = (partition: number, epoch: number): Row => coordinatorColumns.row({ partition, epoch });
 

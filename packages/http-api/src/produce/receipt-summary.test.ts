@@ -1,6 +1,6 @@
 import { kafkaProblem } from "@vitrine/api";
 import { expect, test } from "vitest";
-import { ReceiptSummary } from "./receipt-sums.ts";
+import { ReceiptSummary } from "./receipt-summary.ts";
 
 interface Line {
   readonly n: number;

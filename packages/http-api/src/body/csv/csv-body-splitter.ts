@@ -6,7 +6,7 @@ import { httpProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
 import { CsvError, Parser } from "csv-parse";
 import { ProblemError, refuse } from "@vitrine/operations";
-import type { BodySplitter } from "../record-cutter.ts";
+import type { BodySplitter } from "../body-splitter.ts";
 import { Utf8Converter } from "../text-encoding.ts";
 import { CsvColumns } from "./csv-columns.ts";
 import type { CsvRow, CsvTypes } from "./csv-columns.ts";

@@ -8,7 +8,7 @@ import { refuse } from "@vitrine/operations";
 import { opensArray, skipSpace } from "./json-scanner.ts";
 import { LineEnds } from "./line-ends.ts";
 import type { LineEndRule } from "./line-ends.ts";
-import type { BodySplitter } from "./record-cutter.ts";
+import type { BodySplitter } from "./body-splitter.ts";
 import { Utf8Converter } from "./text-encoding.ts";
 
 const CR = 0x0d;

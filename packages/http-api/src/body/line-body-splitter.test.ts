@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { LineBodySplitter } from "./line-cutter.ts";
-import type { LineBodyOptions } from "./line-cutter.ts";
+import { LineBodySplitter } from "./line-body-splitter.ts";
+import type { LineBodyOptions } from "./line-body-splitter.ts";
 
 const TEXT: LineBodyOptions = { mode: "lines", content: "text", ends: null, charset: null, recordBytes: 1_000 };
 const NDJSON: LineBodyOptions = { ...TEXT, content: "json", ends: "first" };
