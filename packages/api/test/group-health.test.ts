@@ -8,21 +8,21 @@ function samples(...pairs: readonly (readonly [committed: number, lag: number])[
 
 test.each([
   ["no look yet", samples(), "member", "unknown"],
-  ["nothing waits", samples([5, 0], [5, 0]), "member", "caught_up"],
-  ["nothing waits and nobody reads", samples([5, 0], [5, 0]), "unassigned", "idle"],
-  ["something waits and nobody reads", samples([5, 3], [5, 3]), "unassigned", "stopped"],
+  ["there is no lag", samples([5, 0], [5, 0]), "member", "caught_up"],
+  ["there is no lag and no consumer", samples([5, 0], [5, 0]), "unassigned", "idle"],
+  ["there is lag but no consumer", samples([5, 3], [5, 3]), "unassigned", "stopped"],
   ["it was caught up within the window", samples([5, 0], [5, 100], [5, 200]), "member", "caught_up"],
-  ["it was caught up within the window, and nobody reads it now", samples([5, 0], [5, 1]), "unassigned", "stopped"],
-  ["offsets move and no member has it", samples([5, 0], [10, 60], [15, 120], [20, 180]), "unassigned", "growing"],
-  ["offsets moved, but not lately", samples([5, 40], [25, 20], [25, 20], [25, 20]), "unassigned", "stopped"],
-  ["offsets were put elsewhere and nobody reads", samples([5, 900], [5, 910], [800, 120]), "unassigned", "stopped"],
-  ["something waits while partitions change hands", samples([5, 0], [5, 3]), "changing", "rebalancing"],
-  ["nothing waits while partitions change hands", samples([5, 0], [5, 0]), "changing", "idle"],
-  ["the first look at a lag", samples([5, 100]), "member", "unknown"],
+  ["it was caught up within the window, but has no consumer now", samples([5, 0], [5, 1]), "unassigned", "stopped"],
+  ["a standalone consumer commits", samples([5, 0], [10, 60], [15, 120], [20, 180]), "unassigned", "growing"],
+  ["offsets moved, but not recently", samples([5, 40], [25, 20], [25, 20], [25, 20]), "unassigned", "stopped"],
+  ["offsets were reset and there is no consumer", samples([5, 900], [5, 910], [800, 120]), "unassigned", "stopped"],
+  ["there is lag during a rebalance", samples([5, 0], [5, 3]), "changing", "rebalancing"],
+  ["there is no lag during a rebalance", samples([5, 0], [5, 0]), "changing", "idle"],
+  ["there is only one sample", samples([5, 100]), "member", "unknown"],
   ["no commit moved for half a minute", samples([5, 100], [5, 100], [5, 200], [5, 300]), "member", "stalled"],
   ["no commit moved yet", samples([5, 100], [5, 100], [5, 300]), "member", "unknown"],
   [
-    "the lag moves by less than half of what comes between two commits",
+    "the lag moves by less than half of the inflow between two commits",
     samples([0, 900], [0, 999], [400, 700], [400, 800], [400, 900], [800, 600]),
     "member",
     "behind",
@@ -30,7 +30,7 @@ test.each([
   ["commits move and the lag shrinks", samples([5, 100], [50, 70], [90, 30]), "member", "draining"],
   ["commits move and the lag grows", samples([5, 100], [50, 170], [90, 230]), "member", "growing"],
   ["commits move and the lag stays", samples([5, 100], [50, 120], [90, 100]), "member", "behind"],
-  ["a commit went back", samples([90, 10], [5, 95], [40, 60]), "member", "rewound"],
+  ["the committed offset decreased", samples([90, 10], [5, 95], [40, 60]), "member", "rewound"],
 ] as const)("a partition where %s", (_what, history, reader, verdict) => {
   expect(evaluatePartition(history, reader).verdict).toBe(verdict);
 });

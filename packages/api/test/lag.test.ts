@@ -4,8 +4,8 @@ import { partitionColumns, replicasOf, worstLag } from "../src/index.ts";
 
 test.each([
   ["from the position to the end", 3, 0, 10, 3, 7],
-  ["without a position all that is there", null, 4, 10, 4, 6],
-  ["what was deleted does not wait", 3, 8, 10, 8, 2],
+  ["the whole log without a position", null, 4, 10, 4, 6],
+  ["deleted records do not count", 3, 8, 10, 8, 2],
   ["all of it was deleted", 3, 10, 10, 10, 0],
   ["a position past the end", 12, 0, 10, 12, 0],
   ["the start is not known", 3, null, 10, 3, 7],

@@ -5,11 +5,11 @@ import { TestSocket, liveServer, type LiveServer, until } from "./live-server.ts
 import { MemoryEngine } from "./memory-engine.ts";
 
 class StartingEngine extends MemoryEngine {
-  askedCount = 0;
+  checkCount = 0;
   #hasCaughtUp = false;
 
   hasCaughtUp(): boolean {
-    this.askedCount += 1;
+    this.checkCount += 1;
     return this.#hasCaughtUp;
   }
 
@@ -105,9 +105,9 @@ describe("a process that cannot catch up", () => {
 
 test("a request that arrives during the start is served after it", async () => {
   const { engine, server } = await start();
-  const { askedCount: checkCount } = engine;
+  const { checkCount } = engine;
   const response = fetch(`${server.url}/topics/orders`);
-  await until(() => engine.askedCount > checkCount);
+  await until(() => engine.checkCount > checkCount);
   engine.catchUp();
   expect((await response).status).toBe(200);
 });

@@ -33,7 +33,7 @@ test("positions are merged by leader epoch, and a dead broker's last report rema
   await until(() => node(1)?.[4] === 1001 && node(2)?.[4] === 1002);
   expect([...merge.ages().keys()].toSorted((a, b) => a - b)).toEqual([1, 2, 3]);
   // Produce errors depend on which brokers are reachable, and a broker that leads nothing gets no other requests.
-  expect([...gatewayEngine.heard].toSorted((a, b) => a - b)).toEqual([1, 2]);
+  expect([...gatewayEngine.contacted].toSorted((a, b) => a - b)).toEqual([1, 2]);
 
   await servers[0]!.close();
   await until(() => merge.ages().get(1)! > 0 && row().in_msgs === 0);

@@ -233,7 +233,7 @@ describe("the client", () => {
   });
 
   test.each([
-    ["a server that was away for long", 1006, 2, ["websocket", "websocket", "sse", "websocket"]],
+    ["a long server outage", 1006, 2, ["websocket", "websocket", "sse", "websocket"]],
     ["a proxy that ends every WebSocket", 1011, 9, ["websocket", "websocket", "sse", "websocket", "sse"]],
   ])("one more WebSocket attempt identifies %s", async (_name, code, endedUntil, ways) => {
     const tried: string[] = [];

@@ -49,7 +49,7 @@ broker.callController = (apiKey, body, timeoutMs, onResult, caller) => {
   callController(apiKey, body, timeoutMs, onResult, caller);
 };
 
-/** Stands in for the broker's authorizer, which filters responses: drops list entries that name a hidden resource. */
+/** Emulates the broker's authorizer, which filters responses: drops list entries that name a hidden resource. */
 function authorized<Body>(body: Body): Body {
   const isHidden = (entry: unknown) =>
     [entry, ...Object.values(entry ?? {})].some((value) => typeof value === "string" && value.startsWith("secret"));

@@ -31,7 +31,7 @@ async function read(url: string) {
 
 test.each([
   [
-    "no position is the earliest",
+    "the default position is earliest",
     "/topics/t/partitions/0/records",
     ["0:3", "0:4", "0:5", "0:6", "0:7", "0:8", "0:9"],
     "0:10@0",
@@ -43,12 +43,12 @@ test.each([
   ["latest", "/topics/t/records?offset=latest", [], "0:10,1:10"],
   ["a time", "/topics/t/records?timestamp=1016", ["0:8", "0:9", "1:8", "1:9"], "0:10@0,1:10@0"],
   ["a time in ISO 8601", "/topics/t/records?timestamp=1970-01-01T00:00:01.018Z", ["0:9", "1:9"], "0:10@0,1:10@0"],
-  ["a time after all", "/topics/t/records?since=1s", [], "0:10,1:10"],
+  ["a time after the last record", "/topics/t/records?since=1s", [], "0:10,1:10"],
   ["a cursor", "/topics/t/records?cursor=0:9@0,1:8@0", ["0:9", "1:8", "1:9"], "0:10@0,1:10@0"],
   ["some partitions", "/topics/t/records?partitions=1&offset=-2", ["1:8", "1:9"], "1:10@0"],
   ["until", "/topics/t/partitions/0/records?offset=4&until=6", ["0:4", "0:5"], "0:6@0"],
   [
-    "a limit over partitions goes on where it stopped",
+    "a limit across partitions leaves an exact cursor",
     "/topics/t/records?limit=8",
     ["0:3", "0:4", "0:5", "0:6", "0:7", "0:8", "0:9", "1:0"],
     "0:10@0,1:1@0",

@@ -60,7 +60,7 @@ export class TailGateway {
 }
 
 export class Subscriber {
-  /** Of all its connections. */
+  /** The frames from all its connections. */
   readonly frames: TailFrame[] = [];
   start: Cursor | null = null;
   cursor: Cursor = new Map();

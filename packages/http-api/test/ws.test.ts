@@ -103,7 +103,7 @@ describe("close codes", () => {
   test.each([
     ["the first frame is not hello", (client: TestSocket) => client.send({ t: "sub", id: 1, view: "cluster" })],
     ["no JSON", (client: TestSocket) => client.socket.send("hello")],
-    ["JSON that is no object", (client: TestSocket) => client.socket.send("[1]")],
+    ["JSON that is not an object", (client: TestSocket) => client.socket.send("[1]")],
     ["binary", (client: TestSocket) => client.socket.send(Buffer.from("{}"))],
   ])("4400 %s", async (_what, action) => {
     const client = await TestSocket.opened(server.port);

@@ -9,7 +9,7 @@ const ACCESS_OPTIONS: readonly [string, string, Record<string, string>, number][
   ["IPv6", "GET", { host: "[::1]:8080" }, 200],
   ["a configured name", "GET", { host: "Vitrine.LAN:8080" }, 200],
   ["rebinding", "GET", { host: "evil.test:8080" }, 421],
-  ["a name that begins well", "GET", { host: "localhost.evil.test" }, 421],
+  ["a name with an allowed prefix", "GET", { host: "localhost.evil.test" }, 421],
   ["no host", "GET", {}, 421],
   [
     "the console's own page",
@@ -18,7 +18,7 @@ const ACCESS_OPTIONS: readonly [string, string, Record<string, string>, number][
     200,
   ],
   [
-    "the console behind a proxy that ends TLS",
+    "the console behind a proxy that terminates TLS",
     "POST",
     { host: "vitrine.lan", origin: "https://vitrine.lan", "sec-fetch-site": "same-origin" },
     200,

@@ -8,7 +8,7 @@ import { socketTransport, webSocketUrl } from "./ws-transport.ts";
 export interface NodeConnectionHandlers {
   frame(frame: ViewMessageFrame): void;
   /** Called for every view or clock frame. */
-  heard(): void;
+  onContact(): void;
   down(): void;
 }
 
@@ -27,10 +27,10 @@ export function openNodeLine(
     // A broker's rejection of its own gateway can only be temporary.
     if (status.state === "refused") setTimeout(() => socket.retryNow(), RETRY_MS);
   });
-  socket.onClock(() => handlers.heard());
+  socket.onClock(() => handlers.onContact());
   socket.watch("node", {
     frame(frame) {
-      handlers.heard();
+      handlers.onContact();
       handlers.frame(frame);
     },
   });

@@ -9,7 +9,7 @@ export class ViewEngine implements Engine {
   quorum = true;
   /** Cluster-wide settings. */
   readonly settings = new Map<string, string>();
-  readonly heard = new Set<number>();
+  readonly contacted = new Set<number>();
   readonly #random = seededRandom(11);
   readonly #topics = new Map<string, TopicInfo>();
   readonly #brokers = new Map<number, BrokerInfo>();
@@ -81,7 +81,7 @@ export class ViewEngine implements Engine {
   }
 
   heardFrom(node: number): void {
-    this.heard.add(node);
+    this.contacted.add(node);
   }
 
   create(name: string, partitions: number): void {

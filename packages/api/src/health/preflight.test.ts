@@ -99,8 +99,8 @@ test("killing two of three dedicated controllers loses the quorum", () => {
 const LEADERS: readonly [string, Partial<PreflightPartition>, Partial<PreflightTopic>, number][] = [
   ["the ISR wins over the ELR", { isr: [1, 2], elr: [3] }, {}, 1],
   ["an eligible replica takes over when the ISR is empty", { isr: [2], elr: [3] }, {}, 3],
-  ["nobody takes over the last in-sync replica", { isr: [2] }, {}, -1],
-  ["unclean election takes the first living replica", { isr: [2] }, { uncleanLeaderElection: true }, 3],
+  ["the last in-sync replica has no successor", { isr: [2] }, {}, -1],
+  ["unclean election takes the first live replica", { isr: [2] }, { uncleanLeaderElection: true }, 3],
   ["a single replica has no successor", { replicas: [2], isr: [2] }, { minInsyncReplicas: 1 }, -1],
 ];
 test.each(LEADERS)("%s", (_name, over, topicOver, leader) => {

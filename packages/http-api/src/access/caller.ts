@@ -28,7 +28,7 @@ declare module "fastify" {
      * Only for administrators' routes that would go wrong on a partial view of the cluster. On a cluster with ACLs,
      * their requests are sent as the node. The audit log still names the caller.
      */
-    readonly actsAsNode?: true;
+    readonly runsAsNode?: true;
   }
 }
 
@@ -53,9 +53,9 @@ export function bindCallers(
       },
     });
   };
-  const actsAsNode = (request: FastifyRequest) => hasAcls && request.routeOptions.config.actsAsNode === true;
+  const runsAsNode = (request: FastifyRequest) => hasAcls && request.routeOptions.config.runsAsNode === true;
   const callerOf = (request: FastifyRequest): Caller =>
-    actsAsNode(request)
+    runsAsNode(request)
       ? { principal: NODE_PRINCIPAL }
       : { principal: request.principal, visibility: aclVisibility(request.identity, cache) };
   // TL12: only a process that has the cluster's ACLs can authorize one user's read of what another's request fetched.
@@ -81,7 +81,7 @@ export function bindCallers(
   lazy("context", (request): RequestContext => {
     const { engine, identity } = request;
     const { schemas } = services;
-    const principal = actsAsNode(request) ? NODE_PRINCIPAL : identity.principal;
+    const principal = runsAsNode(request) ? NODE_PRINCIPAL : identity.principal;
     return {
       ...template,
       engine,

@@ -14,12 +14,12 @@ function convert(bytes: Buffer, positions: readonly number[], charset: string | 
 const utf16be = (text: string) => Buffer.from(text, "utf16le").swap16();
 const SAVED: readonly [string, (text: string) => Buffer, string | null][] = [
   ["UTF-8", (text) => Buffer.from(text), null],
-  ["UTF-8 with a mark", (text) => Buffer.from(`\ufeff${text}`), null],
-  ["UTF-16 LE with a mark", (text) => Buffer.from(`\ufeff${text}`, "utf16le"), null],
-  ["UTF-16 BE with a mark", (text) => utf16be(`\ufeff${text}`), null],
+  ["UTF-8 with a BOM", (text) => Buffer.from(`\ufeff${text}`), null],
+  ["UTF-16 LE with a BOM", (text) => Buffer.from(`\ufeff${text}`, "utf16le"), null],
+  ["UTF-16 BE with a BOM", (text) => utf16be(`\ufeff${text}`), null],
   ["UTF-16 LE, declared", (text) => Buffer.from(text, "utf16le"), "utf-16le"],
   ["UTF-16 BE, declared", (text) => utf16be(text), "utf-16be"],
-  ["a mark wins over what is declared", (text) => Buffer.from(`\ufeff${text}`, "utf16le"), "utf-8"],
+  ["a BOM overrides the charset", (text) => Buffer.from(`\ufeff${text}`, "utf16le"), "utf-8"],
   ["ASCII is part of UTF-8", (text) => Buffer.from(text), "us-ascii"],
 ];
 
@@ -63,12 +63,12 @@ function problemOf(convertText: () => unknown) {
 }
 
 test.each([
-  ["an encoding nobody reads", Buffer.from("a"), "utf-7", 415, "utf-7", "windows-1252"],
-  ["UTF-32, by its mark", Buffer.from([0xff, 0xfe, 0, 0, 0x61, 0, 0, 0]), null, 415, "utf-32le", "UTF-8"],
-  ["UTF-16 without a mark", Buffer.from("hello", "utf16le"), null, 400, "UTF-16LE", "charset=utf-16le"],
-  ["UTF-16 BE without a mark", utf16be("hello"), null, 400, "UTF-16BE", "charset=utf-16be"],
+  ["an unsupported encoding", Buffer.from("a"), "utf-7", 415, "utf-7", "windows-1252"],
+  ["UTF-32, by its BOM", Buffer.from([0xff, 0xfe, 0, 0, 0x61, 0, 0, 0]), null, 415, "utf-32le", "UTF-8"],
+  ["UTF-16 without a BOM", Buffer.from("hello", "utf16le"), null, 400, "UTF-16LE", "charset=utf-16le"],
+  ["UTF-16 BE without a BOM", utf16be("hello"), null, 400, "UTF-16BE", "charset=utf-16be"],
   ["half a character at the end", Buffer.from([0xff, 0xfe, 0x61, 0, 0x62]), null, 400, "utf-16le", "charset="],
-  ["not what it is declared to be", Buffer.from([0xff, 0x41]), "shift_jis", 400, "shift_jis", "charset="],
+  ["text that does not match its charset", Buffer.from([0xff, 0x41]), "shift_jis", 400, "shift_jis", "charset="],
 ])("%s is rejected with a specific error and a hint", (_name, bytes, charset, status, named, way) => {
   const problem = problemOf(() => toUtf8(bytes, charset));
   expect(problem).toMatchObject({ status, side_effects: "none" });

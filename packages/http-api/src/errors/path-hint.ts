@@ -1,4 +1,4 @@
-/** Builds the hint for an unknown path: where it diverges from the registered paths, and what is available there. */
+/** Builds the hint for an unknown path: where it diverges from the registered paths, and the valid paths there. */
 import { closest } from "@vitrine/core";
 
 /** More than any registered path has. */

@@ -41,9 +41,9 @@ export function configRoutes(app: FastifyInstance, context: HttpContext): void {
     querystring: TopicConfigQuery,
     response: replies({ 200: ConfigList }, [404, 410, 422, 503, 504]),
     async handler(request, reply) {
-      const contextThen = contextAt(request.context, request.query.at);
-      const topic = await topicAt(contextThen, request.params.topic, request.query.at);
-      const rows = await configEntries(new Admin(contextThen.engine), { type: "topic", name: topic.name });
+      const atContext = contextAt(request.context, request.query.at);
+      const topic = await topicAt(atContext, request.params.topic, request.query.at);
+      const rows = await configEntries(new Admin(atContext.engine), { type: "topic", name: topic.name });
       reply.headers({ etag: configTag(topic), "cache-control": "no-cache" });
       return sendConfigs(request, reply, rows);
     },

@@ -70,7 +70,7 @@ export function labRoutes(app: FastifyInstance, context: HttpContext, { lab, top
       "Each line has a `lab` field: begins, step, counts or ends. Disconnecting stops the scenario. The cluster " +
       "is always restored afterwards.",
     security: [{ token: [] }],
-    options: { config: { actsAsNode: true } },
+    options: { config: { runsAsNode: true } },
     params: LabParams,
     querystring: LabQuery,
     response: replies({ 200: LINES }, [401, 404, 409, 422, 501]),

@@ -47,7 +47,7 @@ export function processControlRoutes(app: FastifyInstance, context: HttpContext)
       params: ActionParams,
       querystring: DryRunQuery,
       response: replies({ 200: Type.Union([ProcessReply, Report]) }, [401, 403, 404, 409, 422, 501, 503]),
-      options: { config: { actsAsNode: true }, preHandler: afterCatchingUp(previewsOutage) },
+      options: { config: { runsAsNode: true }, preHandler: afterCatchingUp(previewsOutage) },
       handler: (request, reply) => runAction(context, kind, request, reply),
     });
 }

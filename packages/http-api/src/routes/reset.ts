@@ -18,7 +18,7 @@ export function resetRoutes(app: FastifyInstance, options: RouteOptions): void {
       "`--topic` or `--init` is restored. Topics created during the reset " +
       "may survive it. A recreated topic has a new id. Producers keep working, including transactional ones. " +
       "On a secured cluster, the caller and the super users keep their passwords and ACLs.",
-    options: { config: { actsAsNode: true } },
+    options: { config: { runsAsNode: true } },
     response: replies({ 204: NO_CONTENT_SCHEMA }, [403, 503]),
     async handler(request, reply) {
       if (ephemeral !== true)

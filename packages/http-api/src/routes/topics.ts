@@ -106,8 +106,8 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
     response: replies({ 200: TopicDetail }, [404, 410, 422, 503]),
     async handler(request) {
       const { at } = request.query;
-      const contextThen = contextAt(request.context, at);
-      return describe(contextThen, await topicAt(contextThen, request.params.topic, at));
+      const atContext = contextAt(request.context, at);
+      return describe(atContext, await topicAt(atContext, request.params.topic, at));
     },
   });
 
@@ -192,7 +192,7 @@ function summary(topic: TopicInfo): TopicSummary {
 const OFFSETS_MS = 1_000;
 
 /**
- * Of the partitions that a request has just created, this many are queried, so that their leaders know them when the
+ * This many of a request's newly created partitions are queried, so that their leaders know them when the
  * response arrives. The others are reported as empty, because querying thousands would delay writes to other topics.
  */
 const NEW_PARTITIONS_QUERIED = 100;

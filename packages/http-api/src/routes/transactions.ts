@@ -147,7 +147,7 @@ export function transactionRoutes(app: FastifyInstance): void {
       "Writes the marker that the coordinator would have written. Returns 409 if a coordinator knows the " +
       "transaction; abort it by its transactional id instead.",
     // A transaction whose id is hidden from the caller would look like a hanging one.
-    options: { config: { actsAsNode: true } },
+    options: { config: { runsAsNode: true } },
     params: ProducerParams,
     querystring: DryRunQuery,
     response: replies({ 200: AbortHangingReply }, [404, 409, 422, 503]),

@@ -29,7 +29,7 @@ import { pollQuorum } from "./quorum-poll.ts";
 
 export interface NodeConnectionHandlers {
   frame(frame: SnapFrame | DeltaFrame | EventFrame | GapFrame): void;
-  heard(): void;
+  onContact(): void;
   down(): void;
 }
 
@@ -154,7 +154,7 @@ export class GatewayMerge implements PositionFeed {
     const opened = this.#connect(baseUrl, {
       frame: (frame) =>
         this.#cluster.errors.run("view", `the reports of broker ${id}`, () => this.#onFrame(id, connection, frame)),
-      heard: () => {
+      onContact: () => {
         connection.lastContactMs = performance.now();
         this.#engine.heardFrom?.(id);
         if (connection.isSilent) this.#brokerRows.restore(id);

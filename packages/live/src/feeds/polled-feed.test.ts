@@ -22,19 +22,19 @@ const PARTITIONS = 10_000;
 
 /** Responds immediately, and counts the requests. */
 class CountingEngine extends ViewEngine {
-  readonly asked = new Map<number, number>();
-  partitionsAsked = 0;
+  readonly requested = new Map<number, number>();
+  partitionsRequested = 0;
 
   override call<Body>(apiKey?: number, body?: unknown): Promise<CallResult<Body>> {
     const key = apiKey ?? -1;
-    this.asked.set(key, (this.asked.get(key) ?? 0) + 1);
+    this.requested.set(key, (this.requested.get(key) ?? 0) + 1);
     if (key === ApiKey.ListOffsets)
-      for (const { partitions } of (body as ListOffsetsRequest).topics) this.partitionsAsked += partitions.length;
+      for (const { partitions } of (body as ListOffsetsRequest).topics) this.partitionsRequested += partitions.length;
     return Promise.resolve({ ok: true, body: this.#respond(key) as Body, servedBy: 1 });
   }
 
   get total(): number {
-    return [...this.asked.values()].reduce((sum, count) => sum + count, 0);
+    return [...this.requested.values()].reduce((sum, count) => sum + count, 0);
   }
 
   #respond(apiKey: number): object {
@@ -77,9 +77,9 @@ test("polling 10,000 partitions and 2,000 groups takes 5 requests per broker and
   feed.begin();
   // Rounds do not overlap.
   feed.second();
-  await expect.poll(() => engine.asked.get(ApiKey.OffsetFetch)).toBe(50);
-  await expect.poll(() => engine.asked.get(ApiKey.DescribeGroups)).toBe(50);
-  expect(engine.partitionsAsked).toBe(3 * (PARTITIONS + 50));
+  await expect.poll(() => engine.requested.get(ApiKey.OffsetFetch)).toBe(50);
+  await expect.poll(() => engine.requested.get(ApiKey.DescribeGroups)).toBe(50);
+  expect(engine.partitionsRequested).toBe(3 * (PARTITIONS + 50));
   expect(engine.total).toBeLessThanOrEqual(5 * 3 + 1 + 4 * 50);
   expect(errors.counts.size).toBe(0);
 });

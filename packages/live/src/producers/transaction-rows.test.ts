@@ -31,7 +31,7 @@ interface Open {
 class TransactionEngine extends ViewEngine {
   readonly open = new Map<string, Open>();
   readonly silent = new Set<number>();
-  asked = 0;
+  requested = 0;
 
   constructor() {
     super();
@@ -39,7 +39,7 @@ class TransactionEngine extends ViewEngine {
   }
 
   override call<Body>(apiKey?: number, body?: unknown, options?: CallOptions): Promise<CallResult<Body>> {
-    this.asked++;
+    this.requested++;
     const node = typeof options?.to === "object" ? options.to.node : 1;
     if (this.silent.has(node)) return Promise.resolve({ ok: false, reason: "timeout" });
     return Promise.resolve({ ok: true, body: this.#respond(apiKey, body, node) as Body, servedBy: node });
@@ -128,7 +128,7 @@ test("open transactions are polled while the view is watched, and cleared afterw
   const { engine, rows, shown, info, until } = watched();
   engine.open.set("till-1", { coordinator: 2, producerId: 60 });
   rows.second();
-  expect(engine.asked).toBe(0);
+  expect(engine.requested).toBe(0);
   const stop = rows.watch({ kind: "transactions" });
   expect(info()).toBeNull();
   // No leader has reported its positions here.

@@ -21,7 +21,7 @@ export function dependentRoutes(app: FastifyInstance, context: HttpContext, addr
     tags: ["security"],
     params: UserParams,
     // An administrator need not be allowed to describe the queues and topics.
-    options: { config: { actsAsNode: true as const } },
+    options: { config: { runsAsNode: true as const } },
   };
   /** An unavailable SQL service must not prevent the rest. */
   const dependentsOf = async (request: FastifyRequest, user: string): Promise<UserDependents> => {
