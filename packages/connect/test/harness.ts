@@ -39,10 +39,10 @@ export async function create(
   if (!done.ok) throw new Error(done.message);
 }
 
-/** Waits for what comes about by itself; the test's own time is the bound. */
-export async function until<Value>(look: () => Value | Promise<Value>): Promise<NonNullable<Value>> {
+/** Polls until there is a value. Only the test's timeout limits the wait. */
+export async function until<Value>(check: () => Value | Promise<Value>): Promise<NonNullable<Value>> {
   for (;;) {
-    const value = await look();
+    const value = await check();
     if (value !== null && value !== undefined && value !== false) return value;
     await new Promise((next) => setTimeout(next, 10));
   }
@@ -61,7 +61,7 @@ export function untilTasks(worker: TestWorker, name: string, states: readonly st
   });
 }
 
-/** The first values of a topic, as JSON: so many, or until they are enough. */
+/** The first JSON values of a topic, up to a count or until a predicate holds. */
 export async function valuesOf(
   engine: Engine,
   topic: string,
@@ -96,7 +96,7 @@ export function testFile(): TestFile {
       try {
         return readFileSync(path, "utf8").trimEnd().split("\n");
       } catch {
-        // Nobody has written yet.
+        // The file does not exist yet.
         return [];
       }
     },

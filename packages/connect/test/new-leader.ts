@@ -10,10 +10,10 @@ export function withNewLeader(engine: Engine, responseCount: number): Engine {
   let left = responseCount;
   const call = async (apiKey: number, body: unknown, options: Parameters<Engine["call"]>[2]) => {
     const result = await engine.call<unknown>(apiKey, body, options);
-    const asksLatest =
+    const isLatestQuery =
       apiKey === ApiKey.ListOffsets && (body as ListOffsetsRequest).topics[0]?.partitions[0]?.timestamp === -1;
-    if (!result.ok || (apiKey !== ApiKey.Fetch && !asksLatest) || left-- <= 0) return result;
-    if (asksLatest)
+    if (!result.ok || (apiKey !== ApiKey.Fetch && !isLatestQuery) || left-- <= 0) return result;
+    if (isLatestQuery)
       for (const row of (result.body as ListOffsetsResponse).topics.flatMap(({ partitions }) => partitions))
         Object.assign(row, { errorCode: errorCode("OFFSET_NOT_AVAILABLE"), offset: -1 });
     else

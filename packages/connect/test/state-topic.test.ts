@@ -21,7 +21,7 @@ test("CN1 a worker starts with everything that was committed, even from a leader
     apply: ({ key }) => keys.push(key),
     clear() {},
     changed() {},
-    tell() {},
+    warn() {},
   });
   expect(keys).toEqual(["connector-a"]);
 });

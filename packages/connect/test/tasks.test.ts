@@ -7,7 +7,7 @@ import type { Position } from "../src/plugin/record.ts";
 import type { RawRecord } from "../src/thread/record-transfer.ts";
 import { SinkConsumer } from "../src/worker/sink-consumer.ts";
 import { SourceWriter } from "../src/worker/source-writer.ts";
-import { StartOver } from "../src/worker/start-over.ts";
+import { TaskRestart } from "../src/worker/start-over.ts";
 import { startTask } from "../src/worker/task-run.ts";
 import { until } from "./harness.ts";
 import { type OneBroker, startBroker } from "./one-broker.ts";
@@ -21,13 +21,13 @@ afterAll(() => cluster.stop());
 const CONSUMER = {
   from: "earliest",
   isolation: "committed",
-  store: { offsets: async () => [null], keepOffsets: async () => undefined },
+  store: { offsets: async () => [null], storeOffsets: async () => undefined },
   wake: () => undefined,
 } as const;
 
-test("CN31 offsets that cannot be kept for a while are kept later, and the task goes on", async () => {
+test("CN31 a failed offset write is retried while the task continues", async () => {
   const { engine } = cluster;
-  const kept: Position[] = [];
+  const stored: Position[] = [];
   let failures = 0;
   const settings = new Map([
     ["name", "stubborn"],
@@ -42,9 +42,9 @@ test("CN31 offsets that cannot be kept for a while are kept later, and the task 
       flushEveryMs: 20,
       graceMs: 5_000,
       offsets: async (_connector, partitions) => partitions.map(() => null),
-      async keepOffsets(_connector, offsets) {
+      async storeOffsets(_connector, offsets) {
         if (++failures < 3) throw new KafkaError(failureOf("NOT_ENOUGH_REPLICAS", "two replicas are away"));
-        kept.push(...offsets.map(([, offset]) => offset));
+        stored.push(...offsets.map(([, offset]) => offset));
       },
       untilOffsetsRead: () => Promise.resolve(),
       transactions: null,
@@ -77,14 +77,14 @@ test("CN31 offsets that cannot be kept for a while are kept later, and the task 
     "RUNNING",
     ({ state }) => void states.push(state),
   );
-  await until(() => kept.length > 0);
+  await until(() => stored.length > 0);
   await task.stop();
-  expect(kept.at(-1)).toEqual({ last: 100 });
+  expect(stored.at(-1)).toEqual({ last: 100 });
   expect(states).toEqual(["RUNNING"]);
   expect(task.progress).toMatchObject({ retries: 2, lastError: expect.stringContaining("two replicas are away") });
 });
 
-test("CN38 records on their way to a topic that is deleted are given again, for the next of its name", async () => {
+test("CN38 records in flight to a deleted topic are redelivered to the recreated topic", async () => {
   const { engine } = cluster;
   const gone = await new Admin(engine).ensureTopic({ name: "gone", partitions: 1, replicationFactor: 1, configs: {} });
   await new Admin(engine).deleteTopic("gone");
@@ -105,12 +105,12 @@ test("CN38 records on their way to a topic that is deleted are given again, for 
     value: Buffer.from("1"),
     headers: [],
   };
-  await expect(writer.write([record])).rejects.toThrow(StartOver);
+  await expect(writer.write([record])).rejects.toThrow(TaskRestart);
 });
 
-test("CN39 a record that is small enough only as it is packed is written where batches are packed", async () => {
+test("CN39 a record that fits only when compressed is written if compression is enabled", async () => {
   const { engine } = cluster;
-  const refused: string[] = [];
+  const rejected: string[] = [];
   const writerWith = (compression: "none" | "zstd") =>
     new SourceWriter({
       engine,
@@ -118,16 +118,16 @@ test("CN39 a record that is small enough only as it is packed is written where b
       compression,
       topicOf: (name) => new Admin(engine).ensureTopic({ name, partitions: 1, replicationFactor: 1, configs: {} }),
       onRetry: () => undefined,
-      onSkip: (message) => void refused.push(message),
+      onSkip: (message) => void rejected.push(message),
     });
   const value = Buffer.alloc(3_000_000);
   const record = { topic: "packed", partition: 0, offset: -1, timestampMs: -1, key: null, value, headers: [] };
   expect([...(await writerWith("none").write([record])).offsets]).toEqual([-1]);
-  expect(refused).toEqual([expect.stringContaining("max.message.bytes")]);
+  expect(rejected).toEqual([expect.stringContaining("max.message.bytes")]);
   expect([...(await writerWith("zstd").write([record])).offsets]).toEqual([0]);
 });
 
-test("CN12 what was read ahead is dropped where its partition has gone to another task meanwhile", async () => {
+test("CN12 prefetched records are dropped when their partition moves to another task", async () => {
   const { engine } = cluster;
   await new Admin(engine).ensureTopic({ name: "shared", partitions: 2, replicationFactor: 1, configs: {} });
   const writer = new SourceWriter({
@@ -150,11 +150,11 @@ test("CN12 what was read ahead is dropped where its partition has gone to anothe
   }
   expect(first.withoutGone(read.records)).toHaveLength(2);
   const second = open(1);
-  const going = await until(() => (first.going.length > 0 ? first.going : null));
-  first.gaveUp();
+  const revoking = await until(() => (first.revoking.length > 0 ? first.revoking : null));
+  first.completeRevocation();
   const left = first.withoutGone(read.records);
   expect(left).toHaveLength(1);
-  expect(left[0]!.partition).not.toBe(going[0]!.partition);
+  expect(left[0]!.partition).not.toBe(revoking[0]!.partition);
   await Promise.all([first.close(), second.close()]);
 });
 

@@ -62,10 +62,10 @@ describe.concurrent("sinks", () => {
     await until(async () => (await new Admin(cluster.engine).fetchOffsets("connect-stopped")).length > 0);
     await write("stopped", 2);
     await linesUpTo(file, 2);
-    await one.connectors.aim("stopped", "STOPPED");
+    await one.connectors.setTarget("stopped", "STOPPED");
     await until(() => one.worker.state.statuses.of({ connector: "stopped", task: 0 }) === undefined);
     await recreate("stopped", 3, 4, 5);
-    await one.connectors.aim("stopped", "RUNNING");
+    await one.connectors.setTarget("stopped", "RUNNING");
     expect(await linesUpTo(file, 5)).toBe("2,3,4,5");
   });
 

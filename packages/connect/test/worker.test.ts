@@ -20,7 +20,7 @@ afterAll(async () => {
 
 const numbers = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, at) => ({ number: from + at }));
 
-test("CN31 a source writes in order, and goes on after its offset when its configuration changes", async () => {
+test("CN31 a source writes in order, and resumes from its offset after reconfiguration", async () => {
   await create(one, "numbers", { "connector.class": "Counting", topic: "numbers", upTo: "250" });
   expect(await valuesOf(cluster.engine, "numbers", 250)).toEqual(numbers(1, 250));
   await untilTasks(one, "numbers", ["RUNNING"]);
@@ -38,24 +38,24 @@ test("CN31 a source writes in order, and goes on after its offset when its confi
   expect(progress).toMatchObject({ read: 50, skipped: 0, lag: null, lastError: null });
 });
 
-test("CN33 a source whose outside is away can be paused, and goes on when both are over", async () => {
+test("CN33 a source can be paused during an outage, and resumes afterwards", async () => {
   const away = testFile();
   writeFileSync(away.path, "");
   await create(one, "away", { "connector.class": "Counting", topic: "away", upTo: "200", away: away.path });
   await until(() => statusOf(one, "away").tasks[0]?.progress?.retries);
-  await one.connectors.aim("away", "PAUSED");
+  await one.connectors.setTarget("away", "PAUSED");
   await until(() => away.lines().includes("nobody waits any more"));
   away.remove();
-  await one.connectors.aim("away", "RUNNING");
-  const told = await until(() => {
+  await one.connectors.setTarget("away", "RUNNING");
+  const reported = await until(() => {
     const { tasks } = statusOf(one, "away");
     return tasks[0]?.state === "FAILED" || tasks[0]?.progress?.written === 200 ? tasks : null;
   });
-  expect(told).toMatchObject([{ state: "RUNNING", trace: null }]);
+  expect(reported).toMatchObject([{ state: "RUNNING", trace: null }]);
   await one.connectors.remove("away");
 });
 
-test("CN35 a task that fails says why, the others go on, and a restart begins it again", async () => {
+test("CN35 a failed task reports its error, does not affect other tasks, and can be restarted", async () => {
   await create(one, "fails", {
     "connector.class": "Counting",
     topic: "fails",
@@ -71,14 +71,14 @@ test("CN35 a task that fails says why, the others go on, and a restart begins it
   expect(await valuesOf(cluster.engine, "fails", 40)).toHaveLength(40);
 });
 
-test("CN35 what cannot be written fails the task at once, also while its source waits for more", async () => {
+test("CN35 a write error fails the task immediately, even during a poll", async () => {
   await create(one, "nowhere", { "connector.class": "Counting", topic: "no such topic", upTo: "5" });
   const failed = await untilTasks(one, "nowhere", ["FAILED"]);
   expect(failed.tasks[0]?.trace).toContain("no such topic");
   await one.connectors.remove("nowhere");
 });
 
-test("CN32 CN33 CN34 a sink gives each record once, skips what it cannot, and says why in the dead-letter topic", async () => {
+test("CN32 CN33 CN34 a sink delivers each record once, and sends failed ones to the dead letter queue", async () => {
   const file = testFile();
   await cluster.write("orders", [
     { value: { id: 1 } },
@@ -104,7 +104,7 @@ test("CN32 CN33 CN34 a sink gives each record once, skips what it cannot, and sa
   file.remove();
 });
 
-test("CN33 a sink whose outside is away when offsets are committed goes on", async () => {
+test("CN33 a sink survives an outage during a commit", async () => {
   const file = testFile();
   await cluster.write("kept", [{ value: { id: 1 } }]);
   await create(one, "keeps", {
@@ -123,7 +123,7 @@ test("CN33 a sink whose outside is away when offsets are committed goes on", asy
   file.remove();
 });
 
-test("CN34 what a sink has told once is not told again when it tries its records again", async () => {
+test("CN34 a retried put does not report a record twice", async () => {
   const file = testFile();
   await cluster.write("letters", [{ value: { id: 1 } }]);
   await create(one, "patient", {
@@ -144,7 +144,7 @@ test("CN34 what a sink has told once is not told again when it tries its records
   file.remove();
 });
 
-test("CN35 what waits for a sink that failed its task does not say: it reads no more", async () => {
+test("CN35 a failed sink task reports no lag", async () => {
   const file = testFile();
   await cluster.write("refused", [{ value: { id: 1 } }]);
   await create(one, "refuses", {
@@ -159,13 +159,13 @@ test("CN35 what waits for a sink that failed its task does not say: it reads no 
   file.remove();
 });
 
-test("CN42 a topic that any worker forgets is remembered again with its next record", async () => {
+test("CN42 a topic that any worker resets is tracked again with its next record", async () => {
   const file = testFile();
   await cluster.write("seen", [{ value: 1 }]);
   await create(one, "sees", { "connector.class": "Appending", topics: "seen", file: file.path });
   const seen = () => one.worker.state.statuses.topicsOf("sees").join();
   await until(() => seen() === "seen");
-  // As another worker says it.
+  // Simulates a reset by another worker.
   await one.worker.state.writeStatuses([topicRecord("sees", "seen", null)]);
   expect(seen()).toBe("");
   await cluster.write("seen", [{ value: 2 }]);
@@ -174,7 +174,7 @@ test("CN42 a topic that any worker forgets is remembered again with its next rec
   file.remove();
 });
 
-test("CN35 a task that cannot begin says why, and no numbers that nobody has counted", async () => {
+test("CN35 a task that cannot start reports its error and no counters", async () => {
   const secrets = testFile();
   writeFileSync(secrets.path, "upTo=1\n");
   await create(one, "lost", { "connector.class": "Counting", topic: "lost", upTo: `\${file:${secrets.path}:upTo}` });
@@ -186,7 +186,7 @@ test("CN35 a task that cannot begin says why, and no numbers that nobody has cou
   await one.connectors.remove("lost");
 });
 
-test("CN22 patches that come at the same time all count", async () => {
+test("CN22 concurrent patches are all applied", async () => {
   await create(one, "patched", { "connector.class": "Counting", topic: "patched", upTo: "1" });
   const patches = ["failAt", "tasks.max", "errors.retry.timeout"].map((name) => new Map([[name, "3"]]));
   await Promise.all(patches.map((patch) => one.connectors.patch("patched", patch)));
@@ -202,21 +202,21 @@ test("CN22 patches that come at the same time all count", async () => {
 test("CN4 CN24 CN43 paused tasks do nothing, stopped ones are gone, and only then offsets may be changed", async () => {
   const offsets = new ConnectorOffsets(one.worker);
   expect(await offsets.reset("numbers")).toMatchObject({ ok: false, kind: "state" });
-  await one.connectors.aim("numbers", "PAUSED");
+  await one.connectors.setTarget("numbers", "PAUSED");
   await untilTasks(one, "numbers", ["PAUSED"]);
-  await one.connectors.aim("numbers", "STOPPED");
+  await one.connectors.setTarget("numbers", "STOPPED");
   await until(() => statusOf(one, "numbers").connector.state === "STOPPED");
   expect(statusOf(one, "numbers").tasks).toEqual([]);
-  // Said by a worker that is no more.
+  // A status left by a dead worker.
   const dead = { state: "RUNNING", workerId: "dead:1", trace: null, version: null, progress: null } as const;
   await one.worker.state.writeStatuses([statusRecord({ connector: "numbers", task: 0 }, dead)]);
-  await one.connectors.aim("lines", "PAUSED");
+  await one.connectors.setTarget("lines", "PAUSED");
   await until(async () => (await offsets.alter("numbers", [{ partition: { part: "0" }, offset: { last: 298 } }])).ok);
-  await one.connectors.aim("numbers", "RUNNING");
+  await one.connectors.setTarget("numbers", "RUNNING");
   expect((await valuesOf(cluster.engine, "numbers", 302)).slice(300)).toEqual(numbers(299, 300));
 });
 
-test("CN27 wrong configurations are refused with every fault, and nothing is created", async () => {
+test("CN27 an invalid configuration is rejected with all its errors, and creates nothing", async () => {
   const wrong = new Map([
     ["connector.class", "Appending"],
     ["file", "relative"],
@@ -277,7 +277,7 @@ test("CN27 wrong configurations are refused with every fault, and nothing is cre
   expect(one.connectors.names).not.toContain("wrong");
 });
 
-test("CN28 settings that nothing goes by are named, and refuse nothing", async () => {
+test("CN28 unused settings produce warnings, not errors", async () => {
   const config = new Map([
     ["connector.class", "Appending"],
     ["file", "/tmp/out"],
@@ -320,7 +320,7 @@ test("CN28 settings that nothing goes by are named, and refuse nothing", async (
   });
 });
 
-test("CN26 a secret is taken where the worker finds it, and told to nobody", async () => {
+test("CN26 the worker resolves a secret without exposing it", async () => {
   const file = testFile();
   writeFileSync(file.path, "# secrets\ntopic = hidden-numbers\n");
   const topic = `\${file:${file.path}:topic}`;

@@ -16,8 +16,8 @@ beforeAll(async () => {
 
 afterAll(() => cluster.stop());
 
-/** The same cluster over a line that can be cut: whoever is behind it is as good as dead to the others. */
-function overLine(engine: Engine): { readonly engine: Engine; cut(): void } {
+/** An engine that can be disconnected, so that its worker appears dead. */
+function disconnectable(engine: Engine): { readonly engine: Engine; cut(): void } {
   let isCut = false;
   const call = async (apiKey: number, body: unknown, options: CallOptions): Promise<CallResult<unknown>> => {
     const result = isCut ? null : await engine.call<unknown>(apiKey, body, options);
@@ -34,7 +34,7 @@ function overLine(engine: Engine): { readonly engine: Engine; cut(): void } {
   return { engine: line, cut: () => void (isCut = true) };
 }
 
-/** The same cluster, which answers this worker's reads late. */
+/** An engine with delayed fetch responses. */
 function withSlowReads(engine: Engine): Engine {
   const call = async (apiKey: number, body: unknown, options: CallOptions): Promise<CallResult<unknown>> => {
     const result = await engine.call<unknown>(apiKey, body, options);
@@ -52,19 +52,19 @@ function withSlowReads(engine: Engine): Engine {
 const ownersOf = (worker: TestWorker, name: string) => statusOf(worker, name).tasks.map(({ workerId }) => workerId);
 
 test("CN12 CN13 work is shared, taken over from a worker that dies, and handed over by one that closes", async () => {
-  const line = overLine(cluster.engine);
+  const line = disconnectable(cluster.engine);
   const [one, two] = [await startWorker(cluster.engine, {}, "one:1"), await startWorker(line.engine, {}, "two:1")];
   await until(() => one.worker.isMember && two.worker.isMember);
   await create(one, "shared", { "connector.class": "Counting", topic: "shared", upTo: "500", "tasks.max": "4" });
   await until(() => new Set(ownersOf(one, "shared")).size === 2 && !ownersOf(one, "shared").includes(""));
-  // Any worker answers, and takes commands for work that another does.
+  // Any worker serves requests, including those for another worker's tasks.
   expect(two.connectors.names).toEqual(["shared"]);
   expect(await valuesOf(cluster.engine, "shared", 2_000)).toHaveLength(2_000);
 
   line.cut();
   await until(() => ownersOf(one, "shared").every((owner) => owner === "one:1"));
   await one.connectors.patch("shared", new Map([["upTo", "600"]]));
-  // What the dead one had written and not committed comes twice, so nobody knows how many there are.
+  // The dead worker's uncommitted records are duplicated, so the total is unknown.
   const numbersIn = (values: readonly unknown[]) =>
     new Set(values.map((value) => (value as { number: number }).number));
   const all = await valuesOf(cluster.engine, "shared", (values) => numbersIn(values).size >= 600);
@@ -78,7 +78,7 @@ test("CN12 CN13 work is shared, taken over from a worker that dies, and handed o
   await three.worker.close();
 });
 
-test("CN3 CN12 who takes a source over in order writes nothing twice, and looks for new work as the one before did", async () => {
+test("CN3 CN12 a graceful source takeover writes no duplicates, and continues periodic replanning", async () => {
   const names = { "group.id": "orderly", "config.storage.topic": "orderly-configs" };
   const parts = testFile();
   writeFileSync(parts.path, "0\n");
@@ -102,7 +102,7 @@ test("CN3 CN12 who takes a source over in order writes nothing twice, and looks 
   parts.remove();
 });
 
-test("CN11 the group of the workers is never behind: they have read all of its topic", async () => {
+test("CN11 the worker group shows no lag", async () => {
   const topic = "read-offsets";
   const worker = await startWorker(cluster.engine, { "group.id": "readers", "offset.storage.topic": topic }, "one:1");
   await create(worker, "read", { "connector.class": "Counting", topic: "read", upTo: "10", "tasks.max": "1" });
@@ -118,25 +118,25 @@ test("CN11 the group of the workers is never behind: they have read all of its t
 test("CN15 connectors of Apache Kafka's workers are run only where the settings name their topic", async () => {
   const another = await startBroker();
   await another.write("connect-configs", [{ key: "session-key", value: { algorithm: "HmacSHA256" } }]);
-  const told: boolean[] = [];
+  const reported: boolean[] = [];
   const opened = openConnectWorker({
     engine: another.engine,
     workerId: "one:1",
     settings: new Map(),
     modules: [],
     log: () => undefined,
-    onWork: (hasWork) => void told.push(hasWork),
+    onWork: (hasWork) => void reported.push(hasWork),
   });
   await expect(opened).rejects.toThrow("contains connectors of Apache Kafka Connect workers");
-  // Whoever started it need not try again.
-  expect(told).toEqual([false]);
+  // The caller must not restart the worker.
+  expect(reported).toEqual([false]);
   const meant = await startWorker(another.engine, { "config.storage.topic": "connect-configs" });
   await meant.worker.close();
   await another.stop();
 });
 
-test("CN37 a worker that is cut off in the middle of its transactions leaves nothing twice, and nothing out", async () => {
-  const line = overLine(cluster.engine);
+test("CN37 a worker that is disconnected during transactions causes no duplicates or losses", async () => {
+  const line = disconnectable(cluster.engine);
   const settings = {
     "group.id": "exact",
     "config.storage.topic": "exact-configs",

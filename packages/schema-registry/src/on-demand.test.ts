@@ -2,7 +2,7 @@ import type { Engine } from "@vitrine/engine";
 import { expect, test } from "vitest";
 import { schemaValuesOnDemand } from "./on-demand.ts";
 
-test("SR23 whoever asks in a process gets the same registry, made with the first question", async () => {
+test("SR23 all callers share one registry, created on first use", async () => {
   let engines = 0;
   const schemas = schemaValuesOnDemand(() => {
     engines++;

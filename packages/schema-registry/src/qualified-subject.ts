@@ -1,7 +1,7 @@
 /** Subjects in contexts: `orders-value` is in the default context, `:.staging:orders-value` in the context `.staging`. */
 
 export const DEFAULT_CONTEXT = ".";
-/** Settings and modes here stand above all contexts. */
+/** Settings and modes in this context apply to all contexts. */
 export const GLOBAL_CONTEXT = ".__GLOBAL";
 
 const QUALIFIED = /^:(\.[^:]*):(.*)$/s;
@@ -15,29 +15,29 @@ export function nameOf(subject: string): string {
   return QUALIFIED.exec(subject)?.[2] ?? subject;
 }
 
-/** One spelling for each subject; without a name it is the context as a whole. */
+/** The canonical subject name. An empty name denotes the context itself. */
 function qualified(context: string, name: string): string {
   return context === DEFAULT_CONTEXT && name !== "" ? name : `:${context}:${name}`;
 }
 
-/** What a subject is called in a context, where it does not say one itself. */
+/** Qualifies the subject with `context`, unless it is already qualified. */
 export function subjectIn(context: string, subject: string): string {
   return QUALIFIED.test(subject) ? qualified(contextOf(subject), nameOf(subject)) : qualified(context, subject);
 }
 
-/** A context as a whole, for its settings and mode. */
+/** The key of a context's own settings and mode. */
 export function wholeContext(context: string): string {
   return qualified(context, "");
 }
 
-/** Whether the subject begins so. `:*:` stands for every context. */
+/** The prefix `:*:` matches every context. */
 export function hasPrefix(subject: string, prefix: string): boolean {
   const everywhere = /^:\*:(.*)$/s.exec(prefix);
   if (everywhere !== null) return nameOf(subject).startsWith(everywhere[1]!);
   return contextOf(subject) === contextOf(prefix) && nameOf(subject).startsWith(nameOf(prefix));
 }
 
-/** What is wrong with the name, or null. */
+/** Returns the validation error, or null. */
 export function checkSubject(subject: string): string | null {
   const name = nameOf(subject);
   if (name === "") return "the subject name must not be empty";

@@ -1,5 +1,5 @@
 /** An error response: a message and Confluent's error code, whose first three digits are the HTTP status. */
-export class Refusal {
+export class RegistryError {
   readonly code: number;
   readonly message: string;
 
@@ -11,59 +11,59 @@ export class Refusal {
 
 export const UNKNOWN_SUBJECT = 40401;
 
-export const refusals = {
-  forbidden: (why: string) => new Refusal(40301, why),
-  unknownSubject: (subject: string) => new Refusal(UNKNOWN_SUBJECT, `subject ${subject} not found`),
+export const registryErrors = {
+  forbidden: (message: string) => new RegistryError(40301, message),
+  unknownSubject: (subject: string) => new RegistryError(UNKNOWN_SUBJECT, `subject ${subject} not found`),
   unknownVersion: (subject: string, version: number | string) =>
-    new Refusal(40402, `subject ${subject} has no version ${version}`),
-  unknownSchema: (what: string) => new Refusal(40403, `no schema found ${what}`),
+    new RegistryError(40402, `subject ${subject} has no version ${version}`),
+  unknownSchema: (what: string) => new RegistryError(40403, `no schema found ${what}`),
   subjectIsDeleted: (subject: string) =>
-    new Refusal(40404, `subject ${subject} is already soft-deleted; use permanent=true to delete it permanently`),
+    new RegistryError(40404, `subject ${subject} is already soft-deleted; use permanent=true to delete it permanently`),
   subjectIsNotDeleted: (subject: string) =>
-    new Refusal(
+    new RegistryError(
       40405,
       `subject ${subject} must be soft-deleted (without permanent=true) before it can be deleted permanently`,
     ),
   versionIsDeleted: (subject: string, version: number) =>
-    new Refusal(
+    new RegistryError(
       40406,
       `version ${version} of ${subject} is already soft-deleted; use permanent=true to delete it permanently`,
     ),
   versionIsNotDeleted: (subject: string, version: number) =>
-    new Refusal(
+    new RegistryError(
       40407,
       `version ${version} of ${subject} must be soft-deleted (without permanent=true) ` +
         "before it can be deleted permanently",
     ),
   noSettings: (subject: string) =>
-    new Refusal(
+    new RegistryError(
       40408,
       `${subject} has no compatibility level of its own; use defaultToGlobal=true to get the effective level`,
     ),
   noMode: (subject: string) =>
-    new Refusal(40409, `${subject} has no mode of its own; use defaultToGlobal=true to get the effective mode`),
-  incompatible: (reasons: readonly string[]) => new Refusal(409, reasons.join("\n")),
-  invalidSchema: (why: string) => new Refusal(42201, why),
+    new RegistryError(40409, `${subject} has no mode of its own; use defaultToGlobal=true to get the effective mode`),
+  incompatible: (reasons: readonly string[]) => new RegistryError(409, reasons.join("\n")),
+  invalidSchema: (message: string) => new RegistryError(42201, message),
   invalidVersion: (version: string) =>
-    new Refusal(42202, `${version} is not a valid version; use a positive integer or latest`),
-  invalidLevel: (why: string) => new Refusal(42203, why),
-  invalidMode: (why: string) => new Refusal(42204, why),
-  notPermitted: (why: string) => new Refusal(42205, why),
+    new RegistryError(42202, `${version} is not a valid version; use a positive integer or latest`),
+  invalidLevel: (message: string) => new RegistryError(42203, message),
+  invalidMode: (message: string) => new RegistryError(42204, message),
+  notPermitted: (message: string) => new RegistryError(42205, message),
   isReferenced: (subject: string, version: number, by: readonly number[]) =>
-    new Refusal(
+    new RegistryError(
       42206,
       `version ${version} of ${subject} is referenced by the ${by.length === 1 ? "schema" : "schemas"} ` +
         `with id ${by.join(", ")}; delete those first`,
     ),
-  idDiffers: (why: string) => new Refusal(42207, why),
-  invalidSubject: (why: string) => new Refusal(42208, why),
-  tooLarge: (why: string) => new Refusal(42209, why),
-  invalidRules: (why: string) => new Refusal(42210, why),
+  idDiffers: (message: string) => new RegistryError(42207, message),
+  invalidSubject: (message: string) => new RegistryError(42208, message),
+  tooLarge: (message: string) => new RegistryError(42209, message),
+  invalidRules: (message: string) => new RegistryError(42210, message),
   contextNotEmpty: (context: string) =>
-    new Refusal(
+    new RegistryError(
       42211,
       `context ${context} still has subjects, counting soft-deleted ones; delete them permanently first`,
     ),
-  storeFailed: (why: string) => new Refusal(50001, why),
-  timedOut: (why: string) => new Refusal(50002, why),
+  storeFailed: (message: string) => new RegistryError(50001, message),
+  timedOut: (message: string) => new RegistryError(50002, message),
 } as const;

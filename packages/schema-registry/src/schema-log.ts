@@ -14,56 +14,55 @@ import {
   sleep,
   untilMetadata,
 } from "@vitrine/kafka-client";
-import { Refusal, refusals } from "./refusal.ts";
+import { RegistryError, registryErrors } from "./refusal.ts";
 import { parseKey } from "./state/record-key.ts";
 import { Registry } from "./state/registry.ts";
 
 export const SCHEMAS_TOPIC = "_schemas";
-/** In the header of a context's record: the highest id that it ever gave. */
+/** A header of a context's record, with the highest id ever assigned in the context. */
 export const ID_MAX_HEADER = "vitrine-id-max";
 
 const FETCH_BYTES = 4 * 1024 * 1024;
 const GIVE_UP_AFTER_MS = 10_000;
 const PAUSE_MS = 20;
 
-/** Waiting does not help against these. */
-const STAYS: ReadonlySet<string> = new Set<ErrorName>([
+const FATAL_ERRORS: ReadonlySet<string> = new Set<ErrorName>([
   "TOPIC_AUTHORIZATION_FAILED",
   "CLUSTER_AUTHORIZATION_FAILED",
   "INVALID_RECORD",
   "MESSAGE_TOO_LARGE",
 ]);
 
-type Progress = "at the end" | "more" | { readonly why: string };
+type Progress = "at the end" | "more" | { readonly message: string };
 
 export class SchemaLog {
   readonly #engine: Engine;
   #registry = new Registry();
-  /** Of the topic that was read; another one of the name begins anew. */
+  /** A different id means that the topic was recreated, and resets the state. */
   #topicId: Uuid | null = null;
   #position: Position = { offset: 0, epoch: -1 };
-  /** Where the last look found the end of what was committed. */
+  /** The last stable offset at the last fetch. */
   #end = 0;
   /** The leader epoch whose high watermark is known to cover all earlier commits; null: none yet. */
   #settledEpoch: number | null = null;
   #revision = 0;
-  /** A record that was written, to see whether it counts. */
+  /** The written record whose commit is awaited. */
   #watched: { readonly offset: number; isApplied: boolean } | null = null;
-  /** Resolves when nobody reads any more. */
+  /** Resolves when no read is in progress. */
   #idle: Promise<unknown> = Promise.resolve();
-  /** The read that has not begun. */
-  #next: Promise<Refusal | null> | null = null;
+  /** The queued read. */
+  #next: Promise<RegistryError | null> | null = null;
 
   constructor(engine: Engine) {
     this.#engine = engine;
   }
 
-  /** As far as it was read. */
+  /** The state as of the last read. */
   get registry(): Registry {
     return this.#registry;
   }
 
-  /** How often something was new. */
+  /** Increases whenever the state changes. */
   get revision(): number {
     return this.#revision;
   }
@@ -73,19 +72,19 @@ export class SchemaLog {
     return this.#end >= offset;
   }
 
-  /** Notes what becomes of a record that was just written, one at a time. */
+  /** Tracks the outcome of a written record. Replaces the previous watch. */
   watch(offset: number): void {
     this.#watched = { offset, isApplied: false };
   }
 
-  /** Whether the watched record counts; null: that is not decided yet. */
-  get fate(): boolean | null {
+  /** Whether the watched record was committed; null while its transaction is open. */
+  get isWatchedCommitted(): boolean | null {
     const watched = this.#watched;
     return watched === null || this.#position.offset <= watched.offset ? null : watched.isApplied;
   }
 
-  /** Reads everything that was committed before the call, one read after the other: callers who come while one is under way share the next. */
-  sync(): Promise<Refusal | null> {
+  /** Reads everything committed before the call. Callers that arrive during a read share the next one. */
+  sync(): Promise<RegistryError | null> {
     if (this.#next !== null) return this.#next;
     const next = this.#idle.then(() => {
       this.#next = null;
@@ -96,45 +95,45 @@ export class SchemaLog {
     return next;
   }
 
-  async #readToEnd(): Promise<Refusal | null> {
+  async #readToEnd(): Promise<RegistryError | null> {
     const engine = this.#engine;
     const deadline = performance.now() + GIVE_UP_AFTER_MS;
-    // A process that has just started has not heard of any topic.
+    // A process that has just started has no metadata yet.
     if (!(await untilMetadata(engine, () => engine.brokers().length > 0, deadline)))
-      return refusals.storeFailed("no broker of the cluster responds");
+      return registryErrors.storeFailed("no broker of the cluster responds");
     await engine.loadTopics?.([SCHEMAS_TOPIC]);
-    let why = "";
+    let message = "";
     while (performance.now() < deadline) {
       const topic = engine.topic(SCHEMAS_TOPIC);
       if (topic?.topicId !== (this.#topicId ?? undefined)) this.#restart(topic ?? null);
       const read = topic === undefined ? await this.#findTopic() : await this.#readSome(topic);
       if (read === "at the end") return null;
       if (read === "more") continue;
-      why = read.why;
-      if (STAYS.has(why)) break;
+      message = read.message;
+      if (FATAL_ERRORS.has(message)) break;
       engine.refreshMetadata?.([SCHEMAS_TOPIC], "retry");
       await sleep(PAUSE_MS, undefined, engine);
     }
-    return refusals.storeFailed(`the topic ${SCHEMAS_TOPIC} cannot be read: ${why}`);
+    return registryErrors.storeFailed(`the topic ${SCHEMAS_TOPIC} cannot be read: ${message}`);
   }
 
-  /** Metadata comes up to a second late to whoever has to ask for it: what was made meanwhile by another registry has to be found too. */
+  /** Cached metadata can be a second old, and would miss a topic that another registry has just created. */
   async #findTopic(): Promise<Progress> {
     const error = await new Admin(this.#engine).topicError(SCHEMAS_TOPIC).catch((thrown: unknown) => {
       if (thrown instanceof KafkaError) return "BROKER_NOT_AVAILABLE" as const;
       throw thrown;
     });
     if (error === "UNKNOWN_TOPIC_OR_PARTITION") return "at the end";
-    return { why: error === "NONE" ? "its metadata is not available yet" : error };
+    return { message: error === "NONE" ? "its metadata is not available yet" : error };
   }
 
   async #readSome(topic: TopicInfo): Promise<Progress> {
     const { leader = -1, leaderEpoch = -1 } = topic.partitions[0] ?? {};
-    if (leader === -1) return { why: "it has no leader" };
+    if (leader === -1) return { message: "it has no leader" };
     if (this.#settledEpoch !== leaderEpoch) {
       // A new leader's high watermark can lag behind what was committed. Only ListOffsets reports that (KIP-207); Fetch shows a shorter log.
       const { error } = await this.#listOffset(topic, LATEST);
-      if (error !== "NONE") return { why: error };
+      if (error !== "NONE") return { message: error };
       this.#settledEpoch = leaderEpoch;
     }
     const outcome = await fetchFromLeader(this.#engine, {
@@ -145,39 +144,39 @@ export class SchemaLog {
       bytes: FETCH_BYTES,
       isolation: "committed",
     });
-    if (!outcome.ok) return { why: outcome.reason };
+    if (!outcome.ok) return { message: outcome.reason };
     const [chunk] = outcome.chunks;
-    if (chunk === undefined) return { why: "the leader's response does not include it" };
+    if (chunk === undefined) return { message: "the leader's response does not include it" };
     if (chunk.divergesAt !== null) {
       this.#restart(topic);
       return "more";
     }
     if (chunk.error === "OFFSET_OUT_OF_RANGE") return this.#fromEarliest(topic);
-    if (chunk.error !== "NONE") return { why: chunk.error };
+    if (chunk.error !== "NONE") return { message: chunk.error };
     for (const record of chunk.records) this.#apply(record);
-    const isNews = chunk.next.offset > this.#position.offset;
+    const hasAdvanced = chunk.next.offset > this.#position.offset;
     this.#position = chunk.next;
     this.#end = chunk.end;
     // Compaction leaves holes, also just before the end.
-    return isNews && chunk.next.offset < chunk.end ? "more" : "at the end";
+    return hasAdvanced && chunk.next.offset < chunk.end ? "more" : "at the end";
   }
 
-  /** Somebody deleted the beginning of the topic. */
+  /** Reloads from the log start offset after records were deleted. */
   async #fromEarliest(topic: TopicInfo): Promise<Progress> {
     const first = await this.#listOffset(topic, EARLIEST);
-    if (first.error !== "NONE") return { why: first.error };
+    if (first.error !== "NONE") return { message: first.error };
     this.#restart(topic);
     this.#position = { offset: first.offset, epoch: -1 };
     return "more";
   }
 
   async #listOffset(topic: TopicInfo, timestamp: number) {
-    const ask = { partitions: [0], timestamp, isolation: "committed", timeoutMs: 2_000 } as const;
-    return (await new Admin(this.#engine).listOffsets(topic, ask)).get(0)!;
+    const query = { partitions: [0], timestamp, isolation: "committed", timeoutMs: 2_000 } as const;
+    return (await new Admin(this.#engine).listOffsets(topic, query)).get(0)!;
   }
 
   #restart(topic: TopicInfo | null): void {
-    // Before the first schema there is nothing that could become another.
+    // Resetting an empty state changes nothing.
     if (this.#position.offset > 0) this.#revision++;
     this.#registry = new Registry();
     this.#topicId = topic?.topicId ?? null;
@@ -200,7 +199,7 @@ export class SchemaLog {
   }
 }
 
-/** null: there is nothing, or no object of JSON. */
+/** Returns null unless the bytes are a JSON object. */
 function jsonOf(bytes: Uint8Array | null): object | null {
   if (bytes === null) return null;
   try {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { MemoryRegistry } from "../test/memory-registry.ts";
-import { Refusal } from "./refusal.ts";
+import { RegistryError } from "./refusal.ts";
 import { SchemaValues } from "./schema-values.ts";
 
 const record = (name: string, type: string) => ({ type: "record", name, fields: [{ name: name.toLowerCase(), type }] });
@@ -17,7 +17,7 @@ async function opened(subjects: Readonly<Record<string, object>>) {
   const read = async (bytes: Uint8Array = VALUE) => (await values.decode("t", [bytes]))[0];
   const write = async (selector: string, json: string) => {
     const writer = await values.writerFor("t", selector);
-    if (writer instanceof Refusal) throw new Error(writer.message);
+    if (writer instanceof RegistryError) throw new Error(writer.message);
     return ((await writer.encode([json]))[0] as { readonly bytes: Uint8Array }).bytes;
   };
   return { registry, values, read, write };

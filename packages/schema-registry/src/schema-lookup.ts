@@ -1,6 +1,6 @@
 /** Finds the registered schema that a topic's key or value refers to. Ids are unique only within a context (SR28). */
 import { contextOf, DEFAULT_CONTEXT, nameOf, subjectIn } from "./qualified-subject.ts";
-import { type Refusal, refusals } from "./refusal.ts";
+import { type RegistryError, registryErrors } from "./refusal.ts";
 import { versionOf } from "./rest/exchange.ts";
 import { guidOf } from "./state/guid.ts";
 import type { Registry } from "./state/registry.ts";
@@ -25,7 +25,7 @@ export function candidatesOf(registry: Registry, subject: string, id: number): r
     const schema = registry.state.schema(context, id);
     return schema === undefined ? [] : [candidateIn(registry, context, schema, subject)];
   });
-  const selected = isAliased ? contextOf(registry.behindAlias(subject)) : null;
+  const selected = isAliased ? contextOf(registry.resolveAlias(subject)) : null;
   const inSelected = all.filter(({ row }) => contextOf(row.subject) === selected);
   const own = all.filter(({ isOwn }) => isOwn);
   const found = [inSelected, own].find((some) => some.length > 0) ?? all;
@@ -51,7 +51,7 @@ export function candidatesOfGuids(
 }
 
 function candidateIn(registry: Registry, context: string, schema: IdentifiedSchema, subject: string): Candidate {
-  const own = registry.behindAlias(subjectIn(context, subject));
+  const own = registry.resolveAlias(subjectIn(context, subject));
   const rows = [...schema.versions];
   const row = rows.find((one) => one.subject === own);
   return {
@@ -67,7 +67,7 @@ function candidateIn(registry: Registry, context: string, schema: IdentifiedSche
  */
 export function mayDecodeToKey(registry: Registry, subject: string, text: string): boolean {
   const members = memberNames(text);
-  const aliased = registry.behindAlias(subject);
+  const aliased = registry.resolveAlias(subject);
   for (const other of registry.state.subjects()) {
     const isOwn = other === aliased || nameOf(other) === subject;
     // A record may be registered under its own name, or under that of the topic that it was copied from.
@@ -102,17 +102,17 @@ function memberNames(text: string): readonly string[] | null {
 }
 
 /** `selector`: `latest` of the topic's own subject, an id, or `SUBJECT:VERSION`. */
-export function chooseVersion(registry: Registry, subject: string, selector: string): SchemaVersion | Refusal {
-  if (selector === "latest") return versionOf(registry, registry.behindAlias(subject), selector, false);
+export function chooseVersion(registry: Registry, subject: string, selector: string): SchemaVersion | RegistryError {
+  if (selector === "latest") return versionOf(registry, registry.resolveAlias(subject), selector, false);
   if (/^\d{1,10}$/.test(selector)) {
     const [first, second] = candidatesOf(registry, subject, Number(selector));
-    if (first === undefined) return refusals.unknownSchema(`with the id ${selector}`);
+    if (first === undefined) return registryErrors.unknownSchema(`with the id ${selector}`);
     if (second === undefined || contextOf(first.row.subject) === DEFAULT_CONTEXT) return first.row;
-    return refusals.invalidSchema(`several contexts have the id ${selector}; specify :.CONTEXT:SUBJECT:VERSION`);
+    return registryErrors.invalidSchema(`several contexts have the id ${selector}; specify :.CONTEXT:SUBJECT:VERSION`);
   }
   const colon = selector.lastIndexOf(":");
   const named = subjectIn(DEFAULT_CONTEXT, selector.slice(0, colon));
-  return versionOf(registry, registry.behindAlias(named), selector.slice(colon + 1), false);
+  return versionOf(registry, registry.resolveAlias(named), selector.slice(colon + 1), false);
 }
 
 /** Whether the row's id would be read as another schema in this topic, so that only its GUID can name it. */

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { MemoryRegistry } from "../test/memory-registry.ts";
-import { Refusal } from "./refusal.ts";
+import { RegistryError } from "./refusal.ts";
 import { SchemaValues } from "./schema-values.ts";
 
 async function opened(): Promise<SchemaValues> {
@@ -13,9 +13,9 @@ async function opened(): Promise<SchemaValues> {
 
 test("SR24 values are framed with the id of their schema, and read back with its name", async () => {
   const values = await opened();
-  for (const said of ["latest", "2", "orders-value:1", "orders-value:latest"]) {
-    const writer = await values.writerFor("orders", said);
-    if (writer instanceof Refusal) throw new Error(writer.message);
+  for (const requested of ["latest", "2", "orders-value:1", "orders-value:latest"]) {
+    const writer = await values.writerFor("orders", requested);
+    if (writer instanceof RegistryError) throw new Error(writer.message);
     expect(await writer.encode(['{"id":9007199254740993}', '{"id":"x"}', "hello"])).toEqual([
       { bytes: Buffer.from([0, 0, 0, 0, 2, 0x82, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x20]) },
       { fault: '/id: "x" is not long' },
@@ -32,7 +32,7 @@ test("SR24 values are framed with the id of their schema, and read back with its
   expect(await values.decode("orders", [long])).toEqual([null]);
 });
 
-test("SR24 what cannot be read says why", async () => {
+test("SR24 an undecodable value returns the reason", async () => {
   const values = await opened();
   const bad = [Buffer.from([0, 0, 0, 0, 9, 14]), Buffer.from([0, 0, 0, 0, 2])];
   expect(await values.decode("orders", bad)).toEqual([
@@ -50,7 +50,7 @@ async function edited(body: object, hex: string, edit = (text: string) => text) 
   const values = new SchemaValues(registry);
   const [read] = await values.decodeForEdit("orders", [Buffer.from(`0000000001${hex}`, "hex")]);
   const writer = await values.writerFor("orders", "1");
-  if (!read || "fault" in read || writer instanceof Refusal) return read;
+  if (!read || "fault" in read || writer instanceof RegistryError) return read;
   const again = (await writer.encodeEdited([{ ...read, text: edit(read.text) }]))[0]!;
   const result = "bytes" in again ? { hex: Buffer.from(again.bytes).toString("hex", 5) } : again;
   return { text: read.text, message: read.message, exact: read.exact, ...result };

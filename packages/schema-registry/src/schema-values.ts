@@ -4,7 +4,7 @@ import { type Frame, framed, frameOf, type RecordPart, withHeader } from "@vitri
 import type { EditableValue } from "@vitrine/formats/schema";
 import type { Identity } from "@vitrine/http-server";
 import { contextOf } from "./qualified-subject.ts";
-import { Refusal, refusals } from "./refusal.ts";
+import { RegistryError, registryErrors } from "./refusal.ts";
 import type { RegistryAccess } from "./rest/exchange.ts";
 import {
   type Candidate,
@@ -20,13 +20,13 @@ import type { Registry } from "./state/registry.ts";
 import type { SchemaSource } from "./budget/schema-source.ts";
 import { type Outcome, schemaWork } from "./budget/schema-work.ts";
 
-/** Which schema a value has, for people. */
+/** Identifies a value's schema for display. */
 export interface SchemaOfValue {
   readonly id: number;
   readonly type: string;
   readonly subject: string;
   readonly version: number;
-  /** What the schema calls it; null: nothing. */
+  /** The record or message name, if any. */
   readonly name: string | null;
 }
 
@@ -89,24 +89,24 @@ export class SchemaValues {
   }
 
   /** `selector`: `latest` of the topic's own subject, an id, or `SUBJECT:VERSION`. */
-  async writerFor(topic: string, selector: string, options: WriterOptions = {}): Promise<ValueWriter | Refusal> {
+  async writerFor(topic: string, selector: string, options: WriterOptions = {}): Promise<ValueWriter | RegistryError> {
     const subject = subjectOf(topic, options.part);
     const found = await this.#registry.read((registry) => {
       const row = chooseVersion(registry, subject, selector);
-      if (row instanceof Refusal) return row;
-      if (!mayRead(options.caller, registry, row)) return refusals.unknownSchema(`with the id ${selector}`);
+      if (row instanceof RegistryError) return row;
+      if (!mayRead(options.caller, registry, row)) return registryErrors.unknownSchema(`with the id ${selector}`);
       const content = registry.contentOf(row);
       const schema = registry.sourceOf(contextOf(row.subject), content);
-      if (typeof schema === "string") return refusals.invalidSchema(schema);
+      if (typeof schema === "string") return registryErrors.invalidSchema(schema);
       const guid = guidOf(content);
       return { id: isShadowed(registry, subject, row) ? guid : row.id, guid, schema };
     });
-    if (found instanceof Refusal) return found;
+    if (found instanceof RegistryError) return found;
     const { id, guid, schema } = found;
     const work = { owner: schema.digest, schema };
     const problem = await unusable(schema);
     if (problem !== null)
-      return (problem.unfinished === "busy" ? refusals.timedOut : refusals.invalidSchema)(problem.message);
+      return (problem.unfinished === "busy" ? registryErrors.timedOut : registryErrors.invalidSchema)(problem.message);
     const message = schema.type === "PROTOBUF" ? (options.message ?? null) : null;
     const frame = (outcomes: readonly Outcome<"encode">[]) => outcomes.map((outcome) => encoded(id, outcome));
     const encodeEdited: ValueWriter["encodeEdited"] = (edited) =>
@@ -129,9 +129,9 @@ export class SchemaValues {
   async unregistered<Id extends number | string>(
     subject: string,
     ids: readonly Id[],
-  ): Promise<readonly Id[] | Refusal> {
+  ): Promise<readonly Id[] | RegistryError> {
     const missing = (registry: Registry) => {
-      const rows = registry.state.versions(registry.behindAlias(subject));
+      const rows = registry.state.versions(registry.resolveAlias(subject));
       const known = new Set<number | string>(rows.map(({ id }) => id));
       if (ids.some((id) => typeof id === "string")) for (const row of rows) known.add(guidOf(registry.contentOf(row)));
       return ids.filter((id) => !known.has(id));
@@ -185,24 +185,24 @@ export class SchemaValues {
     const frames = values.map((value, at) => frameOf(value, headers[at] ?? null));
     const groups = indexesBySchema(frames);
     const ids = [...groups.keys()];
-    const { candidates, refusal } = await this.#lookUp(subject, ids);
+    const { candidates, refreshError } = await this.#lookUp(subject, ids);
     const results = values.map((_, at): Read | Unreadable | null =>
       frames[at] === null && headers[at] ? { fault: "its schema id header holds neither an id nor a GUID" } : null,
     );
     const decodeGroup = async (id: number | string) => {
       const found = (candidates.get(id) ?? []).filter(({ row }) => mayRead(caller, this.#registry.known, row));
       // Many binary values begin with a 1, and a long key with zeros. Without further evidence they are just that.
-      const isChance = (at: number) =>
+      const isFalsePrefix = (at: number) =>
         !headers[at] &&
         (typeof id === "string"
           ? found.length === 0
           : part === "key" && values[at]!.length === 8 && found.every((one) => one.isForValues && !one.isOwn));
-      const indexes = groups.get(id)!.filter((at) => !isChance(at));
+      const indexes = groups.get(id)!.filter((at) => !isFalsePrefix(at));
       const group = indexes.map((at) => frames[at]!);
       const tried = await Promise.all(found.map((one) => decodeWith(this.#registry.known, one, task, group, toRead)));
       const orDenied = caller === undefined ? "" : ", or which you are not authorized to read";
       const unknown =
-        refusal?.message ?? `it refers to the schema ${id}, which is not in this cluster's registry${orDenied}`;
+        refreshError?.message ?? `it refers to the schema ${id}, which is not in this cluster's registry${orDenied}`;
       indexes.forEach((index, at) => {
         const only = tried.length === 1 ? tried[0]![at]! : null;
         results[index] =
@@ -218,7 +218,7 @@ export class SchemaValues {
     return results;
   }
 
-  /** `refusal`: why the state could not be brought up to date; what it had before is used. */
+  /** If the refresh fails, the cached state is used and `refreshError` has the reason. */
   async #lookUp(subject: string, ids: readonly (number | string)[]) {
     const find = () => {
       const { known } = this.#registry;
@@ -233,16 +233,16 @@ export class SchemaValues {
     };
     if (ids.every((id) => this.#checked.has(`${subject} ${id}`))) {
       if (ids.length > 0 && performance.now() - this.#checkedMs > RECHECK_MS) this.#refresh().catch(() => {});
-      return { candidates: find(), refusal: null };
+      return { candidates: find(), refreshError: null };
     }
-    const refusal = await this.#refresh();
+    const refreshError = await this.#refresh();
     const candidates = find();
     if (this.#checked.size > CHECKED_MAX) this.#checked.clear();
     for (const [id, found] of candidates) if (found.length > 0) this.#checked.add(`${subject} ${id}`);
-    return { candidates, refusal };
+    return { candidates, refreshError };
   }
 
-  #refresh(): Promise<Refusal | null> {
+  #refresh(): Promise<RegistryError | null> {
     this.#checkedMs = performance.now();
     return this.#registry.read(() => null);
   }
@@ -273,8 +273,8 @@ async function decodeWith<Task extends DecodeTask, Read>(
   toRead: (decoded: Decoded<Task>, schema: SchemaOfValue) => Read,
 ): Promise<readonly Attempt<Read>[]> {
   const { id, subject, version } = row;
-  const unreadable = (why: string, more = {}) =>
-    frames.map(() => ({ fault: `its schema ${id} cannot be read: ${why}`, isUnchecked: true as const, ...more }));
+  const unreadable = (message: string, more = {}) =>
+    frames.map(() => ({ fault: `its schema ${id} cannot be read: ${message}`, isUnchecked: true as const, ...more }));
   const schema = registry.sourceOf(contextOf(subject), registry.contentOf(row));
   if (typeof schema === "string") return unreadable(schema);
   const problem = await unusable(schema);

@@ -16,7 +16,7 @@ import {
   pollUntil,
   Producer,
 } from "@vitrine/kafka-client";
-import { type Refusal, refusals } from "./refusal.ts";
+import { type RegistryError, registryErrors } from "./refusal.ts";
 import { ID_MAX_HEADER, SCHEMAS_TOPIC } from "./schema-log.ts";
 import type { RegistryRecord } from "./state/decision.ts";
 import { formatKey } from "./state/record-key.ts";
@@ -31,7 +31,7 @@ const OTHERS_WITHIN_MS = 2_000;
 const ENDED: ReadonlySet<string> = new Set(["CompleteCommit", "CompleteAbort"]);
 const REPLICAS_MAX = 3;
 const CLEANUP_POLICY = "cleanup.policy";
-const KEPT = "compact";
+const COMPACT = "compact";
 
 /** The offsets of records that are written but not committed. */
 export interface WrittenRecords {
@@ -63,8 +63,8 @@ export class SchemaWriter {
   /** Resolves when no other registry is writing, so that taking the turn aborts nothing. */
   async untilOthersEnd(): Promise<void> {
     if (this.#isUnsettled) return;
-    const ask = async () => ((await this.#isSomebodyWriting()) ? null : true);
-    await pollUntil(ask, { timeoutMs: OTHERS_WITHIN_MS, wakeOn: this.#engine });
+    const check = async () => ((await this.#hasActiveWriter()) ? null : true);
+    await pollUntil(check, { timeoutMs: OTHERS_WITHIN_MS, wakeOn: this.#engine });
   }
 
   /** Ends the last transaction if its end was not confirmed. This fences the other registries. */
@@ -73,13 +73,13 @@ export class SchemaWriter {
   }
 
   /**
-   * Writes the records in one transaction, and commits if `mayCount` agrees. Returns null if the commit was sent; the log
-   * then shows its outcome. Otherwise returns the reason: a string if a retry may succeed, else a `Refusal`.
+   * Writes the records in one transaction, and commits if `mayCommit` agrees. Returns null if the commit was sent; the
+   * log then shows its outcome. Otherwise returns the reason: a string if a retry may succeed, else a `RegistryError`.
    */
   async write(
     records: readonly RegistryRecord[],
-    mayCount: (written: WrittenRecords) => Promise<boolean>,
-  ): Promise<string | Refusal | null> {
+    mayCommit: (written: WrittenRecords) => Promise<boolean>,
+  ): Promise<string | RegistryError | null> {
     const topic = await this.#topic();
     if (!this.hasTurn) await this.#takeTurn();
     const delivery = { topic, partition: 0, acks: "all", timeoutMs: WRITE_WITHIN_MS } as const;
@@ -89,11 +89,11 @@ export class SchemaWriter {
     try {
       const outcome = await this.#producer.send(delivery, batch);
       if (!outcome.ok) throw new KafkaError(outcome.failure);
-      shouldCommit = await mayCount({ first: outcome.firstOffset, last: outcome.firstOffset + batch.length - 1 });
+      shouldCommit = await mayCommit({ first: outcome.firstOffset, last: outcome.firstOffset + batch.length - 1 });
       return shouldCommit ? null : "another registry instance wrote first";
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
-      if (error.failure.reason?.kind === "batch-too-large") return refusals.tooLarge(error.message);
+      if (error.failure.reason?.kind === "batch-too-large") return registryErrors.tooLarge(error.message);
       // Without a commit the records have no effect, even if they were written.
       if (isTransient(error.failure)) return error.message;
       throw error;
@@ -111,11 +111,11 @@ export class SchemaWriter {
     this.#isUnsettled = false;
   }
 
-  async #isSomebodyWriting(): Promise<boolean> {
+  async #hasActiveWriter(): Promise<boolean> {
     try {
       return !ENDED.has((await new Admin(this.#engine).describeTransaction(TRANSACTIONAL_ID)).state);
     } catch (error) {
-      if (error instanceof KafkaError && UNTOLD.has(error.failure.error)) return false;
+      if (error instanceof KafkaError && WRITER_UNKNOWN.has(error.failure.error)) return false;
       throw error;
     }
   }
@@ -134,39 +134,39 @@ export class SchemaWriter {
     const admin = new Admin(this.#engine);
     // Brokers that are down count too, because a topic keeps its replication factor.
     const replicationFactor = Math.min(REPLICAS_MAX, await admin.brokerCount());
-    const configs = { [CLEANUP_POLICY]: KEPT };
+    const configs = { [CLEANUP_POLICY]: COMPACT };
     return admin.ensureTopic({ name: SCHEMAS_TOPIC, partitions: 1, replicationFactor, configs });
   }
 
   async #topic(): Promise<TopicInfo> {
     const topic = this.#engine.topic(SCHEMAS_TOPIC) ?? (await this.#createTopic());
     const policy = topic.config.get(CLEANUP_POLICY) ?? (await this.#policyInEffect());
-    if (policy === KEPT) return topic;
+    if (policy === COMPACT) return topic;
     return fail(
       failureOf(
         "POLICY_VIOLATION",
         `the topic ${SCHEMAS_TOPIC} has ${CLEANUP_POLICY}=${policy}, so retention would delete schemas; ` +
-          `set it to ${KEPT}`,
+          `set it to ${COMPACT}`,
       ),
     );
   }
 
-  /** A topic that was made by somebody else, or by reading from it, has the brokers' policy. */
+  /** A topic that was created externally or automatically may inherit the broker default. */
   async #policyInEffect(): Promise<string> {
     const resource = { type: "topic", name: SCHEMAS_TOPIC } as const;
     try {
       const [policy] = await new Admin(this.#engine).describeConfigs(resource, { names: [CLEANUP_POLICY] });
-      return policy?.value ?? KEPT;
+      return policy?.value ?? COMPACT;
     } catch (error) {
       // A user that may not read the policy has to assume that it is right.
-      if (error instanceof KafkaError && error.failure.error !== "BROKER_NOT_AVAILABLE") return KEPT;
+      if (error instanceof KafkaError && error.failure.error !== "BROKER_NOT_AVAILABLE") return COMPACT;
       throw error;
     }
   }
 }
 
-/** The coordinator does not say who writes: nobody ever did, an older Kafka cannot say it, or we may not ask. */
-const UNTOLD: ReadonlySet<ErrorName> = new Set([
+/** Errors that leave the current writer unknown: no transaction yet, an older broker, or no permission. */
+const WRITER_UNKNOWN: ReadonlySet<ErrorName> = new Set([
   "TRANSACTIONAL_ID_NOT_FOUND",
   "UNSUPPORTED_VERSION",
   "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",

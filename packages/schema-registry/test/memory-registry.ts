@@ -1,7 +1,7 @@
 /** An in-memory registry for tests of decisions and responses. Its records are still serialized and parsed again. */
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { InjectOptions } from "fastify";
-import { Refusal } from "../src/refusal.ts";
+import { RegistryError } from "../src/refusal.ts";
 import type { RegistryAccess } from "../src/rest/exchange.ts";
 import { createRegistryServer } from "../src/rest/server.ts";
 import type { Decision, RegistryRecord } from "../src/state/decision.ts";
@@ -15,7 +15,7 @@ const server = createRegistryServer({
     get known() {
       return calling.getStore()!.known;
     },
-    read: (answer) => calling.getStore()!.read(answer),
+    read: (respond) => calling.getStore()!.read(respond),
     change: (decide) => calling.getStore()!.change(decide),
   },
   clusterId: "cluster",
@@ -25,16 +25,16 @@ await server.ready();
 
 export class MemoryRegistry implements RegistryAccess {
   known = new Registry();
-  /** As they would lie in the topic. */
+  /** The serialized records. */
   readonly written: { readonly key: string; readonly value: string | null; readonly idMax: number | null }[] = [];
 
-  read<Answer>(answer: (registry: Registry) => Answer | Refusal): Promise<Answer | Refusal> {
-    return Promise.resolve(answer(this.known));
+  read<Result>(respond: (registry: Registry) => Result | RegistryError): Promise<Result | RegistryError> {
+    return Promise.resolve(respond(this.known));
   }
 
-  change<Reply>(decide: (registry: Registry) => Decision<Reply> | Refusal): Promise<Reply | Refusal> {
+  change<Reply>(decide: (registry: Registry) => Decision<Reply> | RegistryError): Promise<Reply | RegistryError> {
     const decision = decide(this.known);
-    if (decision instanceof Refusal) return Promise.resolve(decision);
+    if (decision instanceof RegistryError) return Promise.resolve(decision);
     for (const record of decision.records) this.write(record);
     return Promise.resolve(decision.reply);
   }

@@ -7,7 +7,7 @@ import { ApiKey, type FetchResponse } from "@vitrine/protocol/types";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { withNewLeader } from "../../connect/test/new-leader.ts";
 import { type OneBroker, startBroker } from "../../connect/test/one-broker.ts";
-import { Refusal } from "../src/refusal.ts";
+import { RegistryError } from "../src/refusal.ts";
 import { createRegistryServer } from "../src/rest/server.ts";
 import { SCHEMAS_TOPIC } from "../src/schema-log.ts";
 import { SchemaRegistry } from "../src/schema-registry.ts";
@@ -28,7 +28,7 @@ function newSchema(registry: SchemaRegistry, subject: string, text: string) {
 
 const subjects = (registry: SchemaRegistry) => registry.read(({ state }) => [...state.subjects()]);
 
-/** The same engine with some of its members as `own` has them. */
+/** The engine with the members of `own` overridden. */
 function like(engine: Engine, own: Partial<Engine>): Engine {
   return new Proxy(engine, {
     get(target, name) {
@@ -38,14 +38,14 @@ function like(engine: Engine, own: Partial<Engine>): Engine {
   });
 }
 
-/** It hears of topics only when somebody waits for news, as one that has to ask for them. */
-function hearingLate(engine: Engine): Engine {
-  let hasHeard = false;
+/** An engine with stale metadata, refreshed only when a caller waits for an update. */
+function withStaleMetadata(engine: Engine): Engine {
+  let isRefreshed = false;
   return like(engine, {
-    topic: (name) => (hasHeard ? engine.topic(name) : undefined),
+    topic: (name) => (isRefreshed ? engine.topic(name) : undefined),
     onMetadata(listener) {
       setImmediate(() => {
-        hasHeard = true;
+        isRefreshed = true;
         listener();
       });
       return engine.onMetadata(listener);
@@ -53,9 +53,9 @@ function hearingLate(engine: Engine): Engine {
   });
 }
 
-/** Its first answers to Fetch end where they begin: the leader does not know yet how far its log is committed. */
-function readingLate(engine: Engine, answers: number): Engine {
-  let left = answers;
+/** The first Fetch responses are empty, as from a leader that does not know its high watermark yet. */
+function readingLate(engine: Engine, responseCount: number): Engine {
+  let left = responseCount;
   return like(engine, {
     async call(apiKey: number, body: unknown, options: Parameters<Engine["call"]>[2]) {
       const result = await engine.call<FetchResponse>(apiKey, body, options);
@@ -79,9 +79,9 @@ function counted(engine: Engine) {
   return { engine: counting, callsOf: (apiKey: number) => calls.get(apiKey) ?? 0 };
 }
 
-test("SR20 a registry finds schemas in a topic of which it has not heard", async () => {
+test("SR20 a registry finds schemas in a topic that is missing from its metadata", async () => {
   await newSchema(new SchemaRegistry(broker.engine), "a", '"int"');
-  expect(await subjects(new SchemaRegistry(hearingLate(broker.engine)))).toEqual(["a"]);
+  expect(await subjects(new SchemaRegistry(withStaleMetadata(broker.engine)))).toEqual(["a"]);
 });
 
 test("SR20 a leader that was just elected hides no schema", async () => {
@@ -89,7 +89,7 @@ test("SR20 a leader that was just elected hides no schema", async () => {
   expect(await subjects(new SchemaRegistry(withNewLeader(broker.engine, 3)))).toEqual(["a"]);
 });
 
-test("SR21 a decision that did not know all that was committed is made anew", async () => {
+test("SR21 a decision based on stale state is repeated", async () => {
   expect(await newSchema(new SchemaRegistry(broker.engine), "a", '"int"')).toMatchObject({ id: 1 });
   const late = new SchemaRegistry(readingLate(broker.engine, 2));
   expect(await newSchema(late, "b", '"string"')).toMatchObject({ id: 2 });
@@ -111,7 +111,7 @@ test("SR21 registries that write at once wait for each other: each schema has on
   expect(callsOf(ApiKey.Produce)).toBeLessThan(writes.length);
 });
 
-test("SR21 what another registry left open is ended after a while, and writing goes on", async () => {
+test("SR21 another registry's abandoned transaction is aborted, and writes resume", async () => {
   const left = like(broker.engine, {
     async call(apiKey: number, body: unknown, options: Parameters<Engine["call"]>[2]) {
       // It dies before it can commit.
@@ -148,7 +148,7 @@ test("SR21 a change that was committed succeeds although the coordinator confirm
   expect(await newSchema(new SchemaRegistry(unconfirmed), "a", '"int"')).toMatchObject({ id: 1 });
 });
 
-test("SR20 all schemas are read once, and one that is known is found without asking anybody", async () => {
+test("SR20 schemas are read once, and a cached schema needs no request", async () => {
   const schemas = 2_000;
   const records = Array.from({ length: schemas }, (_, at) => ({
     key: JSON.stringify({ keytype: "SCHEMA", subject: `topic${at}-value`, version: 1, magic: 1 }),
@@ -173,7 +173,7 @@ test("SR20 all schemas are read once, and one that is known is found without ask
   expect(callsOf(ApiKey.Fetch)).toBe(fetches + 1);
 });
 
-test("SR20 a read that fails fails those who asked for it, and nobody after them", async () => {
+test("SR20 a failed read does not affect later callers", async () => {
   let fails = true;
   const registry = new SchemaRegistry(
     like(broker.engine, {
@@ -183,28 +183,28 @@ test("SR20 a read that fails fails those who asked for it, and nobody after them
       },
     }),
   );
-  const asked = [subjects(registry), subjects(registry)];
-  await Promise.allSettled(asked);
+  const request = [subjects(registry), subjects(registry)];
+  await Promise.allSettled(request);
   const later = Promise.allSettled([subjects(registry), Promise.resolve().then(() => subjects(registry))]);
   expect((await later).map(({ status }) => status)).toEqual(["rejected", "rejected"]);
   fails = false;
   expect(await Promise.all([subjects(registry), Promise.resolve().then(() => subjects(registry))])).toEqual([[], []]);
 });
 
-test("SR25 a topic that forgets its records takes no schemas", async () => {
+test("SR25 a topic with time-based retention rejects schemas", async () => {
   await new Admin(broker.engine).ensureTopic({ name: SCHEMAS_TOPIC, partitions: 1, replicationFactor: 1, configs: {} });
   await expect(newSchema(new SchemaRegistry(broker.engine), "a", '"int"')).rejects.toThrow(
     /_schemas has cleanup\.policy=delete.*compact/,
   );
 });
 
-test("SR25 a schema that is larger than the topic takes is refused as that", async () => {
+test("SR25 a schema above the topic's size limit is rejected as too large", async () => {
   const text = JSON.stringify({ type: "fixed", name: "F", size: 1, doc: "x".repeat(1_100_000) });
-  const refused = await newSchema(new SchemaRegistry(broker.engine), "a", text);
-  expect(refused).toBeInstanceOf(Refusal);
-  // Nor does it keep others from being written that come with it.
+  const rejected = await newSchema(new SchemaRegistry(broker.engine), "a", text);
+  expect(rejected).toBeInstanceOf(RegistryError);
+  // Other changes in its batch are still written.
   const registry = new SchemaRegistry(broker.engine);
   const both = await Promise.all([newSchema(registry, "b", '"int"'), newSchema(registry, "a", text)]);
   expect(both).toMatchObject([{ id: 1 }, { code: 42209 }]);
-  expect(refused).toMatchObject({ code: 42209, message: expect.stringContaining("max.message.bytes") as string });
+  expect(rejected).toMatchObject({ code: 42209, message: expect.stringContaining("max.message.bytes") as string });
 });

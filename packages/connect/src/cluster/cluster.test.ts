@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import {
-  aim,
+  setTarget,
   configure,
   type Decision,
   planRecords,
@@ -51,7 +51,7 @@ function after(running: readonly RunningUnit[], steps: readonly Step[]): Running
   return [...units.values()];
 }
 
-test("CN1 CN23 a connector is created with its state, and removed with all that was said of it", () => {
+test("CN1 CN23 a connector is created with its target state, and deleted with all its records", () => {
   const { table, records, run, write, create } = log();
   run(configure(table, { name: "a-1", config: settings({ x: "1" }), mustBeNew: true, initialState: "STOPPED" }));
   expect(table.row("a-1")).toMatchObject({ target: "STOPPED", config: settings({ x: "1", name: "a-1" }) });
@@ -66,7 +66,7 @@ test("CN1 CN23 a connector is created with its state, and removed with all that 
   ]);
 });
 
-test("CN2 tasks count when their commit is there; where one is missing the connector is planned again", () => {
+test("CN2 task configurations apply at their commit; an incomplete set causes replanning", () => {
   const { table, write, create } = log();
   create("a");
   const [first, second, commit] = planRecords("a", [settings({ n: "0" }), settings({ n: "1" })]) as [
@@ -84,7 +84,7 @@ test("CN2 tasks count when their commit is there; where one is missing the conne
   expect(compacted.table.row("a")).toMatchObject({ tasks: [], plannedAt: -1 });
 });
 
-test("CN3 while a new configuration is planned, tasks go on and none starts", () => {
+test("CN3 during replanning, running tasks continue and no task starts", () => {
   const { table, run, write, create } = log();
   create("a");
   let running: RunningUnit[] = [];
@@ -106,7 +106,7 @@ test("CN3 while a new configuration is planned, tasks go on and none starts", ()
   expect(go()).toEqual(["stop task 1 of a, removed", "restart task 0 of a"]);
 });
 
-test("CN4 CN14 pause keeps tasks, stop gives them up, and nothing else is touched", () => {
+test("CN4 CN14 pausing retains tasks, stopping releases them, and other units are unaffected", () => {
   const { table, run, write, create } = log();
   for (const name of ["a", "b"]) {
     create(name);
@@ -118,19 +118,19 @@ test("CN4 CN14 pause keeps tasks, stop gives them up, and nothing else is touche
     running = after(running, steps);
     return texts(steps);
   };
-  run(aim(table, "a", "PAUSED"));
+  run(setTarget(table, "a", "PAUSED"));
   expect(go()).toEqual(["aim connector a, PAUSED", "aim task 0 of a, PAUSED"]);
   expect(go()).toEqual([]);
-  run(aim(table, "a", "RUNNING"));
+  run(setTarget(table, "a", "RUNNING"));
   expect(go()).toEqual(["aim connector a, RUNNING", "aim task 0 of a, RUNNING"]);
-  run(aim(table, "a", "STOPPED"));
+  run(setTarget(table, "a", "STOPPED"));
   expect(go()).toEqual(["stop task 0 of a, stopped", "aim connector a, STOPPED"]);
   run(remove(table, "a"));
   expect(go()).toEqual(["stop connector a, removed"]);
-  expect(aim(table, "a", "PAUSED")).toMatchObject({ ok: false, kind: "unknown" });
+  expect(setTarget(table, "a", "PAUSED")).toMatchObject({ ok: false, kind: "unknown" });
 });
 
-test("CN5 a restart is told to whoever hears it, and names what is there", () => {
+test("CN5 a restart record yields a request, and must name an existing connector or task", () => {
   const { table, run, write, create } = log();
   create("a");
   write(planRecords("a", [settings({})]));
@@ -141,7 +141,7 @@ test("CN5 a restart is told to whoever hears it, and names what is there", () =>
   expect(restartTask(table, "a", 1)).toMatchObject({ ok: false, message: "connector a has no task 1" });
 });
 
-test("CN6 what nobody here knows changes nothing", () => {
+test("CN6 unknown records are ignored", () => {
   const { table, write, create } = log();
   create("a");
   const before = [...table.rows];
@@ -155,7 +155,7 @@ test("CN6 what nobody here knows changes nothing", () => {
   expect([...table.rows]).toEqual(before);
 });
 
-test("CN11 CN12 every piece of work has one worker, and tasks of a connector lie side by side", () => {
+test("CN11 CN12 every unit has one worker, and a connector's tasks get consecutive slots", () => {
   const { table, write, create } = log();
   for (const name of ["orders", "constructor", "größe"]) {
     create(name);
@@ -176,7 +176,7 @@ test("CN11 CN12 every piece of work has one worker, and tasks of a connector lie
   expect(given).toEqual(running.map((unit) => `stop ${unitId(unit)}, moved`));
 });
 
-test("CN21 CN22 names, a second one of the name, and patches", () => {
+test("CN21 CN22 name validation, duplicate names and patches", () => {
   const { table, create } = log();
   create("a");
   const named = (name: string, config = {}) =>
@@ -195,25 +195,25 @@ test("CN21 CN22 names, a second one of the name, and patches", () => {
   ).toEqual(settings({ b: "2", c: "3" }));
 });
 
-test("CN24 offsets are told as they are given back: a partition and its offset, nothing else", () => {
+test("CN24 listed offsets contain only the partition and the offset", () => {
   const offsets = new OffsetTable({ parse: JSON.parse, keyOf: JSON.stringify });
   offsets.apply('["in", {"file":"a"}]', '{"position":7}');
   expect(offsets.of("in")).toEqual([{ partition: { file: "a" }, offset: { position: 7 } }]);
   expect(offsets.keyText("in", { file: "a" })).toBe('["in", {"file":"a"}]');
 });
 
-test("CN41 CN42 the status is that of the worker that has the task; topics are remembered until they are reset", () => {
+test("CN41 CN42 the owning worker's status wins, and topics are tracked until reset", () => {
   const table = new StatusTable();
   const task = { connector: "a", task: 0 };
-  const say = (workerId: string, state: "RUNNING" | "UNASSIGNED") => {
+  const put = (workerId: string, state: "RUNNING" | "UNASSIGNED") => {
     const { key, value } = statusRecord(task, { state, workerId, trace: null, version: "1", progress: null });
     table.apply(key, value);
   };
-  say("one", "RUNNING");
-  say("two", "RUNNING");
-  say("one", "UNASSIGNED");
+  put("one", "RUNNING");
+  put("two", "RUNNING");
+  put("one", "UNASSIGNED");
   expect(table.of(task)).toMatchObject({ state: "RUNNING", workerId: "two" });
-  say("two", "UNASSIGNED");
+  put("two", "UNASSIGNED");
   expect(table.of(task)).toMatchObject({ state: "UNASSIGNED" });
   const seen = topicRecord("a", "orders", { task: 0, atMs: 5 });
   table.apply(seen.key, seen.value);

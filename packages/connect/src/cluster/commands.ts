@@ -1,50 +1,50 @@
 /** Connector commands. Each returns the records to write to the config topic, or an error with a message. */
 import { objectOf } from "@vitrine/core";
-import { nameFault } from "./connector-name.ts";
+import { nameError } from "./connector-name.ts";
 import type { ConnectorTable, Settings, TargetState } from "./connector-table.ts";
 import type { StateRecord } from "./state-record.ts";
 
-export interface Refusal {
+export interface CommandFailure {
   readonly ok: false;
   readonly kind: "unknown" | "exists" | "invalid" | "state";
   readonly message: string;
 }
 
-export type Decision = { readonly ok: true; readonly records: readonly StateRecord[] } | Refusal;
+export type Decision = { readonly ok: true; readonly records: readonly StateRecord[] } | CommandFailure;
 
-export function refusal(kind: Refusal["kind"], message: string): Refusal {
+export function commandFailure(kind: CommandFailure["kind"], message: string): CommandFailure {
   return { ok: false, kind, message };
 }
 
-export function unknownConnector(name: string): Refusal {
-  return refusal("unknown", `connector ${name} not found`);
+export function unknownConnector(name: string): CommandFailure {
+  return commandFailure("unknown", `connector ${name} not found`);
 }
 
 export interface Configure {
   readonly name: string;
   readonly config: Settings;
-  /** Refused where there is one of the name. */
+  /** Fails if a connector with this name exists. */
   readonly mustBeNew: boolean;
   readonly initialState: TargetState | null;
 }
 
 export function configure(table: ConnectorTable, { name, config, mustBeNew, initialState }: Configure): Decision {
-  const fault = nameFault(name);
-  if (fault !== null) return refusal("invalid", fault);
-  if (mustBeNew && table.row(name) !== undefined) return refusal("exists", `connector ${name} already exists`);
+  const fault = nameError(name);
+  if (fault !== null) return commandFailure("invalid", fault);
+  if (mustBeNew && table.row(name) !== undefined) return commandFailure("exists", `connector ${name} already exists`);
   const named = config.get("name");
   if (named !== undefined && named !== name)
-    return refusal(
+    return commandFailure(
       "invalid",
       `name=${named} in the configuration does not match the connector name ${name} in the request`,
     );
   const record = { key: `connector-${name}`, value: { properties: propertiesOf(new Map(config).set("name", name)) } };
-  const aimed = initialState === null ? [] : [targetRecord(name, initialState)];
-  // The state goes first: whoever reads the connector knows it already.
-  return { ok: true, records: [...aimed, record] };
+  const targetRecords = initialState === null ? [] : [targetRecord(name, initialState)];
+  // The target state is written first, so that no worker starts the connector in another state.
+  return { ok: true, records: [...targetRecords, record] };
 }
 
-/** null removes (KIP-477). */
+/** A null value removes the setting (KIP-477). */
 export function patchOf(config: Settings, patch: ReadonlyMap<string, string | null>): Settings {
   const patched = new Map(config);
   for (const [name, value] of patch)
@@ -60,13 +60,13 @@ export function remove(table: ConnectorTable, name: string): Decision {
   return { ok: true, records: [...keys, `connector-${name}`].map((key) => ({ key, value: null })) };
 }
 
-export function aim(table: ConnectorTable, name: string, target: TargetState): Decision {
+export function setTarget(table: ConnectorTable, name: string, target: TargetState): Decision {
   const row = table.row(name);
   if (row === undefined) return unknownConnector(name);
   return { ok: true, records: row.target === target ? [] : [targetRecord(name, target)] };
 }
 
-/** The tasks of a plan, and the commit that makes them count. */
+/** The task configurations, followed by the commit record that activates them. */
 export function planRecords(name: string, tasks: readonly Settings[]): StateRecord[] {
   return [
     ...tasks.map((task, at) => ({ key: `task-${name}-${at}`, value: { properties: propertiesOf(task) } })),
@@ -88,7 +88,7 @@ export function restartConnector(table: ConnectorTable, name: string, request: R
 export function restartTask(table: ConnectorTable, name: string, task: number): Decision {
   const row = table.row(name);
   if (row === undefined) return unknownConnector(name);
-  if (row.tasks[task] === undefined) return refusal("unknown", `connector ${name} has no task ${task}`);
+  if (row.tasks[task] === undefined) return commandFailure("unknown", `connector ${name} has no task ${task}`);
   return { ok: true, records: [{ key: `restart-task-${name}-${task}`, value: {} }] };
 }
 

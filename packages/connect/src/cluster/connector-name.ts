@@ -1,7 +1,7 @@
 const NAME_LENGTH_MAX = 200;
 
-/** What is wrong with a name for a connector, or null (CN21). */
-export function nameFault(name: string): string | null {
+/** Returns the validation error for a connector name, or null (CN21). */
+export function nameError(name: string): string | null {
   if (name === "") return "the connector name must not be empty";
   if (name.length > NAME_LENGTH_MAX)
     return `the connector name must have at most ${NAME_LENGTH_MAX} characters, not ${name.length}`;

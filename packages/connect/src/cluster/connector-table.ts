@@ -10,16 +10,16 @@ export interface ConnectorRow {
   /** Offset of its configuration. */
   readonly configAt: number;
   readonly target: TargetState;
-  /** By number. */
+  /** Indexed by task id. */
   readonly tasks: readonly Settings[];
-  /** Offset of the commit that made them count; -1: there is none. */
+  /** Offset of the tasks' commit record, or -1. */
   readonly plannedAt: number;
 }
 
 export interface Restart {
   readonly type: "restart";
   readonly connector: string;
-  /** null: the connector and, where it says so, its tasks. */
+  /** Null for the connector itself, plus its tasks if `includeTasks` is set. */
   readonly task: number | null;
   readonly includeTasks: boolean;
   readonly onlyFailed: boolean;
@@ -27,7 +27,7 @@ export interface Restart {
 
 export class ConnectorTable {
   readonly #rows = new Map<string, ConnectorRow>();
-  /** Targets and tasks may come before the connector, where the log was compacted. */
+  /** After compaction, target states and tasks may precede their connector's record. */
   readonly #targets = new Map<string, TargetState>();
   /** Written since the last commit. */
   readonly #drafts = new Map<string, Map<number, Settings>>();
@@ -44,12 +44,11 @@ export class ConnectorTable {
     return this.#rows.get(name);
   }
 
-  /** The log begins anew. */
   clear(): void {
     for (const part of [this.#rows, this.#targets, this.#drafts]) part.clear();
   }
 
-  /** Gives the restart that the record asks for, which is for whoever hears it now (CN5). */
+  /** Returns the restart that the record requests, if any. Callers ignore restarts during replay (CN5). */
   apply(key: string, value: unknown, offset: number): Restart | null {
     const [, kind, rest] =
       /^(connector|target-state|commit|task|restart-connector|restart-task)-(.*)$/s.exec(key) ?? [];
@@ -59,7 +58,7 @@ export class ConnectorTable {
         this.#configure(rest, value, offset);
         return null;
       case "target-state":
-        this.#aim(rest, value);
+        this.#setTarget(rest, value);
         return null;
       case "task": {
         const [name, task] = taskOf(rest);
@@ -70,8 +69,8 @@ export class ConnectorTable {
         this.#commit(rest, value, offset);
         return null;
       case "restart-connector": {
-        const asked = value ?? {};
-        const [includeTasks, onlyFailed] = [asked["include-tasks"] === true, asked["only-failed"] === true];
+        const request = value ?? {};
+        const [includeTasks, onlyFailed] = [request["include-tasks"] === true, request["only-failed"] === true];
         return value === null ? null : { type: "restart", connector: rest, task: null, includeTasks, onlyFailed };
       }
       default: {
@@ -100,7 +99,7 @@ export class ConnectorTable {
     });
   }
 
-  #aim(name: string, value: StateValue | null): void {
+  #setTarget(name: string, value: StateValue | null): void {
     const target = value === null ? null : targetOf(value);
     if (target === null) this.#targets.delete(name);
     else this.#targets.set(name, target);
@@ -119,7 +118,7 @@ export class ConnectorTable {
     else this.#rows.set(name, { ...row, tasks: [], plannedAt: -1 });
   }
 
-  /** Kept over commits: after a compaction the newest of each task is all that is left. */
+  /** Retained across commits, because compaction leaves only the latest record of each task. */
   #draftsOf(name: string): Map<number, Settings> {
     let drafts = this.#drafts.get(name);
     if (drafts === undefined) this.#drafts.set(name, (drafts = new Map()));
@@ -127,7 +126,7 @@ export class ConnectorTable {
   }
 }
 
-/** KIP-875 says STOPPED in a member of its own, so that older workers read PAUSED. */
+/** KIP-875 stores STOPPED in a separate field, so that older workers read PAUSED. */
 function targetOf(value: StateValue): TargetState | null {
   const state = value["state.v2"] ?? value["state"];
   if (state === "STARTED" || state === "RUNNING") return "RUNNING";
@@ -140,7 +139,7 @@ function taskOf(text: string): readonly [string, number] | readonly [null, -1] {
   return name === undefined ? [null, -1] : [name, Number(task)];
 }
 
-/** Its tasks are those of its newest configuration. */
+/** Whether the tasks were planned from the latest configuration. */
 export function isPlanned({ configAt, plannedAt }: ConnectorRow): boolean {
   return plannedAt > configAt;
 }

@@ -6,35 +6,35 @@ export interface SourceOffset {
   readonly offset: Position;
 }
 
-interface Kept extends SourceOffset {
-  /** The key as it was written: another spelling of it would be another record. */
+interface StoredOffset extends SourceOffset {
+  /** The key as written. Compaction would treat a different serialization as a different key. */
   readonly keyText: string;
 }
 
 export interface OffsetTexts {
   parse(text: string): unknown;
-  /** One text for a partition, whatever the order of its members. */
+  /** A canonical key for a partition, independent of field order. */
   keyOf(partition: Position): string;
 }
 
 export class OffsetTable {
   readonly #texts: OffsetTexts;
-  readonly #connectors = new Map<string, Map<string, Kept>>();
+  readonly #connectors = new Map<string, Map<string, StoredOffset>>();
 
   constructor(texts: OffsetTexts) {
     this.#texts = texts;
   }
 
   of(connector: string): readonly SourceOffset[] {
-    const kept = this.#connectors.get(connector)?.values().toArray() ?? [];
-    return kept.map(({ partition, offset }) => ({ partition, offset }));
+    const stored = this.#connectors.get(connector)?.values().toArray() ?? [];
+    return stored.map(({ partition, offset }) => ({ partition, offset }));
   }
 
   offset(connector: string, partition: Position): Position | null {
     return this.#connectors.get(connector)?.get(this.#texts.keyOf(partition))?.offset ?? null;
   }
 
-  /** The key to write for it. */
+  /** The record key for a partition's offset. */
   keyText(connector: string, partition: Position): string {
     const key = this.#texts.keyOf(partition);
     return this.#connectors.get(connector)?.get(key)?.keyText ?? `[${JSON.stringify(connector)},${key}]`;
@@ -44,7 +44,7 @@ export class OffsetTable {
     const key = this.#parsed(keyText);
     if (!Array.isArray(key) || typeof key[0] !== "string" || !isPosition(key[1])) return;
     const [connector, partition]: [string, Position] = [key[0], key[1]];
-    const offsets = this.#connectors.get(connector) ?? new Map<string, Kept>();
+    const offsets = this.#connectors.get(connector) ?? new Map<string, StoredOffset>();
     const offset = value === null ? null : this.#parsed(value);
     if (isPosition(offset)) offsets.set(this.#texts.keyOf(partition), { partition, offset, keyText });
     else offsets.delete(this.#texts.keyOf(partition));

@@ -1,7 +1,7 @@
 /** A record of an internal topic, with key and value as Kafka Connect writes them: JSON without schemas. */
 export interface StateRecord {
   readonly key: string;
-  /** null: removed. */
+  /** Null for a tombstone. */
   readonly value: StateValue | null;
 }
 
@@ -11,7 +11,7 @@ export function isObject(value: unknown): value is StateValue {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** Members that are texts; those that are none, or null, are left out. */
+/** The string-valued fields of an object. */
 export function textsOf(value: unknown): Map<string, string> {
   const texts = new Map<string, string>();
   if (!isObject(value)) return texts;

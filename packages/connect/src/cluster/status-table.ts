@@ -10,22 +10,22 @@ export interface UnitStatus {
   /** Why it failed. */
   readonly trace: string | null;
   readonly version: string | null;
-  /** What a task has done since it began; null: its worker does not say. */
+  /** Counters since the task started; null if its worker reports none. */
   readonly progress: Progress | null;
 }
 
 export interface Progress {
   /** Milliseconds since 1970. */
   readonly sinceMs: number;
-  /** Records from the outside or from the log, before transforms. */
+  /** Records polled or consumed, before transforms. */
   readonly read: number;
-  /** Those that arrived. */
+  /** Records delivered to Kafka or to the sink. */
   readonly written: number;
   readonly filtered: number;
   /** Not converted, transformed or written, and skipped. */
   readonly skipped: number;
   readonly retries: number;
-  /** Records of the log that a sink has not read yet; null: a source, or a sink that does not read now. */
+  /** A sink's consumer lag; null for a source, or a sink that is not consuming. */
   readonly lag: number | null;
   readonly lastError: string | null;
   /** Why the task cannot reach its source or target now (CN44). Absent in statuses of earlier releases. */
@@ -58,7 +58,6 @@ export class StatusTable {
     return this.#topics.get(connector)?.has(topic) === true;
   }
 
-  /** The log begins anew. */
   clear(): void {
     this.#units.clear();
     this.#topics.clear();
@@ -122,7 +121,7 @@ function readStatus(value: unknown): UnitStatus | null {
     workerId: text(value["worker_id"]) ?? "",
     trace: text(value["trace"]),
     version: text(value["version"]),
-    // Written by a worker of ours alone.
+    // Only Vitrine workers write this field.
     progress: isObject(progress) ? (progress as unknown as Progress) : null,
   };
 }

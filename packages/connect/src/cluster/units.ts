@@ -9,10 +9,10 @@ export interface RunningUnit extends Unit {
   readonly target: TargetState;
 }
 
-/** `stop` with "moved": somebody else has it now; "stopped": nobody; "removed": it is no more. */
+/** Stop reasons: "moved" to another worker, "stopped" by the target state, or "removed" from the configuration. */
 export type Step =
   | { readonly do: "stop"; readonly unit: Unit; readonly why: "moved" | "stopped" | "removed" }
-  /** `aim`: only its target state is another. */
+  /** `aim`: only the target state changed. */
   | { readonly do: "start" | "restart" | "aim"; readonly unit: RunningUnit };
 
 export interface Slots {
@@ -24,7 +24,7 @@ export function unitId({ connector, task }: Unit): string {
   return task === null ? `connector ${connector}` : `task ${task} of ${connector}`;
 }
 
-/** Stops come first: what is given up is free for others. */
+/** Stops come first, so that other workers can take over sooner. */
 export function nextSteps(table: ConnectorTable, slots: Slots, running: readonly RunningUnit[]): Step[] {
   const wanted = new Map<string, { readonly unit: RunningUnit; readonly mayStart: boolean }>();
   for (const row of table.rows) {
@@ -40,7 +40,7 @@ export function nextSteps(table: ConnectorTable, slots: Slots, running: readonly
   const steps: Step[] = [];
   const known = new Map(running.map((unit) => [unitId(unit), unit]));
   for (const [id, unit] of known)
-    if (!wanted.has(id)) steps.push({ do: "stop", unit, why: whyNot(table, slots, unit) });
+    if (!wanted.has(id)) steps.push({ do: "stop", unit, why: stopReason(table, slots, unit) });
   for (const [id, { unit, mayStart }] of wanted) {
     const now = known.get(id);
     if (now === undefined) {
@@ -51,14 +51,14 @@ export function nextSteps(table: ConnectorTable, slots: Slots, running: readonly
   return steps;
 }
 
-function whyNot(table: ConnectorTable, slots: Slots, { connector, task }: Unit): "moved" | "stopped" | "removed" {
+function stopReason(table: ConnectorTable, slots: Slots, { connector, task }: Unit): "moved" | "stopped" | "removed" {
   const row = table.row(connector);
   if (row === undefined || (task !== null && row.tasks[task] === undefined)) return "removed";
   return slots.has(slotOf(connector, task, slots.count)) ? "stopped" : "moved";
 }
 
-/** Tasks of stopped connectors that a worker still claims to run, and that are in these slots: where they do not run here, their worker died. */
-export function leftovers(
+/** Tasks of stopped connectors in these slots that still have a status. Unless they run here, their worker died. */
+export function orphanedTasks(
   { connectors, statuses }: { readonly connectors: ConnectorTable; readonly statuses: StatusTable },
   slots: Slots,
 ): readonly Unit[] {

@@ -18,7 +18,7 @@ export interface ResolvedSettings {
   readonly faults: readonly SettingFault[];
 }
 
-/** What is named by a provider that is not allowed stays as it is. */
+/** References to providers that are not allowed remain unresolved. */
 export function resolveSettings(given: Settings, allowed: readonly string[]): ResolvedSettings {
   const faults: SettingFault[] = [];
   const settings = new Map(

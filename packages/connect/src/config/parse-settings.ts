@@ -6,7 +6,7 @@ type Typed = boolean | number | string | readonly string[] | null;
 
 export interface ParsedSettings<Defs extends SettingDefs> {
   readonly config: ConfigOf<Defs>;
-  /** Setting to the sentences that say what is wrong with it. */
+  /** Error messages by setting name. */
   readonly faults: ReadonlyMap<string, readonly string[]>;
 }
 
@@ -67,7 +67,7 @@ function withDefinedCase({ oneOf, type }: SettingDef, text: string): string {
   return (type === "list" ? text.split(",") : [text]).map((item) => defined(item.trim())).join(",");
 }
 
-/** As people write it; null: it has none. */
+/** The default in configuration syntax, or null. */
 export function defaultText({ default: value }: SettingDef): string | null {
   if (value === undefined || value === null) return null;
   return typeof value === "object" ? value.join(",") : String(value);

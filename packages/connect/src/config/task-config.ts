@@ -8,7 +8,7 @@ import { javaPattern } from "../java/pattern.ts";
 import { parseSettings } from "./parse-settings.ts";
 import { readTopicCreation, type TopicCreation } from "./topic-creation.ts";
 
-/** Finds a plugin by what a configuration calls it; null: there is none. */
+/** Finds a plugin by name or alias. */
 export type FindPlugin = (name: string, type: "converter" | "transformation" | "predicate") => PluginRef | null;
 
 export interface FrameworkConfig {
@@ -135,8 +135,8 @@ export function negateFaults({ common }: FrameworkConfig, settings: Settings): r
   });
 }
 
-/** What a sink skips, and reads again from where it was put. Connectors that run already go on. */
-export function endlessFaults({ sink, faults }: FrameworkConfig): readonly SettingFault[] {
+/** Rejects a sink that consumes its own dead letter queue. Running connectors are not affected. */
+export function deadLetterLoopFaults({ sink, faults }: FrameworkConfig): readonly SettingFault[] {
   if (faults.length > 0) return [];
   const setting = "errors.deadletterqueue.topic.name";
   const { topics, "topics.regex": pattern, [setting]: deadLetters } = sink;

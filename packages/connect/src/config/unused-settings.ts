@@ -3,11 +3,14 @@ import { closest, editDistance } from "@vitrine/core";
 import type { Settings } from "../cluster/connector-table.ts";
 import type { SettingFault } from "../plugin/connector.ts";
 
-/** Beyond it two long names are neighbours by chance. */
+/** The largest edit distance that is treated as a typo. */
 const TYPOS_MAX = 3;
 const OF_PIPELINE = /^(?:transforms|predicates|(?:key|value|header)\.converter)\./;
 
-/** `defined` are those of the connector and of every connector; `ofPipeline` those that its converters and transforms go by, null where nobody could ask them. */
+/**
+ * `defined`: the connector's and the framework's settings. `ofPipeline`: the settings that its converters and
+ * transforms read, or null if unknown.
+ */
 export function unusedSettings(
   given: Settings,
   defined: Iterable<string>,
@@ -29,7 +32,7 @@ export function unusedSettings(
   });
 }
 
-/** The setting that names the converter of this one, where the configuration leaves that to the worker. */
+/** For a converter's setting, returns its `*.converter` prefix if the connector uses the worker's default converter. */
 function workersConverter(given: Settings, setting: string): string | null {
   const converter = /^((?:key|value|header)\.converter)\./.exec(setting)?.[1];
   return converter === undefined || given.has(converter) ? null : converter;

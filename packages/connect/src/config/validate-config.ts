@@ -23,7 +23,7 @@ function isFirst({ importance }: SettingDescription): boolean {
   return importance === "high";
 }
 
-/** Faults of settings that nobody defines (of a transform, say) get a row of their own, and so do those that nothing goes by. */
+/** Adds rows for unused settings, and for invalid ones without a definition, such as a transform's. */
 export function validatedSettings(
   defined: readonly SettingDescription[],
   settings: Settings,

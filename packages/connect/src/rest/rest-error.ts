@@ -1,5 +1,5 @@
-import type { Refusal } from "../cluster/commands.ts";
-import type { Answer } from "../worker/connectors.ts";
+import type { CommandFailure } from "../cluster/commands.ts";
+import type { CommandResult } from "../worker/connectors.ts";
 
 /** A client error. It may be thrown at any depth of a handler. */
 export class RestError extends Error {
@@ -11,10 +11,15 @@ export class RestError extends Error {
   }
 }
 
-const STATUSES: Readonly<Record<Refusal["kind"], number>> = { unknown: 404, exists: 409, invalid: 400, state: 400 };
+const STATUSES: Readonly<Record<CommandFailure["kind"], number>> = {
+  unknown: 404,
+  exists: 409,
+  invalid: 400,
+  state: 400,
+};
 
 /** Returns the result of an operation, or throws its rejection. */
-export function unwrap<Value>(result: Answer<Value>): Value {
+export function unwrap<Value>(result: CommandResult<Value>): Value {
   if (result.ok) return result.value;
   throw new RestError(STATUSES[result.kind], result.message);
 }

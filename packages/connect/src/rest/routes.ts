@@ -102,7 +102,7 @@ function lifecycleRoutes(app: FastifyInstance, connectors: Connectors): void {
     ["stop", "STOPPED", 204],
   ] as const)
     app.put<Path<"name">>(`/connectors/:name/${action}`, async (request, reply) => {
-      unwrap(await connectors.aim(request.params.name, state));
+      unwrap(await connectors.setTarget(request.params.name, state));
       recordOperation(request, "state", state.toLowerCase());
       return reply.code(status).send();
     });

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { LogLevels } from "./log-levels.ts";
 import { workerLog } from "./worker-log.ts";
 
-test("warnings and errors go to standard error, the rest to standard output, as far as the level lets them", () => {
+test("warnings and errors go to standard error, other enabled levels to standard output", () => {
   const lines: string[] = [];
   const into = (name: string) => ({ write: (line: string) => lines.push(`${name}: ${line.replace(/^\S+ /, "")}`) });
   const levels = new LogLevels();

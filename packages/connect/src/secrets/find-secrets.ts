@@ -72,7 +72,7 @@ export function redact(text: string, secrets: Iterable<string>): string {
 }
 
 function isSecretValue(name: string, value: string, isPassword: boolean): boolean {
-  // The alias of a transform is the user's word, and says nothing about its settings.
+  // A transform's alias is user-defined, so it does not indicate a secret.
   const ownName = name.replace(/^(?:transforms|predicates)\.[^.]+\./, "");
   return (isPassword || isSecretName(ownName)) && value.trim() !== "" && !REFERENCE.test(value.trim());
 }

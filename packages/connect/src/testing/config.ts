@@ -7,7 +7,7 @@ export function configOf<Defs extends SettingDefs>(
   settings: Readonly<Record<string, string>>,
 ): ConfigOf<Defs> {
   const { config, faults } = parseSettings(defs, new Map(Object.entries(settings)));
-  const sentences = [...faults.values()].flat();
-  if (sentences.length > 0) throw new Error(sentences.join("; "));
+  const messages = [...faults.values()].flat();
+  if (messages.length > 0) throw new Error(messages.join("; "));
   return config;
 }

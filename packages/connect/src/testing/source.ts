@@ -55,8 +55,8 @@ export async function startSource<Defs extends SettingDefs>(
       while (records.length < count) {
         const batch = (await task.poll(ending.signal)) ?? [];
         records.push(...batch);
-        const places = batch.map((record) => ({ record, topic: record.topic, partition: 0, offset: written++ }));
-        await task.written?.(places);
+        const locations = batch.map((record) => ({ record, topic: record.topic, partition: 0, offset: written++ }));
+        await task.written?.(locations);
         const checkpoint = batch.length === 0 ? task.checkpoint?.() : null;
         const stored = new Map((checkpoint ? [checkpoint] : batch).map((one) => [offsetKey(one.sourcePartition), one]));
         for (const [key, { sourceOffset }] of stored) offsets.set(key, sourceOffset);

@@ -28,7 +28,7 @@ const counter = defineSource({
   },
 });
 
-test("a source is tested without a cluster, and goes on where it was", async () => {
+test("a source runs without a cluster, and resumes from its offsets", async () => {
   const first = await startSource(counter, { topic: "numbers", step: "5", unit: "pears" });
   expect((await first.next(2)).map(({ value }) => value.value)).toEqual([5, 10]);
   await first.stop();
@@ -36,14 +36,14 @@ test("a source is tested without a cluster, and goes on where it was", async () 
   expect((await again.next(1))[0]).toMatchObject({ topic: "numbers", value: { value: 11 } });
 });
 
-test("wrong settings are told in sentences, all of them", async () => {
+test("all invalid settings are reported", async () => {
   await expect(startSource(counter, { step: "0", unit: "plums" })).rejects.toThrow(
     "topic is required: where to write; Invalid value 0 for configuration step: must be at least 1; " +
       "Invalid value plums for configuration unit: must be one of apples, pears",
   );
 });
 
-test("a sink is tested without a cluster: what it wrote, what it could not, and what may be committed", async () => {
+test("a sink runs without a cluster, and exposes its rejected records and committable offsets", async () => {
   const written: SinkRecord[] = [];
   const sink = defineSink({
     name: "List",

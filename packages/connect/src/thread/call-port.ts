@@ -4,17 +4,17 @@
  */
 import type { MessagePort, Transferable, Worker } from "node:worker_threads";
 
-/** Names to functions; what goes in and out is copied by the structured clone. */
+/** Handlers by name. Arguments and results are copied with the structured clone algorithm. */
 export type Calls = Readonly<Record<string, (...args: never[]) => unknown>>;
 
-type Asked<Of extends Calls, Name extends keyof Of> = Promise<Awaited<ReturnType<Of[Name]>>>;
+type CallResult<Of extends Calls, Name extends keyof Of> = Promise<Awaited<ReturnType<Of[Name]>>>;
 
 type Message =
   | { readonly call: number; readonly name: string; readonly args: readonly unknown[] }
-  | { readonly answer: number; readonly value: unknown; readonly error: CarriedError | null };
+  | { readonly replyTo: number; readonly value: unknown; readonly error: SerializedError | null };
 
-/** What is left of an error on the other side. */
-export interface CarriedError {
+/** The fields of an error that cross the thread boundary. */
+export interface SerializedError {
   readonly name: string;
   readonly message: string;
   readonly stack: string;
@@ -24,7 +24,7 @@ export interface CarriedError {
 export class ThreadError extends Error {
   readonly retriable: boolean;
 
-  constructor({ name, message, stack, retriable }: CarriedError) {
+  constructor({ name, message, stack, retriable }: SerializedError) {
     super(message);
     this.name = name;
     this.stack = stack;
@@ -32,7 +32,7 @@ export class ThreadError extends Error {
   }
 }
 
-export function carry(error: unknown): CarriedError {
+export function serializeError(error: unknown): SerializedError {
   if (!(error instanceof Error))
     return { name: "Error", message: String(error), stack: String(error), retriable: false };
   const { name, message, stack = message } = error;
@@ -64,45 +64,45 @@ export class CallPort<Theirs extends Calls> {
   constructor(port: MessagePort | Worker, ours: Calls) {
     this.#port = port;
     this.#handlers = new Map(Object.entries(ours));
-    port.on("message", (message: Message) => void this.#hear(message));
+    port.on("message", (message: Message) => void this.#onMessage(message));
   }
 
-  /** Rejects with what the other side threw, or with the reason where it is gone. */
+  /** Rejects with the handler's error, or with the exit reason if the other thread has ended. */
   call<Name extends keyof Theirs & string>(
     name: Name,
     args: Parameters<Theirs[Name]>,
     transfer: readonly Transferable[] = [],
-  ): Asked<Theirs, Name> {
+  ): CallResult<Theirs, Name> {
     if (this.#ended !== null) return Promise.reject(this.#ended);
     const call = ++this.#calls;
-    const asked = Promise.withResolvers<unknown>();
-    this.#open.set(call, asked);
+    const pending = Promise.withResolvers<unknown>();
+    this.#open.set(call, pending);
     this.#port.postMessage({ call, name, args } satisfies Message, transfer as Transferable[]);
-    return asked.promise as Asked<Theirs, Name>;
+    return pending.promise as CallResult<Theirs, Name>;
   }
 
-  /** Nobody is there any more: what is open fails with the reason, and so does what is asked later. */
+  /** Rejects all pending and future calls with `reason`. */
   end(reason: Error): void {
     this.#ended ??= reason;
-    for (const asked of this.#open.values()) asked.reject(this.#ended);
+    for (const pending of this.#open.values()) pending.reject(this.#ended);
     this.#open.clear();
   }
 
-  async #hear(message: Message): Promise<void> {
-    if ("answer" in message) {
-      const asked = this.#open.get(message.answer);
-      this.#open.delete(message.answer);
-      if (message.error === null) asked?.resolve(message.value);
-      else asked?.reject(new ThreadError(message.error));
+  async #onMessage(message: Message): Promise<void> {
+    if ("replyTo" in message) {
+      const pending = this.#open.get(message.replyTo);
+      this.#open.delete(message.replyTo);
+      if (message.error === null) pending?.resolve(message.value);
+      else pending?.reject(new ThreadError(message.error));
       return;
     }
-    const { call: answer, name, args } = message;
+    const { call: replyTo, name, args } = message;
     try {
       const given = await this.#handlers.get(name)!(...(args as never[]));
       const [value, transfer] = given instanceof Moved ? [given.value, given.transfer] : [given, []];
-      this.#port.postMessage({ answer, value, error: null } satisfies Message, transfer as Transferable[]);
+      this.#port.postMessage({ replyTo, value, error: null } satisfies Message, transfer as Transferable[]);
     } catch (error) {
-      this.#port.postMessage({ answer, value: undefined, error: carry(error) } satisfies Message);
+      this.#port.postMessage({ replyTo, value: undefined, error: serializeError(error) } satisfies Message);
     }
   }
 }

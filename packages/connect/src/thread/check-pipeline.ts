@@ -5,7 +5,7 @@
 import { parseSettings } from "../config/parse-settings.ts";
 import type { SettingFault } from "../plugin/connector.ts";
 import { definedNames, describeSettings } from "./describe-plugin.ts";
-import { NotedSettings } from "./noted-settings.ts";
+import { TrackedSettings } from "./noted-settings.ts";
 import { findPlugin } from "./load-plugins.ts";
 import type { PartUse, PipelineCheck, PipelineConfig } from "./thread-calls.ts";
 
@@ -15,9 +15,9 @@ export async function checkPipeline(pipeline: PipelineConfig): Promise<PipelineC
   for (const of of ["key", "value", "header"] as const) {
     const { within, plugin, settings } = pipeline[of];
     const converter = await findPlugin(plugin, "converter");
-    const noted = new NotedSettings(settings);
-    faults.push(...thrownBy(() => converter.create(noted, of), within, within));
-    uses.push(...Array.from(noted.asked, (name) => `${within}.${name}`));
+    const tracked = new TrackedSettings(settings);
+    faults.push(...thrownBy(() => converter.create(tracked, of), within, within));
+    uses.push(...Array.from(tracked.accessed, (name) => `${within}.${name}`));
   }
   const steps = pipeline.transforms.flatMap(({ predicate, ...transform }) => {
     uses.push(`${transform.within}.predicate`, `${transform.within}.negate`);
@@ -37,10 +37,10 @@ async function checkStep({ within, plugin, settings }: PartUse): Promise<Pipelin
   const { config, faults } = parseSettings(step.config, settings);
   const uses = ["type", ...definedNames(describeSettings(step.config), settings)].map((name) => `${within}.${name}`);
   if (faults.size === 0) return { faults: thrownBy(() => step.create(config), within, `${within}.type`), uses };
-  const told = [...faults].flatMap(([name, messages]) =>
+  const reported = [...faults].flatMap(([name, messages]) =>
     messages.map((message) => ({ setting: `${within}.${name}`, message: `${within}: ${message}` })),
   );
-  return { faults: told, uses };
+  return { faults: reported, uses };
 }
 
 function thrownBy(create: () => unknown, within: string, setting: string): readonly SettingFault[] {

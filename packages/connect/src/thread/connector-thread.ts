@@ -24,19 +24,19 @@ const calls: ThreadCalls = {
     const connector = await findPlugin(plugin, "source", "sink");
     const { config, faults } = parseSettings(connector.config, settings);
     const found = [...faults].flatMap(([setting, messages]) => messages.map((message) => ({ setting, message })));
-    // It relies on settings that are legal each by itself.
+    // The connector's validation assumes that each setting is valid.
     return found.length > 0 ? found : [...((await connector.validate?.(config)) ?? [])];
   },
   validatePipeline: checkPipeline,
   plan: (connector, use, maxTasks) => plan(connector, use, maxTasks),
   async startSource(start) {
     source = await SourceSide.start(taskThread(start), start);
-    return source.hearsPlaces;
+    return source.needsLocations;
   },
   poll: () => source!.poll() as unknown as ReturnType<ThreadCalls["poll"]>,
   interrupt: () => source?.interrupt(),
   stopRetrying: () => stopping.abort(),
-  written: (places) => source!.written(places),
+  written: (locations) => source!.written(locations),
   committed: (offsets) => source!.committed(offsets),
   startSink: async (start) => void (sink = await SinkSide.start(taskThread(start), start)),
   open: (partitions) => sink!.open(partitions),
@@ -71,7 +71,7 @@ async function plan(name: string, { plugin, settings }: PluginUse, maxTasks: num
     })) ?? Array.from({ length: count }, () => ({}));
   if (tasks.length > maxTasks)
     throw new Error(`${connector.name} planned ${tasks.length} tasks, but tasks.max allows ${maxTasks}`);
-  // The log keeps texts alone, and a number is what most people would write.
+  // The config topic stores only strings, but plugins often return numbers.
   const texts = tasks.map((task) =>
     objectOf(
       Object.entries(task).flatMap(([name, value]) => ((value ?? null) === null ? [] : [[name, String(value)]])),

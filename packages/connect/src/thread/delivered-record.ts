@@ -24,7 +24,7 @@ export class DeliveredRecord implements SinkRecord {
     this.#raw = raw;
   }
 
-  /** null: the task has made this one itself. */
+  /** Null for a record that the task created. */
   static rawOf(record: SinkRecord): RawRecord | null {
     return record instanceof DeliveredRecord ? record.#raw : null;
   }

@@ -12,7 +12,7 @@ export interface SettingDescription extends Omit<SettingDef, "check" | "default"
   readonly name: string;
   /** It has no default and cannot be left out. */
   readonly required: boolean;
-  /** As people write it; null: none. */
+  /** The default in configuration syntax, or null. */
   readonly defaultText: string | null;
 }
 
@@ -60,8 +60,8 @@ export function listedSettings(settings: readonly SettingDescription[]): Setting
   return settings.filter(({ hidden, namePattern }) => hidden !== true && namePattern === undefined);
 }
 
-/** Whether `connector.class`, a converter or a transform of a configuration means this plugin. */
-export function isCalled(
+/** Whether `wanted` is the plugin's name or one of its aliases. */
+export function hasName(
   { name, aliases = [] }: { readonly name: string; readonly aliases?: readonly string[] },
   wanted: string,
 ): boolean {

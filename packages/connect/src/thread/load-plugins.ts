@@ -1,15 +1,15 @@
 /** Loads a module's plugins and checks their shape, because a third-party module may export anything. */
 import { CONVERTERS } from "../converters/index.ts";
 import { PREDICATES, TRANSFORMS } from "../transforms/index.ts";
-import { isCalled, type Plugin } from "./describe-plugin.ts";
+import { hasName, type Plugin } from "./describe-plugin.ts";
 import type { PluginRef } from "./thread-calls.ts";
 
 const TYPES: ReadonlySet<unknown> = new Set(["source", "sink", "converter", "transformation", "predicate"]);
-const OWN: readonly Plugin[] = [...CONVERTERS, ...TRANSFORMS, ...PREDICATES];
+const BUILT_IN: readonly Plugin[] = [...CONVERTERS, ...TRANSFORMS, ...PREDICATES];
 
-/** Throws a sentence where the module cannot be loaded, or exports no plugin. */
+/** Throws if the module cannot be loaded or exports no plugin. */
 export async function pluginsOf(module: string | null): Promise<readonly Plugin[]> {
-  if (module === null) return OWN;
+  if (module === null) return BUILT_IN;
   const { default: exported } = (await import(module)) as { readonly default?: unknown };
   const plugins: readonly unknown[] = Array.isArray(exported) ? exported : [exported];
   for (const plugin of plugins) {
@@ -37,7 +37,7 @@ export async function findPlugin<Type extends Plugin["type"]>(
   ...types: readonly Type[]
 ): Promise<Plugin & { readonly type: Type }> {
   const plugins = await pluginsOf(module);
-  const found = plugins.find((plugin) => isCalled(plugin, name) && (types as readonly string[]).includes(plugin.type));
+  const found = plugins.find((plugin) => hasName(plugin, name) && (types as readonly string[]).includes(plugin.type));
   if (found === undefined) throw new Error(`${types.join(" or ")} ${name} not found`);
   return found as Plugin & { readonly type: Type };
 }

@@ -1,20 +1,20 @@
 /** Converters do not declare their settings, so this records which settings a converter reads. */
-export class NotedSettings extends Map<string, string> {
-  readonly asked = new Set<string>();
+export class TrackedSettings extends Map<string, string> {
+  readonly accessed = new Set<string>();
 
   override get(name: string): string | undefined {
-    this.asked.add(name);
+    this.accessed.add(name);
     return super.get(name);
   }
 
   override has(name: string): boolean {
-    this.asked.add(name);
+    this.accessed.add(name);
     return super.has(name);
   }
 
-  /** Whoever looks through them may go by any. */
+  /** Iterating counts as reading every setting. */
   override entries(): MapIterator<[string, string]> {
-    for (const name of super.keys()) this.asked.add(name);
+    for (const name of super.keys()) this.accessed.add(name);
     return super.entries();
   }
 

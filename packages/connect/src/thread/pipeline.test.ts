@@ -10,7 +10,7 @@ const plain: Converter = {
   fromConnect: (_topic, { value }) => value as Uint8Array | null,
 };
 
-/** As one that asks a registry: it fails later. */
+/** Fails asynchronously, like a converter that queries a registry. */
 const away = (what: string): Converter => ({
   toConnect: () => Promise.reject(new Error(`no schema for the ${what}`)),
   fromConnect: () => Promise.reject(new Error(`no schema for the ${what}`)),
@@ -41,7 +41,7 @@ const pipeline = (key: Converter, value: Converter) => open(key, value).pipeline
 
 const record = { topic: "t", value: { value: null }, sourcePartition: {}, sourceOffset: {} };
 
-test("CN33 a converter that fails later is at fault itself, and leaves no failure that nobody hears", async () => {
+test("CN33 an asynchronous failure is attributed to its converter, without an unhandled rejection", async () => {
   await expect(pipeline(away("key"), plain).toLog([record])).rejects.toThrow(/the key .*converting its key/);
   await expect(pipeline(away("key"), away("value")).toLog([record])).rejects.toThrow("no schema for the key");
   await expect(pipeline(away("key"), broken).toLog([record])).rejects.toThrow(/no value .*converting its value/);
@@ -57,7 +57,7 @@ function unreachable(failures: number): Converter {
 
 const raw = { topic: "t", partition: 0, offset: 7, timestampMs: 0, key: null, value: null, headers: [] };
 
-test("CN33 CN44 a transient error is retried under errors.tolerance=all, and shown until it is over", async () => {
+test("CN33 CN44 a transient error is retried under errors.tolerance=all, and shown until recovery", async () => {
   const { pipeline: tolerant, calls } = open(plain, unreachable(3), { tolerate: true });
   const records = await tolerant.toSink([raw], new Map([["t", "id"]]));
   expect(records.map(({ original }) => original)).toEqual([{ topic: "t", partition: 0, offset: 7, topicId: "id" }]);

@@ -7,13 +7,13 @@ import type { Converter } from "../plugin/converter.ts";
 import type { ConnectHeader, ConnectRecord, SinkRecord, SourceRecord } from "../plugin/record.ts";
 import type { SchemaAndValue } from "../plugin/schema.ts";
 import { type Transformation, openTransforms } from "../transforms/open-transforms.ts";
-import { carry, isRetriable } from "./call-port.ts";
+import { serializeError, isRetriable } from "./call-port.ts";
 import { DeliveredRecord } from "./delivered-record.ts";
 import { findPlugin } from "./load-plugins.ts";
 import type { RawHeader, RawRecord } from "./record-transfer.ts";
 import { schemaHeaders } from "./schema-headers.ts";
 import type { TaskThread } from "./start-task.ts";
-import type { ErrorPolicy, PipelineConfig, PluginUse, Stage, TopicIds, Trouble } from "./thread-calls.ts";
+import type { ErrorPolicy, PipelineConfig, PluginUse, Stage, TopicIds, RecordFailure } from "./thread-calls.ts";
 
 interface Converters {
   readonly key: Named<Converter>;
@@ -56,7 +56,7 @@ export class Pipeline {
   readonly #transforms: readonly Transformation[];
   readonly #policy: ErrorPolicy;
   readonly #thread: TaskThread;
-  /** What is being done, for the words when it fails. */
+  /** The current stage, for error reports. */
   #stage: Stage = "VALUE_CONVERTER";
   #className = "";
   #filtered = 0;
@@ -68,12 +68,12 @@ export class Pipeline {
     this.#thread = thread;
   }
 
-  /** What a source gave, as bytes. */
+  /** Transforms and serializes source records. */
   toLog(records: readonly SourceRecord[]): Promise<Results<SourceRecord, RawRecord>> {
     return this.#each(records, (record) => this.#write(record), null);
   }
 
-  /** What the log gave, as a sink reads it. */
+  /** Deserializes and transforms consumed records. */
   async toSink(records: readonly RawRecord[], topicIds: TopicIds): Promise<readonly SinkRecord[]> {
     const { results } = await this.#each(
       records,
@@ -83,18 +83,18 @@ export class Pipeline {
     return results;
   }
 
-  /** A record that cannot go on: told, counted and skipped, or the end of the task. */
-  async giveUp(record: RawRecord | null, trouble: Trouble): Promise<void> {
-    const place = record === null ? "a record" : `${record.topic}-${record.partition}@${record.offset}`;
-    const what = `${trouble.message} (${place}, ${WORDS[trouble.stage]})`;
+  /** Reports and skips a failed record, or throws if errors are not tolerated. */
+  async skipOrFail(record: RawRecord | null, failure: RecordFailure): Promise<void> {
+    const location = record === null ? "a record" : `${record.topic}-${record.partition}@${record.offset}`;
+    const what = `${failure.message} (${location}, ${STAGE_LABELS[failure.stage]})`;
     if (!this.#policy.tolerate)
-      // Where it was thrown is where the plugin did it, not here.
-      throw Object.assign(new Error(`${what}; errors.tolerance=all would skip it`), { stack: trouble.stack });
+      // Preserve the plugin's stack trace.
+      throw Object.assign(new Error(`${what}; errors.tolerance=all would skip it`), { stack: failure.stack });
     const { worker, health, stopping } = this.#thread;
     if (record !== null) {
       const own = withOwnBytes(record);
-      // A record that is not in the dead letter queue yet would be lost with the offset that passes it.
-      await health.retrying(() => worker.call("deadLetter", [own, trouble]), stopping);
+      // The record must reach the dead letter queue before its offset is committed.
+      await health.retrying(() => worker.call("deadLetter", [own, failure]), stopping);
     }
     if (this.#policy.log) void worker.call("log", ["warn", `skipped ${what}`]);
     void worker.call("count", [{ skipped: 1, lastError: what }]);
@@ -106,13 +106,13 @@ export class Pipeline {
     rawOf: ((item: In) => RawRecord) | null,
   ): Promise<Results<In, Out>> {
     const results: Out[] = [];
-    /** null: none was left out so far. */
+    /** Allocated when the first record is dropped. */
     let kept: In[] | null = null;
     for (const [at, item] of items.entries()) {
       let result: Out | null;
       try {
         const given = step(item);
-        // Most converters answer at once, and a turn of the loop for each record costs more than the record.
+        // Most converters are synchronous, and an await would cost more than the conversion.
         result = given instanceof Promise ? await given : given;
       } catch (error) {
         result = await this.#again(item, step, rawOf, error);
@@ -137,20 +137,22 @@ export class Pipeline {
   ): Promise<Out | null> {
     const { health, stopping } = this.#thread;
     let isFirst = true;
-    const act = () => {
+    const operation = () => {
       if (!isFirst) return step(item);
       isFirst = false;
       throw thrown;
     };
     try {
-      return await health.retrying(act, stopping, this.#policy.retryTimeoutMs);
+      return await health.retrying(operation, stopping, this.#policy.retryTimeoutMs);
     } catch (error) {
       // The task is stopping or out of time. The record is not at fault, and is delivered again after the next start (CN33).
       if (isRetriable(error))
-        throw new Error(`${carry(error).message} (${WORDS[this.#stage]}); see errors.retry.timeout`, { cause: error });
+        throw new Error(`${serializeError(error).message} (${STAGE_LABELS[this.#stage]}); see errors.retry.timeout`, {
+          cause: error,
+        });
       // Later records would fail alike, so skipping would drop them all.
       if (error instanceof Error && "fatal" in error && error.fatal === true) throw error;
-      await this.giveUp(rawOf?.(item) ?? null, troubleOf(this.#stage, this.#className, error));
+      await this.skipOrFail(rawOf?.(item) ?? null, recordFailure(this.#stage, this.#className, error));
       return null;
     }
   }
@@ -160,7 +162,7 @@ export class Pipeline {
     this.#className = className;
   }
 
-  /** Without a promise where none was given. */
+  /** Stays synchronous if all parts are. */
   #joined<Part extends SchemaAndValue | Bytes, Result>(
     parts: ConvertedParts<Part>,
     finish: (key: Part, value: Part, headers: readonly Part[]) => Result,
@@ -171,7 +173,7 @@ export class Pipeline {
     return finish(key, value, headers as readonly Part[]);
   }
 
-  /** Whose answer fails is at fault, and not what was begun last. */
+  /** Sets the stage before each await, so that a failure is attributed to the right converter. */
   async #joinedLater<Part, Result>(
     { key, value, headers }: ConvertedParts<Part>,
     finish: (key: Part, value: Part, headers: readonly Part[]) => Result,
@@ -212,11 +214,11 @@ export class Pipeline {
     const { topic, partition, timestampMs, headers } = record;
     const { key: ofKey, value: ofValue, header } = this.#converters;
     this.#at("KEY_CONVERTER", ofKey.name);
-    const key = heard(ofKey.part.fromConnect(topic, record.key));
+    const key = markHandled(ofKey.part.fromConnect(topic, record.key));
     this.#at("HEADER_CONVERTER", header.name);
-    const headerBytes = mapped(headers, (one) => heard(header.part.fromConnect(topic, one)));
+    const headerBytes = mapped(headers, (one) => markHandled(header.part.fromConnect(topic, one)));
     this.#at("VALUE_CONVERTER", ofValue.name);
-    const value = heard(ofValue.part.fromConnect(topic, record.value));
+    const value = markHandled(ofValue.part.fromConnect(topic, record.value));
     return this.#joined({ key, value, headers: headerBytes }, (keyBytes, valueBytes, readyHeaders) => ({
       topic,
       partition,
@@ -234,11 +236,11 @@ export class Pipeline {
     const original = topicId === undefined ? { topic, partition, offset } : { topic, partition, offset, topicId };
     const { key: ofKey, value: ofValue, header } = this.#converters;
     this.#at("KEY_CONVERTER", ofKey.name);
-    const key = heard(ofKey.part.toConnect(topic, raw.key, headers));
+    const key = markHandled(ofKey.part.toConnect(topic, raw.key, headers));
     this.#at("HEADER_CONVERTER", header.name);
-    const headerData = mapped(headers, (one) => heard(header.part.toConnect(topic, one.value)));
+    const headerData = mapped(headers, (one) => markHandled(header.part.toConnect(topic, one.value)));
     this.#at("VALUE_CONVERTER", ofValue.name);
-    const value = heard(ofValue.part.toConnect(topic, raw.value, headers));
+    const value = markHandled(ofValue.part.toConnect(topic, raw.value, headers));
     return this.#joined({ key, value, headers: headerData }, (keyData, valueData, readyHeaders) => {
       const record = this.#transform({
         topic,
@@ -253,7 +255,7 @@ export class Pipeline {
   }
 }
 
-/** Records that went on, and what they came from; the others were filtered or skipped. */
+/** The outputs and their inputs, without filtered or skipped records. */
 export interface Results<In, Out> {
   readonly results: readonly Out[];
   readonly kept: readonly In[];
@@ -261,20 +263,20 @@ export interface Results<In, Out> {
 
 const NONE: readonly never[] = [];
 
-/** Its bytes are views on those of many others, which would all go along to the other thread. */
+/** Copies the record's bytes. Posting a view to another thread would copy the whole batch buffer. */
 function withOwnBytes(record: RawRecord): RawRecord {
   const own = (bytes: Bytes) => bytes && new Uint8Array(bytes);
   const headers = record.headers.map(({ key, value }) => ({ key, value: own(value) }));
   return { ...record, key: own(record.key), value: own(record.value), headers };
 }
 
-/** Records mostly have no headers. */
+/** Avoids an allocation for records without headers. */
 function mapped<In, Out>(items: readonly In[], make: (item: In, at: number) => Out): readonly Out[] {
   return items.length === 0 ? NONE : items.map(make);
 }
 
-/** Where another part of the record fails first, nobody waits for this one. */
-function heard<Part>(given: Part | Promise<Part>): Part | Promise<Part> {
+/** Prevents an unhandled rejection if another part of the record fails first. */
+function markHandled<Part>(given: Part | Promise<Part>): Part | Promise<Part> {
   if (given instanceof Promise) given.catch(() => undefined);
   return given;
 }
@@ -287,12 +289,12 @@ interface ConvertedParts<Part> {
   readonly headers: readonly (Part | Promise<Part>)[];
 }
 
-export function troubleOf(stage: Stage, className: string, error: unknown): Trouble {
-  const { name, message, stack } = carry(error);
+export function recordFailure(stage: Stage, className: string, error: unknown): RecordFailure {
+  const { name, message, stack } = serializeError(error);
   return { stage, className, error: name, message, stack };
 }
 
-const WORDS: Readonly<Record<Stage, string>> = {
+const STAGE_LABELS: Readonly<Record<Stage, string>> = {
   TASK_PUT: "writing it",
   TRANSFORMATION: "a transform",
   KEY_CONVERTER: "converting its key",

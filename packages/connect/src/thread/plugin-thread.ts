@@ -7,22 +7,22 @@ const YOUNG_MB = 64;
 
 export interface PluginThread {
   readonly calls: CallPort<ThreadCalls>;
-  /** Resolves with the reason when it is over, whoever ended it. */
+  /** Resolves with the reason when the thread exits. */
   readonly ended: Promise<Error>;
-  /** By force. */
+  /** Terminates the thread. */
   end(): Promise<void>;
 }
 
 export function openPluginThread(name: string, ours: WorkerCalls): PluginThread {
   const worker = new Worker(new URL("./connector-thread.ts", import.meta.url), {
     name,
-    // Records are many, and gone in a moment: with the usual size a fifth of the time went into clearing them away.
+    // Records are short-lived. With the default size, garbage collection took a fifth of the time.
     resourceLimits: { maxYoungGenerationSizeMb: YOUNG_MB },
   });
   const calls = new CallPort<ThreadCalls>(worker, ours as unknown as Calls);
   const ended = Promise.withResolvers<Error>();
   let reason: Error | null = null;
-  // Thrown where nobody waited for it: a timer, a socket, a promise that was forgotten.
+  // An uncaught exception or unhandled rejection in the thread.
   worker.on("error", (error: Error) => (reason = error));
   worker.once("exit", (code) => {
     const why = reason ?? new Error(`the connector thread exited${code === 0 ? "" : ` with exit code ${code}`}`);

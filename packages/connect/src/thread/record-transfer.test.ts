@@ -4,7 +4,7 @@ import { encodeForTransfer, type RawRecord, transferOf, decodeTransferred } from
 const bytes = (text: string) => new Uint8Array(Buffer.from(text));
 const record = { topic: "a", partition: 1, offset: 2 ** 40, timestampMs: 5, key: null, value: null, headers: [] };
 
-test("records come out of a pack as they went in, headers and what is empty or missing too", () => {
+test("records survive a transfer, including headers and empty or null fields", () => {
   const records: RawRecord[] = [
     { ...record, key: bytes("k"), value: bytes("") },
     {

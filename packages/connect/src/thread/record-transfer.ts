@@ -8,12 +8,12 @@ export interface RawHeader {
   readonly value: Uint8Array | null;
 }
 
-/** A record as bytes, on its way in or out. */
+/** A serialized record. */
 export interface RawRecord {
   readonly topic: string;
-  /** null: the key decides, or nobody. */
+  /** Null leaves the choice to the partitioner. */
   readonly partition: number | null;
-  /** In the log; -1: not there yet. */
+  /** Is -1 until the record is written. */
   readonly offset: number;
   readonly timestampMs: number;
   readonly key: Uint8Array | null;
@@ -23,19 +23,19 @@ export interface RawRecord {
 
 export interface EncodedRecords {
   readonly count: number;
-  /** Each topic once. */
+  /** Distinct topic names. */
   readonly topics: readonly string[];
-  /** Of each record its key, its value and the values of its headers. */
+  /** Each record's key, value and header values, concatenated. */
   readonly bytes: Uint8Array;
   /** Per record: topic, partition, offset, timestamp, sizes of key and value (-1: none), number of headers. */
   readonly numbers: Float64Array;
-  /** Of all records, one after the other; most have none. */
+  /** The headers of all records, in order. */
   readonly headers: readonly EncodedHeader[];
 }
 
 interface EncodedHeader {
   readonly key: string;
-  /** Of its value; -1: none. */
+  /** The value's length, or -1 for null. */
   readonly size: number;
 }
 
@@ -83,7 +83,7 @@ export function transferOf({ bytes, numbers }: EncodedRecords): readonly Transfe
   return [bytes.buffer as ArrayBuffer, numbers.buffer as ArrayBuffer];
 }
 
-/** All bytes are views into the pack's. */
+/** The returned keys and values are views of the transferred buffer. */
 export function decodeTransferred({ count, topics, bytes, numbers, headers }: EncodedRecords): RawRecord[] {
   let at = 0;
   let header = 0;

@@ -6,10 +6,10 @@ afterEach(() => void vi.useRealTimers());
 test("CN33 a retry waits for the error's retryAfterMs, even beyond the longest backoff", async () => {
   vi.useFakeTimers();
   let calls = 0;
-  const act = () => {
+  const operation = () => {
     if (++calls === 1) throw Object.assign(new Error("busy"), { retriable: true, retryAfterMs: 120_000 });
   };
-  const done = withRetries(act, {
+  const done = withRetries(operation, {
     delayMaxMs: 10,
     forMs: Infinity,
     signal: new AbortController().signal,

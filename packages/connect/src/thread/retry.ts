@@ -13,15 +13,15 @@ export interface RetryPolicy {
   readonly onRetry: (error: unknown) => void;
 }
 
-/** Runs `act` until it succeeds. Rejects with the last error if that is not retriable or the time is over. */
+/** Runs `operation` until it succeeds. Rejects with the last error if it is not retriable or the timeout expires. */
 export async function withRetries<Result>(
-  act: () => Promise<Result> | Result,
+  operation: () => Promise<Result> | Result,
   { delayMaxMs, forMs, signal, onRetry }: RetryPolicy,
 ): Promise<Result> {
   const backoff = new Backoff({ timeoutMs: forMs, backoffMs: FIRST_DELAY_MS, backoffMaxMs: delayMaxMs, signal });
   for (;;) {
     try {
-      return await act();
+      return await operation();
     } catch (error) {
       if (!isRetriable(error) || backoff.isExpired) throw error;
       onRetry(error);

@@ -5,7 +5,7 @@ import type { ClosedPartition, SinkRecord, TopicOffset, TopicPartition } from ".
 import { isRetriable } from "./call-port.ts";
 import { DeliveredRecord } from "./delivered-record.ts";
 import { findPlugin } from "./load-plugins.ts";
-import { openPipeline, type Pipeline, troubleOf } from "./pipeline.ts";
+import { openPipeline, type Pipeline, recordFailure } from "./pipeline.ts";
 import { type EncodedRecords, decodeTransferred } from "./record-transfer.ts";
 import { startTask, type TaskThread } from "./start-task.ts";
 import type { TaskStart, TopicIds } from "./thread-calls.ts";
@@ -25,13 +25,13 @@ export class SinkSide {
     const plugin = await findPlugin(start.plugin, "sink");
     const config = taskSettings(plugin.config, start.settings);
     const pipeline = await openPipeline(start.pipeline, thread);
-    /** A task that tries a call again meets the same records again. */
+    /** A retried call may report the same record again. */
     const reported = new WeakSet<SinkRecord>();
     const report = async (record: SinkRecord, error: Error) => {
       // A transient error is not the record's fault: the call that reported it is retried (CN33).
       if (isRetriable(error)) throw error;
       if (reported.has(record)) return;
-      await pipeline.giveUp(DeliveredRecord.rawOf(record), troubleOf("TASK_PUT", plugin.name, error));
+      await pipeline.skipOrFail(DeliveredRecord.rawOf(record), recordFailure("TASK_PUT", plugin.name, error));
       reported.add(record);
     };
     const task = await startTask(
@@ -64,7 +64,7 @@ export class SinkSide {
     await this.#task.stop?.();
   }
 
-  #retrying<Result>(act: () => Promise<Result> | Result): Promise<Result> {
-    return this.#thread.health.retrying(act, this.#thread.stopping);
+  #retrying<Result>(operation: () => Promise<Result> | Result): Promise<Result> {
+    return this.#thread.health.retrying(operation, this.#thread.stopping);
   }
 }

@@ -8,14 +8,14 @@ import { findPlugin } from "./load-plugins.ts";
 import { openPipeline, type Pipeline } from "./pipeline.ts";
 import { encodeForTransfer, transferOf } from "./record-transfer.ts";
 import { startTask, type TaskThread } from "./start-task.ts";
-import type { Places, SourceBatch, TaskStart } from "./thread-calls.ts";
+import type { RecordLocations, SourceBatch, TaskStart } from "./thread-calls.ts";
 
 export class SourceSide {
   readonly #thread: TaskThread;
   readonly #task: SourceTask;
   readonly #pipeline: Pipeline;
   /** Batches that await `written`, oldest first, without their skipped records; null for a checkpoint. */
-  readonly #unplaced: (readonly SourceRecord[] | null)[] = [];
+  readonly #unacknowledged: (readonly SourceRecord[] | null)[] = [];
   #waiting = new AbortController();
 
   private constructor(thread: TaskThread, task: SourceTask, pipeline: Pipeline) {
@@ -56,8 +56,8 @@ export class SourceSide {
       });
     if (records === undefined || records.length === 0) return this.#checkpoint();
     const { results, kept } = await this.#pipeline.toLog(records);
-    // The task may use its list again for the next poll.
-    if (this.hearsPlaces) this.#unplaced.push([...kept]);
+    // The task may reuse its array in the next poll.
+    if (this.needsLocations) this.#unacknowledged.push([...kept]);
     const encoded = encodeForTransfer(results);
     return new Moved({ encoded, offsets: offsetsAfter(records), read: records.length }, transferOf(encoded));
   }
@@ -66,7 +66,7 @@ export class SourceSide {
   #checkpoint(): Moved<SourceBatch> | null {
     const checkpoint = this.#task.checkpoint?.() ?? null;
     if (checkpoint === null) return null;
-    if (this.hearsPlaces) this.#unplaced.push(null);
+    if (this.needsLocations) this.#unacknowledged.push(null);
     const encoded = encodeForTransfer([]);
     return new Moved({ encoded, offsets: offsetsAfter([checkpoint]), read: 0 }, transferOf(encoded));
   }
@@ -75,15 +75,15 @@ export class SourceSide {
     this.#waiting.abort();
   }
 
-  /** Whether the task wants to know where its records are; most do not, and every answer waits for a turn of this thread. */
-  get hearsPlaces(): boolean {
+  /** Whether the task implements `written`. If not, the worker saves a round trip to this thread. */
+  get needsLocations(): boolean {
     return this.#task.written !== undefined;
   }
 
-  /** Of the oldest batches, one after the other. */
-  async written(places: readonly Places[]): Promise<void> {
-    for (const { partitions, offsets } of places) {
-      const records = this.#unplaced.shift() ?? null;
+  /** Acknowledges the oldest batches, in order. */
+  async written(locations: readonly RecordLocations[]): Promise<void> {
+    for (const { partitions, offsets } of locations) {
+      const records = this.#unacknowledged.shift() ?? null;
       // A task that counts these calls would acknowledge its next batch before it is written.
       if (records === null) continue;
       await this.#task.written?.(
@@ -107,19 +107,19 @@ export class SourceSide {
   }
 }
 
-/** By source partition; those of records that were left out count too. */
+/** The last offset of each source partition, including filtered and skipped records. */
 function offsetsAfter(records: readonly SourceOffset[]): SourceBatch["offsets"] {
   const offsets = new Map<string, readonly [Position, Position]>();
   for (const [at, { sourcePartition, sourceOffset }] of records.entries()) {
     const next = records[at + 1]?.sourcePartition;
-    // Mostly all of a batch have the same, and the last of them says it.
+    // Consecutive records usually share a partition, so only the last of a run needs its key computed.
     if (next === undefined || !isSame(sourcePartition, next))
       offsets.set(offsetKey(sourcePartition), [sourcePartition, sourceOffset]);
   }
   return [...offsets.values()];
 }
 
-/** Members are texts and numbers nearly always; what else they are counts as another partition, which costs time alone. */
+/** A shallow comparison. A false negative only costs time. */
 function isSame(one: Position, other: Position): boolean {
   if (one === other) return true;
   const [members, others] = [Object.entries(one), Object.entries(other)];

@@ -35,7 +35,7 @@ export function startTask<Task extends SinkTask | SourceTask>(
       return task;
     } catch (error) {
       abandon();
-      // A half-started task may hold connections. It may also be unable to stop, which says less than the first error.
+      // A half-started task may hold connections. An error from `stop` must not hide the original error.
       await (async () => task.stop?.())().catch(() => undefined);
       throw error;
     } finally {

@@ -1,5 +1,5 @@
 /** Whether a task can reach its source or target, as its status shows it, and the retries that affect that (CN44). */
-import { type CallPort, carry } from "./call-port.ts";
+import { type CallPort, serializeError } from "./call-port.ts";
 import { withRetries } from "./retry.ts";
 import type { WorkerCalls } from "./thread-calls.ts";
 
@@ -27,14 +27,18 @@ export class TaskHealth {
     void this.#worker.call("connection", [text]);
   };
 
-  /** Retries `act` after retriable errors until it succeeds. Rejects once the signal fires or the time is over. */
-  async retrying<Result>(act: () => Promise<Result> | Result, signal: AbortSignal, forMs = Infinity): Promise<Result> {
-    const result = await withRetries(act, {
+  /** Retries `operation` after retriable errors until it succeeds, the signal aborts or the timeout expires. */
+  async retrying<Result>(
+    operation: () => Promise<Result> | Result,
+    signal: AbortSignal,
+    forMs = Infinity,
+  ): Promise<Result> {
+    const result = await withRetries(operation, {
       delayMaxMs: this.#delayMaxMs,
       forMs,
       signal,
       onRetry: (error) => {
-        const { message } = carry(error);
+        const { message } = serializeError(error);
         void this.#worker.call("count", [{ retries: 1, lastError: message }]);
         this.report(message);
         this.#isThrown = true;

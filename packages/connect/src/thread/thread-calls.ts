@@ -12,19 +12,19 @@ export type Settings = ReadonlyMap<string, string>;
 /** Where a plugin is found. */
 export interface PluginRef {
   readonly name: string;
-  /** URL of the module that exports it; null: it is one of our own. */
+  /** URL of the exporting module; null for a built-in plugin. */
   readonly module: string | null;
 }
 
 export interface PluginUse {
   readonly plugin: PluginRef;
-  /** Its own settings, without the beginning that names it. */
+  /** The plugin's settings, without their prefix. */
   readonly settings: Settings;
 }
 
-/** Of a connector's pipeline. */
+/** A converter, transform or predicate in a pipeline. */
 export interface PartUse extends PluginUse {
-  /** Where its settings stand in the configuration: `transforms.hide`. */
+  /** The prefix of its settings, such as `transforms.hide`. */
   readonly within: string;
 }
 
@@ -32,7 +32,7 @@ export interface TransformUse extends PartUse {
   readonly predicate: (PartUse & { readonly negate: boolean }) | null;
 }
 
-/** How records are converted and changed, and what becomes of those that cannot be. */
+/** A task's converters, transforms and error policy. */
 export interface PipelineConfig {
   readonly key: PartUse;
   readonly value: PartUse;
@@ -46,7 +46,7 @@ export interface ErrorPolicy {
   /** How long a conversion or transform is retried before the task fails. */
   readonly retryTimeoutMs: number;
   readonly retryDelayMaxMs: number;
-  /** Each goes into the log of the worker, with the record's place. */
+  /** Logs each skipped record with its topic, partition and offset. */
   readonly log: boolean;
 }
 
@@ -59,9 +59,9 @@ export interface TaskStart extends PluginUse {
 
 export interface SourceBatch {
   readonly encoded: EncodedRecords;
-  /** Where the source stands after these, by source partition; those that were left out count too. */
+  /** The last offset of each source partition, including filtered and skipped records. */
   readonly offsets: readonly (readonly [partition: Position, offset: Position])[];
-  /** Records that the task gave, before transforms. */
+  /** Records polled, before transforms. */
   readonly read: number;
 }
 
@@ -71,38 +71,38 @@ export interface PlannedTasks {
   readonly againAfterMs: number | null;
 }
 
-/** Where the records of a batch are in the log, in its order. */
-export interface Places {
+/** The partition and offset of each record of a batch. */
+export interface RecordLocations {
   readonly partitions: Int32Array;
   readonly offsets: Float64Array;
 }
 
-/** What can be said of converters and transforms before a record meets them. */
+/** The result of validating converters and transforms. */
 export interface PipelineCheck {
   readonly faults: readonly SettingFault[];
-  /** Settings that they go by, given or not, by their whole names. */
+  /** The full names of the settings that they read, whether configured or not. */
   readonly uses: readonly string[];
 }
 
 /** Topic name to topic id. Topics of clusters without topic ids are absent. */
 export type TopicIds = ReadonlyMap<string, string>;
 
-/** What the thread answers. */
+/** Calls from the worker to the thread. */
 export type ThreadCalls = {
   describe(module: string): Promise<readonly PluginDescription[]>;
   validate(use: PluginUse): Promise<readonly SettingFault[]>;
   validatePipeline(pipeline: PipelineConfig): Promise<PipelineCheck>;
   plan(connector: string, use: PluginUse, maxTasks: number): Promise<PlannedTasks>;
-  /** Whether the task wants to hear `written`. */
+  /** Returns whether the task implements `written`. */
   startSource(start: TaskStart): Promise<boolean>;
-  /** null: the wait was ended. */
+  /** Returns null if the poll was empty or interrupted. */
   poll(): Promise<SourceBatch | null>;
   /** Ends the wait of a poll. */
   interrupt(): void;
   /** The task is about to stop: calls that are being retried fail with their last error. */
   stopRetrying(): void;
-  /** Of the oldest batches that it has not heard of. */
-  written(places: readonly Places[]): Promise<void>;
+  /** Acknowledges the oldest unacknowledged batches. */
+  written(locations: readonly RecordLocations[]): Promise<void>;
   committed(offsets: SourceBatch["offsets"]): Promise<void>;
   startSink(start: TaskStart): Promise<void>;
   open(partitions: readonly TopicPartition[]): Promise<void>;
@@ -113,20 +113,20 @@ export type ThreadCalls = {
   stop(): Promise<void>;
 };
 
-/** Where and why a record could not go on. */
-export interface Trouble {
+/** The stage and the error of a failed record. */
+export interface RecordFailure {
   readonly stage: Stage;
-  /** Of the converter, transform or connector. */
+  /** The converter, transform or connector that failed. */
   readonly className: string;
   readonly error: string;
   readonly message: string;
   readonly stack: string;
 }
 
-/** In Kafka's words, as the dead-letter topic tells them. */
+/** Kafka's stage names, as used in dead letter queue headers. */
 export type Stage = "TASK_PUT" | "TRANSFORMATION" | "KEY_CONVERTER" | "VALUE_CONVERTER" | "HEADER_CONVERTER";
 
-/** Changes of a task's numbers. */
+/** Increments of a task's counters. */
 export interface Counts {
   readonly filtered?: number;
   readonly skipped?: number;
@@ -134,7 +134,7 @@ export interface Counts {
   readonly lastError?: string;
 }
 
-/** What the worker answers. */
+/** Calls from the thread to the worker. */
 export type WorkerCalls = {
   offsets(connector: string, partitions: readonly Position[]): Promise<readonly (Position | null)[]>;
   log(level: "info" | "warn" | "error", message: string): void;
@@ -142,5 +142,5 @@ export type WorkerCalls = {
   /** Why the task cannot reach its source or target; null: it can again. */
   connection(problem: string | null): void;
   /** Resolves when the record is in the dead-letter topic, or there is none. */
-  deadLetter(record: RawRecord, trouble: Trouble): Promise<void>;
+  deadLetter(record: RawRecord, failure: RecordFailure): Promise<void>;
 };

@@ -6,7 +6,7 @@ import type { Engine } from "@vitrine/engine";
 import { Admin, Producer } from "@vitrine/kafka-client";
 import type { ConnectorRow, Settings } from "../cluster/connector-table.ts";
 import { statusRecord, topicRecord, type Unit, type UnitStatus } from "../cluster/status-table.ts";
-import { leftovers, type RunningUnit, unitId } from "../cluster/units.ts";
+import { orphanedTasks, type RunningUnit, unitId } from "../cluster/units.ts";
 import { resolveSettings } from "../config/config-providers.ts";
 import { defaultsFor, readFramework } from "../config/task-config.ts";
 import { type ConnectorSecrets, MaskedSecrets, UNMASKED } from "../secrets/connector-secrets.ts";
@@ -14,7 +14,7 @@ import { redactProgress, redactStatus } from "../secrets/redact-status.ts";
 import { ConnectorRun } from "./connector-run.ts";
 import { writeDeadLetter } from "./dead-letters.ts";
 import { PluginCatalog } from "./plugin-catalog.ts";
-import { PluginDesk } from "./plugin-desk.ts";
+import { PluginInspector } from "./plugin-desk.ts";
 import { StatusWriter } from "./status-writer.ts";
 import type { TaskHost } from "./task-host.ts";
 import { startTask, traceOf } from "./task-run.ts";
@@ -27,21 +27,21 @@ export interface ConnectWorkerOptions {
   readonly engine: Engine;
   /** As `worker_id` in statuses; the same after a restart. */
   readonly workerId: string;
-  /** By Kafka's names. */
+  /** Worker settings, under Kafka's names. */
   readonly settings: ReadonlyMap<string, string>;
-  /** URLs of modules with connectors that come with it. */
+  /** URLs of the bundled connector modules. */
   readonly modules: readonly string[];
   readonly log: (level: "info" | "warn" | "error", message: string) => void;
   /** Masks connector secrets in responses, statuses and the log. Set on a secured cluster. */
   readonly masksSecrets?: boolean;
-  /** Hears whether there are connectors, whenever that changes. */
+  /** Called when the first connector is created or the last one is deleted. */
   readonly onWork?: (hasWork: boolean) => void;
 }
 
 const WRITE_MS = 30_000;
 const PROGRESS_EVERY_MS = 2_000;
 
-/** Resolves when it has read what the topics say; it then joins the others. Rejects with a sentence where that cannot be. */
+/** Resolves once the internal topics are read. The worker then joins its group in the background. */
 export async function openConnectWorker(options: ConnectWorkerOptions): Promise<ConnectWorker> {
   const worker = new ConnectWorker(options);
   try {
@@ -58,9 +58,9 @@ export class ConnectWorker {
   readonly engine: Engine;
   readonly config: WorkerConfig;
   readonly catalog: PluginCatalog;
-  readonly desk: PluginDesk;
+  readonly inspector: PluginInspector;
   readonly secrets: ConnectorSecrets;
-  /** For connectors that name none. */
+  /** Default converter settings. */
   readonly converters: ReadonlyMap<string, string>;
   readonly log: ConnectWorkerOptions["log"];
   readonly #onWork: (hasWork: boolean) => void;
@@ -69,11 +69,11 @@ export class ConnectWorker {
   readonly #producer: Producer;
   readonly #host: TaskHost;
   readonly #statuses: StatusWriter;
-  /** What was last said of each unit that runs here. */
-  readonly #said = new Map<string, Pick<UnitStatus, "state" | "trace">>();
-  /** Topics of connectors on their way into the log: said once, until it says them itself. */
-  readonly #topicsToSay = new Set<string>();
-  /** The settings say which topic has the connectors: it is meant, whoever wrote it. */
+  /** The last reported status of each local unit. */
+  readonly #reported = new Map<string, Pick<UnitStatus, "state" | "trace">>();
+  /** Active topics whose status records are in flight, to avoid duplicate writes. */
+  readonly #pendingTopics = new Set<string>();
+  /** An explicit `config.storage.topic` is used even if Apache Kafka's workers wrote it. */
   readonly #isTopicNamed: boolean;
   #state: WorkerState | null = null;
   #units: Units | null = null;
@@ -97,24 +97,24 @@ export class ConnectWorker {
     });
     const offsets: TaskHost["offsets"] = async (connector, partitions) =>
       partitions.map((partition) => this.state.offsets.offset(connector, partition));
-    this.desk = new PluginDesk({ offsets, log });
+    this.inspector = new PluginInspector({ offsets, log });
     this.catalog = new PluginCatalog({
       modules,
       pluginPath: config["plugin.path"],
-      desk: this.desk,
-      tell: (sentence) => log("warn", sentence),
+      inspector: this.inspector,
+      warn: (message) => log("warn", message),
     });
     this.secrets = options.masksSecrets === true ? new MaskedSecrets(this.catalog, settings) : UNMASKED;
     this.#statuses = new StatusWriter(
       (records) => this.state.writeStatuses(records),
-      (sentence) => log("warn", sentence),
+      (message) => log("warn", message),
     );
     this.#host = {
       engine,
       flushEveryMs: config["offset.flush.interval.ms"],
       graceMs: config["task.shutdown.graceful.timeout.ms"],
       offsets,
-      keepOffsets: (connector, all) => this.state.writeOffsets(connector, all),
+      storeOffsets: (connector, all) => this.state.writeOffsets(connector, all),
       untilOffsetsRead: () => this.state.untilOffsetsRead(),
       transactions:
         config["exactly.once.source.support"] === "enabled"
@@ -125,10 +125,10 @@ export class ConnectWorker {
           : null,
       topicOf: (spec) => new Admin(engine).ensureTopic(spec),
       sawTopic: (connector, topic, task) => this.#sawTopic(connector, topic, task),
-      deadLetter: ({ trouble, ...letter }) => {
+      deadLetter: ({ failure, ...letter }) => {
         const redact = this.#redactor(letter.connector);
-        const redacted = { ...trouble, message: redact(trouble.message), stack: redact(trouble.stack) };
-        return writeDeadLetter({ engine, producer: this.#producer }, { ...letter, trouble: redacted });
+        const redacted = { ...failure, message: redact(failure.message), stack: redact(failure.stack) };
+        return writeDeadLetter({ engine, producer: this.#producer }, { ...letter, failure: redacted });
       },
       log,
     };
@@ -139,15 +139,15 @@ export class ConnectWorker {
     return this.#state;
   }
 
-  /** Whether it knows its part of the work. */
+  /** Whether the worker has received an assignment. */
   get isMember(): boolean {
     return this.#slots?.isMember === true;
   }
 
   async begin(): Promise<void> {
-    const tell = (sentence: string) => this.log("warn", sentence);
+    const warn = (message: string) => this.log("warn", message);
     const follow = () => this.#follow();
-    await this.catalog.look();
+    await this.catalog.refresh();
     this.#state = await openWorkerState({
       engine: this.engine,
       producer: this.#producer,
@@ -155,9 +155,9 @@ export class ConnectWorker {
       config: this.config,
       changed: () => void follow(),
       restart: (restart) => this.#units?.restart(restart),
-      tell,
+      warn,
     });
-    if (this.#state.isOfOthers && !this.#isTopicNamed) {
+    if (this.#state.hasApacheWorkers && !this.#isTopicNamed) {
       this.#onWork(false);
       throw new Error(
         `the topic ${this.config["config.storage.topic"]} contains connectors of Apache Kafka Connect workers, ` +
@@ -177,20 +177,20 @@ export class ConnectWorker {
       topic: this.config["offset.storage.topic"],
       sessionTimeoutMs: this.config["session.timeout.ms"],
       changed: follow,
-      tell,
+      warn,
     });
-    this.#progress = setInterval(() => this.#tellProgress(), PROGRESS_EVERY_MS);
+    this.#progress = setInterval(() => this.#reportProgress(), PROGRESS_EVERY_MS);
     await this.#follow();
   }
 
-  /** Ends all work in order, leaves the others, and resolves when nothing of it is left. */
+  /** Stops all connectors and tasks gracefully, then leaves the group. */
   async close(): Promise<void> {
     clearInterval(this.#progress);
     await this.#units?.stopAll();
     await this.#statuses.flushed();
     await this.#slots?.close();
     this.#closing.abort();
-    await this.desk.close();
+    await this.inspector.close();
   }
 
   async #follow(): Promise<void> {
@@ -200,34 +200,34 @@ export class ConnectWorker {
     this.#hasWork = hasWork;
     if (this.#slots === null || this.#units === null) return;
     await this.#units.follow(this.#slots);
-    for (const unit of leftovers(this.#state, this.#slots))
-      if (!this.#units.has(unit)) void this.#statuses.say(statusRecord(unit, null));
+    for (const unit of orphanedTasks(this.#state, this.#slots))
+      if (!this.#units.has(unit)) void this.#statuses.put(statusRecord(unit, null));
   }
 
   async #start(unit: RunningUnit): Promise<UnitRun> {
     const { connector, task, target } = unit;
     const row = () => this.state.connectors.row(connector);
-    const tell = (status: Pick<UnitStatus, "state" | "trace">) => void this.#tell(unit, status);
-    const { catalog, desk } = this;
+    const onStatus = (status: Pick<UnitStatus, "state" | "trace">) => void this.#report(unit, status);
+    const { catalog, inspector } = this;
     const resolve = (settings: Settings) => this.#resolved(connector, settings);
     if (task === null)
       return new ConnectorRun(
-        { row, catalog, desk, resolve, tell, write: (records) => this.state.writeConnectors(records) },
+        { row, catalog, inspector, resolve, onStatus, write: (records) => this.state.writeConnectors(records) },
         target,
       );
     try {
-      await catalog.look();
-      return this.#startTask(unit, row(), tell);
+      await catalog.refresh();
+      return this.#startTask(unit, row(), onStatus);
     } catch (error) {
-      tell({ state: "FAILED", trace: traceOf(error) });
-      return NEVER_BEGUN;
+      onStatus({ state: "FAILED", trace: traceOf(error) });
+      return FAILED_TO_START;
     }
   }
 
   #startTask(
     unit: RunningUnit,
     row: ConnectorRow | undefined,
-    tell: (status: Pick<UnitStatus, "state" | "trace">) => void,
+    onStatus: (status: Pick<UnitStatus, "state" | "trace">) => void,
   ) {
     const { connector, target } = unit;
     const task = unit.task ?? 0;
@@ -250,7 +250,7 @@ export class ConnectWorker {
     const { version } = plugin;
     const ref = { name: plugin.name, module: plugin.module };
     const spec = { connector, task, type, plugin: ref, version, settings, own, framework } as const;
-    return startTask(this.#host, spec, target, tell);
+    return startTask(this.#host, spec, target, onStatus);
   }
 
   #resolved(connector: string, given: Settings): Settings {
@@ -265,59 +265,59 @@ export class ConnectWorker {
   }
 
   async #ended(unit: Unit, why: "moved" | "stopped" | "removed"): Promise<void> {
-    this.#said.delete(unitId(unit));
+    this.#reported.delete(unitId(unit));
     if (why === "moved") {
-      await this.#say(unit, { state: "UNASSIGNED", trace: null });
+      await this.#writeStatus(unit, { state: "UNASSIGNED", trace: null });
       return;
     }
-    await this.#statuses.say(statusRecord(unit, null));
+    await this.#statuses.put(statusRecord(unit, null));
     if (why === "removed" && unit.task === null)
       for (const topic of this.state.statuses.topicsOf(unit.connector))
-        void this.#statuses.say(topicRecord(unit.connector, topic, null));
+        void this.#statuses.put(topicRecord(unit.connector, topic, null));
   }
 
-  #tell(unit: Unit, status: Pick<UnitStatus, "state" | "trace">): Promise<void> {
-    this.#said.set(unitId(unit), status);
-    return this.#say(unit, status);
+  #report(unit: Unit, status: Pick<UnitStatus, "state" | "trace">): Promise<void> {
+    this.#reported.set(unitId(unit), status);
+    return this.#writeStatus(unit, status);
   }
 
-  #say(unit: Unit, { state, trace }: Pick<UnitStatus, "state" | "trace">): Promise<void> {
+  #writeStatus(unit: Unit, { state, trace }: Pick<UnitStatus, "state" | "trace">): Promise<void> {
     const className = this.state.connectors.row(unit.connector)?.config.get("connector.class") ?? "";
     const version = this.catalog.find(className, "source", "sink")?.version ?? null;
     const progress = this.#units?.runOf(unit)?.progress ?? null;
     const status = redactStatus({ state, trace, workerId: this.id, version, progress }, this.#redactor(unit.connector));
-    return this.#statuses.say(statusRecord(unit, status));
+    return this.#statuses.put(statusRecord(unit, status));
   }
 
-  /** Only what has changed since it was said. */
-  #tellProgress(): void {
+  /** Writes the statuses whose counters have changed. */
+  #reportProgress(): void {
     for (const { unit, run } of this.#units?.running() ?? []) {
-      const said = this.#said.get(unitId(unit));
-      if (said === undefined || run.progress === undefined) continue;
+      const reported = this.#reported.get(unitId(unit));
+      if (reported === undefined || run.progress === undefined) continue;
       const before = this.state.statuses.of(unit)?.progress ?? null;
       const progress = redactProgress(run.progress, this.#redactor(unit.connector));
-      if (JSON.stringify(before) !== JSON.stringify(progress)) void this.#say(unit, said);
+      if (JSON.stringify(before) !== JSON.stringify(progress)) void this.#writeStatus(unit, reported);
     }
   }
 
   #sawTopic(connector: string, topic: string, task: number): void {
     const key = `${connector} ${topic}`;
     const { connectors, statuses } = this.state;
-    const isKnown = statuses.hasTopic(connector, topic) || this.#topicsToSay.has(key);
+    const isKnown = statuses.hasTopic(connector, topic) || this.#pendingTopics.has(key);
     // A task may still be ending when its connector is removed, and its topics forgotten.
     const isRemoved = connectors.row(connector) === undefined;
     if (isKnown || isRemoved || !this.config["topic.tracking.enable"]) return;
-    this.#topicsToSay.add(key);
-    const said = this.#statuses.say(topicRecord(connector, topic, { task, atMs: Date.now() }));
-    void said.finally(() => this.#topicsToSay.delete(key));
+    this.#pendingTopics.add(key);
+    const reported = this.#statuses.put(topicRecord(connector, topic, { task, atMs: Date.now() }));
+    void reported.finally(() => this.#pendingTopics.delete(key));
   }
 
-  /** Topics are remembered again from what is written and read from now on. */
+  /** Resets the connector's active topics. Tracking continues with the next record. */
   async forgetTopics(connector: string): Promise<void> {
     for (const topic of this.state.statuses.topicsOf(connector))
-      await this.#statuses.say(topicRecord(connector, topic, null));
+      await this.#statuses.put(topicRecord(connector, topic, null));
   }
 }
 
-/** A task whose configuration does not allow it to begin. */
-const NEVER_BEGUN: UnitRun = { hasFailed: true, aim: () => undefined, stop: () => Promise.resolve() };
+/** A task that could not be started. */
+const FAILED_TO_START: UnitRun = { hasFailed: true, setTarget: () => undefined, stop: () => Promise.resolve() };

@@ -1,7 +1,7 @@
 /** Reads, alters and resets a connector's offsets. Changes require a stopped connector (CN24). */
 import { Admin } from "@vitrine/kafka-client";
 import { objectOf } from "@vitrine/core";
-import { refusal, unknownConnector } from "../cluster/commands.ts";
+import { commandFailure, unknownConnector } from "../cluster/commands.ts";
 import type { ConnectorRow } from "../cluster/connector-table.ts";
 import { resolveSettings } from "../config/config-providers.ts";
 import { sinkGroup } from "../config/task-config.ts";
@@ -10,9 +10,9 @@ import type { Position } from "../plugin/record.ts";
 import { UNMASKED } from "../secrets/connector-secrets.ts";
 import { HIDDEN } from "../secrets/find-secrets.ts";
 import type { ConnectWorker } from "./connect-worker.ts";
-import type { Answer } from "./connectors.ts";
+import type { CommandResult } from "./connectors.ts";
 
-/** A null offset forgets the partition. */
+/** A null offset resets the partition. */
 export interface OffsetEdit {
   readonly partition: Position;
   readonly offset: Position | null;
@@ -25,7 +25,7 @@ export class ConnectorOffsets {
     this.#worker = worker;
   }
 
-  async of(name: string): Promise<Answer<readonly OffsetEdit[]>> {
+  async of(name: string): Promise<CommandResult<readonly OffsetEdit[]>> {
     const row = this.#worker.state.connectors.row(name);
     if (row === undefined) return unknownConnector(name);
     if (!this.#isSink(row)) {
@@ -45,11 +45,11 @@ export class ConnectorOffsets {
     };
   }
 
-  async alter(name: string, edits: readonly OffsetEdit[]): Promise<Answer<null>> {
+  async alter(name: string, edits: readonly OffsetEdit[]): Promise<CommandResult<null>> {
     const row = this.#stopped(name);
     if (!row.ok) return row;
     if (edits.length === 0)
-      return refusal("invalid", "no offsets specified; list the partitions, each with its offset");
+      return commandFailure("invalid", "no offsets specified; list the partitions, each with its offset");
     if (this.#isSink(row.value)) return this.#alterSink(this.#groupOf(row.value), edits);
     const mask = this.#maskOf(row.value);
     const stored = this.#worker.state.offsets.of(name);
@@ -68,7 +68,7 @@ export class ConnectorOffsets {
       return (partitions.length === 0 ? [partition] : partitions).map((one) => [one, unchanged] as const);
     });
     if (this.#worker.secrets !== UNMASKED && changes.flat().some((position) => position !== null && isMasked(position)))
-      return refusal(
+      return commandFailure(
         "invalid",
         `a partition or offset contains ${HIDDEN} but matches no stored one; send the real value`,
       );
@@ -76,7 +76,7 @@ export class ConnectorOffsets {
     return { ok: true, value: null };
   }
 
-  async reset(name: string): Promise<Answer<null>> {
+  async reset(name: string): Promise<CommandResult<null>> {
     const row = this.#stopped(name);
     if (!row.ok) return row;
     const all = await this.of(name);
@@ -88,7 +88,7 @@ export class ConnectorOffsets {
     );
   }
 
-  async #alterSink(group: string, edits: readonly OffsetEdit[]): Promise<Answer<null>> {
+  async #alterSink(group: string, edits: readonly OffsetEdit[]): Promise<CommandResult<null>> {
     const offsets = edits.map(({ partition, offset }) => ({
       topic: typeof partition["kafka_topic"] === "string" ? partition["kafka_topic"] : "",
       partition: Number(partition["kafka_partition"] ?? NaN),
@@ -99,7 +99,7 @@ export class ConnectorOffsets {
       ({ topic, partition, offset }) => topic === "" || !isNumber(partition) || (offset !== null && !isNumber(offset)),
     );
     if (odd !== -1)
-      return refusal(
+      return commandFailure(
         "invalid",
         `entry ${odd + 1} is not a valid sink offset; use the form ` +
           '{"partition":{"kafka_topic":"orders","kafka_partition":0},"offset":{"kafka_offset":12}}',
@@ -121,14 +121,14 @@ export class ConnectorOffsets {
     return { ok: true, value: null };
   }
 
-  #stopped(name: string): Answer<ConnectorRow> {
+  #stopped(name: string): CommandResult<ConnectorRow> {
     const { connectors, statuses } = this.#worker.state;
     const row = connectors.row(name);
     if (row === undefined) return unknownConnector(name);
     if (row.target !== "STOPPED")
-      return refusal("state", `connector ${name} must be stopped first: PUT /connectors/${name}/stop`);
+      return commandFailure("state", `connector ${name} must be stopped first: PUT /connectors/${name}/stop`);
     const busy = row.tasks.keys().find((task) => statuses.of({ connector: name, task }) !== undefined);
-    if (busy !== undefined) return refusal("state", `task ${busy} of ${name} is still stopping; retry shortly`);
+    if (busy !== undefined) return commandFailure("state", `task ${busy} of ${name} is still stopping; retry shortly`);
     return { ok: true, value: row };
   }
 

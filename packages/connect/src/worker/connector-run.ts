@@ -6,23 +6,23 @@ import { planRecords } from "../cluster/commands.ts";
 import { type ConnectorRow, isPlanned, type Settings, type TargetState } from "../cluster/connector-table.ts";
 import type { StateRecord } from "../cluster/state-record.ts";
 import type { UnitStatus } from "../cluster/status-table.ts";
-import { carry } from "../thread/call-port.ts";
+import { serializeError } from "../thread/call-port.ts";
 import type { PluginCatalog } from "./plugin-catalog.ts";
-import type { PluginDesk } from "./plugin-desk.ts";
+import type { PluginInspector } from "./plugin-desk.ts";
 import { traceOf } from "./task-run.ts";
 import type { UnitRun } from "./units.ts";
 
 export interface ConnectorRunOptions {
   readonly row: () => ConnectorRow | undefined;
   readonly catalog: PluginCatalog;
-  readonly desk: PluginDesk;
-  /** With secrets in place; throws where one is missing. */
+  readonly inspector: PluginInspector;
+  /** Resolves config provider references; throws if one cannot be read. */
   readonly resolve: (settings: Settings) => Settings;
   readonly write: (records: readonly StateRecord[]) => Promise<void>;
-  readonly tell: (status: Pick<UnitStatus, "state" | "trace">) => void;
+  readonly onStatus: (status: Pick<UnitStatus, "state" | "trace">) => void;
 }
 
-/** It may be the cluster that did not answer, and not the plan that is wrong. */
+/** Planning is retried even after a failure, which an unavailable cluster may have caused. */
 const PLAN_AGAIN_MS = 60_000;
 /** After an error that is known to be transient. */
 const RETRY_MS = 5_000;
@@ -32,15 +32,15 @@ export class ConnectorRun implements UnitRun {
   #target: TargetState;
   #timer: NodeJS.Timeout | undefined;
   #planning: Promise<void> = Promise.resolve();
-  #isOver = false;
+  #isStopped = false;
   #hasFailed = false;
   #isRetrying = false;
 
   constructor(options: ConnectorRunOptions, target: TargetState) {
     this.#options = options;
     this.#target = target;
-    this.#tell();
-    // The plan may be as old as the last worker, and only now is it known when to look again.
+    this.#reportStatus();
+    // The stored plan may be stale, and only planning yields the next replanning time.
     this.plan(true);
   }
 
@@ -48,38 +48,38 @@ export class ConnectorRun implements UnitRun {
     return this.#hasFailed;
   }
 
-  aim(target: TargetState): void {
+  setTarget(target: TargetState): void {
     const wasStopped = this.#target === "STOPPED";
     this.#target = target;
-    if (!this.#hasFailed) this.#tell();
+    if (!this.#hasFailed) this.#reportStatus();
     this.plan(wasStopped);
   }
 
-  /** `always`: also where its tasks are those of its configuration. */
+  /** `always`: plans even if the tasks match the current configuration. */
   plan(always: boolean): void {
     this.#planning = this.#planning.then(() => this.#plan(always));
   }
 
   async stop(): Promise<void> {
-    this.#isOver = true;
+    this.#isStopped = true;
     clearTimeout(this.#timer);
     await this.#planning;
   }
 
-  #tell(): void {
-    this.#options.tell({ state: this.#target, trace: null });
+  #reportStatus(): void {
+    this.#options.onStatus({ state: this.#target, trace: null });
   }
 
   async #plan(always: boolean): Promise<void> {
     const row = this.#options.row();
-    if (this.#isOver || row === undefined || this.#target === "STOPPED" || (!always && isPlanned(row))) return;
+    if (this.#isStopped || row === undefined || this.#target === "STOPPED" || (!always && isPlanned(row))) return;
     clearTimeout(this.#timer);
-    const { catalog, desk, resolve, write } = this.#options;
+    const { catalog, inspector, resolve, write } = this.#options;
     const again = (delayMs: number) => {
       this.#timer = setTimeout(() => this.plan(true), delayMs).unref();
     };
     try {
-      await catalog.look();
+      await catalog.refresh();
       const className = row.config.get("connector.class") ?? "";
       const plugin = catalog.ref(className, "source", "sink");
       if (plugin === null)
@@ -89,20 +89,20 @@ export class ConnectorRun implements UnitRun {
         );
       const settings = resolve(row.config);
       const tasksMax = Number(settings.get("tasks.max") ?? 1);
-      const planned = await desk.ask("plan", [row.name, { plugin, settings }, tasksMax]);
+      const planned = await inspector.call("plan", [row.name, { plugin, settings }, tasksMax]);
       const tasks = planned.tasks.map((task): Settings => new Map(Object.entries(task)));
-      // Somebody has changed it meanwhile: that is planned next.
-      if (this.#isOver || this.#options.row()?.configAt !== row.configAt) return;
+      // If the configuration changed meanwhile, the next plan covers it.
+      if (this.#isStopped || this.#options.row()?.configAt !== row.configAt) return;
       if (!isPlanned(row) || textOf(tasks) !== textOf(row.tasks)) await write(planRecords(row.name, tasks));
-      if (this.#hasFailed || this.#isRetrying) this.#tell();
+      if (this.#hasFailed || this.#isRetrying) this.#reportStatus();
       this.#hasFailed = false;
       this.#isRetrying = false;
       if (planned.againAfterMs !== null) again(planned.againAfterMs);
     } catch (error) {
-      const { message, retriable } = carry(error);
+      const { message, retriable } = serializeError(error);
       this.#hasFailed = !retriable;
       this.#isRetrying = retriable;
-      this.#options.tell(
+      this.#options.onStatus(
         retriable ? { state: this.#target, trace: message } : { state: "FAILED", trace: traceOf(error) },
       );
       again(retriable ? RETRY_MS : PLAN_AGAIN_MS);

@@ -3,12 +3,12 @@
  * message.
  */
 import {
-  aim,
+  setTarget,
   configure,
   type Decision,
   patchOf,
-  type Refusal,
-  refusal,
+  type CommandFailure,
+  commandFailure,
   remove,
   restartConnector,
   type RestartRequest,
@@ -19,7 +19,7 @@ import type { ConnectorRow, Settings, TargetState } from "../cluster/connector-t
 import type { UnitStatus } from "../cluster/status-table.ts";
 import { overrideFaults } from "../config/client-overrides.ts";
 import { resolveSettings } from "../config/config-providers.ts";
-import { defaultsFor, endlessFaults, negateFaults, readFramework } from "../config/task-config.ts";
+import { defaultsFor, deadLetterLoopFaults, negateFaults, readFramework } from "../config/task-config.ts";
 import { settingsOf, validatedSettings, type ValidatedSetting } from "../config/validate-config.ts";
 import { unusedSettings } from "../config/unused-settings.ts";
 import type { SettingFault } from "../plugin/connector.ts";
@@ -29,7 +29,7 @@ import type { PipelineCheck } from "../thread/thread-calls.ts";
 import type { ConnectWorker } from "./connect-worker.ts";
 import type { KnownPlugin } from "./plugin-catalog.ts";
 
-export type Answer<Value> = { readonly ok: true; readonly value: Value } | Refusal;
+export type CommandResult<Value> = { readonly ok: true; readonly value: Value } | CommandFailure;
 
 export interface ConnectorInfo {
   readonly name: string;
@@ -52,7 +52,7 @@ const UNASSIGNED: UnitStatus = { state: "UNASSIGNED", workerId: "", trace: null,
 export interface Validation {
   readonly plugin: KnownPlugin;
   readonly settings: readonly ValidatedSetting[];
-  /** Sentences about settings that nothing goes by (CN28). */
+  /** Warnings about unused settings (CN28). */
   readonly warnings: readonly string[];
 }
 
@@ -74,12 +74,12 @@ export class Connectors {
     return Array.from(this.#worker.state.connectors.rows, ({ name }) => name).toSorted();
   }
 
-  info(name: string): Answer<ConnectorInfo> {
+  info(name: string): CommandResult<ConnectorInfo> {
     const row = this.#worker.state.connectors.row(name);
     return row === undefined ? unknownConnector(name) : { ok: true, value: this.#infoOf(row) };
   }
 
-  status(name: string): Answer<ConnectorStatus> {
+  status(name: string): CommandResult<ConnectorStatus> {
     const row = this.#worker.state.connectors.row(name);
     if (row === undefined) return unknownConnector(name);
     const { statuses } = this.#worker.state;
@@ -95,21 +95,24 @@ export class Connectors {
     name: string,
     given: Settings,
     { mustBeNew, initialState }: { readonly mustBeNew: boolean; readonly initialState: TargetState | null },
-  ): Promise<Answer<Configured>> {
+  ): Promise<CommandResult<Configured>> {
     const { connectors } = this.#worker.state;
     const decision = configure(connectors, { name, config: given, mustBeNew, initialState });
     if (!decision.ok) return decision;
     const { settings: config, faults: masked } = this.#worker.secrets.restore(given, connectors.row(name)?.config);
-    if (masked.length > 0) return refusal("invalid", masked.map(({ message }) => message).join("; "));
+    if (masked.length > 0) return commandFailure("invalid", masked.map(({ message }) => message).join("; "));
     const validated = await this.validate(config.get("connector.class") ?? "", new Map(config).set("name", name));
-    if (!validated.ok) return refusal("invalid", validated.message);
+    if (!validated.ok) return commandFailure("invalid", validated.message);
     const { settings, warnings } = validated.value;
     const faults = settings.flatMap(({ errors }) => errors);
-    // What is missing may be there under a misspelt name.
+    // Warnings are included because a missing setting may just be misspelt.
     if (faults.length > 0)
-      return refusal("invalid", `the configuration of ${name} is invalid: ${[...faults, ...warnings].join("; ")}`);
+      return commandFailure(
+        "invalid",
+        `the configuration of ${name} is invalid: ${[...faults, ...warnings].join("; ")}`,
+      );
     const created = connectors.row(name) === undefined;
-    // Somebody may have been quicker.
+    // Another request may have created the connector during validation.
     const again = configure(connectors, { name, config, mustBeNew, initialState });
     if (!again.ok) return again;
     await this.#worker.state.writeConnectors(again.records);
@@ -118,8 +121,8 @@ export class Connectors {
     return info.ok ? { ok: true, value: { created, info: info.value, warnings } } : info;
   }
 
-  /** Each of a connector builds on the one before. */
-  async patch(name: string, patch: ReadonlyMap<string, string | null>): Promise<Answer<Configured>> {
+  /** Patches of one connector are serialized, so that none is lost. */
+  async patch(name: string, patch: ReadonlyMap<string, string | null>): Promise<CommandResult<Configured>> {
     const before = this.#patches.get(name);
     const done = (async () => {
       await before?.catch(() => undefined);
@@ -133,7 +136,7 @@ export class Connectors {
     }
   }
 
-  async #patch(name: string, patch: ReadonlyMap<string, string | null>): Promise<Answer<Configured>> {
+  async #patch(name: string, patch: ReadonlyMap<string, string | null>): Promise<CommandResult<Configured>> {
     const row = this.#worker.state.connectors.row(name);
     if (row === undefined) return unknownConnector(name);
     // Patching the masked values subjects the stored secrets to CN61.
@@ -141,58 +144,59 @@ export class Connectors {
     return this.configure(name, patched, { mustBeNew: false, initialState: null });
   }
 
-  remove(name: string): Promise<Answer<null>> {
-    return this.#carryOut(remove(this.#worker.state.connectors, name));
+  remove(name: string): Promise<CommandResult<null>> {
+    return this.#execute(remove(this.#worker.state.connectors, name));
   }
 
-  aim(name: string, target: TargetState): Promise<Answer<null>> {
-    return this.#carryOut(aim(this.#worker.state.connectors, name, target));
+  setTarget(name: string, target: TargetState): Promise<CommandResult<null>> {
+    return this.#execute(setTarget(this.#worker.state.connectors, name, target));
   }
 
-  restart(name: string, request: RestartRequest): Promise<Answer<null>> {
-    return this.#carryOut(restartConnector(this.#worker.state.connectors, name, request));
+  restart(name: string, request: RestartRequest): Promise<CommandResult<null>> {
+    return this.#execute(restartConnector(this.#worker.state.connectors, name, request));
   }
 
-  restartTask(name: string, task: number): Promise<Answer<null>> {
-    return this.#carryOut(restartTask(this.#worker.state.connectors, name, task));
+  restartTask(name: string, task: number): Promise<CommandResult<null>> {
+    return this.#execute(restartTask(this.#worker.state.connectors, name, task));
   }
 
-  topics(name: string): Answer<readonly string[]> {
+  topics(name: string): CommandResult<readonly string[]> {
     if (this.#worker.state.connectors.row(name) === undefined) return unknownConnector(name);
     return { ok: true, value: this.#worker.state.statuses.topicsOf(name) };
   }
 
-  async forgetTopics(name: string): Promise<Answer<null>> {
+  async forgetTopics(name: string): Promise<CommandResult<null>> {
     if (this.#worker.state.connectors.row(name) === undefined) return unknownConnector(name);
     await this.#worker.forgetTopics(name);
     return { ok: true, value: null };
   }
 
-  /** As they are now, also those that were added to `plugin.path` a moment ago. */
+  /** Rescans `plugin.path` first. */
   async plugins(): Promise<readonly KnownPlugin[]> {
-    await this.#worker.catalog.look();
+    await this.#worker.catalog.refresh();
     return this.#worker.catalog.plugins;
   }
 
-  /** What may be set of a plugin; for a connector with what every connector has. */
-  async settingsOf(name: string): Promise<Answer<readonly SettingDescription[]>> {
-    await this.#worker.catalog.look();
+  /** A plugin's settings, including the framework's for a connector. */
+  async settingsOf(name: string): Promise<CommandResult<readonly SettingDescription[]>> {
+    await this.#worker.catalog.refresh();
     const types = ["source", "sink", "converter", "transformation", "predicate"] as const;
     const plugin = this.#worker.catalog.find(name, ...types);
-    if (plugin === null) return refusal("unknown", `plugin ${name} not found${this.#worker.catalog.loadFailures}`);
+    if (plugin === null)
+      return commandFailure("unknown", `plugin ${name} not found${this.#worker.catalog.loadFailures}`);
     const { type, settings } = plugin;
     const isConnector = type === "source" || type === "sink";
     return { ok: true, value: listedSettings(isConnector ? settingsOf(type, settings) : settings) };
   }
 
-  async validate(className: string, sent: Settings): Promise<Answer<Validation>> {
-    const { catalog, config, desk, converters, engine, secrets, state } = this.#worker;
-    await catalog.look();
+  async validate(className: string, sent: Settings): Promise<CommandResult<Validation>> {
+    const { catalog, config, inspector, converters, engine, secrets, state } = this.#worker;
+    await catalog.refresh();
     const plugin = catalog.find(className, "source", "sink");
     if (plugin === null) {
       const known = catalog.plugins.filter(({ type }) => type === "source" || type === "sink").map(({ name }) => name);
       const list = known.length === 0 ? "no connectors are installed" : `available connectors: ${known.join(", ")}`;
-      return refusal(
+      return commandFailure(
         "invalid",
         `connector class ${JSON.stringify(className)} not found; ${list}${catalog.loadFailures}`,
       );
@@ -214,7 +218,7 @@ export class Connectors {
     const unsupported = overrideFaults(settings, engine.brokers());
     const faults = [
       ...framework.faults,
-      ...endlessFaults(framework),
+      ...deadLetterLoopFaults(framework),
       ...negateFaults(framework, settings),
       ...unsupported,
     ];
@@ -230,8 +234,8 @@ export class Connectors {
     let ofPipeline: PipelineCheck | null = null;
     try {
       const [ofConnector, checked] = await Promise.all([
-        desk.ask("validate", [{ plugin: { name: plugin.name, module: plugin.module }, settings }]),
-        framework.faults.length > 0 ? null : desk.ask("validatePipeline", [framework.pipeline]),
+        inspector.call("validate", [{ plugin: { name: plugin.name, module: plugin.module }, settings }]),
+        framework.faults.length > 0 ? null : inspector.call("validatePipeline", [framework.pipeline]),
       ]);
       own = [...ofConnector, ...(checked?.faults ?? [])];
       ofPipeline = checked;
@@ -268,7 +272,7 @@ export class Connectors {
     };
   }
 
-  async #carryOut(decision: Decision): Promise<Answer<null>> {
+  async #execute(decision: Decision): Promise<CommandResult<null>> {
     if (!decision.ok) return decision;
     await this.#worker.state.writeConnectors(decision.records);
     return { ok: true, value: null };

@@ -34,7 +34,7 @@ async function write({ engine, producer }: Sender, letter: DeadLetter): Promise<
   const replicationFactor = config["errors.deadletterqueue.topic.replication.factor"];
   await new Admin(engine).ensureTopic({ name, partitions: 1, replicationFactor, configs: {} });
   const { key, value } = record;
-  const why = config["errors.deadletterqueue.context.headers.enable"] ? whyHeaders(letter) : [];
+  const why = config["errors.deadletterqueue.context.headers.enable"] ? contextHeaders(letter) : [];
   await producer.produce({
     topic: name,
     key,
@@ -44,18 +44,18 @@ async function write({ engine, producer }: Sender, letter: DeadLetter): Promise<
   });
 }
 
-function whyHeaders({ connector, task, record, trouble }: DeadLetter): RawHeader[] {
+function contextHeaders({ connector, task, record, failure }: DeadLetter): RawHeader[] {
   const texts = {
     topic: record.topic,
     partition: String(record.partition),
     offset: String(record.offset),
     "connector.name": connector,
     "task.id": String(task),
-    stage: trouble.stage,
-    "class.name": trouble.className,
-    "exception.class.name": trouble.error,
-    "exception.message": trouble.message,
-    "exception.stacktrace": trouble.stack.slice(0, TRACE_MAX),
+    stage: failure.stage,
+    "class.name": failure.className,
+    "exception.class.name": failure.error,
+    "exception.message": failure.message,
+    "exception.stacktrace": failure.stack.slice(0, TRACE_MAX),
   };
   return Object.entries(texts).map(([name, text]) => ({ key: `__connect.errors.${name}`, value: Buffer.from(text) }));
 }

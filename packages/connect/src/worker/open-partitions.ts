@@ -29,7 +29,7 @@ export class OpenPartitions {
       .map(({ topic, partition }) => ({ topic, partition }));
   }
 
-  /** Those with records from a topic that `isGone`. */
+  /** The open partitions whose topic satisfies `isGone`. */
   ofTopics(isGone: (topic: string, topicId: string) => boolean): TopicPartition[] {
     return [...this.#open.values()].filter(({ topic, topicId }) => topicId !== undefined && isGone(topic, topicId));
   }

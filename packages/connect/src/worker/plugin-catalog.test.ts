@@ -3,17 +3,17 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { PluginCatalog } from "./plugin-catalog.ts";
-import { PluginDesk } from "./plugin-desk.ts";
+import { PluginInspector } from "./plugin-desk.ts";
 
 test("a module's load error is reported until the module is removed", async () => {
   const dir = mkdtempSync(join(tmpdir(), "vitrine-plugins-"));
-  const desk = new PluginDesk({ offsets: () => Promise.resolve([]), log: () => {} });
-  onTestFinished(() => desk.close().then(() => rmSync(dir, { recursive: true })));
-  const catalog = new PluginCatalog({ modules: [], pluginPath: [dir], desk, tell: () => {} });
+  const inspector = new PluginInspector({ offsets: () => Promise.resolve([]), log: () => {} });
+  onTestFinished(() => inspector.close().then(() => rmSync(dir, { recursive: true })));
+  const catalog = new PluginCatalog({ modules: [], pluginPath: [dir], inspector, warn: () => {} });
   writeFileSync(join(dir, "broken.mjs"), 'import "missing-package";');
-  await catalog.look();
+  await catalog.refresh();
   expect(catalog.loadFailures).toMatch(/broken\.mjs.* cannot be used: Cannot find package 'missing-package'/);
   rmSync(join(dir, "broken.mjs"));
-  await catalog.look();
+  await catalog.refresh();
   expect(catalog.loadFailures).toBe("");
 });

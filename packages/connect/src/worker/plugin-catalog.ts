@@ -2,18 +2,18 @@
  * The plugins that a configuration may name: those passed at start-up, and those currently in `connect.plugin.path`.
  */
 import { CONVERTERS } from "../converters/index.ts";
-import { describePlugin, isCalled, type PluginDescription } from "../thread/describe-plugin.ts";
+import { describePlugin, hasName, type PluginDescription } from "../thread/describe-plugin.ts";
 import type { PluginRef } from "../thread/thread-calls.ts";
 import { PREDICATES, TRANSFORMS } from "../transforms/index.ts";
-import type { PluginDesk } from "./plugin-desk.ts";
+import type { PluginInspector } from "./plugin-desk.ts";
 import { modulesOfPath } from "./plugin-path.ts";
 
 export interface KnownPlugin extends PluginDescription {
-  /** null: one of our own. */
+  /** Null for a built-in plugin. */
   readonly module: string | null;
 }
 
-const OWN: readonly KnownPlugin[] = [...CONVERTERS, ...TRANSFORMS, ...PREDICATES].map((plugin) => ({
+const BUILT_IN: readonly KnownPlugin[] = [...CONVERTERS, ...TRANSFORMS, ...PREDICATES].map((plugin) => ({
   ...describePlugin(plugin),
   module: null,
 }));
@@ -22,9 +22,9 @@ export interface CatalogOptions {
   /** URLs of modules that come with the worker. */
   readonly modules: readonly string[];
   readonly pluginPath: readonly string[];
-  readonly desk: PluginDesk;
-  /** Takes a sentence for each module that cannot be used; once. */
-  readonly tell: (sentence: string) => void;
+  readonly inspector: PluginInspector;
+  /** Called once for each unusable module. */
+  readonly warn: (message: string) => void;
 }
 
 export class PluginCatalog {
@@ -32,15 +32,15 @@ export class PluginCatalog {
   readonly #described = new Map<string, readonly KnownPlugin[]>();
   /** The load error of each current module that has one. */
   readonly #failures = new Map<string, string>();
-  readonly #told = new Set<string>();
-  #plugins: readonly KnownPlugin[] = OWN;
-  #looking: Promise<void> | null = null;
+  readonly #warned = new Set<string>();
+  #plugins: readonly KnownPlugin[] = BUILT_IN;
+  #refreshing: Promise<void> | null = null;
 
   constructor(options: CatalogOptions) {
     this.#options = options;
   }
 
-  /** As of the last look. */
+  /** The plugins found by the last refresh. */
   get plugins(): readonly KnownPlugin[] {
     return this.#plugins;
   }
@@ -51,7 +51,7 @@ export class PluginCatalog {
   }
 
   find(name: string, ...types: readonly PluginDescription["type"][]): KnownPlugin | null {
-    return this.#plugins.find((plugin) => types.includes(plugin.type) && isCalled(plugin, name)) ?? null;
+    return this.#plugins.find((plugin) => types.includes(plugin.type) && hasName(plugin, name)) ?? null;
   }
 
   ref(name: string, ...types: readonly PluginDescription["type"][]): PluginRef | null {
@@ -59,16 +59,16 @@ export class PluginCatalog {
     return found && { name: found.name, module: found.module };
   }
 
-  /** Looks what is there now; modules that have not changed are not asked again. */
-  look(): Promise<void> {
-    this.#looking ??= this.#look().finally(() => (this.#looking = null));
-    return this.#looking;
+  /** Rescans the plugin path. Unchanged modules are not loaded again. */
+  refresh(): Promise<void> {
+    this.#refreshing ??= this.#scan().finally(() => (this.#refreshing = null));
+    return this.#refreshing;
   }
 
-  async #look(): Promise<void> {
+  async #scan(): Promise<void> {
     const { modules, pluginPath } = this.#options;
     const found = modulesOfPath(pluginPath);
-    for (const fault of found.faults) this.#tellOnce(fault);
+    for (const fault of found.faults) this.#warnOnce(fault);
     const all = [...modules, ...found.modules];
     for (const known of this.#described.keys()) {
       if (all.includes(known)) continue;
@@ -77,23 +77,23 @@ export class PluginCatalog {
     }
     for (const module of all)
       if (!this.#described.has(module)) this.#described.set(module, await this.#describe(module));
-    this.#plugins = [...this.#described.values(), OWN].flat();
+    this.#plugins = [...this.#described.values(), BUILT_IN].flat();
   }
 
   async #describe(module: string): Promise<readonly KnownPlugin[]> {
     try {
-      return (await this.#options.desk.ask("describe", [module])).map((plugin) => ({ ...plugin, module }));
+      return (await this.#options.inspector.call("describe", [module])).map((plugin) => ({ ...plugin, module }));
     } catch (error) {
       const failure = `the plugin ${module} cannot be used: ${(error as Error).message}`;
       this.#failures.set(module, failure);
-      this.#tellOnce(failure);
+      this.#warnOnce(failure);
       return [];
     }
   }
 
-  #tellOnce(sentence: string): void {
-    if (this.#told.has(sentence)) return;
-    this.#told.add(sentence);
-    this.#options.tell(sentence);
+  #warnOnce(message: string): void {
+    if (this.#warned.has(message)) return;
+    this.#warned.add(message);
+    this.#options.warn(message);
   }
 }

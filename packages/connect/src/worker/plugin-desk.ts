@@ -4,44 +4,44 @@ import { openPluginThread, type PluginThread } from "../thread/plugin-thread.ts"
 import type { ThreadCalls, WorkerCalls } from "../thread/thread-calls.ts";
 
 const IDLE_MS = 30_000;
-/** A connector may try a connection meanwhile. */
-const ANSWER_MS = 30_000;
+/** Long enough for a connector to test a connection. */
+const CALL_TIMEOUT_MS = 30_000;
 
-export interface DeskOptions {
+export interface InspectorOptions {
   readonly offsets: (connector: string, partitions: readonly Position[]) => Promise<readonly (Position | null)[]>;
   readonly log: WorkerCalls["log"];
 }
 
-export class PluginDesk {
-  readonly #options: DeskOptions;
+export class PluginInspector {
+  readonly #options: InspectorOptions;
   #thread: PluginThread | null = null;
   #idle: NodeJS.Timeout | undefined;
-  #asked = 0;
+  #pendingCount = 0;
 
-  constructor(options: DeskOptions) {
+  constructor(options: InspectorOptions) {
     this.#options = options;
   }
 
-  /** Rejects with what the plugin threw, and where it does not answer in time. */
-  async ask<Name extends "describe" | "validate" | "validatePipeline" | "plan">(
+  /** Rejects with the plugin's error, or on a timeout. */
+  async call<Name extends "describe" | "validate" | "validatePipeline" | "plan">(
     name: Name,
     args: Parameters<ThreadCalls[Name]>,
   ): Promise<Awaited<ReturnType<ThreadCalls[Name]>>> {
     clearTimeout(this.#idle);
-    this.#asked++;
+    this.#pendingCount++;
     const thread = (this.#thread ??= this.#open());
     let timer: NodeJS.Timeout | undefined;
     try {
       const late = new Promise<never>((_resolve, reject) => {
         timer = setTimeout(() => {
-          reject(new Error(`the connector did not respond within ${ANSWER_MS / 1_000} s`));
+          reject(new Error(`the connector did not respond within ${CALL_TIMEOUT_MS / 1_000} s`));
           void thread.end();
-        }, ANSWER_MS);
+        }, CALL_TIMEOUT_MS);
       });
       return await Promise.race([thread.calls.call(name, args), late]);
     } finally {
       clearTimeout(timer);
-      if (--this.#asked === 0) this.#idle = setTimeout(() => void this.close(), IDLE_MS).unref();
+      if (--this.#pendingCount === 0) this.#idle = setTimeout(() => void this.close(), IDLE_MS).unref();
     }
   }
 

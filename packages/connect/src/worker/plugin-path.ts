@@ -9,16 +9,16 @@ import { pathToFileURL } from "node:url";
 const MODULE = /^(?!.*\.(?:test|spec|d)\.[mc]?[jt]s$).+\.m?[jt]s$/;
 
 export interface FoundModules {
-  /** URLs that change when their file does, so that it is loaded anew. */
+  /** Each URL includes the modification time, so that a changed file is reloaded. */
   readonly modules: readonly string[];
-  /** Sentences about what cannot be read. */
+  /** Error messages for unreadable paths. */
   readonly faults: readonly string[];
 }
 
 export function modulesOfPath(directories: readonly string[]): FoundModules {
   const modules: string[] = [];
   const faults: string[] = [];
-  const look = (path: string, depth: number) => {
+  const scan = (path: string, depth: number) => {
     try {
       const stats = statSync(path);
       if (stats.isFile()) {
@@ -26,19 +26,19 @@ export function modulesOfPath(directories: readonly string[]): FoundModules {
         return;
       }
       const named = depth > 0 ? packageModules(path) : null;
-      if (named !== null) for (const name of named) look(join(path, name), 2);
-      // Packages with a scope lie one deeper.
+      if (named !== null) for (const name of named) scan(join(path, name), 2);
+      // Scoped packages are one level deeper.
       else if (depth === 0 || path.includes("@"))
-        for (const name of readdirSync(path).toSorted()) if (!name.startsWith(".")) look(join(path, name), depth + 1);
+        for (const name of readdirSync(path).toSorted()) if (!name.startsWith(".")) scan(join(path, name), depth + 1);
     } catch (error) {
       faults.push(`plugin.path: ${path} cannot be read: ${(error as Error).message}`);
     }
   };
-  for (const directory of directories) look(resolve(directory), 0);
+  for (const directory of directories) scan(resolve(directory), 0);
   return { modules, faults };
 }
 
-/** null: the directory is no package of connectors. */
+/** Returns null unless the directory is a plugin package. */
 function packageModules(directory: string): readonly string[] | null {
   let text: string;
   try {

@@ -22,7 +22,7 @@ export interface SinkConsumerOptions {
   readonly from: "earliest" | "latest";
   readonly isolation: "committed" | "uncommitted";
   /** The worker's offset store. */
-  readonly store: Pick<TaskHost, "offsets" | "keepOffsets">;
+  readonly store: Pick<TaskHost, "offsets" | "storeOffsets">;
   /** Partitions were assigned, are being revoked, or are lost. */
   readonly wake: () => void;
 }
@@ -101,8 +101,8 @@ export class SinkConsumer {
     return this.#fault;
   }
 
-  /** Partitions that are being revoked: commit and close them, then call `gaveUp`. */
-  get going(): readonly TopicPartition[] {
+  /** Partitions that are being revoked: commit and close them, then call `completeRevocation`. */
+  get revoking(): readonly TopicPartition[] {
     return this.#revocation?.partitions ?? [];
   }
 
@@ -211,9 +211,8 @@ export class SinkConsumer {
     return null;
   }
 
-  /** Completes the revocation. */
-  gaveUp(): void {
-    this.#forget(this.going);
+  completeRevocation(): void {
+    this.#forget(this.revoking);
     this.#revocation?.finish();
     this.#revocation = null;
     this.#interrupt = new AbortController();
@@ -245,7 +244,7 @@ export class SinkConsumer {
     const { engine, from, store, connector } = this.#options;
     const known = partitions.filter(({ topic }) => storableTopicId(engine.topic(topic)) !== null);
     if (from !== "latest" || known.length === 0) return;
-    await store.keepOffsets(
+    await store.storeOffsets(
       connector,
       known.map((at) => [storeKey(at), { topic_id: this.#consumer.position(at)?.topic ?? null }] as const),
     );
@@ -260,7 +259,7 @@ export class SinkConsumer {
   #onAssigned(added: readonly TopicPartition[]): void {
     this.#wake(() => {
       // The group did not wait for the last revocation to finish.
-      this.#lose(this.going);
+      this.#lose(this.revoking);
       this.#forget(added);
       this.#consumer.pause(added);
       this.#starting = [...this.#starting, ...added];

@@ -10,21 +10,21 @@ import { encodeForTransfer, transferOf } from "../thread/record-transfer.ts";
 import type { TopicIds } from "../thread/thread-calls.ts";
 import { OpenPartitions } from "./open-partitions.ts";
 import { type ReadRecord, type ReadRecords, SinkConsumer } from "./sink-consumer.ts";
-import { StartOver } from "./start-over.ts";
-import type { TaskRoom } from "./task-host.ts";
+import { TaskRestart } from "./start-over.ts";
+import type { TaskRuntime } from "./task-host.ts";
 
 const READ_MS = 1_000;
 const IDLE_PAUSE_MS = 200;
-/** So far apart reads begin where all was read: many small answers cost brokers more than the records in them. */
-const GATHER_MS = 50;
+/** The minimum interval between fetches once caught up, because many small fetches are expensive for brokers. */
+const LINGER_MS = 50;
 const MOVED_MS = 15_000;
 
-/** Resolves when it was stopped with its offsets committed; rejects with what failed. */
-export async function runSink(room: TaskRoom): Promise<void> {
-  const { topics, "topics.regex": regex } = room.spec.framework.sink;
+/** Resolves when the task has stopped and its offsets are committed. */
+export async function runSink(runtime: TaskRuntime): Promise<void> {
+  const { topics, "topics.regex": regex } = runtime.spec.framework.sink;
   // Before the consumer subscribes, or it would join its group with only some of the pattern's topics.
-  await room.host.engine.loadTopics?.(regex === "" ? topics : null);
-  const loop = new SinkLoop(room);
+  await runtime.host.engine.loadTopics?.(regex === "" ? topics : null);
+  const loop = new SinkLoop(runtime);
   try {
     await loop.run();
   } finally {
@@ -33,7 +33,7 @@ export async function runSink(room: TaskRoom): Promise<void> {
 }
 
 class SinkLoop {
-  readonly #room: TaskRoom;
+  readonly #runtime: TaskRuntime;
   readonly #pattern: JavaPattern | null;
   readonly #consumer: SinkConsumer;
   readonly #open = new OpenPartitions();
@@ -42,21 +42,21 @@ class SinkLoop {
   #committedMs = performance.now();
   /** Read, and not given to the task yet. */
   #waiting: readonly ReadRecord[] = [];
-  /** Of the topics that those records were read from. */
+  /** The topic ids of the waiting records. */
   #topicIds: TopicIds = new Map();
-  /** Records that are not even read. */
+  /** The consumer lag after the last fetch. */
   #unread = 0;
-  /** When the last read came to something. */
+  /** When a fetch last returned records. */
   #readMs = Number.NEGATIVE_INFINITY;
-  /** Read while the task is busy with the last of what came before. */
+  /** A prefetch that runs while the task processes the last waiting records. */
   #ahead: Promise<ReadRecords | null> | null = null;
   /** Why a partition could not be read, as the status shows it. */
   #fault: string | null = null;
   #woken = Promise.withResolvers<void>();
 
-  constructor(room: TaskRoom) {
-    this.#room = room;
-    const { host, spec } = room;
+  constructor(runtime: TaskRuntime) {
+    this.#runtime = runtime;
+    const { host, spec } = runtime;
     const { topics, "topics.regex": regex, "consumer.override.auto.offset.reset": from } = spec.framework.sink;
     this.#pattern = regex === "" ? null : javaPattern(regex);
     this.#topics = this.#pattern === null ? topics : this.#matching();
@@ -76,19 +76,19 @@ class SinkLoop {
   }
 
   async run(): Promise<void> {
-    const { thread, start, stopping, isPaused, nextChange, host } = this.#room;
+    const { thread, start, stopping, isPaused, nextChange, host } = this.#runtime;
     await thread.calls.call("startSink", [start]);
     stopping.addEventListener("abort", () => this.#consumer.interrupt(), { once: true });
     while (!stopping.aborted) {
-      await this.#handOver();
+      await this.#applyRebalance();
       if (isPaused()) {
-        this.#room.counters.lag = null;
+        this.#runtime.counters.lag = null;
         await Promise.race([nextChange(Infinity), this.#woken.promise]);
         continue;
       }
-      const askedMs = performance.now();
+      const startedMs = performance.now();
       if (this.#waiting.length === 0 && !(await this.#fill())) {
-        if (performance.now() - askedMs < IDLE_PAUSE_MS)
+        if (performance.now() - startedMs < IDLE_PAUSE_MS)
           await Promise.race([nextChange(IDLE_PAUSE_MS), this.#woken.promise]);
         continue;
       }
@@ -99,13 +99,13 @@ class SinkLoop {
     await this.#commit(null);
   }
 
-  /** False: nothing was read, or something else is to be done first. */
+  /** Returns false if nothing could be read, or a rebalance must be handled first. */
   async #fill(): Promise<boolean> {
-    if (this.#ahead === null) await sleep(this.#readMs + GATHER_MS - performance.now(), this.#room.stopping);
+    if (this.#ahead === null) await sleep(this.#readMs + LINGER_MS - performance.now(), this.#runtime.stopping);
     const read = await (this.#ahead ?? this.#read(READ_MS));
     this.#ahead = null;
     const { fault } = this.#consumer;
-    const { counters } = this.#room;
+    const { counters } = this.#runtime;
     if (fault !== null) counters.lastError = counters.connectionError = fault;
     else if (counters.connectionError === this.#fault) counters.connectionError = null;
     this.#fault = fault;
@@ -118,7 +118,7 @@ class SinkLoop {
   }
 
   async #put(): Promise<void> {
-    const { thread, host, spec, counters } = this.#room;
+    const { thread, host, spec, counters } = this.#runtime;
     const waiting = this.#consumer.withoutGone(this.#waiting);
     // Between two calls the task may be paused, or lose a partition.
     const recordsMax = spec.framework.sink["consumer.override.max.poll.records"];
@@ -153,38 +153,39 @@ class SinkLoop {
 
   async #read(waitMs: number): Promise<ReadRecords | null> {
     const { ended } = this.#consumer;
-    // Another worker has taken the task over, and this one is about to hear of it; else it joins again.
-    if (ended !== null) throw new StartOver(`the task is no longer a member of its consumer group: ${ended}`, MOVED_MS);
+    // Another worker has probably taken over. If the task is still assigned here after the delay, it rejoins.
+    if (ended !== null)
+      throw new TaskRestart(`the task is no longer a member of its consumer group: ${ended}`, MOVED_MS);
     return this.#consumer.read(waitMs);
   }
 
-  /** Partitions that came, that go, and that are gone. */
-  async #handOver(): Promise<void> {
+  /** Applies assigned, revoked and lost partitions to the task. */
+  async #applyRebalance(): Promise<void> {
     this.#woken = Promise.withResolvers<void>();
     await this.#closeDeleted();
     await this.#closeInTask(this.#consumer.takeLost());
-    const { going } = this.#consumer;
-    if (going.length > 0) {
-      await this.#commit(going);
-      await this.#closeInTask(going);
-      this.#consumer.gaveUp();
+    const { revoking } = this.#consumer;
+    if (revoking.length > 0) {
+      await this.#commit(revoking);
+      await this.#closeInTask(revoking);
+      this.#consumer.completeRevocation();
     }
     await this.#openInTask(this.#consumer.takeOpened());
   }
 
   async #openInTask(partitions: readonly TopicPartition[], topicIds?: TopicIds): Promise<void> {
     const added = this.#open.add(partitions, topicIds);
-    if (added.length > 0) await this.#room.thread.calls.call("open", [added]);
+    if (added.length > 0) await this.#runtime.thread.calls.call("open", [added]);
   }
 
   async #closeInTask(partitions: readonly TopicPartition[], deleted = false): Promise<void> {
     const closed = this.#open.remove(partitions).map((at) => (deleted ? { ...at, deleted } : at));
-    if (closed.length > 0) await this.#room.thread.calls.call("close", [closed]);
+    if (closed.length > 0) await this.#runtime.thread.calls.call("close", [closed]);
   }
 
   /** The task may hold back records that can never be read again, and offsets that the next topic reuses (CN46). */
   async #closeDeleted(
-    isGone = (topic: string, topicId: string) => this.#room.host.engine.topic(topic)?.topicId !== topicId,
+    isGone = (topic: string, topicId: string) => this.#runtime.host.engine.topic(topic)?.topicId !== topicId,
   ): Promise<void> {
     const deleted = this.#open.ofTopics(isGone);
     if (deleted.length === 0) return;
@@ -194,7 +195,7 @@ class SinkLoop {
   }
 
   async #commit(of: readonly TopicPartition[] | null): Promise<void> {
-    const { thread, counters } = this.#room;
+    const { thread, counters } = this.#runtime;
     this.#committedMs = performance.now();
     const offsets = this.#consumer.uncommitted(of);
     if (offsets.length === 0) return;
@@ -204,14 +205,14 @@ class SinkLoop {
   }
 
   #matching(): readonly string[] {
-    const { engine } = this.#room.host;
+    const { engine } = this.#runtime.host;
     return Array.from(engine.topics())
       .filter(({ name, internal }) => !internal && this.#pattern!.matches(name))
       .map(({ name }) => name)
       .toSorted();
   }
 
-  /** New topics of the pattern. */
+  /** Updates the subscription when the topics that match the pattern change. */
   #follow(): void {
     if (this.#pattern === null) return;
     const topics = this.#matching();

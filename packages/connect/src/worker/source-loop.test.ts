@@ -4,7 +4,7 @@ import { KafkaError } from "@vitrine/kafka-client";
 import { encodeForTransfer } from "../thread/record-transfer.ts";
 import type { SourceBatch } from "../thread/thread-calls.ts";
 import { runSource } from "./source-loop.ts";
-import type { TaskRoom } from "./task-host.ts";
+import type { TaskRuntime } from "./task-host.ts";
 
 test("CN31 an offset whose write failed is not stored after a newer one", async () => {
   vi.useFakeTimers();
@@ -13,13 +13,13 @@ test("CN31 an offset whose write failed is not stored after a newer one", async 
   const outage = Promise.withResolvers<void>();
   let writes = 0;
   let poll = Promise.withResolvers<SourceBatch | null>();
-  const room = {
+  const runtime = {
     host: {
       flushEveryMs: 1_000,
       graceMs: 5_000,
       transactions: null,
       untilOffsetsRead: async () => undefined,
-      async keepOffsets(_connector: string, offsets: SourceBatch["offsets"]) {
+      async storeOffsets(_connector: string, offsets: SourceBatch["offsets"]) {
         if (writes++ === 0) await outage.promise;
         stored.push(offsets[0]![1]);
       },
@@ -34,9 +34,9 @@ test("CN31 an offset whose write failed is not stored after a newer one", async 
     isPaused: () => false,
     onChange: () => () => undefined,
     nextChange: async () => undefined,
-  } as unknown as TaskRoom;
+  } as unknown as TaskRuntime;
   try {
-    const running = runSource(room);
+    const running = runSource(runtime);
     for (const at of [1, 2]) {
       await vi.advanceTimersByTimeAsync(2_000);
       poll.resolve({ encoded: encodeForTransfer([]), offsets: [[{ file: "a" }, { at }]], read: 0 });

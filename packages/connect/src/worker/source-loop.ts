@@ -6,10 +6,10 @@ import { KafkaError, sleep, untilMetadata } from "@vitrine/kafka-client";
 import type { Position } from "../plugin/record.ts";
 import { offsetKey } from "../values/offset-key.ts";
 import { decodeTransferred } from "../thread/record-transfer.ts";
-import type { Places, SourceBatch } from "../thread/thread-calls.ts";
+import type { RecordLocations, SourceBatch } from "../thread/thread-calls.ts";
 import { SourceWriter } from "./source-writer.ts";
-import { StartOver } from "./start-over.ts";
-import type { TaskRoom } from "./task-host.ts";
+import { TaskRestart } from "./start-over.ts";
+import type { TaskRuntime } from "./task-host.ts";
 import { isRetriable } from "./transient-errors.ts";
 
 /** The minimum interval between empty polls. */
@@ -20,17 +20,17 @@ const RETRY_MS = 1_000;
 const NEW_PARTITION_MS = 2_000;
 const WAITING_MAX = 1_000;
 /** The minimum interval between writes, because small batches are expensive for every replica. */
-const GATHER_MS = 50;
+const LINGER_MS = 50;
 const WAITING_BYTES_MAX = 4 * 1024 * 1024;
 
 /** Resolves when the task has stopped and its records are written. */
-export async function runSource(room: TaskRoom): Promise<void> {
-  const loop = new SourceLoop(room);
+export async function runSource(runtime: TaskRuntime): Promise<void> {
+  const loop = new SourceLoop(runtime);
   await loop.run();
 }
 
 class SourceLoop {
-  readonly #room: TaskRoom;
+  readonly #runtime: TaskRuntime;
   readonly #writer: SourceWriter;
   /** The offsets of written records, not stored yet. */
   #offsets = new Map<string, readonly [Position, Position]>();
@@ -45,11 +45,11 @@ class SourceLoop {
   #flushedMs = performance.now();
   #failure: Error | null = null;
   /** Whether the task needs the partitions and offsets of its records. */
-  #tellsPlaces = false;
+  #needsLocations = false;
 
-  constructor(room: TaskRoom) {
-    this.#room = room;
-    const { host, spec, counters, thread, stopping } = room;
+  constructor(runtime: TaskRuntime) {
+    this.#runtime = runtime;
+    const { host, spec, counters, thread, stopping } = runtime;
     const { framework, connector, task } = spec;
     const force = new AbortController();
     void thread.ended.then(() => force.abort());
@@ -81,9 +81,9 @@ class SourceLoop {
   }
 
   async run(): Promise<void> {
-    const { thread, start, stopping, isPaused, nextChange, host } = this.#room;
+    const { thread, start, stopping, isPaused, nextChange, host } = this.#runtime;
     await this.#takeOver();
-    this.#tellsPlaces = await thread.calls.call("startSource", [start]);
+    this.#needsLocations = await thread.calls.call("startSource", [start]);
     const flushes = setInterval(() => void this.#flush(), Math.max(10, host.flushEveryMs / 2));
     try {
       while (!stopping.aborted && this.#failure === null) {
@@ -91,10 +91,10 @@ class SourceLoop {
           await nextChange(Infinity);
           continue;
         }
-        const askedMs = performance.now();
+        const startedMs = performance.now();
         const batch = await this.#poll();
         if (batch !== null) await this.#take(batch);
-        else if (performance.now() - askedMs < EMPTY_PAUSE_MS) await nextChange(EMPTY_PAUSE_MS);
+        else if (performance.now() - startedMs < EMPTY_PAUSE_MS) await nextChange(EMPTY_PAUSE_MS);
       }
     } finally {
       clearInterval(flushes);
@@ -108,7 +108,7 @@ class SourceLoop {
 
   /** Fences the task's predecessor, then reads the offsets that it stored. */
   async #takeOver(): Promise<void> {
-    const { host, spec } = this.#room;
+    const { host, spec } = this.#runtime;
     try {
       await this.#writer.begin();
       await host.untilOffsetsRead();
@@ -116,24 +116,24 @@ class SourceLoop {
       const why = `${spec.connector}-${spec.task} could not read its latest offsets yet: ${(error as Error).message}`;
       if (host.transactions === null) host.log("warn", `${why}; some records may be delivered again`);
       else if (error instanceof KafkaError && !isRetriable(error)) throw error;
-      else throw new StartOver(why, RETRY_MS);
+      else throw new TaskRestart(why, RETRY_MS);
     }
   }
 
   /** Interrupts the poll when the task stops or pauses. */
   async #poll(): Promise<SourceBatch | null> {
-    const { thread, stopping, isPaused, onChange } = this.#room;
-    const asked = thread.calls.call("poll", []);
-    const look = () => {
+    const { thread, stopping, isPaused, onChange } = this.#runtime;
+    const pending = thread.calls.call("poll", []);
+    const check = () => {
       if (stopping.aborted || isPaused()) this.#interrupt();
     };
-    const stop = onChange(look);
-    look();
-    return asked.finally(stop);
+    const stop = onChange(check);
+    check();
+    return pending.finally(stop);
   }
 
   #interrupt(): void {
-    this.#room.thread.calls.call("interrupt", []).catch(() => undefined);
+    this.#runtime.thread.calls.call("interrupt", []).catch(() => undefined);
   }
 
   /** Blocks only if the queue is full. Batches that arrive during a write share the next one. */
@@ -149,7 +149,7 @@ class SourceLoop {
     this.#isWriting = true;
     try {
       while (this.#waiting.length > 0 && this.#failure === null) {
-        await sleep(this.#writtenMs + GATHER_MS - performance.now(), this.#room.stopping);
+        await sleep(this.#writtenMs + LINGER_MS - performance.now(), this.#runtime.stopping);
         this.#writtenMs = performance.now();
         const batches = this.#waiting;
         this.#waiting = [];
@@ -164,22 +164,22 @@ class SourceLoop {
   }
 
   async #write(batches: readonly SourceBatch[]): Promise<void> {
-    const { thread, counters, host, spec } = this.#room;
+    const { thread, counters, host, spec } = this.#runtime;
     for (const { read } of batches) counters.read += read;
     const records = batches.flatMap(({ encoded }) => decodeTransferred(encoded));
     const offsets = new Map(
       batches.flatMap((batch) => batch.offsets.map((offset) => [offsetKey(offset[0]), offset] as const)),
     );
     const offsetRecords = await host.transactions?.offsetRecords(spec.connector, [...offsets.values()]);
-    const places = await this.#writer.write(records, offsetRecords);
-    counters.written += places.offsets.reduce((sum, offset) => sum + (offset < 0 ? 0 : 1), 0);
-    if (this.#tellsPlaces) await thread.calls.call("written", [placesOfEach(batches, places)]);
+    const locations = await this.#writer.write(records, offsetRecords);
+    counters.written += locations.offsets.reduce((sum, offset) => sum + (offset < 0 ? 0 : 1), 0);
+    if (this.#needsLocations) await thread.calls.call("written", [locationsByBatch(batches, locations)]);
     if (host.transactions !== null) await thread.calls.call("committed", [[...offsets.values()]]);
     else for (const [key, offset] of offsets) this.#offsets.set(key, offset);
   }
 
   #flush(): Promise<void> {
-    const { host, spec, thread, counters } = this.#room;
+    const { host, spec, thread, counters } = this.#runtime;
     const isDue = performance.now() - this.#flushedMs >= host.flushEveryMs;
     if (!isDue || this.#offsets.size === 0) return this.#flushing;
     this.#flushedMs = performance.now();
@@ -189,7 +189,7 @@ class SourceLoop {
       if (offsets.size === 0) return;
       this.#offsets = new Map();
       try {
-        await host.keepOffsets(spec.connector, [...offsets.values()]);
+        await host.storeOffsets(spec.connector, [...offsets.values()]);
         await thread.calls.call("committed", [[...offsets.values()]]);
       } catch (error) {
         if (isRetriable(error)) {
@@ -204,7 +204,10 @@ class SourceLoop {
   }
 }
 
-function placesOfEach(batches: readonly SourceBatch[], { partitions, offsets }: Places): Places[] {
+function locationsByBatch(
+  batches: readonly SourceBatch[],
+  { partitions, offsets }: RecordLocations,
+): RecordLocations[] {
   let from = 0;
   return batches.map(({ encoded: { count } }) => {
     const until = from + count;

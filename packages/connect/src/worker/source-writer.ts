@@ -6,8 +6,8 @@ import type { Engine, TopicInfo } from "@vitrine/engine";
 import { type Failure, isRecordFailure, KafkaError, Producer, type ProducerRecord, sleep } from "@vitrine/kafka-client";
 import type { Compression } from "@vitrine/protocol";
 import type { RawRecord } from "../thread/record-transfer.ts";
-import type { Places } from "../thread/thread-calls.ts";
-import { checkTopicIsThere, StartOver } from "./start-over.ts";
+import type { RecordLocations } from "../thread/thread-calls.ts";
+import { restartIfTopicDeleted, TaskRestart } from "./start-over.ts";
 import { isRetriable } from "./transient-errors.ts";
 
 export interface SourceWriterOptions {
@@ -70,10 +70,10 @@ export class SourceWriter {
   }
 
   /** Resolves when all records are written or skipped. `offsets` are written in the same transaction. */
-  async write(records: readonly RawRecord[], offsets: readonly ProducerRecord[] = []): Promise<Places> {
+  async write(records: readonly RawRecord[], offsets: readonly ProducerRecord[] = []): Promise<RecordLocations> {
     const { signal, transactionalId } = this.#options;
     const isTransactional = transactionalId !== undefined;
-    const places = {
+    const locations = {
       partitions: new Int32Array(records.length).fill(-1),
       offsets: new Float64Array(records.length).fill(-1),
     };
@@ -85,12 +85,12 @@ export class SourceWriter {
       }
       const results = await this.#producer.produceAll([...pending, ...offsets]);
       pending.forEach(({ index }, at) => {
-        places.partitions[index] = results.partitions[at]!;
-        places.offsets[index] = results.offsets[at]!;
+        locations.partitions[index] = results.partitions[at]!;
+        locations.offsets[index] = results.offsets[at]!;
       });
       if (results.failures.size === 0) {
         if (isTransactional) await this.#commit();
-        return places;
+        return locations;
       }
       if (isTransactional) await this.#abort(results.failures.values());
       const skipped = await this.#handleFailures(results.failures, pending.length);
@@ -135,7 +135,7 @@ export class SourceWriter {
 
   async #commit(): Promise<void> {
     await this.#producer.commitTransaction().catch((error: Error) => {
-      throw new StartOver(`the outcome of the last transaction is unknown: ${error.message}`, 0);
+      throw new TaskRestart(`the outcome of the last transaction is unknown: ${error.message}`, 0);
     });
   }
 
@@ -153,7 +153,7 @@ export class SourceWriter {
     const { onRetry, signal, transactionalId } = this.#options;
     const skipped = new Set<number>();
     for (const [index, failure] of [...failures].sort(([a], [b]) => a - b)) {
-      checkTopicIsThere(failure);
+      restartIfTopicDeleted(failure);
       const error = new KafkaError(failure);
       // Failures of AddPartitionsToTxn name no partition.
       const isNotAdded = transactionalId !== undefined && failure.partition === undefined;
@@ -176,5 +176,5 @@ export class SourceWriter {
 }
 
 function checkNotFenced({ error, message }: Failure): void {
-  if (FENCED.has(error)) throw new StartOver(`another worker has taken over this task: ${message}`, FENCED_MS);
+  if (FENCED.has(error)) throw new TaskRestart(`another worker has taken over this task: ${message}`, FENCED_MS);
 }

@@ -3,8 +3,8 @@
  */
 import type { Failure } from "@vitrine/kafka-client";
 
-export class StartOver extends Error {
-  override readonly name = "StartOver";
+export class TaskRestart extends Error {
+  override readonly name = "TaskRestart";
   /** The delay before the restart, during which the task may turn out to be reassigned. */
   readonly afterMs: number;
 
@@ -18,6 +18,6 @@ const GONE: ReadonlySet<string> = new Set(["UNKNOWN_TOPIC_OR_PARTITION", "UNKNOW
 const GONE_MS = 1_000;
 
 /** Restarts the task if its topic was deleted, because a recreated topic may have other partitions. */
-export function checkTopicIsThere({ error, message }: Failure): void {
-  if (GONE.has(error)) throw new StartOver(message, GONE_MS);
+export function restartIfTopicDeleted({ error, message }: Failure): void {
+  if (GONE.has(error)) throw new TaskRestart(message, GONE_MS);
 }

@@ -27,34 +27,34 @@ export interface StateTopicOptions {
   readonly producer: Producer;
   readonly closing: AbortSignal;
   readonly topic: TopicSpec;
-  /** `isNews`: it was written after this worker had read all that there was. */
-  readonly apply: (record: TextRecord, offset: number, isNews: boolean) => void;
-  /** The log has begun anew or was cut: forget everything, it is told again. */
+  /** `isLive`: the record arrived after the initial replay. */
+  readonly apply: (record: TextRecord, offset: number, isLive: boolean) => void;
+  /** Discards the state before the topic is replayed, for example after truncation. */
   readonly clear: () => void;
-  /** Everything at hand has been applied. */
+  /** Called after the available records are applied. */
   readonly changed: () => void;
-  readonly tell: (sentence: string) => void;
+  readonly warn: (message: string) => void;
 }
 
 const WRITE_MS = 30_000;
-const ECHO_MS = 30_000;
+const READ_TIMEOUT_MS = 30_000;
 const PAUSE_MS = 1_000;
 const LIST_MS = 5_000;
-const LOOK_MS = 50;
+const POLL_INTERVAL_MS = 50;
 
 export class StateTopic {
   readonly #options: StateTopicOptions;
-  /** After what was applied, by partition. */
+  /** The next offset to apply, by partition. */
   readonly #applied = new Map<number, number>();
   readonly #waiting = new Set<() => void>();
-  #isNews = false;
+  #isLive = false;
   #tail: RecordTail | null = null;
 
   private constructor(options: StateTopicOptions) {
     this.#options = options;
   }
 
-  /** Resolves once everything that is there has been read. */
+  /** Resolves after the initial replay. */
   static async open(options: StateTopicOptions): Promise<StateTopic> {
     const topic = new StateTopic(options);
     const tail = await topic.#begin();
@@ -68,7 +68,7 @@ export class StateTopic {
     return this.#options.engine.topic(this.#options.topic.name);
   }
 
-  /** Those of one partition are one batch. Resolves when this worker has read them back; fails with a KafkaError. */
+  /** Writes one batch per partition, and waits for this worker to read it back. Rejects with a KafkaError. */
   async write(records: readonly TextRecord[]): Promise<void> {
     if (records.length === 0) return;
     const { engine, producer, topic: spec } = this.#options;
@@ -97,25 +97,25 @@ export class StateTopic {
     return records.map((record) => ({ topic: name, ...record }));
   }
 
-  /** Resolves when all that was written before is applied, or undone. Fails where that cannot be known now. */
+  /** Resolves when all earlier writes are applied or aborted. Rejects if that cannot be confirmed. */
   async readToEnd(): Promise<void> {
     const { engine, topic: spec } = this.#options;
     const topic = await new Admin(engine).ensureTopic(spec);
     const partitions = topic.partitions.map(({ partition }) => partition);
-    // The true end: transactions that are open before it have to end first.
-    const ask = { partitions, timestamp: LATEST, isolation: "uncommitted", timeoutMs: ECHO_MS } as const;
-    const ends = Array.from(await new Admin(engine).listOffsets(topic, ask), ([partition, { error, offset }]) => {
+    // Use the high watermark, so that open transactions must complete first.
+    const query = { partitions, timestamp: LATEST, isolation: "uncommitted", timeoutMs: READ_TIMEOUT_MS } as const;
+    const ends = Array.from(await new Admin(engine).listOffsets(topic, query), ([partition, { error, offset }]) => {
       if (error !== "NONE") throw new Error(`the end offset of ${spec.name}-${partition} is unavailable: ${error}`);
       return [partition, offset] as const;
     });
     if (!(await this.#isRead(ends)))
-      throw new Error(`the topic ${spec.name} was not read to its end within ${ECHO_MS / 1_000} s`);
+      throw new Error(`the topic ${spec.name} was not read to its end within ${READ_TIMEOUT_MS / 1_000} s`);
   }
 
-  /** Waits until it is; false: it takes too long. */
+  /** Waits until these offsets are reached. Returns false on a timeout. */
   #isRead(ends: readonly (readonly [partition: number, end: number])[]): Promise<boolean> {
     const isRead = () => {
-      // What ends a transaction is no record: the reader has passed it without telling.
+      // Transaction markers advance the reader's position without delivering a record.
       const passed = this.#tail?.positions();
       return ends.every(
         ([partition, end]) => Math.max(this.#applied.get(partition) ?? 0, passed?.get(partition)?.offset ?? 0) >= end,
@@ -125,23 +125,23 @@ export class StateTopic {
     const { promise, resolve } = Promise.withResolvers<boolean>();
     const finish = (isInTime: boolean) => {
       clearTimeout(timer);
-      clearInterval(looks);
-      this.#waiting.delete(look);
+      clearInterval(poller);
+      this.#waiting.delete(check);
       resolve(isInTime);
     };
-    const look = () => {
+    const check = () => {
       if (isRead()) finish(true);
     };
-    const timer = setTimeout(() => finish(false), ECHO_MS);
-    const looks = setInterval(look, LOOK_MS);
-    this.#waiting.add(look);
+    const timer = setTimeout(() => finish(false), READ_TIMEOUT_MS);
+    const poller = setInterval(check, POLL_INTERVAL_MS);
+    this.#waiting.add(check);
     return promise;
   }
 
   async #begin(): Promise<RecordTail> {
     const { engine, closing, topic } = this.#options;
     await new Admin(engine).ensureTopic(topic);
-    await pollUntil(() => this.#hasSettledLeaders(), { timeoutMs: ECHO_MS, signal: closing, wakeOn: engine });
+    await pollUntil(() => this.#hasSettledLeaders(), { timeoutMs: READ_TIMEOUT_MS, signal: closing, wakeOn: engine });
     return openRecordTail(
       { engine, closing },
       { topic: topic.name, start: { from: "earliest" }, isolation: "committed" },
@@ -153,14 +153,14 @@ export class StateTopic {
     const { info } = this;
     if (info === undefined) return true;
     const partitions = info.partitions.map(({ partition }) => partition);
-    const ask = { partitions, timestamp: LATEST, isolation: "uncommitted", timeoutMs: LIST_MS } as const;
-    const listed = [...(await new Admin(this.#options.engine).listOffsets(info, ask)).values()];
+    const query = { partitions, timestamp: LATEST, isolation: "uncommitted", timeoutMs: LIST_MS } as const;
+    const listed = [...(await new Admin(this.#options.engine).listOffsets(info, query)).values()];
     // The tail reports a missing permission.
     return listed.every(({ error }) => error === "NONE" || error === "TOPIC_AUTHORIZATION_FAILED") ? true : null;
   }
 
   async #follow(first: RecordTail, caughtUp: () => void): Promise<void> {
-    const { closing, tell, topic } = this.#options;
+    const { closing, warn, topic } = this.#options;
     let tail: RecordTail | null = first;
     while (!closing.aborted) {
       try {
@@ -168,9 +168,9 @@ export class StateTopic {
         this.#tail = tail;
         await this.#read(tail, caughtUp);
         if (!closing.aborted)
-          tell(`the topic ${topic.name} was deleted; recreating it and discarding the state that it held`);
+          warn(`the topic ${topic.name} was deleted; recreating it and discarding the state that it held`);
       } catch (error) {
-        tell(`the topic ${topic.name} cannot be read: ${(error as Error).message}`);
+        warn(`the topic ${topic.name} cannot be read: ${(error as Error).message}`);
       }
       tail?.close();
       tail = null;
@@ -180,7 +180,7 @@ export class StateTopic {
     }
   }
 
-  /** Until the topic is gone, or the worker closes. */
+  /** Returns when the topic is deleted or the worker closes. */
   async #read(tail: RecordTail, caughtUp: () => void): Promise<void> {
     const { closing, apply, changed } = this.#options;
     for (;;) {
@@ -191,7 +191,7 @@ export class StateTopic {
         throw new KafkaError(event.failure);
       }
       if (event.type === "caught-up") {
-        this.#isNews = true;
+        this.#isLive = true;
         changed();
         caughtUp();
       } else if (event.type === "gap") {
@@ -202,17 +202,17 @@ export class StateTopic {
       } else {
         for (const { key, value, offset } of event.records)
           if (key !== null)
-            apply({ key: textOf(key), value: value === null ? null : textOf(value) }, offset, this.#isNews);
+            apply({ key: textOf(key), value: value === null ? null : textOf(value) }, offset, this.#isLive);
         this.#applied.set(event.partition, event.next.offset);
-        if (this.#isNews) changed();
-        for (const look of this.#waiting) look();
+        if (this.#isLive) changed();
+        for (const check of this.#waiting) check();
       }
     }
   }
 
   #forget(): void {
-    this.#isNews = false;
-    // Where it stood says nothing of what is known now.
+    this.#isLive = false;
+    // The reader's positions no longer describe the state.
     this.#tail = null;
     this.#applied.clear();
     this.#options.clear();

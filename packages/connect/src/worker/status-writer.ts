@@ -6,17 +6,17 @@ import type { StateRecord } from "../cluster/state-record.ts";
 
 export class StatusWriter {
   readonly #write: (records: readonly StateRecord[]) => Promise<void>;
-  readonly #tell: (sentence: string) => void;
+  readonly #warn: (message: string) => void;
   #waiting = new Map<string, StateRecord>();
   #writing: Promise<void> | null = null;
 
-  constructor(write: (records: readonly StateRecord[]) => Promise<void>, tell: (sentence: string) => void) {
+  constructor(write: (records: readonly StateRecord[]) => Promise<void>, warn: (message: string) => void) {
     this.#write = write;
-    this.#tell = tell;
+    this.#warn = warn;
   }
 
-  /** Resolves when it is written, or could not be. */
-  say(record: StateRecord): Promise<void> {
+  /** Resolves when the write has succeeded or failed. */
+  put(record: StateRecord): Promise<void> {
     this.#waiting.set(record.key, record);
     return this.flushed();
   }
@@ -29,14 +29,14 @@ export class StatusWriter {
   }
 
   async #writeAll(): Promise<void> {
-    // Those that are said in this turn of the loop go together.
+    // Batch the statuses that are queued in the same tick.
     await Promise.resolve();
     const records = [...this.#waiting.values()];
     this.#waiting = new Map();
     try {
       await this.#write(records);
     } catch (error) {
-      this.#tell(
+      this.#warn(
         `the status of ${records.length} connectors and tasks could not be written: ${(error as Error).message}`,
       );
     }

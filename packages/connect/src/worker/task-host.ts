@@ -7,7 +7,7 @@ import type { FrameworkConfig } from "../config/task-config.ts";
 import type { Position } from "../plugin/record.ts";
 import type { PluginThread } from "../thread/plugin-thread.ts";
 import type { RawRecord } from "../thread/record-transfer.ts";
-import type { PluginRef, TaskStart, Trouble } from "../thread/thread-calls.ts";
+import type { PluginRef, TaskStart, RecordFailure } from "../thread/thread-calls.ts";
 
 export interface TaskHost {
   readonly engine: Engine;
@@ -16,24 +16,24 @@ export interface TaskHost {
   /** `task.shutdown.graceful.timeout.ms` */
   readonly graceMs: number;
   readonly offsets: (connector: string, partitions: readonly Position[]) => Promise<readonly (Position | null)[]>;
-  readonly keepOffsets: (
+  readonly storeOffsets: (
     connector: string,
     offsets: readonly (readonly [partition: Position, offset: Position])[],
   ) => Promise<void>;
-  /** Resolves when `offsets` knows all that was kept before, by whichever worker. Fails where that cannot be known now. */
+  /** Resolves when `offsets` reflects all earlier writes by any worker. Rejects if that cannot be confirmed. */
   readonly untilOffsetsRead: () => Promise<void>;
-  /** Sources write with transactions (`exactly.once.source.support`): how, else null. */
+  /** Null unless `exactly.once.source.support` is enabled. */
   readonly transactions: TransactionHost | null;
-  /** The topic, created where there is none. */
+  /** Creates the topic if it is missing. */
   readonly topicOf: (spec: TopicSpec) => Promise<TopicInfo>;
-  /** A topic that the connector works with; told once each. */
+  /** Records an active topic of the connector. */
   readonly sawTopic: (connector: string, topic: string, task: number) => void;
   readonly deadLetter: (of: DeadLetter) => Promise<void>;
   readonly log: (level: "info" | "warn" | "error", message: string) => void;
 }
 
 export interface TransactionHost {
-  /** What ids of transactions begin with. */
+  /** The prefix of transactional ids. */
   readonly prefix: string;
   readonly offsetRecords: (
     connector: string,
@@ -46,7 +46,7 @@ export interface DeadLetter {
   readonly task: number;
   readonly config: FrameworkConfig["sink"];
   readonly record: RawRecord;
-  readonly trouble: Trouble;
+  readonly failure: RecordFailure;
 }
 
 export interface TaskSpec {
@@ -60,21 +60,21 @@ export interface TaskSpec {
   readonly framework: FrameworkConfig;
 }
 
-/** Numbers of a task that others may look at while it runs. */
+/** A running task's mutable counters. */
 export type Counters = { -readonly [Name in keyof Progress]: Progress[Name] };
 
-/** What the loop of a source or sink is given. */
-export interface TaskRoom {
+/** The environment of a source or sink loop. */
+export interface TaskRuntime {
   readonly host: TaskHost;
   readonly spec: TaskSpec;
   readonly start: TaskStart;
   readonly thread: PluginThread;
   readonly counters: Counters;
-  /** Aborted when the task is to end in order. */
+  /** Aborted to request a graceful stop. */
   readonly stopping: AbortSignal;
   readonly isPaused: () => boolean;
-  /** Called when it is paused, resumed or to end; returns the way to stop. */
+  /** Subscribes to pause, resume and stop. Returns the unsubscribe function. */
   readonly onChange: (listener: () => void) => () => void;
-  /** Resolves at the next of these, or after the time. */
+  /** Resolves at the next pause, resume or stop, or after `waitMs`. */
   readonly nextChange: (waitMs: number) => Promise<void>;
 }

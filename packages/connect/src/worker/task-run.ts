@@ -8,8 +8,8 @@ import { openPluginThread, type PluginThread } from "../thread/plugin-thread.ts"
 import type { Counts } from "../thread/thread-calls.ts";
 import { runSink } from "./sink-loop.ts";
 import { runSource } from "./source-loop.ts";
-import { StartOver } from "./start-over.ts";
-import type { Counters, TaskHost, TaskRoom, TaskSpec } from "./task-host.ts";
+import { TaskRestart } from "./start-over.ts";
+import type { Counters, TaskHost, TaskRuntime, TaskSpec } from "./task-host.ts";
 import type { UnitRun } from "./units.ts";
 import { isTransient } from "./transient-errors.ts";
 
@@ -21,12 +21,12 @@ export interface TaskRun extends UnitRun {
   readonly progress: Progress;
 }
 
-/** `tell` hears each change of state. */
+/** `onStatus` is called for each state change. */
 export function startTask(
   host: TaskHost,
   spec: TaskSpec,
   target: TargetState,
-  tell: (status: Pick<UnitStatus, "state" | "trace">) => void,
+  onStatus: (status: Pick<UnitStatus, "state" | "trace">) => void,
 ): TaskRun {
   const { connector, task, type, framework } = spec;
   const label = `${connector}-${task}`;
@@ -64,8 +64,8 @@ export function startTask(
     return promise;
   };
   let thread: PluginThread | null = null;
-  /** One life of its thread. */
-  const live = async () => {
+  /** Runs the task in a new thread until it stops or fails. */
+  const runOnce = async () => {
     thread = openPluginThread(`task ${label}`, {
       offsets: host.offsets,
       log(level, message) {
@@ -79,12 +79,12 @@ export function startTask(
         counters.connectionError = problem;
         counters.lastError = problem ?? counters.lastError;
       },
-      deadLetter: (record, trouble) =>
+      deadLetter: (record, failure) =>
         type === "source"
           ? Promise.resolve()
-          : host.deadLetter({ connector, task, config: framework.sink, record, trouble }),
+          : host.deadLetter({ connector, task, config: framework.sink, record, failure }),
     });
-    const room: TaskRoom = {
+    const runtime: TaskRuntime = {
       host,
       spec,
       thread,
@@ -103,7 +103,7 @@ export function startTask(
       nextChange,
     };
     try {
-      await (type === "source" ? runSource(room) : runSink(room));
+      await (type === "source" ? runSource(runtime) : runSink(runtime));
       await thread.calls.call("stop", []);
     } finally {
       await thread.end();
@@ -111,20 +111,20 @@ export function startTask(
     }
   };
   const run = async () => {
-    tell({ state: isPaused ? "PAUSED" : "RUNNING", trace: null });
+    onStatus({ state: isPaused ? "PAUSED" : "RUNNING", trace: null });
     for (;;) {
       try {
-        return await live();
+        return await runOnce();
       } catch (error) {
         if (stopping.signal.aborted) {
           host.log("warn", `${label} did not stop cleanly: ${(error as Error).message}`);
           return;
         }
-        if (error instanceof StartOver || isTransient(error) || isRetriable(error)) {
+        if (error instanceof TaskRestart || isTransient(error) || isRetriable(error)) {
           const { message } = error as Error;
           counters.lastError = message;
           host.log("warn", `${label} is restarting: ${message}`);
-          await sleep(error instanceof StartOver ? error.afterMs : RESTART_MS, stopping.signal);
+          await sleep(error instanceof TaskRestart ? error.afterMs : RESTART_MS, stopping.signal);
           if (stopping.signal.aborted) return;
           continue;
         }
@@ -133,7 +133,7 @@ export function startTask(
         const trace = traceOf(error);
         counters.lastError = trace.split("\n", 1)[0]!;
         host.log("error", `${label} failed: ${trace}`);
-        tell({ state: "FAILED", trace });
+        onStatus({ state: "FAILED", trace });
         return;
       }
     }
@@ -146,12 +146,12 @@ export function startTask(
     get hasFailed() {
       return hasFailed;
     },
-    aim(next) {
+    setTarget(next) {
       const pauses = next === "PAUSED";
       if (pauses === isPaused) return;
       isPaused = pauses;
       changed();
-      if (!hasFailed) tell({ state: isPaused ? "PAUSED" : "RUNNING", trace: null });
+      if (!hasFailed) onStatus({ state: isPaused ? "PAUSED" : "RUNNING", trace: null });
     },
     async stop() {
       thread?.calls.call("stopRetrying", []).catch(() => undefined);
@@ -178,7 +178,7 @@ function count(counters: Counters, { filtered = 0, skipped = 0, retries = 0, las
   if (lastError !== undefined) counters.lastError = lastError;
 }
 
-/** The sentence first, for people; then where it came from. */
+/** The error message, followed by the stack frames. */
 export function traceOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const frames = (error.stack ?? "").split("\n").filter((line) => /^\s+at /.test(line));

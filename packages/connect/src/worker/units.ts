@@ -3,21 +3,21 @@ import type { ConnectorTable, Restart, TargetState } from "../cluster/connector-
 import { nextSteps, type RunningUnit, type Slots, type Step, unitId } from "../cluster/units.ts";
 import type { Progress, Unit } from "../cluster/status-table.ts";
 
-/** A connector or task that was begun here. */
+/** A connector or task that was started on this worker. */
 export interface UnitRun {
   readonly hasFailed: boolean;
-  /** Absent: it counts nothing. */
+  /** Present only for tasks that have started. */
   readonly progress?: Progress;
-  aim(target: TargetState): void;
-  /** In order, and by force where that takes too long (CN36). Never rejects. */
+  setTarget(target: TargetState): void;
+  /** Stops gracefully, or by force after the timeout (CN36). Never rejects. */
   stop(): Promise<void>;
 }
 
 export interface UnitsOptions {
   readonly table: ConnectorTable;
-  /** Begins it; rejects never, what is wrong is its state. */
+  /** Never rejects: a failure is reported in the unit's status. */
   readonly start: (unit: RunningUnit) => Promise<UnitRun>;
-  /** It has ended here. */
+  /** Called after the unit has stopped on this worker. */
   readonly ended: (unit: Unit, why: "moved" | "stopped" | "removed") => Promise<void>;
 }
 
@@ -26,15 +26,15 @@ const NO_SLOTS: Slots = { count: 1, has: () => false };
 interface Entry {
   unit: RunningUnit;
   run: UnitRun | null;
-  acts: Promise<void>;
+  queue: Promise<void>;
 }
 
 export class Units {
   readonly #options: UnitsOptions;
   readonly #entries = new Map<string, Entry>();
-  /** Ending still, after they were given up. */
+  /** Stops that are in progress. */
   readonly #ending = new Set<Promise<void>>();
-  #isOver = false;
+  #isStopped = false;
 
   constructor(options: UnitsOptions) {
     this.#options = options;
@@ -52,10 +52,10 @@ export class Units {
     return this.#entries.has(unitId(unit));
   }
 
-  /** Takes the steps to what the log says. Resolves when all that was given up has ended. */
+  /** Reconciles the running units with the config topic. Resolves when all revoked units have stopped. */
   async follow(slots: Slots): Promise<void> {
     const running = Array.from(this.#entries.values(), ({ unit }) => unit);
-    for (const step of nextSteps(this.#options.table, this.#isOver ? NO_SLOTS : slots, running)) this.#take(step);
+    for (const step of nextSteps(this.#options.table, this.#isStopped ? NO_SLOTS : slots, running)) this.#take(step);
     await Promise.all(this.#ending);
   }
 
@@ -67,9 +67,9 @@ export class Units {
     }
   }
 
-  /** For good: what the log and the group say until the worker is gone begins nothing any more. */
+  /** Final: later configuration or assignment changes start nothing. */
   async stopAll(): Promise<void> {
-    this.#isOver = true;
+    this.#isStopped = true;
     await this.follow(NO_SLOTS);
   }
 
@@ -79,7 +79,7 @@ export class Units {
     if (step.do === "stop") {
       if (entry === undefined) return;
       this.#entries.delete(id);
-      const end = entry.acts.then(async () => {
+      const end = entry.queue.then(async () => {
         await entry.run?.stop();
         await this.#options.ended(step.unit, step.why);
       });
@@ -88,10 +88,10 @@ export class Units {
     } else if (step.do === "aim" && entry !== undefined) {
       const { unit } = step;
       entry.unit = unit;
-      entry.acts = entry.acts.then(() => entry.run?.aim(unit.target));
+      entry.queue = entry.queue.then(() => entry.run?.setTarget(unit.target));
     } else {
       const before = [...this.#ending];
-      const made = entry ?? { unit: step.unit, run: null, acts: Promise.all(before).then(() => undefined) };
+      const made = entry ?? { unit: step.unit, run: null, queue: Promise.all(before).then(() => undefined) };
       this.#entries.set(id, made);
       this.#begin(made, step.unit);
     }
@@ -99,13 +99,13 @@ export class Units {
 
   #begin(entry: Entry, unit: RunningUnit): void {
     entry.unit = unit;
-    entry.acts = entry.acts.then(async () => {
+    entry.queue = entry.queue.then(async () => {
       await entry.run?.stop();
-      // What it counted is not what the next one does.
+      // The previous run's counters must not appear in the new run's status.
       entry.run = null;
       entry.run = await this.#options.start(unit);
-      // Somebody may have paused it meanwhile.
-      if (entry.unit.target !== unit.target) entry.run.aim(entry.unit.target);
+      // The target state may have changed during the start.
+      if (entry.unit.target !== unit.target) entry.run.setTarget(entry.unit.target);
     });
   }
 }

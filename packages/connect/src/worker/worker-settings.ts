@@ -75,7 +75,7 @@ export const WORKER = {
 
 export type WorkerConfig = ConfigOf<typeof WORKER>;
 
-/** For connectors that name none: text for keys, JSON as people write it for values. */
+/** The default converters: string keys and schemaless JSON values. */
 const CONVERTERS: ReadonlyMap<string, string> = new Map([
   ["key.converter", "org.apache.kafka.connect.storage.StringConverter"],
   ["value.converter", "org.apache.kafka.connect.json.JsonConverter"],
@@ -85,16 +85,16 @@ const CONVERTERS: ReadonlyMap<string, string> = new Map([
   ["header.converter", "org.apache.kafka.connect.storage.SimpleHeaderConverter"],
 ]);
 
-/** Throws the sentences that say what is wrong. */
+/** Throws one error that lists all invalid settings. */
 export function readWorkerSettings(settings: ReadonlyMap<string, string>): {
   readonly config: WorkerConfig;
   readonly converters: ReadonlyMap<string, string>;
 } {
   const { config, faults } = parseSettings(WORKER, settings);
-  const sentences = [...faults.values()].flat();
-  if (sentences.length > 0) throw new Error(sentences.join("; "));
+  const messages = [...faults.values()].flat();
+  if (messages.length > 0) throw new Error(messages.join("; "));
   const own = [...settings].filter(([name]) => /^(?:key|value|header)\.converter(?:\.|$)/.test(name));
-  // A setting below `value.converter.` alone is meant for the default one.
+  // A default converter's settings apply unless the converter itself is overridden.
   const kept = [...CONVERTERS].filter(([name]) => !settings.has(name.split(".", 2).join(".")));
   const { "schema.registry.url": registry } = config;
   const access = [...settings].filter(([name]) => name.startsWith("schema.registry."));

@@ -6,18 +6,17 @@ import type { Slots } from "../cluster/units.ts";
 export interface WorkerSlotsOptions {
   readonly engine: Engine;
   readonly groupId: string;
-  /** The same after a restart: it takes its own place again at once. */
+  /** The static member id, so that a restarted worker regains its assignment immediately. */
   readonly workerId: string;
   readonly topic: string;
   readonly sessionTimeoutMs: number;
-  /** Other slots than before. Resolves when work in those that are gone has ended. */
+  /** Called when the assignment changes. Resolves when the work of revoked slots has stopped. */
   readonly changed: () => Promise<void>;
-  readonly tell: (sentence: string) => void;
+  readonly warn: (message: string) => void;
 }
 
 const ALIVE_MS = 1_000;
 const AGAIN_MS = 1_000;
-/** How often the group is told how far the topic is read. */
 const COMMIT_EVERY_MS = 5_000;
 const ENDS_MS = 5_000;
 
@@ -29,10 +28,10 @@ export class WorkerSlots implements Slots {
   #slots: ReadonlySet<number> = new Set();
   #isMember = false;
   #closed = false;
-  /** Why it is no member, as it was told: it asks again every second, and once is enough. */
-  #toldReason = "";
+  /** The last logged reason for losing membership, so that retries do not repeat it. */
+  #loggedReason = "";
   #committedAtMs = -Infinity;
-  /** What the group was told last, by slot. */
+  /** The last committed offset of each slot. */
   #committed: ReadonlyMap<number, number> = new Map();
 
   constructor(options: WorkerSlotsOptions) {
@@ -52,33 +51,33 @@ export class WorkerSlots implements Slots {
     return this.#slots.has(slot);
   }
 
-  /** Whether the group has said what is this worker's. */
+  /** Whether the worker has received an assignment. */
   get isMember(): boolean {
     return this.#isMember;
   }
 
-  /** Leaves, so that others begin at once. Call it when the work has ended. */
+  /** Leaves the group, so that other workers take over immediately. Stop all units first. */
   async close(): Promise<void> {
     this.#closed = true;
     clearInterval(this.#alive);
     await this.#consumer.close("the worker is shutting down");
   }
 
-  /** Every worker holds the whole topic. Without commits the group would seem to fall behind, for whoever looks at groups. */
+  /** Every worker reads the whole topic. These commits only prevent monitoring tools from reporting lag. */
   async #commit(): Promise<void> {
     this.#committedAtMs = performance.now();
     const { engine, topic: name } = this.#options;
     const topic = engine.topic(name);
     if (topic === undefined || this.#slots.size === 0) return;
     const consumer = this.#consumer;
-    const question = {
+    const query = {
       partitions: [...this.#slots],
       timestamp: LATEST,
       isolation: "uncommitted",
       timeoutMs: ENDS_MS,
     } as const;
     const ends = new Map<number, number>();
-    for (const [slot, { offset, error }] of await new Admin(engine).listOffsets(topic, question))
+    for (const [slot, { offset, error }] of await new Admin(engine).listOffsets(topic, query))
       if (error === "NONE" && this.#committed.get(slot) !== offset) ends.set(slot, offset);
     const offsets = [...ends].map(([partition, offset]) => ({
       topic: name,
@@ -96,7 +95,7 @@ export class WorkerSlots implements Slots {
   }
 
   #join(): Consumer {
-    const { engine, groupId, workerId, topic, sessionTimeoutMs, changed, tell } = this.#options;
+    const { engine, groupId, workerId, topic, sessionTimeoutMs, changed, warn } = this.#options;
     const consumer = new Consumer(engine, {
       groupId,
       instanceId: workerId,
@@ -111,7 +110,7 @@ export class WorkerSlots implements Slots {
     consumer.subscribe([topic], {
       onAssigned: (_added, partitions) => {
         this.#isMember = true;
-        this.#toldReason = "";
+        this.#loggedReason = "";
         this.#slots = new Set(partitions.map(({ partition }) => partition));
         void changed();
       },
@@ -120,7 +119,7 @@ export class WorkerSlots implements Slots {
         return changed();
       },
       onLost: (partitions, reason) => {
-        if (!this.#closed) tell(`this worker has lost its assignment: ${reason}`);
+        if (!this.#closed) warn(`this worker has lost its assignment: ${reason}`);
         without(partitions);
         void changed();
       },
@@ -129,8 +128,8 @@ export class WorkerSlots implements Slots {
         this.#isMember = false;
         this.#slots = new Set();
         void changed();
-        if (reason !== this.#toldReason) tell(`this worker is not a member of the group ${groupId}: ${reason}`);
-        this.#toldReason = reason;
+        if (reason !== this.#loggedReason) warn(`this worker is not a member of the group ${groupId}: ${reason}`);
+        this.#loggedReason = reason;
         setTimeout(() => {
           if (!this.#closed) this.#consumer = this.#join();
         }, AGAIN_MS).unref();

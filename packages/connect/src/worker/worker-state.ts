@@ -16,40 +16,40 @@ export interface WorkerStateOptions {
   readonly producer: Producer;
   readonly closing: AbortSignal;
   readonly config: WorkerConfig;
-  /** Connectors are others than before. */
+  /** Called when the connector table changes. */
   readonly changed: () => void;
   readonly restart: (restart: Restart) => void;
-  readonly tell: (sentence: string) => void;
+  readonly warn: (message: string) => void;
 }
 
 export interface WorkerState {
-  /** Apache Kafka's own workers have their connectors here. */
-  readonly isOfOthers: boolean;
+  /** Whether Apache Kafka's workers have written to the config topic. */
+  readonly hasApacheWorkers: boolean;
   readonly connectors: ConnectorTable;
   readonly statuses: StatusTable;
   readonly offsets: OffsetTable;
-  /** Resolve when this worker has read them back; fail with a problem. */
+  /** Writes wait for this worker to read the records back, and reject with a KafkaError. */
   writeConnectors(records: readonly StateRecord[]): Promise<void>;
   writeStatuses(records: readonly StateRecord[]): Promise<void>;
-  /** An offset of null forgets the partition. */
+  /** A null offset deletes the partition's entry. */
   writeOffsets(connector: string, offsets: readonly (readonly [Position, Position | null])[]): Promise<void>;
-  /** The same as part of a transaction. */
+  /** The records for writing offsets in a task's transaction. */
   offsetRecords(
     connector: string,
     offsets: readonly (readonly [Position, Position])[],
   ): Promise<readonly ProducerRecord[]>;
-  /** Resolves when `offsets` has all that was kept before. */
+  /** Resolves when `offsets` reflects all earlier writes. */
   untilOffsetsRead(): Promise<void>;
 }
 
-/** With it Apache Kafka's workers sign what they say to each other; ours write none. */
-const KEY_OF_OTHERS = "session-key";
+/** Apache Kafka's workers store their request signing key here. Vitrine never writes it. */
+const SESSION_KEY = "session-key";
 const COMPACTED = { "cleanup.policy": "compact" };
 
-/** Resolves when all that they say has been read. */
+/** Resolves after all three topics are replayed. */
 export async function openWorkerState(options: WorkerStateOptions): Promise<WorkerState> {
   const { config, changed, restart, ...common } = options;
-  let isOfOthers = false;
+  let hasApacheWorkers = false;
   const [connectors, statuses] = [new ConnectorTable(), new StatusTable()];
   const offsets = new OffsetTable({ parse: parseJson, keyOf: offsetKey });
   const replicationFactor = config["storage.replication.factor"];
@@ -58,10 +58,10 @@ export async function openWorkerState(options: WorkerStateOptions): Promise<Work
     StateTopic.open({
       ...common,
       topic: spec(config["config.storage.topic"], 1),
-      apply(record, offset, isNews) {
-        if (record.key === KEY_OF_OTHERS) isOfOthers = record.value !== null;
-        const asked = connectors.apply(record.key, parsed(record), offset);
-        if (asked !== null && isNews) restart(asked);
+      apply(record, offset, isLive) {
+        if (record.key === SESSION_KEY) hasApacheWorkers = record.value !== null;
+        const request = connectors.apply(record.key, parsed(record), offset);
+        if (request !== null && isLive) restart(request);
       },
       clear: () => connectors.clear(),
       changed,
@@ -93,7 +93,7 @@ export async function openWorkerState(options: WorkerStateOptions): Promise<Work
         "exactly one to keep changes in order; set config.storage.topic to another topic",
     );
   return {
-    isOfOthers,
+    hasApacheWorkers,
     connectors,
     statuses,
     offsets,
@@ -109,7 +109,7 @@ function textRecord({ key, value }: StateRecord): TextRecord {
   return { key, value: value === null ? null : JSON.stringify(value) };
 }
 
-/** What is no JSON is a value that nobody here knows. */
+/** Returns undefined for invalid JSON. */
 function parsed({ value }: TextRecord): unknown {
   if (value === null) return null;
   try {

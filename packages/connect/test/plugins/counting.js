@@ -1,4 +1,4 @@
-/** Connectors for tests, written as somebody would who has nothing but the manual. */
+/** Test connectors that use only the documented API. */
 import { appendFileSync, existsSync, readFileSync } from "node:fs";
 
 const counting = {

@@ -3,7 +3,7 @@
  * and made again from the current state once the result is there. Meanwhile other requests are served (SR63).
  */
 import { BUSY } from "@vitrine/formats/budget";
-import { Refusal, refusals } from "../refusal.ts";
+import { RegistryError, registryErrors } from "../refusal.ts";
 import type { RegistryAccess } from "../rest/exchange.ts";
 import type { Registry } from "../state/registry.ts";
 import { INLINE_MS, type Outcome, schemaWork } from "./schema-work.ts";
@@ -13,10 +13,10 @@ import type { RunTask, TaskInput, TaskName, TaskOutput, Work } from "./tasks.ts"
 const REQUEST_WITHIN_MS = 30_000;
 
 /** Ends a decision: with a final rejection, or until `ready` resolves. */
-class Interruption extends Refusal {
+class Interruption extends RegistryError {
   readonly ready: Promise<unknown> | null;
 
-  constructor({ code, message }: Refusal, ready: Promise<unknown> | null) {
+  constructor({ code, message }: RegistryError, ready: Promise<unknown> | null) {
     super(code, message);
     this.ready = ready;
   }
@@ -29,7 +29,7 @@ export function budgeted(registry: RegistryAccess, owner: string): RegistryAcces
     get known() {
       return registry.known;
     },
-    read: (answer) => request.repeat(() => registry.read((state) => request.attempt(state, answer))),
+    read: (respond) => request.repeat(() => registry.read((state) => request.attempt(state, respond))),
     change: (decide) => request.repeat(() => registry.change((state) => request.attempt(state, decide))),
   };
 }
@@ -43,7 +43,7 @@ class RequestWork {
     this.#owner = owner;
   }
 
-  async repeat<Result>(call: () => Promise<Result | Refusal>): Promise<Result | Refusal> {
+  async repeat<Result>(call: () => Promise<Result | RegistryError>): Promise<Result | RegistryError> {
     const untilMs = performance.now() + REQUEST_WITHIN_MS;
     for (;;) {
       const result = await call();
@@ -53,7 +53,7 @@ class RequestWork {
     }
   }
 
-  attempt<Result>(registry: Registry, decide: (registry: Registry) => Result): Result | Refusal {
+  attempt<Result>(registry: Registry, decide: (registry: Registry) => Result): Result | RegistryError {
     this.#attemptUntilMs = performance.now() + INLINE_MS / 2;
     const run: RunTask = (work, input) => this.#run({ ...work, owner: this.#owner }, input);
     try {
@@ -73,11 +73,11 @@ class RequestWork {
       const ready = schemaWork.run(work, [input]).then(([later]) => this.#outcomes.set(key, later!));
       // A write that fails for another reason never awaits it.
       ready.catch(() => {});
-      throw new Interruption(refusals.timedOut(BUSY.message), ready);
+      throw new Interruption(registryErrors.timedOut(BUSY.message), ready);
     }
     this.#outcomes.set(key, outcome);
     if (!("unfinished" in outcome)) return outcome;
-    const refuse = outcome.unfinished === "busy" ? refusals.timedOut : refusals.invalidSchema;
-    throw new Interruption(refuse(outcome.message), null);
+    const toError = outcome.unfinished === "busy" ? registryErrors.timedOut : registryErrors.invalidSchema;
+    throw new Interruption(toError(outcome.message), null);
   }
 }

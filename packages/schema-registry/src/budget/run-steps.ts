@@ -23,7 +23,7 @@ export interface Step {
 }
 
 export interface Slice {
-  /** Of the first steps. An Error is a bug in a task. */
+  /** The outputs of the completed steps. An Error indicates a bug in a task. */
   readonly outputs: readonly object[];
   /** CPU time of the slice if the next step was interrupted, else null. */
   readonly interruptedAfterMs: number | null;

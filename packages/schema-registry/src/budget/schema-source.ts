@@ -8,7 +8,7 @@ export interface SchemaSource {
   readonly references: readonly ResolvedReference[];
   /** Equal for equal sources. */
   readonly digest: string;
-  /** Of the text and all references. */
+  /** The total length of the text and all references. */
   readonly sizeChars: number;
 }
 

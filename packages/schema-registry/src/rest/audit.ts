@@ -1,6 +1,6 @@
 /** Describes a request's changes for the audit log. Schemas, metadata and rules may contain secrets, and are omitted. */
 import { type ActionChange, objectOf, ownValue } from "@vitrine/core";
-import { Refusal } from "../refusal.ts";
+import { RegistryError } from "../refusal.ts";
 import type { RegistryRecord } from "../state/decision.ts";
 import { parseSettings } from "../state/record-value.ts";
 import type { Registry } from "../state/registry.ts";
@@ -16,11 +16,11 @@ export function audited(registry: RegistryAccess, record: (changes: readonly Act
     async change(decide) {
       const result = await registry.change((state) => {
         const decision = decide(state);
-        if (decision instanceof Refusal) return decision;
+        if (decision instanceof RegistryError) return decision;
         const { records, reply } = decision;
         return { records, reply: { reply, changes: records.flatMap((one) => changesOf(state, one)) } };
       });
-      if (result instanceof Refusal) return result;
+      if (result instanceof RegistryError) return result;
       record(result.changes);
       return result.reply;
     },

@@ -2,29 +2,29 @@
 import { ownValue } from "@vitrine/core";
 import { SCHEMA_TYPES } from "@vitrine/formats/schema";
 import { contextOf } from "../qualified-subject.ts";
-import { Refusal, refusals } from "../refusal.ts";
+import { RegistryError, registryErrors } from "../refusal.ts";
 import { guidOf } from "../state/guid.ts";
 import { annotationOf, parseReferences } from "../state/record-value.ts";
 import type { Registry } from "../state/registry.ts";
 import type { SchemaVersion } from "../state/registry-state.ts";
 import type { Annotation, SchemaContent } from "../types.ts";
 
-export interface TellOptions {
-  /** A form of the text that the client asked for by name. */
+export interface BodyOptions {
+  /** The `format` query parameter. */
   readonly format: string | null;
   readonly acceptsUnknownProperties: boolean;
 }
 
-/** The members that a schema has wherever it is registered. */
-export function tellContent(
+/** The response fields that do not depend on the subject. */
+export function contentBody(
   registry: Registry,
   context: string,
   content: SchemaContent,
-  { format, acceptsUnknownProperties }: TellOptions,
+  { format, acceptsUnknownProperties }: BodyOptions,
 ): Readonly<Record<string, unknown>> {
   const { type, text, references, metadata, ruleSet } = content;
   return {
-    // Clients from before there were other types know no such member.
+    // Avro-only clients do not know this field.
     ...(type === "AVRO" && !acceptsUnknownProperties ? {} : { schemaType: type }),
     schema: format === null || format === "" ? text : formatted(registry, context, content, format),
     ...(references.length === 0 ? {} : { references }),
@@ -34,17 +34,17 @@ export function tellContent(
   };
 }
 
-export function tellVersion(
+export function versionBody(
   registry: Registry,
   row: SchemaVersion,
-  options: TellOptions,
+  options: BodyOptions,
 ): Readonly<Record<string, unknown>> {
   const { subject, version, id, isDeleted, writtenMs } = row;
   return {
     subject,
     version,
     id,
-    ...tellContent(registry, contextOf(subject), registry.contentOf(row), options),
+    ...contentBody(registry, contextOf(subject), registry.contentOf(row), options),
     ...(options.acceptsUnknownProperties ? { ts: writtenMs, deleted: isDeleted } : {}),
   };
 }
@@ -55,39 +55,42 @@ function formatted(registry: Registry, context: string, content: SchemaContent, 
 }
 
 /** A schema as it is sent to be registered, looked up or compared. */
-export function contentIn(body: Readonly<Record<string, unknown>>): SchemaContent | Refusal {
+export function contentIn(body: Readonly<Record<string, unknown>>): SchemaContent | RegistryError {
   const { schema, schemaType, references, metadata, ruleSet } = body;
   const type = SCHEMA_TYPES.find((known) => known === (schemaType ?? "AVRO"));
   if (type === undefined)
-    return refusals.invalidSchema(
+    return registryErrors.invalidSchema(
       `schemaType must be one of ${SCHEMA_TYPES.join(", ")}, not ${JSON.stringify(schemaType)}`,
     );
   if (typeof schema !== "string" || schema.trim() === "")
-    return refusals.invalidSchema(
+    return registryErrors.invalidSchema(
       'the body must contain the schema as a string: {"schema": "{\\"type\\": \\"string\\"}"}',
     );
   const read = parseReferences(references);
   if (read === null)
-    return refusals.invalidSchema(
+    return registryErrors.invalidSchema(
       'references must have the form [{"name": "Item", "subject": "item-value", "version": 1}]',
     );
   const rules = annotationOf(ruleSet);
   const wrong = rules === null ? null : wrongRules(rules);
-  if (wrong !== null) return refusals.invalidRules(wrong);
+  if (wrong !== null) return registryErrors.invalidRules(wrong);
   return { type, text: schema, references: read, metadata: annotationOf(metadata), ruleSet: rules };
 }
 
 const NUMBER_MAX = 2 ** 31 - 1;
 
-/** An id or version that was chosen elsewhere; null: none, for which clients also send 0 or -1. */
-export function numberIn(body: Readonly<Record<string, unknown>>, name: "id" | "version"): number | null | Refusal {
+/** An explicit id or version, or null. Clients also send 0 or -1 for none. */
+export function numberIn(
+  body: Readonly<Record<string, unknown>>,
+  name: "id" | "version",
+): number | null | RegistryError {
   const value = ownValue(body, name) ?? null;
   if (value === null || (typeof value === "number" && value <= 0)) return null;
   if (typeof value === "number" && Number.isInteger(value) && value <= NUMBER_MAX) return value;
-  return refusals.invalidSchema(`${name} must be an integer up to ${NUMBER_MAX}, not ${JSON.stringify(value)}`);
+  return registryErrors.invalidSchema(`${name} must be an integer up to ${NUMBER_MAX}, not ${JSON.stringify(value)}`);
 }
 
-/** Clients carry the rules out; here they only have to be some. */
+/** Clients execute the rules, so only their structure is validated. */
 function wrongRules(ruleSet: Annotation): string | null {
   for (const [kind, rules] of Object.entries(ruleSet)) {
     if (rules === null || rules === undefined) continue;

@@ -1,6 +1,6 @@
 /** The input of the registry's route handlers, and helpers that read it. */
 import { subjectIn } from "../qualified-subject.ts";
-import { Refusal, refusals } from "../refusal.ts";
+import { RegistryError, registryErrors } from "../refusal.ts";
 import type { Registry } from "../state/registry.ts";
 import type { SchemaVersion } from "../state/registry-state.ts";
 import type { Decision } from "../state/decision.ts";
@@ -11,9 +11,9 @@ export interface RegistryAccess {
   /** The cached state. It is sufficient for immutable data, such as the schema of an id. */
   readonly known: Registry;
   /** Computes a result from everything that was committed before the call. */
-  read<Answer>(answer: (registry: Registry) => Answer | Refusal): Promise<Answer | Refusal>;
+  read<Result>(respond: (registry: Registry) => Result | RegistryError): Promise<Result | RegistryError>;
   /** Decides and writes; resolves once every registry can read it. */
-  change<Reply>(decide: (registry: Registry) => Decision<Reply> | Refusal): Promise<Reply | Refusal>;
+  change<Reply>(decide: (registry: Registry) => Decision<Reply> | RegistryError): Promise<Reply | RegistryError>;
 }
 
 /** A request, as a route handler receives it. */
@@ -29,7 +29,7 @@ export interface Call {
   /** A decoded path parameter; empty if the route has none of that name. */
   part(name: string): string;
   /** The members of the body, or an error if it is not a JSON object. */
-  body(): Readonly<Record<string, unknown>> | Refusal;
+  body(): Readonly<Record<string, unknown>> | RegistryError;
 }
 
 export type Route = (call: Call) => unknown;
@@ -48,7 +48,7 @@ export function flag(query: URLSearchParams, name: string): boolean {
 }
 
 /** Undefined if the parameter is absent. */
-export function flagIfSaid(query: URLSearchParams, name: string): boolean | undefined {
+export function optionalFlag(query: URLSearchParams, name: string): boolean | undefined {
   return query.has(name) ? flag(query, name) : undefined;
 }
 
@@ -71,22 +71,22 @@ export function scopeOf(call: Call): string | null {
 }
 
 /** The subject whose schemas the path refers to, after resolving an alias. */
-export function subjectBehind(registry: Registry, call: Call): string {
-  return registry.behindAlias(subjectOf(call));
+export function resolvedSubject(registry: Registry, call: Call): string {
+  return registry.resolveAlias(subjectOf(call));
 }
 
-/** The version that the path names. `latest` is the last one that is not deleted, unless deleted ones are asked for. */
+/** The version in the path. `latest` skips soft-deleted versions unless `withDeleted` is set. */
 export function versionOf(
   registry: Registry,
   subject: string,
   text: string,
   withDeleted: boolean,
-): SchemaVersion | Refusal {
+): SchemaVersion | RegistryError {
   const rows = registry.state.versions(subject).filter(({ isDeleted }) => withDeleted || !isDeleted);
-  if (!isLatest(text) && !/^[1-9]\d{0,9}$/.test(text)) return refusals.invalidVersion(text);
-  if (rows.length === 0) return refusals.unknownSubject(subject);
+  if (!isLatest(text) && !/^[1-9]\d{0,9}$/.test(text)) return registryErrors.invalidVersion(text);
+  if (rows.length === 0) return registryErrors.unknownSubject(subject);
   const row = isLatest(text) ? rows.at(-1) : rows.find(({ version }) => version === Number(text));
-  return row ?? refusals.unknownVersion(subject, text);
+  return row ?? registryErrors.unknownVersion(subject, text);
 }
 
 export function isLatest(text: string): boolean {

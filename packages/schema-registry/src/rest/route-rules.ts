@@ -1,16 +1,16 @@
 /** The permissions that the registry's routes declare. A subject's name depends on the context and on aliases. */
 import type { AclOperation } from "@vitrine/core";
 import { nameOf } from "../qualified-subject.ts";
-import type { Refusal } from "../refusal.ts";
+import type { RegistryError } from "../refusal.ts";
 import type { Registry } from "../state/registry.ts";
-import { type Call, flag, scopeOf, subjectBehind, subjectOf } from "./exchange.ts";
+import { type Call, flag, scopeOf, resolvedSubject, subjectOf } from "./exchange.ts";
 
 export interface RouteRule {
   readonly description: string;
   /** Runs before the handler. */
-  readonly before?: (call: Call) => Refusal | null;
+  readonly before?: (call: Call) => RegistryError | null;
   /** Runs in each read or change of the handler, on the same state, so that an alias cannot change in between. */
-  readonly within?: (call: Call, registry: Registry) => Refusal | null;
+  readonly within?: (call: Call, registry: Registry) => RegistryError | null;
 }
 
 export const AUTHENTICATED: RouteRule = { description: "any authenticated caller; it reveals no subject" };
@@ -32,7 +32,7 @@ export const REGISTER: RouteRule = {
   ...onSubject("WRITE"),
   within: (call, registry) =>
     call.access.requireWithAlias(registry, "WRITE", subjectOf(call)) ??
-    (flag(call.query, "force") ? call.access.require("ALTER_CONFIGS", subjectBehind(registry, call)) : null),
+    (flag(call.query, "force") ? call.access.require("ALTER_CONFIGS", resolvedSubject(registry, call)) : null),
 };
 
 /** Deserializers fetch references by subject and version. */
@@ -41,7 +41,7 @@ export const READ_VERSION: RouteRule = {
     "DESCRIBE on the subject, READ on a topic that uses it, or access to a schema that refers to this version",
   within(call, registry) {
     const subject = subjectOf(call);
-    const isAlias = subjectBehind(registry, call) !== subject;
+    const isAlias = resolvedSubject(registry, call) !== subject;
     const row = isAlias ? undefined : registry.state.version(subject, Number(call.part("version")));
     if (row !== undefined && call.access.readsVersion(registry, row)) return null;
     return call.access.requireWithAlias(registry, "DESCRIBE", subject);

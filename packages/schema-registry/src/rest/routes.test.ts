@@ -20,7 +20,7 @@ test("SR3 equal schemas have one id, in whatever subject and spelling, and no se
   ]);
 });
 
-test("SR2 keys and values are those of Confluent's registry, byte for byte where compaction looks", async () => {
+test("SR2 records match Confluent's, with byte-identical keys", async () => {
   const registry = new MemoryRegistry();
   await registry.call("POST", "/subjects/a/versions", avro("string"));
   await registry.call("PUT", "/config", { compatibility: "FULL" });
@@ -40,7 +40,7 @@ test("SR2 keys and values are those of Confluent's registry, byte for byte where
   ]);
 });
 
-test("SR5 what is deleted is hidden, keeps its number and resolves by id, until it is deleted for good", async () => {
+test("SR5 a soft-deleted version is hidden, but retains its number and id until deleted permanently", async () => {
   const registry = new MemoryRegistry();
   await registry.call("POST", "/subjects/a/versions", order("x"));
   await registry.call("POST", "/subjects/a/versions", order("x", "y"));
@@ -70,7 +70,7 @@ test("SR5 what is deleted is hidden, keeps its number and resolves by id, until 
   expect(await registry.call("DELETE", "/subjects/a")).toMatchObject([404, { error_code: 40401 }]);
 });
 
-test("SR4 the id of a schema that is gone is given to nobody, also after compaction", async () => {
+test("SR4 a deleted schema's id is never reused, even after compaction", async () => {
   const registry = new MemoryRegistry();
   await registry.call("POST", "/subjects/a/versions", avro("int"));
   await registry.call("POST", "/subjects/b/versions", avro("string"));
@@ -80,7 +80,7 @@ test("SR4 the id of a schema that is gone is given to nobody, also after compact
   expect(await registry.call("POST", "/subjects/c/versions", avro("long"))).toEqual([200, { id: 3 }]);
 });
 
-test("SR1 loading gives the state that writing gave", async () => {
+test("SR1 reloading reproduces the state", async () => {
   const registry = new MemoryRegistry();
   await registry.call("POST", "/subjects/a/versions", order("x"));
   await registry.call("POST", "/subjects/a/versions", order("x", "y"));
@@ -95,7 +95,7 @@ test("SR1 loading gives the state that writing gave", async () => {
   }
 });
 
-test("SR6 references are resolved, written down with their version, and keep what they refer to", async () => {
+test("SR6 references are resolved, pinned to a version, and prevent its deletion", async () => {
   const registry = new MemoryRegistry();
   await registry.call("POST", "/subjects/item/versions", avro({ type: "record", name: "Item", fields: [] }));
   const user = avro(
@@ -115,7 +115,7 @@ test("SR6 references are resolved, written down with their version, and keep wha
   expect(await registry.call("DELETE", "/subjects/item")).toEqual([200, [1]]);
 });
 
-test("SR6 nor can it be deleted for good, where it was deleted before it was referred to", async () => {
+test("SR6 a referenced soft-deleted version cannot be deleted permanently", async () => {
   const registry = new MemoryRegistry();
   await registry.call("POST", "/subjects/item/versions", avro({ type: "record", name: "Item", fields: [] }));
   await registry.call("DELETE", "/subjects/item");
@@ -128,7 +128,7 @@ test("SR6 nor can it be deleted for good, where it was deleted before it was ref
     expect(await registry.call("DELETE", `${path}?permanent=true`)).toMatchObject([422, { error_code: 42206 }]);
 });
 
-test("SR7 each level looks in its direction, and says what hinders", async () => {
+test("SR7 each level checks its direction, and reports the incompatibilities", async () => {
   const registry = new MemoryRegistry();
   const needs = (...names: readonly string[]) =>
     avro({ type: "record", name: "Order", fields: names.map((name) => ({ name, type: "int" })) });
@@ -158,7 +158,7 @@ test("SR7 each level looks in its direction, and says what hinders", async () =>
   ]);
 });
 
-test("SR7 the first version fits, a check that asks for reasons gets them, and force leaves the comparison out", async () => {
+test("SR7 a first version is compatible, verbose returns reasons, and force skips the check", async () => {
   const registry = new MemoryRegistry();
   const check = (version: string, schema: unknown) =>
     registry.call("POST", `/compatibility/subjects/a/versions${version}`, schema);
@@ -175,7 +175,7 @@ test("SR7 the first version fits, a check that asks for reasons gets them, and f
   expect(await registry.call("POST", "/subjects/a/versions?force=true", avro("string"))).toEqual([200, { id: 2 }]);
 });
 
-test("SR7 transitive levels compare with every living version", async () => {
+test("SR7 transitive levels check every live version", async () => {
   const registry = new MemoryRegistry();
   const typed = (type: string) =>
     avro({
@@ -190,7 +190,7 @@ test("SR7 transitive levels compare with every living version", async () => {
   expect(await registry.call("POST", "/subjects/a/versions", typed("string"))).toMatchObject([200, {}]);
 });
 
-test("SR8 what a subject says comes before its context, and that before all", async () => {
+test("SR8 subject settings override context settings, which override global ones", async () => {
   const registry = new MemoryRegistry();
   expect(await registry.call("GET", "/config")).toEqual([200, { compatibilityLevel: "BACKWARD" }]);
   expect(await registry.call("PUT", "/config", { compatibility: "full" })).toEqual([200, { compatibility: "FULL" }]);
@@ -209,7 +209,7 @@ test("SR8 what a subject says comes before its context, and that before all", as
   expect(await registry.call("GET", "/mode/a")).toMatchObject([404, { error_code: 40409 }]);
 });
 
-test("SR9 modes: nothing is written, or only with its id", async () => {
+test("SR9 READONLY rejects writes, and IMPORT requires an id", async () => {
   const registry = new MemoryRegistry();
   await registry.call("PUT", "/mode", { mode: "READONLY" });
   expect(await registry.call("POST", "/subjects/a/versions", avro("int"))).toMatchObject([422, { error_code: 42205 }]);
@@ -230,7 +230,7 @@ test("SR9 modes: nothing is written, or only with its id", async () => {
   expect(await registry.call("PUT", "/mode", { mode: "SOME" })).toMatchObject([422, { error_code: 42204 }]);
 });
 
-test.each([1.5, 2 ** 31, "7"])("SR9 the id %j is none", async (id) => {
+test.each([1.5, 2 ** 31, "7"])("SR9 the id %j is invalid", async (id) => {
   const registry = new MemoryRegistry();
   await registry.call("PUT", "/mode", { mode: "IMPORT" });
   expect(await registry.call("POST", "/subjects/a/versions", avro("int", { id }))).toMatchObject([422, {}]);
@@ -240,17 +240,17 @@ test.each([1.5, 2 ** 31, "7"])("SR9 the id %j is none", async (id) => {
   ]);
 });
 
-test("SR8 a setting that is misspelled is refused, not passed over", async () => {
+test("SR8 a misspelled setting is rejected", async () => {
   const registry = new MemoryRegistry();
-  const said = { compatibility: "FULL", compatibilityPolicy: "lenient" };
-  expect(await registry.call("PUT", "/config", said)).toMatchObject([
+  const requested = { compatibility: "FULL", compatibilityPolicy: "lenient" };
+  expect(await registry.call("PUT", "/config", requested)).toMatchObject([
     422,
     { message: 'compatibilityPolicy must be STRICT or LENIENT, not "lenient"' },
   ]);
   expect(await registry.call("GET", "/config")).toEqual([200, { compatibilityLevel: "BACKWARD" }]);
 });
 
-test("SR10 an alias stands for its subject in whatever is done with schemas", async () => {
+test("SR10 an alias resolves to its subject in all schema operations", async () => {
   const registry = new MemoryRegistry();
   await registry.call("PUT", "/config/old", { alias: ":.test:new" });
   expect(await registry.call("POST", "/subjects/old/versions", order("x"))).toEqual([200, { id: 1 }]);

@@ -3,7 +3,7 @@ import { ownValue, VERSION } from "@vitrine/core";
 import { recordChanges, requestPath, routeName } from "@vitrine/http-server";
 import type { FastifyPluginCallback, FastifyReply, FastifyRequest } from "fastify";
 import { budgeted } from "../budget/budgeted-registry.ts";
-import { Refusal } from "../refusal.ts";
+import { RegistryError } from "../refusal.ts";
 import { audited } from "./audit.ts";
 import { type Call, PlainText, type RegistryAccess, type Route } from "./exchange.ts";
 import { parsePath } from "./path.ts";
@@ -107,7 +107,7 @@ export const registryRoutes: FastifyPluginCallback<RegistryRoutesOptions> = (app
       async handler(request, reply) {
         const call = callOf(request, options);
         const result = rule.before?.(call) ?? (await route(withRule(call, rule)));
-        if (result instanceof Refusal) sendRefusal(reply, result);
+        if (result instanceof RegistryError) sendError(reply, result);
         else void reply.send(result instanceof PlainText ? result.text : result);
         return reply;
       },
@@ -115,7 +115,7 @@ export const registryRoutes: FastifyPluginCallback<RegistryRoutesOptions> = (app
   done();
 };
 
-export function sendRefusal(reply: FastifyReply, { code, message }: Refusal, status = statusOf(code)): void {
+export function sendError(reply: FastifyReply, { code, message }: RegistryError, status = statusOf(code)): void {
   void reply.code(status).send({ error_code: code, message });
 }
 
@@ -140,12 +140,12 @@ function callOf(request: FastifyRequest<RegistryRequest>, { registry, clusterId 
   };
 }
 
-function membersOf(text: string): Readonly<Record<string, unknown>> | Refusal {
+function membersOf(text: string): Readonly<Record<string, unknown>> | RegistryError {
   try {
     const json: unknown = JSON.parse(text);
     if (typeof json === "object" && json !== null && !Array.isArray(json)) return { ...json };
-    return new Refusal(400, "the body must be a JSON object");
+    return new RegistryError(400, "the body must be a JSON object");
   } catch (error) {
-    return new Refusal(400, `the body is not JSON: ${error instanceof Error ? error.message : String(error)}`);
+    return new RegistryError(400, `the body is not JSON: ${error instanceof Error ? error.message : String(error)}`);
   }
 }

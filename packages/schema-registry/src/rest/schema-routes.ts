@@ -4,18 +4,18 @@
  */
 import { SCHEMA_TYPES } from "@vitrine/formats/schema";
 import { contextOf, hasPrefix, subjectIn } from "../qualified-subject.ts";
-import { Refusal, refusals } from "../refusal.ts";
+import { RegistryError, registryErrors } from "../refusal.ts";
 import type { Registry } from "../state/registry.ts";
 import type { IdentifiedSchema, SchemaVersion } from "../state/registry-state.ts";
-import { tellContent, tellVersion } from "./entities.ts";
+import { contentBody, versionBody } from "./entities.ts";
 import { type Call, flag, page, PlainText, type Route } from "./exchange.ts";
-import { isWanted, prefixOf, tellingOf } from "./subject-routes.ts";
+import { isWanted, prefixOf, bodyOptionsOf } from "./subject-routes.ts";
 
 export const listTypes: Route = () => SCHEMA_TYPES;
 
 export const readById: Route = (call) =>
   byId(call, (registry, context, { content }) => ({
-    ...tellContent(registry, context, content, tellingOf(call)),
+    ...contentBody(registry, context, content, bodyOptionsOf(call)),
     ...(flag(call.query, "fetchMaxId") ? { maxId: registry.state.idMax(context) } : {}),
   }));
 
@@ -23,7 +23,7 @@ export const readTextById: Route = (call) =>
   byId(
     call,
     (registry, context, { content }) =>
-      new PlainText(String(tellContent(registry, context, content, tellingOf(call))["schema"])),
+      new PlainText(String(contentBody(registry, context, content, bodyOptionsOf(call))["schema"])),
   );
 
 export const subjectsOfId: Route = (call) => usesOfId(call, (rows) => [...new Set(rows.map(({ subject }) => subject))]);
@@ -32,7 +32,7 @@ export const versionsOfId: Route = (call) =>
   usesOfId(call, (rows) => rows.map(({ subject, version }) => ({ subject, version })));
 
 export const readByGuid: Route = (call) =>
-  byGuid(call, (registry, context, { content }) => tellContent(registry, context, content, tellingOf(call)));
+  byGuid(call, (registry, context, { content }) => contentBody(registry, context, content, bodyOptionsOf(call)));
 
 /** In every context that has the schema. */
 export const idsOfGuid: Route = (call) =>
@@ -61,55 +61,57 @@ export const listSchemas: Route = (call) =>
       .filter((row) => ruleType === null || hasRule(registry, row, ruleType));
     return page(rows, call.query).map((row) => {
       const names = namesOf(row.subject);
-      return { ...tellVersion(registry, row, tellingOf(call)), ...(names.length === 0 ? {} : { aliases: names }) };
+      return { ...versionBody(registry, row, bodyOptionsOf(call)), ...(names.length === 0 ? {} : { aliases: names }) };
     });
   });
 
-type Tell = (registry: Registry, context: string, schema: IdentifiedSchema) => unknown;
+type Render = (registry: Registry, context: string, schema: IdentifiedSchema) => unknown;
 
-async function byId(call: Call, tell: Tell): Promise<unknown> {
-  const said = call.part("id");
-  if (!/^\d{1,10}$/.test(said)) return refusals.unknownSchema(`with the id ${said}`);
+async function byId(call: Call, render: Render): Promise<unknown> {
+  const requested = call.part("id");
+  if (!/^\d{1,10}$/.test(requested)) return registryErrors.unknownSchema(`with the id ${requested}`);
   const find = (registry: Registry, isCurrent: boolean) => {
     const context = contextOfId(registry, call);
-    const schema = registry.state.schema(context, Number(said));
-    if (schema === undefined) return refusals.unknownSchema(`with the id ${said}`);
-    if (call.access.readsAny(registry, schema.versions)) return tell(registry, context, schema);
+    const schema = registry.state.schema(context, Number(requested));
+    if (schema === undefined) return registryErrors.unknownSchema(`with the id ${requested}`);
+    if (call.access.readsAny(registry, schema.versions)) return render(registry, context, schema);
     // The cached state may lack the subject that allows it.
-    return isCurrent ? call.access.rejectSchema(schema, `with the id ${said}`) : null;
+    return isCurrent ? call.access.rejectSchema(schema, `with the id ${requested}`) : null;
   };
   const { known } = call.registry;
   const subject = subjectOfId(known, call);
-  // Behind a name that is not known here may stand a subject of another context, which has other ids.
+  // An unknown subject may be a new alias into another context, which has different ids.
   const mayBeStale = subject !== null && known.state.versions(subject).length === 0;
   const found = flag(call.query, "fetchMaxId") || mayBeStale ? null : find(known, false);
-  return found === null || found instanceof Refusal ? call.registry.read((registry) => find(registry, true)) : found;
+  return found === null || found instanceof RegistryError
+    ? call.registry.read((registry) => find(registry, true))
+    : found;
 }
 
-/** Who uses an id changes, so that is always looked up. */
-function usesOfId(call: Call, tell: (rows: readonly SchemaVersion[]) => unknown) {
+/** An id's subjects can change, so this always reads the current state. */
+function usesOfId(call: Call, render: (rows: readonly SchemaVersion[]) => unknown) {
   return call.registry.read((registry) => {
     const schema = registry.state.schema(contextOfId(registry, call), Number(call.part("id")));
-    if (schema === undefined) return refusals.unknownSchema(`with the id ${call.part("id")}`);
+    if (schema === undefined) return registryErrors.unknownSchema(`with the id ${call.part("id")}`);
     const { access } = call;
     if (!access.readsAny(registry, schema.versions)) return access.rejectSchema(schema, `with the id ${schema.id}`);
     const only = subjectOfId(registry, call);
     const rows = [...schema.versions]
       .filter(isWanted(call))
       .filter(({ subject }) => (only === null || subject === only) && access.allows("DESCRIBE", subject));
-    return tell(page(rows, call.query));
+    return render(page(rows, call.query));
   });
 }
 
-function byGuid(call: Call, tell: Tell) {
+function byGuid(call: Call, render: Render) {
   const guid = call.part("guid").toLowerCase();
   return call.registry.read((registry) => {
     const found = registry.withGuid(guid);
-    if (found === null) return refusals.unknownSchema(`with the guid ${guid}`);
+    if (found === null) return registryErrors.unknownSchema(`with the guid ${guid}`);
     const isReadable = call.access.readsAny(registry, found.schema.versions);
     const [readable] = isReadable ? [found] : readableCopies(registry, call, found.schema);
     if (readable === undefined) return call.access.rejectSchema(found.schema, `with the guid ${guid}`);
-    return tell(registry, readable.context, readable.schema);
+    return render(registry, readable.context, readable.schema);
   });
 }
 
@@ -132,7 +134,7 @@ function contextOfId(registry: Registry, call: Call): string {
 /** `?subject=`; null: none is named. */
 function subjectOfId(registry: Registry, { query, context }: Call): string | null {
   const subject = query.get("subject") ?? "";
-  return subject === "" ? null : registry.behindAlias(subjectIn(context, subject));
+  return subject === "" ? null : registry.resolveAlias(subjectIn(context, subject));
 }
 
 function hasRule(registry: Registry, row: SchemaVersion, type: string): boolean {

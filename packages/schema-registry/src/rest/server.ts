@@ -11,9 +11,9 @@ import {
 } from "@vitrine/http-server";
 import { KafkaError } from "@vitrine/kafka-client";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
-import { Refusal, refusals } from "../refusal.ts";
+import { RegistryError, registryErrors } from "../refusal.ts";
 import { parsePath } from "./path.ts";
-import { READ_ONLY_ROUTES, registryRoutes, type RegistryRoutesOptions, sendRefusal } from "./routes.ts";
+import { READ_ONLY_ROUTES, registryRoutes, type RegistryRoutesOptions, sendError } from "./routes.ts";
 
 const BODY_BYTES_MAX = 8 * 1024 * 1024;
 /** Confluent's codes for failed authentication and rate limits. */
@@ -48,13 +48,13 @@ export function createRegistryServer(options: RegistryServerOptions): FastifyIns
   app.setNotFoundHandler(sendNoRoute);
   app.setErrorHandler((error, request, reply) => {
     if (isBodyTooLarge(error))
-      return sendRefusal(reply, refusals.tooLarge(`the body is larger than ${BODY_BYTES_MAX} bytes`), 413);
+      return sendError(reply, registryErrors.tooLarge(`the body is larger than ${BODY_BYTES_MAX} bytes`), 413);
     if (request.is404) return sendNoRoute(request, reply);
-    if (error instanceof KafkaError) return sendRefusal(reply, refusals.storeFailed(error.message));
+    if (error instanceof KafkaError) return sendError(reply, registryErrors.storeFailed(error.message));
     // Any other error is a bug, unless the client disconnected while sending the body.
     if (error !== request.raw.errored)
       process.stderr.write(`${error instanceof Error ? error.stack : String(error)}\n`);
-    sendRefusal(reply, refusals.storeFailed("internal error in the schema registry; see its log"));
+    sendError(reply, registryErrors.storeFailed("internal error in the schema registry; see its log"));
   });
   void app.register(registryRoutes, { registry, clusterId });
   return app;
@@ -62,12 +62,12 @@ export function createRegistryServer(options: RegistryServerOptions): FastifyIns
 
 function rejectWrite(request: FastifyRequest, reply: FastifyReply): void {
   const action = `${request.method} ${requestPath(request)}`;
-  sendRefusal(reply, refusals.forbidden(`${action} is not allowed: the cluster is attached with --read-only`));
+  sendError(reply, registryErrors.forbidden(`${action} is not allowed: the cluster is attached with --read-only`));
 }
 
 function sendNoRoute(request: FastifyRequest, reply: FastifyReply): void {
   const path = requestPath(request);
   const allowed = allowedMethods(request).join(", ");
-  if (allowed === "") sendRefusal(reply, new Refusal(404, `path ${path} not found`));
-  else sendRefusal(reply, new Refusal(405, `${path} supports only ${allowed}`));
+  if (allowed === "") sendError(reply, new RegistryError(404, `path ${path} not found`));
+  else sendError(reply, new RegistryError(405, `${path} supports only ${allowed}`));
 }

@@ -3,7 +3,7 @@ import { type AclOperation, type Principal, principalText } from "@vitrine/core"
 import { denialOf, type Identity } from "@vitrine/http-server";
 import { type Authorizer, authorizerOfRules, isAdministrator } from "@vitrine/security";
 import { contextOf, subjectIn } from "../qualified-subject.ts";
-import { type Refusal, refusals } from "../refusal.ts";
+import { type RegistryError, registryErrors } from "../refusal.ts";
 import type { Registry } from "../state/registry.ts";
 import type { IdentifiedSchema, SchemaVersion } from "../state/registry-state.ts";
 import type { SchemaContent } from "../types.ts";
@@ -27,39 +27,39 @@ export class SubjectAccess {
   }
 
   /** Returns the rejection and records the denial, or returns null. */
-  require(operation: AclOperation, subject: string): Refusal | null {
+  require(operation: AclOperation, subject: string): RegistryError | null {
     const problem = denialOf(this.#identity, operation, "SUBJECT", subject);
-    return problem && refusals.forbidden(`${problem.detail}: ${problem.hint}`);
+    return problem && registryErrors.forbidden(`${problem.detail}: ${problem.hint}`);
   }
 
   /** SR72: an alias needs the permission on both names. */
-  requireWithAlias(registry: Registry, operation: AclOperation, subject: string): Refusal | null {
-    return this.require(operation, subject) ?? this.require(operation, registry.behindAlias(subject));
+  requireWithAlias(registry: Registry, operation: AclOperation, subject: string): RegistryError | null {
+    return this.require(operation, subject) ?? this.require(operation, registry.resolveAlias(subject));
   }
 
   /** SR71. */
-  requireAllSubjects(action: string): Refusal | null {
+  requireAllSubjects(action: string): RegistryError | null {
     const { principal, permissions } = this.#identity;
     if (isAdministrator(permissions) || permissions.allowsAll("ALTER_CONFIGS", "SUBJECT")) return null;
     permissions.authorize("ALTER_CONFIGS", "SUBJECT", "*");
-    return refusals.forbidden(
+    return registryErrors.forbidden(
       `${principalText(principal)} is not authorized to ${action}: ` +
         "it requires an administrator, or ALTER_CONFIGS on all subjects",
     );
   }
 
   /** The error names no subject, because the caller may not know the schema's subjects. */
-  rejectSchema(schema: IdentifiedSchema, label: string): Refusal {
+  rejectSchema(schema: IdentifiedSchema, label: string): RegistryError {
     const [row] = schema.versions;
     if (row !== undefined) this.require("DESCRIBE", row.subject);
-    return refusals.forbidden(
+    return registryErrors.forbidden(
       `${principalText(this.#identity.principal)} is not authorized to read the schema ${label}: ` +
         "it requires DESCRIBE on one of its subjects, or READ on a topic that uses it",
     );
   }
 
   /** SR75: otherwise a reference would make any schema readable. */
-  requireReferences(registry: Registry, subject: string, { references }: SchemaContent): Refusal | null {
+  requireReferences(registry: Registry, subject: string, { references }: SchemaContent): RegistryError | null {
     for (const { subject: name, version } of references) {
       const target = subjectIn(contextOf(subject), name);
       const row = registry.state.version(target, version);

@@ -1,20 +1,20 @@
 /** Subjects and their versions. */
 import { hasPrefix } from "../qualified-subject.ts";
-import { Refusal, refusals } from "../refusal.ts";
+import { RegistryError, registryErrors } from "../refusal.ts";
 import { guidOf } from "../state/guid.ts";
 import type { Registry } from "../state/registry.ts";
 import type { SchemaVersion } from "../state/registry-state.ts";
 import { findVersion, readSchema, register } from "../state/register.ts";
 import { deleteSubject, deleteVersion } from "../state/remove.ts";
-import { contentIn, numberIn, tellVersion } from "./entities.ts";
-import { type Call, flag, flagIfSaid, page, PlainText, type Route, subjectBehind, versionOf } from "./exchange.ts";
+import { contentIn, numberIn, versionBody } from "./entities.ts";
+import { type Call, flag, optionalFlag, page, PlainText, type Route, resolvedSubject, versionOf } from "./exchange.ts";
 
-/** Everywhere, unless the path names a context. */
+/** Defaults to all contexts, unless the path names one. */
 export function prefixOf({ query, context }: Call): string {
   return query.get("subjectPrefix") ?? (context === "." ? ":*:" : `:${context}:`);
 }
 
-/** Which versions are asked for: those that live, with `deleted` all, with `deletedOnly` the others. */
+/** Selects live versions by default, all with `deleted`, and soft-deleted ones with `deletedOnly`. */
 export function isWanted({ query }: Call): (row: SchemaVersion) => boolean {
   const onlyDeleted = flag(query, "deletedOnly");
   const withDeleted = flag(query, "deleted");
@@ -34,43 +34,43 @@ export const listSubjects: Route = (call) =>
 
 export const findSchema: Route = (call) => {
   const body = call.body();
-  const sent = body instanceof Refusal ? body : contentIn(body);
-  if (sent instanceof Refusal) return sent;
+  const sent = body instanceof RegistryError ? body : contentIn(body);
+  if (sent instanceof RegistryError) return sent;
   return call.registry.read((registry) => {
-    const subject = subjectBehind(registry, call);
+    const subject = resolvedSubject(registry, call);
     const rows = registry.state.versions(subject).filter(isWanted(call));
-    if (rows.length === 0) return refusals.unknownSubject(subject);
+    if (rows.length === 0) return registryErrors.unknownSubject(subject);
     const denial = call.access.requireReferences(registry, subject, sent);
     if (denial !== null) return denial;
-    const read = readSchema(registry, subject, { content: sent, normalize: flagIfSaid(call.query, "normalize") });
-    if (read instanceof Refusal) return read;
+    const read = readSchema(registry, subject, { content: sent, normalize: optionalFlag(call.query, "normalize") });
+    if (read instanceof RegistryError) return read;
     const row = findVersion(registry, rows, read, "lookup");
     return row === undefined
-      ? refusals.unknownSchema(`that matches this one in subject ${subject}`)
-      : tellVersion(registry, row, tellingOf(call));
+      ? registryErrors.unknownSchema(`that matches this one in subject ${subject}`)
+      : versionBody(registry, row, bodyOptionsOf(call));
   });
 };
 
 export const registerSchema: Route = async (call) => {
   const body = call.body();
-  const sent = body instanceof Refusal ? body : contentIn(body);
-  if (body instanceof Refusal || sent instanceof Refusal) return sent;
+  const sent = body instanceof RegistryError ? body : contentIn(body);
+  if (body instanceof RegistryError || sent instanceof RegistryError) return sent;
   const [id, version] = [numberIn(body, "id"), numberIn(body, "version")];
-  if (id instanceof Refusal) return id;
-  if (version instanceof Refusal) return version;
+  if (id instanceof RegistryError) return id;
+  if (version instanceof RegistryError) return version;
   const registered = await call.registry.change(
     (registry) =>
-      call.access.requireReferences(registry, subjectBehind(registry, call), sent) ??
+      call.access.requireReferences(registry, resolvedSubject(registry, call), sent) ??
       register(registry, {
-        subject: subjectBehind(registry, call),
+        subject: resolvedSubject(registry, call),
         content: sent,
-        normalize: flagIfSaid(call.query, "normalize"),
+        normalize: optionalFlag(call.query, "normalize"),
         isForced: flag(call.query, "force"),
         id,
         version,
       }),
   );
-  if (registered instanceof Refusal) return registered;
+  if (registered instanceof RegistryError) return registered;
   const { content } = registered;
   if (!call.acceptsUnknownProperties) return { id: registered.id };
   const { type, text, references, metadata, ruleSet } = content;
@@ -88,19 +88,22 @@ export const registerSchema: Route = async (call) => {
 
 export const listVersions: Route = (call) =>
   call.registry.read((registry) => {
-    const subject = subjectBehind(registry, call);
+    const subject = resolvedSubject(registry, call);
     const rows = registry.state.versions(subject).filter(isWanted(call));
-    if (rows.length === 0) return refusals.unknownSubject(subject);
+    if (rows.length === 0) return registryErrors.unknownSubject(subject);
     const asNegative = flag(call.query, "deletedAsNegative");
     const numbers = rows.map(({ version, isDeleted }) => (asNegative && isDeleted ? -version : version));
     return page(numbers, call.query);
   });
 
 export const readVersion: Route = (call) =>
-  withVersion(call, (registry, row) => tellVersion(registry, row, tellingOf(call)));
+  withVersion(call, (registry, row) => versionBody(registry, row, bodyOptionsOf(call)));
 
 export const readVersionText: Route = (call) =>
-  withVersion(call, (registry, row) => new PlainText(String(tellVersion(registry, row, tellingOf(call))["schema"])));
+  withVersion(
+    call,
+    (registry, row) => new PlainText(String(versionBody(registry, row, bodyOptionsOf(call))["schema"])),
+  );
 
 export const listUsers: Route = (call) =>
   withVersion(call, ({ state }, { subject, version }) => {
@@ -118,7 +121,7 @@ export const listUsers: Route = (call) =>
 
 export const findByMetadata: Route = (call) =>
   call.registry.read((registry) => {
-    const subject = subjectBehind(registry, call);
+    const subject = resolvedSubject(registry, call);
     const names = call.query.getAll("key");
     const values = call.query.getAll("value");
     const row = registry.state
@@ -130,33 +133,33 @@ export const findByMetadata: Route = (call) =>
         return names.every((name, at) => known.get(name) === values[at]);
       });
     return row === undefined
-      ? refusals.unknownSchema(`with this metadata in subject ${subject}`)
-      : tellVersion(registry, row, tellingOf(call));
+      ? registryErrors.unknownSchema(`with this metadata in subject ${subject}`)
+      : versionBody(registry, row, bodyOptionsOf(call));
   });
 
 export const removeSubject: Route = (call) =>
   call.registry.change((registry) =>
-    deleteSubject(registry, subjectBehind(registry, call), flag(call.query, "permanent")),
+    deleteSubject(registry, resolvedSubject(registry, call), flag(call.query, "permanent")),
   );
 
 export const removeVersion: Route = (call) => {
   const isPermanent = flag(call.query, "permanent");
   return call.registry.change((registry) => {
-    const subject = subjectBehind(registry, call);
-    // Deleted versions are told apart from unknown ones by the decision itself.
+    const subject = resolvedSubject(registry, call);
+    // `deleteVersion` distinguishes soft-deleted versions from unknown ones.
     const row = versionOf(registry, subject, call.part("version"), /^\d+$/.test(call.part("version")));
-    return row instanceof Refusal ? row : deleteVersion(registry, subject, row.version, isPermanent);
+    return row instanceof RegistryError ? row : deleteVersion(registry, subject, row.version, isPermanent);
   });
 };
 
-function withVersion(call: Call, tell: (registry: Registry, row: SchemaVersion) => unknown) {
+function withVersion(call: Call, render: (registry: Registry, row: SchemaVersion) => unknown) {
   return call.registry.read((registry) => {
-    const subject = subjectBehind(registry, call);
+    const subject = resolvedSubject(registry, call);
     const row = versionOf(registry, subject, call.part("version"), flag(call.query, "deleted"));
-    return row instanceof Refusal ? row : tell(registry, row);
+    return row instanceof RegistryError ? row : render(registry, row);
   });
 }
 
-export function tellingOf({ query, acceptsUnknownProperties }: Call) {
+export function bodyOptionsOf({ query, acceptsUnknownProperties }: Call) {
   return { format: query.get("format"), acceptsUnknownProperties };
 }

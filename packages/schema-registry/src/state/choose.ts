@@ -1,11 +1,11 @@
 /** Changes settings and modes: globally (null), for a context or for a subject. */
 import { contextOf, nameOf } from "../qualified-subject.ts";
-import { type Refusal, refusals } from "../refusal.ts";
+import { type RegistryError, registryErrors } from "../refusal.ts";
 import type { Mode, RegistrySettings } from "../types.ts";
 import type { Decision, RegistryRecord } from "./decision.ts";
 import type { Registry } from "./registry.ts";
 
-/** What is not said stays as it is. */
+/** Omitted settings are unchanged. */
 export function changeSettings(
   registry: Registry,
   of: string | null,
@@ -15,34 +15,34 @@ export function changeSettings(
   return { records: [{ key: { keytype: "CONFIG", subject: of }, value }], reply: settings };
 }
 
-export function dropSettings(registry: Registry, of: string | null): Decision<RegistrySettings> | Refusal {
+export function dropSettings(registry: Registry, of: string | null): Decision<RegistrySettings> | RegistryError {
   const before = registry.state.settings(of);
-  if (before === undefined && of !== null) return refusals.noSettings(of);
+  if (before === undefined && of !== null) return registryErrors.noSettings(of);
   return {
     records: before === undefined ? [] : [{ key: { keytype: "CONFIG", subject: of }, value: null }],
     reply: before ?? registry.settingsFor(""),
   };
 }
 
-/** Ids that are imported could be those of other schemas: into mode IMPORT go only empty scopes, unless it is forced. */
+/** Imported ids could collide with existing ones, so IMPORT mode requires an empty scope unless forced. */
 export function changeMode(
   registry: Registry,
   of: string | null,
   mode: Mode,
   isForced: boolean,
-): Decision<Mode> | Refusal {
+): Decision<Mode> | RegistryError {
   const inTheWay = mode === "IMPORT" && !isForced ? firstSubject(registry, of) : undefined;
   if (inTheWay !== undefined)
-    return refusals.notPermitted(
+    return registryErrors.notPermitted(
       `IMPORT mode requires that no subjects exist, but found ${inTheWay}; delete it, or use force=true`,
     );
   const value = { ...(of === null ? {} : { subject: of }), mode };
   return { records: [{ key: { keytype: "MODE", subject: of }, value }], reply: mode };
 }
 
-export function dropMode(registry: Registry, of: string | null, isRecursive: boolean): Decision<Mode> | Refusal {
+export function dropMode(registry: Registry, of: string | null, isRecursive: boolean): Decision<Mode> | RegistryError {
   const before = registry.state.mode(of);
-  if (before === undefined && of !== null && !isRecursive) return refusals.noMode(of);
+  if (before === undefined && of !== null && !isRecursive) return registryErrors.noMode(of);
   const scopes = [of, ...(isRecursive ? subjectsUnder(registry, of) : [])];
   const records = scopes
     .filter((scope) => registry.state.mode(scope) !== undefined)

@@ -20,8 +20,8 @@ const DIRECTIONS: Readonly<Record<CompatibilityLevel, { reads: boolean; isRead: 
   FULL_TRANSITIVE: { reads: true, isRead: true, all: true },
 };
 
-/** `versions`: ascending; of levels that are not transitive only the last one counts. */
-export function hindrances(
+/** `versions` is ascending. Non-transitive levels check only the last one. */
+export function incompatibilities(
   registry: Registry,
   schema: InspectedSchema,
   versions: readonly SchemaVersion[],
@@ -43,19 +43,19 @@ export function hindrances(
       reasons.push(`${level}: version ${row.version} cannot be compared: ${other}`);
       continue;
     }
-    const tell = (what: string) => (difference: Difference) =>
+    const render = (what: string) => (difference: Difference) =>
       `${level}: ${what}: ${difference.path === "" ? "" : `${difference.path}: `}${difference.detail} (${difference.rule})`;
     if (reads)
       reasons.push(
         ...schema
           .differencesFrom(other, settings)
-          .map(tell(`this schema cannot read all data written with version ${row.version}`)),
+          .map(render(`this schema cannot read all data written with version ${row.version}`)),
       );
     if (isRead)
       reasons.push(
         ...other
           .differencesFrom(schema, settings)
-          .map(tell(`version ${row.version} cannot read all data written with this schema`)),
+          .map(render(`version ${row.version} cannot read all data written with this schema`)),
       );
   }
   return reasons.slice(0, DIFFERENCES_MAX);

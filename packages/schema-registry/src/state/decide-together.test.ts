@@ -2,7 +2,7 @@ import { UNSECURED } from "@vitrine/http-server";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { MemoryRegistry } from "../../test/memory-registry.ts";
-import { Refusal } from "../refusal.ts";
+import { RegistryError } from "../refusal.ts";
 import { listSchemas } from "../rest/schema-routes.ts";
 import { SubjectAccess } from "../rest/subject-access.ts";
 import { changeSettings } from "./choose.ts";
@@ -14,7 +14,7 @@ const subjects = fc.constantFrom("a", "b", ":.test:a");
 const fields = fc.subarray(["x", "y", "z"]);
 const isRequired = fc.boolean();
 
-/** Changes of a few subjects, so that many of them have to do with those before. */
+/** Few subjects, so that many changes depend on earlier ones. */
 const changes = fc.array(
   fc.oneof(
     {
@@ -52,7 +52,7 @@ function added(subject: string, names: readonly string[], required: boolean): De
   return (registry) => register(registry, { subject, content, normalize: undefined, id: null, version: null });
 }
 
-const shown = (outcome: unknown) => (outcome instanceof Refusal ? outcome.code : outcome);
+const shown = (outcome: unknown) => (outcome instanceof RegistryError ? outcome.code : outcome);
 
 /** Calls the handler of `GET /schemas?deleted=true` directly: thousands of HTTP requests would slow the test down. */
 const schemasOf = (registry: MemoryRegistry) =>

@@ -1,17 +1,17 @@
 /** Decides several changes as one batch. Each is decided as if the earlier ones were already applied. */
-import { Refusal } from "../refusal.ts";
+import { RegistryError } from "../refusal.ts";
 import type { Decision, RegistryRecord } from "./decision.ts";
 import type { Registry } from "./registry.ts";
 
-export type Decide<Reply> = (registry: Registry) => Decision<Reply> | Refusal;
+export type Decide<Reply> = (registry: Registry) => Decision<Reply> | RegistryError;
 
 export interface DecidedTogether {
   readonly records: readonly RegistryRecord[];
-  /** Of the first changes, as many as go together; each counts once all records are written. */
+  /** The outcomes of the leading changes that fit in the batch. Valid once all records are committed. */
   readonly outcomes: readonly unknown[];
 }
 
-/** Gives at least one outcome. The registry is the same afterwards. `isEnough`: no more are to be decided. */
+/** Returns at least one outcome, and leaves the registry unchanged. `isEnough` ends the batch early. */
 export function decideTogether(
   registry: Registry,
   changes: readonly Decide<unknown>[],
@@ -24,13 +24,13 @@ export function decideTogether(
     for (const decide of changes) {
       if (outcomes.length > 0 && isEnough()) break;
       const decision = decide(registry);
-      if (decision instanceof Refusal) {
+      if (decision instanceof RegistryError) {
         outcomes.push(decision);
         continue;
       }
       const added = decision.records.map((record) => registry.state.tryVersion(record.key, record.value));
       undo.push(...added.filter((back) => back !== null));
-      // Only new versions can be taken back: what changes anything else goes by itself.
+      // Only new versions can be rolled back, so any other change needs its own batch.
       const isAlone = added.includes(null);
       if (isAlone && records.length > 0) break;
       records.push(...decision.records);

@@ -1,15 +1,15 @@
 import type { RegistryKey } from "./record-key.ts";
 
-/** A record that a decision wants to be written. */
+/** A record to write to `_schemas`. */
 export interface RegistryRecord {
   readonly key: RegistryKey;
-  /** null: what the key named is gone. */
+  /** Null for a tombstone. */
   readonly value: Readonly<Record<string, unknown>> | null;
-  /** Of a context: the highest id that it ever gave. */
+  /** In a context's record: the highest id ever assigned. */
   readonly idMax?: number;
 }
 
-/** The reply counts once the records are written, all of them. */
+/** The reply is valid once all records are committed. */
 export interface Decision<Reply> {
   readonly records: readonly RegistryRecord[];
   readonly reply: Reply;

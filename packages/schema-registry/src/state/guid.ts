@@ -4,7 +4,7 @@ import type { SchemaContent } from "../types.ts";
 
 const guids = new WeakMap<SchemaContent, string>();
 
-/** The same everywhere for the same schema. */
+/** Depends only on the content, so it is equal in every context. */
 export function guidOf(content: SchemaContent): string {
   const known = guids.get(content);
   if (known !== undefined) return known;

@@ -4,7 +4,7 @@
  */
 export type RegistryKey =
   | { readonly keytype: "SCHEMA"; readonly subject: string; readonly version: number }
-  /** null: of all subjects. */
+  /** A null subject is the global scope. */
   | { readonly keytype: "CONFIG" | "MODE"; readonly subject: string | null }
   | { readonly keytype: "DELETE_SUBJECT" | "CLEAR_SUBJECT"; readonly subject: string }
   | { readonly keytype: "CONTEXT"; readonly context: string };
@@ -22,7 +22,7 @@ export function formatKey(key: RegistryKey): string {
   }
 }
 
-/** null: a key of something that this registry does not have, or of nothing (NOOP); its records stay as they are. */
+/** Returns null for NOOP and unsupported keys, whose records are ignored. */
 export function parseKey(json: unknown): RegistryKey | null {
   if (typeof json !== "object" || json === null) return null;
   const { keytype, subject, version, context }: Record<string, unknown> = { ...json };

@@ -26,7 +26,7 @@ export function formatSchema(subject: string, version: number, { id, content, is
     subject,
     version,
     id,
-    // Without it, it is Avro: so older registries can read those.
+    // Avro is the default. Omitting it lets older registries read the record.
     ...(type === "AVRO" ? {} : { schemaType: type }),
     ...(references.length === 0 ? {} : { references }),
     ...(metadata === null ? {} : { metadata }),
@@ -50,10 +50,9 @@ export function parseSchema(value: Members): SchemaValue | null {
   return { id, content, isDeleted: deleted === true };
 }
 
-/** Most schemas have the same. */
 const NONE: readonly SchemaReference[] = [];
 
-/** null: they are none. */
+/** Returns null if the value is malformed. */
 export function parseReferences(value: unknown): readonly SchemaReference[] | null {
   if (value === undefined || value === null) return NONE;
   if (!Array.isArray(value)) return null;

@@ -2,9 +2,9 @@
 import { stableJson } from "@vitrine/formats/json";
 import type { SchemaReference } from "@vitrine/formats/schema";
 import { checkSubject, contextOf, DEFAULT_CONTEXT, subjectIn } from "../qualified-subject.ts";
-import { Refusal, refusals } from "../refusal.ts";
+import { RegistryError, registryErrors } from "../refusal.ts";
 import type { SchemaContent } from "../types.ts";
-import { hindrances } from "./compatibility.ts";
+import { incompatibilities } from "./compatibility.ts";
 import type { Decision, RegistryRecord } from "./decision.ts";
 import type { InspectedSchema } from "./inspected-schema.ts";
 import { formatSchema } from "./record-value.ts";
@@ -13,11 +13,11 @@ import type { SchemaVersion } from "./registry-state.ts";
 
 export interface Registration {
   readonly subject: string;
-  /** As it was sent; a reference may say -1 for the latest version. */
+  /** As sent by the client. A reference's version may be -1 for the latest. */
   readonly content: SchemaContent;
-  /** undefined: as the subject's settings say. */
+  /** Defaults to the subject's setting. */
   readonly normalize: boolean | undefined;
-  /** It need not fit the versions before it. */
+  /** Skips the compatibility check. */
   readonly isForced?: boolean;
   /** Only in mode IMPORT. */
   readonly id: number | null;
@@ -38,60 +38,62 @@ interface SentSchema {
   readonly isNormal: boolean;
 }
 
-export function register(registry: Registry, asked: Registration): Decision<Registered> | Refusal {
-  const { subject } = asked;
+export function register(registry: Registry, request: Registration): Decision<Registered> | RegistryError {
+  const { subject } = request;
   const wrong = checkSubject(subject);
-  if (wrong !== null) return refusals.invalidSubject(wrong);
+  if (wrong !== null) return registryErrors.invalidSubject(wrong);
   const mode = registry.modeFor(subject);
-  const isImport = asked.id !== null;
+  const isImport = request.id !== null;
   if (isImport && mode !== "IMPORT")
-    return refusals.notPermitted(`${subject} is in ${mode} mode; a schema with an explicit id requires IMPORT mode`);
+    return registryErrors.notPermitted(
+      `${subject} is in ${mode} mode; a schema with an explicit id requires IMPORT mode`,
+    );
   if (!isImport && mode !== "READWRITE")
-    return refusals.notPermitted(
+    return registryErrors.notPermitted(
       mode === "IMPORT"
         ? `${subject} is in IMPORT mode, which requires an id with each schema`
         : `${subject} is in ${mode} mode, which does not allow new schemas`,
     );
-  const read = readSchema(registry, subject, asked);
-  if (read instanceof Refusal) return read;
+  const read = readSchema(registry, subject, request);
+  if (read instanceof RegistryError) return read;
   const { schema, content } = read;
   const context = contextOf(subject);
-  if (isImport) return importAs(registry, subject, read, { id: asked.id, version: asked.version });
+  if (isImport) return importAs(registry, subject, read, { id: request.id, version: request.version });
 
   const same = findVersion(registry, registry.liveVersions(subject), read, "registration");
   if (same !== undefined) {
     const { id, version } = same;
     return { records: [], reply: { id, subject, version, content: registry.contentOf(same) } };
   }
-  if (schema.violation !== null) return refusals.invalidSchema(schema.violation);
+  if (schema.violation !== null) return registryErrors.invalidSchema(schema.violation);
   const settings = registry.settingsFor(subject);
   const group = settings.compatibilityGroup;
   const comparable = registry
     .liveVersions(subject)
     .filter((row) => group === undefined || groupOf(registry.contentOf(row), group) === groupOf(content, group));
-  const reasons = asked.isForced === true ? [] : hindrances(registry, schema, comparable, settings);
-  if (reasons.length > 0) return refusals.incompatible(reasons);
+  const reasons = request.isForced === true ? [] : incompatibilities(registry, schema, comparable, settings);
+  if (reasons.length > 0) return registryErrors.incompatible(reasons);
   const id = registry.state.idOf(context, content) ?? registry.state.idMax(context) + 1;
   return write(registry, { subject, version: nextVersion(registry, subject), id, content });
 }
 
-/** The schema of a request, understood, in the form in which it is kept. */
+/** Parses a request's schema and converts it to its stored form. */
 export function readSchema(
   registry: Registry,
   subject: string,
   { content: sent, normalize }: Pick<Registration, "content" | "normalize">,
-): SentSchema | Refusal {
+): SentSchema | RegistryError {
   const context = contextOf(subject);
   const references: SchemaReference[] = [];
   for (const reference of sent.references) {
     const at = subjectIn(context, reference.subject);
     const version = reference.version === -1 ? registry.liveVersions(at).at(-1)?.version : reference.version;
     if (version === undefined)
-      return refusals.invalidSchema(`the schema refers to the latest version of ${at}, which has no versions`);
+      return registryErrors.invalidSchema(`the schema refers to the latest version of ${at}, which has no versions`);
     references.push({ ...reference, version });
   }
   const schema = registry.parse(context, { ...sent, references });
-  if (typeof schema === "string") return refusals.invalidSchema(schema);
+  if (typeof schema === "string") return registryErrors.invalidSchema(schema);
   const isNormal = normalize ?? registry.settingsFor(subject).normalize ?? false;
   return { schema, isNormal, content: { ...sent, references, text: isNormal ? schema.normalized() : schema.text } };
 }
@@ -138,13 +140,13 @@ function importAs(
   subject: string,
   sent: SentSchema,
   { id, version }: { readonly id: number; readonly version: number | null },
-): Decision<Registered> | Refusal {
+): Decision<Registered> | RegistryError {
   const context = contextOf(subject);
   const known = registry.state.schema(context, id)?.content;
   if (known !== undefined && (known.text !== sent.content.text || known.type !== sent.content.type)) {
     const stored = comparableTo(registry, context, known, sent.content);
     if (stored === null || !hasSameText(stored, sent))
-      return refusals.idDiffers(`id ${id} already belongs to another schema`);
+      return registryErrors.idDiffers(`id ${id} already belongs to another schema`);
   }
   const content = { ...sent.content, text: (known ?? sent.content).text };
   return write(registry, { subject, version: version ?? nextVersion(registry, subject), id, content });
@@ -161,7 +163,7 @@ function write(registry: Registry, reply: Registered): Decision<Registered> {
   return { records, reply };
 }
 
-/** Deleted ones keep their numbers. */
+/** Soft-deleted versions retain their numbers. */
 function nextVersion(registry: Registry, subject: string): number {
   return (registry.state.versions(subject).at(-1)?.version ?? 0) + 1;
 }

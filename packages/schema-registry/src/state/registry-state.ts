@@ -17,23 +17,22 @@ export interface SchemaVersion {
 export interface IdentifiedSchema {
   readonly id: number;
   readonly content: SchemaContent;
-  /** Where it is registered, with those that are deleted. */
+  /** Includes soft-deleted versions. */
   readonly versions: Iterable<SchemaVersion>;
 }
 
-/** What a record says besides its key and value. */
-export interface RecordFacts {
+export interface RecordMetadata {
   readonly writtenMs: number;
-  /** The highest id that was ever given in the context, where a record of a context tells it. */
+  /** In a context's record: the highest id ever assigned. */
   readonly idMax: number | null;
 }
 
 class KnownSchema implements IdentifiedSchema {
   readonly id: number;
   readonly content: SchemaContent;
-  /** Nearly every schema is in one place, and there may be many schemas. */
+  /** Most schemas have one version, so this saves a map for each. */
   #only: SchemaVersion | null = null;
-  /** One like "string" may be in the subjects of all topics: by subject and version. */
+  /** By subject and version. A schema such as "string" may be in every subject. */
   #rows: Map<string, SchemaVersion> | null = null;
 
   constructor(id: number, content: SchemaContent) {
@@ -51,27 +50,27 @@ class KnownSchema implements IdentifiedSchema {
 
   put(row: SchemaVersion): void {
     const only = this.#only;
-    if (this.#rows !== null) this.#rows.set(placeOf(row), row);
-    else if (only === null || placeOf(only) === placeOf(row)) this.#only = row;
+    if (this.#rows !== null) this.#rows.set(versionKey(row), row);
+    else if (only === null || versionKey(only) === versionKey(row)) this.#only = row;
     else {
-      this.#rows = new Map([only, row].map((one) => [placeOf(one), one]));
+      this.#rows = new Map([only, row].map((one) => [versionKey(one), one]));
       this.#only = null;
     }
   }
 
   remove(row: SchemaVersion): void {
-    if (this.#rows !== null) this.#rows.delete(placeOf(row));
+    if (this.#rows !== null) this.#rows.delete(versionKey(row));
     else this.#only = null;
   }
 }
 
-function placeOf({ subject, version }: SchemaVersion): string {
+function versionKey({ subject, version }: SchemaVersion): string {
   return `${subject} ${version}`;
 }
 
 class Context {
   readonly byId = new Map<number, KnownSchema>();
-  /** The ids of equal schemas. Made when somebody first asks: who only reads values needs none, and it takes all texts to make it. */
+  /** Built on first use, because it indexes every schema text and decoding does not need it. */
   #ids: IdsOfContent | null = null;
   idMax = 0;
 
@@ -111,7 +110,7 @@ class IdsOfContent {
     const kind = kindOf(content);
     const ids = this.#ids.get(kind) ?? new Map<string, number>();
     this.#ids.set(kind, ids);
-    // Of several ids for one schema, as an import may bring them, the first counts.
+    // An import may give one schema several ids. The first wins.
     if (!ids.has(content.text)) ids.set(content.text, id);
   }
 
@@ -129,14 +128,15 @@ export class RegistryState {
   /** `subject version` to the schemas that refer to it. */
   readonly #users = new Map<string, Set<KnownSchema>>();
 
-  apply(key: RegistryKey, value: Readonly<Record<string, unknown>> | null, facts: RecordFacts): void {
+  apply(key: RegistryKey, value: Readonly<Record<string, unknown>> | null, metadata: RecordMetadata): void {
     switch (key.keytype) {
       case "SCHEMA":
-        return this.#applySchema(key.subject, key.version, value, facts);
+        return this.#applySchema(key.subject, key.version, value, metadata);
       case "DELETE_SUBJECT": {
         const upTo = Number(value?.["version"] ?? 0);
         for (const row of this.versions(key.subject))
-          if (row.version <= upTo && !row.isDeleted) this.#put({ ...row, isDeleted: true, writtenMs: facts.writtenMs });
+          if (row.version <= upTo && !row.isDeleted)
+            this.#put({ ...row, isDeleted: true, writtenMs: metadata.writtenMs });
         return;
       }
       case "CLEAR_SUBJECT":
@@ -154,14 +154,17 @@ export class RegistryState {
       }
       case "CONTEXT": {
         const context = this.#context(key.context);
-        if (value !== null) context.idMax = Math.max(context.idMax, facts.idMax ?? 0);
+        if (value !== null) context.idMax = Math.max(context.idMax, metadata.idMax ?? 0);
         else if (context.byId.size === 0 && key.context !== DEFAULT_CONTEXT) this.#contexts.delete(key.context);
         return;
       }
     }
   }
 
-  /** Applies a new version of a subject that nobody has written yet, and gives the way back; null: the record says something else, and nothing was done. */
+  /**
+   * Tentatively applies a new version, and returns the undo function. Returns null, without a change, for any other
+   * record.
+   */
   tryVersion(key: RegistryKey, value: Readonly<Record<string, unknown>> | null): (() => void) | null {
     if (key.keytype !== "SCHEMA" || value === null) return null;
     const { subject, version } = key;
@@ -183,7 +186,7 @@ export class RegistryState {
     return this.#contexts.keys();
   }
 
-  /** Ascending, with those that are deleted. Empty: there is no such subject, and never was one that is remembered. */
+  /** Ascending, including soft-deleted versions. Empty for an unknown subject. */
   versions(subject: string): readonly SchemaVersion[] {
     return [...this.#versionsOf(subject).values()].toSorted((a, b) => a.version - b.version);
   }
@@ -220,12 +223,12 @@ export class RegistryState {
     return this.#users.get(`${subject} ${version}`) ?? [];
   }
 
-  /** Those that were set for exactly this; null: all subjects. */
+  /** The scope's own settings, without inheritance. Null is the global scope. */
   settings(of: string | null): RegistrySettings | undefined {
     return this.#settings.get(of);
   }
 
-  /** Everything that something was set for. */
+  /** The scopes that have their own settings. */
   scopes(): Iterable<string | null> {
     return this.#settings.keys();
   }
@@ -238,7 +241,7 @@ export class RegistryState {
     subject: string,
     version: number,
     value: Readonly<Record<string, unknown>> | null,
-    { writtenMs }: RecordFacts,
+    { writtenMs }: RecordMetadata,
   ): void {
     const before = this.version(subject, version);
     const read = value === null ? null : parseSchema(value);
@@ -291,7 +294,7 @@ export class RegistryState {
 
 const NO_VERSIONS: ReadonlyMap<number, SchemaVersion> = new Map();
 
-/** Everything but the text, which would be there twice. */
+/** An index key that omits the text, to avoid storing it twice. */
 function kindOf({ type, references, metadata, ruleSet }: SchemaContent): string {
   const hasMore = references.length > 0 || metadata !== null || ruleSet !== null;
   return hasMore ? `${type} ${stableJson([references, metadata, ruleSet])}` : type;

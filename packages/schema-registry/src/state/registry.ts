@@ -10,7 +10,7 @@ import { inspect, type InspectedSchema } from "./inspected-schema.ts";
 import { type IdentifiedSchema, RegistryState, type SchemaVersion } from "./registry-state.ts";
 
 const PARSED_MAX = 2_000;
-/** References of references of references. */
+/** Includes transitive references. */
 const REFERENCES_MAX = 1_000;
 
 export const DEFAULT_SETTINGS = {
@@ -26,12 +26,12 @@ interface FoundSchema {
 
 export class Registry {
   readonly state = new RegistryState();
-  /** By content, which never changes: the oldest goes first. */
+  /** A cache by immutable content. The oldest entry is evicted first. */
   readonly #parsed = new Map<SchemaContent, InspectedSchema | string>();
   readonly #sources = new WeakMap<SchemaContent, SchemaSource>();
   #runTask: RunTask = runUnbounded;
 
-  /** Made when somebody asks for one that is not in it. */
+  /** Rebuilt on a miss. */
   #byGuid: ReadonlyMap<string, FoundSchema> = new Map();
 
   /** Runs `decide` with `runTask` doing its schema work. Servers always do, to give that work a time budget. */
@@ -62,7 +62,7 @@ export class Registry {
     return typeof source === "string" ? source : inspect(source, (work, input) => this.#runTask(work, input));
   }
 
-  /** The same for one that is registered, remembered. */
+  /** A cached `parse`, for registered schemas. */
   parsed(context: string, content: SchemaContent): InspectedSchema | string {
     const known = this.#parsed.get(content);
     if (known !== undefined) return known;
@@ -81,7 +81,7 @@ export class Registry {
     return this.withGuids([guid]).get(guid) ?? null;
   }
 
-  /** Those that are registered. The index is rebuilt at most once, however many are not. */
+  /** Omits unknown GUIDs. Rebuilds the index at most once per call. */
   withGuids(guids: readonly string[]): ReadonlyMap<string, FoundSchema> {
     const isCurrent = (guid: string) => {
       const known = this.#byGuid.get(guid);
@@ -99,12 +99,12 @@ export class Registry {
     return new Map(guids.filter(isCurrent).map((guid) => [guid, this.#byGuid.get(guid)!]));
   }
 
-  /** Those that are not deleted, ascending. */
+  /** Ascending, without soft-deleted versions. */
   liveVersions(subject: string): readonly SchemaVersion[] {
     return this.state.versions(subject).filter(({ isDeleted }) => !isDeleted);
   }
 
-  /** What holds for the subject: its own, else its context's, else those of all. */
+  /** The effective settings: the subject's override its context's, which override the global ones. */
   settingsFor(subject: string): RegistrySettings {
     return Object.assign(
       {},
@@ -125,19 +125,18 @@ export class Registry {
     return "READWRITE";
   }
 
-  /** Another subject may stand behind the name. */
-  behindAlias(subject: string): string {
+  resolveAlias(subject: string): string {
     const { alias } = this.state.settings(subject) ?? {};
     return alias === undefined ? subject : subjectIn(contextOf(subject), alias);
   }
 
-  /** Subjects with the names that stand for them. */
+  /** Alias names by target subject. */
   aliases(): ReadonlyMap<string, readonly string[]> {
-    const names = [...this.state.scopes()].filter((scope) => scope !== null && this.behindAlias(scope) !== scope);
-    return Map.groupBy(names as readonly string[], (name) => this.behindAlias(name));
+    const names = [...this.state.scopes()].filter((scope) => scope !== null && this.resolveAlias(scope) !== scope);
+    return Map.groupBy(names as readonly string[], (name) => this.resolveAlias(name));
   }
 
-  /** All references, each after its own; or what is missing. Of those with the same name, the nearest one counts. */
+  /** The transitive references in dependency order, or an error message. For duplicate names, the nearest wins. */
   #resolve(context: string, references: readonly SchemaReference[]): readonly ResolvedReference[] | string {
     const contents = new Map<string, SchemaContent>();
     const queue = [{ context, references }];
@@ -165,7 +164,7 @@ export class Registry {
   }
 }
 
-/** From the narrowest on. */
+/** Narrowest first. */
 function scopesOf(subject: string): readonly (string | null)[] {
   return [subject, wholeContext(contextOf(subject)), wholeContext(GLOBAL_CONTEXT), null];
 }
