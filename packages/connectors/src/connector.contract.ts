@@ -6,43 +6,43 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 /** A record as `startSink` takes it. */
 export type TestRecord = Parameters<TestedSink["put"]>[0][number];
 
-/** The server ends, and comes back with its data. */
+/** Stops the server, and restarts it with its data. */
 export interface Outage {
   begin(): Promise<void>;
   end(): Promise<void>;
 }
 
 export interface SourceHarness extends AsyncDisposable {
-  /** Settings of a connector that nobody has run, and that finds nothing yet. */
+  /** Settings for a new connector with an empty source. */
   settings(): Promise<Readonly<Record<string, string>>>;
-  /** Makes something of each number where the last settings look, which the connector has to bring. */
+  /** Writes one item per number to the source of the latest settings. */
   write(numbers: readonly number[]): Promise<void>;
-  /** Which number a record brings; null: none, it only goes with others. */
+  /** The record's number, or null for an auxiliary record. */
   read(record: SourceRecord): number | null;
-  /** Absent: it has no server. */
+  /** Absent for connectors without a server. */
   readonly outage?: Outage;
 }
 
 export interface SinkHarness extends AsyncDisposable {
-  /** Settings of a connector that nobody has run, with a target that is empty. */
+  /** Settings for a new connector with an empty target. */
   settings(): Promise<Readonly<Record<string, string>>>;
   record(number: number): TestRecord;
   /** The numbers that are in the target of the last settings. */
   stored(): Promise<number[]>;
-  /** Whether what comes twice is there once. */
+  /** Whether a redelivered record is stored only once. */
   readonly isIdempotent: boolean;
   readonly outage?: Outage;
 }
 
 export interface ContractOptions {
-  /** Whether it speaks to a server, which can be gone for a while. */
+  /** Whether the connector uses a server, so that outage tests apply. */
   readonly hasServer: boolean;
 }
 
 const sorted = (numbers: readonly number[]) => numbers.toSorted((a, b) => a - b);
 
-/** Tries again while the error may pass, as the runtime does. */
-async function persist<T>(work: () => Promise<T>): Promise<T> {
+/** Retries after retriable errors, as the runtime does. */
+async function withRetries<T>(work: () => Promise<T>): Promise<T> {
   for (;;) {
     try {
       return await work();
@@ -54,7 +54,7 @@ async function persist<T>(work: () => Promise<T>): Promise<T> {
 }
 
 /** The same connector, whose tasks never learn that anything was written. */
-function unheard(connector: SourceConnector): SourceConnector {
+function withoutAcks(connector: SourceConnector): SourceConnector {
   return {
     ...connector,
     task(config, own) {
@@ -81,11 +81,11 @@ export function describeSourceContract(
     });
     afterAll(() => harness?.[Symbol.asyncDispose]());
 
-    /** All that comes until these have come. */
-    async function bring(source: TestedSource, wanted: readonly number[]): Promise<number[]> {
+    /** Polls until the wanted numbers have arrived, and returns all numbers received. */
+    async function pollUntil(source: TestedSource, wanted: readonly number[]): Promise<number[]> {
       const came: number[] = [];
       while (!wanted.every((number) => came.includes(number)))
-        for (const record of await persist(() => source.next(1))) {
+        for (const record of await withRetries(() => source.next(1))) {
           const number = harness.read(record);
           if (number !== null) came.push(number);
         }
@@ -96,13 +96,13 @@ export function describeSourceContract(
       const settings = await harness.settings();
       const first = await startSource(connector, settings);
       await harness.write([1, 2, 3]);
-      expect(await bring(first, [1, 2, 3])).toEqual([1, 2, 3]);
+      expect(await pollUntil(first, [1, 2, 3])).toEqual([1, 2, 3]);
       await first.stop();
       await harness.write([4, 5]);
       const second = await startSource(connector, settings, { offsets: first.offsets });
-      expect(await bring(second, [4, 5])).toEqual([4, 5]);
+      expect(await pollUntil(second, [4, 5])).toEqual([4, 5]);
       await harness.write([6]);
-      expect(await bring(second, [6])).toEqual([6]);
+      expect(await pollUntil(second, [6])).toEqual([6]);
       await second.stop();
     });
 
@@ -110,14 +110,14 @@ export function describeSourceContract(
       const settings = await harness.settings();
       const first = await startSource(connector, settings);
       await harness.write([1, 2]);
-      await bring(first, [1, 2]);
+      await pollUntil(first, [1, 2]);
       await first.stop();
       await harness.write([3, 4]);
-      const dying = await startSource(unheard(connector), settings, { offsets: first.offsets });
-      await bring(dying, [3, 4]);
+      const dying = await startSource(withoutAcks(connector), settings, { offsets: first.offsets });
+      await pollUntil(dying, [3, 4]);
       await dying.stop();
       const second = await startSource(connector, settings, { offsets: first.offsets });
-      expect(sorted(await bring(second, [3, 4]))).toEqual([3, 4]);
+      expect(sorted(await pollUntil(second, [3, 4]))).toEqual([3, 4]);
       await second.stop();
     });
 
@@ -126,12 +126,12 @@ export function describeSourceContract(
       const outage = harness.outage!;
       const source = await startSource(connector, await harness.settings());
       await harness.write([1]);
-      await bring(source, [1]);
+      await pollUntil(source, [1]);
       await outage.begin();
       await expect(source.next(1)).rejects.toMatchObject({ retriable: true });
       await outage.end();
       await harness.write([2]);
-      expect(await bring(source, [2])).toContain(2);
+      expect(await pollUntil(source, [2])).toContain(2);
       await source.stop();
     });
   });
@@ -189,7 +189,7 @@ export function describeSinkContract(
       };
       await expect(attempt()).rejects.toMatchObject({ retriable: true });
       await outage.end();
-      await persist(attempt);
+      await withRetries(attempt);
       expect([...new Set(sorted(await harness.stored()))]).toEqual([1, 2]);
       await sink.stop();
     });

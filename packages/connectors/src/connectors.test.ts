@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { documentedConfigurations, ownSettings } from "../test/documented.ts";
 import connectors from "./index.ts";
 
-test("IO4 every setting says what it is for, and its default is legal", () => {
+test("IO4 every setting is documented, and its default is valid", () => {
   for (const { name, config } of connectors) {
     const given = new Map(
       Object.entries(config).flatMap(([setting, def]) => {
@@ -22,7 +22,7 @@ test("no two connectors share a name", () => {
   expect(names).toEqual([...new Set(names)]);
 });
 
-test("each configuration of the manual is legal, and each connector has one", async () => {
+test("the manual has a valid configuration for each connector", async () => {
   const configurations = documentedConfigurations();
   expect(new Set(configurations.map((configuration) => configuration["connector.class"]))).toEqual(
     new Set(connectors.map(({ name }) => name)),

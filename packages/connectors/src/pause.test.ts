@@ -2,7 +2,7 @@ import { getEventListeners } from "node:events";
 import { expect, test } from "vitest";
 import { firstOf } from "./pause.ts";
 
-test("IO7 a wait ends with the first that comes or with its signal, and leaves nothing at the signal", async () => {
+test("IO7 a wait ends with the first result or an abort, and removes its listener", async () => {
   const ending = new AbortController();
   const never = new Promise<string>(() => undefined);
   expect(await firstOf([never, Promise.resolve("came")], ending.signal)).toBe("came");

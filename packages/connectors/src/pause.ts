@@ -1,6 +1,6 @@
 import { setTimeout as after } from "node:timers/promises";
 
-/** Ends after this time, or at once with the signal. */
+/** Resolves after the delay, or as soon as the signal aborts. */
 export async function pause(delayMs: number, signal: AbortSignal): Promise<void> {
   try {
     await after(delayMs, undefined, { signal });
@@ -9,7 +9,10 @@ export async function pause(delayMs: number, signal: AbortSignal): Promise<void>
   }
 }
 
-/** What the first of these comes to; null: the signal was faster. It leaves nothing behind at the signal, which may outlive many waits. */
+/**
+ * The first result, or null if the signal aborts first. Removes its listener, because the signal may outlive many
+ * waits.
+ */
 export async function firstOf<Value>(waits: readonly Promise<Value>[], signal: AbortSignal): Promise<Value | null> {
   if (signal.aborted) return null;
   const aborted = Promise.withResolvers<null>();

@@ -8,7 +8,7 @@ export interface TestBroker extends AsyncDisposable {
 }
 
 export async function startBroker(
-  hear: (packet: Packet, send: (answer: Packet) => void) => void,
+  onPacket: (packet: Packet, send: (response: Packet) => void) => void,
   closed: () => void = () => undefined,
 ): Promise<TestBroker> {
   const server = createServer((socket: Socket) => {
@@ -16,7 +16,7 @@ export async function startBroker(
     const reader = parser({ protocolVersion: 4 });
     reader.on("packet", (packet) => {
       if (packet.cmd === "connect") send({ cmd: "connack", returnCode: 0, sessionPresent: false });
-      hear(packet, send);
+      onPacket(packet, send);
     });
     socket.on("data", (chunk) => void reader.parse(chunk));
     socket.on("close", closed);

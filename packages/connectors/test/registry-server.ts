@@ -18,9 +18,9 @@ export async function serveRegistry(): Promise<RegistryServer> {
   const server = createServer((request, reply) => {
     calls.push(`${request.method} ${request.url!.replace(/\?.*/, "")}`);
     void text(request).then(async (body) => {
-      const said = body === "" ? undefined : (JSON.parse(body) as unknown);
-      const [status, answer] = await registry.call(request.method!, request.url!, said);
-      reply.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify(answer));
+      const requestBody = body === "" ? undefined : (JSON.parse(body) as unknown);
+      const [status, response] = await registry.call(request.method!, request.url!, requestBody);
+      reply.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify(response));
     });
   });
   server.listen(0, "127.0.0.1");

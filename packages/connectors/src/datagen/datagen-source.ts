@@ -6,7 +6,7 @@ import { pause } from "../pause.ts";
 import type { RecordSet } from "./quickstarts.ts";
 import { QUICKSTARTS, type RecordSetConfig, RecordSetError, recordSetOf } from "./record-set.ts";
 
-/** Few enough to be gone before memory is cleared up. */
+/** Small batches are released before garbage collection promotes them. */
 const BATCH_MAX = 2_000;
 
 interface DatagenConfig extends RecordSetConfig {
@@ -51,7 +51,7 @@ class DatagenTask implements SourceTask {
     if (signal.aborted) return [];
     const records: SourceRecord[] = [];
     const nowMs = performance.now();
-    // What a timer missed is made up for, but not what a pause left out.
+    // Catch up after a late timer, but not after a pause.
     this.#nextMs = Math.max(this.#nextMs, nowMs - 1000);
     while (!isDone() && records.length < BATCH_MAX && this.#nextMs <= nowMs) {
       const random = seededRandom(this.#config["random.seed"] + this.#task * 0x9e3779b9 + this.#iteration * 0x85ebca6b);

@@ -8,7 +8,7 @@ import { QUICKSTARTS } from "./record-set.ts";
 
 const fast = { "max.interval": "0" };
 
-test("IO20 the records come again from the same seed, and a restarted task goes on counting", async () => {
+test("IO20 a seed reproduces the records, and a restarted task resumes its count", async () => {
   /** Each task ends after so many records in all. */
   const run = async (...ends: number[]) => {
     const values: unknown[] = [];

@@ -4,7 +4,7 @@
 import type { ConnectValue, Schema, SchemaType } from "@vitrine/connect/plugin";
 import { type Random, randomBelow } from "@vitrine/core";
 
-export interface Moment {
+export interface RecordContext {
   /** Counts the records from 0. */
   readonly iteration: number;
   readonly nowMs: number;
@@ -14,7 +14,7 @@ export interface RecordSet {
   readonly schema: Schema;
   /** The field that is the key; null if records have none. */
   readonly keyField: string | null;
-  readonly make: (random: Random, moment: Moment) => { readonly [name: string]: ConnectValue };
+  readonly make: (random: Random, context: RecordContext) => { readonly [name: string]: ConnectValue };
 }
 
 export interface Quickstart extends RecordSet {

@@ -8,7 +8,7 @@ export function fillAddress(template: string, value: (name: string) => string | 
   return template.replaceAll(/\$\{([\w.]+)\}/g, (_place, name: string, at: number) => {
     const given = value(name);
     const text = typeof given === "string" ? given : Buffer.from(given).toString("latin1");
-    // Two dots are a way up even when they are encoded, and nothing is no piece.
+    // Empty and dot segments change the path, even when encoded.
     if ((queryAt === -1 || at < queryAt) && /^\.{0,2}$/.test(text))
       throw new Error(`the ${name} ${JSON.stringify(text)} is not a valid URL path segment`);
     if (typeof given === "string") return encodeURIComponent(text);

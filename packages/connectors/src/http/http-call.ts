@@ -28,37 +28,37 @@ const isTransient = ({ status, headers }: HttpAnswer) =>
   [408, 425, 429].includes(status) ||
   (status >= 500 && status !== 501 && status !== 505) ||
   (status === 409 && headers.has("retry-after"));
-/** Of an answer in an error message. */
+/** The maximum length of a response body in an error message. */
 const SHOWN_MAX = 200;
 
-/** Any answer that is none of the passing failures. Throws a retriable error for those, and where none comes. */
+/** Returns the response. Throws a retriable error for a transient status, a timeout or a network failure. */
 export async function httpCall(call: HttpCall): Promise<HttpAnswer> {
   const { url, method, headers, body, timeoutMs, signal } = call;
-  const place = `${method} ${shownUrl(url)}`;
-  let answer: HttpAnswer;
+  const label = `${method} ${shownUrl(url)}`;
+  let result: HttpAnswer;
   try {
     const response = await (call.fetch ?? fetch)(url, {
       method,
       headers,
       body,
-      // Headers with secrets would go along to wherever it points.
+      // Following a redirect could send secret headers to another host.
       redirect: "manual",
       signal: AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]),
     });
-    const bytes = await bounded(response, call, place);
-    answer = { status: response.status, headers: response.headers, bytes, text: bytes.toString("utf8") };
+    const bytes = await bounded(response, call, label);
+    result = { status: response.status, headers: response.headers, bytes, text: bytes.toString("utf8") };
   } catch (error) {
-    if (error instanceof AnswerTooLong || signal.aborted) throw error;
+    if (error instanceof ResponseTooLong || signal.aborted) throw error;
     const { name, message, cause } = error as Error;
     const why =
       name === "TimeoutError"
         ? `no response within ${timeoutMs} ms`
         : ((cause as Error | undefined)?.message ?? message);
-    throw new RetriableError(`${place} failed: ${why}`);
+    throw new RetriableError(`${label} failed: ${why}`);
   }
-  if (!isTransient(answer)) return answer;
-  throw Object.assign(new RetriableError(`${place} ${outcome(answer)}`), {
-    retryAfterMs: retryAfterMs(answer.headers),
+  if (!isTransient(result)) return result;
+  throw Object.assign(new RetriableError(`${label} ${outcome(result)}`), {
+    retryAfterMs: retryAfterMs(result.headers),
   });
 }
 
@@ -67,19 +67,19 @@ export function outcome({ status, headers, text }: HttpAnswer): string {
   const target = headers.get("location");
   if (status >= 300 && status < 400 && target !== null)
     return `responded ${status} with a redirect to ${target}; if you trust that URL, use it instead`;
-  const said = text.trim().replaceAll(/\s+/g, " ").slice(0, SHOWN_MAX);
-  return `responded ${status}${said === "" ? "" : `: ${said}`}`;
+  const excerpt = text.trim().replaceAll(/\s+/g, " ").slice(0, SHOWN_MAX);
+  return `responded ${status}${excerpt === "" ? "" : `: ${excerpt}`}`;
 }
 
-class AnswerTooLong extends Error {}
+class ResponseTooLong extends Error {}
 
-async function bounded(response: Response, { answerBytesMax, truncates }: HttpCall, place: string): Promise<Buffer> {
+async function bounded(response: Response, { answerBytesMax, truncates }: HttpCall, label: string): Promise<Buffer> {
   const chunks: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of response.body ?? []) {
     bytes += chunk.length;
     if (bytes > answerBytesMax && truncates === true) break;
-    if (bytes > answerBytesMax) throw new AnswerTooLong(`${place} responded with more than ${answerBytesMax} bytes`);
+    if (bytes > answerBytesMax) throw new ResponseTooLong(`${label} responded with more than ${answerBytesMax} bytes`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);
@@ -112,7 +112,7 @@ export function checkHeaders(text: string): string | null {
   return odd === undefined ? null : `${odd} is not a valid header; use the form Name: value, Name: value`;
 }
 
-/** Of a list `Name: value`. */
+/** Parses `Name: value` items. */
 export function headersOf(items: readonly string[], authorization: string | null): Record<string, string> {
   const pairs = items.map((item) => [
     item.slice(0, item.indexOf(":")).trim(),

@@ -79,7 +79,7 @@ test.each([
   await expect(run({}, values(1))).rejects.toMatchObject({ retriable: true, retryAfterMs });
 });
 
-test("IO32 wrong credentials, a large batch, a long response and a repeated DELETE are no bad records", async () => {
+test("IO32 wrong credentials, a large batch, a long response and a repeated DELETE are not record errors", async () => {
   respond = () => ({ status: 401 });
   await expect(run({}, values(1))).rejects.toThrow("check the sink's credentials");
   respond = () => ({ body: "x".repeat(2_000_000) });

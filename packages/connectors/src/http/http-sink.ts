@@ -86,7 +86,7 @@ class HttpSinkTask implements SinkTask {
     this.#sent.set(idOf(original), original.offset + 1);
   }
 
-  /** Why the records are bad; null: they are delivered. Throws for what is not their fault (IO32). */
+  /** Returns the records' error, or null once they are delivered. Throws errors that they did not cause (IO32). */
   async #rejectionOf(batch: readonly SinkRecord[]): Promise<Error | null> {
     let request: Request;
     try {

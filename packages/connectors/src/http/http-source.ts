@@ -44,7 +44,7 @@ class HttpSourceTask implements SourceTask {
   /** Stored with the position: a checksum of the settings other than the URL that select the list, and its order. */
   readonly #identity: { readonly list: number; readonly markPointer: string | null };
   #progress: Progress = BEGINNING;
-  /** Of a list with a single page. An ETag is only sent with the request that returned it. */
+  /** Used only for single-page lists, and sent only with the request that returned it. */
   #etag: (ListRequest & { readonly value: string }) | null = null;
   /** The poll in progress. After a transient error it continues with the page that failed. */
   #current: { readonly first: ListRequest; readonly pages: ListTraversal | Snapshot; count: number } | null = null;

@@ -22,10 +22,10 @@ interface Reply {
   readonly body?: string;
 }
 
-/** A server on loopback that can be gone for a while. */
+/** A loopback server that can simulate an outage. */
 class TestServer {
   calls: Call[] = [];
-  answer: (call: Call) => Reply = () => ({});
+  respond: (call: Call) => Reply = () => ({});
   #server: Server | null = null;
   #port = 0;
 
@@ -39,7 +39,7 @@ class TestServer {
       for await (const chunk of request) body += String(chunk);
       const call = { method: request.method!, url: request.url!, headers: request.headers, body };
       this.calls.push(call);
-      const { status = 200, headers = {}, body: text = "" } = this.answer(call);
+      const { status = 200, headers = {}, body: text = "" } = this.respond(call);
       response.writeHead(status, headers).end(text);
     });
     await new Promise<void>((resolve) => this.#server!.listen(this.#port, "127.0.0.1", resolve));
@@ -63,7 +63,7 @@ beforeAll(() => server.begin());
 afterAll(() => server.end());
 beforeEach(() => {
   server.calls = [];
-  server.answer = () => ({});
+  server.respond = () => ({});
 });
 
 describeSourceContract(
@@ -74,7 +74,7 @@ describeSourceContract(
     await own.begin();
     let items: { id: number; made: string }[] = [];
     // The newest first, two with the same time.
-    own.answer = () => ({ body: JSON.stringify({ data: items.toReversed() }) });
+    own.respond = () => ({ body: JSON.stringify({ data: items.toReversed() }) });
     return {
       settings: async () => {
         items = [];
@@ -118,13 +118,13 @@ describeSinkContract(
 
 const quick = () => ({ "http.request.url": `${server.url}/list?since=\${offset}`, "http.timer.interval.millis": "1" });
 
-test("IO30 the offset goes into the address, and an answer that did not change is not read again", async () => {
+test("IO30 the URL includes the offset, and an unchanged response is not read again", async () => {
   const lists = new Map([
     ["a&b", '[{"id":"z y"}]'],
     ["z y", '[{"id":"z z"}]'],
   ]);
   // Each list counts its own versions, and all of them have had one.
-  server.answer = ({ url, headers }) =>
+  server.respond = ({ url, headers }) =>
     headers["if-none-match"] === '"1"'
       ? { status: 304 }
       : { headers: { etag: '"1"' }, body: lists.get(new URL(url, server.url).searchParams.get("since")!) ?? "[]" };
@@ -146,7 +146,7 @@ test("IO30 the offset goes into the address, and an answer that did not change i
   await expect.poll(() => server.calls.length).toBeGreaterThan(2);
   expect(server.calls.map(({ url }) => url)).toContain("/list?since=z%20z");
   expect(server.calls.slice(0, 3).map(({ headers }) => headers["if-none-match"])).toEqual([undefined, '"1"', '"1"']);
-  server.answer = () => ({ body: '{"id":"new"}' });
+  server.respond = () => ({ body: '{"id":"new"}' });
   expect((await waiting)[0]!.value.value).toEqual({ id: "new" });
   await again.stop();
 });
@@ -157,8 +157,8 @@ test.each([
   [{ body: "<html>" }, "is not valid JSON"],
   [{ body: `"${"x".repeat(100)}"` }, "more than 100 bytes"],
   [{ body: '{"other":1}' }, "has nothing at /data"],
-])("IO5 an answer that will not do ends the task in words: %j", async (answer, words) => {
-  server.answer = () => answer;
+])("IO5 an unusable response fails the task with a message: %j", async (respond, words) => {
+  server.respond = () => respond;
   const pointer = { "http.response.list.pointer": "/data", "http.response.max.bytes": "100" };
   const source = await startSource(httpSource, { ...quick(), ...pointer, "kafka.topic": "t" });
   const error = await source.next(1).catch((thrown: unknown) => thrown);
@@ -167,7 +167,7 @@ test.each([
   await source.stop();
 });
 
-test("IO31 a call says which record it brings, and a signed one that it is ours", async () => {
+test("IO31 a request identifies its record, and can be signed", async () => {
   const secret = `whsec_${Buffer.alloc(32, 7).toString("base64")}`;
   const sink = await startSink(httpSink, { "http.url": `${server.url}/hook`, "webhook.secret": secret });
   await sink.put([{ topic: "orders", partition: 3, offset: 41, value: { value: { total: 12345678901234567890n } } }]);
@@ -182,7 +182,7 @@ test("IO31 a call says which record it brings, and a signed one that it is ours"
   await sink.stop();
 });
 
-test("IO6 keys stay one piece of the address, and those that cannot be one are told", async () => {
+test("IO6 a key is encoded as one path segment, or rejected", async () => {
   const sink = await startSink(httpSink, { "http.url": `${server.url}/u/\${key}/x?k=\${key}`, "http.method": "PUT" });
   const keyed = (value: string) => ({ key: { value }, value: { value: "v" } });
   await sink.put([keyed("a/../b?c#d"), keyed(".."), keyed("")]);
@@ -194,9 +194,9 @@ test("IO6 keys stay one piece of the address, and those that cannot be one are t
   await sink.stop();
 });
 
-test("IO32 a refusal is told for its record; what came before a failure is not sent again with the rest", async () => {
+test("IO32 a rejected record is reported, and a retry omits records that were delivered", async () => {
   let isBusy = true;
-  server.answer = ({ body }) => {
+  server.respond = ({ body }) => {
     if (body === "bad") return { status: 422, body: "total is missing" };
     return body === "late" && isBusy ? { status: 503 } : {};
   };
@@ -210,20 +210,20 @@ test("IO32 a refusal is told for its record; what came before a failure is not s
   await sink.stop();
 });
 
-test("IO32 whatever is wrong on the other side may pass, but not what it cannot do at all", async () => {
+test("IO32 server errors are retriable, except for unsupported operations", async () => {
   const sink = await startSink(httpSink, { "http.url": server.url });
   const record = { value: { value: 1 } };
   for (const status of [500, 507, 520]) {
-    server.answer = () => ({ status });
+    server.respond = () => ({ status });
     await expect(sink.put([record])).rejects.toMatchObject({ retriable: true });
   }
-  server.answer = () => ({ status: 501 });
+  server.respond = () => ({ status: 501 });
   await sink.put([record]);
   expect(sink.reported.map(({ error }) => error.message)).toEqual([expect.stringContaining("responded 501")]);
   await sink.stop();
 });
 
-test("IO33 several records go in one call, and a record without a value is a DELETE where one wants it", async () => {
+test("IO33 records can be batched, and a tombstone can be sent as DELETE", async () => {
   const brackets = { "batch.prefix": "[", "batch.separator": ",", "batch.suffix": "]", "batch.max.size": "2" };
   const batched = await startSink(httpSink, { "http.url": server.url, "batching.enabled": "true", ...brackets });
   await batched.put([1, null, 2, 3].map((value) => ({ value: { value } })));
@@ -237,7 +237,7 @@ test("IO33 several records go in one call, and a record without a value is a DEL
   await sink.stop();
 });
 
-test("IO4 what is wrong with an address, a secret or headers is told by setting", async () => {
+test("IO4 an invalid URL, secret or header is reported for its setting", async () => {
   const settings = { "http.url": "ftp://x/${user}", "webhook.secret": "short", "http.headers.additional": "a b" };
   await expect(startSink(httpSink, settings)).rejects.toThrow(
     /http\.url: \$\{user\} is unknown.*additional: a b is not a valid header.*webhook\.secret: must be 24 to 64/,

@@ -6,7 +6,7 @@ export function checkPointer(pointer: string): string | null {
   return pointer.startsWith("/") ? null : "must be a JSON pointer, for example /data/items";
 }
 
-/** undefined: there is nothing. */
+/** Returns undefined if the pointer matches nothing. */
 export function valueAt(document: ConnectValue, pointer: string): ConnectValue | undefined {
   if (pointer === "/") return document;
   let value: ConnectValue | undefined = document;

@@ -12,7 +12,7 @@ export interface ListPosition {
   readonly mark: Mark | null;
   /** Digests of the written items that have this mark. Earlier releases stored CRC-32 numbers. */
   readonly seen: readonly (string | number)[];
-  /** If the mark is a time: the mark before it, from which the next request starts once more (IO35). */
+  /** For time marks: the previous mark, from which the next request starts (IO35). */
   readonly overlap?: Mark | null;
 }
 

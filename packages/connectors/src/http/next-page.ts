@@ -34,7 +34,7 @@ export interface PagingSettings {
 export interface Page {
   readonly url: string;
   readonly linkHeader: string | null;
-  /** The body if the list is only a part of it; otherwise its members are data and say nothing about pages. */
+  /** The body, if it wraps the list. Otherwise its fields are data, not paging information. */
   readonly envelope: ConnectValue;
 }
 

@@ -82,7 +82,7 @@ export function clusterSettings<Which extends End>(end: Which): ClusterSettings<
   return Object.fromEntries(settings) as ClusterSettings<Which>;
 }
 
-/** What every connector of a mirror knows: who is who, and how topics are called. */
+/** The settings that all mirror connectors share: cluster aliases and topic naming. */
 export const MIRROR_SETTINGS = {
   "source.cluster.alias": {
     type: "string",
@@ -219,7 +219,7 @@ function addressOf(text: string): { readonly host: string; readonly port: number
   return host === undefined ? null : { host: host.replaceAll(/[[\]]/g, ""), port: Number(port) };
 }
 
-/** Resolves once it answers. */
+/** Resolves once the cluster responds. */
 export async function openCluster(end: End | "signal", config: object): Promise<KafkaEngine> {
   const { clientPropertiesOf, openKafkaEngine } = await import("@vitrine/engine-kafka");
   const value = (name: string) =>

@@ -1,6 +1,6 @@
 import type { SourceTask } from "@vitrine/connect/plugin";
 
-/** A task whose code is loaded when it starts: a Kafka client is a lot to read for those who only list connectors. */
+/** Loads the task's code at start, so that listing connectors does not load the Kafka client. */
 export function lateSource(load: () => Promise<SourceTask>): SourceTask {
   let task: SourceTask | null = null;
   return {

@@ -12,7 +12,7 @@ import { checkpointsTopic, chooser, offsetSyncsTopic, remoteTopic, topicChooser 
 
 const BYTES = { type: "bytes" } as const;
 
-/** A group's place in the copy of a partition. */
+/** A group's offset in a replicated partition. */
 interface Translated {
   readonly topic: string;
   readonly partition: number;
@@ -21,16 +21,16 @@ interface Translated {
   readonly metadata: string;
 }
 
-/** A tail says once that it is at its end: later looks take what comes within this time. */
-const NEWS_MS = 1_000;
+/** A tail reports "caught-up" only once, so later reads end after this time. */
+const SYNC_READ_MS = 1_000;
 
 export class MirrorCheckpointTask implements SourceTask {
   readonly #config: MirrorCheckpointConfig;
   readonly #isWanted: (group: string) => boolean;
   readonly #isCopied: (topic: string) => boolean;
   readonly #syncs = new OffsetSyncs();
-  /** Group and partition to the offset that was told last. */
-  readonly #told = new Map<string, number>();
+  /** The last emitted offset, by group and partition. */
+  readonly #emitted = new Map<string, number>();
   #context: SourceContext | null = null;
   #source: KafkaEngine | null = null;
   #target: KafkaEngine | null = null;
@@ -70,13 +70,13 @@ export class MirrorCheckpointTask implements SourceTask {
     this.#target?.close();
   }
 
-  /** All that the mirror has noted by now. */
+  /** Reads the offset syncs written so far. */
   async #readSyncs(target: Engine, signal: AbortSignal): Promise<void> {
     const topic = offsetSyncsTopic(namesOf(this.#config));
     await target.loadTopics?.([topic]);
     if (target.topic(topic) === undefined) return;
     const context = { engine: target, closing: this.#context!.signal };
-    const until = this.#tail === null ? signal : AbortSignal.any([signal, AbortSignal.timeout(NEWS_MS)]);
+    const until = this.#tail === null ? signal : AbortSignal.any([signal, AbortSignal.timeout(SYNC_READ_MS)]);
     this.#tail ??= await openRecordTail(context, { topic, start: { from: "earliest" }, isolation: "committed" });
     for (;;) {
       const event = await this.#tail.next(until);
@@ -94,22 +94,22 @@ export class MirrorCheckpointTask implements SourceTask {
 
   async #checkpoints(source: Engine, target: Engine): Promise<SourceRecord[]> {
     const records: SourceRecord[] = [];
-    // Not told before all of them are: where a group cannot be asked, those before it come again.
-    const told = new Map<string, number>();
+    // Recorded only at the end: if one group's request fails, the retry must emit the earlier groups too.
+    const emitted = new Map<string, number>();
     for (const { group } of (await new Admin(source).listGroups()).groups) {
       if (!this.#isWanted(group)) continue;
-      const places = (await new Admin(source).fetchOffsets(group)).flatMap((at) => this.#translate(at) ?? []);
-      const fresh = places.filter(
-        ({ topic, partition, offset }) => this.#told.get(`${group}\0${topic}:${partition}`) !== offset,
+      const positions = (await new Admin(source).fetchOffsets(group)).flatMap((at) => this.#translate(at) ?? []);
+      const fresh = positions.filter(
+        ({ topic, partition, offset }) => this.#emitted.get(`${group}\0${topic}:${partition}`) !== offset,
       );
       if (fresh.length === 0) continue;
       if (this.#config["sync.group.offsets.enabled"]) await this.#commit(target, group, fresh);
-      for (const place of fresh) {
-        told.set(`${group}\0${place.topic}:${place.partition}`, place.offset);
-        records.push(this.#record(group, place));
+      for (const position of fresh) {
+        emitted.set(`${group}\0${position.topic}:${position.partition}`, position.offset);
+        records.push(this.#record(group, position));
       }
     }
-    for (const [place, offset] of told) this.#told.set(place, offset);
+    for (const [position, offset] of emitted) this.#emitted.set(position, offset);
     return records;
   }
 
@@ -125,18 +125,18 @@ export class MirrorCheckpointTask implements SourceTask {
     };
   }
 
-  /** A group that has moved here goes its own way from then on. */
-  async #commit(target: Engine, group: string, places: readonly Translated[]): Promise<void> {
+  /** Only advances offsets, so that a group that has failed over is not rewound. */
+  async #commit(target: Engine, group: string, positions: readonly Translated[]): Promise<void> {
     try {
       const here = await new Admin(target).fetchOffsets(group);
-      const ahead = places.filter(({ topic, partition, offset }) => {
+      const ahead = positions.filter(({ topic, partition, offset }) => {
         const own = here.find((at) => at.topic === topic && at.partition === partition);
         return own === undefined || own.offset < offset;
       });
-      const offsets = ahead.map((place) => ({ ...place, leaderEpoch: -1 }));
+      const offsets = ahead.map((position) => ({ ...position, leaderEpoch: -1 }));
       if (offsets.length > 0) await new Admin(target).alterOffsets(group, offsets);
     } catch (error) {
-      // Who cannot be asked now may be ahead already.
+      // After a transient error the target offsets are unknown, so the poll is retried.
       if (error instanceof KafkaError && error.failure.retriable) throw error;
       this.#context!.log("info", `the offsets of ${group} were not synced: ${(error as Error).message}`);
     }

@@ -26,7 +26,7 @@ interface KeyAndValue {
   readonly value: Buffer;
 }
 
-/** The record at `upstream` of the source is the one at `downstream` of the copy. */
+/** Maps the source offset `upstream` to the target offset `downstream`. */
 export interface OffsetSync {
   readonly topic: string;
   readonly partition: number;
@@ -41,7 +41,7 @@ export function writeOffsetSync({ topic, partition, upstream, downstream }: Offs
   };
 }
 
-/** null: it is none. */
+/** Returns null for a malformed record. */
 export function readOffsetSync(key: Uint8Array | null, value: Uint8Array | null): OffsetSync | null {
   if (key === null || value === null || key.length < 6 || value.length !== 16) return null;
   const [name, offsets] = [Buffer.from(key), Buffer.from(value)];

@@ -167,7 +167,7 @@ export class MirrorSourceTask implements SourceTask {
     };
   }
 
-  /** Made when it is given: by then others may have gone before it, and its offset would take the place of theirs. */
+  /** Built when it is polled, so that its source offset cannot overwrite a newer one. */
   #syncRecord(sync: OffsetSync): SourceRecord {
     const part = this.#parts.get(`${sync.topic}:${sync.partition}`)!;
     const { key, value } = writeOffsetSync(sync);
@@ -177,7 +177,7 @@ export class MirrorSourceTask implements SourceTask {
       key: { schema: BYTES, value: key },
       value: { schema: BYTES, value },
       sourcePartition: this.#place(part),
-      // It says nothing new of how far the copy is.
+      // An offset sync does not advance the source offset.
       sourceOffset: part.given!,
     };
   }

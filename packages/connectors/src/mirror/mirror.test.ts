@@ -12,7 +12,7 @@ import { checkpointsTopic, chooser, isFromTarget, remoteTopic, topicChooser } fr
 
 const names = { source: "west", target: "east", keepsNames: false };
 
-test("IO90 topics have the name of their cluster in front, and never go back to where they came from", () => {
+test("IO90 topics are prefixed with their cluster's alias, and never replicated back to it", () => {
   expect(remoteTopic("orders", names)).toBe("west.orders");
   expect(remoteTopic("orders", { ...names, keepsNames: true })).toBe("orders");
   expect(
@@ -45,7 +45,7 @@ test("IO91 records are those of MirrorMaker, byte for byte", () => {
   expect(writeHeartbeat("a", "b", 1).value.toString("hex")).toBe("00000000000000000001");
 });
 
-test("IO91 an offset is translated to one that was surely read, however many are known", () => {
+test("IO91 a translated offset never skips unread records, for any number of syncs", () => {
   const syncs = new OffsetSyncs();
   expect(syncs.translate("t", 0, 5)).toBe(null);
   const add = (upstream: number, downstream: number) => syncs.add({ topic: "t", partition: 0, upstream, downstream });
@@ -59,7 +59,7 @@ test("IO91 an offset is translated to one that was surely read, however many are
     expect(copied).toBeLessThanOrEqual(Math.max(1, offset - 4));
   }
   expect(syncs.translate("t", 0, 9990)).toBe(9985);
-  // The topic was made anew.
+  // The source topic was recreated.
   add(0, 10_000);
   expect(syncs.translate("t", 0, 9990)).toBe(10_001);
   // The copy was recreated: an old pair would point beyond records that the group has not read.

@@ -22,13 +22,13 @@ export class OffsetSyncs {
     while (pairs.length > 0 && (pairs.at(-1)!.upstream >= upstream || pairs.at(-1)!.downstream >= downstream))
       pairs.pop();
     pairs.push({ upstream, downstream });
-    // Groups stand mostly near the end: of the older half every other one stays.
+    // Most groups are near the log end, so drop every second pair of the older half.
     if (pairs.length > PAIRS_MAX)
       pairs.splice(0, PAIRS_MAX / 2, ...pairs.slice(0, PAIRS_MAX / 2).filter((_, i) => i % 2 === 0));
     this.#partitions.set(key, pairs);
   }
 
-  /** For the next offset that a group reads; null: it has not come to anything that was copied. */
+  /** Translates a committed offset. Returns null if it precedes all known syncs. */
   translate(topic: string, partition: number, upstream: number): number | null {
     const pair = this.#partitions.get(`${topic}-${partition}`)?.findLast((known) => known.upstream <= upstream);
     if (pair === undefined) return null;

@@ -32,7 +32,7 @@ export async function planMirror(
   try {
     const target = await openCluster("target", config);
     try {
-      return await dealOut(source, target, config, maxTasks);
+      return await assignPartitions(source, target, config, maxTasks);
     } finally {
       target.close();
     }
@@ -41,7 +41,7 @@ export async function planMirror(
   }
 }
 
-async function dealOut(
+async function assignPartitions(
   source: Engine,
   target: Engine,
   config: MirrorSourceConfig,
@@ -62,7 +62,7 @@ async function dealOut(
     await ensureRemoteTopic(target, remoteTopic(topic.name, names), topic, config["replication.factor"], isCopied);
     parts.push(...topic.partitions.map(({ partition }) => `${topic.name}:${partition}`));
   }
-  // By turns, so that the partitions of a large topic are shared.
+  // Round-robin, to spread a large topic's partitions over the tasks.
   const tasks = Math.max(1, Math.min(maxTasks, parts.length));
   return Array.from({ length: tasks }, (_, task) => ({
     partitions: parts.filter((_part, i) => i % tasks === task).join(),

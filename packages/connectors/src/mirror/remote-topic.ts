@@ -5,7 +5,7 @@
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { Admin } from "@vitrine/kafka-client";
 
-/** Creates it where it is missing, and adds partitions where the original has got more. */
+/** Creates the topic if it is missing, and adds partitions to match the source. */
 export async function ensureRemoteTopic(
   engine: Engine,
   name: string,

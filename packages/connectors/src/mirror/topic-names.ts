@@ -14,7 +14,7 @@ export interface MirrorNames {
 }
 
 export function remoteTopic(topic: string, { source, keepsNames, separator = "." }: MirrorNames): string {
-  // Heartbeats say by their name which way they have come.
+  // Heartbeat topics are always prefixed, so that the name shows the replication path.
   return keepsNames && topic !== HEARTBEATS ? topic : source + separator + topic;
 }
 
@@ -24,7 +24,7 @@ export const checkpointsTopic = ({ source, internalSeparator = "." }: MirrorName
 export const offsetSyncsTopic = ({ source, internalSeparator = "." }: MirrorNames) =>
   ["mm2-offset-syncs", source, "internal"].join(internalSeparator);
 
-/** A topic that has come from the target, by whatever way, would go round for ever. */
+/** Detects topics that originated in the target cluster, to prevent replication cycles. */
 export function isFromTarget(topic: string, { target, keepsNames, separator = "." }: MirrorNames): boolean {
   return !keepsNames && topic.split(separator).slice(0, -1).includes(target);
 }

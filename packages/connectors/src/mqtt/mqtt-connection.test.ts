@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { startBroker } from "../../test/mqtt-broker.ts";
 import { MqttConnection } from "./mqtt-connection.ts";
 
-test("IO70 a broker is not given up while its messages wait to be written", async () => {
+test("IO70 the connection does not time out while its messages wait to be written", async () => {
   let pings = 0;
   const over = Promise.withResolvers<void>();
   await using broker = await startBroker(({ cmd }, send) => {

@@ -7,7 +7,7 @@ import { type ConnectionOptions, connect as connectTls } from "node:tls";
 import { type IPublishPacket, type Packet, generate, parser } from "mqtt-packet";
 import { firstOf } from "../pause.ts";
 
-export interface MqttPlace {
+export interface MqttEndpoint {
   /** mqtt://host:1883 or mqtts://host:8883 */
   readonly url: string;
   readonly username: string | null;
@@ -25,7 +25,7 @@ const QUEUE_MAX = 1000;
 const BACKLOG_MAX = 70_000;
 const MESSAGE_ID_MAX = 0xffff;
 
-const REFUSALS = [
+const CONNACK_ERRORS = [
   "",
   "it does not support MQTT 3.1.1",
   "it rejected the client id",
@@ -48,24 +48,24 @@ export class MqttConnection {
   /** The broker had a session for this client id, with its subscriptions and queued messages. */
   isResumed = false;
   readonly #socket: Socket;
-  readonly #place: MqttPlace;
+  readonly #endpoint: MqttEndpoint;
   readonly #queue: IPublishPacket[] = [];
-  /** Message id to who waits for its acknowledgement. */
+  /** Pending acknowledgements by message id. */
   readonly #waiting = new Map<number, { resolve: (packet: Packet) => void; reject: (error: Error) => void }>();
   #failure: MqttError | null = null;
   #wake: (() => void) | null = null;
   #lastId = 0;
   #awaitedResponses = 0;
-  #heardMs = performance.now();
+  #lastReceivedMs = performance.now();
   #timer: NodeJS.Timeout | null = null;
 
-  private constructor(socket: Socket, place: MqttPlace) {
+  private constructor(socket: Socket, endpoint: MqttEndpoint) {
     this.#socket = socket;
-    this.#place = place;
+    this.#endpoint = endpoint;
   }
 
-  static async open(place: MqttPlace): Promise<MqttConnection> {
-    const { protocol, hostname, port } = new URL(place.url);
+  static async open(endpoint: MqttEndpoint): Promise<MqttConnection> {
+    const { protocol, hostname, port } = new URL(endpoint.url);
     const isTls = protocol === "mqtts:";
     const options: ConnectionOptions = {
       host: hostname.replaceAll(/[[\]]/g, ""),
@@ -74,7 +74,7 @@ export class MqttConnection {
     const socket = isTls
       ? connectTls({ ...options, ...(isIP(options.host!) === 0 && { servername: hostname }) })
       : connect(options as { port: number });
-    const connection = new MqttConnection(socket, place);
+    const connection = new MqttConnection(socket, endpoint);
     try {
       await connection.#begin(isTls ? "secureConnect" : "connect");
       return connection;
@@ -86,20 +86,20 @@ export class MqttConnection {
 
   async subscribe(topics: readonly string[], qos: 0 | 1): Promise<void> {
     const subscriptions = topics.map((topic) => ({ topic, qos }));
-    const answer = await this.#askInTime((messageId) => ({ cmd: "subscribe", messageId, subscriptions }));
-    const granted = answer.cmd === "suback" ? answer.granted : [];
-    const refused = topics.filter((_, i) => Number(granted[i]) > 2);
-    if (refused.length > 0) throw new MqttError(`it rejected the subscription to ${refused.join(", ")}`, false);
+    const response = await this.#requestWithTimeout((messageId) => ({ cmd: "subscribe", messageId, subscriptions }));
+    const granted = response.cmd === "suback" ? response.granted : [];
+    const rejected = topics.filter((_, i) => Number(granted[i]) > 2);
+    if (rejected.length > 0) throw new MqttError(`it rejected the subscription to ${rejected.join(", ")}`, false);
   }
 
   async unsubscribe(filters: readonly string[]): Promise<void> {
-    await this.#askInTime((messageId) => ({ cmd: "unsubscribe", messageId, unsubscriptions: [...filters] }));
+    await this.#requestWithTimeout((messageId) => ({ cmd: "unsubscribe", messageId, unsubscriptions: [...filters] }));
   }
 
   /** Resolves when the broker has acknowledged it; with QoS 0, when the socket has taken it. */
   async publish(topic: string, payload: Buffer, qos: 0 | 1 | 2, retain: boolean): Promise<void> {
     if (qos > 0)
-      await this.#ask((messageId) => ({ cmd: "publish", messageId, topic, payload, qos, retain, dup: false }));
+      await this.#request((messageId) => ({ cmd: "publish", messageId, topic, payload, qos, retain, dup: false }));
     else {
       const bytes = generate({ cmd: "publish", topic, payload, qos, retain, dup: false });
       const error = await new Promise<Error | null | undefined>((resolve) => this.#socket.write(bytes, resolve));
@@ -107,7 +107,7 @@ export class MqttConnection {
     }
   }
 
-  /** Messages that are at hand, `max` at most; waits for the first of them until `signal`. */
+  /** Returns up to `max` messages. Waits for the first until `signal` aborts. */
   async read(max: number, signal: AbortSignal): Promise<IPublishPacket[]> {
     if (this.#queue.length === 0 && this.#failure === null && !signal.aborted) {
       const { promise, resolve } = Promise.withResolvers<void>();
@@ -141,9 +141,9 @@ export class MqttConnection {
   }
 
   async #begin(connected: string): Promise<void> {
-    const { clientId, isClean: clean, keepaliveS: keepalive, username, password, timeoutMs } = this.#place;
+    const { clientId, isClean: clean, keepaliveS: keepalive, username, password, timeoutMs } = this.#endpoint;
     const accepted = Promise.withResolvers<Packet>();
-    // The answer to the first packet has no id.
+    // CONNACK has no message id.
     this.#waiting.set(0, accepted);
     const late = setTimeout(() => this.#fail(new MqttError(`no response within ${timeoutMs} ms`, true)), timeoutMs);
     const reader = parser({ protocolVersion: 4 });
@@ -165,10 +165,11 @@ export class MqttConnection {
       }),
     );
     try {
-      const answer = await accepted.promise;
-      const code = answer.cmd === "connack" ? (answer.returnCode ?? 0) : 0;
-      this.isResumed = answer.cmd === "connack" && answer.sessionPresent;
-      if (code !== 0) throw new MqttError(REFUSALS[code] ?? `it rejected the connection with code ${code}`, code === 3);
+      const response = await accepted.promise;
+      const code = response.cmd === "connack" ? (response.returnCode ?? 0) : 0;
+      this.isResumed = response.cmd === "connack" && response.sessionPresent;
+      if (code !== 0)
+        throw new MqttError(CONNACK_ERRORS[code] ?? `it rejected the connection with code ${code}`, code === 3);
     } finally {
       clearTimeout(late);
     }
@@ -176,35 +177,35 @@ export class MqttConnection {
   }
 
   #keepAlive(): void {
-    // Nobody reads while the queue is full: that silence is ours.
-    if (this.#socket.isPaused()) this.#heardMs = performance.now();
-    if (performance.now() - this.#heardMs > this.#place.keepaliveS * 1500)
-      this.#fail(new MqttError(`it has been silent for ${this.#place.keepaliveS * 1.5} s`, true));
+    // The socket is paused while the queue is full, which must not count as broker silence.
+    if (this.#socket.isPaused()) this.#lastReceivedMs = performance.now();
+    if (performance.now() - this.#lastReceivedMs > this.#endpoint.keepaliveS * 1500)
+      this.#fail(new MqttError(`it has been silent for ${this.#endpoint.keepaliveS * 1.5} s`, true));
     else this.#send({ cmd: "pingreq" });
   }
 
   /** The response may follow a backlog of queued messages, so the socket is read until it arrives. */
-  async #askInTime(packetOf: (messageId: number) => Packet): Promise<Packet> {
-    const { timeoutMs } = this.#place;
+  async #requestWithTimeout(packetOf: (messageId: number) => Packet): Promise<Packet> {
+    const { timeoutMs } = this.#endpoint;
     const late = setTimeout(() => this.#fail(new MqttError(`no response within ${timeoutMs} ms`, true)), timeoutMs);
     this.#awaitedResponses++;
     this.#socket.resume();
     try {
-      return await this.#ask(packetOf);
+      return await this.#request(packetOf);
     } finally {
       this.#awaitedResponses--;
       clearTimeout(late);
     }
   }
 
-  #ask(packetOf: (messageId: number) => Packet): Promise<Packet> {
+  #request(packetOf: (messageId: number) => Packet): Promise<Packet> {
     if (this.#failure !== null) return Promise.reject(this.#failure);
     do this.#lastId = (this.#lastId % MESSAGE_ID_MAX) + 1;
     while (this.#waiting.has(this.#lastId));
-    const answer = Promise.withResolvers<Packet>();
-    this.#waiting.set(this.#lastId, answer);
+    const response = Promise.withResolvers<Packet>();
+    this.#waiting.set(this.#lastId, response);
     this.#send(packetOf(this.#lastId));
-    return answer.promise;
+    return response.promise;
   }
 
   #send(packet: Packet): void {
@@ -212,7 +213,7 @@ export class MqttConnection {
   }
 
   #take(packet: Packet): void {
-    this.#heardMs = performance.now();
+    this.#lastReceivedMs = performance.now();
     if (packet.cmd === "publish") {
       this.#queue.push(packet);
       if (this.#queue.length >= (this.#awaitedResponses > 0 ? BACKLOG_MAX : QUEUE_MAX)) this.#socket.pause();

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { startBroker } from "../../test/mqtt-broker.ts";
 import { mqttSource } from "./mqtt-source.ts";
 
-test("IO7 a subscription that is refused leaves no connection open", async () => {
+test("IO7 a rejected subscription leaves no connection open", async () => {
   const closed = Promise.withResolvers<void>();
   await using broker = await startBroker((packet, send) => {
     if (packet.cmd === "subscribe") send({ cmd: "suback", messageId: packet.messageId!, granted: [0x80] });

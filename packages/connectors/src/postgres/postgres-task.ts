@@ -228,7 +228,7 @@ export class PostgresSourceTask implements SourceTask {
     if (position.incremental !== snapshots?.stored) position = { ...position, incremental: snapshots?.stored };
     // Not earlier: if a catalog query fails, the changes before it must be read again.
     this.#position = position;
-    // What was skipped after the last record is done as soon as that record is.
+    // The last record's offset also covers the changes that were skipped after it.
     const last = records.pop();
     return last === undefined ? [] : [...records, { ...last, sourceOffset: offsetOf(position) }];
   }

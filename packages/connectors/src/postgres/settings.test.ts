@@ -35,7 +35,7 @@ test("IO56 a list is split only at commas between expressions, which match whole
   expect(["aa", "BB", "aaa", ",x", "(x", "c,d", "c"].filter(isCaptured)).toEqual(["aa", "BB", ",x", "(x", "c,d"]);
 });
 
-test("database.server.name stands in for topic.prefix, and one of them is required", async () => {
+test("database.server.name is a fallback for topic.prefix, and one of them is required", async () => {
   const { "topic.prefix": _prefix, ...rest } = REQUIRED;
   const configOf = (own: object) =>
     parseSettings(postgresSource.config, new Map(Object.entries({ ...rest, ...own }))).config;

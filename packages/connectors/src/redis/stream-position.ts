@@ -47,7 +47,7 @@ export function checkStream(position: StreamPosition, info: StreamInfo, storedCr
     return { state: removed === 0 || info.lastGeneratedId === id ? "intact" : "uncertain" };
   if (removed < entriesRead) return { state: "recreated" };
   if (removed === entriesRead) return { state: "intact" };
-  // Entries deleted by their id were not lost by accident, and cannot be told from trimmed ones.
+  // XDEL is deliberate, and its deletions are indistinguishable from trimming.
   const hasDeletions = info.maxDeletedId !== null && compareIds(info.maxDeletedId, id) > 0;
   return hasDeletions ? { state: "uncertain" } : { state: "trimmed", lost: removed - entriesRead };
 }

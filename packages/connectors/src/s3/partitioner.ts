@@ -64,7 +64,7 @@ function byTime(config: S3Config, pattern: string, durationMs: number): Partitio
     const hhmm = Number(offsets.format(timeMs));
     return (Math.trunc(hhmm / 100) * 60 + (hhmm % 100)) * 60_000;
   };
-  // Formatting is slow, and consecutive records mostly have the same answer.
+  // Formatting is slow, and consecutive records usually have the same result.
   let zone = { step: NaN, offsetMs: 0 };
   let last = { period: NaN, folder: "" };
   return (record) => {

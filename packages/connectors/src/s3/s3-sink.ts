@@ -17,7 +17,7 @@ import { type Partitioner, partitionerOf } from "./partitioner.ts";
 import { formatName, S3_SETTINGS, type S3Config, s3Faults } from "./s3-settings.ts";
 
 const BATCH_BYTES_MAX = 64 * 1024 * 1024;
-/** Of all partitions of a task; beyond that the largest batch is written early. */
+/** The limit across a task's partitions. Beyond it, the largest batch is written early. */
 const BUFFERED_BYTES_MAX = 256 * 1024 * 1024;
 
 const idOf = ({ topic, partition }: TopicPartition) => `${topic}-${partition}`;

@@ -47,7 +47,7 @@ test("IO80 offsets are committed up to the last object, and a second run writes 
   expect(texts()).toEqual(first);
 });
 
-test("IO80 what could not be written is written at the next try, with nothing twice", async () => {
+test("IO80 a failed write is retried without duplicates", async () => {
   const sink = await start(lines);
   server.fail = () => 404;
   await expect(sink.put([row(1, 0), row(2, 1)])).rejects.toThrow(
@@ -263,7 +263,7 @@ test("IO85 an Avro block is a zstandard frame, or raw snappy followed by a CRC-3
 
 const PARQUET = { "format.class": "ParquetFormat" };
 
-test("IO83 without a schema, a column keeps its first type in every task, and what does not fit is rescued", async () => {
+test("IO83 without a schema, a column keeps its first type in every task, and mismatched values are rescued", async () => {
   await run(PARQUET, [row({ total: 1, id: 2n ** 60n, note: null }, 0)]);
   await run(PARQUET, [row({ total: 2.5, id: 7, note: "a" }, 1), row({ total: "n/a", ID: 8, constructor: true }, 2)]);
   const files = [...server.objects].filter(([key]) => key.endsWith(".snappy.parquet"));

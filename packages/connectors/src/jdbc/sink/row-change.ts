@@ -12,7 +12,7 @@ export interface Cell {
   /** null: neither a schema nor a header gives it. */
   readonly type: FieldType | null;
   readonly value: ConnectValue;
-  /** The value as the record has it, if a type header decoded it. */
+  /** The original value, if a type header decoded it. */
   readonly encoded?: ConnectValue | undefined;
 }
 

@@ -52,7 +52,7 @@ const row = (key: ConnectValue, value: ConnectValue, schema: Schema | null = nul
   value: { value, schema },
 });
 
-test("IO40 IO6 what a table refuses is told, names and values stay what they are", async () => {
+test("IO40 IO6 rejected rows are reported, and names and values are preserved", async () => {
   const sink = await startSink(jdbcSink, documented("JdbcSink", { "connection.url": `sqlite:${path()}` }));
   const odd = `x", "y" TEXT); DROP TABLE orders; --`;
   await sink.put([
@@ -71,7 +71,7 @@ test("IO40 IO6 what a table refuses is told, names and values stay what they are
   await sink.stop();
 });
 
-test("IO40 one row that breaks a rule of the table does not keep the others out", async () => {
+test("IO40 a constraint violation in one row does not block the others", async () => {
   const file = new SqliteFile(path());
   file.exec("CREATE TABLE orders (id TEXT PRIMARY KEY, total INTEGER CHECK (total > 0))");
   file.close();
@@ -88,7 +88,7 @@ test("IO40 one row that breaks a rule of the table does not keep the others out"
   await sink.stop();
 });
 
-test("IO41 by its place in the topic, a record is there once", async () => {
+test("IO41 a record keyed by its Kafka coordinates is stored once", async () => {
   const settings = { "connection.url": `sqlite:${path()}`, "pk.mode": "kafka", "auto.create": "true" };
   const records = [row(null, { n: 1 }), row(null, { n: 1 })].map((record, offset) => ({ ...record, offset }));
   for (let run = 0; run < 2; run++) {
@@ -111,7 +111,7 @@ test("IO42 changes in Debezium's envelope are rows", async () => {
     row({ id: 7 }, { before, after, source: { table: "orders" }, op, ts_ms: 1 });
   await sink.put([change("c", null, { id: 7, total: 1 }), change("u", null, { id: 7, total: 2 })]);
   expect(rowsOf(path(), "SELECT * FROM orders")).toEqual([{ id: 7, total: 2 }]);
-  // A value that did not change and was too large to be told stays what it is.
+  // An unchanged TOAST value is preserved.
   await sink.put([change("u", null, { id: 7, total: "__debezium_unavailable_value" })]);
   expect(rowsOf(path(), "SELECT * FROM orders")).toEqual([{ id: 7, total: 2 }]);
   await sink.put([change("d", { id: 7 }, null), row({ id: 7 }, null), change("t", null, null)]);
@@ -156,7 +156,7 @@ test("IO43 dates, times and decimals keep every digit", async () => {
   expect(decimalText(Uint8Array.of(5), 3)).toBe("0.005");
 });
 
-test("IO4 modes that contradict each other are told by setting", async () => {
+test("IO4 conflicting modes are reported by setting", async () => {
   const config = { "insert.mode": "upsert", "pk.mode": "none", "pk.fields": [], "delete.enabled": true } as never;
   expect(await jdbcSink.validate!(config)).toMatchObject([{ setting: "pk.mode" }, { setting: "delete.enabled" }]);
 });

@@ -49,7 +49,7 @@ export class PollQuery {
     this.positionColumns = this.#order().length;
   }
 
-  /** The instant as the timestamp column has it. Before clocks go back, it stays behind the hour that will repeat. */
+  /** Converts an instant to the column's time. Before clocks go back, it stays behind the hour that will repeat. */
   columnTimeUs(epochUs: bigint): bigint {
     if (this.#database.dialect === "sqlite" || this.#timestampTypes.includes("timestamptz")) return epochUs;
     const zone = this.#config["db.timezone"];

@@ -151,7 +151,7 @@ function rowReader(
   state: TableState,
   { database, config, log }: PollContext,
 ): (row: SqlRow) => Pick<SourceRecord, "value" | "headers"> {
-  /** Of the row that is being read. */
+  /** The current row's truncated values. */
   const truncated: ExactValue[] = [];
   const onTruncation = (field: string, exact: string) => {
     truncated.push([field, exact]);

@@ -22,7 +22,7 @@ const QUEUE_MAX = 2_000;
 const QUEUE_MAX_BYTES = 16 * 1024 * 1024;
 /** PostgreSQL closes a connection that is silent for `wal_sender_timeout`, by default a minute. */
 const STATUS_MS = 10_000;
-const UNANSWERED_MAX = 3;
+const PENDING_PINGS_MAX = 3;
 const [WAL_DATA, KEEPALIVE, STATUS_UPDATE] = Buffer.from("wkr");
 const WAL_DATA_HEADER_BYTES = 25;
 const POSTGRES_EPOCH_MS = 946_684_800_000;
@@ -37,7 +37,7 @@ export class ReplicationStream {
   #failure: Error | null = null;
   #wakeReader: (() => void) | null = null;
   #isStreaming = false;
-  #unanswered = 0;
+  #pendingPings = 0;
   #received = 0n;
   #confirmed = 0n;
 
@@ -100,8 +100,8 @@ export class ReplicationStream {
   }
 
   #receive(message: Buffer): void {
-    if (this.#unanswered > UNANSWERED_MAX) this.#options.onSilence(false);
-    this.#unanswered = 0;
+    if (this.#pendingPings > PENDING_PINGS_MAX) this.#options.onSilence(false);
+    this.#pendingPings = 0;
     const lsn = message.readBigUInt64BE(1);
     if (lsn > this.#received) this.#received = lsn;
     if (message[0] === WAL_DATA) {
@@ -126,7 +126,7 @@ export class ReplicationStream {
 
   #ping(): void {
     const isReading = !this.#connection.stream.isPaused();
-    if (isReading && (this.#unanswered += 1) === UNANSWERED_MAX + 1) this.#options.onSilence(true);
+    if (isReading && (this.#pendingPings += 1) === PENDING_PINGS_MAX + 1) this.#options.onSilence(true);
     this.#sendStatus(this.#confirmed, isReading);
   }
 

@@ -43,7 +43,7 @@ export class KnownTables {
     this.markRead(adopts ? tables.filter(({ oid }) => !this.#layouts.has(oid)) : []);
   }
 
-  /** Those of the captured tables that must be read. Tables that are no longer among them are forgotten. */
+  /** Returns the captured tables that must be read, and forgets tables that are no longer captured. */
   outdated(tables: readonly PublishedTable[]): PublishedTable[] {
     const present = new Set(tables.map(({ oid }) => oid));
     for (const oid of this.#layouts.keys()) if (!present.has(oid)) this.#layouts.delete(oid);

@@ -25,7 +25,7 @@ interface PlannedRead {
   readonly writers: readonly string[];
 }
 
-/** What ends with the connection. */
+/** Per-connection state. */
 interface Watch extends Publication {
   readonly client: Client;
   readonly plan: PublicationPlan;

@@ -2,7 +2,7 @@
 import type { ConnectValue, Schema } from "@vitrine/connect/plugin";
 
 export interface ValueKind {
-  /** Of a value that is not null. */
+  /** The schema of non-null values. */
   readonly schema: Schema;
   /** Converts PostgreSQL's text output. Throws `UnrepresentableValue` if the schema has no such value. */
   readonly read: (text: string) => ConnectValue;
@@ -43,9 +43,9 @@ export interface ColumnType {
   /** Length or precision, as PostgreSQL encodes it; -1: none. */
   readonly modifier: number;
   readonly isDomain: boolean;
-  /** Of an enum. */
+  /** An enum's labels. */
   readonly labels?: readonly string[];
-  /** Of an array. */
+  /** An array's element type. */
   readonly element?: ColumnType;
   /** Of `money`: the fraction digits of the server's locale. */
   readonly scale?: number;
