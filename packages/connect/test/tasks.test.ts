@@ -7,7 +7,7 @@ import type { Position } from "../src/plugin/record.ts";
 import type { RawRecord } from "../src/thread/record-transfer.ts";
 import { SinkConsumer } from "../src/worker/sink-consumer.ts";
 import { SourceWriter } from "../src/worker/source-writer.ts";
-import { TaskRestart } from "../src/worker/start-over.ts";
+import { TaskRestart } from "../src/worker/task-restart.ts";
 import { startTask } from "../src/worker/task-run.ts";
 import { until } from "./harness.ts";
 import { type OneBroker, startBroker } from "./one-broker.ts";

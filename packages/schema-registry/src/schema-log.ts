@@ -14,7 +14,7 @@ import {
   sleep,
   untilMetadata,
 } from "@vitrine/kafka-client";
-import { RegistryError, registryErrors } from "./refusal.ts";
+import { RegistryError, registryErrors } from "./registry-error.ts";
 import { parseKey } from "./state/record-key.ts";
 import { Registry } from "./state/registry.ts";
 

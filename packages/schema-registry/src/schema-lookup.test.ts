@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { MemoryRegistry } from "../test/memory-registry.ts";
-import { RegistryError } from "./refusal.ts";
+import { RegistryError } from "./registry-error.ts";
 import { SchemaValues } from "./schema-values.ts";
 
 const record = (name: string, type: string) => ({ type: "record", name, fields: [{ name: name.toLowerCase(), type }] });

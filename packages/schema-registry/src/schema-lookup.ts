@@ -1,6 +1,6 @@
 /** Finds the registered schema that a topic's key or value refers to. Ids are unique only within a context (SR28). */
 import { contextOf, DEFAULT_CONTEXT, nameOf, subjectIn } from "./qualified-subject.ts";
-import { type RegistryError, registryErrors } from "./refusal.ts";
+import { type RegistryError, registryErrors } from "./registry-error.ts";
 import { versionOf } from "./rest/exchange.ts";
 import { guidOf } from "./state/guid.ts";
 import type { Registry } from "./state/registry.ts";

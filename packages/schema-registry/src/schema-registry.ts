@@ -2,7 +2,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Engine } from "@vitrine/engine";
 import { KafkaError, pollUntil } from "@vitrine/kafka-client";
-import { RegistryError, registryErrors } from "./refusal.ts";
+import { RegistryError, registryErrors } from "./registry-error.ts";
 import type { RegistryAccess } from "./rest/exchange.ts";
 import { SchemaLog } from "./schema-log.ts";
 import { SchemaWriter, type WrittenRecords } from "./schema-writer.ts";

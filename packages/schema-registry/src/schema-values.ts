@@ -4,7 +4,7 @@ import { type Frame, framed, frameOf, type RecordPart, withHeader } from "@vitri
 import type { EditableValue } from "@vitrine/formats/schema";
 import type { Identity } from "@vitrine/http-server";
 import { contextOf } from "./qualified-subject.ts";
-import { RegistryError, registryErrors } from "./refusal.ts";
+import { RegistryError, registryErrors } from "./registry-error.ts";
 import type { RegistryAccess } from "./rest/exchange.ts";
 import {
   type Candidate,

@@ -16,7 +16,7 @@ import {
   pollUntil,
   Producer,
 } from "@vitrine/kafka-client";
-import { type RegistryError, registryErrors } from "./refusal.ts";
+import { type RegistryError, registryErrors } from "./registry-error.ts";
 import { ID_MAX_HEADER, SCHEMAS_TOPIC } from "./schema-log.ts";
 import type { RegistryRecord } from "./state/decision.ts";
 import { formatKey } from "./state/record-key.ts";

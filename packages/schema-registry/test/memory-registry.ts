@@ -1,7 +1,7 @@
 /** An in-memory registry for tests of decisions and responses. Its records are still serialized and parsed again. */
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { InjectOptions } from "fastify";
-import { RegistryError } from "../src/refusal.ts";
+import { RegistryError } from "../src/registry-error.ts";
 import type { RegistryAccess } from "../src/rest/exchange.ts";
 import { createRegistryServer } from "../src/rest/server.ts";
 import type { Decision, RegistryRecord } from "../src/state/decision.ts";

@@ -7,7 +7,7 @@ import { ApiKey, type FetchResponse } from "@vitrine/protocol/types";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { withNewLeader } from "../../connect/test/new-leader.ts";
 import { type OneBroker, startBroker } from "../../connect/test/one-broker.ts";
-import { RegistryError } from "../src/refusal.ts";
+import { RegistryError } from "../src/registry-error.ts";
 import { createRegistryServer } from "../src/rest/server.ts";
 import { SCHEMAS_TOPIC } from "../src/schema-log.ts";
 import { SchemaRegistry } from "../src/schema-registry.ts";

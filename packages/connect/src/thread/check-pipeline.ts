@@ -5,7 +5,7 @@
 import { parseSettings } from "../config/parse-settings.ts";
 import type { SettingFault } from "../plugin/connector.ts";
 import { definedNames, describeSettings } from "./describe-plugin.ts";
-import { TrackedSettings } from "./noted-settings.ts";
+import { TrackedSettings } from "./tracked-settings.ts";
 import { findPlugin } from "./load-plugins.ts";
 import type { PartUse, PipelineCheck, PipelineConfig } from "./thread-calls.ts";
 

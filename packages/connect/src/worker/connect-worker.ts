@@ -14,7 +14,7 @@ import { redactProgress, redactStatus } from "../secrets/redact-status.ts";
 import { ConnectorRun } from "./connector-run.ts";
 import { writeDeadLetter } from "./dead-letters.ts";
 import { PluginCatalog } from "./plugin-catalog.ts";
-import { PluginInspector } from "./plugin-desk.ts";
+import { PluginInspector } from "./plugin-inspector.ts";
 import { StatusWriter } from "./status-writer.ts";
 import type { TaskHost } from "./task-host.ts";
 import { startTask, traceOf } from "./task-run.ts";

@@ -8,7 +8,7 @@ import type { StateRecord } from "../cluster/state-record.ts";
 import type { UnitStatus } from "../cluster/status-table.ts";
 import { serializeError } from "../thread/call-port.ts";
 import type { PluginCatalog } from "./plugin-catalog.ts";
-import type { PluginInspector } from "./plugin-desk.ts";
+import type { PluginInspector } from "./plugin-inspector.ts";
 import { traceOf } from "./task-run.ts";
 import type { UnitRun } from "./units.ts";
 

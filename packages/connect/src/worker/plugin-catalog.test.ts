@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { PluginCatalog } from "./plugin-catalog.ts";
-import { PluginInspector } from "./plugin-desk.ts";
+import { PluginInspector } from "./plugin-inspector.ts";
 
 test("a module's load error is reported until the module is removed", async () => {
   const dir = mkdtempSync(join(tmpdir(), "vitrine-plugins-"));

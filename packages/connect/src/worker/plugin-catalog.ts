@@ -5,7 +5,7 @@ import { CONVERTERS } from "../converters/index.ts";
 import { describePlugin, hasName, type PluginDescription } from "../thread/describe-plugin.ts";
 import type { PluginRef } from "../thread/thread-calls.ts";
 import { PREDICATES, TRANSFORMS } from "../transforms/index.ts";
-import type { PluginInspector } from "./plugin-desk.ts";
+import type { PluginInspector } from "./plugin-inspector.ts";
 import { modulesOfPath } from "./plugin-path.ts";
 
 export interface KnownPlugin extends PluginDescription {

@@ -10,7 +10,7 @@ import { encodeForTransfer, transferOf } from "../thread/record-transfer.ts";
 import type { TopicIds } from "../thread/thread-calls.ts";
 import { OpenPartitions } from "./open-partitions.ts";
 import { type ReadRecord, type ReadRecords, SinkConsumer } from "./sink-consumer.ts";
-import { TaskRestart } from "./start-over.ts";
+import { TaskRestart } from "./task-restart.ts";
 import type { TaskRuntime } from "./task-host.ts";
 
 const READ_MS = 1_000;

@@ -8,7 +8,7 @@ import { offsetKey } from "../values/offset-key.ts";
 import { decodeTransferred } from "../thread/record-transfer.ts";
 import type { RecordLocations, SourceBatch } from "../thread/thread-calls.ts";
 import { SourceWriter } from "./source-writer.ts";
-import { TaskRestart } from "./start-over.ts";
+import { TaskRestart } from "./task-restart.ts";
 import type { TaskRuntime } from "./task-host.ts";
 import { isRetriable } from "./transient-errors.ts";
 

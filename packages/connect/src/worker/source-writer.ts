@@ -7,7 +7,7 @@ import { type Failure, isRecordFailure, KafkaError, Producer, type ProducerRecor
 import type { Compression } from "@vitrine/protocol";
 import type { RawRecord } from "../thread/record-transfer.ts";
 import type { RecordLocations } from "../thread/thread-calls.ts";
-import { restartIfTopicDeleted, TaskRestart } from "./start-over.ts";
+import { restartIfTopicDeleted, TaskRestart } from "./task-restart.ts";
 import { isRetriable } from "./transient-errors.ts";
 
 export interface SourceWriterOptions {

@@ -8,7 +8,7 @@ import { openPluginThread, type PluginThread } from "../thread/plugin-thread.ts"
 import type { Counts } from "../thread/thread-calls.ts";
 import { runSink } from "./sink-loop.ts";
 import { runSource } from "./source-loop.ts";
-import { TaskRestart } from "./start-over.ts";
+import { TaskRestart } from "./task-restart.ts";
 import type { Counters, TaskHost, TaskRuntime, TaskSpec } from "./task-host.ts";
 import type { UnitRun } from "./units.ts";
 import { isTransient } from "./transient-errors.ts";

@@ -3,7 +3,7 @@
  * and made again from the current state once the result is there. Meanwhile other requests are served (SR63).
  */
 import { BUSY } from "@vitrine/formats/budget";
-import { RegistryError, registryErrors } from "../refusal.ts";
+import { RegistryError, registryErrors } from "../registry-error.ts";
 import type { RegistryAccess } from "../rest/exchange.ts";
 import type { Registry } from "../state/registry.ts";
 import { INLINE_MS, type Outcome, schemaWork } from "./schema-work.ts";

@@ -2,7 +2,7 @@
 import { ownValue } from "@vitrine/core";
 import { SCHEMA_TYPES } from "@vitrine/formats/schema";
 import { contextOf } from "../qualified-subject.ts";
-import { RegistryError, registryErrors } from "../refusal.ts";
+import { RegistryError, registryErrors } from "../registry-error.ts";
 import { guidOf } from "../state/guid.ts";
 import { annotationOf, parseReferences } from "../state/record-value.ts";
 import type { Registry } from "../state/registry.ts";

@@ -1,6 +1,6 @@
 /** The input of the registry's route handlers, and helpers that read it. */
 import { subjectIn } from "../qualified-subject.ts";
-import { RegistryError, registryErrors } from "../refusal.ts";
+import { RegistryError, registryErrors } from "../registry-error.ts";
 import type { Registry } from "../state/registry.ts";
 import type { SchemaVersion } from "../state/registry-state.ts";
 import type { Decision } from "../state/decision.ts";

@@ -1,7 +1,7 @@
 /** The permissions that the registry's routes declare. A subject's name depends on the context and on aliases. */
 import type { AclOperation } from "@vitrine/core";
 import { nameOf } from "../qualified-subject.ts";
-import type { RegistryError } from "../refusal.ts";
+import type { RegistryError } from "../registry-error.ts";
 import type { Registry } from "../state/registry.ts";
 import { type Call, flag, scopeOf, resolvedSubject, subjectOf } from "./exchange.ts";
 

@@ -3,7 +3,7 @@ import { ownValue, VERSION } from "@vitrine/core";
 import { recordChanges, requestPath, routeName } from "@vitrine/http-server";
 import type { FastifyPluginCallback, FastifyReply, FastifyRequest } from "fastify";
 import { budgeted } from "../budget/budgeted-registry.ts";
-import { RegistryError } from "../refusal.ts";
+import { RegistryError } from "../registry-error.ts";
 import { audited } from "./audit.ts";
 import { type Call, PlainText, type RegistryAccess, type Route } from "./exchange.ts";
 import { parsePath } from "./path.ts";

@@ -4,7 +4,7 @@
  */
 import { SCHEMA_TYPES } from "@vitrine/formats/schema";
 import { contextOf, hasPrefix, subjectIn } from "../qualified-subject.ts";
-import { RegistryError, registryErrors } from "../refusal.ts";
+import { RegistryError, registryErrors } from "../registry-error.ts";
 import type { Registry } from "../state/registry.ts";
 import type { IdentifiedSchema, SchemaVersion } from "../state/registry-state.ts";
 import { contentBody, versionBody } from "./entities.ts";

@@ -11,7 +11,7 @@ import {
 } from "@vitrine/http-server";
 import { KafkaError } from "@vitrine/kafka-client";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
-import { RegistryError, registryErrors } from "../refusal.ts";
+import { RegistryError, registryErrors } from "../registry-error.ts";
 import { parsePath } from "./path.ts";
 import { READ_ONLY_ROUTES, registryRoutes, type RegistryRoutesOptions, sendError } from "./routes.ts";
 

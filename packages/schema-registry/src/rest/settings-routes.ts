@@ -1,8 +1,8 @@
 /** Compatibility, settings, modes and contexts. */
 import { ownValue } from "@vitrine/core";
 import { contextOf, DEFAULT_CONTEXT, subjectIn } from "../qualified-subject.ts";
-import { RegistryError, registryErrors, UNKNOWN_SUBJECT } from "../refusal.ts";
-import { changeMode, changeSettings, dropMode, dropSettings } from "../state/choose.ts";
+import { RegistryError, registryErrors, UNKNOWN_SUBJECT } from "../registry-error.ts";
+import { changeMode, changeSettings, dropMode, dropSettings } from "../state/settings.ts";
 import { incompatibilities } from "../state/compatibility.ts";
 import { parseSettings } from "../state/record-value.ts";
 import { readSchema } from "../state/register.ts";

@@ -3,7 +3,7 @@ import { type AclOperation, type Principal, principalText } from "@vitrine/core"
 import { denialOf, type Identity } from "@vitrine/http-server";
 import { type Authorizer, authorizerOfRules, isAdministrator } from "@vitrine/security";
 import { contextOf, subjectIn } from "../qualified-subject.ts";
-import { type RegistryError, registryErrors } from "../refusal.ts";
+import { type RegistryError, registryErrors } from "../registry-error.ts";
 import type { Registry } from "../state/registry.ts";
 import type { IdentifiedSchema, SchemaVersion } from "../state/registry-state.ts";
 import type { SchemaContent } from "../types.ts";

@@ -1,6 +1,6 @@
 /** Subjects and their versions. */
 import { hasPrefix } from "../qualified-subject.ts";
-import { RegistryError, registryErrors } from "../refusal.ts";
+import { RegistryError, registryErrors } from "../registry-error.ts";
 import { guidOf } from "../state/guid.ts";
 import type { Registry } from "../state/registry.ts";
 import type { SchemaVersion } from "../state/registry-state.ts";

@@ -1,5 +1,5 @@
 /** Decides several changes as one batch. Each is decided as if the earlier ones were already applied. */
-import { RegistryError } from "../refusal.ts";
+import { RegistryError } from "../registry-error.ts";
 import type { Decision, RegistryRecord } from "./decision.ts";
 import type { Registry } from "./registry.ts";
 

@@ -2,7 +2,7 @@
 import { stableJson } from "@vitrine/formats/json";
 import type { SchemaReference } from "@vitrine/formats/schema";
 import { checkSubject, contextOf, DEFAULT_CONTEXT, subjectIn } from "../qualified-subject.ts";
-import { RegistryError, registryErrors } from "../refusal.ts";
+import { RegistryError, registryErrors } from "../registry-error.ts";
 import type { SchemaContent } from "../types.ts";
 import { incompatibilities } from "./compatibility.ts";
 import type { Decision, RegistryRecord } from "./decision.ts";

@@ -3,7 +3,7 @@
  * removes them.
  */
 import { contextOf, DEFAULT_CONTEXT } from "../qualified-subject.ts";
-import { type RegistryError, registryErrors } from "../refusal.ts";
+import { type RegistryError, registryErrors } from "../registry-error.ts";
 import type { Decision, RegistryRecord } from "./decision.ts";
 import { formatSchema } from "./record-value.ts";
 import type { Registry } from "./registry.ts";

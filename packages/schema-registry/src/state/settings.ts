@@ -1,6 +1,6 @@
 /** Changes settings and modes: globally (null), for a context or for a subject. */
 import { contextOf, nameOf } from "../qualified-subject.ts";
-import { type RegistryError, registryErrors } from "../refusal.ts";
+import { type RegistryError, registryErrors } from "../registry-error.ts";
 import type { Mode, RegistrySettings } from "../types.ts";
 import type { Decision, RegistryRecord } from "./decision.ts";
 import type { Registry } from "./registry.ts";
