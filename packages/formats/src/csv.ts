@@ -25,15 +25,21 @@ export interface DetectedDialect {
 
 const separatorsIn = ({ text }: SampleRow) => SEPARATORS.filter((separator) => text.includes(separator));
 
+export function isSpaced(header: string, separator: string): boolean {
+  const [, ...later] = header.split(separator);
+  return later.length > 0 && later.every((cell) => cell.startsWith(" "));
+}
+
 /** Unless the separator is `given`, chooses the one that gives every row as many cells as the header row. */
 export function detectDialect(
   [header = { line: 1, text: "" }, ...rows]: readonly SampleRow[],
   given: string | null,
 ): DetectedDialect {
-  const dialect = (separator: string, ambiguity: CsvAmbiguity | null = null) => {
-    const [, ...later] = header.text.split(separator);
-    return { separator, isSpaced: later.length > 0 && later.every((cell) => cell.startsWith(" ")), ambiguity };
-  };
+  const dialect = (separator: string, ambiguity: CsvAmbiguity | null = null) => ({
+    separator,
+    isSpaced: isSpaced(header.text, separator),
+    ambiguity,
+  });
   if (given !== null) return dialect(given);
   const candidates = separatorsIn(header);
   const [first = ",", second] = candidates;
@@ -50,17 +56,37 @@ export function detectDialect(
   return dialect(guess, { kind: "separator", header, candidates });
 }
 
+/** The separator in Excel's first line, `sep=;`. */
+export function declaredSeparator(text: string): string | undefined {
+  return /^"?sep=(.)"?[\r\n]/i.exec(text)?.[1];
+}
+
+/** The first ten non-empty rows of a text. A quote opens a cell, also after spaces, only if another one closes it. */
+export function sampleRows(text: string, firstLine: number): SampleRow[] {
+  const lineBreak = /\r\n|\n|\r/g;
+  const quoted = /(?<=^|[,;\t|\r\n] *)"[^"]*(?:""[^"]*)*"/g;
+  // Each quoted cell becomes a letter, and a NUL for each of its line breaks.
+  const reduced = text.replaceAll(quoted, (cell) => `q${"\0".repeat(cell.match(lineBreak)?.length ?? 0)}`);
+  const rows: SampleRow[] = [];
+  let line = firstLine;
+  for (const row of reduced.split(lineBreak)) {
+    if (/[^\s,;|]/.test(row) && rows.push({ line, text: row }) === 10) break;
+    line += row.split("\0").length;
+  }
+  return rows;
+}
+
 export interface CsvSamplerOptions {
   /** Null to use Excel's first line, `sep=;`, or else to detect it. */
   readonly separator: string | null;
   /** Earlier lines are skipped. */
   readonly headerLine: number;
-  /** Rows to sample, including the header row. Sampling continues up to `rowsMax` while no row has a separator. */
-  readonly rowsMin: number;
-  readonly rowsMax: number;
 }
 
-/** Collects the first non-empty rows of a text that arrives in chunks. */
+/** A streamed text is sampled up to its second row, or up to this many while no row has a separator. */
+const STREAMED_ROWS_MAX = 11;
+
+/** Collects the first non-empty rows of a stream. It cannot look ahead, so a quote after a space is literal text. */
 export class CsvSampler {
   readonly #options: CsvSamplerOptions;
   readonly #rows: SampleRow[] = [];
@@ -75,8 +101,6 @@ export class CsvSampler {
   #isQuoted = false;
   /** A quote here would open a cell, or be the second of a doubled quote. */
   #mayOpen = true;
-  /** Spaces may precede an opening quote: in the header row, and below it if it has a space after a separator. */
-  #skipsSpaces = true;
 
   constructor(options: CsvSamplerOptions) {
     this.#options = options;
@@ -111,16 +135,16 @@ export class CsvSampler {
     if (char === '"' && (this.#isQuoted || this.#mayOpen)) {
       this.#isQuoted = !this.#isQuoted;
       this.#mayOpen = true;
-    } else if (!this.#isQuoted && (char === this.#separator || SEPARATORS.includes(char))) this.#mayOpen = true;
+    } else if (!this.#isQuoted && SEPARATORS.includes(char)) this.#mayOpen = true;
     else {
-      this.#mayOpen &&= char === " " && this.#skipsSpaces;
-      this.#row.hasContent ||= char.trim() !== "";
+      this.#mayOpen = char === '"';
+      this.#row.hasContent ||= char !== " " && char !== '"';
     }
     return false;
   }
 
   #endRow(): boolean {
-    const declared = this.#row.line === 1 ? /^"?sep=(.)"?$/i.exec(this.#prefix)?.[1] : undefined;
+    const declared = this.#row.line === 1 ? declaredSeparator(`${this.#prefix}\n`) : undefined;
     this.#separator ??= declared ?? null;
     const isSkipped = declared !== undefined || this.#isSkipping();
     const row = this.#row;
@@ -130,9 +154,8 @@ export class CsvSampler {
     if (isSkipped) this.#start = { index: this.#index, line: this.#line };
     if (isSkipped || !row.hasContent) return false;
     const count = this.#rows.push(row);
-    if (count === 1) this.#skipsSpaces = SEPARATORS.some((separator) => row.text.includes(`${separator} `));
-    if (this.#separator !== null || count === this.#options.rowsMax) return true;
-    return count >= this.#options.rowsMin && this.#rows.some((one) => separatorsIn(one).length > 0);
+    if (this.#separator !== null || count === STREAMED_ROWS_MAX) return true;
+    return count >= 2 && this.#rows.some((one) => separatorsIn(one).length > 0);
   }
 
   #isSkipping(): boolean {

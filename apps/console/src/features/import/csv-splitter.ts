@@ -1,5 +1,5 @@
 /** Splits CSV text into rows with `csv-parse` (IM4). Imported lazily, because the parser is large. */
-import { type CsvAmbiguity, CsvSampler } from "@vitrine/formats/csv";
+import { type CsvAmbiguity, declaredSeparator, detectDialect, sampleRows } from "@vitrine/formats/csv";
 import { CsvError, Parser } from "csv-parse/browser/esm";
 import { RECORD_BYTES_MAX } from "./file-text.ts";
 import { LINE_BREAK, type Splitter, tooLarge } from "./splitters.ts";
@@ -16,8 +16,6 @@ export interface CsvOptions {
   /** Earlier lines are skipped. */
   readonly headerLine: number;
 }
-
-const SAMPLED_ROWS = 10;
 
 /** The first chunk must contain the header line. Blank rows are dropped, so the first row is the header. */
 export class CsvSplitter implements Splitter<CsvRow> {
@@ -43,16 +41,12 @@ export class CsvSplitter implements Splitter<CsvRow> {
   /** Creates the parser, and returns the text from the header line on. */
   #start(text: string): string {
     const { delimiter, headerLine } = this.#options;
-    const sampler = new CsvSampler({
-      separator: delimiter || null,
-      headerLine,
-      rowsMin: SAMPLED_ROWS,
-      rowsMax: SAMPLED_ROWS,
-    });
-    sampler.push(text);
-    const { separator, isSpaced, ambiguity, index, line } = sampler.end();
+    const declared = declaredSeparator(text);
+    this.#line = Math.max(headerLine, declared === undefined ? 1 : 2);
+    const rest = text.replace(new RegExp(`^(?:[^\\r\\n]*(?:\\r\\n|\\n|\\r(?!\\n)|$)){${this.#line - 1}}`), "");
+    const rows = sampleRows(rest, this.#line);
+    const { separator, isSpaced, ambiguity } = detectDialect(rows, delimiter || (declared ?? null));
     if (ambiguity !== null) throw new Error(ambiguityMessage(ambiguity));
-    this.#line = Math.max(line, headerLine);
     this.#parser = new Parser({
       delimiter: separator,
       ltrim: isSpaced,
@@ -67,7 +61,7 @@ export class CsvSplitter implements Splitter<CsvRow> {
         return null;
       },
     });
-    return text.slice(index);
+    return rest;
   }
 
   async #run(step: (parser: Parser, done: (error?: Error | null) => void) => void): Promise<CsvRow[]> {

@@ -1,6 +1,6 @@
 /** Buffers the start of a CSV body until its separator is known, and rejects an ambiguous one. */
 import { httpProblem } from "@vitrine/api";
-import { type CsvAmbiguity, CsvSampler } from "@vitrine/formats/csv";
+import { type CsvAmbiguity, CsvSampler, isSpaced } from "@vitrine/formats/csv";
 import { refuse } from "@vitrine/operations";
 
 /** By their names in the query parameter `separator`. */
@@ -31,8 +31,7 @@ export class CsvHead {
   #bytesLeft: number;
 
   constructor({ separator, headerLine, bytesMax }: CsvHeadOptions) {
-    // A streamed body's first record must not wait for later rows.
-    this.#sampler = new CsvSampler({ separator, headerLine: headerLine ?? 1, rowsMin: 2, rowsMax: 11 });
+    this.#sampler = new CsvSampler({ separator, headerLine: headerLine ?? 1 });
     this.#bytesLeft = bytesMax;
   }
 
@@ -46,9 +45,11 @@ export class CsvHead {
   }
 
   end(): CsvBeginning {
-    const { separator, isSpaced, ambiguity, index, line } = this.#sampler.end();
+    const { separator, ambiguity, index, line } = this.#sampler.end();
     if (ambiguity !== null) refuse(problemOf(ambiguity));
-    return { separator, spaced: isSpaced, line, rest: Buffer.concat(this.#held).subarray(index) };
+    const rest = Buffer.concat(this.#held).subarray(index);
+    const [firstLine = ""] = /[^\r\n]+/.exec(rest.toString("latin1")) ?? [];
+    return { separator, spaced: isSpaced(firstLine, separator), line, rest };
   }
 }
 
