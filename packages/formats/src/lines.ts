@@ -31,25 +31,26 @@ export class RecordSplitter {
     this.#skipsEmpty = mode === "json-seq";
   }
 
-  /** The records that the chunk completes. The size of each one's line break is appended to `breakSizes`. */
-  push(chunk: Uint8Array, breakSizes?: number[]): Uint8Array[] {
-    const records: Uint8Array[] = [];
+  /** The records that the chunk completes. */
+  push(chunk: Uint8Array): Uint8Array[] {
+    return this.pushMapped(chunk, (record) => record);
+  }
+
+  /** As `push`, but converts each record in the same pass. `breakBytes` is the size of its line break. */
+  pushMapped<Item>(chunk: Uint8Array, map: (record: Uint8Array, breakBytes: number) => Item): Item[] {
+    const records: Item[] = [];
     if (this.overflow || chunk.length === 0) return records;
     let from = 0;
     if (this.endsWithCr) {
       from = chunk[0] === LF ? 1 : 0;
-      records.push(this.end()!);
-      breakSizes?.push(1 + from);
+      records.push(map(this.end()!, 1 + from));
     }
     for (let end = this.#findBreak(chunk, from); end !== -1; end = this.#findBreak(chunk, from)) {
       this.endsWithCr = chunk[end] === CR && end === chunk.length - 1;
       if (this.endsWithCr || this.heldBytes + end - from > this.#recordBytesMax) break;
       const breakBytes = chunk[end] === CR && chunk[end + 1] === LF ? 2 : 1;
       const record = this.#complete(chunk.subarray(from, end));
-      if (!this.#skipsEmpty || record.length > 0) {
-        records.push(record);
-        breakSizes?.push(breakBytes);
-      }
+      if (!this.#skipsEmpty || record.length > 0) records.push(map(record, breakBytes));
       this.#skipsEmpty = false;
       from = end + breakBytes;
     }

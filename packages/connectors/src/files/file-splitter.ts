@@ -48,10 +48,9 @@ function splitterAt(position: number, findBreak: FindBreak): FileSplitter {
       return splitter.heldBytes > 0 || splitter.endsWithCr;
     },
     push(chunk) {
-      const breakSizes: number[] = [];
-      const records = splitter.push(chunk, breakSizes);
+      const records = splitter.pushMapped(chunk, locate);
       chunkPosition += chunk.length;
-      return records.map((bytes, i) => locate(bytes, breakSizes[i]!));
+      return records;
     },
     last() {
       const { endsWithCr } = splitter;
@@ -90,7 +89,7 @@ export function csvSplitter(position: number, separators: readonly string[], quo
   /** A quote here would open a cell, or be the second of a doubled quote. */
   let mayOpen = true;
   return splitterAt(position, (chunk, from, at) => {
-    for (let i = from; i < chunk.length; i++) {
+    for (let i = from, { length } = chunk; i < length; i++) {
       const byte = chunk[i]!;
       if (byte === quote) {
         mayOpen ||= isQuoted;

@@ -23,7 +23,7 @@ export function textReader(charset: string): (bytes: Buffer) => FileText {
   const decoder = new TextDecoder(charset, { fatal: true });
   if (decoder.encoding === "utf-8")
     return (bytes) => {
-      const text = bytes.toString("utf8");
+      const text = bytes.toString();
       return { text, error: text.includes("\uFFFD") && !isUtf8(bytes) ? notUtf8(bytes, text) : null };
     };
   return (bytes) => {
