@@ -139,7 +139,7 @@ export function* submitSchema(
 /** Each schema follows those that it refers to. */
 export function* resolveReferences(references: readonly SchemaReference[]): Exchange<ResolvedReference[]> {
   const found = new Map<string, string>();
-  yield* resolveInto(references, found);
+  yield* resolveInto(references, found, []);
   return Array.from(found, ([name, text]) => ({ name, text }));
 }
 
@@ -149,12 +149,19 @@ function* fetched(id: number, { schema, schemaType, references }: SchemaBody): E
   return { id, type: schemaType ?? "AVRO", text: schema, references: resolved, directReferences };
 }
 
-function* resolveInto(references: readonly SchemaReference[], found: Map<string, string>): Exchange<void> {
+/** `ancestors` are the references that led to these. */
+function* resolveInto(
+  references: readonly SchemaReference[],
+  found: Map<string, string>,
+  ancestors: readonly SchemaReference[],
+): Exchange<void> {
   for (const { name, subject, version } of references) {
     if (found.has(name)) continue;
+    if (ancestors.some((one) => one.name === name && one.subject === subject && one.version === version))
+      throw new Error(`version ${version} of the subject ${subject} has a cyclic schema reference`);
     if (found.size >= REFERENCES_MAX) throw new Error(`a schema refers to more than ${REFERENCES_MAX} others`);
     const body = yield versionRequest(subject, version, "?deleted=true");
-    yield* resolveInto(body.references ?? [], found);
+    yield* resolveInto(body.references ?? [], found, [...ancestors, { name, subject, version }]);
     found.set(name, body.schema);
   }
 }
