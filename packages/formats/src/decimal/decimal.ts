@@ -42,10 +42,10 @@ export function normalizeDecimal(text: string): NormalizedDecimal | null {
 
 /** Returns -1, 0 or 1. Both texts must be numbers. */
 export function compareDecimals(left: string, right: string): number {
+  if (left === right) return 0;
   const [x, y] = [Number(left), Number(right)];
   // Rounding preserves order, so the digits matter only if both round to the same double.
   if (x !== y) return x < y ? -1 : 1;
-  if (left === right) return 0;
   const [a, b] = [normalizeDecimal(left)!, normalizeDecimal(right)!];
   if (a.sign !== b.sign) return a.sign < b.sign ? -1 : 1;
   const [magnitude, other] = [a.digits.length + a.exponent, b.digits.length + b.exponent];
