@@ -54,9 +54,9 @@ test("a data directory from a version that wrote no .gitignore", () => {
   const dataDir = directoryWith();
   const start = () => {
     const opened = openDataDirectory(dataDir, { brokers: null, controllers: null });
-    if (!opened.ok) throw new Error(opened.sentence);
+    if (!opened.ok) throw new Error(opened.message);
     expect(opened.value.warning).toBeNull();
-    opened.value.keep();
+    opened.value.save();
     opened.value.release();
     return readFileSync(join(dataDir, ".gitignore"), "utf8");
   };

@@ -23,7 +23,7 @@ beforeAll(async () => {
   const { username, password } = await cluster.createUser("streams", { acls });
   const properties = parseProperties(readFileSync(cluster.security.client_properties, "utf8"));
   const admin = clientPropertiesOf(properties);
-  if (!admin.ok) throw new Error(admin.sentence);
+  if (!admin.ok) throw new Error(admin.message);
   const { bootstrapServers } = cluster;
   const clientProperties = {
     "security.protocol": "SASL_SSL",

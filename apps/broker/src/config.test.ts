@@ -12,14 +12,14 @@ const settings = {
 };
 const read = (changes: Record<string, unknown>, env = {}) =>
   parseNodeConfig(JSON.stringify({ ...settings, ...changes }), env, "broker.json");
-const sentence = (changes: Record<string, unknown>) => {
+const message = (changes: Record<string, unknown>) => {
   const result = read(changes);
-  return result.ok ? "" : result.sentence;
+  return result.ok ? "" : result.message;
 };
 
 test("the file sets roles, quorum, listeners and directory, and bound addresses are advertised by default", () => {
   const result = read({});
-  if (!result.ok) throw new Error(result.sentence);
+  if (!result.ok) throw new Error(result.message);
   const client = { name: "CLIENT", host: "127.0.0.1", port: 9093 };
   const peer = { host: "::1", port: 9193 };
   const http = { host: "127.0.0.1", port: 8093 };
@@ -62,7 +62,7 @@ test("environment variables override the file", () => {
 
 test("an invalid variable's error mentions the environment, and unknown settings are reported", () => {
   const wrong = read({}, { VITRINE_SET_LOG_RETENTION_MS: "abc" });
-  expect(wrong.ok ? "" : wrong.sentence).toMatch(/^broker\.json with the environment's VITRINE_SET_ variables: .*abc/);
+  expect(wrong.ok ? "" : wrong.message).toMatch(/^broker\.json with the environment's VITRINE_SET_ variables: .*abc/);
   const unknown = read({ "vitrine.log.level": "info" }, { VITRINE_SET_LOG_RETENTIN_MS: "5" });
   expect(unknown.ok && unknown.config.unknown).toEqual(["log.retentin.ms"]);
   const env = { VITRINE_SET_LOG_RETENTIN_MS: "5", VITRINE_SET_VITRINE_DURABILITY: "os", VITRINE_SET_BROKER_RACK: "a" };
@@ -75,7 +75,7 @@ test("setting values are normalized", () => {
     "log.retention.ms": " 60000 ",
     "vitrine.durability": "os",
   });
-  if (!result.ok) throw new Error(result.sentence);
+  if (!result.ok) throw new Error(result.message);
   const { properties, durability } = result.config;
   expect([properties.get("auto.create.topics.enable"), properties.get("log.retention.ms")]).toEqual(["false", "60000"]);
   expect(durability).toBe("os");
@@ -89,7 +89,7 @@ test("numbers and lists that the first release accepted stay valid, although Kaf
     "sasl.enabled.mechanisms": "PLAIN,",
   };
   const result = read(given);
-  if (!result.ok) throw new Error(result.sentence);
+  if (!result.ok) throw new Error(result.message);
   const { properties } = result.config;
   expect(Object.keys(given).map((name) => properties.get(name))).toEqual(["3000000000", "6e4", "", "PLAIN,"]);
 });
@@ -109,12 +109,12 @@ test.each([
   [{ "vitrine.http.allowed.origins": "http://a.example, *" }, "list of origins such as https://shop.example.org"],
   [{ listeners: { a: 1 } }, "listeners must be a string, a number or a boolean"],
 ])("%j is rejected", (changes, expected) => {
-  expect(sentence(changes)).toContain(expected);
+  expect(message(changes)).toContain(expected);
 });
 
 test("the error for invalid JSON names the file", () => {
   const result = parseNodeConfig("{", {}, "broker.json");
-  expect(result.ok ? "" : result.sentence).toContain("broker.json is not valid JSON");
+  expect(result.ok ? "" : result.message).toContain("broker.json is not valid JSON");
 });
 
 test.each([

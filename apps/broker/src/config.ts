@@ -64,7 +64,7 @@ function isOwnName(name: string): boolean {
 
 export type ConfigResult =
   | { readonly ok: true; readonly config: NodeConfig }
-  | { readonly ok: false; readonly sentence: string };
+  | { readonly ok: false; readonly message: string };
 
 /** In a value, stands for the directory of the configuration file, so that the directory can be moved. */
 export const CONFIG_DIR = "{config.dir}";
@@ -80,14 +80,14 @@ export function parseConfigFile(
   } catch (error) {
     // Some of V8's messages quote the text, which may contain a password.
     const position = /at position .*/.exec(String(error))?.[0] ?? "check its quotes and commas";
-    return { ok: false, sentence: `${path} is not valid JSON (${position}).` };
+    return { ok: false, message: `${path} is not valid JSON (${position}).` };
   }
   if (typeof parsed !== "object" || parsed === null || Array.isArray(parsed))
-    return { ok: false, sentence: `${path} must contain one JSON object of settings.` };
+    return { ok: false, message: `${path} must contain one JSON object of settings.` };
   const properties = new Map<string, string>();
   for (const [name, value] of Object.entries(parsed)) {
     if (typeof value === "object")
-      return { ok: false, sentence: `${path}: ${name} must be a string, a number or a boolean.` };
+      return { ok: false, message: `${path}: ${name} must be a string, a number or a boolean.` };
     properties.set(
       name,
       String(value).replaceAll(CONFIG_DIR, () => dirname(resolve(path))),
@@ -283,6 +283,6 @@ export function secretFrom(text: string, field: "secret" | "securedSecret" = "se
   }
 }
 
-function invalid(sentence: string): ConfigResult {
-  return { ok: false, sentence };
+function invalid(message: string): ConfigResult {
+  return { ok: false, message };
 }

@@ -55,9 +55,9 @@ async function main(): Promise<void> {
     for (const signal of ["SIGINT", "SIGTERM"] as const)
       process.on(signal, () => end({ transferLeadership: true, withinMs: SIGNAL_STOP_WITHIN_MS }));
   }
-  const fail = async (sentence: string) => {
-    process.stderr.write(`vitrine: ${sentence}\n`);
-    await supervision.failed(sentence);
+  const fail = async (message: string) => {
+    process.stderr.write(`vitrine: ${message}\n`);
+    await supervision.failed(message);
     process.exit(1);
   };
 
@@ -66,7 +66,7 @@ async function main(): Promise<void> {
   const text = readText(path);
   if (text === null) return fail(`cannot read the configuration file ${path}`);
   const parsed = parseNodeConfig(text, process.env, path);
-  if (!parsed.ok) return fail(parsed.sentence);
+  if (!parsed.ok) return fail(parsed.message);
   const { config } = parsed;
   const secretText = readText(config.secretFile) ?? "";
   const securedSecret = secretText.trimStart().startsWith("{") ? secretFrom(secretText, "securedSecret") : null;
@@ -87,7 +87,7 @@ async function main(): Promise<void> {
       process.exit(2);
     },
   });
-  if (!started.ok) return fail(started.sentence);
+  if (!started.ok) return fail(started.message);
   node = started.node;
 }
 

@@ -20,7 +20,7 @@ export interface Supervision {
   readonly isSupervised: boolean;
   ready(): void;
   /** Reports why the node cannot start; resolves when the message is sent. */
-  failed(sentence: string): Promise<void>;
+  failed(message: string): Promise<void>;
   isolation(isolated: boolean): void;
 }
 
@@ -51,7 +51,7 @@ export function joinSupervision(handlers: SupervisionHandlers): Supervision {
   return {
     isSupervised,
     ready: () => void send({ type: "ready" }),
-    failed: (sentence) => send({ type: "failed", sentence }),
+    failed: (message) => send({ type: "failed", message }),
     isolation: (isolated) => void send({ type: "isolation", isolated }),
   };
 }

@@ -48,7 +48,7 @@ export interface RunningNode {
 
 export type NodeStart =
   | { readonly ok: true; readonly node: RunningNode }
-  | { readonly ok: false; readonly sentence: string };
+  | { readonly ok: false; readonly message: string };
 
 type LogStore = Awaited<ReturnType<typeof openSqliteLogStore>>;
 
@@ -169,7 +169,7 @@ async function loadFirstAdmin(file: string) {
   try {
     return { ok: true as const, watch: prepareFirstAdmin(file) };
   } catch (error) {
-    return { ok: false as const, sentence: messageOf(error) };
+    return { ok: false as const, message: messageOf(error) };
   }
 }
 
@@ -182,7 +182,7 @@ function brokerConfig(config: NodeConfig): BrokerConfig {
 async function openStore(
   config: NodeConfig,
   logger: NodeLogger,
-): Promise<{ ok: true; store: LogStore } | { ok: false; sentence: string }> {
+): Promise<{ ok: true; store: LogStore } | { ok: false; message: string }> {
   try {
     const store = await openSqliteLogStore({
       dir: config.dataDir,
@@ -200,7 +200,7 @@ async function openStore(
     logger.flush();
     return {
       ok: false,
-      sentence: `Cannot open the data of node ${config.nodeId} in ${config.dataDir}: ${messageOf(error)}`,
+      message: `Cannot open the data of node ${config.nodeId} in ${config.dataDir}: ${messageOf(error)}`,
     };
   }
 }
@@ -230,7 +230,7 @@ interface Listeners {
 
 async function openListeners(
   parts: ListenerParts,
-): Promise<{ ok: true; listeners: Listeners } | { ok: false; sentence: string }> {
+): Promise<{ ok: true; listeners: Listeners } | { ok: false; message: string }> {
   const { config, kafkaListeners, broker, store, logger } = parts;
   const requestBytesMax = config.properties.get("socket.request.max.bytes");
   const common = {
@@ -267,7 +267,7 @@ async function openListeners(
     return { ok: true, listeners: { peer, client, closeHttp } };
   } catch (error) {
     await Promise.all(opened.map((listener) => listener.close()));
-    return { ok: false, sentence: reportListenError(config, logger, error) };
+    return { ok: false, message: reportListenError(config, logger, error) };
   }
 }
 

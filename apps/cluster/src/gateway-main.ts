@@ -45,11 +45,11 @@ async function begin(start: GatewayStart, awaitQuorum: boolean): Promise<void> {
   } catch (error) {
     const code = errorCodeOf(error);
     // Node's own codes, such as ERR_MODULE_NOT_FOUND, are not about the port.
-    const sentence = !/^E(?!RR_)/.test(code)
+    const message = !/^E(?!RR_)/.test(code)
       ? `The gateway cannot start: ${String(error)}`
       : portErrorMessage({ name: "gateway", port: start.spec.port }, start.spec.host, code);
-    process.stderr.write(`${error instanceof Error ? error.stack : sentence}\n`);
-    process.send?.({ type: "failed", sentence }, () => process.exit(1));
+    process.stderr.write(`${error instanceof Error ? error.stack : message}\n`);
+    process.send?.({ type: "failed", message }, () => process.exit(1));
   }
 }
 

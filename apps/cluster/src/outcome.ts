@@ -1,10 +1,10 @@
 /** A value, or an error message that states what failed and how to fix it. */
 export type Outcome<Value> =
   | { readonly ok: true; readonly value: Value }
-  | { readonly ok: false; readonly sentence: string };
+  | { readonly ok: false; readonly message: string };
 
-export function failure(sentence: string): { readonly ok: false; readonly sentence: string } {
-  return { ok: false, sentence };
+export function failure(message: string): { readonly ok: false; readonly message: string } {
+  return { ok: false, message };
 }
 
 /** The code of a Node system error, or "" for other values. */

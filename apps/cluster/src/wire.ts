@@ -207,7 +207,7 @@ async function serveAttachedClusters(
   const security = own && (await import("@vitrine/http-api/security")).administratorsOnly(own);
   return Promise.all(
     attached.map(async (one) => {
-      const engine = awaitKafkaEngine(engineOptions(one, { errors, warn: (sentence) => logger("warn", sentence) }));
+      const engine = awaitKafkaEngine(engineOptions(one, { errors, warn: (message) => logger("warn", message) }));
       const path = `/clusters/${one.name}`;
       const served = await serveAttached({ engine, options, path, clusters, errors, security, services: () => ({}) });
       clusters.add(one.name!, { engine, instance: served.instance, path: `${options.httpAccess.pathPrefix}${path}/` });

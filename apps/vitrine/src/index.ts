@@ -161,11 +161,11 @@ async function readyWithin(child: ChildProcess, timeoutMs: number): Promise<Read
     timer = setTimeout(() => resolve(failure(message)), timeoutMs);
   });
   const ready = await Promise.race([
-    untilReady(child, (sentence) => process.emitWarning(`Vitrine: ${sentence}`)),
+    untilReady(child, (message) => process.emitWarning(`Vitrine: ${message}`)),
     timedOut,
   ]);
   clearTimeout(timer);
-  if (!ready.ok) throw new Error(`Vitrine did not start: ${ready.sentence}`);
+  if (!ready.ok) throw new Error(`Vitrine did not start: ${ready.message}`);
   return ready.value;
 }
 

@@ -27,7 +27,7 @@ export interface SignInProperties {
 
 export type ReadProperties<Value = ClientProperties> =
   | { readonly ok: true; readonly value: Value }
-  | { readonly ok: false; readonly sentence: string };
+  | { readonly ok: false; readonly message: string };
 
 /** Every request carries it, and member ids start with it. */
 const CLIENT_ID_CHARS_MAX = 1_000;
@@ -84,9 +84,9 @@ function attempt<Value>(
   try {
     return { ok: true, value: read((name, missing = "") => properties.get(name)?.trim() ?? missing) };
   } catch (error) {
-    if (error instanceof SettingError) return { ok: false, sentence: error.message };
-    if (error instanceof TlsSettingError) return { ok: false, sentence: `${error.message}.` };
-    return { ok: false, sentence: `A file named in the client properties cannot be read: ${errorMessageOf(error)}.` };
+    if (error instanceof SettingError) return { ok: false, message: error.message };
+    if (error instanceof TlsSettingError) return { ok: false, message: `${error.message}.` };
+    return { ok: false, message: `A file named in the client properties cannot be read: ${errorMessageOf(error)}.` };
   }
 }
 

@@ -87,7 +87,7 @@ describe("client.properties", () => {
       /none\.pem/,
     ],
   ])("%s is rejected with the fix", (_what, text, message) => {
-    expect(readClientProperties(text)).toEqual({ ok: false, sentence: expect.stringMatching(message) });
+    expect(readClientProperties(text)).toEqual({ ok: false, message: expect.stringMatching(message) });
   });
 });
 

@@ -36,7 +36,7 @@ afterAll(() => {
 
 function bearerOf(lines: readonly string[]) {
   const read = readClientProperties([...OAUTH, ...lines].join("\n"));
-  if (!read.ok) throw new Error(read.sentence);
+  if (!read.ok) throw new Error(read.message);
   if (read.value.auth?.mechanism !== "OAUTHBEARER") throw new Error("not OAUTHBEARER");
   return read.value.auth;
 }
@@ -147,7 +147,7 @@ describe("sign-in settings", () => {
   test("credentials are optional, and SASL is not", () => {
     expect(readSignInProperties(TLS)).toMatchObject({ value: { configured: null } });
     expect(readSignInProperties("security.protocol=SSL")).toMatchObject({
-      sentence: expect.stringMatching(/cannot identify the users/),
+      message: expect.stringMatching(/cannot identify the users/),
     });
   });
 });

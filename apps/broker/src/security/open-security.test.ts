@@ -27,7 +27,7 @@ const BASE = {
 
 function open(settings: Record<string, string>, env: Record<string, string> = {}) {
   const parsed = parseNodeConfig(JSON.stringify({ ...BASE, ...settings }), env, "broker.json");
-  if (!parsed.ok) throw new Error(parsed.sentence);
+  if (!parsed.ok) throw new Error(parsed.message);
   const lines: string[] = [];
   const { config } = parsed;
   const opened = openSecurity({
@@ -36,7 +36,7 @@ function open(settings: Record<string, string>, env: Record<string, string> = {}
     logger: (_level, line) => lines.push(line),
     image: () => emptyImage("c"),
   });
-  if (!opened.ok) throw new Error(opened.sentence);
+  if (!opened.ok) throw new Error(opened.message);
   onTestFinished(opened.nodeSecurity.close);
   const { peer, clients } = opened.kafkaListeners;
   return { ...opened, config, lines, peer, client: clients[0]!.security, internal: clients[1]?.security };

@@ -10,7 +10,7 @@ import { ListenerSettingError } from "./protocols.ts";
 
 type OpenedSecurity =
   | { readonly ok: true; readonly nodeSecurity: NodeSecurity; readonly kafkaListeners: SecuredListeners }
-  | { readonly ok: false; readonly sentence: string };
+  | { readonly ok: false; readonly message: string };
 
 /** Loads every listener's certificates, so that an invalid setting stops the node before it opens its data. */
 export function openSecurity(parts: {
@@ -36,7 +36,7 @@ export function openSecurity(parts: {
   } catch (error) {
     nodeSecurity?.close();
     if (!(error instanceof ListenerSettingError)) throw error;
-    return { ok: false, sentence: `Node ${config.nodeId} cannot start: ${error.message}.` };
+    return { ok: false, message: `Node ${config.nodeId} cannot start: ${error.message}.` };
   }
 }
 

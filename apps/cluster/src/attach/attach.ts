@@ -33,7 +33,7 @@ export async function attach(clusters: readonly string[], raw: RawAttachOptions)
   const progress = createProgress(process.stdout, process.stderr, raw.json ?? false);
   const options = parseAttachOptions(clusters, raw);
   if (!options.ok) {
-    progress.fail(options.sentence);
+    progress.fail(options.message);
     process.exitCode = 1;
     return;
   }

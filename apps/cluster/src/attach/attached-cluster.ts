@@ -51,7 +51,7 @@ export interface AttachedCluster {
 /** Throws if the client properties file can no longer be read. */
 export function engineOptions(
   { name, colour, bootstrap, commandConfig, readOnly }: AttachedSpec,
-  { errors, warn }: { readonly errors: ContainedErrors; readonly warn: (sentence: string) => void },
+  { errors, warn }: { readonly errors: ContainedErrors; readonly warn: (message: string) => void },
   client: ClientProperties = readOrThrow(commandConfig),
 ): KafkaEngineOptions {
   return {
@@ -70,7 +70,7 @@ export function engineOptions(
 
 function readOrThrow(file: string | null): ClientProperties {
   const properties = readProperties(file);
-  if (!properties.ok) throw new Error(properties.sentence);
+  if (!properties.ok) throw new Error(properties.message);
   return properties.value;
 }
 

@@ -52,8 +52,8 @@ test.each([
   [["a=x"], { colour: ["b=red"] }, "--colour refers to b, but no attached cluster has that name."],
   [["a=x"], { colour: ["a=mauve"] }, "--colour must be one of blue, green"],
   [["a=x"], { commandConfig: ["/nowhere/x.properties"] }, "--command-config /nowhere/x.properties cannot be read"],
-])("%j with %j is rejected", (clusters, raw, sentence) => {
-  expect(parseAttached(clusters, raw)).toEqual({ ok: false, sentence: expect.stringContaining(sentence) as string });
+])("%j with %j is rejected", (clusters, raw, message) => {
+  expect(parseAttached(clusters, raw)).toEqual({ ok: false, message: expect.stringContaining(message) as string });
 });
 
 test("clusters attached to a local cluster need names other than local", () => {

@@ -151,5 +151,5 @@ function readCommandConfig<Value>(file: string, parse: (text: string) => ReadPro
     );
   }
   const read = parse(text);
-  return read.ok ? read : failure(`--command-config ${file}: ${read.sentence}`);
+  return read.ok ? read : failure(`--command-config ${file}: ${read.message}`);
 }

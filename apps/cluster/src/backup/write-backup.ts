@@ -126,7 +126,7 @@ function readCluster(dataDir: string): ClusterFile {
     );
   }
   const parsed = parseClusterFile(text, path);
-  if (!parsed.ok) throw new Error(parsed.sentence);
+  if (!parsed.ok) throw new Error(parsed.message);
   return parsed.value;
 }
 

@@ -13,7 +13,7 @@ test("--url comes before VITRINE_URL, and so does --data-dir", () => {
     value: { url: "http://a:1", token: "u" },
   });
   expect(locateCluster({}, env)).toEqual({ ok: true, value: { url: "http://b/kafka", token: "t" } });
-  expect(locateCluster({ dataDir: "nowhere" }, env)).toMatchObject({ sentence: expect.stringContaining("nowhere") });
+  expect(locateCluster({ dataDir: "nowhere" }, env)).toMatchObject({ message: expect.stringContaining("nowhere") });
   expect(locateCluster({ url: "kafka://a" }, env).ok).toBe(false);
 });
 

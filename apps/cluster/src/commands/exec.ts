@@ -46,9 +46,9 @@ export async function exec(command: readonly string[], options: ExecOptions): Pr
   };
   for (const signal of FORWARDED_SIGNALS) process.on(signal, () => forward(signal));
   onPackageManagerGone(() => forward("SIGTERM"));
-  const ready = await untilReady(cluster, (sentence) => process.stderr.write(`vitrine: ${sentence}\n`));
+  const ready = await untilReady(cluster, (message) => process.stderr.write(`vitrine: ${message}\n`));
   if (!ready.ok) {
-    if (receivedSignal === null) process.stderr.write(`vitrine: ${ready.sentence}\n`);
+    if (receivedSignal === null) process.stderr.write(`vitrine: ${ready.message}\n`);
     process.exit(receivedSignal === null ? 1 : codeOf(null, receivedSignal));
   }
   const { brokers: nodes, gateway, token, security } = ready.value;

@@ -13,7 +13,7 @@ export function scenarioHeadText(name: string, paint: Paint): string {
   const scenario = LAB_SCENARIOS.find((one) => one.name === name);
   if (scenario === undefined) return name;
   const { title, question, expect } = scenario;
-  return [paint.bold(title), question, "", "Expected", ...expect.map((sentence) => `  ${sentence}`), ""].join("\n");
+  return [paint.bold(title), question, "", "Expected", ...expect.map((message) => `  ${message}`), ""].join("\n");
 }
 
 /** Returns null for a line that is printed only with `--json`. */
@@ -30,7 +30,7 @@ export function labLineText(line: LabLine, paint: Paint): string | null {
         : paint.red("The cluster has not recovered yet. See the console's Brokers page.");
       const detail = line.problem === undefined ? [] : [paint.red(line.problem.detail), ""];
       const stopped = line.outcome === "stopped" ? ["The scenario was stopped early.", ""] : [];
-      const seen = line.seen.length === 0 ? [] : ["Observed", ...line.seen.map((sentence) => `  ${sentence}`), ""];
+      const seen = line.seen.length === 0 ? [] : ["Observed", ...line.seen.map((message) => `  ${message}`), ""];
       return ["", ...clientTable(line.clients), "", ...detail, ...stopped, ...seen, health].join("\n");
     }
   }

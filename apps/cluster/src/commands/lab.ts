@@ -25,7 +25,7 @@ export async function lab(scenario: string | undefined, options: LabCommandOptio
 
   if (scenario === undefined) return void print(scenarioListText(options.json === true));
   const found = locateCluster(options);
-  if (!found.ok) return failCommand(found.sentence);
+  if (!found.ok) return failCommand(found.message);
   const { url, token, login } = found.value;
   if (token === null && login === undefined)
     return failCommand("lab needs the cluster's start-up token; pass --token or set VITRINE_TOKEN.");

@@ -22,9 +22,9 @@ const EXIT_BEHIND = 2;
 export async function move(raw: RawMoveOptions): Promise<void> {
   const report: Report = (event, text, fields) =>
     void process.stdout.write(raw.json === true ? `${JSON.stringify({ event, ...fields })}\n` : `${text}\n`);
-  const exit = (code: number, event: string, sentence: string, fields = {}) => {
-    if (raw.json === true) report(event, "", { sentence, ...fields });
-    else process.stderr.write(`vitrine: ${sentence}.\n`);
+  const exit = (code: number, event: string, message: string, fields = {}) => {
+    if (raw.json === true) report(event, "", { sentence: message, ...fields });
+    else process.stderr.write(`vitrine: ${message}.\n`);
     process.exitCode = code;
   };
   // The first signal lets the move restore relaxed settings; a second one ends the process at once.
@@ -67,6 +67,6 @@ export async function openEngine(servers: string, config?: string): Promise<Kafk
   const bootstrap = parseServers(servers);
   if (bootstrap === null) throw new Error(`expected brokers as host:9092,host:9093, not ${servers}`);
   const properties = readProperties(config);
-  if (!properties.ok) throw new Error(properties.sentence.replace(/\.$/, ""));
+  if (!properties.ok) throw new Error(properties.message.replace(/\.$/, ""));
   return openKafkaEngine({ bootstrap, ...properties.value, software: SOFTWARE });
 }

@@ -62,7 +62,7 @@ export const isAbort = (error: unknown): boolean => error instanceof Error && er
 export function runCommand(options: CommonOptions, command: (api: ClusterApi) => Promise<void>): Promise<void> {
   return runAction(async () => {
     const location = locateCluster(options);
-    if (!location.ok) throw new CommandError(location.sentence, EXIT.unreachable);
+    if (!location.ok) throw new CommandError(location.message, EXIT.unreachable);
     await command(new ClusterApi(location.value, await fetchFor(location.value)));
   });
 }

@@ -27,7 +27,7 @@ export interface RawGatewayOptions extends RawServerOptions {
 
 export async function startGateway(raw: RawGatewayOptions): Promise<void> {
   const plan = planGateway(raw);
-  if (!plan.ok) return failCommand(plan.sentence);
+  if (!plan.ok) return failCommand(plan.message);
   const { start, bootstrap } = plan.value;
   const { options, secret, security } = start;
   const { host, port } = options;

@@ -38,7 +38,7 @@ function findCluster(given: string): Outcome<Found> {
 /** Exits with 0 if the cluster is ready, otherwise with 1. */
 export function status(options: { readonly dataDir: string; readonly json?: boolean }): void {
   const found = findCluster(options.dataDir);
-  if (!found.ok) return failCommand(found.sentence);
+  if (!found.ok) return failCommand(found.message);
   const { dataDir, state, lock } = found.value;
   process.exitCode = state === "running" ? 0 : 1;
   const print = (text: string) => process.stdout.write(`${text}\n`);
@@ -60,7 +60,7 @@ export function status(options: { readonly dataDir: string; readonly json?: bool
 /** Shuts the cluster down and waits for its last process. Also exits with 0 if no cluster was running. */
 export async function down(options: { readonly dataDir: string }): Promise<void> {
   const found = findCluster(options.dataDir);
-  if (!found.ok) return failCommand(found.sentence);
+  if (!found.ok) return failCommand(found.message);
   const { dataDir, lock, pids } = found.value;
   try {
     if (lock !== null) process.kill(lock.pid, "SIGTERM");

@@ -88,7 +88,7 @@ async function connect(
   const bootstrap = parseServers(servers);
   if (bootstrap === null) throw new CommandError(`Expected brokers as host:9092,host:9093, not ${servers}.`);
   const properties = readProperties(file);
-  if (!properties.ok) throw new CommandError(properties.sentence);
+  if (!properties.ok) throw new CommandError(properties.message);
   const security = file === undefined && location?.url.startsWith("https:") ? loginOf(location) : properties.value;
   return openKafkaEngine({ bootstrap, ...security }).catch((error: unknown) => {
     throw new CommandError(`Cannot connect to ${servers}: ${errorMessageOf(error)}.`, EXIT.unreachable);

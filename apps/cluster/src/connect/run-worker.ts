@@ -30,13 +30,13 @@ export interface RawWorkerOptions extends RawServerOptions {
 export async function runWorker(servers: string | undefined, raw: RawWorkerOptions): Promise<void> {
   const { host } = raw;
   const port = parsePort(raw.port, 0);
-  if (!port.ok) return failCommand(port.sentence);
+  if (!port.ok) return failCommand(port.message);
   const options = parseServerOptions(raw, host, port.value);
-  if (!options.ok) return failCommand(options.sentence);
+  if (!options.ok) return failCommand(options.message);
   const settings = readWorkerProperties(raw.config ?? null);
-  if (!settings.ok) return failCommand(settings.sentence);
+  if (!settings.ok) return failCommand(settings.message);
   const security = await openStandaloneSecurity(settings.value, raw);
-  if (!security.ok) return failCommand(security.sentence);
+  if (!security.ok) return failCommand(security.message);
   const { tls, api } = security.value;
   const authenticate = api && delegatedAuthentication({ ...api, service: "Kafka Connect", secret: null });
   const named = servers ?? settings.value.get("bootstrap.servers");
@@ -47,7 +47,7 @@ export async function runWorker(servers: string | undefined, raw: RawWorkerOptio
   const bootstrap = parseServers(named);
   if (bootstrap === null) return failCommand(`Invalid broker list ${named}; use the form host:9092,host:9093.`);
   const client = clientPropertiesOf(settings.value);
-  if (!client.ok) return failCommand(client.sentence);
+  if (!client.ok) return failCommand(client.message);
 
   // The worker id contains the port, so the port is bound before the worker and its routes exist.
   let handle: RequestListener = (_request, response) => void response.writeHead(503, { "retry-after": "1" }).end();

@@ -4,7 +4,7 @@ import { imageSettings, withSecretFiles } from "./image-settings.ts";
 
 function planned(env: Record<string, string>, file = "", hasAdvertisedHost = false) {
   const plan = planContainer(imageSettings(env, file), hasAdvertisedHost);
-  if (!plan.ok) throw new Error(plan.sentence);
+  if (!plan.ok) throw new Error(plan.message);
   return { ...plan.value, properties: Object.fromEntries(plan.value.properties) };
 }
 

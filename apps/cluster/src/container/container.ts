@@ -20,9 +20,9 @@ export async function runContainer(raw: RawUpOptions): Promise<void> {
     return fail(`VITRINE_SECURE must be true or false, not ${variable}.`);
   const read = readImageSettings(process.env);
   const settings = read.ok ? withSecretFiles(read.value) : read;
-  if (!settings.ok) return fail(settings.sentence);
+  if (!settings.ok) return fail(settings.message);
   const plan = planContainer(settings.value, raw.advertisedHost !== undefined);
-  if (!plan.ok) return fail(plan.sentence);
+  if (!plan.ok) return fail(plan.message);
   const { dataDir, clusterId, nodeId, properties, ignored } = plan.value;
   // Starting empty beside Kafka's files would look like data loss.
   if (existsSync(join(dataDir, "meta.properties"))) {
@@ -32,7 +32,7 @@ export async function runContainer(raw: RawUpOptions): Promise<void> {
     );
   }
   const locked = lockVolume(dataDir);
-  if (!locked.ok) return fail(locked.sentence);
+  if (!locked.ok) return fail(locked.message);
   if (ignored.length > 0) progress.warn(`These settings have no effect in Vitrine: ${ignored.join(", ")}.`);
   // Variables that are already set take precedence.
   const variables = objectOf([...properties].map(([name, value]) => [variableOf(name), value] as const));

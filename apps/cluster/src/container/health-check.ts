@@ -18,7 +18,7 @@ export async function healthCheck(): Promise<void> {
 
 async function findProblem(): Promise<string | null> {
   const settings = readImageSettings(process.env);
-  if (!settings.ok) return settings.sentence;
+  if (!settings.ok) return settings.message;
   const dataDir = dataDirOf(settings.value);
   const lock = readLock(dataDir);
   if (lock === null || runningPids([lock]).length === 0) return `no cluster is running in ${dataDir}`;

@@ -10,7 +10,7 @@ import {
 const random = { clusterId: "c", secret: "s" };
 const made = (brokers: number | null, controllers: number | null = null) =>
   newClusterFile({ brokers, controllers }, random);
-const messageOf = (result: { ok: true } | { ok: false; sentence: string }) => (result.ok ? "" : result.sentence);
+const messageOf = (result: { ok: true } | { ok: false; message: string }) => (result.ok ? "" : result.message);
 
 test.each([
   [1, [1]],
@@ -64,7 +64,7 @@ test("chosen IDs apply to a new cluster and must match an existing one", () => {
   expect(
     [{ clusterId: "other" }, { firstBrokerId: 1 }].map((id) => fitClusterFile(made, { ...wanted, ...id }, "/d")),
   ).toEqual([
-    { ok: false, sentence: expect.stringContaining("has cluster ID chosen, not other") },
-    { ok: false, sentence: expect.stringContaining("has node ID 0, not 1") },
+    { ok: false, message: expect.stringContaining("has cluster ID chosen, not other") },
+    { ok: false, message: expect.stringContaining("has node ID 0, not 1") },
   ]);
 });

@@ -36,7 +36,7 @@ test("an unreadable lock is an error, not a missing lock", () => {
   expect(inspectLock(join(dir, "not", "there"))).toEqual({ ok: true, value: null });
   // Even root cannot read a directory as a file.
   mkdirSync(join(dir, LOCK_NAME));
-  expect(inspectLock(dir)).toEqual({ ok: false, sentence: expect.stringContaining("cluster.lock (EISDIR)") });
+  expect(inspectLock(dir)).toEqual({ ok: false, message: expect.stringContaining("cluster.lock (EISDIR)") });
 });
 
 test("a running supervisor keeps its lock, and a lock whose pid was reused is taken over", () => {

@@ -25,8 +25,8 @@ afterAll(() => rmSync(base, { recursive: true, force: true }));
 
 function opened(path: string) {
   const result = openDataDirectory(path, wanted);
-  if (!result.ok) throw new Error(result.sentence);
-  result.value.keep();
+  if (!result.ok) throw new Error(result.message);
+  result.value.save();
   return result.value;
 }
 
@@ -85,7 +85,7 @@ test("a directory in use is rejected with its supervisor's pid", async () => {
   const identity = processIdentity(other.pid!);
   writeFileSync(join(path, "cluster.lock"), JSON.stringify({ pid: other.pid, identity, processes: [] }));
   const rejected = openDataDirectory(path, wanted);
-  expect(rejected.ok ? "" : rejected.sentence).toContain(
+  expect(rejected.ok ? "" : rejected.message).toContain(
     `in use by another cluster (its supervisor is process ${other.pid})`,
   );
 
@@ -118,7 +118,7 @@ test("a path that is a file, or is below one, is rejected", () => {
   writeFileSync(path, "x");
   for (const bad of [path, join(path, "below")]) {
     const rejected = openDataDirectory(bad, wanted);
-    expect(rejected.ok ? "" : rejected.sentence).toBe(`${bad} is not a directory; choose another one with --data-dir.`);
+    expect(rejected.ok ? "" : rejected.message).toBe(`${bad} is not a directory; choose another one with --data-dir.`);
   }
 });
 
@@ -132,5 +132,5 @@ test("a directory that is not writable is rejected", () => {
   }
   const rejected = openDataDirectory(path, wanted);
   if (!isRoot) chmodSync(path, 0o700);
-  expect(rejected.ok ? "" : rejected.sentence).toContain(`Cannot write to the data directory ${path}: `);
+  expect(rejected.ok ? "" : rejected.message).toContain(`Cannot write to the data directory ${path}: `);
 });

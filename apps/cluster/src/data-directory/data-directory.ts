@@ -33,7 +33,7 @@ export interface DataDirectory {
   /** Records this run's processes, for the next start's `leftovers`, and the cluster's addresses once it is ready. */
   recordProcesses(pids: readonly number[], ready: ReadyReport | null): void;
   /** Creates or updates `.gitignore` and `cluster.json`. Until then, a failed start changes nothing. */
-  keep(): Outcome<void>;
+  save(): Outcome<void>;
   /** Removes the files of a new cluster that never served. Whatever was there before this start stays. */
   discard(options: { readonly keepLogs: boolean }): void;
   /** Releases the lock, and removes the directory if this start created it and it is empty. */
@@ -92,7 +92,7 @@ export function openDataDirectory(given: string, wanted: WantedCluster): Outcome
     return opened;
   }
   const { cluster, isNew, wasSecured, isChanged } = opened.value;
-  const keep = () => {
+  const save = () => {
     ignoreClusterFiles(path);
     return isChanged ? attempt(path, () => writeAtomically(file, storedClusterFile(cluster))) : DONE;
   };
@@ -110,7 +110,7 @@ export function openDataDirectory(given: string, wanted: WantedCluster): Outcome
   const warning = isNew && before.ok ? sharingWarning(path, readdirSync(path)) : null;
   return {
     ok: true,
-    value: { path, cluster, isNew, wasSecured, warning, leftovers, recordProcesses, keep, discard, release },
+    value: { path, cluster, isNew, wasSecured, warning, leftovers, recordProcesses, save, discard, release },
   };
 }
 
@@ -192,7 +192,7 @@ const ERROR_DESCRIPTIONS = new Map(
   }),
 );
 
-function cannotUse(path: string, error: unknown): { readonly ok: false; readonly sentence: string } {
+function cannotUse(path: string, error: unknown): { readonly ok: false; readonly message: string } {
   const code = errorCodeOf(error);
   if (code === "EEXIST" || code === "ENOTDIR")
     return failure(`${path} is not a directory; choose another one with --data-dir.`);

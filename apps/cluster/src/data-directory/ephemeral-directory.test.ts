@@ -16,8 +16,8 @@ afterAll(() => {
 
 function opened() {
   const directory = openEphemeralDirectory(wanted);
-  if (!directory.ok) throw new Error(directory.sentence);
-  directory.value.keep();
+  if (!directory.ok) throw new Error(directory.message);
+  directory.value.save();
   return directory.value;
 }
 

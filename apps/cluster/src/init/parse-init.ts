@@ -42,7 +42,7 @@ function parseSchema(item: YamlValue, source: InitSource): DeclaredSchema {
   if (item.isMapping && (inline === undefined) === (file === undefined)) item.fail("needs either schema or file");
   const path = file?.text() ?? null;
   const read = path === null ? null : source.readFile(path);
-  if (read?.ok === false) file?.fail(read.sentence);
+  if (read?.ok === false) file?.fail(read.message);
   const schema = read?.ok ? read.value : inline?.isString ? inline.text() : inline?.json();
   const type = fields.get("type")?.oneOf(SCHEMA_TYPES) ?? (path?.endsWith(".proto") ? "PROTOBUF" : "AVRO");
   if (schema !== undefined && type !== "PROTOBUF") {

@@ -8,7 +8,7 @@ function planned(settings: Record<string, string>, changes: Partial<ListenerRequ
   const properties = new Map(Object.entries(settings));
   const request = { properties, host: "127.0.0.1", advertisedHost: null, hostname: "box", brokerCount: 3, ...changes };
   const plan = planListeners(request);
-  if (!plan.ok) throw new Error(plan.sentence);
+  if (!plan.ok) throw new Error(plan.message);
   const cluster = newClusterFile({ brokers: request.brokerCount, controllers: 0 }, { clusterId: "c", secret: "s" });
   const ports = portBlock(8080, request.brokerCount, 0, true);
   const layout = planLayout({
@@ -73,7 +73,7 @@ test.each([
 test("a listener on one of Vitrine's own ports is rejected", async () => {
   const { plan } = planned({ listeners: "PLAINTEXT://:9192" }, { brokerCount: 1 });
   const chosen = await choosePorts({ port: 8080, host: "127.0.0.1", brokers: 1, controllers: 0, listeners: plan });
-  expect(chosen.ok ? "" : chosen.sentence).toContain("is also one of Vitrine's own ports (broker 1, peers)");
+  expect(chosen.ok ? "" : chosen.message).toContain("is also one of Vitrine's own ports (broker 1, peers)");
 });
 
 test("a host name that does not resolve is replaced by loopback, unless the user chose it", async () => {

@@ -25,7 +25,7 @@ test("no two listeners of the largest cluster share a port", () => {
 
 test("port 0 picks distinct free ports", async () => {
   const chosen = await choosePorts({ ...request, port: 0, controllers: 2 });
-  if (!chosen.ok) throw new Error(chosen.sentence);
+  if (!chosen.ok) throw new Error(chosen.message);
   const { gateway, brokers, controllers } = chosen.value;
   const all = [gateway, ...controllers, ...brokers.flatMap(({ kafka, peer, http }) => [kafka, peer, http])];
   expect(all.length).toBe(12);
@@ -43,12 +43,12 @@ test("the error for a port in use names its listener", async () => {
   await new Promise<void>((resolve) => squatter.listen(taken, "127.0.0.1", resolve));
   const chosen = await choosePorts({ ...request, port: gateway });
   squatter.close();
-  expect(chosen.ok ? "" : chosen.sentence).toContain(`Port ${taken} (broker 2, peers) on 127.0.0.1 is in use`);
+  expect(chosen.ok ? "" : chosen.message).toContain(`Port ${taken} (broker 2, peers) on 127.0.0.1 is in use`);
 });
 
 test("an address of another host is rejected", async () => {
   const chosen = await choosePorts({ ...request, port: 0, host: "203.0.113.7" });
-  expect(chosen.ok ? "" : chosen.sentence).toContain("203.0.113.7 is not an address of this machine");
+  expect(chosen.ok ? "" : chosen.message).toContain("203.0.113.7 is not an address of this machine");
 });
 
 test("clusters that start concurrently get disjoint ports", async () => {

@@ -139,8 +139,8 @@ export function portErrorMessage(
 }
 
 /** Whether a start failed because a port was in use, by the message of the gateway (above) or of a node. */
-export function isPortTaken(sentence: string): boolean {
-  return /is in use by another process|EADDRINUSE/.test(sentence);
+export function isPortTaken(message: string): boolean {
+  return /is in use by another process|EADDRINUSE/.test(message);
 }
 
 interface Held {

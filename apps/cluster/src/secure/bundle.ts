@@ -148,7 +148,7 @@ function renewalInstructions(out: string): string {
 }
 
 function valueOf<Value>(outcome: Outcome<Value>): Value {
-  if (!outcome.ok) throw new Error(outcome.sentence);
+  if (!outcome.ok) throw new Error(outcome.message);
   return outcome.value;
 }
 

@@ -96,7 +96,7 @@ test.each(["AES-256-CBC", "PBE-SHA1-3DES"])("servers and clients read PKCS #12 w
     client.set(`ssl.${kind}store.location`, at(`${kind}.p12`)).set(`ssl.${kind}store.password`, PASSWORD);
   expect(clientPropertiesOf(client)).toMatchObject({ value: { tls: { ca: pem("root"), passphrase: PASSWORD } } });
   client.set("ssl.keystore.password", "wrong");
-  expect(clientPropertiesOf(client)).toMatchObject({ sentence: expect.stringContaining("ssl.keystore.password") });
+  expect(clientPropertiesOf(client)).toMatchObject({ message: expect.stringContaining("ssl.keystore.password") });
 });
 
 test.each(["pkey", "ec"])("a DER certificate is read, with a key that openssl %s encrypted", async (command) => {

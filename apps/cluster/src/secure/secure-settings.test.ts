@@ -8,7 +8,7 @@ const propertiesOf = (settings: Record<string, string>) => new Map(Object.entrie
 
 function planned(settings: Record<string, string>) {
   const plan = planSecureSettings(propertiesOf(settings));
-  if (!plan.ok) throw new Error(plan.sentence);
+  if (!plan.ok) throw new Error(plan.message);
   return plan.value.settings;
 }
 

@@ -10,7 +10,7 @@ runService(async (start, onWork) => {
   const schemaRegistry = start.services.schema_registry ?? null;
   const { client, security, node } = await openServiceAccess("Kafka Connect", start);
   const settings = readWorkerProperties(options.connectConfig);
-  if (!settings.ok) throw new Error(settings.sentence);
+  if (!settings.ok) throw new Error(settings.message);
   if (node !== undefined && schemaRegistry !== null) shareOwnRegistry({ url: schemaRegistry, ...node });
   const own = schemaRegistry === null ? [] : [["schema.registry.url", schemaRegistry] as const];
   return openConnect({

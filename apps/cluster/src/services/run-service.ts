@@ -38,7 +38,7 @@ export function runService(
       // An error from the cluster is not a bug, so its stack trace is omitted.
       const text = error instanceof KafkaError ? error.message : error instanceof Error ? error.stack : String(error);
       process.stderr.write(`${text}\n`);
-      send({ type: "failed", sentence: error instanceof Error ? error.message : String(error) });
+      send({ type: "failed", message: error instanceof Error ? error.message : String(error) });
       setImmediate(() => process.exit(1));
     }
   };

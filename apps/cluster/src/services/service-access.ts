@@ -32,7 +32,7 @@ export const logProblems: Logger = (level, message) => {
 export async function openServiceAccess(service: string, start: ServiceStart): Promise<ServiceAccess> {
   const { commandConfig, security: settings, secret, apiUrls } = start;
   const properties = readProperties(commandConfig);
-  if (!properties.ok) throw new Error(properties.sentence);
+  if (!properties.ok) throw new Error(properties.message);
   if (settings === undefined) return { client: properties.value };
   if (secret === undefined || apiUrls === undefined)
     throw new TypeError("a secured service needs the cluster secret and the addresses of the HTTP API");

@@ -45,6 +45,6 @@ export type ToService =
 export type FromService =
   | { readonly type: "ready" }
   | { readonly type: "taken"; readonly id: number }
-  | { readonly type: "failed"; readonly sentence: string }
+  | { readonly type: "failed"; readonly message: string }
   /** Whether the service has background work. If so, it is restarted after a crash. */
   | { readonly type: "work"; readonly hasWork: boolean };

@@ -132,7 +132,7 @@ export class ServiceProcess {
 
   #onMessage(message: FromService): void {
     if (message.type === "failed") {
-      this.#failure = message.sentence;
+      this.#failure = message.message;
       return;
     }
     if (message.type === "taken") {

@@ -10,7 +10,7 @@ runService(async (start, onWork) => {
   requireReservation(start.security?.["vitrine.admin.resources"]);
   const { client, security, cluster } = await openServiceAccess("SQL", start);
   const settings = readSqlProperties(options.sqlConfig);
-  if (!settings.ok) throw new Error(settings.sentence);
+  if (!settings.ok) throw new Error(settings.message);
   return openSql({
     bootstrap,
     client,

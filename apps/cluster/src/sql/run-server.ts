@@ -33,9 +33,9 @@ export interface RawSqlServerOptions extends RawServerOptions {
 export async function runSqlServer(raw: RawSqlServerOptions): Promise<void> {
   const { host } = raw;
   const port = parsePort(raw.port, 0);
-  if (!port.ok) return failCommand(port.sentence);
+  if (!port.ok) return failCommand(port.message);
   const start = await planServer(raw, port.value);
-  if (!start.ok) return failCommand(start.sentence);
+  if (!start.ok) return failCommand(start.message);
   try {
     const server = await openSql(start.value);
     await server.listen({ port: port.value, host }).catch((error: unknown) => {

@@ -66,7 +66,7 @@ export type FromChild =
   /** The process is ready: a broker is registered and unfenced, a controller is voting, or the gateway is listening. */
   | { readonly type: "ready" }
   /** The process cannot start and will exit. The message is for the user. */
-  | { readonly type: "failed"; readonly sentence: string }
+  | { readonly type: "failed"; readonly message: string }
   /** The child received a signal. The supervisor decides what to do, since it may have received the same one. */
   | { readonly type: "signal"; readonly signal: string }
   | { readonly type: "isolation"; readonly isolated: boolean }
@@ -93,7 +93,7 @@ export function readFromChild(message: unknown): FromChild | null {
     case "admin-password":
       return { type: "admin-password", password: typeof fields["password"] === "string" ? fields["password"] : null };
     case "failed":
-      return { type: "failed", sentence: String(fields["sentence"]) };
+      return { type: "failed", message: String(fields["message"]) };
     case "signal":
       return { type: "signal", signal: String(fields["signal"]) };
     case "isolation":

@@ -108,7 +108,7 @@ export class GatewayProcess {
         this.#started.resolve();
         return;
       case "failed":
-        this.#failure = message.sentence;
+        this.#failure = message.message;
         this.#started.resolve();
         return;
       case "command": {

@@ -182,7 +182,7 @@ export class ManagedProcess {
         if (this.#current === "starting") this.#enter("running");
         return;
       case "failed":
-        this.#failure = message.sentence;
+        this.#failure = message.message;
         return;
       case "isolation":
         if (this.#current === "running" && message.isolated) this.#enter("isolated");

@@ -95,7 +95,7 @@ export class Supervisor {
     ];
     const settled = Promise.withResolvers<string | null>();
     // Reports the first failure immediately: the other nodes could wait for the failed one until they time out.
-    for (const each of served) void each.then((sentence) => sentence !== null && settled.resolve(sentence));
+    for (const each of served) void each.then((message) => message !== null && settled.resolve(message));
     void Promise.all(served).then((messages) => settled.resolve(messages.find((one) => one !== null) ?? null));
     return settled.promise;
   }

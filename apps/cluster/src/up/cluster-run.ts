@@ -40,7 +40,7 @@ export interface Run {
 }
 
 export interface StartFailure {
-  readonly sentence: string;
+  readonly message: string;
   /** A broker was ready before the start failed, so it may have acknowledged records. */
   readonly hasServed: boolean;
   /** The cause is in the logs and not in the message. */

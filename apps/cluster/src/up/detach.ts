@@ -24,7 +24,7 @@ export async function upDetached(raw: RawUpOptions, args: readonly string[]): Pr
   const options = parseUpOptions(raw, isSecuredDirectory);
   const output = options.ok ? openOutput(options.value) : options;
   if (!output.ok) {
-    progress.fail(output.sentence);
+    progress.fail(output.message);
     process.exitCode = 1;
     return;
   }

@@ -31,12 +31,12 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
     await services.close();
     await node?.stop({ transferLeadership: false, withinMs: STOP_WITHIN_MS });
   });
-  const fail = (sentence: string): StartFailure => ({ sentence, hasServed: false, needsLogs: false });
+  const fail = (message: string): StartFailure => ({ message, hasServed: false, needsLogs: false });
 
   const { parseNodeConfig, startNode } = await import("@vitrine/app-broker");
   const properties = { ...spec.properties, "vitrine.http.path.prefix": options.httpAccess.pathPrefix };
   const parsed = parseNodeConfig(JSON.stringify(properties), childEnv(cluster.isSecured), "the broker configuration");
-  if (!parsed.ok) return fail(parsed.sentence);
+  if (!parsed.ok) return fail(parsed.message);
   const { config } = parsed;
   // `VITRINE_SET_` variables can override these in the node's configuration.
   const httpAccess = { ...options.httpAccess, allowedOrigins: config.allowedOrigins, pathPrefix: config.pathPrefix };
@@ -63,7 +63,7 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
       process.exit(2);
     },
   });
-  if (!started.ok) return fail(started.sentence);
+  if (!started.ok) return fail(started.message);
   ({ node } = started);
   await served.promise;
   if (stop.begun) return null;

@@ -14,13 +14,13 @@ import {
 export interface Progress {
   line(text: string): void;
   /** Reports something that is accepted but may be unintended. */
-  warn(sentence: string): void;
+  warn(message: string): void;
   process(name: string, what: string): void;
   ready(summary: Summary): void;
   attached(summary: AttachedSummary): void;
   /** The gateway restarted after a crash; the old ticket is no longer valid. */
   gatewayRestarted(ready: ReadyReport, ticket: string): void;
-  fail(sentence: string): void;
+  fail(message: string): void;
 }
 
 /** Standard output or standard error: a terminal, a file or a pipe. */
@@ -43,13 +43,13 @@ function textProgress(out: Output, err: Output): Progress {
   const print = (text: string) => out.write(`${text}\n`);
   return {
     line: print,
-    warn: (sentence) => err.write(`vitrine: ${sentence}\n`),
+    warn: (message) => err.write(`vitrine: ${message}\n`),
     process: (name, what) => print(`  ${paint.bold(name)} ${what}`),
     ready: (summary) => print(`\n${summaryText(summary, paint, out.isTTY)}`),
     attached: (summary) => print(`\n${attachedText(summary, paint)}`),
     gatewayRestarted: (ready, ticket) =>
       print(`  ${paint.bold("gateway")} restarted: ${printedConsoleUrl(ready, ticket, out.isTTY)}`),
-    fail: (sentence) => err.write(`${paintFor(err).red("vitrine:")} ${sentence}\n`),
+    fail: (message) => err.write(`${paintFor(err).red("vitrine:")} ${message}\n`),
   };
 }
 
@@ -57,12 +57,12 @@ function jsonProgress(out: Output): Progress {
   const print = (event: string, fields: object) => out.write(`${JSON.stringify({ event, ...fields })}\n`);
   return {
     line: (text) => print("progress", { text }),
-    warn: (sentence) => print("warning", { sentence }),
+    warn: (message) => print("warning", { sentence: message }),
     process: (name, what) => print("process", { name, what }),
     ready: ({ ready, ticket, ...rest }) =>
       print("ready", { ...withoutSecrets(ready), console: printedConsoleUrl(ready, ticket), ...rest }),
     attached: ({ ready, ...rest }) => print("ready", { ...ready, console: ready.gateway, ...rest }),
     gatewayRestarted: (ready, ticket) => print("gateway", { console: printedConsoleUrl(ready, ticket) }),
-    fail: (sentence) => print("refused", { sentence }),
+    fail: (message) => print("refused", { sentence: message }),
   };
 }

@@ -36,7 +36,7 @@ export function withSecrets(event: ReadyEvent): ReadyEvent {
  * Reads the output of `vitrine up --json` until the cluster is ready or fails. Keeps reading afterwards, because a full
  * pipe would block the cluster.
  */
-export function untilReady(cluster: ChildProcess, warn: (sentence: string) => void): Promise<Outcome<ReadyEvent>> {
+export function untilReady(cluster: ChildProcess, warn: (message: string) => void): Promise<Outcome<ReadyEvent>> {
   return new Promise((resolve) => {
     let output = "";
     cluster.stderr!.on("data", (chunk: Buffer) => (output = (output + chunk.toString()).slice(-4000)));

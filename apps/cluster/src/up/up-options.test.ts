@@ -42,9 +42,9 @@ test.each([
   [{ ephemeral: true, dataDir: "kept" }, "omit --data-dir kept"],
   [{ allowOrigin: ["*"] }, "--allow-origin must be one origin, such as http://localhost:5173"],
   [{ pathPrefix: "kafka" }, "--path-prefix must be a path such as /kafka, not kafka."],
-])("%j is rejected", (raw, sentence) => {
+])("%j is rejected", (raw, message) => {
   const parsed = parseUpOptions(raw);
-  expect(parsed.ok ? "" : parsed.sentence).toContain(sentence);
+  expect(parsed.ok ? "" : parsed.message).toContain(message);
 });
 
 test.each(["127.0.0.1", "127.1.2.3", "localhost", "::1"])(

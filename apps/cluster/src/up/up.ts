@@ -31,38 +31,38 @@ export async function up(raw: RawUpOptions, identity: ClusterIdentity = {}): Pro
   const startedAtMs = performance.now();
   const progress = createProgress(process.stdout, process.stderr, raw.json ?? false);
   const options = parseUpOptions(raw, isSecuredDirectory);
-  if (!options.ok) return fail(progress, options.sentence);
+  if (!options.ok) return fail(progress, options.message);
   const attached = await attachedSpecsOf(raw);
-  if (!attached.ok) return fail(progress, attached.sentence);
+  if (!attached.ok) return fail(progress, attached.message);
   const declared = await declaredStateOf(raw);
-  if (!declared.ok) return fail(progress, declared.sentence);
+  if (!declared.ok) return fail(progress, declared.message);
   const { ephemeral, dataDir } = options.value;
   if (!ephemeral && isForeign(dataDir)) {
     const stopped = (await import("../container/volume-lock.ts")).checkNodesStopped(dataDir);
-    if (!stopped.ok) return fail(progress, stopped.sentence);
+    if (!stopped.ok) return fail(progress, stopped.message);
   }
   const wanted = { ...options.value, ...identity };
   const directory = ephemeral ? openEphemeralDirectory(wanted) : openDataDirectory(dataDir, wanted);
-  if (!directory.ok) return fail(progress, directory.sentence);
+  if (!directory.ok) return fail(progress, directory.message);
   await waitForLeftovers(directory.value.leftovers);
   const { cluster } = directory.value;
   const isAlone = attached.value.length === 0;
   const inOneProcess = isAlone && ephemeral && cluster.brokers.length === 1 && cluster.controllers.length === 0;
-  const failAndRelease = (sentence: string) => {
+  const failAndRelease = (message: string) => {
     directory.value.release();
-    fail(progress, sentence);
+    fail(progress, message);
   };
   const network = await planNetwork(options.value, directory.value, progress);
-  if (!network.ok) return failAndRelease(network.sentence);
+  if (!network.ok) return failAndRelease(network.message);
   const { listeners } = network.value;
   const choose = () => portsFor(options.value, directory.value, inOneProcess, network.value);
   const ports = await choose();
-  if (!ports.ok) return failAndRelease(ports.sentence);
+  if (!ports.ok) return failAndRelease(ports.message);
   if (directory.value.warning !== null) progress.warn(directory.value.warning);
   const security = await network.value.openSecurity();
-  if (!security.ok) return failAndRelease(security.sentence);
-  const saved = directory.value.keep();
-  if (!saved.ok) return failAndRelease(saved.sentence);
+  if (!security.ok) return failAndRelease(security.message);
+  const saved = directory.value.save();
+  if (!saved.ok) return failAndRelease(saved.message);
   removeReadyFile(options.value.readyFile);
   const diskWarning = checkDiskSpace(directory.value, ephemeral);
   if (diskWarning !== null) progress.line(diskWarning);
@@ -101,16 +101,16 @@ async function startWithRetries(
     const failure = await start({ ...plan, ports, stop, onStop });
     if (failure === null || stop.begun) return;
     hasServed ||= failure.hasServed;
-    const retries = options.port === 0 && isPortTaken(failure.sentence) && attempt < START_ATTEMPTS;
+    const retries = options.port === 0 && isPortTaken(failure.message) && attempt < START_ATTEMPTS;
     if (retries) progress.line("Another program took one of the chosen ports; starting again on other ports.");
-    else progress.fail(failure.sentence);
+    else progress.fail(failure.message);
     await stopAttempt();
     const next = retries ? await otherPorts() : null;
     if (next?.ok) {
       ports = next.value;
       continue;
     }
-    if (next !== null) progress.fail(next.sentence);
+    if (next !== null) progress.fail(next.message);
     if (!hasServed) directory.discard({ keepLogs: failure.needsLogs });
     await stop(1);
   }
@@ -145,8 +145,8 @@ function reportSecurityChange({ cluster, isNew, wasSecured }: DataDirectory, raw
     );
 }
 
-function fail(progress: Progress, sentence: string): void {
-  progress.fail(sentence);
+function fail(progress: Progress, message: string): void {
+  progress.fail(message);
   process.exitCode = 1;
 }
 
@@ -232,13 +232,13 @@ async function run(plan: Run): Promise<StartFailure | null> {
   process.on("uncaughtException", onUncaught);
 
   // A new cluster has no data to keep available, and a port conflict is fixed by choosing other ports.
-  const sentence = await supervisor.start(
+  const message = await supervisor.start(
     ({ spec }, message) => !directory.isNew && (message.includes(spec.dir) || !isPortTaken(message)),
   );
   if (stop.begun) return null;
-  if (sentence !== null) {
-    const isExplained = isPortTaken(sentence) || supervisor.processes.some(({ failedWith }) => failedWith === sentence);
-    return { sentence, hasServed, needsLogs: !isExplained };
+  if (message !== null) {
+    const isExplained = isPortTaken(message) || supervisor.processes.some(({ failedWith }) => failedWith === message);
+    return { message, hasServed, needsLogs: !isExplained };
   }
   for (const [{ name, spec }, message] of supervisor.startFailures)
     progress.warn(
@@ -248,7 +248,7 @@ async function run(plan: Run): Promise<StartFailure | null> {
   const dataDir = options.ephemeral ? null : directory.path;
   const initError = await createDeclared(plan.declared, { url: gateway, access, dataDir, progress });
   if (stop.begun) return null;
-  if (initError !== null) return { sentence: initError, hasServed, needsLogs: false };
+  if (initError !== null) return { message: initError, hasServed, needsLogs: false };
   isReady = true;
   directory.recordProcesses(pids, report());
   announce(report(), { hasProcessControl: true });

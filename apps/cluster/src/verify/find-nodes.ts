@@ -30,7 +30,7 @@ function declaredNodes(dir: string): Omit<FoundNodes, "hasPeers"> {
   const path = join(dir, "cluster.json");
   if (!existsSync(path)) return { dirs: [], problems: [`${path} is missing.`] };
   const parsed = parseClusterFile(readFileSync(path, "utf8"), path);
-  if (!parsed.ok) return { dirs: [], problems: [parsed.sentence] };
+  if (!parsed.ok) return { dirs: [], problems: [parsed.message] };
   const { brokers, controllers } = parsed.value;
   const names = [...controllers.map((id) => `controller-${id}`), ...brokers.map((id) => `broker-${id}`)];
   return { dirs: names.map((name) => join(dir, name)), problems: [] };

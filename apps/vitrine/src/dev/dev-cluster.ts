@@ -50,7 +50,7 @@ export class DevCluster {
     this.#current = child;
     const ready = await untilReady(child, (message) => this.#listener.onWarning(message));
     if (child !== this.#current) return;
-    if (!ready.ok) return this.#listener.onFailure(ready.sentence);
+    if (!ready.ok) return this.#listener.onFailure(ready.message);
     this.#listener.onReady(ready.value);
     child.once("exit", (code, signal) => {
       if (child === this.#current) this.#listener.onFailure(`The cluster exited (${signal ?? `code ${code}`}).`);

@@ -229,7 +229,7 @@ export async function openCluster(end: End | "signal", config: object): Promise<
   for (const name of Object.keys(CLIENT))
     if (typeof value(name) === "string") settings.set(name, value(name) as string);
   const properties = clientPropertiesOf(settings);
-  if (!properties.ok) throw new Error(`the settings of the ${end} cluster: ${properties.sentence}`);
+  if (!properties.ok) throw new Error(`the settings of the ${end} cluster: ${properties.message}`);
   try {
     return await openKafkaEngine({
       bootstrap: servers.map((server) => addressOf(server)!),

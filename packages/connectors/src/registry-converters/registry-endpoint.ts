@@ -26,6 +26,6 @@ export async function endpointOf(url: string, { headers, ssl }: RegistryAddress)
     new Map([["security.protocol", "SSL"], ["ssl.truststore.type", "PEM"], ...ssl]),
   );
   // Any other error would skip every record under `errors.tolerance=all`.
-  if (!properties.ok) throw new RetriableError(`schema.registry.ssl settings: ${properties.sentence}`);
+  if (!properties.ok) throw new RetriableError(`schema.registry.ssl settings: ${properties.message}`);
   return { url, headers, fetch: tlsFetch(properties.value.tls ?? {}) };
 }

@@ -145,7 +145,7 @@ export function connectionOf(config: StreamsConfig): KafkaEngineOptions {
     );
   }
   const read = clientPropertiesOf(new Map(Object.entries(clientProperties)));
-  if (!read.ok) throw new TopologyError(`invalid clientProperties: ${read.sentence}`);
+  if (!read.ok) throw new TopologyError(`invalid clientProperties: ${read.message}`);
   return { bootstrap, clientId, ...read.value };
 }
 

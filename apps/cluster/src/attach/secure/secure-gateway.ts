@@ -36,7 +36,7 @@ export async function openSecureGateway(
     secret,
     openCluster({ spec, ...parts }) {
       const properties = readSignIn(spec.commandConfig);
-      if (!properties.ok) throw new Error(properties.sentence);
+      if (!properties.ok) throw new Error(properties.message);
       const label = spec.name === null ? "" : `${spec.name}: `;
       if (properties.value.userTls === null)
         progress.warn(`${label}SASL_PLAINTEXT sends records, tokens and PLAIN passwords to the brokers unencrypted.`);
