@@ -348,101 +348,20 @@ importers:
         specifier: 5.1.0
         version: 5.1.0(@opentelemetry/api@1.10.0)(@types/node@22.19.21)(vite@8.3.8(@types/node@22.19.21)(jiti@2.7.0)(yaml@2.9.1))
 
-  apps/broker:
+  apps/cli:
     dependencies:
       '@vitrine/api':
         specifier: workspace:*
         version: link:../../packages/api
+      '@vitrine/app-server':
+        specifier: workspace:*
+        version: link:../server
       '@vitrine/authentication':
         specifier: workspace:*
         version: link:../../packages/authentication
-      '@vitrine/broker':
-        specifier: workspace:*
-        version: link:../../packages/broker
-      '@vitrine/certificates':
-        specifier: workspace:*
-        version: link:../../packages/certificates
       '@vitrine/core':
         specifier: workspace:*
         version: link:../../packages/core
-      '@vitrine/engine':
-        specifier: workspace:*
-        version: link:../../packages/engine
-      '@vitrine/engine-embedded':
-        specifier: workspace:*
-        version: link:../../packages/engine-embedded
-      '@vitrine/http-api':
-        specifier: workspace:*
-        version: link:../../packages/http-api
-      '@vitrine/kafka-client':
-        specifier: workspace:*
-        version: link:../../packages/kafka-client
-      '@vitrine/kafka-connections':
-        specifier: workspace:*
-        version: link:../../packages/kafka-connections
-      '@vitrine/kafka-listener':
-        specifier: workspace:*
-        version: link:../../packages/kafka-listener
-      '@vitrine/live':
-        specifier: workspace:*
-        version: link:../../packages/live
-      '@vitrine/log-sqlite':
-        specifier: workspace:*
-        version: link:../../packages/log-sqlite
-      '@vitrine/metadata':
-        specifier: workspace:*
-        version: link:../../packages/metadata
-      '@vitrine/operations':
-        specifier: workspace:*
-        version: link:../../packages/operations
-      '@vitrine/protocol':
-        specifier: workspace:*
-        version: link:../../packages/protocol
-      '@vitrine/schema-registry':
-        specifier: workspace:*
-        version: link:../../packages/schema-registry
-      '@vitrine/security':
-        specifier: workspace:*
-        version: link:../../packages/security
-      pino:
-        specifier: 'catalog:'
-        version: 10.4.0
-      re2js:
-        specifier: 'catalog:'
-        version: 2.10.0
-
-  apps/cluster:
-    dependencies:
-      '@vitrine/api':
-        specifier: workspace:*
-        version: link:../../packages/api
-      '@vitrine/app-broker':
-        specifier: workspace:*
-        version: link:../broker
-      '@vitrine/authentication':
-        specifier: workspace:*
-        version: link:../../packages/authentication
-      '@vitrine/broker':
-        specifier: workspace:*
-        version: link:../../packages/broker
-      '@vitrine/certificates':
-        specifier: workspace:*
-        version: link:../../packages/certificates
-      '@vitrine/connect':
-        specifier: workspace:*
-        version: link:../../packages/connect
-      '@vitrine/connectors':
-        specifier: workspace:*
-        version: link:../../packages/connectors
-      '@vitrine/core':
-        specifier: workspace:*
-        version: link:../../packages/core
-      '@vitrine/engine':
-        specifier: workspace:*
-        version: link:../../packages/engine
-      '@vitrine/engine-embedded':
-        specifier: workspace:*
-        version: link:../../packages/engine-embedded
       '@vitrine/engine-kafka':
         specifier: workspace:*
         version: link:../../packages/engine-kafka
@@ -452,45 +371,15 @@ importers:
       '@vitrine/http-api':
         specifier: workspace:*
         version: link:../../packages/http-api
-      '@vitrine/http-server':
-        specifier: workspace:*
-        version: link:../../packages/http-server
       '@vitrine/kafka-client':
         specifier: workspace:*
         version: link:../../packages/kafka-client
-      '@vitrine/kafka-connections':
-        specifier: workspace:*
-        version: link:../../packages/kafka-connections
-      '@vitrine/lab':
-        specifier: workspace:*
-        version: link:../../packages/lab
-      '@vitrine/live':
-        specifier: workspace:*
-        version: link:../../packages/live
       '@vitrine/live-client':
         specifier: workspace:*
         version: link:../../packages/live-client
-      '@vitrine/log':
-        specifier: workspace:*
-        version: link:../../packages/log
-      '@vitrine/log-sqlite':
-        specifier: workspace:*
-        version: link:../../packages/log-sqlite
-      '@vitrine/metadata':
-        specifier: workspace:*
-        version: link:../../packages/metadata
       '@vitrine/move':
         specifier: workspace:*
         version: link:../../packages/move
-      '@vitrine/operations':
-        specifier: workspace:*
-        version: link:../../packages/operations
-      '@vitrine/protocol':
-        specifier: workspace:*
-        version: link:../../packages/protocol
-      '@vitrine/schema-registry':
-        specifier: workspace:*
-        version: link:../../packages/schema-registry
       '@vitrine/security':
         specifier: workspace:*
         version: link:../../packages/security
@@ -506,12 +395,6 @@ importers:
       cross-spawn:
         specifier: 'catalog:'
         version: 8.0.0
-      strip-json-comments:
-        specifier: 'catalog:'
-        version: 5.0.3
-      yaml:
-        specifier: 'catalog:'
-        version: 2.9.1
 
   apps/console:
     dependencies:
@@ -612,6 +495,99 @@ importers:
       vite:
         specifier: 'catalog:'
         version: 8.3.8(@types/node@22.19.21)(jiti@2.7.0)(yaml@2.9.1)
+
+  apps/server:
+    dependencies:
+      '@vitrine/api':
+        specifier: workspace:*
+        version: link:../../packages/api
+      '@vitrine/authentication':
+        specifier: workspace:*
+        version: link:../../packages/authentication
+      '@vitrine/broker':
+        specifier: workspace:*
+        version: link:../../packages/broker
+      '@vitrine/certificates':
+        specifier: workspace:*
+        version: link:../../packages/certificates
+      '@vitrine/connect':
+        specifier: workspace:*
+        version: link:../../packages/connect
+      '@vitrine/connectors':
+        specifier: workspace:*
+        version: link:../../packages/connectors
+      '@vitrine/core':
+        specifier: workspace:*
+        version: link:../../packages/core
+      '@vitrine/engine':
+        specifier: workspace:*
+        version: link:../../packages/engine
+      '@vitrine/engine-embedded':
+        specifier: workspace:*
+        version: link:../../packages/engine-embedded
+      '@vitrine/engine-kafka':
+        specifier: workspace:*
+        version: link:../../packages/engine-kafka
+      '@vitrine/http-api':
+        specifier: workspace:*
+        version: link:../../packages/http-api
+      '@vitrine/http-server':
+        specifier: workspace:*
+        version: link:../../packages/http-server
+      '@vitrine/kafka-client':
+        specifier: workspace:*
+        version: link:../../packages/kafka-client
+      '@vitrine/kafka-connections':
+        specifier: workspace:*
+        version: link:../../packages/kafka-connections
+      '@vitrine/kafka-listener':
+        specifier: workspace:*
+        version: link:../../packages/kafka-listener
+      '@vitrine/lab':
+        specifier: workspace:*
+        version: link:../../packages/lab
+      '@vitrine/live':
+        specifier: workspace:*
+        version: link:../../packages/live
+      '@vitrine/live-client':
+        specifier: workspace:*
+        version: link:../../packages/live-client
+      '@vitrine/log':
+        specifier: workspace:*
+        version: link:../../packages/log
+      '@vitrine/log-sqlite':
+        specifier: workspace:*
+        version: link:../../packages/log-sqlite
+      '@vitrine/metadata':
+        specifier: workspace:*
+        version: link:../../packages/metadata
+      '@vitrine/operations':
+        specifier: workspace:*
+        version: link:../../packages/operations
+      '@vitrine/protocol':
+        specifier: workspace:*
+        version: link:../../packages/protocol
+      '@vitrine/schema-registry':
+        specifier: workspace:*
+        version: link:../../packages/schema-registry
+      '@vitrine/security':
+        specifier: workspace:*
+        version: link:../../packages/security
+      '@vitrine/sql':
+        specifier: workspace:*
+        version: link:../../packages/sql
+      pino:
+        specifier: 'catalog:'
+        version: 10.4.0
+      re2js:
+        specifier: 'catalog:'
+        version: 2.10.0
+      strip-json-comments:
+        specifier: 'catalog:'
+        version: 5.0.3
+      yaml:
+        specifier: 'catalog:'
+        version: 2.9.1
 
   apps/vitrine:
     devDependencies:

@@ -305,6 +305,11 @@ describe("tidy", () => {
     expect(importCycles()).toEqual([]);
   });
 
+  test("the server does not import the command line", () => {
+    const imports = sources.filter((path) => path.startsWith("apps/server/")).flatMap((path) => importsOf(text(path)));
+    expect(imports.filter((name) => /^commander$|^@vitrine\/app-cli|\/cli\/src\//.test(name))).toEqual([]);
+  });
+
   test.each(Object.entries(MAY_IMPORT))("%s imports only what it may", (home, allowed) => {
     const wrong = sources
       .filter((path) => path.startsWith(`${home}/`) && !isTest(path))

@@ -8,7 +8,7 @@ import { parseProperties, type Uuid } from "@vitrine/core";
 import { ClientConnection } from "@vitrine/kafka-connections";
 import * as protocol from "@vitrine/protocol";
 import { expect, onTestFinished, test } from "vitest";
-import { parseNodeConfig } from "../../apps/broker/src/config.ts";
+import { parseNodeConfig } from "../../apps/server/src/node/config.ts";
 import { waitFor } from "../fixtures/cluster.ts";
 import { freePorts } from "../fixtures/free-ports.ts";
 import { kafkaJars } from "../fixtures/kafka-jars.ts";

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { OLDEST_NODES } from "@vitrine/app-vitrine/choose-node";
 import { expect, onTestFinished, test } from "vitest";
-import type { ReadyReport } from "../../apps/cluster/src/up/ready-file.ts";
+import type { ReadyReport } from "../../apps/server/src/up/ready-file.ts";
 import manifest from "../../package.json" with { type: "json" };
 import { waitFor } from "../fixtures/cluster.ts";
 import { ConnectClient } from "../fixtures/connect.ts";

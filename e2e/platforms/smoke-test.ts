@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import kafkajs from "kafkajs";
-import type { ReadyReport } from "../../apps/cluster/src/up/ready-file.ts";
+import type { ReadyReport } from "../../apps/server/src/up/ready-file.ts";
 import { waitFor } from "../fixtures/cluster.ts";
 import { ConnectClient } from "../fixtures/connect.ts";
 

@@ -42,7 +42,7 @@ const INTRODUCED: Readonly<Record<string, string>> = {
 };
 
 test("every documented curl command works with Ubuntu 20.04's curl 7.68", async () => {
-  const texts = ["README.md", ...PAGE_PATHS, "apps/cluster/src/up/summary.ts"].map((path) =>
+  const texts = ["README.md", ...PAGE_PATHS, "apps/server/src/up/summary.ts"].map((path) =>
     readFileSync(join(ROOT, path), "utf8"),
   );
   texts.push((await cluster.json<{ try: string[] }>("/v1")).try.join("\n"));

@@ -3,8 +3,8 @@ import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { openDataDirectory } from "../../apps/cluster/src/data-directory/data-directory.ts";
-import { makeSecurityDirectory, securityFiles } from "../../apps/cluster/src/secure/security-files.ts";
+import { openDataDirectory } from "../../apps/server/src/data-directory/data-directory.ts";
+import { makeSecurityDirectory, securityFiles } from "../../apps/server/src/secure/security-files.ts";
 import { StateDirectory } from "../../packages/streams/src/state/state-directory.ts";
 import { startCluster } from "../fixtures/cluster.ts";
 import { commandLine } from "../fixtures/command-line.ts";

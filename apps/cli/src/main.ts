@@ -2,15 +2,15 @@
 import { enableCompileCache } from "node:module";
 import { VERSION } from "@vitrine/core";
 import { Command } from "commander";
-import { commandFor } from "./command-name.ts";
-import { defineClusterCommands } from "./commands/definitions/cluster.ts";
-import { defineComponentCommands } from "./commands/definitions/components.ts";
-import { defineContainerCommand } from "./commands/definitions/container.ts";
-import { defineDataCommands } from "./commands/definitions/data.ts";
-import { defineOperationCommands } from "./commands/definitions/operations.ts";
-import { defineSecurityCommands } from "./commands/definitions/security.ts";
-import { defineSqlCommands } from "./commands/definitions/sql.ts";
-import { INSTALLATION } from "./installation.ts";
+import { commandFor } from "@vitrine/app-server/command-name";
+import { INSTALLATION } from "@vitrine/app-server/installation";
+import { defineClusterCommands } from "./definitions/cluster.ts";
+import { defineComponentCommands } from "./definitions/components.ts";
+import { defineContainerCommand } from "./definitions/container.ts";
+import { defineDataCommands } from "./definitions/data.ts";
+import { defineOperationCommands } from "./definitions/operations.ts";
+import { defineSecurityCommands } from "./definitions/security.ts";
+import { defineSqlCommands } from "./definitions/sql.ts";
 
 // Must run before a command imports its implementation, which is the code worth caching.
 enableCompileCache(INSTALLATION.compileCacheDir);

@@ -25,8 +25,8 @@ export interface Installation {
 }
 
 export const INSTALLATION: Installation = {
-  brokerEntry: isBuilt ? join(HERE, "broker.js") : join(ROOT, "apps/broker/src/main.ts"),
-  gatewayEntry: join(HERE, isBuilt ? "gateway-main.js" : "gateway-main.ts"),
+  brokerEntry: isBuilt ? join(HERE, "broker.js") : join(ROOT, "apps/server/src/node/main.ts"),
+  gatewayEntry: join(HERE, isBuilt ? "gateway-main.js" : "gateway/gateway-main.ts"),
   consoleDir: checkout === null ? join(HERE, "console") : join(checkout, "apps/console/dist"),
   consoleSources: checkout === null ? null : join(checkout, "apps/console"),
   clientFile: join(HERE, "client.js"),

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
-import type { ReadyReport } from "../../cluster/src/up/ready-file.ts";
+import type { ReadyReport } from "../../server/src/up/ready-file.ts";
 
 /** Acts as the administrator on a secured cluster. Rejects with `failure` and the response unless it succeeds. */
 export function adminRequest(

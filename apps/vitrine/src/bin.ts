@@ -19,7 +19,7 @@ const node = isChosen ? process.execPath : await findOtherNode();
 if (node === process.execPath) {
   if (!isChosen) process.env[CHOSEN_VARIABLE] = node;
   followLauncher();
-  await import("../../cluster/src/main.ts");
+  await import("../../cli/src/main.ts");
 } else {
   const { relaunch } = await import("./runtime/relaunch.ts");
   relaunch(node, process.argv[1]!);

@@ -12,7 +12,7 @@ const BUILDS = join(ROOT, "apps/vitrine/.cache");
 const BUILDS_MAX = 10;
 const SOURCES = [
   "packages/*/src/**/*.{ts,sql}",
-  "apps/{broker,cluster,vitrine}/src/**/*.ts",
+  "apps/{cli,server,vitrine}/src/**/*.ts",
   "{package.json,pnpm-lock.yaml}",
 ];
 

@@ -14,7 +14,7 @@ async function entry(): Promise<string> {
     process.stderr.write(
       `vitrine: the build failed, so Vitrine runs from its sources and starts more slowly: ${reason}\n`,
     );
-    return join(import.meta.dirname, "../../cluster/src/main.ts");
+    return join(import.meta.dirname, "../../cli/src/main.ts");
   }
 }
 

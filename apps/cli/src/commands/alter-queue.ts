@@ -1,10 +1,10 @@
 /** `vitrine groups alter`, which changes a queue's settings. The server validates their names and values. */
 import type { QueueDetail } from "@vitrine/api";
 import { objectOf } from "@vitrine/core";
-import { type ClusterApi, pathSegment } from "./cluster-api.ts";
+import { type ClusterApi, pathSegment } from "@vitrine/app-server/cluster-api";
+import { table } from "@vitrine/app-server/terminal-text";
 import { settingRows } from "./describe-queue.ts";
 import { type CommonOptions, print } from "./run-command.ts";
-import { table } from "./terminal-text.ts";
 
 interface AlterOptions extends CommonOptions {
   readonly set: readonly (readonly [string, string])[];

@@ -1,6 +1,6 @@
 /** `vitrine broker`: runs one node in the foreground, from the entry point that the supervisor uses. */
 import { spawn } from "node:child_process";
-import { INSTALLATION } from "../installation.ts";
+import { INSTALLATION } from "@vitrine/app-server/installation";
 
 export function startNode(config: string): Promise<void> {
   const child = spawn(process.execPath, [INSTALLATION.brokerEntry, "--config", config], { stdio: "inherit" });

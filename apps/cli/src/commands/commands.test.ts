@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
+import { parseIsoTime } from "@vitrine/app-server/iso-time";
+import { escapeBytes, table } from "@vitrine/app-server/terminal-text";
 import { fetchFor } from "./credentials.ts";
-import { parseIsoTime } from "./iso-time.ts";
 import { locateCluster } from "./locate-cluster.ts";
 import { checkFirstLine, type InputOptions, toEnvelope } from "./produce/input-record.ts";
 import { LineSplitter } from "./produce/line-splitter.ts";
-import { escapeBytes, table } from "./terminal-text.ts";
 
 test("--url comes before VITRINE_URL, and so does --data-dir", () => {
   const env = { VITRINE_URL: "http://b/kafka/", VITRINE_TOKEN: "t" };

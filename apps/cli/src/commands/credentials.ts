@@ -1,8 +1,9 @@
 /** Prepares a command's connection to a secured cluster: trusts its CA and completes the user's credentials. */
 import { readFileSync } from "node:fs";
 import { errorMessageOf, isLoopback } from "@vitrine/core";
-import { CommandError } from "./command-error.ts";
-import { type ClusterLocation, ISSUED_TOKEN } from "./locate-cluster.ts";
+import { CommandError } from "@vitrine/app-server/command-error";
+import type { ClusterLocation } from "@vitrine/app-server/cluster-api";
+import { ISSUED_TOKEN } from "./locate-cluster.ts";
 
 /** A `fetch` that authenticates as the location's user or with its token. */
 export async function fetchFor({ url, token, login, caFile }: ClusterLocation): Promise<typeof fetch> {

@@ -1,8 +1,8 @@
 /** `vitrine groups describe` for a share group, which has job counts instead of committed offsets. */
 import type { GroupDetail, QueueDetail } from "@vitrine/api";
-import { type ClusterApi, pathSegment } from "./cluster-api.ts";
+import { type ClusterApi, pathSegment } from "@vitrine/app-server/cluster-api";
+import { table } from "@vitrine/app-server/terminal-text";
 import { type CommonOptions, print } from "./run-command.ts";
-import { table } from "./terminal-text.ts";
 
 const COUNTS = ["lag", "waiting", "in_flight", "delayed", "accepted", "failed", "lost"] as const;
 const HEADINGS = COUNTS.map((count) => count.toUpperCase().replace("_", "-"));

@@ -5,12 +5,12 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { constants } from "node:os";
 import { dirname, join } from "node:path";
 import { spawn as crossSpawn } from "cross-spawn";
-import type { InitOptions } from "../init/load-declared.ts";
-import { errorCodeOf } from "../outcome.ts";
-import { onPackageManagerGone } from "../up/package-manager.ts";
-import type { ReadySecurity } from "../up/ready-file.ts";
-import { untilReady } from "../up/up-events.ts";
-import { availableServices } from "../services/services.ts";
+import type { InitOptions } from "@vitrine/app-server/load-declared";
+import { errorCodeOf } from "@vitrine/app-server/outcome";
+import { onPackageManagerGone } from "@vitrine/app-server/package-manager";
+import type { ReadySecurity } from "@vitrine/app-server/ready-file";
+import { untilReady } from "@vitrine/app-server/up-events";
+import { availableServices } from "@vitrine/app-server/services";
 
 const STOP_WITHIN_MS = 10_000;
 const FORWARDED_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;

@@ -1,12 +1,12 @@
 /** `vitrine groups list|describe|reset`. */
 import type { GroupDetail, GroupLagReply, GroupSummary, ResetOffsetsBody, ResetOffsetsReply } from "@vitrine/api";
 import { objectOf } from "@vitrine/core";
-import { type ClusterApi, groupPath } from "./cluster-api.ts";
-import { CommandError, EXIT } from "./command-error.ts";
+import { type ClusterApi, groupPath } from "@vitrine/app-server/cluster-api";
+import { CommandError, EXIT } from "@vitrine/app-server/command-error";
+import { parseIsoTime } from "@vitrine/app-server/iso-time";
+import { table } from "@vitrine/app-server/terminal-text";
 import { describeQueue } from "./describe-queue.ts";
-import { parseIsoTime } from "./iso-time.ts";
 import { type CommonOptions, print, warn } from "./run-command.ts";
-import { table } from "./terminal-text.ts";
 
 export async function listGroups(api: ClusterApi, options: CommonOptions): Promise<void> {
   const groups = await api.list<GroupSummary>("/groups");

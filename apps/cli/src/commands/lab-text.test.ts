@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import { PLAIN } from "@vitrine/app-server/summary";
 import { labLineText, scenarioListText } from "./lab-text.ts";
-import { PLAIN } from "../up/summary.ts";
 
 test("a scenario ends with a table of counts, the observations and the cluster's health", () => {
   const text = labLineText(

@@ -1,6 +1,6 @@
 /** Formats the output of `vitrine lab`. Pure. */
 import { LAB_SCENARIOS, type LabClient, labCell, labColumns, type LabLine } from "@vitrine/api";
-import type { Paint } from "../up/summary.ts";
+import type { Paint } from "@vitrine/app-server/summary";
 
 /** Lists all scenarios, one per line, as text or JSON. */
 export function scenarioListText(asJson: boolean): string {

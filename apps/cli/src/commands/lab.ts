@@ -4,11 +4,11 @@ import { Readable } from "node:stream";
 import type { LabLine } from "@vitrine/api";
 import { errorMessageOf } from "@vitrine/core";
 import { HttpClient, problemOf } from "@vitrine/live-client";
+import { failCommand } from "@vitrine/app-server/outcome";
+import { paintFor } from "@vitrine/app-server/progress";
 import { fetchFor } from "./credentials.ts";
 import { type ClusterOptions, locateCluster } from "./locate-cluster.ts";
 import { labLineText, scenarioHeadText, scenarioListText } from "./lab-text.ts";
-import { failCommand } from "../outcome.ts";
-import { paintFor } from "../up/progress.ts";
 
 export interface LabCommandOptions extends ClusterOptions {
   readonly disturb?: boolean;

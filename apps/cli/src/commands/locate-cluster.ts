@@ -1,9 +1,10 @@
 /** Finds the HTTP address and credentials of the cluster that a command should use. */
 import { resolve } from "node:path";
-import { inspectLock, runningPids, readLock } from "../data-directory/cluster-lock.ts";
-import { commandFor } from "../command-name.ts";
-import { type Outcome, failure } from "../outcome.ts";
-import type { ReadyReport } from "../up/ready-file.ts";
+import { inspectLock, runningPids, readLock } from "@vitrine/app-server/cluster-lock";
+import { commandFor } from "@vitrine/app-server/command-name";
+import { type Outcome, failure } from "@vitrine/app-server/outcome";
+import type { ReadyReport } from "@vitrine/app-server/ready-file";
+import type { ClusterLocation } from "@vitrine/app-server/cluster-api";
 
 /** API and page tokens, as opposed to the start-up token. */
 export const ISSUED_TOKEN = /^vitrine_(?:api|page)_/;
@@ -16,16 +17,6 @@ export interface ClusterOptions {
   readonly dataDir?: string;
   readonly token?: string;
   readonly user?: string;
-  readonly caFile?: string;
-}
-
-export interface ClusterLocation {
-  /** Includes any path prefix; has no trailing slash and no `/v1`. */
-  readonly url: string;
-  /** null if none was given. Most routes need none. */
-  readonly token: string | null;
-  /** Used instead of the token. Without a password, the user is prompted for it. */
-  readonly login?: { readonly username: string; readonly password: string | null };
   readonly caFile?: string;
 }
 

@@ -2,7 +2,7 @@
 import { VERSION, errorMessageOf } from "@vitrine/core";
 import { type KafkaEngine, openKafkaEngine } from "@vitrine/engine-kafka";
 import { parseServers } from "@vitrine/engine-kafka/client-properties";
-import { readProperties } from "../attach/attached-specs.ts";
+import { readProperties } from "@vitrine/app-server/attached-specs";
 import { KafkaCluster, moveAll, counted, type Report } from "@vitrine/move";
 
 export interface RawMoveOptions {

@@ -1,8 +1,8 @@
 /** `vitrine open`: prints a new console sign-in link, and opens it when run in a terminal. */
 import { spawn } from "node:child_process";
 import type { SessionReply } from "@vitrine/api";
-import { consoleUrl } from "../up/summary.ts";
-import type { ClusterApi } from "./cluster-api.ts";
+import { consoleUrl } from "@vitrine/app-server/summary";
+import type { ClusterApi } from "@vitrine/app-server/cluster-api";
 import { type CommonOptions, print, warn } from "./run-command.ts";
 
 export async function openConsole(api: ClusterApi, options: CommonOptions & { browser: boolean }): Promise<void> {

@@ -1,12 +1,12 @@
 /** Runs a data command: locates the cluster, provides output and interruption, and turns errors into exit codes. */
 import { constants } from "node:os";
-import { errorCodeOf } from "../outcome.ts";
-import { onPackageManagerGone } from "../up/package-manager.ts";
-import { ClusterApi } from "./cluster-api.ts";
-import { CommandError, EXIT } from "./command-error.ts";
+import { errorCodeOf } from "@vitrine/app-server/outcome";
+import { onPackageManagerGone } from "@vitrine/app-server/package-manager";
+import { ClusterApi } from "@vitrine/app-server/cluster-api";
+import { CommandError, EXIT } from "@vitrine/app-server/command-error";
+import { escapeText } from "@vitrine/app-server/terminal-text";
 import { fetchFor } from "./credentials.ts";
 import { type ClusterOptions, locateCluster } from "./locate-cluster.ts";
-import { escapeText } from "./terminal-text.ts";
 
 export interface CommonOptions extends ClusterOptions {
   readonly json?: boolean;

@@ -1,13 +1,13 @@
 /** `vitrine status` and `vitrine down`: find a cluster by its data directory, whichever process started it. */
 import { dirname, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { inspectLock, runningPids, type LockFile } from "../data-directory/cluster-lock.ts";
-import { commandFor } from "../command-name.ts";
-import { errorCodeOf, failCommand, type Outcome } from "../outcome.ts";
-import { expiryLines, readExpiry } from "../secure/certificate-expiry.ts";
-import { isAlive } from "../supervisor/process-identity.ts";
-import { withoutSecrets } from "../up/ready-file.ts";
-import { serviceLines } from "../up/summary.ts";
+import { inspectLock, runningPids, type LockFile } from "@vitrine/app-server/cluster-lock";
+import { commandFor } from "@vitrine/app-server/command-name";
+import { errorCodeOf, failCommand, type Outcome } from "@vitrine/app-server/outcome";
+import { expiryLines, readExpiry } from "@vitrine/app-server/certificate-expiry";
+import { isAlive } from "@vitrine/app-server/process-identity";
+import { withoutSecrets } from "@vitrine/app-server/ready-file";
+import { serviceLines } from "@vitrine/app-server/summary";
 
 /** Longer than the supervisor's shutdown timeout for its processes. */
 const DOWN_WITHIN_MS = 60_000;

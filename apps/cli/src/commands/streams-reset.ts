@@ -6,13 +6,12 @@ import { type ClientProperties, type KafkaEngine, openKafkaEngine, parseServers 
 import { durationMs } from "@vitrine/http-api/parse-date";
 import { KafkaError } from "@vitrine/kafka-client";
 import { resetWithEngine } from "@vitrine/streams/reset";
-import { readProperties } from "../attach/attached-specs.ts";
-import type { ClusterApi } from "./cluster-api.ts";
-import { CommandError, EXIT } from "./command-error.ts";
-import { parseIsoTime } from "./iso-time.ts";
-import type { ClusterLocation } from "./locate-cluster.ts";
+import { readProperties } from "@vitrine/app-server/attached-specs";
+import type { ClusterApi, ClusterLocation } from "@vitrine/app-server/cluster-api";
+import { CommandError, EXIT } from "@vitrine/app-server/command-error";
+import { parseIsoTime } from "@vitrine/app-server/iso-time";
+import { table } from "@vitrine/app-server/terminal-text";
 import { type CommonOptions, print, runCommand, runAction, warn } from "./run-command.ts";
-import { table } from "./terminal-text.ts";
 
 interface ResetCommandOptions extends CommonOptions {
   readonly to?: string;

@@ -1,8 +1,8 @@
 /** `vitrine streams list|describe`. */
 import type { StreamsDetail, StreamsSummary } from "@vitrine/api";
-import type { ClusterApi } from "./cluster-api.ts";
+import type { ClusterApi } from "@vitrine/app-server/cluster-api";
+import { table } from "@vitrine/app-server/terminal-text";
 import { type CommonOptions, print } from "./run-command.ts";
-import { table } from "./terminal-text.ts";
 
 const SUMMARY_HEADER = ["APPLICATION", "STATE", "INSTANCES", "RECORDS/S", "LAG", "DROPPED", "STATE-BYTES"];
 

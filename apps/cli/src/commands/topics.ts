@@ -7,10 +7,10 @@ import {
   type TopicSummary,
 } from "@vitrine/api";
 import { counted, objectOf } from "@vitrine/core";
-import { type ClusterApi, topicPath } from "./cluster-api.ts";
-import { CommandError } from "./command-error.ts";
+import { type ClusterApi, topicPath } from "@vitrine/app-server/cluster-api";
+import { CommandError } from "@vitrine/app-server/command-error";
+import { escapeText, table } from "@vitrine/app-server/terminal-text";
 import { type CommonOptions, print, warn } from "./run-command.ts";
-import { escapeText, table } from "./terminal-text.ts";
 
 export async function listTopics(api: ClusterApi, options: CommonOptions & { internal?: boolean }): Promise<void> {
   const topics = await api.list<TopicSummary>("/topics", { internal: options.internal });

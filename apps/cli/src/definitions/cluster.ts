@@ -70,10 +70,10 @@ export function defineClusterCommands(program: Command): void {
     .action(async ({ detach, ...options }, command) => {
       if (command.args.length > 0) return rejectArgument(program, command, command.args[0]!);
       if (detach) {
-        const { upDetached } = await import("../../up/detach.ts");
+        const { upDetached } = await import("@vitrine/app-server/detach");
         return upDetached(options, process.argv.slice(2));
       }
-      const { up } = await import("../../up/up.ts");
+      const { up } = await import("@vitrine/app-server/up");
       return up(options);
     });
 
@@ -83,7 +83,7 @@ export function defineClusterCommands(program: Command): void {
     .description("Show whether a cluster is running, and its addresses. Exits with 0 if it is ready, otherwise 1.")
     .option("--data-dir <dir>", "the cluster's data directory", "data")
     .option("--json", "print one JSON object")
-    .action(async (options) => (await import("../status.ts")).status(options));
+    .action(async (options) => (await import("../commands/status.ts")).status(options));
 
   program
     .command("down")
@@ -91,7 +91,7 @@ export function defineClusterCommands(program: Command): void {
     .summary("stop a cluster and keep its data")
     .description("Shut a cluster down cleanly and wait until all its processes have exited. Its data is kept.")
     .option("--data-dir <dir>", "the cluster's data directory", "data")
-    .action(async (options) => (await import("../status.ts")).down(options));
+    .action(async (options) => (await import("../commands/status.ts")).down(options));
 
   program
     .command("reset-password")
@@ -99,7 +99,7 @@ export function defineClusterCommands(program: Command): void {
     .description("Set a new password for the user admin and rewrite the client files. The cluster may be running.")
     .option("--data-dir <dir>", "the cluster's data directory, or a host's directory from `vitrine bundle`", "data")
     .option("--password-file <file>", ADMIN_PASSWORD_FILE)
-    .action(async (options) => (await import("../../secure/reset-password.ts")).resetPassword(options));
+    .action(async (options) => (await import("@vitrine/app-server/reset-password")).resetPassword(options));
 
   program
     .command("exec")
@@ -120,7 +120,7 @@ export function defineClusterCommands(program: Command): void {
     )
     .option("--topic <topic>", TOPIC, collect)
     .option("--init <file>", INIT)
-    .action(async (command, options) => (await import("../exec.ts")).exec(command, options));
+    .action(async (command, options) => (await import("../commands/exec.ts")).exec(command, options));
 }
 
 function rejectArgument(program: Command, up: Command, word: string): void {

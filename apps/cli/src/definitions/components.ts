@@ -20,7 +20,7 @@ export function defineComponentCommands(program: Command): void {
     .option("--port <p>", "port of the worker's REST API; 0 picks a free port", "8083")
     .option("--host <h>", HOST, "127.0.0.1");
   withAccessOptions(connect).action(async (servers, options) =>
-    (await import("../../connect/run-worker.ts")).runWorker(servers, options),
+    (await import("@vitrine/app-server/run-worker")).runWorker(servers, options),
   );
 
   program
@@ -39,14 +39,14 @@ export function defineComponentCommands(program: Command): void {
     .option("--port <p>", "the gateway's port on every host; the other ports shift with it (default: 8080)")
     .option("--allowed-host <name>", "additional name for all certificates, such as a proxy's; repeatable", collect)
     .option("--admin-password-file <file>", ADMIN_PASSWORD_FILE)
-    .action(async (options) => (await import("../../secure/bundle.ts")).bundle(options));
+    .action(async (options) => (await import("@vitrine/app-server/bundle")).bundle(options));
 
   program
     .command("broker")
     .summary("run one broker or controller")
     .description("Run one node as a broker, a controller or both, according to its configuration file.")
     .requiredOption("--config <file>", "JSON file of settings, using Kafka's setting names")
-    .action(async (options) => (await import("../single-node.ts")).startNode(options.config));
+    .action(async (options) => (await import("../commands/broker.ts")).startNode(options.config));
 
   const gateway = program
     .command("gateway")
@@ -62,5 +62,7 @@ export function defineComponentCommands(program: Command): void {
     .option("--secret-file <file>", "cluster.json, or a file that contains the cluster's secret")
     .option("--port <p>", "port to listen on (default: as in --config, or 8080)")
     .option("--host <h>", `${HOST} (default: as in --config, or 127.0.0.1)`);
-  withGatewayOptions(gateway).action(async (options) => (await import("../single-gateway.ts")).startGateway(options));
+  withGatewayOptions(gateway).action(async (options) =>
+    (await import("@vitrine/app-server/run-gateway")).startGateway(options),
+  );
 }

@@ -23,11 +23,11 @@ export function defineContainerCommand(program: Command): void {
     )
     .option("--health-check", "check the running cluster instead; exit with 0 if it is ready, otherwise 1")
     .action(async ({ healthCheck, ...options }) => {
-      if (healthCheck) return (await import("../../container/health-check.ts")).healthCheck();
+      if (healthCheck) return (await import("@vitrine/app-server/health-check")).healthCheck();
       // PID 1 ignores signals that it has no handler for. The supervisor adds its handlers before it starts a child.
       for (const signal of ["SIGINT", "SIGTERM"] as const)
         process.on(signal, () => process.listenerCount(signal) === 1 && process.exit(0));
-      const { runContainer } = await import("../../container/container.ts");
+      const { runContainer } = await import("@vitrine/app-server/container");
       return runContainer(options);
     });
   const up = program.commands.find((command) => command.name() === "up")!;

@@ -1,7 +1,7 @@
 /** Shared by the definitions of all commands that call a cluster's HTTP API. */
 import { type Command, InvalidArgumentError } from "commander";
-import type { ClusterApi } from "../cluster-api.ts";
-import type { CommonOptions } from "../run-command.ts";
+import type { ClusterApi } from "@vitrine/app-server/cluster-api";
+import type { CommonOptions } from "../commands/run-command.ts";
 import { withClusterOptions } from "./shared-options.ts";
 
 const EXIT_CODES = "\nExit codes: 0 success, 1 failure, 2 not found, 3 cluster not reachable.";
@@ -12,7 +12,7 @@ export function dataCommand(parent: Command, usage: string, description: string,
 }
 
 export async function run(options: CommonOptions, command: (api: ClusterApi) => Promise<void>): Promise<void> {
-  const { runCommand } = await import("../run-command.ts");
+  const { runCommand } = await import("../commands/run-command.ts");
   await runCommand(options, command);
 }
 

@@ -11,11 +11,11 @@ export function defineDataCommands(program: Command): void {
   defineStreams(program.command("streams").description("inspect and reset vitrine/streams applications"));
   dataCommand(program, "open", "print a console sign-in link and open it in a browser")
     .option("--no-browser", "only print the link")
-    .action((options) => run(options, async (api) => (await import("../open.ts")).openConsole(api, options)));
+    .action((options) => run(options, async (api) => (await import("../commands/open.ts")).openConsole(api, options)));
 }
 
 function defineTopics(topics: Command): void {
-  const load = () => import("../topics.ts");
+  const load = () => import("../commands/topics.ts");
   dataCommand(topics, "list", "list topics")
     .alias("ls")
     .option("-i, --internal", "include internal topics")
@@ -65,7 +65,7 @@ function defineProduce(program: Command): void {
     .option("--key-schema <schema>", "like --schema, for keys")
     .option("--key-message <name>", "like --message, for keys")
     .action((topic, options) =>
-      run(options, async (api) => (await import("../produce/produce.ts")).produce(api, topic, options)),
+      run(options, async (api) => (await import("../commands/produce/produce.ts")).produce(api, topic, options)),
     );
 }
 
@@ -99,12 +99,12 @@ function defineConsume(program: Command): void {
     .addOption(option("-v, --verbose", "also print partition, offset, time, key and headers", "json", "keySeparator"))
     .addOption(option("--raw", "print no newline after each value", "json", "verbose"))
     .action((topic, options) =>
-      run(options, async (api) => (await import("../consume/consume.ts")).consume(api, topic, options)),
+      run(options, async (api) => (await import("../commands/consume/consume.ts")).consume(api, topic, options)),
     );
 }
 
 function defineGroups(groups: Command): void {
-  const load = () => import("../groups.ts");
+  const load = () => import("../commands/groups.ts");
   dataCommand(groups, "list", "list consumer groups")
     .alias("ls")
     .action((options) => run(options, async (api) => (await load()).listGroups(api, options)));
@@ -114,7 +114,7 @@ function defineGroups(groups: Command): void {
   dataCommand(groups, "alter <queue>", "change the settings of a queue")
     .requiredOption("--set <name=value>", "a setting, such as max_deliveries=25; repeatable", pairs(/=/))
     .action((queue, options) =>
-      run(options, async (api) => (await import("../alter-queue.ts")).alterQueue(api, queue, options)),
+      run(options, async (api) => (await import("../commands/alter-queue.ts")).alterQueue(api, queue, options)),
     );
   dataCommand(groups, "reset <group>", "change the committed offsets of a group that has no active members")
     .option("--to <position>", "earliest, latest, an offset, an ISO 8601 time, or a duration before now such as 15m")
@@ -129,7 +129,7 @@ function defineGroups(groups: Command): void {
 }
 
 function defineStreams(streams: Command): void {
-  const load = () => import("../streams-status.ts");
+  const load = () => import("../commands/streams-status.ts");
   dataCommand(streams, "list", "list applications with their state, rate and lag")
     .alias("ls")
     .action((options) => run(options, async (api) => (await load()).listApplications(api, options)));
@@ -154,7 +154,7 @@ function defineStreams(streams: Command): void {
       ]),
     )
     .option("--command-config <file>", "Kafka client properties file (security.protocol, sasl.*, ssl.*)")
-    .action(async (id, options) => (await import("../streams-reset.ts")).resetStreams(id, options));
+    .action(async (id, options) => (await import("../commands/streams-reset.ts")).resetStreams(id, options));
 }
 
 function pairs(delimiter: RegExp) {

@@ -40,7 +40,7 @@ export function defineOperationCommands(program: Command): void {
     .option("--port <p>", "port to listen on; 0 picks a free port", "8080")
     .option("--host <h>", HOST, "127.0.0.1");
   withGatewayOptions(attach).action(async (clusters, options) =>
-    (await import("../../attach/attach.ts")).attach(clusters, options),
+    (await import("@vitrine/app-server/attach")).attach(clusters, options),
   );
 
   program
@@ -54,7 +54,7 @@ export function defineOperationCommands(program: Command): void {
     .option("--data-dir <dir>", "data directory of the cluster to back up, running or stopped", "data")
     .option("--json", JSON_PROGRESS)
     .addHelpText("after", "\nExit codes: 0 the backup is complete, 1 it failed and its files were removed.")
-    .action(async (dir, options) => (await import("../../backup/backup.ts")).backup(dir, options));
+    .action(async (dir, options) => (await import("@vitrine/app-server/backup")).backup(dir, options));
 
   program
     .command("verify")
@@ -68,7 +68,9 @@ export function defineOperationCommands(program: Command): void {
     .option("--accept-loss", "first give up what a sole node has lost, so that it can start again")
     .option("--json", JSON_PROGRESS)
     .addHelpText("after", "\nExit codes: 0 no damage, 1 the check failed, 2 damage was found.")
-    .action(async (dir, options) => (await import("../../verify/verify.ts")).verify(dir ?? options.dataDir, options));
+    .action(async (dir, options) =>
+      (await import("@vitrine/app-server/verify")).verify(dir ?? options.dataDir, options),
+    );
 
   program
     .command("move")
@@ -86,7 +88,7 @@ export function defineOperationCommands(program: Command): void {
       "\nEach run continues the previous one. Exit codes: 0 the target matches the source, 1 it differs or the run\n" +
         "failed, 2 the source has newer records (stop its producers and run again).",
     )
-    .action(async (options) => (await import("../move-command.ts")).move(options));
+    .action(async (options) => (await import("../commands/move-command.ts")).move(options));
 
   withClusterOptions(
     program
@@ -103,5 +105,5 @@ export function defineOperationCommands(program: Command): void {
       "\nCtrl-C stops the scenario and restores the cluster.\nExit code 0 means that the scenario " +
         "completed and all replicas are in sync.",
     )
-    .action(async (scenario, options) => (await import("../lab.ts")).lab(scenario, options));
+    .action(async (scenario, options) => (await import("../commands/lab.ts")).lab(scenario, options));
 }

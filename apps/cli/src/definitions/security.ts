@@ -16,7 +16,7 @@ export function defineSecurityCommands(program: Command): void {
 }
 
 function defineUsers(users: Command): void {
-  const load = () => import("../security/users.ts");
+  const load = () => import("../commands/security/users.ts");
   dataCommand(users, "list", "list the users that have a password or ACLs")
     .alias("ls")
     .action((options) => run(options, async (api) => (await load()).listUsers(api, options)));
@@ -33,7 +33,7 @@ function defineUsers(users: Command): void {
     .option("--password-file <file>", PASSWORD_FILE)
     .addOption(new Option("--new-password", "generate and print a new password").conflicts("passwordFile"))
     .action((name, options) => run(options, async (api) => (await load()).setUser(api, name, options)));
-  const removal = () => import("../security/user-removal.ts");
+  const removal = () => import("../commands/security/user-removal.ts");
   dataCommand(
     users,
     "disable <name>",
@@ -55,7 +55,7 @@ function defineUsers(users: Command): void {
 }
 
 function defineAcls(acls: Command): void {
-  const load = () => import("../security/acls.ts");
+  const load = () => import("../commands/security/acls.ts");
   withResources(dataCommand(acls, "list [principal]", "list ACLs; with a resource, all that apply to it"))
     .alias("ls")
     .action((principal, options) => run(options, async (api) => (await load()).listAcls(api, principal, options)));
@@ -94,7 +94,7 @@ function defineAcls(acls: Command): void {
 }
 
 function defineTokens(tokens: Command): void {
-  const load = () => import("../security/tokens.ts");
+  const load = () => import("../commands/security/tokens.ts");
   dataCommand(tokens, "list", "list your API tokens; administrators see all")
     .alias("ls")
     .action((options) => run(options, async (api) => (await load()).listTokens(api, options)));

@@ -24,7 +24,7 @@ export function defineSqlCommands(program: Command): void {
     )
     .addHelpText("after", EXAMPLES)
     .action((statements, options) =>
-      run(options, async (api) => (await import("../sql/sql.ts")).sql(api, statements, options)),
+      run(options, async (api) => (await import("../commands/sql/sql.ts")).sql(api, statements, options)),
     )
     // Commander accepts a command's options after its subcommand too, where they would have no effect.
     .hook("preSubcommand", (command, server) => {
@@ -45,6 +45,6 @@ export function defineSqlCommands(program: Command): void {
     .option("--port <p>", "port of the REST API; 0 picks a free port", "8088")
     .option("--host <h>", HOST, "127.0.0.1");
   withAccessOptions(sqlServer).action(async (options) =>
-    (await import("../../sql/run-server.ts")).runSqlServer(options),
+    (await import("@vitrine/app-server/run-server")).runSqlServer(options),
   );
 }

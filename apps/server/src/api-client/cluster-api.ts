@@ -5,7 +5,16 @@ import { type CallOptions, HttpClient, noAnswer, ProblemError, problemOf, sseEve
 import { errorMessageOf } from "@vitrine/core";
 import { errorCodeOf } from "../outcome.ts";
 import { CommandError, EXIT } from "./command-error.ts";
-import type { ClusterLocation } from "./locate-cluster.ts";
+
+export interface ClusterLocation {
+  /** Includes any path prefix; has no trailing slash and no `/v1`. */
+  readonly url: string;
+  /** null if none was given. Most routes need none. */
+  readonly token: string | null;
+  /** Used instead of the token. Without a password, the user is prompted for it. */
+  readonly login?: { readonly username: string; readonly password: string | null };
+  readonly caFile?: string;
+}
 
 type RequestOptions = CallOptions & { readonly timeoutMs?: number };
 

@@ -16,7 +16,7 @@ import { errorCodeOf } from "../outcome.ts";
 import { portErrorMessage } from "../layout/ports.ts";
 import { createProgress, type Progress } from "../up/progress.ts";
 import { saveReadyFile, removeReadyFile } from "../up/ready-file.ts";
-import { ClusterList } from "../served-clusters.ts";
+import { ClusterList } from "../gateway/served-clusters.ts";
 import { openServices, type OpenServices } from "../services/open-services.ts";
 
 /** With several clusters, the start waits this long for them to respond and then serves without the rest. */

@@ -6,7 +6,7 @@ import { chmodSync, mkdirSync, readdirSync, rmSync, statfsSync, statSync, writeF
 import { dirname, join } from "node:path";
 import { FREE_BYTES_MIN } from "@vitrine/log";
 import { syncDirectory } from "@vitrine/log-sqlite/backup";
-import { GIT_IGNORE_FILE, ignoreInGit } from "@vitrine/app-broker/git-ignore";
+import { GIT_IGNORE_FILE, ignoreInGit } from "../node/git-ignore.ts";
 import { type ClusterFile, INCOMPLETE_BACKUP, storedClusterFile } from "../data-directory/cluster-file.ts";
 import { makeDirectory, removeEmpty } from "../data-directory/data-directory.ts";
 import { errorCodeOf } from "../outcome.ts";

@@ -1,5 +1,5 @@
 /** Translates the settings of the `apache/kafka` image into a one-broker `vitrine up`. No I/O. */
-import { checkSetting } from "@vitrine/app-broker/config";
+import { checkSetting } from "../node/config.ts";
 import { type Outcome, failure } from "../outcome.ts";
 import { dataDirOf, type ImageSettings } from "./image-settings.ts";
 

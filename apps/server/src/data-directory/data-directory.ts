@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { randomUuid } from "@vitrine/core";
-import { GIT_IGNORE_FILE } from "@vitrine/app-broker/git-ignore";
+import { GIT_IGNORE_FILE } from "../node/git-ignore.ts";
 import {
   type ClusterFile,
   fitClusterFile,

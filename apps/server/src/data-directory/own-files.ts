@@ -1,5 +1,5 @@
 /** Distinguishes a cluster's files from the user's, because a project may already have a `./data`. */
-import { ignoreInGit } from "@vitrine/app-broker/git-ignore";
+import { ignoreInGit } from "../node/git-ignore.ts";
 import { securityPatterns } from "../secure/security-files.ts";
 import { logNameOf, SERVICES } from "../services/services.ts";
 

@@ -1,6 +1,6 @@
 /** Reads the file of `vitrine gateway --config`, which `vitrine bundle` writes. It uses the broker's setting names. */
 import { readFileSync } from "node:fs";
-import { environmentSettings, parseConfigFile } from "@vitrine/app-broker/config";
+import { environmentSettings, parseConfigFile } from "../node/config.ts";
 import { errorCodeOf, type Outcome, failure } from "../outcome.ts";
 import { securesAnything, securitySettingsIn, type Settings } from "../secure/secure-settings.ts";
 

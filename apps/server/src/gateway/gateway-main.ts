@@ -1,9 +1,9 @@
 /** Entry point of the gateway process. The supervisor sends its configuration and process states over IPC. */
 import { enableCompileCache } from "node:module";
-import type { GatewayStart, ToGateway } from "./supervisor/control-messages.ts";
-import { errorCodeOf } from "./outcome.ts";
-import { portErrorMessage } from "./layout/ports.ts";
-import { RemoteProcessControl } from "./supervisor/remote-process-control.ts";
+import type { GatewayStart, ToGateway } from "../supervisor/control-messages.ts";
+import { errorCodeOf } from "../outcome.ts";
+import { portErrorMessage } from "../layout/ports.ts";
+import { RemoteProcessControl } from "../supervisor/remote-process-control.ts";
 import type { RunningGateway } from "./wire.ts";
 
 enableCompileCache();

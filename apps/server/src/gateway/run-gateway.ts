@@ -12,7 +12,7 @@ import { readSecret } from "../secure/secret-file.ts";
 import { httpSchemeOf, protectsHttp } from "../secure/secure-settings.ts";
 import { openServices } from "../services/open-services.ts";
 import type { GatewayStart } from "../supervisor/control-messages.ts";
-import { openGateway } from "../wire.ts";
+import { openGateway } from "./wire.ts";
 import { readGatewayConfig } from "./gateway-config.ts";
 import { parseServerOptions, type RawServerOptions } from "../server-options.ts";
 

@@ -1,9 +1,5 @@
 /** Wires the gateway: an observer of the metadata log, the engine on top of it, the HTTP API and the console. */
 import { randomBytes } from "node:crypto";
-import { openHttpSecurity } from "@vitrine/app-broker/http-security";
-import { openLogger } from "@vitrine/app-broker/logger";
-import { realClock, realRandom, realScheduler, uniqueUuid } from "@vitrine/app-broker/real-time";
-import { openNodeSecurity } from "@vitrine/app-broker/security";
 import { Broker, type Logger } from "@vitrine/broker";
 import { sharedCluster } from "@vitrine/engine";
 import { openNodeLine } from "@vitrine/live-client";
@@ -26,13 +22,17 @@ import { MemoryLogStore } from "@vitrine/log";
 import { GATEWAY_SPEAKS } from "@vitrine/protocol/types";
 import type { ProcessControl } from "@vitrine/operations";
 import { ROLE_GROUP_SETTINGS } from "@vitrine/security";
-import { type AttachedCluster, engineOptions, serveAttached } from "./attach/attached-cluster.ts";
-import { OWN_COLOUR, OWN_NAME } from "./attach/attached-specs.ts";
-import type { GatewayStart } from "./supervisor/control-messages.ts";
-import { resetHook } from "./init/init-hooks.ts";
-import { hostPort, reachable } from "./layout/layout.ts";
+import { openHttpSecurity } from "../node/security/http-security.ts";
+import { openLogger } from "../node/logger.ts";
+import { realClock, realRandom, realScheduler, uniqueUuid } from "../node/real-time.ts";
+import { openNodeSecurity } from "../node/security/node-security.ts";
+import { type AttachedCluster, engineOptions, serveAttached } from "../attach/attached-cluster.ts";
+import { OWN_COLOUR, OWN_NAME } from "../attach/attached-specs.ts";
+import type { GatewayStart } from "../supervisor/control-messages.ts";
+import { resetHook } from "../init/init-hooks.ts";
+import { hostPort, reachable } from "../layout/layout.ts";
 import { ClusterList } from "./served-clusters.ts";
-import { gatewayHttpOptions } from "./server-options.ts";
+import { gatewayHttpOptions } from "../server-options.ts";
 
 export interface RunningGateway {
   readonly url: string;
@@ -162,7 +162,7 @@ export async function openGateway({
     clusters === null ? [] : await serveAttachedClusters(start, clusters, { errors: broker.errors, logger, security });
   clusters?.add(OWN_NAME, { engine, instance: app, path: `${pathPrefix}/`, colour: OWN_COLOUR });
   const adminFile = onAdminPassword && properties.get("vitrine.admin.file");
-  const watchAdmin = adminFile ? (await import("@vitrine/app-broker/first-admin")).prepareFirstAdmin(adminFile) : null;
+  const watchAdmin = adminFile ? (await import("../node/security/first-admin.ts")).prepareFirstAdmin(adminFile) : null;
   const adminApplied = watchAdmin?.({ broker, logger, applies: false, onPassword: onAdminPassword });
   await listenHttp(app, spec, (message) => logger("warn", message));
   broker.start();

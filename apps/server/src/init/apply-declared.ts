@@ -1,7 +1,7 @@
 /** Creates the declared topics, schemas, seed records, connectors, users and ACLs through the HTTP API (SPEC.md). */
 import { counted, objectOf, ownValue } from "@vitrine/core";
-import { ClusterApi, hasStatus, pathSegment, retrying, topicPath } from "../commands/cluster-api.ts";
-import { escapeText } from "../commands/terminal-text.ts";
+import { ClusterApi, hasStatus, pathSegment, retrying, topicPath } from "../api-client/cluster-api.ts";
+import { escapeText } from "../terminal-text.ts";
 import { fetchAsNode, type NodeAccess } from "../secure/node-access.ts";
 import type {
   DeclaredConnector,

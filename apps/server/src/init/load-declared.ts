@@ -2,7 +2,7 @@
 import { isUtf8 } from "node:buffer";
 import { closeSync, openSync, readSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { escapeText } from "../commands/terminal-text.ts";
+import { escapeText } from "../terminal-text.ts";
 import { errorMessageOf } from "@vitrine/core";
 import { type Outcome, failure } from "../outcome.ts";
 import type { DeclaredState } from "./declared-state.ts";

@@ -1,5 +1,5 @@
 /** Attributes a failed request to the declaration that caused it. */
-import { CommandError } from "../commands/command-error.ts";
+import { CommandError } from "../api-client/command-error.ts";
 
 export class LocatedError extends Error {
   constructor(at: string, message: string) {

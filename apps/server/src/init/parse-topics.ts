@@ -1,7 +1,7 @@
 /** Validates declared topics and their seed records. Pure. */
 import { checkConfigValue, checkTopicName, isInternalTopic } from "@vitrine/core";
 import { topicConfigDef } from "@vitrine/metadata";
-import { parseIsoTime } from "../commands/iso-time.ts";
+import { parseIsoTime } from "../iso-time.ts";
 import type { DeclaredTopic, Encoding, Payload, SeedRecord } from "./declared-state.ts";
 import { PARTITIONS_MAX, REPLICATION_MAX } from "./topic-flag.ts";
 import type { YamlValue } from "./yaml-value.ts";

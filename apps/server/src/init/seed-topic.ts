@@ -9,8 +9,8 @@ import {
   type ReadReply,
   type TopicDetail,
 } from "@vitrine/api";
-import { type ClusterApi, retrying, topicPath } from "../commands/cluster-api.ts";
-import { CommandError } from "../commands/command-error.ts";
+import { type ClusterApi, retrying, topicPath } from "../api-client/cluster-api.ts";
+import { CommandError } from "../api-client/command-error.ts";
 import { errorMessageOf } from "@vitrine/core";
 import { errorCodeOf } from "../outcome.ts";
 import { removeFile, writeAtomically } from "../data-directory/atomic-file.ts";

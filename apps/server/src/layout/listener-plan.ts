@@ -2,6 +2,8 @@
  * Applies `listeners`, `advertised.listeners` and `--advertised-host` to the brokers of `vitrine up`. The settings
  * describe the first broker; each further broker adds one to every port. Loaded only when one of them is used. No I/O.
  */
+import type { NamedEndpoint } from "@vitrine/broker";
+import { DEFAULT_CLIENT_LISTENER, HTTP_LISTENER, INTERNAL_LISTENER, isLoopback, PEER_LISTENER } from "@vitrine/core";
 import {
   advertisedAddress,
   formatEndpoint,
@@ -11,9 +13,7 @@ import {
   type ListenerSettings,
   readListenerSettings,
   sharePort,
-} from "@vitrine/app-broker/listener-settings";
-import type { NamedEndpoint } from "@vitrine/broker";
-import { DEFAULT_CLIENT_LISTENER, HTTP_LISTENER, INTERNAL_LISTENER, isLoopback, PEER_LISTENER } from "@vitrine/core";
+} from "../node/listener-settings.ts";
 import { type Outcome, failure } from "../outcome.ts";
 import { isPlaintext } from "../secure/secure-settings.ts";
 

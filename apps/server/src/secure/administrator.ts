@@ -1,8 +1,8 @@
 /** The first administrator's file, and the client files that contain its password. */
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
-import type { AdminFile } from "@vitrine/app-broker/admin-file";
 import { generatePassword } from "@vitrine/authentication";
+import type { AdminFile } from "../node/security/admin-file.ts";
 import { errorCodeOf } from "../outcome.ts";
 import { ADMIN_USERNAME, PASSWORD_VARIABLE, type SecurityFiles, writePrivate } from "./security-files.ts";
 

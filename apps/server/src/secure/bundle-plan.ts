@@ -1,6 +1,6 @@
 /** The configuration files of `vitrine bundle`: one broker and one gateway per host, on the same ports. No I/O. */
-import { CONFIG_DIR } from "@vitrine/app-broker/config";
 import { DEFAULT_CLIENT_LISTENER, HTTP_LISTENER, INTERNAL_LISTENER, isLoopback, PEER_LISTENER } from "@vitrine/core";
+import { CONFIG_DIR } from "../node/config.ts";
 import { hostPort, upProfile } from "../layout/layout.ts";
 import { portBlock } from "../layout/ports.ts";
 import { fileSettings, type Settings } from "./secure-settings.ts";

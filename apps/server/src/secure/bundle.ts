@@ -1,9 +1,9 @@
 /** `vitrine bundle`: writes a directory for each host of a secured cluster, and one for its operator. */
 import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { readAdminFile } from "@vitrine/app-broker/admin-file";
 import { errorMessageOf } from "@vitrine/core";
-import { ignoreInGit } from "@vitrine/app-broker/git-ignore";
+import { readAdminFile } from "../node/security/admin-file.ts";
+import { ignoreInGit } from "../node/git-ignore.ts";
 import { newClusterFile } from "../data-directory/cluster-file.ts";
 import { randomIdentity } from "../data-directory/data-directory.ts";
 import { hostPort } from "../layout/layout.ts";

@@ -2,9 +2,9 @@
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { hostname, networkInterfaces } from "node:os";
 import { join } from "node:path";
-import { readAdminFile } from "@vitrine/app-broker/admin-file";
-import { isWildcard } from "@vitrine/app-broker/listener-settings";
 import { errorMessageOf, HTTP_LISTENER } from "@vitrine/core";
+import { readAdminFile } from "../node/security/admin-file.ts";
+import { isWildcard } from "../node/listener-settings.ts";
 import type { DataDirectory } from "../data-directory/data-directory.ts";
 import { removeFile } from "../data-directory/atomic-file.ts";
 import { reachable } from "../layout/layout.ts";

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { secretFrom } from "@vitrine/app-broker/config";
+import { secretFrom } from "../node/config.ts";
 
 /** Reads a cluster.json, or a file with only the secret. Null if it is neither. */
 export function readSecret(file: string, isSecured: boolean): string | null {

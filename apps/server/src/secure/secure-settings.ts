@@ -1,6 +1,4 @@
 /** The broker settings of a secured cluster, and how they combine with the user's own settings. No I/O. */
-import { ListenerSettingError, listenerSettings } from "@vitrine/app-broker/protocols";
-import { readJwtSettings } from "@vitrine/app-broker/provider-settings";
 import {
   DEFAULT_CLIENT_LISTENER,
   HTTP_LISTENER,
@@ -9,6 +7,8 @@ import {
   ownValue,
   PEER_LISTENER,
 } from "@vitrine/core";
+import { ListenerSettingError, listenerSettings } from "../node/security/protocols.ts";
+import { readJwtSettings } from "../node/security/provider-settings.ts";
 import { type Outcome, failure } from "../outcome.ts";
 import { SQL_RESOURCES } from "../sql/sql-properties.ts";
 import { ADMIN_USERNAME, type SecurityFiles } from "./security-files.ts";

@@ -1,7 +1,7 @@
 /** The files in a secured cluster's `security` directory. */
 import { chmodSync, chownSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { ignoreInGit } from "@vitrine/app-broker/git-ignore";
+import { ignoreInGit } from "../node/git-ignore.ts";
 import { replaceFile } from "../data-directory/atomic-file.ts";
 import { errorCodeOf } from "../outcome.ts";
 

@@ -78,7 +78,7 @@ export async function openServices(context: ServiceContext, warn: (message: stri
 }
 
 async function openCertificates(settings: Readonly<Record<string, string>>) {
-  const { openNodeSecurity } = await import("@vitrine/app-broker/security");
+  const { openNodeSecurity } = await import("../node/security/node-security.ts");
   // The gateway watches the same files and logs their problems.
   return openNodeSecurity(new Map(Object.entries(settings)), () => {});
 }

@@ -37,7 +37,7 @@ export async function openServiceAccess(service: string, start: ServiceStart): P
   if (secret === undefined || apiUrls === undefined)
     throw new TypeError("a secured service needs the cluster secret and the addresses of the HTTP API");
   const [{ openNodeSecurity }, { nodeTlsOptions, tlsFetch }, { delegatedAuthentication }] = await Promise.all([
-    import("@vitrine/app-broker/security"),
+    import("../node/security/node-security.ts"),
     import("@vitrine/authentication"),
     import("@vitrine/http-server/delegated"),
   ]);

@@ -6,7 +6,7 @@ import { VERSION } from "@vitrine/core";
 import { type KafkaAddress, type KafkaEngineOptions, openKafkaEngine } from "@vitrine/engine-kafka";
 import type { AccessOptions, HttpInstance } from "@vitrine/http-server";
 import { createSqlServer, openSqlService, type SqlServerOptions } from "@vitrine/sql";
-import { ignoreInGit } from "@vitrine/app-broker/git-ignore";
+import { ignoreInGit } from "../node/git-ignore.ts";
 import { logProblems, type SecuredCluster } from "../services/service-access.ts";
 import { type OwnServices, sqlBackends } from "./sql-backends.ts";
 import { queryPropertiesIn, SERVICE_ID_SETTING, STATE_DIR_SETTING } from "./sql-properties.ts";

@@ -27,7 +27,7 @@ export interface ManagedProcessHooks {
 }
 
 export interface NodeLaunch {
-  /** apps/broker/src/main.ts */
+  /** apps/server/src/node/main.ts */
   readonly entry: string;
   readonly env: NodeJS.ProcessEnv;
 }

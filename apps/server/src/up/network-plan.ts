@@ -28,7 +28,7 @@ export async function planNetwork(
 ): Promise<Outcome<NetworkPlan>> {
   const hasSettings = Object.keys(process.env).some((name) => name.startsWith("VITRINE_SET_"));
   const given = hasSettings
-    ? (await import("@vitrine/app-broker/config")).environmentSettings(process.env)
+    ? (await import("../node/config.ts")).environmentSettings(process.env)
     : new Map<string, string>();
   const worker = readWorkerProperties(options.connectConfig);
   if (!worker.ok) return worker;

@@ -3,8 +3,8 @@
  * process control it starts in a third of the time.
  */
 import { PROCESS_ACTIONS, type ProcessRow } from "@vitrine/api";
-import type { RunningNode } from "@vitrine/app-broker";
 import type { ProcessControl } from "@vitrine/operations";
+import type { RunningNode } from "../node/index.ts";
 import { childEnv } from "../supervisor/child-env.ts";
 import { prepareRun, type Run, type StartFailure } from "./cluster-run.ts";
 import { createDeclared, resetHook } from "../init/init-hooks.ts";
@@ -33,7 +33,7 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
   });
   const fail = (message: string): StartFailure => ({ message, hasServed: false, needsLogs: false });
 
-  const { parseNodeConfig, startNode } = await import("@vitrine/app-broker");
+  const { parseNodeConfig, startNode } = await import("../node/index.ts");
   const properties = { ...spec.properties, "vitrine.http.path.prefix": options.httpAccess.pathPrefix };
   const parsed = parseNodeConfig(JSON.stringify(properties), childEnv(cluster.isSecured), "the broker configuration");
   if (!parsed.ok) return fail(parsed.message);

@@ -128,7 +128,7 @@ async function attachedSpecsOf(raw: RawUpOptions): Promise<Outcome<readonly Atta
 /** Loads the setting definitions only if a `VITRINE_SET_` variable exists. */
 async function warnOfUnknownSettings(progress: Progress): Promise<void> {
   if (!Object.keys(process.env).some((name) => name.startsWith("VITRINE_SET_"))) return;
-  const { unknownVariables } = await import("@vitrine/app-broker/config");
+  const { unknownVariables } = await import("../node/config.ts");
   for (const name of unknownVariables(process.env))
     progress.warn(`${name} is ignored: it is not a known broker setting.`);
 }

@@ -1,7 +1,7 @@
 /** Vite's development server for the console, as a proxy in front of the current cluster. */
 import { join } from "node:path";
 import { createLogger, createServer, type ProxyOptions } from "vite";
-import type { ReadyEvent } from "../../../cluster/src/up/up-events.ts";
+import type { ReadyEvent } from "../../../server/src/up/up-events.ts";
 import { ROOT } from "../root.ts";
 
 /** Every path except the console's pages and the files that Vite serves. */

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
-import { type ReadyEvent, untilReady } from "../../../cluster/src/up/up-events.ts";
+import { type ReadyEvent, untilReady } from "../../../server/src/up/up-events.ts";
 import { ROOT } from "../root.ts";
 
 const STOP_TIMEOUT_MS = 30_000;

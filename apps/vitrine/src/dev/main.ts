@@ -4,12 +4,12 @@
  */
 import { globSync } from "node:fs";
 import { join, relative } from "node:path";
-import { onPackageManagerGone } from "../../../cluster/src/up/package-manager.ts";
+import { onPackageManagerGone } from "../../../server/src/up/package-manager.ts";
 import { ROOT } from "../root.ts";
 import { startConsoleServer } from "./console-server.ts";
 import { DevCluster } from "./dev-cluster.ts";
 
-const SOURCE_DIRS = ["packages/*/src", "apps/{broker,cluster}/src"];
+const SOURCE_DIRS = ["packages/*/src", "apps/{cli,server}/src"];
 const SOURCE_FILE = /(?<!\.test)\.(ts|sql)$/;
 /** Editors and git write several files in quick succession. */
 const DEBOUNCE_MS = 200;

@@ -4,7 +4,7 @@
  */
 import { spawn } from "node:child_process";
 import { constants } from "node:os";
-import { onPackageManagerGone } from "../../../cluster/src/up/package-manager.ts";
+import { onPackageManagerGone } from "../../../server/src/up/package-manager.ts";
 import { LAUNCHED_VARIABLE } from "./follow-launcher.ts";
 
 /** `script` is the command's entry file, which must call `followLauncher()`. The environment and PATH are unchanged. */

@@ -1,8 +1,8 @@
 /** `vitrine consume`: prints the records of a topic. */
 import { type Cursor, parseCursor, type ReadReply } from "@vitrine/api";
-import { type ClusterApi, topicPath } from "../cluster-api.ts";
-import { CommandError } from "../command-error.ts";
-import { parseIsoTime } from "../iso-time.ts";
+import { type ClusterApi, topicPath } from "@vitrine/app-server/cluster-api";
+import { CommandError } from "@vitrine/app-server/command-error";
+import { parseIsoTime } from "@vitrine/app-server/iso-time";
 import { type CommonOptions, interruption, warn } from "../run-command.ts";
 import { readAsMember } from "./read-as-member.ts";
 import { readPartitions } from "./read-partitions.ts";

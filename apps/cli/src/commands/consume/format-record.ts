@@ -1,7 +1,7 @@
 /** Formats a consumed record for output. A pipe receives the exact bytes; a terminal receives escaped text. Pure. */
 import { isUtf8 } from "node:buffer";
+import { escapeBytes, escapeText } from "@vitrine/app-server/terminal-text";
 import { isJson } from "../is-json.ts";
-import { escapeBytes, escapeText } from "../terminal-text.ts";
 import { type ConsumedRecord, headersOf, keyOf } from "./consumed-record.ts";
 
 export interface FormatOptions {

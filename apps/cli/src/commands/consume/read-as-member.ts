@@ -1,8 +1,8 @@
 /** Reads a topic as a member of a consumer group. Commits only records that were written out, and always leaves. */
 import type { MemberRecordsReply, MemberReply } from "@vitrine/api";
 import { objectOf, ownValue } from "@vitrine/core";
-import { ApiError, groupPath, hasStatus, isTransient, retrying } from "../cluster-api.ts";
-import { EXIT } from "../command-error.ts";
+import { ApiError, groupPath, hasStatus, isTransient, retrying } from "@vitrine/app-server/cluster-api";
+import { EXIT } from "@vitrine/app-server/command-error";
 import { warn } from "../run-command.ts";
 import { parseReply } from "./consumed-record.ts";
 import { type ReadPlan, warnOfRetry } from "./read-partitions.ts";

@@ -1,6 +1,6 @@
 /** Filters records and writes them to standard output, at the pace of its reader. */
 import { FilteredRecord, parseRecordFilter, type RecordFilter } from "@vitrine/api";
-import { CommandError, EXIT } from "../command-error.ts";
+import { CommandError, EXIT } from "@vitrine/app-server/command-error";
 import { warn, write } from "../run-command.ts";
 import { type ConsumedRecord, filterSource } from "./consumed-record.ts";
 import { type FormatOptions, formatRecord } from "./format-record.ts";

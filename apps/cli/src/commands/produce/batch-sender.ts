@@ -1,8 +1,8 @@
 /** Sends envelopes in bounded batches, one request at a time, and counts what happened to each record. */
 import type { ProduceReply, ReceiptLine } from "@vitrine/api";
 import type { CallOptions } from "@vitrine/live-client";
-import { ApiError, type ClusterApi, problemText, topicPath } from "../cluster-api.ts";
-import { CommandError } from "../command-error.ts";
+import { ApiError, type ClusterApi, problemText, topicPath } from "@vitrine/app-server/cluster-api";
+import { CommandError } from "@vitrine/app-server/command-error";
 
 const BATCH_RECORDS_MAX = 5_000;
 /** Below the API's limit for one line of NDJSON. A larger record is sent alone, as a JSON body. */

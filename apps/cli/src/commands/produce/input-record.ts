@@ -2,7 +2,7 @@
 import { isUtf8 } from "node:buffer";
 import { ENVELOPE_MEMBERS } from "@vitrine/api";
 import { memberSlices } from "@vitrine/live-client";
-import { CommandError } from "../command-error.ts";
+import { CommandError } from "@vitrine/app-server/command-error";
 import { isJson } from "../is-json.ts";
 
 export interface InputOptions {

@@ -1,6 +1,6 @@
 /** The records in the input of `vitrine produce`. */
 import { RecordSplitter } from "@vitrine/formats/lines";
-import { CommandError } from "../command-error.ts";
+import { CommandError } from "@vitrine/app-server/command-error";
 
 /** The HTTP API's limit for one request body. */
 const RECORD_BYTES_MAX = 16 * 1024 * 1024;

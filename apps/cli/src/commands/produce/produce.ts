@@ -2,10 +2,10 @@
 import { createReadStream } from "node:fs";
 import { addAbortSignal, PassThrough } from "node:stream";
 import { counted } from "@vitrine/core";
-import type { ClusterApi } from "../cluster-api.ts";
-import { CommandError, EXIT } from "../command-error.ts";
+import type { ClusterApi } from "@vitrine/app-server/cluster-api";
+import { CommandError, EXIT } from "@vitrine/app-server/command-error";
+import { escapeText } from "@vitrine/app-server/terminal-text";
 import { type CommonOptions, interruption, isAbort, print, warn } from "../run-command.ts";
-import { escapeText } from "../terminal-text.ts";
 import { BatchSender } from "./batch-sender.ts";
 import { checkFirstLine, type InputOptions, toEnvelope } from "./input-record.ts";
 import { LineSplitter } from "./line-splitter.ts";

@@ -1,6 +1,6 @@
 /** Turns the options of `vitrine acls` and `vitrine tokens` into resources and grants. No I/O. */
 import { type AclOperation, type AclResourceType, CLUSTER_RESOURCE, type Grant } from "@vitrine/core";
-import { CommandError } from "../command-error.ts";
+import { CommandError } from "@vitrine/app-server/command-error";
 
 export interface ResourceOptions {
   readonly topic?: readonly string[];

@@ -9,10 +9,10 @@ import {
   type DenialRow,
 } from "@vitrine/api";
 import { type Acl, type AclOperation, aclText, counted } from "@vitrine/core";
-import type { ClusterApi } from "../cluster-api.ts";
-import { CommandError, EXIT } from "../command-error.ts";
+import type { ClusterApi } from "@vitrine/app-server/cluster-api";
+import { CommandError, EXIT } from "@vitrine/app-server/command-error";
+import { escapeText, table } from "@vitrine/app-server/terminal-text";
 import { type CommonOptions, print, warn } from "../run-command.ts";
-import { escapeText, table } from "../terminal-text.ts";
 import { type GrantOptions, grantsOf, RESOURCE_FLAGS, type ResourceOptions, resourcesOf } from "./acl-options.ts";
 
 interface AclOptions extends CommonOptions, GrantOptions {

@@ -1,8 +1,8 @@
 /** `vitrine tokens list|create|page|revoke`. */
 import { type ApiTokenRow, type CreatedApiToken, type CreatedPageToken, grantRow } from "@vitrine/api";
-import { type ClusterApi, pathSegment } from "../cluster-api.ts";
+import { type ClusterApi, pathSegment } from "@vitrine/app-server/cluster-api";
+import { escapeText, table } from "@vitrine/app-server/terminal-text";
 import { type CommonOptions, print, warn } from "../run-command.ts";
-import { escapeText, table } from "../terminal-text.ts";
 import { type GrantOptions, grantsOf, resourcesOf } from "./acl-options.ts";
 
 export async function listTokens(api: ClusterApi, options: CommonOptions): Promise<void> {

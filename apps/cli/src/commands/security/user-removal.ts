@@ -1,10 +1,10 @@
 /** `vitrine users disable|enable|dependents|transfer|delete`. */
 import { createInterface } from "node:readline/promises";
 import type { UserDependents, UserRow } from "@vitrine/api";
-import { ApiError, type ClusterApi } from "../cluster-api.ts";
-import { CommandError } from "../command-error.ts";
+import { ApiError, type ClusterApi } from "@vitrine/app-server/cluster-api";
+import { CommandError } from "@vitrine/app-server/command-error";
+import { escapeText } from "@vitrine/app-server/terminal-text";
 import { type CommonOptions, print } from "../run-command.ts";
-import { escapeText } from "../terminal-text.ts";
 import { userPath } from "./users.ts";
 
 const NONE: UserDependents = { queues: [], queries: [], warnings: [] };

@@ -4,10 +4,10 @@ import type { PutUserBody, UserRow } from "@vitrine/api";
 import { generatePassword } from "@vitrine/authentication";
 import { errorMessageOf } from "@vitrine/core";
 import type { Role } from "@vitrine/security";
-import { type ClusterApi, pathSegment } from "../cluster-api.ts";
-import { CommandError } from "../command-error.ts";
+import { type ClusterApi, pathSegment } from "@vitrine/app-server/cluster-api";
+import { CommandError } from "@vitrine/app-server/command-error";
+import { escapeText, table } from "@vitrine/app-server/terminal-text";
 import { type CommonOptions, print } from "../run-command.ts";
-import { escapeText, table } from "../terminal-text.ts";
 
 interface UserOptions extends CommonOptions {
   readonly role?: Role | "none";

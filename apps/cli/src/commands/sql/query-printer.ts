@@ -1,7 +1,7 @@
 /** Prints the rows of one query to standard output, and its notices to standard error. */
 import { itemSlices, memberSlices } from "@vitrine/live-client";
+import { escapeText } from "@vitrine/app-server/terminal-text";
 import { warn, write } from "../run-command.ts";
-import { escapeText } from "../terminal-text.ts";
 import { countOf } from "./statement-results.ts";
 import { type TableColumn, TextTable } from "./text-table.ts";
 

@@ -1,8 +1,8 @@
 /** The interactive prompt. Input that is typed or pasted while a statement runs is queued. */
 import { createInterface, type Interface } from "node:readline";
 import { isScriptComplete } from "@vitrine/sql/language";
-import type { ClusterApi } from "../cluster-api.ts";
-import { CommandError } from "../command-error.ts";
+import type { ClusterApi } from "@vitrine/app-server/cluster-api";
+import { CommandError } from "@vitrine/app-server/command-error";
 import { isAbort } from "../run-command.ts";
 import { type Catalog, complete } from "./completion.ts";
 import { HISTORY_ENTRIES_MAX, historyEntryOf, loadHistory, storeInHistory } from "./history.ts";

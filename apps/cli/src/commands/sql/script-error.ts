@@ -1,8 +1,8 @@
 /** A failed statement, shown with its source line and a caret. */
 import type { Position } from "@vitrine/sql/language";
-import { CommandError } from "../command-error.ts";
+import { CommandError } from "@vitrine/app-server/command-error";
+import { escapeText } from "@vitrine/app-server/terminal-text";
 import { warn } from "../run-command.ts";
-import { escapeText } from "../terminal-text.ts";
 import { LINE_BREAK, type ScriptSource } from "./script-source.ts";
 import { widthOf } from "./text-width.ts";
 

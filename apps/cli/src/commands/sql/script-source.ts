@@ -1,8 +1,8 @@
 /** Reads a SQL script as editors and shells save it: in UTF-8 or UTF-16, with or without a byte-order mark. */
 import { createReadStream } from "node:fs";
 import { errorMessageOf } from "@vitrine/core";
-import { errorCodeOf } from "../../outcome.ts";
-import { CommandError } from "../command-error.ts";
+import { errorCodeOf } from "@vitrine/app-server/outcome";
+import { CommandError } from "@vitrine/app-server/command-error";
 
 export interface ScriptSource {
   /** For error messages. Null if the text was typed, or given as an argument. */

@@ -2,10 +2,10 @@
 import type { Problem } from "@vitrine/api";
 import { objectOf } from "@vitrine/core";
 import { parseStatement, splitScript, SqlError, type StatementText } from "@vitrine/sql/language";
-import { ApiError, type ClusterApi } from "../cluster-api.ts";
-import { CommandError, EXIT } from "../command-error.ts";
+import { ApiError, type ClusterApi } from "@vitrine/app-server/cluster-api";
+import { CommandError, EXIT } from "@vitrine/app-server/command-error";
+import { escapeText } from "@vitrine/app-server/terminal-text";
 import { warn, write } from "../run-command.ts";
-import { escapeText } from "../terminal-text.ts";
 import { type QueryHeader, QueryPrinter, terminalWidth } from "./query-printer.ts";
 import { ScriptError } from "./script-error.ts";
 import { readScriptFile, SCRIPT_BYTES_MAX, type ScriptSource } from "./script-source.ts";

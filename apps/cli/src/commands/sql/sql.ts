@@ -1,6 +1,6 @@
 /** `vitrine sql`: runs the given statements, or opens a prompt if there are none and the input is a terminal. */
-import type { ClusterApi } from "../cluster-api.ts";
-import { CommandError } from "../command-error.ts";
+import type { ClusterApi } from "@vitrine/app-server/cluster-api";
+import { CommandError } from "@vitrine/app-server/command-error";
 import { type CommonOptions, interruption } from "../run-command.ts";
 import { runRepl } from "./repl.ts";
 import { reportError, ScriptError } from "./script-error.ts";

@@ -1,6 +1,6 @@
 /** The results of statements other than queries, as text. They have the shapes of ksqlDB's REST API. Pure. */
 import { formatName } from "@vitrine/sql/language";
-import { escapeText } from "../terminal-text.ts";
+import { escapeText } from "@vitrine/app-server/terminal-text";
 import { LINE_BREAK } from "./script-source.ts";
 import { type TableColumn, TextTable } from "./text-table.ts";
 import { printable } from "./text-width.ts";

@@ -1,5 +1,5 @@
 /** Measures and wraps text in terminal columns. Pure. */
-import { escapeText } from "../terminal-text.ts";
+import { escapeText } from "@vitrine/app-server/terminal-text";
 
 const ASCII = /^[ -~]*$/;
 /** Emoji, and the main blocks that Unicode's East Asian Width lists as wide. */

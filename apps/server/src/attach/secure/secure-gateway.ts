@@ -1,9 +1,9 @@
 /** Everything that `--secure` adds to `vitrine attach`. Loaded only with that flag. */
 import { randomBytes } from "node:crypto";
-import { openNodeSecurity } from "@vitrine/app-broker/security";
 import { type ContainedErrors, HTTP_LISTENER, PEER_LISTENER } from "@vitrine/core";
 import type { KafkaEngine, KafkaEngineOptions } from "@vitrine/engine-kafka";
 import { LoginLimiter } from "@vitrine/security";
+import { openNodeSecurity } from "../../node/security/node-security.ts";
 import type { Progress } from "../../up/progress.ts";
 import type { AttachOptions, AttachSecurity } from "../attach-options.ts";
 import { type AttachedSpec, readSignIn } from "../attached-specs.ts";

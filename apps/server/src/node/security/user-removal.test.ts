@@ -7,12 +7,15 @@ import { scramKey, userStateOf } from "@vitrine/metadata";
 import { newAlterUserScramCredentialsRequest } from "@vitrine/protocol/types";
 import { authorizerOfRules, LoginLimiter } from "@vitrine/security";
 import { expect, test } from "vitest";
-import { AccessControl } from "../../../../packages/broker/src/authorization/access-control.ts";
-import { loginOf } from "../../../../packages/http-api/src/security/accounts.ts";
-import { type AuthenticatedRequest, Authenticator } from "../../../../packages/http-api/src/security/authenticator.ts";
-import { newApiToken } from "../../../../packages/http-api/src/security/tokens.ts";
-import { imageFromSnapshot, snapshotRecords } from "../../../../packages/metadata/src/image/snapshot.ts";
-import { CLUSTER_ID, TestCluster } from "../../../../packages/metadata/test/test-cluster.ts";
+import { AccessControl } from "../../../../../packages/broker/src/authorization/access-control.ts";
+import { loginOf } from "../../../../../packages/http-api/src/security/accounts.ts";
+import {
+  type AuthenticatedRequest,
+  Authenticator,
+} from "../../../../../packages/http-api/src/security/authenticator.ts";
+import { newApiToken } from "../../../../../packages/http-api/src/security/tokens.ts";
+import { imageFromSnapshot, snapshotRecords } from "../../../../../packages/metadata/src/image/snapshot.ts";
+import { CLUSTER_ID, TestCluster } from "../../../../../packages/metadata/test/test-cluster.ts";
 import { nodeAccounts } from "./node-accounts.ts";
 
 const SEEDS = 24;
