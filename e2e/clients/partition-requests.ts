@@ -114,7 +114,7 @@ async function fetchFrom(target: Brokers, topic: string, partition: number, isol
   const { errorCode, abortedTransactions, lastStableOffset, highWatermark, records } =
     response.responses[0]!.partitions[0]!;
   throwUnlessNone(errorCode, `${topic}-${partition}`);
-  const last = splitBatches(records ?? new Uint8Array()).batches.at(-1)?.facts.lastOffset;
+  const last = splitBatches(records ?? new Uint8Array()).batches.at(-1)?.meta.lastOffset;
   const values = visible(records, abortedTransactions ?? []);
   return {
     response: { abortedTransactions, lastStableOffset, highWatermark, values },
@@ -132,10 +132,10 @@ function visible(records: Uint8Array | null, aborted: readonly Aborted[]): strin
   const waiting = aborted.toSorted((a, b) => a.firstOffset - b.firstOffset);
   const hidden = new Set<number>();
   const values: string[] = [];
-  for (const { bytes, facts } of splitBatches(records ?? new Uint8Array()).batches) {
-    while (waiting.length > 0 && waiting[0]!.firstOffset <= facts.lastOffset) hidden.add(waiting.shift()!.producerId);
-    if (facts.isControl) hidden.delete(facts.producerId);
-    else if (!facts.isTransactional || !hidden.has(facts.producerId))
+  for (const { bytes, meta } of splitBatches(records ?? new Uint8Array()).batches) {
+    while (waiting.length > 0 && waiting[0]!.firstOffset <= meta.lastOffset) hidden.add(waiting.shift()!.producerId);
+    if (meta.isControl) hidden.delete(meta.producerId);
+    else if (!meta.isTransactional || !hidden.has(meta.producerId))
       values.push(...readRecords(bytes).map(({ value }) => Buffer.from(value!).toString()));
   }
   return values;

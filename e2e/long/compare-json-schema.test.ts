@@ -1,7 +1,7 @@
 /** JSON Schema validation against Python's jsonschema, on seeded schemas and values in every draft. */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { parseSchemaText, ValueFault } from "@vitrine/formats/codecs";
+import { parseSchemaText, InvalidValue } from "@vitrine/formats/codecs";
 import { expect, test } from "vitest";
 import { findPython } from "../clients/python.ts";
 import { DRAFT_URIS, generatedCases } from "../comparisons/json-schema/generated-cases.ts";
@@ -26,7 +26,7 @@ describeWith(findPython(), "JSON Schema against Python's jsonschema", ({ program
       const expected = JSON.parse(lines[at]!) as readonly (boolean | string)[];
       return values.map((value, index) => {
         const encoded = parsed.encodeText!(value);
-        const error = encoded instanceof ValueFault ? encoded.detail : null;
+        const error = encoded instanceof InvalidValue ? encoded.detail : null;
         return { schema, references, value, error, isValid: expected[index] };
       });
     });

@@ -268,8 +268,8 @@ test("a consumer-protocol group shows each member's current, target and revoking
   await beat({ memberId: "second", memberEpoch: second.memberEpoch });
   await expect(member("second").getByTestId("group-member-assigned")).toContainText(/2 partitions: moving \d, \d/);
   // The partitions move to their new owner's row, in the chart and in the table.
-  const lane = page.locator("[data-testid=ownership-lane][data-member='2']");
-  await expect(lane.locator("[data-testid^=ownership-moving-]")).toHaveCount(2);
+  const connectionKind = page.locator("[data-testid=ownership-lane][data-member='2']");
+  await expect(connectionKind.locator("[data-testid^=ownership-moving-]")).toHaveCount(2);
   const slid = (await page.evaluate("slid")) as string[];
   expect(new Set(slid).size).toBe(2);
   await expect(page.getByTestId("last-rebalance")).toContainText("1 member joined");

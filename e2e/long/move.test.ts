@@ -1,7 +1,7 @@
 /** `vitrine move` between real clusters: the seeded model, and the command itself. kafkajs verifies every result. */
 import { spawn } from "node:child_process";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { expectSame } from "../../packages/move/test/judge.ts";
+import { expectSame } from "../../packages/move/test/invariants.ts";
 import { DAY_MS, runModel, SOURCE_RETENTION_MS } from "../../packages/move/test/model.ts";
 import { runMove } from "../../packages/move/test/run-move.ts";
 import { startCluster, waitFor } from "../fixtures/cluster.ts";
@@ -53,7 +53,7 @@ function targetTests(name: string, firstSeed: number, target: () => KafkajsSite)
     async (kind) => {
       for (let at = 0; at < SEEDS; at++) {
         const seed = firstSeed + KINDS.length * at + KINDS.indexOf(kind);
-        const { judged: verified } = await runModel({ source, target: target(), seed, kind, rounds: 5, burst: 55 });
+        const { verified } = await runModel({ source, target: target(), seed, kind, rounds: 5, burst: 55 });
         expect(verified).toBeGreaterThan(0);
       }
     },
@@ -193,7 +193,7 @@ describeWith(kafkaJars(), "to Apache Kafka", ({ classPath }) => {
     "and back: the model holds with Apache Kafka as the source of a compacted topic",
     async () => {
       for (let seed = 3_000; seed < 3_000 + SEEDS; seed++) {
-        const { judged: verified } = await runModel({
+        const { verified } = await runModel({
           source: kafka,
           target: source,
           seed,

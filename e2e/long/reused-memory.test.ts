@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { ZERO_UUID } from "@vitrine/core";
-import { ClientConnection, FrameCutter } from "@vitrine/kafka-connections";
+import { ClientConnection, FrameDecoder } from "@vitrine/kafka-connections";
 import * as protocol from "@vitrine/protocol";
 import { expect, onTestFinished, test } from "vitest";
 import { startCluster, waitFor } from "../fixtures/cluster.ts";
@@ -69,7 +69,7 @@ async function stalledFetch(address: { host: string; port: number }): Promise<So
 }
 
 async function resume(socket: Socket): Promise<protocol.FetchResponse> {
-  const cutter = new FrameCutter();
+  const cutter = new FrameDecoder();
   for await (const chunk of socket) {
     cutter.push(chunk as Buffer);
     const frame = cutter.next(2 * RESPONSE_BYTES);

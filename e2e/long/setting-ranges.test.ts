@@ -72,7 +72,7 @@ test("topics with a setting at an end of its range are written, compacted and re
 test("brokers replicate and commit with every limit and timeout at its maximum", async () => {
   // These identify a node, or set how often something has to happen, or cannot all be at their maximum together.
   const excluded = /\.id$|heartbeat|^controller\.quorum\.election|backoff|replication\.factor|\.min\./;
-  const maxima = rangeEnds(BROKER_CONFIGS.filter(({ idle, name }) => !idle && !excluded.test(name))).filter(
+  const maxima = rangeEnds(BROKER_CONFIGS.filter(({ ignored, name }) => !ignored && !excluded.test(name))).filter(
     (setting) => setting.end === "max" && isDeepStrictEqual(expected(setting), USUAL),
   );
   const variables = maxima.map(({ name, value }) => [`VITRINE_SET_${name.toUpperCase().replaceAll(".", "_")}`, value]);

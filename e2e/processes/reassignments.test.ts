@@ -4,7 +4,7 @@ import type {
   ElectionReply,
   Problem,
   ReassignmentPlan,
-  ReassignmentsUnderWay,
+  OngoingReassignments,
 } from "@vitrine/api";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startCluster, waitFor, type RunningCluster } from "../fixtures/cluster.ts";
@@ -19,7 +19,7 @@ beforeAll(async () => {
 afterAll(() => cluster?.stop());
 
 const request = <Reply>(method: string, path: string, body?: unknown) => callJson<Reply>(cluster, method, path, body);
-const inProgress = () => cluster.json<ReassignmentsUnderWay>("/reassignments");
+const inProgress = () => cluster.json<OngoingReassignments>("/reassignments");
 const replicasOf = async (topic: string) =>
   (await describeTopic(cluster, topic)).partitions.map(({ replicas }) => replicas);
 

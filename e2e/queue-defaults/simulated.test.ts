@@ -4,7 +4,7 @@ import type { CreateQueueBody } from "@vitrine/api";
 import { ANONYMOUS, randomUuid } from "@vitrine/core";
 import { Admin, Producer } from "@vitrine/kafka-client";
 import { ProblemError } from "@vitrine/live-client";
-import { foreseenProblem } from "@vitrine/operations";
+import { expectedProblem } from "@vitrine/operations";
 import { afterEach, expect, test, vi } from "vitest";
 import { type Engine, sharedCluster } from "../../packages/engine/src/index.ts";
 import { embeddedEngine } from "../../packages/engine-embedded/src/embedded.ts";
@@ -16,7 +16,7 @@ import { Cluster, type ClusterOptions } from "../../packages/sim/src/cluster/clu
 import { VirtualTime } from "../../packages/sim/src/cluster/scheduler.ts";
 import { SimDisk } from "../../packages/sim/src/cluster/sim-disk.ts";
 import { SimNode } from "../../packages/sim/src/cluster/sim-node.ts";
-import { Chance } from "../../packages/sim/src/seeded-random.ts";
+import { SeededRandom } from "../../packages/sim/src/seeded-random.ts";
 import { CONCURRENCY, handle, QUEUE, sleep, STOP_TIMEOUT_MS, type Work, type WorkEvent } from "./jobs.ts";
 import { type Deployment, runScenario } from "./scenario.ts";
 
@@ -47,7 +47,7 @@ const CLUSTER: ClusterOptions = {
   bugs: new Set(),
   onTurn() {},
   onFatal: (_node, reason) => expect.unreachable(reason),
-  note() {},
+  trace() {},
 };
 
 vi.setConfig({ testTimeout: 300_000 });
@@ -60,15 +60,15 @@ async function until(holds: () => boolean): Promise<void> {
   while (!holds()) await sleep(100);
 }
 
-function startGateway({ options }: SimNode, chance: Chance): Engine {
+function startGateway({ options }: SimNode, rng: SeededRandom): Engine {
   const disk = new SimDisk({
-    directoryId: randomUuid(chance.random),
+    directoryId: randomUuid(rng.random),
     time: options.time,
-    chance,
+    rng,
     faults: CLUSTER.disk,
     lies: false,
   });
-  const node = new SimNode({ ...options, nodeId: 1_000, roles: { broker: false, controller: false }, disk, chance });
+  const node = new SimNode({ ...options, nodeId: 1_000, roles: { broker: false, controller: false }, disk, rng });
   node.start();
   const engine = embeddedEngine({ broker: node.broker!, peers: node.network!, nowMs: () => performance.now() });
   return sharedCluster(engine).engineFor({ principal: ANONYMOUS });
@@ -85,7 +85,7 @@ function simulatedWorker(queues: Queues, report: (event: WorkEvent) => void): ()
       const jobs = await queues
         .receive(QUEUE, { max, waitMs, running, lockMs: null, worker: "w", signal })
         .catch((error: unknown) => {
-          const problem = foreseenProblem(error);
+          const problem = expectedProblem(error);
           throw problem === null ? error : new ProblemError(problem);
         });
       // Only schemas need a request context.
@@ -107,10 +107,10 @@ function simulatedWorker(queues: Queues, report: (event: WorkEvent) => void): ()
   return () => worker.stop({ timeoutMs: STOP_TIMEOUT_MS });
 }
 
-async function deploy(time: VirtualTime, chance: Chance, settings: CreateQueueBody): Promise<Deployment> {
-  const cluster = new Cluster(CLUSTER, time, chance);
+async function deploy(time: VirtualTime, rng: SeededRandom, settings: CreateQueueBody): Promise<Deployment> {
+  const cluster = new Cluster(CLUSTER, time, rng);
   for (const node of cluster.nodes) node.start();
-  const engine = startGateway(cluster.nodes[0]!, chance.stream("gateway"));
+  const engine = startGateway(cluster.nodes[0]!, rng.stream("gateway"));
   await until(() => engine.brokers().filter(({ fenced }) => !fenced).length === CLUSTER.brokers);
   const [admin, queues, producer] = [new Admin(engine), new Queues(engine), new Producer(engine, {})];
   await admin.ensureTopic({ name: QUEUE, partitions: 3, replicationFactor: 3, configs: {} });
@@ -148,12 +148,12 @@ async function simulate<Result>(
   settings: CreateQueueBody,
   run: (deployment: Deployment) => Promise<Result>,
 ): Promise<Result> {
-  const [time, chance] = [new VirtualTime(), new Chance(seed)];
+  const [time, rng] = [new VirtualTime(), new SeededRandom(seed)];
   vi.useFakeTimers({ now: EPOCH_MS, toFake: ["setTimeout", "clearTimeout", "Date", "performance"] });
-  const clients = chance.stream("JavaScript");
+  const clients = rng.stream("JavaScript");
   vi.spyOn(Math, "random").mockImplementation(() => clients.between(0, 1));
   const ended = new AbortController();
-  const result = deploy(time, chance, settings).then(run);
+  const result = deploy(time, rng, settings).then(run);
   void Promise.allSettled([result]).then(() => ended.abort());
   while (!ended.signal.aborted) {
     time.runUntil(time.nowMs + STEP_MS);

@@ -98,12 +98,12 @@ function errorsOf(scope: string, codes: readonly number[]): string[] {
 }
 
 function recordsOf({ records, acquiredRecords }: wire.ShareFetchResponsePartitionData): string[] {
-  return wire.splitBatches(records ?? new Uint8Array()).batches.flatMap(({ bytes, facts }) =>
+  return wire.splitBatches(records ?? new Uint8Array()).batches.flatMap(({ bytes, meta }) =>
     wire
       .readRecords(bytes)
       .filter(({ offset }) =>
         acquiredRecords.some((range) => range.firstOffset <= offset && offset <= range.lastOffset),
       )
-      .map(({ offset, value }) => `${offset}: ${facts.isControl ? "marker" : Buffer.from(value!).toString()}`),
+      .map(({ offset, value }) => `${offset}: ${meta.isControl ? "marker" : Buffer.from(value!).toString()}`),
   );
 }

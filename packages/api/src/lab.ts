@@ -93,7 +93,7 @@ export interface LabAction {
 }
 
 /** Whether a scenario can run now, and its predicted impact. */
-export interface LabOutlook {
+export interface LabDryRun {
   readonly scenario: LabScenarioName;
   /** Why the scenario cannot run, or null if it can. */
   readonly hindrance: string | null;

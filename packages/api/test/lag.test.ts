@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { firstWaiting, lagOf } from "@vitrine/core";
+import { nextUnreadOffset, lagOf } from "@vitrine/core";
 import { partitionColumns, replicasOf, worstLag } from "../src/index.ts";
 
 test.each([
@@ -12,7 +12,7 @@ test.each([
   ["neither start nor position", null, null, 10, null, null],
   ["the end is not known", 3, 0, null, 3, null],
 ] as const)("lag: %s", (_what, position, logStart, end, first, lag) => {
-  expect(firstWaiting(position, { logStart })).toBe(first);
+  expect(nextUnreadOffset(position, { logStart })).toBe(first);
   expect(lagOf(position, { logStart, end })).toBe(lag);
 });
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { FilteredRecord, type FilterSource, parseRecordFilter, requiredKey, quotedWord } from "../src/index.ts";
+import { FilteredRecord, type FilterSource, parseRecordFilter, requiredKey, quoteOperand } from "../src/index.ts";
 
 const order = {
   partition: 2,
@@ -100,7 +100,7 @@ test.each([
   "x or y",
   '{"id":7}',
 ])("FL3 the key %j matches its quoted form", (key) => {
-  const filter = `key = ${quotedWord(key)}`;
+  const filter = `key = ${quoteOperand(key)}`;
   expect([finds(filter, { ...order, key: () => key }), finds(filter)]).toEqual([true, key === "customer-7"]);
 });
 

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { formatRecordPlaces, parseRecordRanges } from "../src/index.ts";
+import { formatRecordRanges, parseRecordRanges } from "../src/index.ts";
 
 test("records are formatted in order, with consecutive offsets as ranges", () => {
   const picked = [9, 3, 4, 2, 17].map((offset) => ({ partition: 1, offset }));
-  const text = formatRecordPlaces([...picked, { partition: 0, offset: 5 }]);
+  const text = formatRecordRanges([...picked, { partition: 0, offset: 5 }]);
   expect(text).toBe("0:5,1:2-4,1:9,1:17");
   expect(parseRecordRanges(text)).toEqual(
     new Map([

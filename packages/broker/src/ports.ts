@@ -8,7 +8,7 @@ import type { DeadLetterBatch, DeadLetterSpec, ProduceCheck, ProduceRules } from
 
 export type {
   ApiRequest,
-  Lane,
+  ConnectionKind,
   PeerEndpoint,
   PeerEvent,
   PeerFailure,
@@ -36,7 +36,7 @@ export const HTTP_CLIENT_ID = "vitrine-http";
 /** Validates batches outside the turn, because decompression takes too long for a turn. */
 export interface BatchChecks {
   /** Compressed batches up to this size are validated inside the turn, because the transfer would cost more. */
-  readonly leastBytes: number;
+  readonly inlineBytesMax: number;
   /**
    * Runs `validateProduceBatch`. The result is delivered once, never within this call, and possibly out of call order.
    * Until then the check owns the bytes.

@@ -82,7 +82,7 @@ export function servingParts(node: ServedNode, options: BrokerOptions): Serving 
   const telemetry = new ClientTelemetry(image(), { random, maxBytes: runtime.settings.telemetryMaxBytes });
   const sessions = new FetchSessions({
     newSessionId: () => 1 + randomBelow(random, 0x7ffffffe),
-    onNews: (newsKey) => purgatory.touch(newsKey),
+    onChange: (changeKey) => purgatory.touch(changeKey),
   });
   const deadLetters = new DeadLetters({ runtime, access: node.access, calls, checks: batchChecksOf(options), image });
   const recovery = new DeadLetterRecovery(runtime, calls, groups, image);

@@ -159,8 +159,8 @@ describe("B65 changes during validation", () => {
     expect(meanwhile(() => alter("cleanup.policy", "compact"), keyless)).toMatchObject({ error: "INVALID_RECORD" });
     alter("cleanup.policy", "delete");
     expect(meanwhile(() => alter("compression.type", "zstd"), keyless)).toEqual({ error: "NONE", offset: 0 });
-    const { bytes, facts } = splitBatches(client.fetch("t").records!).batches[0]!;
-    expect(facts.attributes & ATTRIBUTE.compressionMask).toBe(COMPRESSIONS.indexOf("zstd"));
+    const { bytes, meta } = splitBatches(client.fetch("t").records!).batches[0]!;
+    expect(meta.attributes & ATTRIBUTE.compressionMask).toBe(COMPRESSIONS.indexOf("zstd"));
     expect(readRecords(bytes)).toHaveLength(1);
   });
 
@@ -182,7 +182,7 @@ test("B66 LogAppendTime timestamps follow log order, however long validation tak
     return send([[0, batch(codec, codec)]], -1);
   });
   untilAll(responses);
-  const times = splitBatches(client.fetch("t").records!).batches.map(({ facts }) => facts.maxTimestampMs);
+  const times = splitBatches(client.fetch("t").records!).batches.map(({ meta }) => meta.maxTimestampMs);
   expect(times).toHaveLength(4);
   expect(times).toEqual(times.toSorted((a, b) => a - b));
 });

@@ -5,7 +5,7 @@ import {
   CLIENT_ADVERTISED,
   type FetchResponse,
   jsonTag,
-  keyQuestionTag,
+  keyQueryTag,
   newDeleteTopicsRequest,
   newDescribeTopicPartitionsRequest,
   newFetchRequest,
@@ -201,7 +201,7 @@ test("BA7 a key search needs READ, and a retention preview DESCRIBE_CONFIGS", ()
     });
     return errorOf(asAlice(1, ApiKey.ListOffsets, 7, request).topics[0]!.partitions[0]!);
   };
-  const search = keyQuestionTag({ hash: 1, from: 0, upTo: 0, order: "newest" });
+  const search = keyQueryTag({ hash: 1, from: 0, upTo: 0, order: "newest" });
   const results = () => [list([], []), list([search], []), list([], [jsonTag(RETENTION_TAG, [])])];
   cluster.setAcls("DESCRIBE TOPIC t");
   expect(results()).toEqual(["NONE", DENIED, DENIED]);

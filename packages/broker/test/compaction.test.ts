@@ -64,7 +64,7 @@ function clusterWith(configs: Record<string, string>, properties: Record<string,
       for (const { bytes } of batches)
         for (const { key, value, offset } of readRecords(bytes))
           if (offset >= fetchOffset) found.push(`${decoder.decode(key!)}=${value && decoder.decode(value)}@${offset}`);
-      fetchOffset = batches.at(-1)!.facts.lastOffset + 1;
+      fetchOffset = batches.at(-1)!.meta.lastOffset + 1;
     }
     return found;
   };

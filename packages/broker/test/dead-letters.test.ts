@@ -100,7 +100,7 @@ class Queue {
       const { batches } = splitBatches(this.client.fetch(this.dead, { fetchOffset }).records ?? new Uint8Array());
       if (batches.length === 0) break;
       records.push(...batches.flatMap((batch) => readRecords(batch.bytes)));
-      fetchOffset = batches.at(-1)!.facts.lastOffset + 1;
+      fetchOffset = batches.at(-1)!.meta.lastOffset + 1;
     }
     const text = (value: Uint8Array | null) => value && Buffer.from(value).toString("latin1");
     return records.map(({ key, value, headers }) => ({

@@ -34,7 +34,7 @@ function start({ isController = false, tailBytesMax = 1 << 20, properties = {} }
     readiness: () => ALL.filter((id) => cluster.broker(id).disk.readiness().ok),
     fill: (id: NodeId, freeMebibytes = 450) => diskOf(id).setNearlyFull(freeMebibytes < 512, freeMebibytes * 2 ** 20),
     /** Returns a function that ends the stall. */
-    stall: (id: NodeId, step: "commitNext" | "answerRead" = "commitNext") => {
+    stall: (id: NodeId, step: "commitNext" | "completeRead" = "commitNext") => {
       const stalled = vi.spyOn(diskOf(id), step).mockReturnValue(false);
       return () => {
         stalled.mockRestore();
@@ -111,7 +111,7 @@ test.for([false, true])(
 test("DH3 DH7 a broker whose reads hang gives up leadership", () => {
   const { cluster, client, sick, others, partition, stall } = start({ tailBytesMax: 150_000 });
   for (let count = 0; count < 3; count++) client.produce("led", [{ ...RECORDS[0]!, value: new Uint8Array(100_000) }]);
-  stall(sick, "answerRead");
+  stall(sick, "completeRead");
   client.fetch("led");
   cluster.pass(20_000);
   expect(partition("led").leader).toBe(others[0]);

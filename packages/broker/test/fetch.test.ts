@@ -19,7 +19,7 @@ const ALONE = { "default.replication.factor": "1", "min.insync.replicas": "1" };
 const batchOf = (bytes: number) =>
   buildBatch([{ key: null, value: new Uint8Array(bytes), timestampMs: 1_700_000_000_000 }]);
 const baseOffsets = (records: Uint8Array | null) =>
-  splitBatches(records ?? new Uint8Array()).batches.map(({ facts }) => facts.baseOffset as number);
+  splitBatches(records ?? new Uint8Array()).batches.map(({ meta }) => meta.baseOffset as number);
 
 /** One cluster and a topic of several partitions that one broker leads. */
 function oneLeader(partitions: number, properties: Record<string, string> = ALONE) {

@@ -1,5 +1,5 @@
 import { errorFromCode } from "@vitrine/core";
-import { BATCH_AT, buildBatch, patchBatch, readBatchFacts, sealBatch } from "@vitrine/protocol";
+import { BATCH_AT, buildBatch, patchBatch, readBatchMetadata, sealBatch } from "@vitrine/protocol";
 import { isBatchError } from "@vitrine/protocol/batch";
 import { ApiKey, newListOffsetsRequest } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
@@ -80,9 +80,9 @@ test.each([
   client.createTopic("t", { replicas: [1] });
   const { leaderEpoch } = client.cluster.broker(1).image.topicsByName.get("t")!.partitions.get(0)!;
   patchBatch(bytes, 0, leaderEpoch);
-  const facts = readBatchFacts(bytes);
-  if (isBatchError(facts)) throw new Error(facts.message);
-  client.logOf("t").append({ bytes, facts });
+  const meta = readBatchMetadata(bytes);
+  if (isBatchError(meta)) throw new Error(meta.message);
+  client.logOf("t").append({ bytes, meta });
   client.produce("t", at(T0 + 5));
   expect([send(client, T0), send(client, T0 + 5)]).toEqual([error, 1]);
 });

@@ -73,7 +73,7 @@ test("B99 the history is bounded, and times before its start are unknown", () =>
   ]);
   const images = new Map<number, MetadataImage>();
   for (const batch of read.batches) {
-    const { baseOffset, lastOffset, leaderEpoch: epoch, isControl } = batch.facts;
+    const { baseOffset, lastOffset, leaderEpoch: epoch, isControl } = batch.meta;
     const position = { offset: Offset(lastOffset + 1), epoch };
     if (isControl) loader.skipTo(position);
     else loader.apply({ baseOffset, epoch, records: readMetadataBatch(batch.bytes) }, position);

@@ -1,6 +1,6 @@
 import { type NodeId, Offset, ZERO_UUID } from "@vitrine/core";
 import { buildBatch, buildControlBatch } from "@vitrine/protocol";
-import { isBatchError, readBatchFacts, splitBatches } from "@vitrine/protocol/batch";
+import { isBatchError, readBatchMetadata, splitBatches } from "@vitrine/protocol/batch";
 import {
   ApiKey,
   newFetchRequest,
@@ -27,12 +27,12 @@ function begin(tailBytesMax: number) {
   const leader = client.leaderOf("t");
   const log = [...cluster.nodes.get(leader)!.store.logs.values()].find(({ descriptor: it }) => it.topicName === "t")!;
   const write = (bytes: Uint8Array) => {
-    const facts = readBatchFacts(bytes);
-    if (isBatchError(facts)) throw new Error(facts.message);
+    const meta = readBatchMetadata(bytes);
+    if (isBatchError(meta)) throw new Error(meta.message);
     const at = { baseOffset: log.logEndOffset, lastOffset: log.logEndOffset, leaderEpoch: log.epochs.latestEpoch };
     new DataView(bytes.buffer, bytes.byteOffset).setBigInt64(0, BigInt(at.baseOffset));
     new DataView(bytes.buffer, bytes.byteOffset).setInt32(12, at.leaderEpoch);
-    log.append({ facts: { ...facts, ...at }, bytes });
+    log.append({ meta: { ...meta, ...at }, bytes });
   };
   const fetch = (to: NodeId, fetchOffset: number, isolationLevel: number, maxWaitMs = 0) => {
     const partitions = [newFetchRequestFetchPartition({ partition: 0, fetchOffset, partitionMaxBytes: 1 << 20 })];
@@ -49,7 +49,7 @@ function begin(tailBytesMax: number) {
     const { errorCode, records, highWatermark, lastStableOffset, abortedTransactions } = (response.body as Fetched)
       .responses[0]!.partitions[0]!;
     expect(errorCode).toBe(0);
-    const offsets = splitBatches(records ?? new Uint8Array()).batches.map(({ facts }) => facts.baseOffset as number);
+    const offsets = splitBatches(records ?? new Uint8Array()).batches.map(({ meta }) => meta.baseOffset as number);
     return { offsets, highWatermark, lastStableOffset, aborted: abortedTransactions };
   };
   return { cluster, client, leader, log, write, fetch, summaryOf };

@@ -49,7 +49,7 @@ test("W5 a group's commit past an offset is reported once, and only by its coord
   for (const id of [1, 2, 3]) {
     const marks: RecordMark[] = [];
     reports.set(id, marks);
-    cluster.broker(id).observer.commitsBehind({ topic: "t", partition: 0, offset: 5 }, (mark) => marks.push(mark));
+    cluster.broker(id).observer.watchCommitsPast({ topic: "t", partition: 0, offset: 5 }, (mark) => marks.push(mark));
   }
   const group = new GroupClient(cluster, "g");
   group.commit("t", 5);

@@ -156,7 +156,7 @@ test("DR8 aborted records stay hidden when the loss of their marker is accepted"
   cluster.pass(6_000);
   for (const { abortedTransactions, records } of NODES.map(fetchFrom)) {
     expect(abortedTransactions).toMatchObject([{ firstOffset: 0 }]);
-    expect(splitBatches(records!).batches[1]!.facts).toMatchObject({ baseOffset: 1, isControl: true });
+    expect(splitBatches(records!).batches[1]!.meta).toMatchObject({ baseOffset: 1, isControl: true });
   }
 });
 

@@ -133,8 +133,8 @@ test("B16 concurrent lookups are bounded, and every log is eventually checked", 
   const held: (() => void)[] = [];
   for (const index of led) {
     const log = logOf(index);
-    const find = log.findYoung.bind(log);
-    log.findYoung = (id, sinceMs) => {
+    const find = log.findTimeRetentionOffset.bind(log);
+    log.findTimeRetentionOffset = (id, sinceMs) => {
       requested.add(index);
       held.push(() => find(id, sinceMs));
     };

@@ -43,17 +43,20 @@ test.each(rangeEnds(TOPIC_CONFIGS))("topic setting $name at its $end", (setting)
   expect(described(cluster, TOPIC, "t", setting.name)).toBe(setting.value);
 });
 
-test.each(rangeEnds(BROKER_CONFIGS.filter(({ idle }) => !idle)))("broker setting $name at its $end", (setting) => {
-  if (NEVER_READY.has(`${setting.name} ${setting.end}`)) {
-    expect(() => new EncodingCluster(setting)).toThrow("every node to be ready");
-    return;
-  }
-  const cluster = new EncodingCluster(setting);
-  expect(runWorkload(cluster)).toEqual(expected(setting));
-  // A node reports the id that it runs with.
-  if (!/^(?:node|broker)\.id$/.test(setting.name))
-    expect(described(cluster, BROKER, "1", setting.name)).toBe(setting.value);
-});
+test.each(rangeEnds(BROKER_CONFIGS.filter(({ ignored }) => !ignored)))(
+  "broker setting $name at its $end",
+  (setting) => {
+    if (NEVER_READY.has(`${setting.name} ${setting.end}`)) {
+      expect(() => new EncodingCluster(setting)).toThrow("every node to be ready");
+      return;
+    }
+    const cluster = new EncodingCluster(setting);
+    expect(runWorkload(cluster)).toEqual(expected(setting));
+    // A node reports the id that it runs with.
+    if (!/^(?:node|broker)\.id$/.test(setting.name))
+      expect(described(cluster, BROKER, "1", setting.name)).toBe(setting.value);
+  },
+);
 
 test.each([
   { kind: "broker", type: BROKER, resource: "1", defs: BROKER_CONFIGS.filter(({ dynamic }) => dynamic) },
@@ -95,7 +98,7 @@ const WIDEST_SHARE_BOUNDS = Object.fromEntries(
 /** A share group's session timeout must exceed its heartbeat interval (M58). */
 const CONFLICTING = new Set(["share.session.timeout.ms min", "share.heartbeat.interval.ms max"]);
 
-test.each(rangeEnds(GROUP_CONFIGS.filter(({ idle }) => !idle)))("group setting $name at its $end", (setting) => {
+test.each(rangeEnds(GROUP_CONFIGS.filter(({ ignored }) => !ignored)))("group setting $name at its $end", (setting) => {
   const cluster = new EncodingCluster(undefined, {
     "group.consumer.min.heartbeat.interval.ms": "1",
     "group.consumer.min.session.timeout.ms": "1",

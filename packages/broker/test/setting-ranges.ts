@@ -1,6 +1,6 @@
 /** The limits of each numeric setting's range, and a workload whose results show a value's effect on a cluster. */
 import { type ConfigDef, errorFromCode, ZERO_UUID } from "@vitrine/core";
-import { standInsOf, TOPIC_CONFIGS } from "@vitrine/metadata";
+import { fallbacksOf, TOPIC_CONFIGS } from "@vitrine/metadata";
 import { encodeResponse, readRecords, splitBatches } from "@vitrine/protocol";
 import {
   ApiKey,
@@ -56,7 +56,7 @@ export class EncodingCluster extends SmallCluster {
   hasThrottled = false;
 
   constructor(setting?: RangeEnd, properties: Readonly<Record<string, string>> = {}) {
-    const isOverridden = (name: string) => standInsOf(name).some((other) => other.name === setting?.name);
+    const isOverridden = (name: string) => fallbacksOf(name).some((other) => other.name === setting?.name);
     const base = Object.entries({ ...EAGER, ...properties }).filter(([name]) => !isOverridden(name));
     super(Object.fromEntries(setting ? [...base, [setting.name, setting.value]] : base));
   }
@@ -213,6 +213,6 @@ function readAll(client: TestClient): string {
     if (batches.length === 0) return found.join(" ");
     for (const batch of batches)
       for (const { key, value } of readRecords(batch.bytes)) found.push(`${text(key)}=${text(value)}`);
-    fetchOffset = batches.at(-1)!.facts.lastOffset + 1;
+    fetchOffset = batches.at(-1)!.meta.lastOffset + 1;
   }
 }

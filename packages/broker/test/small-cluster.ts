@@ -228,7 +228,8 @@ export class SmallCluster {
             },
             id,
           ),
-        request: (to, _lane, request, timeoutMs, onResult) => this.#request(id, to, request, timeoutMs, onResult),
+        request: (to, _connectionKind, request, timeoutMs, onResult) =>
+          this.#request(id, to, request, timeoutMs, onResult),
       },
       logger: (level, message) => void this.logger.push(`${this.nowMs.toFixed(2)} [${id}] ${level} ${message}`),
       onFatal: (reason) => {

@@ -126,7 +126,7 @@ export class TestClient {
       for (const { bytes } of batches)
         for (const { offset, value } of readRecords(bytes))
           if (offset >= from) values.push(new TextDecoder().decode(value ?? new Uint8Array()));
-      at = batches.at(-1)!.facts.lastOffset + 1;
+      at = batches.at(-1)!.meta.lastOffset + 1;
     }
   }
 

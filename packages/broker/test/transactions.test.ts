@@ -34,11 +34,11 @@ function committed(topic: string): string[] {
   const { batches } = splitBatches(records ?? new Uint8Array());
   const aborted = [...(abortedTransactions ?? [])];
   const skipped = new Set<number>();
-  for (const { bytes, facts } of batches) {
-    expect(facts.lastOffset).toBeLessThan(lastStableOffset);
-    while (aborted[0] && aborted[0].firstOffset <= facts.lastOffset) skipped.add(aborted.shift()!.producerId);
-    if (facts.isControl) skipped.delete(facts.producerId);
-    else if (!(facts.isTransactional && skipped.has(facts.producerId)))
+  for (const { bytes, meta } of batches) {
+    expect(meta.lastOffset).toBeLessThan(lastStableOffset);
+    while (aborted[0] && aborted[0].firstOffset <= meta.lastOffset) skipped.add(aborted.shift()!.producerId);
+    if (meta.isControl) skipped.delete(meta.producerId);
+    else if (!(meta.isTransactional && skipped.has(meta.producerId)))
       for (const { value } of readRecords(bytes)) values.push(new TextDecoder().decode(value!));
   }
   return values;

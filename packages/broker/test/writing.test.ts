@@ -1,6 +1,6 @@
 import { errorFromCode, ZERO_UUID } from "@vitrine/core";
 import { buildBatch, sealBatch } from "@vitrine/protocol";
-import { BATCH_AT, isBatchError, patchBatch, readBatchFacts } from "@vitrine/protocol/batch";
+import { BATCH_AT, isBatchError, patchBatch, readBatchMetadata } from "@vitrine/protocol/batch";
 import { ApiKey, newListOffsetsRequest, newProduceRequest, type ResponseOf } from "@vitrine/protocol/types";
 import { beforeEach, describe, expect, test } from "vitest";
 import { SmallCluster } from "./small-cluster.ts";
@@ -82,11 +82,11 @@ describe("writing", () => {
     new DataView(records.buffer, records.byteOffset).setInt16(BATCH_AT.attributes, 1);
     sealBatch(records);
     expect(client.produce("t", records).error).toBe("INVALID_RECORD");
-    const facts = readBatchFacts(records);
-    if (isBatchError(facts)) throw new Error(facts.message);
+    const meta = readBatchMetadata(records);
+    if (isBatchError(meta)) throw new Error(meta.message);
     const { leaderEpoch } = cluster.broker(client.leaderOf("t")).image.topicsByName.get("t")!.partitions.get(0)!;
     patchBatch(records, 0, leaderEpoch);
-    client.logOf("t").append({ bytes: records, facts: { ...facts, leaderEpoch } });
+    client.logOf("t").append({ bytes: records, meta: { ...meta, leaderEpoch } });
     expect(client.produce("t", text("next")).offset).toBe(1);
     const partitions = [{ partitionIndex: 0, currentLeaderEpoch: -1, timestamp: 5 }];
     const request = newListOffsetsRequest({ replicaId: -1, topics: [{ name: "t", partitions }] });

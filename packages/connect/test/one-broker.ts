@@ -8,7 +8,7 @@ import { MemoryLogStore } from "@vitrine/log";
 
 const ALONE: PeerNetwork = {
   setEndpoints: () => undefined,
-  request: (_to, _lane, _request, _timeoutMs, onResult) => onResult({ ok: false, reason: "refused" }),
+  request: (_to, _connectionKind, _request, _timeoutMs, onResult) => onResult({ ok: false, reason: "refused" }),
   probe: () => undefined,
   onPeerEvent: () => undefined,
 };

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { checkConfigValue, isConfigValueKept, parseConfigValue, type ConfigDef } from "./config-def.ts";
+import { checkConfigValue, isCanonicalFormOf, parseConfigValue, type ConfigDef } from "./config-def.ts";
 
 const def = (type: ConfigDef["type"], more: Partial<ConfigDef> = {}): ConfigDef => ({
   name: "a.setting",
@@ -53,7 +53,7 @@ test.each<[ConfigDef, string, string | null]>([
   expect(checkConfigValue(setting, input) === null).toBe(value !== null);
   if (value !== null) {
     expect(parseConfigValue(setting, value)).toEqual(parsed);
-    expect(isConfigValueKept(value, input)).toBe(true);
+    expect(isCanonicalFormOf(value, input)).toBe(true);
   }
 });
 
@@ -63,7 +63,7 @@ test("the error message fits in a response, however long the value is", () => {
 });
 
 test("a stored value is compared with the input in canonical form", () => {
-  expect(isConfigValueKept("60000", "60001")).toBe(false);
-  expect(isConfigValueKept("true", "false")).toBe(false);
-  expect(isConfigValueKept("", " ")).toBe(true);
+  expect(isCanonicalFormOf("60000", "60001")).toBe(false);
+  expect(isCanonicalFormOf("true", "false")).toBe(false);
+  expect(isCanonicalFormOf("", " ")).toBe(true);
 });

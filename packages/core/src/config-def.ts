@@ -20,7 +20,7 @@ export interface ConfigDef {
   /** Whether it can change while the broker runs. */
   readonly dynamic?: boolean;
   /** The setting is accepted, stored and described, but has no effect in Vitrine. */
-  readonly idle?: boolean;
+  readonly ignored?: boolean;
   /** An additional check. Returns the reason why a value is invalid, as the end of an error message, or null. */
   readonly check?: (value: string) => string | null;
 }
@@ -60,7 +60,7 @@ const SPELLINGS = (["boolean", "long", "double", "list"] as const).map((type): C
 }));
 
 /** Whether `canonical` is the canonical form of `input`, for callers that do not have the definition. */
-export function isConfigValueKept(canonical: string, input: string): boolean {
+export function isCanonicalFormOf(canonical: string, input: string): boolean {
   if (canonical === input) return true;
   return SPELLINGS.some((def) => {
     const parsed = parseConfigValue(def, input);

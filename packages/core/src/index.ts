@@ -1,7 +1,7 @@
 export * from "./acl.ts";
 export * from "./action.ts";
 export * from "./reported-action.ts";
-export type { BatchFacts } from "./batch-facts.ts";
+export type { BatchMetadata } from "./batch-metadata.ts";
 export type { Brand } from "./brand.ts";
 export * from "./chosen-names.ts";
 export * from "./cluster-label.ts";

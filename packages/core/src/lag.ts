@@ -11,13 +11,13 @@ export interface Ends {
 }
 
 /** The offset of a reader's next record, skipping deleted records. `position` is null if the reader has no offset. */
-export function firstWaiting(position: number | null, { logStart }: Pick<Ends, "logStart">): number | null {
+export function nextUnreadOffset(position: number | null, { logStart }: Pick<Ends, "logStart">): number | null {
   if (position === null || logStart === null) return position ?? logStart;
   return Math.max(position, logStart);
 }
 
 /** The number of offsets from a reader's next record to the end of the partition; null if unknown. */
 export function lagOf(position: number | null, ends: Ends): number | null {
-  const from = firstWaiting(position, ends);
+  const from = nextUnreadOffset(position, ends);
   return from === null || ends.end === null ? null : Math.max(0, ends.end - from);
 }

@@ -23,7 +23,7 @@ const network = (name: string): PeerNetwork => ({
   setEndpoints: () => undefined,
   probe: () => undefined,
   onPeerEvent: () => undefined,
-  request(_to, _lane, request, _timeoutMs, onResult) {
+  request(_to, _connectionKind, request, _timeoutMs, onResult) {
     sent.push({ ...request, network: name });
     onResult({ ok: true, body: newProduceResponse({ throttleTimeMs: 60_000 }) });
   },

@@ -20,7 +20,7 @@ const network = (name: string): PeerNetwork => ({
   setEndpoints: () => undefined,
   probe: () => undefined,
   onPeerEvent: () => undefined,
-  request(_to, _lane, { clientId }, _timeoutMs, onResult) {
+  request(_to, _connectionKind, { clientId }, _timeoutMs, onResult) {
     sent.push(`${name} ${clientId}`);
     onResult({ ok: false, reason: "refused" });
   },

@@ -10,7 +10,7 @@ import {
   type ApiRequest,
   type Broker,
   type ChannelResult,
-  type Lane,
+  type ConnectionKind,
   type PeerEndpoint,
   type Logger,
   type PeerNetwork,
@@ -27,7 +27,7 @@ import {
   type Uuid,
 } from "@vitrine/core";
 import { configOf, internalEndpointOf } from "@vitrine/metadata";
-import { GATEWAY_SPEAKS, newestVersion } from "@vitrine/protocol/types";
+import { GATEWAY_VERSIONS, newestVersion } from "@vitrine/protocol/types";
 import { embeddedHistory } from "./embedded-history.ts";
 import type {
   BrokerInfo,
@@ -151,7 +151,7 @@ class EmbeddedEngine implements SharedEngine {
     return ages;
   }
 
-  heardFrom(node: NodeId): void {
+  recordContact(node: NodeId): void {
     this.#lastContactMs.set(node, this.#options.nowMs());
   }
 
@@ -252,12 +252,12 @@ class EmbeddedEngine implements SharedEngine {
     const network = clients ?? this.#options.peers;
     // A broker stops reading a throttled connection, so requests without records use another one.
     const isRecords = QUOTA_KINDS.has(apiKey) || clients === undefined;
-    const lane: Lane = options.longPoll ? "poll" : isRecords ? "data" : "control";
+    const connectionKind: ConnectionKind = options.longPoll ? "poll" : isRecords ? "data" : "control";
     // The peer listener's newest versions include some that only brokers may send.
     const isGatewayAsPeer = this.selfId === null && clients === undefined;
-    const apiVersion = options.version ?? (isGatewayAsPeer ? (newestVersion(GATEWAY_SPEAKS, apiKey) ?? -1) : -1);
+    const apiVersion = options.version ?? (isGatewayAsPeer ? (newestVersion(GATEWAY_VERSIONS, apiKey) ?? -1) : -1);
     const forwarded = onBehalf({ ...request, apiVersion }, principal, hasAuthorizer);
-    network.request(node, lane, forwarded, timeoutMs, (result) => settle(callResult(result, node)));
+    network.request(node, connectionKind, forwarded, timeoutMs, (result) => settle(callResult(result, node)));
   }
 
   /** Listeners are notified once, after the turn that changed the metadata. */

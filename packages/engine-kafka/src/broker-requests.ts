@@ -5,7 +5,7 @@
 import type { NodeId } from "@vitrine/core";
 import type { CallOptions, CallResult, Engine } from "@vitrine/engine";
 import type { TcpPeerNetwork } from "@vitrine/kafka-connections";
-import { ApiKey, type FindCoordinatorRequest, isServed, type Lane } from "@vitrine/protocol/types";
+import { ApiKey, type FindCoordinatorRequest, isServed, type ConnectionKind } from "@vitrine/protocol/types";
 import { earlierForm } from "./earlier-versions.ts";
 import { isRead, missingCoordinators } from "./read-only.ts";
 import type { ServedVersions } from "./served-versions.ts";
@@ -57,7 +57,7 @@ export class BrokerRequests {
 
   #request<Body>(
     node: NodeId,
-    connection: Lane,
+    connection: ConnectionKind,
     request: { readonly apiKey: number; readonly apiVersion: number; readonly body: unknown },
     timeoutMs: number,
   ): Promise<CallResult<Body>> {
@@ -75,7 +75,7 @@ export class BrokerRequests {
  * A broker serves one request of a connection at a time. If it passes a request on to a frozen node, Apache Kafka waits
  * 30 s, even after that node was replaced. Heartbeats and metadata must not queue behind such requests (MD13).
  */
-function connectionFor(apiKey: number, { to, longPoll = false, connection }: CallOptions): Lane {
+function connectionFor(apiKey: number, { to, longPoll = false, connection }: CallOptions): ConnectionKind {
   if (connection !== undefined) return `named:${connection}`;
   if (longPoll) return "poll";
   switch (apiKey) {

@@ -29,7 +29,7 @@ import { TcpPeerNetwork } from "@vitrine/kafka-connections";
 import {
   ApiKey,
   type ApiKeyNumber,
-  GATEWAY_SPEAKS,
+  GATEWAY_VERSIONS,
   type MetadataResponse,
   type RequestOf,
   type ResponseOf,
@@ -120,7 +120,7 @@ class AttachedEngine implements KafkaEngine {
       auth,
       tls,
       software,
-      advertised: GATEWAY_SPEAKS,
+      advertised: GATEWAY_VERSIONS,
       connectTimeoutMs: CONNECT_MS,
       logger,
       onConnectionError: (error) => {
@@ -275,7 +275,7 @@ class AttachedEngine implements KafkaEngine {
   }
 
   closeConnection(node: NodeId, name: string): void {
-    this.#network.closeLane(node, `named:${name}`);
+    this.#network.closeConnection(node, `named:${name}`);
   }
 
   close(): void {

@@ -5,7 +5,7 @@ import {
   type Advertised,
   ApiKey,
   type ApiVersionsResponse,
-  GATEWAY_SPEAKS,
+  GATEWAY_VERSIONS,
   newApiVersionsRequest,
   newestVersion,
 } from "@vitrine/protocol/types";
@@ -91,7 +91,7 @@ export class ServedVersions {
         if (epoch > this.#features.epoch) this.#features = { epoch, transactionVersion: level };
         const versions = new Map<number, { readonly min: number; readonly max: number }>();
         for (const { apiKey, minVersion, maxVersion } of apiKeys) {
-          const ours = GATEWAY_SPEAKS.get(apiKey);
+          const ours = GATEWAY_VERSIONS.get(apiKey);
           if (ours === undefined) continue;
           const span = { min: Math.max(ours.min, minVersion), max: Math.min(ours.max, maxVersion) };
           if (span.min <= span.max) versions.set(apiKey, span);

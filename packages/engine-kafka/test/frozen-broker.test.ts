@@ -3,7 +3,7 @@ import { type AddressInfo, createServer } from "node:net";
 import { decodeRequest, encodeResponse } from "@vitrine/protocol";
 import {
   ApiKey,
-  GATEWAY_SPEAKS,
+  GATEWAY_VERSIONS,
   newApiVersionsResponse,
   newDescribeClusterResponse,
   newDescribeQuorumResponse,
@@ -43,7 +43,7 @@ async function listen(respond: (apiKey: number) => unknown) {
 }
 
 test("MD13, MD14, MD15: requests that wait for a frozen controller delay neither heartbeats nor its removal", async () => {
-  const apiKeys = Array.from(GATEWAY_SPEAKS, ([apiKey, { min, max }]) => ({
+  const apiKeys = Array.from(GATEWAY_VERSIONS, ([apiKey, { min, max }]) => ({
     apiKey,
     minVersion: min,
     maxVersion: max,

@@ -4,7 +4,7 @@
  */
 import type { Action, ActionChange, ActionType, NodeId, Offset, Uuid } from "@vitrine/core";
 import type { ApiKeyNumber, RequestOf, ResponseOf } from "@vitrine/protocol/types";
-import type { ClusterMoment, ClusterStep, QuorumLoss } from "./history.ts";
+import type { HistoryPoint, ClusterStep, QuorumLoss } from "./history.ts";
 import type { BrokerInfo, TopicInfo } from "./metadata.ts";
 import type { Visibility } from "./visibility.ts";
 
@@ -133,11 +133,11 @@ export interface Engine {
   /** Milliseconds since this node's last contact with each broker. */
   ages(): ReadonlyMap<NodeId, number>;
   /** Records activity from a broker on a connection that the engine does not own. */
-  heardFrom?(node: NodeId): void;
+  recordContact?(node: NodeId): void;
 }
 
 /** The metadata at one point in time. It sends no requests, and serves DescribeConfigs locally. */
-export interface PastCluster extends ClusterMoment {
+export interface PastCluster extends HistoryPoint {
   readonly engine: Engine;
   /** null: unknown. Unless it is true, `timestampMs` is the requested time and the metadata the last committed. */
   readonly hasQuorum: boolean | null;
@@ -145,8 +145,8 @@ export interface PastCluster extends ClusterMoment {
 
 export interface ClusterHistory {
   /** The earliest known point; null if there is none yet. */
-  first(): ClusterMoment | null;
-  last(): ClusterMoment | null;
+  first(): HistoryPoint | null;
+  last(): HistoryPoint | null;
   /** The cluster at that point, or at the last record before it; null before the earliest known point. */
   atOffset(offset: number): PastCluster | null;
   atTime(timestampMs: number): PastCluster | null;

@@ -3,7 +3,7 @@ import type { NodeId, Offset } from "@vitrine/core";
 import type { BrokerInfo, TopicInfo } from "./metadata.ts";
 
 /** A point in the cluster's history: the metadata log is applied up to `offset`, exclusive. */
-export interface ClusterMoment {
+export interface HistoryPoint {
   readonly offset: Offset;
   /** Wall clock of the controller that wrote the last record. */
   readonly timestampMs: number;
@@ -33,7 +33,7 @@ export interface ChangedSetting {
 }
 
 /** One step of the metadata log, and what it changed. */
-export interface ClusterStep extends ClusterMoment {
+export interface ClusterStep extends HistoryPoint {
   readonly epoch: number;
   /** -1: not known. */
   readonly controllerBefore: NodeId;

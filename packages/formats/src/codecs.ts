@@ -28,7 +28,7 @@ export {
   type ResolvedReference,
   type SchemaReference,
   type SchemaType,
-  ValueFault,
+  InvalidValue,
 } from "./schema.ts";
 
 type Parse = (text: string, references: readonly ResolvedReference[]) => ParsedSchema | string;

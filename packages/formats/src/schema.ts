@@ -28,7 +28,7 @@ export interface Difference {
 }
 
 /** A value or bytes that do not match their schema. The message starts with the path: `/items/0/price: ...`. */
-export class ValueFault {
+export class InvalidValue {
   readonly detail: string;
 
   constructor(detail: string) {
@@ -67,18 +67,18 @@ export interface ParsedSchema {
   /** Empty if this schema can read every value of `writer`. */
   differencesFrom(writer: ParsedSchema, settings: CompatibilityOptions): readonly Difference[];
   /** Encodes a value, without the schema id prefix. */
-  encode(value: unknown): Uint8Array | ValueFault;
+  encode(value: unknown): Uint8Array | InvalidValue;
   /** Parses JSON text for `encode`, where `parseExact` would lose something that the format keeps. */
   parseJson?(text: string): unknown;
   /** Decodes the bytes after the prefix. `name` is the value's type, if the schema has several. */
-  decode(bytes: Uint8Array): { readonly value: unknown; readonly name?: string } | ValueFault;
+  decode(bytes: Uint8Array): { readonly value: unknown; readonly name?: string } | InvalidValue;
   /** Formats that store JSON take and give its text, which keeps every digit. Used instead of `encode` and `decode`. */
-  encodeText?(json: string): Uint8Array | ValueFault;
-  decodeText?(bytes: Uint8Array): string | ValueFault;
+  encodeText?(json: string): Uint8Array | InvalidValue;
+  decodeText?(bytes: Uint8Array): string | InvalidValue;
   /** Unlike `decode`, keeps what encoding needs to give the same value again (SR27). */
-  decodeForEdit(bytes: Uint8Array): EditableValue | ValueFault;
+  decodeForEdit(bytes: Uint8Array): EditableValue | InvalidValue;
   /** `value` is the parsed `edited.text`. */
-  encodeEdited(value: unknown, edited: EditableValue): Uint8Array | ValueFault;
+  encodeEdited(value: unknown, edited: EditableValue): Uint8Array | InvalidValue;
   /** The text for the REST API's `format` parameter, or null if this schema type has no such format. */
   formatted(format: string): string | null;
 }

@@ -1,6 +1,6 @@
 /** A gateway's live state, merged from each broker's reports on the partitions it leads. */
 import type { PartitionPositions } from "@vitrine/core";
-import { openNodeLine } from "@vitrine/live-client";
+import { openNodeConnection } from "@vitrine/live-client";
 import { partitionColumns } from "@vitrine/api";
 import { BrokerPositionFeed, GatewayMerge, LiveCluster, type NodePositions } from "@vitrine/live";
 import { afterEach, expect, test } from "vitest";
@@ -21,7 +21,7 @@ test("positions are merged by leader epoch, and a dead broker's last report rema
   for (const [index, server] of servers.entries()) gatewayEngine.setBroker(index + 1, { httpPort: server.port });
   gatewayEngine.setBroker(3, { httpPort: 0 });
   const gateway = new LiveCluster({ engine: gatewayEngine, version: "1", run: "gw" });
-  const merge = new GatewayMerge({ cluster: gateway, engine: gatewayEngine, openLine: openNodeLine });
+  const merge = new GatewayMerge({ cluster: gateway, engine: gatewayEngine, openConnection: openNodeConnection });
   gateway.start();
   merge.start();
   toClose.push(() => (merge.stop(), gateway.stop()));

@@ -1,5 +1,5 @@
 import { eachKeyHash } from "@vitrine/protocol";
-import { keyAnswerTag, keyQuestionOf, type ListOffsetsRequest } from "@vitrine/protocol/types";
+import { keyResultTag, keyQueryOf, type ListOffsetsRequest } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import { serve } from "./harness.ts";
 
@@ -45,7 +45,7 @@ function enableKeyIndex({ engine }: Awaited<ReturnType<typeof serve>>): () => nu
     if (topic === undefined || !result.ok) return result;
     const rows = (result.body as { topics: { partitions: object[] }[] }).topics[0]!.partitions;
     for (const [index, requested] of topic.partitions.entries()) {
-      const lookup = keyQuestionOf(requested);
+      const lookup = keyQueryOf(requested);
       if (lookup === null) continue;
       const { hash, from, upTo, order } = lookup;
       const batches = engine.byName
@@ -61,7 +61,7 @@ function enableKeyIndex({ engine }: Awaited<ReturnType<typeof serve>>): () => nu
         reached = order === "newest" ? Math.max(from, base) : Math.min(upTo, last + 1);
         break;
       }
-      Object.assign(rows[index]!, { unknownTags: [keyAnswerTag({ spans, reached, indexed: Math.abs(upTo - from) })] });
+      Object.assign(rows[index]!, { unknownTags: [keyResultTag({ spans, reached, indexed: Math.abs(upTo - from) })] });
     }
     return result;
   };

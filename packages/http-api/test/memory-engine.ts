@@ -283,7 +283,7 @@ export class MemoryEngine implements SharedEngine, MemoryState {
     const log = topic.logs[index]!;
     const bytes = Uint8Array.from(records);
     patchBatch(bytes, log.end, topic.partitions[index]!.leaderEpoch);
-    const { facts: header } = splitBatches(bytes).batches[0]!;
+    const { meta: header } = splitBatches(bytes).batches[0]!;
     const base = log.end;
     log.end = header.lastOffset + 1;
     log.batches.push({ bytes, base, last: header.lastOffset, timestampMs: header.maxTimestampMs });
@@ -392,6 +392,6 @@ function aborted(signal: AbortSignal | undefined): Promise<void> {
 }
 
 function writerOf(batch: Uint8Array): string | null {
-  const { producerId, producerEpoch, baseSequence } = splitBatches(batch).batches[0]!.facts;
+  const { producerId, producerEpoch, baseSequence } = splitBatches(batch).batches[0]!.meta;
   return producerId < 0 ? null : `${producerId} ${producerEpoch} ${baseSequence}`;
 }

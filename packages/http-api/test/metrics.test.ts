@@ -47,7 +47,7 @@ function reading(change: Partial<BrokerReading> = {}): BrokerReading {
       bufferUtilizationPercent: 3,
       cleanTimeMs: 1_500,
       uncleanablePartitions: 1,
-      sinceLastLookMs: 2_000,
+      sinceLastScanMs: 2_000,
       compactions: 6,
     },
     quorum: { role: "leader", epoch: 6, leader: 1, logEnd: 50, highWatermark: 49 },

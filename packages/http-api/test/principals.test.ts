@@ -7,7 +7,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { inspect } from "node:util";
 import { sharedCluster } from "@vitrine/engine";
-import { BrokerPositionFeed, KeptMinutes, LiveCluster } from "@vitrine/live";
+import { BrokerPositionFeed, MetricHistory, LiveCluster } from "@vitrine/live";
 import { ApiKey, type ProduceRequest } from "@vitrine/protocol/types";
 import type { FastifyInstance } from "fastify";
 import { afterAll, expect, test, vi } from "vitest";
@@ -58,7 +58,7 @@ function authorized<Body>(body: Body): Body {
   return Object.fromEntries(Object.entries(body).map(([name, value]) => [name, authorized(value)])) as Body;
 }
 
-const minutes = new KeptMinutes({ file: null });
+const minutes = new MetricHistory({ file: null });
 const live = new LiveCluster({ engine, version: "1", run: "r", minutes });
 live.setFeed(
   new BrokerPositionFeed(live, 1, {

@@ -132,7 +132,7 @@ export class TransactionalEngine extends MemoryEngine {
     const lastStableOffset = this.stableEnd(partition);
     const row = { partitionIndex: partition, highWatermark: end, lastStableOffset, logStartOffset: start };
     const previous = batches.findLast(({ base }) => base < fetchOffset);
-    const isLater = ({ bytes }: (typeof batches)[number]) => splitBatches(bytes).batches[0]!.facts.leaderEpoch > epoch;
+    const isLater = ({ bytes }: (typeof batches)[number]) => splitBatches(bytes).batches[0]!.meta.leaderEpoch > epoch;
     if (epoch >= 0 && (fetchOffset > end || (previous !== undefined && isLater(previous)))) {
       const endOffset = batches.find(isLater)?.base ?? end;
       return newFetchResponsePartitionData({ ...row, divergingEpoch: { epoch, endOffset } });

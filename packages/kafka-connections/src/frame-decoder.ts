@@ -45,7 +45,7 @@ const alwaysAdmitted: FrameAdmission = () => true;
  * buffer can be reused; if the copy is in the log's memory, its batches need no further copy. A declared length alone
  * allocates at most 1 MiB, which stays untouched.
  */
-export class FrameCutter {
+export class FrameDecoder {
   readonly #memory: FrameMemory;
   readonly #admission: FrameAdmission;
   /** The unconsumed input. It is the caller's memory until `copyRemainder` is called. */

@@ -2,7 +2,7 @@
  * Outgoing Kafka protocol connections: framing, request pipelining, pooling, and a network of all nodes of a cluster.
  */
 export { ClientConnection, type ClientOptions } from "./client-connection.ts";
-export { FrameCutter, FrameError, type FrameMemory, FrameTooLarge } from "./frame-decoder.ts";
+export { FrameDecoder, FrameError, type FrameMemory, FrameTooLarge } from "./frame-decoder.ts";
 export type { Logger } from "./logger.ts";
 export { TcpPeerNetwork, type PeerNetworkOptions } from "./peer-network.ts";
 export type { ConnectionError } from "./peer-node.ts";

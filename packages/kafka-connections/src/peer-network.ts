@@ -1,5 +1,12 @@
 import type { NodeId } from "@vitrine/core";
-import type { ApiRequest, Lane, PeerEndpoint, PeerEvent, PeerNetwork, PeerResult } from "@vitrine/protocol/types";
+import type {
+  ApiRequest,
+  ConnectionKind,
+  PeerEndpoint,
+  PeerEvent,
+  PeerNetwork,
+  PeerResult,
+} from "@vitrine/protocol/types";
 import {
   ApiKey,
   apiName,
@@ -98,7 +105,7 @@ export class TcpPeerNetwork implements PeerNetwork {
 
   request(
     to: NodeId,
-    lane: Lane,
+    connectionKind: ConnectionKind,
     request: ApiRequest,
     timeoutMs: number,
     onResult: (result: PeerResult) => void,
@@ -120,12 +127,12 @@ export class TcpPeerNetwork implements PeerNetwork {
     };
     const node = this.#nodes.get(to);
     if (!node || call.frame.length === 0) failCall(call, "not-sent");
-    else node.submit(lane, call);
+    else node.submit(connectionKind, call);
   }
 
   /** Closes one connection; its in-flight requests fail. */
-  closeLane(to: NodeId, lane: Lane): void {
-    this.#nodes.get(to)?.closeLane(lane);
+  closeConnection(to: NodeId, connectionKind: ConnectionKind): void {
+    this.#nodes.get(to)?.closeConnection(connectionKind);
   }
 
   probe(to: NodeId): void {

@@ -1,4 +1,4 @@
-import type { Lane, PeerEndpoint, PeerEvent } from "@vitrine/protocol/types";
+import type { ConnectionKind, PeerEndpoint, PeerEvent } from "@vitrine/protocol/types";
 import { CallTimeouts } from "./call-timeouts.ts";
 import type { FrameMemory } from "./frame-decoder.ts";
 import { ConnectionPool } from "./connection-pool.ts";
@@ -44,7 +44,7 @@ export class PeerNode {
   readonly endpoint: PeerEndpoint;
   readonly #settings: PeerNodeSettings;
   readonly #timeouts = new CallTimeouts();
-  readonly #connections = new Map<Lane, PeerConnection>();
+  readonly #connections = new Map<ConnectionKind, PeerConnection>();
   /** Separate pools, so that long-polling consumers never delay replication. */
   readonly #pools: Readonly<Record<"poll" | "follow", ConnectionPool>>;
   /**
@@ -79,31 +79,31 @@ export class PeerNode {
     };
   }
 
-  submit(lane: Lane, call: PeerCall): void {
+  submit(connectionKind: ConnectionKind, call: PeerCall): void {
     if (this.#isolated) {
       // The request is dropped, and times out.
       call.state = "sent";
       startTimeout(call, this.#timeouts, () => failCall(call, "timeout"));
       return;
     }
-    if (lane === "poll" || lane === "follow") {
-      this.#pools[lane].submit(call);
+    if (connectionKind === "poll" || connectionKind === "follow") {
+      this.#pools[connectionKind].submit(call);
       return;
     }
-    let shared = this.#connections.get(lane);
+    let shared = this.#connections.get(connectionKind);
     if (!shared) {
       shared = new PeerConnection(this.#settings.limits, (owner) => this.#openFor(owner));
-      shared.retainsExpiring = lane.startsWith("named:");
-      this.#connections.set(lane, shared);
+      shared.retainsExpiring = connectionKind.startsWith("named:");
+      this.#connections.set(connectionKind, shared);
     }
     const owner = shared;
     startTimeout(call, this.#timeouts, () => owner.onTimeout(call));
     owner.submit(call);
   }
 
-  closeLane(lane: Lane): void {
-    this.#connections.get(lane)?.close();
-    this.#connections.delete(lane);
+  closeConnection(connectionKind: ConnectionKind): void {
+    this.#connections.get(connectionKind)?.close();
+    this.#connections.delete(connectionKind);
   }
 
   /** Checks whether the peer's process is reachable, and reports the result as an event. */

@@ -12,7 +12,7 @@ import {
   type SaslAuthenticateResponse,
   type SaslHandshakeResponse,
 } from "@vitrine/protocol";
-import { FrameCutter, FrameError, type FrameMemory } from "./frame-decoder.ts";
+import { FrameDecoder, FrameError, type FrameMemory } from "./frame-decoder.ts";
 import { type SaslClient, saslClient, type SaslCredentials } from "./sasl-client.ts";
 
 /** Credentials for a peer listener or a SASL listener; null for listeners without authentication. */
@@ -80,7 +80,7 @@ const READ_BUFFER = Buffer.allocUnsafeSlow(256 * 1024);
 export class RequestChannel {
   readonly #options: ChannelOptions;
   readonly #socket: Socket;
-  readonly #decoder: FrameCutter;
+  readonly #decoder: FrameDecoder;
   readonly #inFlight = new Map<number, ChannelRequest>();
   readonly #openTimer: NodeJS.Timeout;
   #correlationId = 0;
@@ -97,7 +97,7 @@ export class RequestChannel {
 
   constructor(options: ChannelOptions) {
     this.#options = options;
-    this.#decoder = new FrameCutter(options.frameMemory);
+    this.#decoder = new FrameDecoder(options.frameMemory);
     const { tls = null } = options;
     const to = {
       host: options.host,

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { FrameCutter, FrameError } from "../src/frame-decoder.ts";
+import { FrameDecoder, FrameError } from "../src/frame-decoder.ts";
 
 function framed(body: Uint8Array): Buffer {
   const length = Buffer.alloc(4);
@@ -21,7 +21,7 @@ describe("decoding frames", () => {
     fc.assert(
       fc.property(frames, cuts, fc.boolean(), (bodies, sizes, readLate) => {
         const stream = Buffer.concat(bodies.map(framed));
-        const decoder = new FrameCutter();
+        const decoder = new FrameDecoder();
         const out: number[][] = [];
         const drain = () => {
           for (let frame = decoder.next(1000); frame !== null; frame = decoder.next(1000)) out.push([...frame]);
@@ -49,7 +49,7 @@ describe("decoding frames", () => {
   test("a frame of several megabytes in small chunks arrives intact", () => {
     const body = Buffer.alloc(5_000_001, "vitrine");
     const stream = framed(body);
-    const decoder = new FrameCutter();
+    const decoder = new FrameDecoder();
     let frame: Uint8Array | null = null;
     for (let at = 0; at < stream.length; at += 65_536) {
       expect(frame).toBeNull();
@@ -67,7 +67,7 @@ describe("decoding frames", () => {
     ]);
     for (let cut = 0; cut <= stream.length; cut++) {
       const requested: [number, number][] = [];
-      const decoder = new FrameCutter((sizeBytes, key) => {
+      const decoder = new FrameDecoder((sizeBytes, key) => {
         requested.push([sizeBytes, key]);
         return new Uint8Array(sizeBytes);
       });
@@ -86,10 +86,10 @@ describe("decoding frames", () => {
   test.each([-1, -2147483648, 1001, 2147483647])(
     "a length of %i is rejected, in one chunk or byte by byte",
     (wrong) => {
-      const whole = new FrameCutter();
+      const whole = new FrameDecoder();
       whole.push(length(wrong));
       expect(() => whole.next(1000)).toThrow(FrameError);
-      const slow = new FrameCutter();
+      const slow = new FrameDecoder();
       for (const byte of length(wrong).subarray(0, 3)) {
         slow.push(Buffer.of(byte));
         expect(slow.next(1000)).toBeNull();
@@ -100,7 +100,7 @@ describe("decoding frames", () => {
   );
 
   test("a frame that completes while it waits for admission is returned", () => {
-    const decoder = new FrameCutter(undefined, () => false);
+    const decoder = new FrameDecoder(undefined, () => false);
     const frame = framed(Buffer.alloc(200_000, 7));
     decoder.push(frame.subarray(0, 100_000));
     expect(decoder.next(1_000_000)).toBeNull();
@@ -114,7 +114,7 @@ describe("decoding frames", () => {
 
   test("a declared length of 100 MB allocates at most 1 MiB until bytes arrive", () => {
     const before = process.memoryUsage().arrayBuffers;
-    const decoder = new FrameCutter();
+    const decoder = new FrameDecoder();
     decoder.push(Buffer.concat([length(100_000_000), Buffer.of(1)]));
     expect(decoder.next(200_000_000)).toBeNull();
     expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(2 * 1024 * 1024);

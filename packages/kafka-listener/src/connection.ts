@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import { principalText, type ConnectedClient } from "@vitrine/core";
-import { FrameCutter, FrameError, type FrameMemory, FrameTooLarge, type Logger } from "@vitrine/kafka-connections";
+import { FrameDecoder, FrameError, type FrameMemory, FrameTooLarge, type Logger } from "@vitrine/kafka-connections";
 import { ApiKey, peekRequest, ProtocolError } from "@vitrine/protocol";
 import { ClientRecord } from "./client-record.ts";
 import type { SharedReadBuffer } from "./shared-read-buffer.ts";
@@ -37,7 +37,7 @@ export class Connection implements Receiver {
   readonly remote: string;
   readonly #socket: Socket;
   readonly #settings: ConnectionSettings;
-  readonly #decoder: FrameCutter;
+  readonly #decoder: FrameDecoder;
   readonly #outgoing: Outgoing;
   readonly #security: ListenerSecurity;
   readonly #caller: Accepted["caller"];
@@ -66,7 +66,7 @@ export class Connection implements Receiver {
     this.#security = accepted.security;
     this.#caller = accepted.caller;
     this.#isAuthenticated = sasl === null;
-    this.#decoder = new FrameCutter(
+    this.#decoder = new FrameDecoder(
       (sizeBytes, apiKey) => settings.frameMemory(sizeBytes, this.#isAuthenticated ? apiKey : -1),
       (sizeBytes, apiKey) => this.#mayReceive(sizeBytes, apiKey),
     );

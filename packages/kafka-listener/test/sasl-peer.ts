@@ -2,7 +2,7 @@
 import { createHash, createHmac, pbkdf2Sync } from "node:crypto";
 import { connect, type Socket } from "node:net";
 import { connect as connectTls, type ConnectionOptions } from "node:tls";
-import { FrameCutter } from "@vitrine/kafka-connections";
+import { FrameDecoder } from "@vitrine/kafka-connections";
 import { ApiKey, type ApiKeyNumber, decodeResponse, encodeRequest } from "@vitrine/protocol";
 import type { RequestOf, ResponseOf } from "@vitrine/protocol";
 
@@ -11,7 +11,7 @@ export const CLIENT_NONCE = "clientnonce";
 export class SaslPeer {
   readonly socket: Socket;
   readonly closed: Promise<void>;
-  readonly #decoder = new FrameCutter();
+  readonly #decoder = new FrameDecoder();
   #wake = () => {};
 
   constructor(port: number, tls?: ConnectionOptions) {

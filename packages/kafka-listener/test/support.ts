@@ -1,6 +1,6 @@
 import { connect, type Socket } from "node:net";
 import { once } from "node:events";
-import type { ApiRequest, PeerEvent, PeerNetwork, PeerResult, RequestContext, Lane } from "@vitrine/broker";
+import type { ApiRequest, PeerEvent, PeerNetwork, PeerResult, RequestContext, ConnectionKind } from "@vitrine/broker";
 import {
   ApiKey,
   encodeRequest,
@@ -129,9 +129,9 @@ export class Events {
 export function callPeer(
   network: PeerNetwork,
   to: number,
-  lane: Lane = "control",
+  connectionKind: ConnectionKind = "control",
   timeoutMs = 30_000,
 ): Promise<PeerResult> {
   const request = { apiKey: ApiKey.DescribeCluster, apiVersion: 0, clientId: null, body: clusterRequest };
-  return new Promise((resolve) => network.request(to, lane, request, timeoutMs, resolve));
+  return new Promise((resolve) => network.request(to, connectionKind, request, timeoutMs, resolve));
 }

@@ -1,7 +1,7 @@
 /** The lab of one cluster. Runs one scenario at a time and restores the cluster after each. */
 import { httpProblem, type LabLine, type LabScenarioName, labScenario } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
-import { foreseenProblem, type Lab, type LabPrognosis, type LabRun, type ProcessControl } from "@vitrine/operations";
+import { expectedProblem, type Lab, type LabPreview, type LabRun, type ProcessControl } from "@vitrine/operations";
 import { chooseRoles, healthProblem } from "./cluster-health.ts";
 import type { NodeCredentials } from "./producer.ts";
 import { SCRIPTS } from "./scenarios/index.ts";
@@ -24,7 +24,7 @@ export class ClusterLab implements Lab {
     return this.#running?.scenario ?? null;
   }
 
-  prognosis(name: LabScenarioName, engine: Engine): LabPrognosis {
+  preview(name: LabScenarioName, engine: Engine): LabPreview {
     const { victim } = chooseRoles(engine);
     const acts = labScenario(name).verbs.map((action) => ({ verb: action, node: victim }));
     return { acts, hindrance: this.#blockedReason(name, engine) };
@@ -58,7 +58,10 @@ export class ClusterLab implements Lab {
   }
 
   /** Resolves when the cluster has been restored. Never rejects. */
-  async run(scenario: LabScenarioName, { engine, tell, acted, gone, closing, keepsTopics }: LabRun): Promise<void> {
+  async run(
+    scenario: LabScenarioName,
+    { engine, emit, onProcessChange, gone, closing, keepsTopics }: LabRun,
+  ): Promise<void> {
     const stop = new AbortController();
     this.#running = { scenario, stop };
     try {
@@ -69,8 +72,8 @@ export class ClusterLab implements Lab {
         credentials: this.#credentials,
         followEvents: this.#followEvents,
         roles: chooseRoles(engine),
-        tell,
-        acted,
+        emit,
+        onProcessChange,
         stopped,
         closing,
       });
@@ -80,10 +83,10 @@ export class ClusterLab implements Lab {
   }
 
   async #execute(scenario: LabScenarioName, keepsTopics: boolean, options: ScenarioOptions): Promise<void> {
-    const { tell, stopped } = options;
+    const { emit, stopped } = options;
     const context = new ScenarioContext(options);
     const { topics, groups, run } = SCRIPTS[scenario];
-    tell({ lab: "begins", scenario, topics, groups });
+    emit({ lab: "begins", scenario, topics, groups });
     let end: Pick<LabLine & { lab: "ends" }, "outcome" | "clients" | "seen" | "problem">;
     try {
       const { clients, seen } = await run(context);
@@ -94,12 +97,12 @@ export class ClusterLab implements Lab {
       if (!wasStopped) end = { ...end, problem: problemOf(scenario, error) };
     }
     const healthy = await context.close({ keepsTopics }).catch(() => false);
-    tell({ lab: "ends", at_ms: context.atMs, healthy, ...end });
+    emit({ lab: "ends", at_ms: context.atMs, healthy, ...end });
   }
 }
 
 function problemOf(scenario: LabScenarioName, error: unknown) {
-  const expected = foreseenProblem(error);
+  const expected = expectedProblem(error);
   if (expected !== null) return expected;
   return httpProblem({
     status: 500,

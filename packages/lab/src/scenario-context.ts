@@ -23,8 +23,8 @@ export interface ScenarioOptions {
   readonly processControl: ProcessControl;
   readonly credentials: NodeCredentials;
   readonly roles: BrokerRoles;
-  readonly tell: (line: LabLine) => void;
-  readonly acted: LabRun["acted"];
+  readonly emit: (line: LabLine) => void;
+  readonly onProcessChange: LabRun["onProcessChange"];
   readonly stopped: AbortSignal;
   /** The server is shutting down, possibly with its cluster, so brokers must not be restarted. */
   readonly closing: AbortSignal;
@@ -71,7 +71,7 @@ export class ScenarioContext {
   }
 
   reportStep(text: string): void {
-    this.#options.tell({ lab: "step", at_ms: this.atMs, text });
+    this.#options.emit({ lab: "step", at_ms: this.atMs, text });
   }
 
   /** Assigns `replicas` to every partition. The first is the leader. */
@@ -223,16 +223,16 @@ export class ScenarioContext {
 
   /** Returns the error message; null on success. */
   async #control(action: ProcessAction, id: NodeId, lent: boolean): Promise<string | null> {
-    const { processControl: control, acted } = this.#options;
+    const { processControl: control, onProcessChange } = this.#options;
     const before = control.rows().find((row) => row.kind === "broker" && row.id === id)?.state ?? "running";
     const result = await control.run({ verb: action, kind: "broker", id, lent });
     if (!result.ok) return result.detail;
-    acted(id, before, result.reply.process.state);
+    onProcessChange(id, before, result.reply.process.state);
     return null;
   }
 
   #emitCounts(): void {
-    this.#options.tell({ lab: "counts", at_ms: this.atMs, clients: this.clients });
+    this.#options.emit({ lab: "counts", at_ms: this.atMs, clients: this.clients });
   }
 
   #throwIfStopped(): void {

@@ -1,6 +1,6 @@
 import type { ProduceReply } from "@vitrine/api";
 import { definedFields } from "./defined-fields.ts";
-import { noAnswer, ProblemError, problemOf } from "./problem-error.ts";
+import { noResponse, ProblemError, problemOf } from "./problem-error.ts";
 import type { TokenSource } from "./token-source.ts";
 
 export interface HttpClientOptions {
@@ -76,7 +76,7 @@ export class HttpCalls {
       text = await response.text();
     } catch (error) {
       if (options.signal?.aborted === true) throw error;
-      throw new ProblemError(noAnswer(method, path));
+      throw new ProblemError(noResponse(method, path));
     }
     if (!response.ok) throw new ProblemError(problemOf(response.status, text));
     return text;

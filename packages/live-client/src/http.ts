@@ -18,7 +18,7 @@ import type {
   ProcessAction,
   ReassignBody,
   ReassignmentPlan,
-  ReassignmentsUnderWay,
+  OngoingReassignments,
   ResetOffsetsBody,
   ResetOffsetsReply,
   ServedClusterList,
@@ -135,7 +135,7 @@ export class HttpClient extends HttpCalls {
   }
 
   /** Reassignments in progress. */
-  reassignments(): Promise<ReassignmentsUnderWay> {
+  reassignments(): Promise<OngoingReassignments> {
     return this.json("GET", "/reassignments");
   }
 

@@ -19,9 +19,9 @@ export type {
   WatchHandlers,
   WatchOptions,
 } from "./live-types.ts";
-export { openNodeLine } from "./node-connection.ts";
+export { openNodeConnection } from "./node-connection.ts";
 export type { NodeConnectionHandlers } from "./node-connection.ts";
-export { noAnswer, ProblemError, problemOf } from "./problem-error.ts";
+export { noResponse, ProblemError, problemOf } from "./problem-error.ts";
 export { sseEvents } from "./sse-events.ts";
 export { parseRecordsFrame } from "./tail-record.ts";
 export type { RecordBatch, TailRecord } from "./tail-record.ts";

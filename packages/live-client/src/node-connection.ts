@@ -13,7 +13,7 @@ export interface NodeConnectionHandlers {
 }
 
 /** Watches one broker's `node` view for the gateway, and reconnects until closed. */
-export function openNodeLine(
+export function openNodeConnection(
   baseUrl: string,
   handlers: NodeConnectionHandlers,
   connect = (url: string, protocols: string[]) => new WebSocket(url, protocols),

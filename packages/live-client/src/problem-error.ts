@@ -39,7 +39,7 @@ export function problemOf(status: number, text: string): Problem {
 }
 
 /** The problem for a request without a response, which may or may not have been applied. */
-export function noAnswer(method: string, what: string): Problem {
+export function noResponse(method: string, what: string): Problem {
   const reads = method === "GET" || method === "HEAD";
   return httpProblem({
     status: 0,

@@ -16,7 +16,7 @@ export interface TailRecord {
   readonly value: string | null;
   readonly encoding: "json" | "text" | "base64";
   /** The full size if `value` is a truncated preview, and otherwise null. */
-  readonly cutFromBytes: number | null;
+  readonly fullBytes: number | null;
   /** The schema that decoded the value, if any. */
   readonly schema: NonNullable<ReadRecord["schema"]> | null;
 }
@@ -64,7 +64,7 @@ function parseRecord(text: string): TailRecord {
     headers: (field("h") as [string, string | null][] | null) ?? [],
     value: tombstone ? null : encoding === "json" ? raw : (JSON.parse(raw) as string),
     encoding,
-    cutFromBytes: field("size") as number | null,
+    fullBytes: field("size") as number | null,
     schema: field("schema") as TailRecord["schema"],
   };
 }

@@ -52,7 +52,7 @@ test("a value keeps its digits; text is unescaped; a tombstone is null", () => {
       record.keyBase64,
       record.value,
       record.encoding,
-      record.cutFromBytes,
+      record.fullBytes,
     ]),
   ).toEqual([
     [1, "a", false, '{"n": 9223372036854775807}', "json", null],

@@ -8,7 +8,7 @@ import {
   metricsColumns,
   nodeColumns,
   type Row,
-  type Verdict,
+  type HealthStatus,
   evaluateCluster,
 } from "@vitrine/api";
 import { CLUSTER_COLOUR, CLUSTER_NAME } from "@vitrine/core";
@@ -29,7 +29,7 @@ export interface SummaryParts {
   readonly processControl?: boolean;
 }
 
-const UNKNOWN_PAST: Verdict = {
+const UNKNOWN_PAST: HealthStatus = {
   level: "warning",
   text: "Cluster health at this time is unknown: it may have been stopped or without a quorum. This is the last recorded state",
   causes: [],
@@ -107,7 +107,7 @@ export class ClusterSummary {
     return this.#parts.sums.health(deadNodes(this.#parts.tables.rows("nodes")));
   }
 
-  #clusterRow(status: Verdict, counts: ClusterInfo["counts"]): Row {
+  #clusterRow(status: HealthStatus, counts: ClusterInfo["counts"]): Row {
     const { engine, version } = this.#parts;
     return clusterColumns.row({
       id: engine.clusterId,

@@ -1,5 +1,5 @@
 /** A cluster's live state as tables that are updated in place, and the feeds that fill them. Independent of HTTP. */
-export { KeptMinutes } from "./charts/metric-history.ts";
+export { MetricHistory } from "./charts/metric-history.ts";
 export { CLUSTER_SERIES, GROUP_SERIES, MINUTE_MS, TOPIC_SERIES } from "./charts/minute.ts";
 export type { RingEntry } from "./events/event-ring.ts";
 export { brokerEvent, configEvent, partitionEvent, topicDeletedEvent, topicEvent } from "./events/metadata-events.ts";

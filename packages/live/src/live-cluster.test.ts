@@ -187,7 +187,7 @@ function newWorld(restingBroker: number | null = null): World {
     run: "r1",
     voters: () => [1, 2, 3],
     nowMs: () => world.nowMs,
-    restsUntilWatched: restingBroker !== null,
+    isLazy: restingBroker !== null,
   });
   engine.onMetadata(() => world.cluster.applyMetadata());
   world.hub = new ViewHub(world.cluster, { nowMs: () => world.nowMs });

@@ -1,6 +1,6 @@
 import {
   type Compaction,
-  isGone,
+  isUnavailable,
   LiveTables,
   type LiveEvent,
   type ProcessRow,
@@ -10,7 +10,7 @@ import {
 } from "@vitrine/api";
 import { ContainedErrors, type NodeId } from "@vitrine/core";
 import type { Engine, PastCluster } from "@vitrine/engine";
-import type { KeptMinutes } from "./charts/metric-history.ts";
+import type { MetricHistory } from "./charts/metric-history.ts";
 import { ClusterSummary } from "./cluster-summary.ts";
 import { topicCompaction } from "./topics/compaction-rows.ts";
 import { topicDamage } from "./topics/damage-rows.ts";
@@ -40,7 +40,7 @@ export interface LiveClusterOptions {
   /** Voters of the metadata quorum. Default: the nodes with the role controller, by configuration or by process control. */
   readonly voters?: () => readonly NodeId[];
   /** Stores a day of chart data. Without it, there is no chart history. */
-  readonly minutes?: KeptMinutes | null;
+  readonly minutes?: MetricHistory | null;
   /** The engine represents a past point in time. */
   readonly isPast?: boolean;
   /** It is unknown whether the cluster had a quorum at that time, or was running at all. */
@@ -49,7 +49,7 @@ export interface LiveClusterOptions {
    * For a broker behind a gateway. Until a view other than `node` is watched, it maintains only the rows of partitions
    * that it leads, and no totals.
    */
-  readonly restsUntilWatched?: boolean;
+  readonly isLazy?: boolean;
   /** Whether processes can be controlled through this node. */
   readonly processControl?: boolean;
   /** The process's handler for non-fatal errors. Without it, they are counted but not logged. */
@@ -98,7 +98,7 @@ export class LiveCluster implements LiveSource {
   readonly groups = new GroupTracker();
   readonly errors: ContainedErrors;
   readonly selfId: NodeId | null;
-  readonly minutes: KeptMinutes | null;
+  readonly minutes: MetricHistory | null;
   readonly #options: LiveClusterOptions;
   readonly #engine: Engine;
   readonly #metadata: MetadataRows;
@@ -125,7 +125,7 @@ export class LiveCluster implements LiveSource {
     const { engine } = options;
     this.#options = options;
     this.#engine = engine;
-    this.#isResting = options.restsUntilWatched === true;
+    this.#isResting = options.isLazy === true;
     this.nodes = new NodeTracker(this.tables, { knowsSince: options.isPast !== true });
     this.#nowMs = options.nowMs ?? Date.now;
     this.errors = options.errors ?? new ContainedErrors({ nowMs: () => performance.now() });
@@ -166,7 +166,7 @@ export class LiveCluster implements LiveSource {
     const past = new LiveCluster({
       ...this.#options,
       minutes: null,
-      restsUntilWatched: false,
+      isLazy: false,
       engine,
       isPast: true,
       isQuorumUnknown: hasQuorum === null,
@@ -373,7 +373,7 @@ export class LiveCluster implements LiveSource {
   #coordinatorOf(partition: number, reporter: NodeId): NodeId {
     const leader = this.#engine.topic(OFFSETS_TOPIC)?.partitions[partition]?.leader ?? reporter;
     const state = leader < 0 ? "down" : this.nodes.stateOf(leader);
-    return state !== null && isGone(state) ? -1 : leader;
+    return state !== null && isUnavailable(state) ? -1 : leader;
   }
 
   /** Contains errors, so that one failing part does not stop the others from updating. */

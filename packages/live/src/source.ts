@@ -14,7 +14,7 @@ import type {
   PushingClient,
 } from "@vitrine/core";
 import type { PastCluster } from "@vitrine/engine";
-import type { KeptMinutes } from "./charts/metric-history.ts";
+import type { MetricHistory } from "./charts/metric-history.ts";
 import type { EventRing } from "./events/event-ring.ts";
 import type { StageSums } from "./nodes/recent-writes.ts";
 
@@ -35,7 +35,7 @@ export interface LiveSource {
   readonly selfId: NodeId | null;
   readonly clusterId: string;
   /** The data for hourly and daily charts. */
-  readonly minutes?: KeptMinutes | null;
+  readonly minutes?: MetricHistory | null;
   /** Returns a static source for a past point in time. */
   past?(past: PastCluster): LiveSource;
 }

@@ -80,7 +80,7 @@ export class ViewEngine implements Engine {
     return new Map([...this.#brokers.keys()].map((id) => [id, 7]));
   }
 
-  heardFrom(node: number): void {
+  recordContact(node: number): void {
     this.contacted.add(node);
   }
 

@@ -45,9 +45,9 @@ for (const sizeBytes of [16 * 1024, 64 * 1024, 1024 * 1024]) {
     while ((ticket - committed) * sizeBytes < IN_FLIGHT_BYTES && performance.now() - startedMs < seconds * 1000) {
       const bytes = disk.allocate(sizeBytes);
       bytes.set(template.bytes);
-      const facts = { ...template.facts, baseOffset: Offset(rows), lastOffset: Offset(rows) };
+      const meta = { ...template.meta, baseOffset: Offset(rows), lastOffset: Offset(rows) };
       rows++;
-      write([{ type: "append", key, batch: { facts, bytes } }], sizeBytes);
+      write([{ type: "append", key, batch: { meta, bytes } }], sizeBytes);
       if (rows % 16 === 0) await new Promise((resolve) => setImmediate(resolve));
     }
     await new Promise<void>((resolve) => (wake = resolve));

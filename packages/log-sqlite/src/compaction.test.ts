@@ -71,7 +71,7 @@ test("a read planned before a layout change returns either the old or the new re
   for (let i = 0; i < 20; i++) reads.push(store.query((id) => log.readCold(id, spec)));
   await cleaning;
   for (const result of await Promise.all(reads)) {
-    const offsets = result.type === "read" ? result.batches.map(({ facts }) => facts.baseOffset as number) : [];
+    const offsets = result.type === "read" ? result.batches.map(({ meta }) => meta.baseOffset as number) : [];
     for (const offset of [28, 29, 30]) expect(offsets).toContain(offset);
     expect(offsets).toEqual(offsets.toSorted((a, b) => a - b));
   }
@@ -128,11 +128,11 @@ test("L76 L77 aborted records and then their marker are removed, whichever file 
   await store.append(COMPACT, marker(5, "COMMIT"), put(6, "c"));
   const log = store.store.logs.get(COMPACT.key)!;
   const left = async () =>
-    (await store.readAll(COMPACT)).map((it) => (typeof it === "string" ? it : it.facts.baseOffset));
+    (await store.readAll(COMPACT)).map((it) => (typeof it === "string" ? it : it.meta.baseOffset));
   await compact(store, log, 7, 1);
   expect(await left()).toEqual([0, 3, 4, 5, 6]);
   const readAborted = async () => {
-    const spec = { from: Offset(0), upTo: Offset(7), maxBytes: 1e6, tellsAborted: true };
+    const spec = { from: Offset(0), upTo: Offset(7), maxBytes: 1e6, includesAborted: true };
     const read = await store.query((id) => log.readCold(id, spec));
     return read.type === "read" ? read.aborted?.map(({ firstOffset }) => firstOffset) : read;
   };

@@ -65,11 +65,11 @@ test("L82 a damaged file is not copied forward, and is deleted once it has no li
 });
 
 test("L82 time-based and size-based retention advance past a damaged file", async () => {
-  const young = async (sinceMs: number) => await store.query((id) => logOf(store).findYoung(id, sinceMs));
+  const young = async (sinceMs: number) => await store.query((id) => logOf(store).findTimeRetentionOffset(id, sinceMs));
   expect(await young(1_000_025)).toMatchObject({ type: "kept", offset: 25 });
   // The damaged file may contain unexpired records.
   expect(await young(1_000_001)).toMatchObject({ type: "kept", offset: null });
-  const retained = async (bytes: number) => await store.query((id) => logOf(store).findKept(id, bytes));
+  const retained = async (bytes: number) => await store.query((id) => logOf(store).findSizeRetentionOffset(id, bytes));
   expect(await retained(5 * SIZE)).toMatchObject({ type: "kept", offset: 25 });
   expect(await retained(29 * SIZE)).toMatchObject({ type: "kept", offset: null });
 });

@@ -45,7 +45,7 @@ test("B59 a report that cannot be processed fails the log directory", async () =
     if (event.type === "committed") throw new TypeError("cannot read this");
   });
   store.store.create(descriptor());
-  store.store.handOver({ checkpoint: true });
+  store.store.submitWrites({ checkpoint: true });
   await store.until(() => events.includes("failed"));
   expect(store.store.health.state).toBe("offline");
   expect(store.logger.at(-1)).toMatch(/could not be processed: TypeError: cannot read this/);
@@ -247,7 +247,7 @@ describe("files", () => {
     await fill(store, 0, 30);
     const find = async (timestampMs: number, upTo: number) => {
       const found = await store.query((id) => logOf(store).findTimestamp(id, timestampMs, Offset(upTo)));
-      return found.type === "found" ? (found.batch?.facts.baseOffset ?? null) : found.type;
+      return found.type === "found" ? (found.batch?.meta.baseOffset ?? null) : found.type;
     };
     expect(await Promise.all([find(0, 30), find(1_000_000, 30), find(1_000_013, 30), find(1_000_029, 30)])).toEqual([
       0, 0, 13, 29,
@@ -257,7 +257,7 @@ describe("files", () => {
     await store.commit();
     expect(await find(0, 30)).toBe(15);
     const retained = async (bytes: number) => {
-      const found = await store.query((id) => logOf(store).findKept(id, bytes));
+      const found = await store.query((id) => logOf(store).findSizeRetentionOffset(id, bytes));
       return found.type === "kept" ? found.offset : found.type;
     };
     expect(

@@ -226,12 +226,12 @@ export class SqliteDisk implements LogDisk {
     this.#query(this.#reads, id, key, range.upTo, (pool) => pool.findTimestamp(id, key, timestampMs, range));
   }
 
-  findKept(id: number, key: LogKey, bytes: number): void {
-    this.#query(this.#reads, id, key, Infinity, (pool) => pool.findKept(id, key, bytes));
+  findSizeRetentionOffset(id: number, key: LogKey, bytes: number): void {
+    this.#query(this.#reads, id, key, Infinity, (pool) => pool.findSizeRetentionOffset(id, key, bytes));
   }
 
-  findYoung(id: number, key: LogKey, sinceMs: number): void {
-    this.#query(this.#reads, id, key, Infinity, (pool) => pool.findYoung(id, key, sinceMs));
+  findTimeRetentionOffset(id: number, key: LogKey, sinceMs: number): void {
+    this.#query(this.#reads, id, key, Infinity, (pool) => pool.findTimeRetentionOffset(id, key, sinceMs));
   }
 
   findKey(id: number, key: LogKey, search: KeySearch): void {

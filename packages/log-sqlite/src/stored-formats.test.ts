@@ -89,7 +89,7 @@ test("a killed node's directory of format 2 opens without loss, with every kind 
   });
   const log = store.store.logs.get(descriptor(0).key)!;
   expect(log.producers.get(9)).toMatchObject({ transactionFirstOffset: null, coordinatorEpoch: 1 });
-  const spec = { from: Offset(0), upTo: Offset(4), maxBytes: 10_000, tellsAborted: true };
+  const spec = { from: Offset(0), upTo: Offset(4), maxBytes: 10_000, includesAborted: true };
   expect(await store.query((id) => log.readCold(id, spec))).toMatchObject({
     aborted: [{ producerId: 9, firstOffset: 2 }],
   });
@@ -111,7 +111,7 @@ test("transactions can be stored in a directory of the first release, and are fo
   const log = store.store.logs.get(descriptor(0).key)!;
   expect(log.producers.get(9)).toMatchObject({ transactionFirstOffset: null, coordinatorEpoch: 1 });
   const aborted = async (from: number) => {
-    const spec = { from: Offset(from), upTo: Offset(10), maxBytes: 10_000, tellsAborted: true };
+    const spec = { from: Offset(from), upTo: Offset(10), maxBytes: 10_000, includesAborted: true };
     const read = await store.query((id) => log.readCold(id, spec));
     return read.type === "read" ? read.aborted : read;
   };
@@ -141,7 +141,7 @@ test("a killed node's directory of format 3 opens without loss, and every kind o
     producers: [9],
     values: ["0 aborted", "1 \0\0\0\0\0\u0001", "2 indexed", "3 staged"],
   });
-  const spec = { from: Offset(0), upTo: Offset(4), maxBytes: 10_000, tellsAborted: true };
+  const spec = { from: Offset(0), upTo: Offset(4), maxBytes: 10_000, includesAborted: true };
   expect(await store.query((id) => store.store.logs.get(descriptor(0).key)!.readCold(id, spec))).toMatchObject({
     aborted: [{ producerId: 9, firstOffset: 0 }],
   });

@@ -28,7 +28,7 @@ const append = () => {
       }),
     );
   }
-  store.handOver();
+  store.submitWrites();
 };
 store.onEvent((event) => {
   if (event.type !== "committed") throw new Error(JSON.stringify(event));

@@ -31,7 +31,7 @@ async function append(count: number): Promise<void> {
     const { logEndOffset } = log;
     log.setHighWatermark(logEndOffset);
     log.append(makeBatch({ baseOffset: logEndOffset, sizeBytes, producerId: 1, baseSequence: logEndOffset }));
-    store.handOver();
+    store.submitWrites();
     await once(committed, "committed");
   }
 }

@@ -101,7 +101,7 @@ export async function readOrReport(store: TestStore, described: LogDescriptor): 
     const result = await store.query((id) => log.readCold(id, spec));
     if (result.type === "read") {
       read.push(...result.batches);
-      from = Offset((result.batches.at(-1)?.facts.lastOffset ?? log.logEndOffset) + 1);
+      from = Offset((result.batches.at(-1)?.meta.lastOffset ?? log.logEndOffset) + 1);
       continue;
     }
     expect(result).toMatchObject({ error: "CORRUPT_MESSAGE", reason: expect.stringMatching(/offsets? \d/) });
@@ -114,7 +114,7 @@ export async function readOrReport(store: TestStore, described: LogDescriptor): 
   const expected = batchesIn(described, { from: log.logStartOffset, upTo: log.logEndOffset }).filter(
     (batch) => !lost.has(batch),
   );
-  expect(read.map(({ facts }) => facts)).toEqual(expected.map(({ facts }) => facts));
+  expect(read.map(({ meta }) => meta)).toEqual(expected.map(({ meta }) => meta));
   expect(read.every(({ bytes }, at) => Buffer.compare(bytes, expected[at]!.bytes) === 0)).toBe(true);
   return log.damaged;
 }
@@ -126,5 +126,5 @@ export async function repair(store: TestStore, log: LogDescriptor, from: number,
 }
 
 function batchesIn(log: LogDescriptor, { from, upTo }: OffsetRange): Batch[] {
-  return WRITTEN.get(log)!.filter(({ facts }) => facts.lastOffset >= from && facts.lastOffset < upTo);
+  return WRITTEN.get(log)!.filter(({ meta }) => meta.lastOffset >= from && meta.lastOffset < upTo);
 }

@@ -95,7 +95,7 @@ export class TestStore {
   }
 
   async commit(): Promise<void> {
-    const ticket = this.store.handOver({ checkpoint: true });
+    const ticket = this.store.submitWrites({ checkpoint: true });
     await this.until(() => this.store.committedTicket >= ticket || this.store.health.state === "offline");
   }
 
@@ -117,7 +117,7 @@ export class TestStore {
       const piece = tail.kind === "batches" ? tail : await this.query((id) => target.readCold(id, spec));
       if ("batches" in piece && piece.batches.length > 0) {
         all.push(...piece.batches);
-        at = piece.batches.at(-1)!.facts.lastOffset + 1;
+        at = piece.batches.at(-1)!.meta.lastOffset + 1;
       } else {
         all.push("error" in piece ? piece.error : "nothing");
         break;
@@ -127,7 +127,7 @@ export class TestStore {
   }
 
   async offsets(log: LogDescriptor, from = 0): Promise<(number | string)[]> {
-    return (await this.readAll(log, from)).map((batch) => (typeof batch === "string" ? batch : batch.facts.baseOffset));
+    return (await this.readAll(log, from)).map((batch) => (typeof batch === "string" ? batch : batch.meta.baseOffset));
   }
 
   async query(request: (id: number) => void): Promise<LogEvent> {
@@ -163,8 +163,8 @@ export class TestStore {
       },
       read: counted((id, key, spec) => disk.read(id, key, spec)),
       findTimestamp: counted((id, key, timestampMs, range) => disk.findTimestamp(id, key, timestampMs, range)),
-      findKept: counted((id, key, bytes) => disk.findKept(id, key, bytes)),
-      findYoung: counted((id, key, sinceMs) => disk.findYoung(id, key, sinceMs)),
+      findSizeRetentionOffset: counted((id, key, bytes) => disk.findSizeRetentionOffset(id, key, bytes)),
+      findTimeRetentionOffset: counted((id, key, sinceMs) => disk.findTimeRetentionOffset(id, key, sinceMs)),
       indexKeys: (key, isWanted) => disk.indexKeys(key, isWanted),
       findKey: counted((id, key, search) => disk.findKey(id, key, search)),
       survey: counted((id, key, spec) => disk.survey(id, key, spec)),

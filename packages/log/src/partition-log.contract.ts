@@ -48,7 +48,7 @@ export function describeLogStoreContract(name: string, openStore: OpenStore, opt
     test("L1 an appended batch is readable immediately, byte for byte", async () => {
       const { driver: broker, log } = await open();
       const batch = testBatch({ baseOffset: 0, records: 3 });
-      const sent = { facts: batch.facts, bytes: batch.bytes.slice() };
+      const sent = { meta: batch.meta, bytes: batch.bytes.slice() };
       log.append(sent);
       sent.bytes.fill(0);
       expect(await broker.readAll(log, 0, 3)).toEqual([batch]);
@@ -56,7 +56,7 @@ export function describeLogStoreContract(name: string, openStore: OpenStore, opt
       await broker.commit();
       await broker.restart();
       const [read] = await broker.readAll(broker.log(log.descriptor.key), 0, 3);
-      expect(read!.facts).toEqual(batch.facts);
+      expect(read!.meta).toEqual(batch.meta);
       expect(Buffer.compare(read!.bytes, batch.bytes)).toBe(0);
     });
 
@@ -67,16 +67,16 @@ export function describeLogStoreContract(name: string, openStore: OpenStore, opt
       expect(() => appendAll(log, { baseOffset: 8, epoch: 2 })).toThrow(/InvariantViolation|below/);
       expect(log.logEndOffset).toBe(8);
       const inHole = await broker.readAll(log, 3, 8);
-      expect(inHole.map(({ facts }) => facts.baseOffset)).toEqual([7]);
+      expect(inHole.map(({ meta }) => meta.baseOffset)).toEqual([7]);
     });
 
     test("L3 only a committed event moves the durable end, in ticket order, and nothing queued means no ticket", async () => {
       const { driver: broker, store, log } = await open();
       appendAll(log, { baseOffset: 0 });
       expect(store.nextTicket).toBe(1);
-      expect([broker.handOver(), broker.handOver()]).toEqual([1, 1]);
+      expect([broker.submitWrites(), broker.submitWrites()]).toEqual([1, 1]);
       appendAll(log, { baseOffset: 1 });
-      expect(broker.handOver()).toBe(2);
+      expect(broker.submitWrites()).toBe(2);
       expect(log.durableEndOffset).toBe(0);
       appendAll(log, { baseOffset: 2 });
       await broker.commit();
@@ -92,10 +92,10 @@ export function describeLogStoreContract(name: string, openStore: OpenStore, opt
       appendAll(log, { baseOffset: 0 });
       await broker.commit();
       appendAll(log, { baseOffset: 1, payload: "first" });
-      const first = broker.handOver();
+      const first = broker.submitWrites();
       log.truncateTo(Offset(1));
       appendAll(log, { baseOffset: 1, epoch: 1, payload: "second" });
-      const second = broker.handOver();
+      const second = broker.submitWrites();
       while (broker.store.committedTicket < second) {
         expect(log.durableEndOffset).toBe(1);
         expect(log.durableEndOffset).toBeLessThanOrEqual(log.logEndOffset);
@@ -119,9 +119,9 @@ export function describeLogStoreContract(name: string, openStore: OpenStore, opt
       log.truncateTo(Offset(1));
       expect(log.epochs.latestEpoch).toBe(1);
       const again = testBatch({ baseOffset: 1, epoch: 3, producerId: 7, baseSequence: 1 });
-      expect(log.producers.check(again.facts)).toEqual({ kind: "ok" });
+      expect(log.producers.check(again.meta)).toEqual({ kind: "ok" });
       await broker.restart();
-      expect(broker.log(log.descriptor.key).producers.check(again.facts)).toEqual({ kind: "ok" });
+      expect(broker.log(log.descriptor.key).producers.check(again.meta)).toEqual({ kind: "ok" });
       expect(broker.log(log.descriptor.key).epochs.entries).toEqual([{ epoch: 1, startOffset: 0 }]);
     });
 
@@ -229,7 +229,7 @@ export function describeLogStoreContract(name: string, openStore: OpenStore, opt
         expect(await broker.read(it, { from: Offset(3), upTo: Offset(16), maxBytes: 1 })).toEqual([changed]);
         expect(it.sizeBytes).toBe(left.reduce((sum, { bytes }) => sum + bytes.byteLength, 0));
         expect([it.maxTimestampMs, it.cleanedTo, it.cleanings]).toEqual([6, 16, 1]);
-        expect((await broker.findTimestamp(it, 3, 16))?.facts.baseOffset).toBe(8);
+        expect((await broker.findTimestamp(it, 3, 16))?.meta.baseOffset).toBe(8);
         expect(offsets(it)).toEqual({ start: 0, highWatermark: 16, durable: 16, end: 16 });
       };
       await check(log);
@@ -285,7 +285,7 @@ export function describeLogStoreContract(name: string, openStore: OpenStore, opt
       const again = broker.log(log.descriptor.key);
       expect(again.epochs.entries).toEqual(log.epochs.entries);
       expect(again.producers.entries.map((entry) => entry.batches)).toEqual(producers.map((entry) => entry.batches));
-      expect(again.producers.check(testBatch({ baseOffset: 2, producerId: 7, baseSequence: 1 }).facts).kind).toBe(
+      expect(again.producers.check(testBatch({ baseOffset: 2, producerId: 7, baseSequence: 1 }).meta).kind).toBe(
         "duplicate",
       );
       expect(again.highWatermark).toBe(2);
@@ -333,7 +333,7 @@ export function describeLogStoreContract(name: string, openStore: OpenStore, opt
       const batch = testBatch({ baseOffset: 0 });
       log.append(batch);
       expect(store.health.uncommittedBytes).toBe(batch.bytes.byteLength);
-      broker.handOver();
+      broker.submitWrites();
       expect(store.health.uncommittedBytes).toBe(batch.bytes.byteLength);
       expect(store.health.uncommittedBytesMax).toBeGreaterThan(0);
       await broker.commit();

@@ -9,7 +9,7 @@
 import type { Brand, MemoryHolds, NodeId, Offset, PartitionIndex, Uuid } from "@vitrine/core";
 import type { CleanError, CleanRequest, CleanStep } from "./compaction/cleaning-run.ts";
 import type { EpochCache } from "./store/epoch-cache.ts";
-import type { KeyPlaces, KeySearch } from "./store/key-search.ts";
+import type { KeyMatches, KeySearch } from "./store/key-search.ts";
 import type { ProducerState } from "./producers/producer-state.ts";
 import type { Survey, SurveySpec } from "./compaction/virtual-segments.ts";
 import type { AbortedTransaction, Batch, OffsetRange } from "./types.ts";
@@ -61,7 +61,7 @@ export interface ReadSpec {
    * Also return the aborted transactions that have records in the result, ordered by first offset. `upTo` must then be
    * at most the last stable offset.
    */
-  readonly tellsAborted?: boolean;
+  readonly includesAborted?: boolean;
   /**
    * The read is not shared with an earlier one, whose range may be shorter, so an empty result proves a gap. It needs
    * only the aborted transactions whose markers it returns, so damage in a later file does not fail it.
@@ -104,13 +104,13 @@ export interface PartitionLog {
   /**
    * Increases with every repair and truncation of the end. A result computed before one must not be installed after it.
    */
-  readonly cuts: number;
+  readonly rewrites: number;
   /** The ranges that the disk is known to have lost, in offset order and within the log (L110). */
   readonly damaged: readonly OffsetRange[];
 
   /**
    * Appends a batch whose offsets and leader epoch are already patched. Throws InvariantViolation unless
-   * `facts.baseOffset >= logEndOffset` (compaction leaves gaps) and the leader epoch does not decrease. The bytes are
+   * `meta.baseOffset >= logEndOffset` (compaction leaves gaps) and the leader epoch does not decrease. The bytes are
    * copied once, or adopted if they are already in the store's memory; the caller must not modify them afterwards. The
    * epoch cache and producer state are updated in the same write batch.
    */
@@ -151,13 +151,13 @@ export interface PartitionLog {
    * Finds the batch from which the log still holds at least `bytes`. As with Kafka's `retention.bytes`, only the excess
    * may be deleted. The result is a `kept` event with the same id.
    */
-  findKept(id: number, bytes: number): void;
+  findSizeRetentionOffset(id: number, bytes: number): void;
   /**
    * Finds the first batch at or after `sinceMs` (wall clock), which `retention.ms` keeps together with all later
    * batches. A batch's time is that of its newest record, or its append time if no record has one. The result is a
    * `kept` event, with the end of the stored data if all of it is older.
    */
-  findYoung(id: number, sinceMs: number): void;
+  findTimeRetentionOffset(id: number, sinceMs: number): void;
   /**
    * Finds the offsets below the durable end that may contain a key. The result is a `key-found` event, which states how
    * far the search went. Concurrent compaction does not change offsets.
@@ -250,7 +250,7 @@ export type LogEvent =
   | { readonly type: "found"; readonly id: number; readonly batch: Batch | null }
   /** The first offset that retention must preserve; null if nothing can be deleted. */
   | { readonly type: "kept"; readonly id: number; readonly offset: Offset | null }
-  | { readonly type: "key-found"; readonly id: number; readonly places: KeyPlaces }
+  | { readonly type: "key-found"; readonly id: number; readonly matches: KeyMatches }
   | { readonly type: "surveyed"; readonly id: number; readonly survey: Survey }
   | { readonly type: "cleaned"; readonly id: number; readonly step: CleanStep }
   | {
@@ -330,7 +330,7 @@ export interface LogStore {
    * Step 3 of the turn: submits all operations queued since the last call as one write batch. Returns its ticket, or
    * the previous ticket if nothing was queued.
    */
-  handOver(options?: SubmitOptions): Ticket;
+  submitWrites(options?: SubmitOptions): Ticket;
   /**
    * Sets the event listener, once, before the first write. It is called outside any turn, and the broker queues the
    * events in its inbox.

@@ -1,8 +1,8 @@
 /** Types that the log's interface, its disk and its rules share. */
-import type { BatchFacts, Offset } from "@vitrine/core";
+import type { BatchMetadata, Offset } from "@vitrine/core";
 
 export interface Batch {
-  readonly facts: BatchFacts;
+  readonly meta: BatchMetadata;
   /** The encoded batch. The receiver must not modify it. */
   readonly bytes: Uint8Array;
 }

@@ -1,4 +1,4 @@
-import { type BatchFacts, Offset } from "@vitrine/core";
+import { type BatchMetadata, Offset } from "@vitrine/core";
 import type { PartitionLog } from "../src/partition-log.ts";
 import type { TransactionMarker } from "../src/producers/transaction-marker.ts";
 import type { Batch } from "../src/types.ts";
@@ -31,11 +31,11 @@ export function testBatch(options: BatchOptions): Batch {
     : new TextEncoder().encode(options.payload ?? `payload of ${options.baseOffset}`);
   const bytes = new Uint8Array(HEADER_BYTES + payload.length);
   bytes.set(payload, HEADER_BYTES);
-  const facts = factsOf(options, bytes.length);
-  writeHeader(bytes, facts);
+  const meta = metaOf(options, bytes.length);
+  writeHeader(bytes, meta);
   const crc = crc32c(bytes.subarray(CRC_FROM));
   new DataView(bytes.buffer).setUint32(17, crc);
-  return { facts: { ...facts, crc }, bytes };
+  return { meta: { ...meta, crc }, bytes };
 }
 
 export function appendAll(log: PartitionLog, ...batches: readonly BatchOptions[]): void {
@@ -47,7 +47,7 @@ function markerRecord({ commits, coordinatorEpoch }: TransactionMarker): Uint8Ar
   return Uint8Array.of(32, 0, 0, 0, 8, 0, 0, 0, commits ? 1 : 0, 12, 0, 0, 0, 0, 0, coordinatorEpoch, 0);
 }
 
-function factsOf(options: BatchOptions, sizeBytes: number): BatchFacts {
+function metaOf(options: BatchOptions, sizeBytes: number): BatchMetadata {
   const records = options.records ?? 1;
   const isControl = options.isControl ?? options.marker !== undefined;
   const isTransactional = options.isTransactional ?? options.marker !== undefined;
@@ -69,20 +69,20 @@ function factsOf(options: BatchOptions, sizeBytes: number): BatchFacts {
   };
 }
 
-function writeHeader(bytes: Uint8Array, facts: BatchFacts): void {
+function writeHeader(bytes: Uint8Array, meta: BatchMetadata): void {
   const view = new DataView(bytes.buffer);
-  view.setBigInt64(0, BigInt(facts.baseOffset));
+  view.setBigInt64(0, BigInt(meta.baseOffset));
   view.setInt32(8, bytes.length - 12);
-  view.setInt32(12, facts.leaderEpoch);
+  view.setInt32(12, meta.leaderEpoch);
   view.setInt8(16, 2);
-  view.setInt16(21, facts.attributes);
-  view.setInt32(23, facts.lastOffset - facts.baseOffset);
-  view.setBigInt64(27, BigInt(facts.baseTimestampMs));
-  view.setBigInt64(35, BigInt(facts.maxTimestampMs));
-  view.setBigInt64(43, BigInt(facts.producerId));
-  view.setInt16(51, facts.producerEpoch);
-  view.setInt32(53, facts.baseSequence);
-  view.setInt32(57, facts.recordCount);
+  view.setInt16(21, meta.attributes);
+  view.setInt32(23, meta.lastOffset - meta.baseOffset);
+  view.setBigInt64(27, BigInt(meta.baseTimestampMs));
+  view.setBigInt64(35, BigInt(meta.maxTimestampMs));
+  view.setBigInt64(43, BigInt(meta.producerId));
+  view.setInt16(51, meta.producerEpoch);
+  view.setInt32(53, meta.baseSequence);
+  view.setInt32(57, meta.recordCount);
 }
 
 /** Castagnoli, reflected, a byte at a time: slow and obviously right. */

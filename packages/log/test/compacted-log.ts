@@ -28,7 +28,7 @@ export class TestLog {
   }
 
   commit(): void {
-    this.store.handOver();
+    this.store.submitWrites();
     this.store.disk.settle();
     this.log.setHighWatermark(this.log.durableEndOffset);
   }
@@ -43,7 +43,7 @@ export class TestLog {
       const piece = result.type === "read" ? result.batches : [];
       if (piece.length === 0) break;
       found.push(...piece);
-      from = Offset(piece.at(-1)!.facts.lastOffset + 1);
+      from = Offset(piece.at(-1)!.meta.lastOffset + 1);
     }
     return found;
   }

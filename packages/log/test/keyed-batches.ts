@@ -1,6 +1,6 @@
 /** Batches with keys and values in a JSON test format. Compaction decisions do not depend on the record encoding. */
 import { hash } from "node:crypto";
-import { type BatchFacts, Offset } from "@vitrine/core";
+import { type BatchMetadata, Offset } from "@vitrine/core";
 import type { RecordFormat } from "../src/compaction/compaction.ts";
 import { type TransactionMarker, transactionMarkerIn } from "../src/producers/transaction-marker.ts";
 import type { Batch } from "../src/types.ts";
@@ -38,15 +38,15 @@ export function keyedBatch({ baseOffset, records, ...rest }: KeyedBatch): Batch 
 }
 
 export function recordsOf(batch: Batch): TestRecord[] {
-  if (batch.facts.recordCount === 0 || transactionMarkerIn(batch.bytes)) return [];
+  if (batch.meta.recordCount === 0 || transactionMarkerIn(batch.bytes)) return [];
   return JSON.parse(decoder.decode(batch.bytes.subarray(HEADER_BYTES))) as TestRecord[];
 }
 
-export function horizonOf({ facts }: Batch): number | null {
-  return (facts.attributes & HORIZON) === 0 ? null : facts.baseTimestampMs;
+export function horizonOf({ meta }: Batch): number | null {
+  return (meta.attributes & HORIZON) === 0 ? null : meta.baseTimestampMs;
 }
 
-function factsIn(bytes: Uint8Array): BatchFacts {
+function metaIn(bytes: Uint8Array): BatchMetadata {
   const view = new DataView(bytes.buffer, bytes.byteOffset);
   const attributes = view.getInt16(21);
   const baseOffset = Number(view.getBigInt64(0));
@@ -96,7 +96,7 @@ function rebuilt(batch: Uint8Array, records: readonly TestRecord[], horizonMs: n
 export const jsonFormat: RecordFormat = {
   open: (batch) => {
     if (transactionMarkerIn(batch)) return { records: [], keep: (_, horizonMs) => withHorizon(batch, horizonMs) };
-    const records = recordsOf({ facts: factsIn(batch), bytes: batch });
+    const records = recordsOf({ meta: metaIn(batch), bytes: batch });
     return {
       records: records.map(({ offset, key, value }) => ({
         offset,
@@ -112,6 +112,6 @@ export const jsonFormat: RecordFormat = {
     };
   },
   withoutRecords: (batch) => rebuilt(batch, [], null),
-  facts: factsIn,
+  meta: metaIn,
   digest: (key) => hash("sha256", key, "buffer").subarray(0, 16),
 };

@@ -54,7 +54,7 @@ export function producersOf(entries: readonly ProducerEntry[]) {
 }
 
 export function identityOf(batch: Batch): string {
-  return `${batch.facts.baseOffset}-${batch.facts.lastOffset}@${batch.facts.leaderEpoch} ${new TextDecoder().decode(batch.bytes.subarray(61))}`;
+  return `${batch.meta.baseOffset}-${batch.meta.lastOffset}@${batch.meta.leaderEpoch} ${new TextDecoder().decode(batch.bytes.subarray(61))}`;
 }
 
 export function sizeOf(log: ModelLog): number {
@@ -64,5 +64,5 @@ export function sizeOf(log: ModelLog): number {
 export function keptFrom(log: ModelLog, keepBytes: number): number | null {
   let retained = 0;
   const first = log.batches.findLast((batch) => (retained += batch.bytes.byteLength) >= keepBytes);
-  return first && first !== log.batches[0] ? first.facts.baseOffset : null;
+  return first && first !== log.batches[0] ? first.meta.baseOffset : null;
 }

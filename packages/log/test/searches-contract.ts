@@ -16,7 +16,7 @@ export function testSearches(open: () => Promise<{ driver: StoreDriver; log: Par
     appendAll(log, ...times.map((timestampMs, i) => ({ baseOffset: i, timestampMs })));
     await broker.commit();
     const found = async (timestampMs: number, upTo = 6) =>
-      (await broker.findTimestamp(log, timestampMs, upTo))?.facts.baseOffset ?? null;
+      (await broker.findTimestamp(log, timestampMs, upTo))?.meta.baseOffset ?? null;
     expect(await Promise.all([0, 101, 301, 401, 501].map((time) => found(time)))).toEqual([0, 1, 3, 5, null]);
     expect(await found(301, 3)).toBe(null);
     expect(log.maxTimestampMs).toBe(500);
@@ -30,7 +30,7 @@ export function testSearches(open: () => Promise<{ driver: StoreDriver; log: Par
     const { driver: broker, log } = await open();
     appendAll(log, ...[300, 100, 300, 100, 300].map((timestampMs, i) => ({ baseOffset: i, timestampMs })));
     await broker.commit();
-    const from = async (offset: number) => (await broker.findTimestamp(log, 200, 5, offset))?.facts.baseOffset ?? null;
+    const from = async (offset: number) => (await broker.findTimestamp(log, 200, 5, offset))?.meta.baseOffset ?? null;
     expect(await Promise.all([0, 1, 3, 4].map(from))).toEqual([0, 2, 4, 4]);
     expect(await broker.findTimestamp(log, 200, 4, 3)).toBe(null);
   });
@@ -57,30 +57,31 @@ export function testSearches(open: () => Promise<{ driver: StoreDriver; log: Par
     for (const batch of batches) log.append(batch);
     await broker.commit();
     expect(log.sizeBytes).toBe(600);
-    expect(await broker.findKept(log, 250)).toBe(3);
-    expect(await broker.findKept(log, 300)).toBe(3);
-    expect(await broker.findKept(log, 301)).toBe(2);
-    expect(await broker.findKept(log, 600)).toBe(null);
-    expect(await broker.findKept(log, 10_000)).toBe(null);
+    expect(await broker.findSizeRetentionOffset(log, 250)).toBe(3);
+    expect(await broker.findSizeRetentionOffset(log, 300)).toBe(3);
+    expect(await broker.findSizeRetentionOffset(log, 301)).toBe(2);
+    expect(await broker.findSizeRetentionOffset(log, 600)).toBe(null);
+    expect(await broker.findSizeRetentionOffset(log, 10_000)).toBe(null);
   });
 
   test("L65 time-based retention stops at the first unexpired batch, using the append time if it has no timestamp", async () => {
     const { driver: broker, log } = await open();
-    expect(await broker.findYoung(log, 0)).toBe(null);
+    expect(await broker.findTimeRetentionOffset(log, 0)).toBe(null);
     appendAll(log, { baseOffset: 0, timestampMs: 300 }, { baseOffset: 1, records: 2, timestampMs: 100 });
     await broker.commit(1000);
     appendAll(log, { baseOffset: 3, timestampMs: -1 });
     await broker.commit(500);
     appendAll(log, { baseOffset: 4, timestampMs: -1 }, { baseOffset: 5, timestampMs: 200 });
     await broker.commit(600);
-    const young = () => Promise.all([300, 301, 500, 501, 600, 601].map((sinceMs) => broker.findYoung(log, sinceMs)));
+    const young = () =>
+      Promise.all([300, 301, 500, 501, 600, 601].map((sinceMs) => broker.findTimeRetentionOffset(log, sinceMs)));
     expect(await young()).toEqual([null, 3, 3, 4, 4, 6]);
     // Timestamp searches ignore append times.
     expect(log.maxTimestampMs).toBe(300);
     expect(await broker.findTimestamp(log, 301, 6)).toBe(null);
     await broker.restart();
     const again = broker.log(log.descriptor.key);
-    expect(await broker.findYoung(again, 501)).toBe(4);
+    expect(await broker.findTimeRetentionOffset(again, 501)).toBe(4);
     expect(again.maxTimestampMs).toBe(300);
   });
 }

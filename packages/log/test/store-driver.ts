@@ -77,8 +77,8 @@ export class StoreDriver {
     return log;
   }
 
-  handOver(wallMs?: number): Ticket {
-    const ticket = this.store.handOver(wallMs === undefined ? {} : { wallMs });
+  submitWrites(wallMs?: number): Ticket {
+    const ticket = this.store.submitWrites(wallMs === undefined ? {} : { wallMs });
     this.#lastTicket = ticket;
     return ticket;
   }
@@ -89,7 +89,7 @@ export class StoreDriver {
 
   /** Submits the queued writes and waits for their commit. */
   async commit(wallMs?: number): Promise<void> {
-    this.handOver(wallMs);
+    this.submitWrites(wallMs);
     await this.#until(() => this.store.committedTicket >= this.#lastTicket, "everything to be committed");
   }
 
@@ -100,7 +100,7 @@ export class StoreDriver {
 
   /** Shuts down cleanly and reopens. */
   async restart(brokerEpoch = 5): Promise<void> {
-    this.handOver();
+    this.submitWrites();
     await this.store.close(brokerEpoch);
     this.#adopt(await this.#harness.reopen());
   }
@@ -124,7 +124,7 @@ export class StoreDriver {
     log: PartitionLog,
     spec: ReadSpec,
   ): Promise<{ readonly batches: readonly Batch[]; readonly aborted: readonly AbortedTransaction[] }> {
-    const requested = { ...spec, tellsAborted: true };
+    const requested = { ...spec, includesAborted: true };
     const tail = log.readTail(requested);
     const read = tail.kind === "cold" ? await this.query((id) => log.readCold(id, requested)) : tail;
     if (!("batches" in read) || !read.aborted) throw new Error(`unexpected ${JSON.stringify(read)}`);
@@ -139,7 +139,7 @@ export class StoreDriver {
       if (typeof piece === "string") throw new Error(`read at ${at}: ${piece}`);
       if (piece.length === 0) break;
       all.push(...piece);
-      at = piece.at(-1)!.facts.lastOffset + 1;
+      at = piece.at(-1)!.meta.lastOffset + 1;
     }
     return all;
   }
@@ -152,14 +152,14 @@ export class StoreDriver {
     return result.type === "found" ? result.batch : null;
   }
 
-  async findKept(log: PartitionLog, bytes: number): Promise<number | null> {
-    const result = await this.query((id) => log.findKept(id, bytes));
+  async findSizeRetentionOffset(log: PartitionLog, bytes: number): Promise<number | null> {
+    const result = await this.query((id) => log.findSizeRetentionOffset(id, bytes));
     expect(result.type).toBe("kept");
     return result.type === "kept" ? result.offset : null;
   }
 
-  async findYoung(log: PartitionLog, sinceMs: number): Promise<number | null> {
-    const result = await this.query((id) => log.findYoung(id, sinceMs));
+  async findTimeRetentionOffset(log: PartitionLog, sinceMs: number): Promise<number | null> {
+    const result = await this.query((id) => log.findTimeRetentionOffset(id, sinceMs));
     expect(result.type).toBe("kept");
     return result.type === "kept" ? result.offset : null;
   }

@@ -63,11 +63,7 @@ class StoreModel {
       case "append":
         return this.#append(key, log, command);
       case "truncate": {
-        const cuts = [
-          ...before.batches.map(({ facts }) => facts.baseOffset as number),
-          before.logEnd,
-          before.logEnd + 3,
-        ];
+        const cuts = [...before.batches.map(({ meta }) => meta.baseOffset as number), before.logEnd, before.logEnd + 3];
         const cut = pickOf(
           cuts.filter((offset) => offset >= before.highWatermark && offset >= before.logStart),
           command.pick,
@@ -77,7 +73,7 @@ class StoreModel {
       }
       case "truncate-unclean": {
         const cut = pickOf(
-          [...before.batches.map(({ facts }) => facts.baseOffset as number), before.logEnd],
+          [...before.batches.map(({ meta }) => meta.baseOffset as number), before.logEnd],
           command.pick,
         );
         log.truncateTo(Offset(cut), { unclean: true });
@@ -102,7 +98,7 @@ class StoreModel {
         this.#logs.set(key, EMPTY);
         return;
       case "high-watermark": {
-        const ends = [log.durableEndOffset as number, ...before.batches.map(({ facts }) => facts.lastOffset + 1)];
+        const ends = [log.durableEndOffset as number, ...before.batches.map(({ meta }) => meta.lastOffset + 1)];
         const offset = pickOf(
           ends.filter((end) => end >= before.highWatermark && end <= log.durableEndOffset),
           command.pick,
@@ -116,7 +112,7 @@ class StoreModel {
         log.setLogStartOffset(Offset(offset));
         return this.#set(key, log, {
           logStart: offset,
-          batches: before.batches.filter(({ facts }) => facts.lastOffset >= offset),
+          batches: before.batches.filter(({ meta }) => meta.lastOffset >= offset),
         });
       }
       case "compact":
@@ -176,10 +172,10 @@ class StoreModel {
       expect(log.durableEndOffset).toBeLessThanOrEqual(log.logEndOffset);
       const disk = new Set((onDisk.logs.get(key)?.batches ?? []).map(identityOf));
       for (const batch of expected.batches)
-        if (batch.facts.lastOffset < log.durableEndOffset)
+        if (batch.meta.lastOffset < log.durableEndOffset)
           expect(
             this.#identitiesOf(batch).some((identity) => disk.has(identity)),
-            `durable batch at ${batch.facts.baseOffset} of ${key}`,
+            `durable batch at ${batch.meta.baseOffset} of ${key}`,
           ).toBe(true);
     }
   }
@@ -193,7 +189,8 @@ class StoreModel {
       expect(log.sizeBytes).toBe(sizeOf(expected));
       await this.#read(key, log, 0);
       const keepBytes = Math.floor(sizeOf(expected) / 2);
-      if (keepBytes > 0) expect(await this.#driver.findKept(log, keepBytes)).toBe(keptFrom(expected, keepBytes));
+      if (keepBytes > 0)
+        expect(await this.#driver.findSizeRetentionOffset(log, keepBytes)).toBe(keptFrom(expected, keepBytes));
     }
     expect(this.#driver.store.health.uncommittedBytes).toBe(0);
   }
@@ -233,7 +230,7 @@ class StoreModel {
     const epoch = Math.max(0, log.epochs.latestEpoch);
     const batch = testBatch({ baseOffset: before.logEnd, epoch, producerId, marker });
     log.append(batch);
-    const aborted = marker.commits ? [] : [{ ...begun, lastOffset: batch.facts.lastOffset }];
+    const aborted = marker.commits ? [] : [{ ...begun, lastOffset: batch.meta.lastOffset }];
     this.#set(key, log, {
       batches: [...before.batches, batch],
       aborted: [...before.aborted, ...aborted],
@@ -247,12 +244,12 @@ class StoreModel {
   #compact(key: LogKey, log: PartitionLog, { pick, fates, last }: Command & { readonly do: "compact" }): void {
     const before = this.#logs.get(key)!;
     const end = Math.min(log.highWatermark, log.durableEndOffset);
-    const settled = before.batches.filter(({ facts }) => facts.lastOffset < end);
+    const settled = before.batches.filter(({ meta }) => meta.lastOffset < end);
     if (settled.length === 0) return;
     const first = pick % settled.length;
     const range = settled.slice(first, first + 1 + (last % (settled.length - first)));
-    const from = Offset(Math.max(before.logStart, range[0]!.facts.baseOffset));
-    const upTo = Offset(range.at(-1)!.facts.lastOffset + 1);
+    const from = Offset(Math.max(before.logStart, range[0]!.meta.baseOffset));
+    const upTo = Offset(range.at(-1)!.meta.lastOffset + 1);
     const survivors = range.flatMap((batch, at) => {
       const fate = (fates >> (at % 16)) & 3;
       if (fate === 0) return [];
@@ -261,16 +258,16 @@ class StoreModel {
     log.replace(from, upTo, survivors);
     log.setCleanedTo(upTo, true);
     const others = (isBefore: boolean) =>
-      before.batches.filter(({ facts }) => (isBefore ? facts.lastOffset < from : facts.lastOffset >= upTo));
+      before.batches.filter(({ meta }) => (isBefore ? meta.lastOffset < from : meta.lastOffset >= upTo));
     const batches = [...others(true), ...survivors, ...others(false)];
-    const left = new Set(batches.map(({ facts }) => facts.lastOffset));
+    const left = new Set(batches.map(({ meta }) => meta.lastOffset));
     const aborted = before.aborted.filter(({ lastOffset }) => left.has(lastOffset));
     this.#set(key, log, { batches, aborted, cleanedTo: upTo, cleanings: before.cleanings + 1 });
     this.#compactedIn.set(key, this.#driver.store.nextTicket);
   }
 
   #changed(batch: Batch): Batch {
-    const { baseOffset, lastOffset, leaderEpoch, maxTimestampMs } = batch.facts;
+    const { baseOffset, lastOffset, leaderEpoch, maxTimestampMs } = batch.meta;
     const changed = testBatch({
       baseOffset,
       records: lastOffset - baseOffset + 1,
@@ -298,7 +295,7 @@ class StoreModel {
     const before = this.#logs.get(key)!;
     const logEnd = Math.min(before.logEnd, cut);
     this.#set(key, log, {
-      batches: before.batches.filter(({ facts }) => facts.lastOffset < cut),
+      batches: before.batches.filter(({ meta }) => meta.lastOffset < cut),
       aborted: before.aborted.filter(({ lastOffset }) => lastOffset < cut),
       logEnd,
       logStart: Math.min(before.logStart, logEnd),
@@ -314,7 +311,7 @@ class StoreModel {
 
   #submitWrites(): void {
     const before = this.#driver.lastTicket;
-    const ticket = this.#driver.handOver();
+    const ticket = this.#driver.submitWrites();
     const snapshot = { ticket, logs: new Map(this.#logs), quorumState: this.#quorumState };
     if (ticket > before) this.#snapshots.push(snapshot);
   }
@@ -323,14 +320,14 @@ class StoreModel {
     await this.#whenCompacted(key);
     const expected = this.#logs.get(key)!;
     const from = expected.logStart + (pick % (expected.logEnd - expected.logStart + 1));
-    const wanted = expected.batches.filter(({ facts }) => facts.lastOffset >= from);
+    const wanted = expected.batches.filter(({ meta }) => meta.lastOffset >= from);
     expect((await this.#driver.readAll(log, from, expected.logEnd, 20 + pick)).map(identityOf)).toEqual(
       wanted.map(identityOf),
     );
     if (wanted.length === 0) return;
     const spec = { from: Offset(from), upTo: Offset(expected.logEnd), maxBytes: 20 + pick };
     const { batches, aborted } = await this.#driver.readCommitted(log, spec);
-    const end = batches.at(-1)!.facts.lastOffset;
+    const end = batches.at(-1)!.meta.lastOffset;
     expect(aborted.map(({ producerId, firstOffset }) => [firstOffset, producerId])).toEqual(
       expected.aborted
         .filter(({ firstOffset, lastOffset }) => lastOffset >= from && firstOffset <= end)
@@ -344,7 +341,7 @@ class StoreModel {
     const expected = this.#logs.get(key)!;
     const timestampMs = 1000 + (pick % 60);
     const wanted = expected.batches.find(
-      ({ facts }) => facts.maxTimestampMs >= timestampMs && facts.lastOffset < expected.logEnd,
+      ({ meta }) => meta.maxTimestampMs >= timestampMs && meta.lastOffset < expected.logEnd,
     );
     const found = await this.#driver.findTimestamp(log, timestampMs, expected.logEnd);
     expect(found && identityOf(found)).toEqual((wanted && identityOf(wanted)) ?? null);

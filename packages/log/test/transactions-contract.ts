@@ -32,7 +32,7 @@ export function testTransactions(open: (tailBytesMax: number) => Promise<{ drive
     for (let at = from; at < upTo;) {
       const read = await driver.readCommitted(log, { from: Offset(at), upTo: Offset(upTo), maxBytes: 1 << 20 });
       for (const { producerId, firstOffset } of read.aborted) found.add(`${producerId}@${firstOffset}`);
-      at = (read.batches.at(-1)?.facts.lastOffset ?? upTo) + 1;
+      at = (read.batches.at(-1)?.meta.lastOffset ?? upTo) + 1;
     }
     return [...found].join(" ");
   };
@@ -121,7 +121,7 @@ export function testTransactions(open: (tailBytesMax: number) => Promise<{ drive
     await driver.commit();
     log.setHighWatermark(Offset(6));
     const [, first, , second] = await driver.readAll(log, 0, 6);
-    const emptied = { ...second!, facts: { ...second!.facts, recordCount: 0 } };
+    const emptied = { ...second!, meta: { ...second!.meta, recordCount: 0 } };
     log.replace(Offset(0), Offset(4), [first!, emptied]);
     await driver.commit();
     expect(await abortedFrom(driver, log, 0, 6)).toBe("1@0 3@4");

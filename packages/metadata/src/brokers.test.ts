@@ -124,7 +124,7 @@ test("M14 a session expires exactly at the reported deadline", () => {
 test("M14 the broker in the controller's own process never times out, however late its heartbeats are", () => {
   const cluster = TestCluster.of(2, { autoLeaderRebalance: false });
   cluster.nowMs += 9_000;
-  cluster.controller.hear(1, cluster.nowMs);
+  cluster.controller.recordContact(1, cluster.nowMs);
   cluster.run({ type: "tick" });
   expect([1, 2].map((id) => cluster.image.brokers.get(id)!.fenced)).toEqual([false, true]);
 });

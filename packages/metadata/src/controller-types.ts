@@ -163,7 +163,7 @@ export interface AuditContext {
 /** On whose behalf a command runs; empty for the controller's own. Changes are audited only if an actor is given. */
 export interface CommandSource {
   readonly principal?: Principal;
-  readonly asked?: AuditContext;
+  readonly audit?: AuditContext;
 }
 
 /** A command, such as `{ type: "createTopics", request }`. */

@@ -78,7 +78,7 @@ export class Controller {
     );
     const draft = new Draft(this.#image, at, this.#epoch);
     const reply = this.#handlers[command.type](this.#control, draft, command);
-    if (command.asked) logAction(draft, this.#image, command as Command, command.asked);
+    if (command.audit) logAction(draft, this.#image, command as Command, command.audit);
     this.#image = draft.image;
     return { records: draft.records, reply, endOffset: draft.endOffset, events: draft.events };
   }
@@ -100,7 +100,7 @@ export class Controller {
   }
 
   /** The broker in the controller's own process never times out: it is running whenever the controller is. */
-  hear(brokerId: number, nowMs: number): void {
+  recordContact(brokerId: number, nowMs: number): void {
     this.#control.sessions.recordContact(brokerId, nowMs);
   }
 

@@ -1,6 +1,6 @@
 import { ZERO_UUID } from "@vitrine/core";
 import { describe, expect, test } from "vitest";
-import { expectSame } from "../test/judge.ts";
+import { expectSame } from "../test/invariants.ts";
 import { MemorySite } from "../test/memory-site.ts";
 import { DAY_MS } from "../test/model.ts";
 import { type RunOptions, runMove } from "../test/run-move.ts";

@@ -11,14 +11,14 @@ const run = (options: Omit<ModelOptions, "source" | "target" | "burst">) => {
 };
 
 test.each(KINDS)("%s topic: after random changes and kills, a successful move leaves the same data", async (kind) => {
-  let [killed, judged] = [0, 0];
+  let [killed, verified] = [0, 0];
   for (let seed = 1; seed <= SEEDS; seed++) {
     const outcome = await run({ seed, kind, rounds: 8 });
     killed += outcome.killed;
-    judged += outcome.judged;
+    verified += outcome.verified;
   }
   expect(killed).toBeGreaterThan(4 * SEEDS);
-  expect(judged).toBeGreaterThan(4 * SEEDS);
+  expect(verified).toBeGreaterThan(4 * SEEDS);
 });
 
 test.each(KINDS)("%s topic: the same holds for a kill before or after each single write", async (kind) => {

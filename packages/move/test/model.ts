@@ -3,7 +3,7 @@
  */
 import { type Random, randomBelow, seededRandom } from "@vitrine/core";
 import { expect } from "vitest";
-import { expectProgressKept, expectSame, GROUPS, progressKey } from "./judge.ts";
+import { expectProgressKept, expectSame, GROUPS, progressKey } from "./invariants.ts";
 import { runMove } from "./run-move.ts";
 import type { ModelRecord, ModelSettings, Site } from "./site.ts";
 
@@ -39,7 +39,7 @@ export interface ModelOptions {
 
 export interface ModelOutcome {
   readonly killed: number;
-  readonly judged: number;
+  readonly verified: number;
 }
 
 export async function runModel(options: ModelOptions): Promise<ModelOutcome> {
@@ -81,7 +81,7 @@ class Model {
 
   async run(): Promise<ModelOutcome> {
     const { rounds, killAt } = this.#options;
-    let [killed, judged] = [0, 0];
+    let [killed, verified] = [0, 0];
     await this.#source.createTopic(this.#topic, this.#partitions, this.#settings);
     for (let round = 0; round < rounds; round++) {
       await this.#change(8);
@@ -89,10 +89,10 @@ class Model {
         if (await this.#killedRun(killAt ?? this.#below(16))) killed += 1;
         await this.#change(3);
       }
-      if (await this.#fullRun()) judged += 1;
+      if (await this.#fullRun()) verified += 1;
     }
     await this.#endTransaction?.(false);
-    return { killed, judged };
+    return { killed, verified };
   }
 
   async #killedRun(killAt: number): Promise<boolean> {

@@ -1,5 +1,5 @@
 /** Multi-step cluster operations, with the result types of the public API. */
-export type { Lab, LabPrognosis, LabRun } from "./cluster/lab.ts";
+export type { Lab, LabPreview, LabRun } from "./cluster/lab.ts";
 export type { ProcessCommand, ProcessControl, ProcessResult } from "./cluster/process-control.ts";
 export { resetCluster } from "./cluster/reset-cluster.ts";
 export { CommittedTimes, type TimeQuery } from "./groups/committed-times.ts";
@@ -16,9 +16,9 @@ export {
 } from "./groups/reset-offsets.ts";
 export { problemOf } from "./problems/failure-problems.ts";
 export {
-  foreseenProblem,
+  expectedProblem,
   ProblemError,
-  refuse,
+  throwProblem,
   rejectAs,
   rejectRequest,
   withSideEffects,

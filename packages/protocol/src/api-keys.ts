@@ -122,7 +122,7 @@ export const CLIENT_ADVERTISED: Advertised = new Map([
  * run different releases, and an unsupported version closes the connection. The gateway therefore stays with the first
  * release's versions and addresses topics by name.
  */
-export const GATEWAY_SPEAKS: Advertised = new Map([
+export const GATEWAY_VERSIONS: Advertised = new Map([
   ...CLIENT_ADVERTISED,
   [ApiKey.Produce, { min: 3, max: 11 }],
   [ApiKey.Fetch, { min: 4, max: 12 }],

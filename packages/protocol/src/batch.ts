@@ -2,7 +2,7 @@
  * Reads and patches the 61-byte header of a v2 record batch (KIP-98) without decoding its records. Pure, so state
  * machines and the browser can use it. Entry point: `@vitrine/protocol/batch`.
  */
-import { Offset, type BatchFacts } from "@vitrine/core";
+import { Offset, type BatchMetadata } from "@vitrine/core";
 
 /** Bytes of a batch before its first record. */
 export const BATCH_HEADER_BYTES = 61;
@@ -41,7 +41,7 @@ export interface BatchError {
 }
 
 /** Reads the header at `at`. The CRC is not checked here. */
-export function readBatchFacts(bytes: Uint8Array, at = 0): BatchFacts | BatchError {
+export function readBatchMetadata(bytes: Uint8Array, at = 0): BatchMetadata | BatchError {
   const left = bytes.length - at;
   if (left < BATCH_PREFIX_BYTES) return truncated(left);
   const view = new DataView(bytes.buffer, bytes.byteOffset + at, left);
@@ -91,7 +91,7 @@ export function readBatchFacts(bytes: Uint8Array, at = 0): BatchFacts | BatchErr
   };
 }
 
-export function isBatchError(result: BatchFacts | BatchError): result is BatchError {
+export function isBatchError(result: BatchMetadata | BatchError): result is BatchError {
   return "reason" in result;
 }
 
@@ -106,7 +106,7 @@ export function patchBatch(bytes: Uint8Array, baseOffset: number, leaderEpoch: n
 /** One batch of a records field, as a view. */
 export interface BatchSlice {
   readonly bytes: Uint8Array;
-  readonly facts: BatchFacts;
+  readonly meta: BatchMetadata;
 }
 
 /**
@@ -116,10 +116,10 @@ export interface BatchSlice {
 export function splitBatches(bytes: Uint8Array): { readonly batches: BatchSlice[]; readonly error: BatchError | null } {
   const batches: BatchSlice[] = [];
   for (let at = 0; at < bytes.length;) {
-    const facts = readBatchFacts(bytes, at);
-    if (isBatchError(facts)) return { batches, error: facts.reason === "truncated" ? null : facts };
-    batches.push({ bytes: bytes.subarray(at, at + facts.sizeBytes), facts });
-    at += facts.sizeBytes;
+    const meta = readBatchMetadata(bytes, at);
+    if (isBatchError(meta)) return { batches, error: meta.reason === "truncated" ? null : meta };
+    batches.push({ bytes: bytes.subarray(at, at + meta.sizeBytes), meta });
+    at += meta.sizeBytes;
   }
   return { batches, error: null };
 }

@@ -4,7 +4,7 @@
  */
 import { KEY_SEARCH_TAG, numbersTag, tagNumbers, type UnknownTag } from "./tags.ts";
 
-export interface KeyQuestion {
+export interface KeySearchQuery {
   /** `hashOfKeyText` */
   readonly hash: number;
   readonly from: number;
@@ -14,7 +14,7 @@ export interface KeyQuestion {
   readonly order: "newest" | "oldest";
 }
 
-export interface KeyAnswer {
+export interface KeySearchResult {
   /** In search order. In the searched part, no record outside these ranges has the key. */
   readonly spans: readonly { readonly from: number; readonly upTo: number }[];
   /** The extent of the search: everything from this offset up if it ran newest first, otherwise everything below it. */
@@ -25,22 +25,22 @@ export interface KeyAnswer {
 
 type Tagged = { readonly unknownTags?: readonly UnknownTag[] };
 
-export function keyQuestionTag({ hash, from, upTo, order }: KeyQuestion): UnknownTag {
+export function keyQueryTag({ hash, from, upTo, order }: KeySearchQuery): UnknownTag {
   return numbersTag(KEY_SEARCH_TAG, [hash, from, upTo, order === "newest" ? 1 : 0]);
 }
 
-export function keyQuestionOf(partition: Tagged): KeyQuestion | null {
+export function keyQueryOf(partition: Tagged): KeySearchQuery | null {
   const numbers = tagNumbers(partition, KEY_SEARCH_TAG);
   if (numbers?.length !== 4) return null;
   const [hash, from, upTo, isNewest] = numbers as [number, number, number, number];
   return { hash, from, upTo, order: isNewest === 1 ? "newest" : "oldest" };
 }
 
-export function keyAnswerTag({ spans, reached, indexed }: KeyAnswer): UnknownTag {
+export function keyResultTag({ spans, reached, indexed }: KeySearchResult): UnknownTag {
   return numbersTag(KEY_SEARCH_TAG, [reached, indexed, ...spans.flatMap(({ from, upTo }) => [from, upTo])]);
 }
 
-export function keyAnswerOf(partition: Tagged): KeyAnswer | null {
+export function keyResultOf(partition: Tagged): KeySearchResult | null {
   const numbers = tagNumbers(partition, KEY_SEARCH_TAG);
   if (numbers === null || numbers.length < 2 || numbers.length % 2 !== 0) return null;
   const spans = [];

@@ -35,7 +35,7 @@ export type PeerEvent =
   | { readonly type: "refused"; readonly nodeId: NodeId };
 
 /** Selects the connection for a request, so that one kind of traffic cannot block another. */
-export type Lane =
+export type ConnectionKind =
   | "control"
   | "vote"
   | "raft"
@@ -57,10 +57,16 @@ export interface PeerNetwork {
   setEndpoints(endpoints: readonly PeerEndpoint[]): void;
   /**
    * Calls `onResult` exactly once. Responses on a connection arrive in order, so a parked fetch would block later
-   * requests. Requests in one lane share a connection, and different lanes never do. The lanes "poll" (readers) and
+   * requests. Requests of one kind share a connection, and different kinds never do. The kinds "poll" (readers) and
    * "follow" (followers) are separate pools, in which each waiting request has its own connection.
    */
-  request(to: NodeId, lane: Lane, request: ApiRequest, timeoutMs: number, onResult: (result: PeerResult) => void): void;
+  request(
+    to: NodeId,
+    connectionKind: ConnectionKind,
+    request: ApiRequest,
+    timeoutMs: number,
+    onResult: (result: PeerResult) => void,
+  ): void;
   /** Opens a connection if there is none; the outcome is a PeerEvent. */
   probe(to: NodeId): void;
   onPeerEvent(listener: (event: PeerEvent) => void): void;

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import {
   buildBatch,
   COMPRESSIONS,
-  readBatchFacts,
+  readBatchMetadata,
   readRecords,
   recordFormat,
   type RecordToWrite,
@@ -49,17 +49,17 @@ test.each(COMPRESSIONS)(
           const after = opened.keep(indexes, deleteHorizonMs);
           expect(plain(readRecords(after))).toEqual(plain(indexes.map((index) => before[index]!)));
           expect(verifyBatchCrc(after)).toBe(true);
-          const facts = recordFormat.facts(after);
-          expect(facts).toMatchObject({ ...producer, baseOffset: 1000, leaderEpoch: 3, recordCount: indexes.length });
-          expect(facts.lastOffset).toBe(recordFormat.facts(batch).lastOffset);
-          expect(facts.maxTimestampMs).toBe(Math.max(...indexes.map((index) => records[index]!.timestampMs)));
-          expect(facts.attributes & 7).toBe(COMPRESSIONS.indexOf(compression));
+          const meta = recordFormat.meta(after);
+          expect(meta).toMatchObject({ ...producer, baseOffset: 1000, leaderEpoch: 3, recordCount: indexes.length });
+          expect(meta.lastOffset).toBe(recordFormat.meta(batch).lastOffset);
+          expect(meta.maxTimestampMs).toBe(Math.max(...indexes.map((index) => records[index]!.timestampMs)));
+          expect(meta.attributes & 7).toBe(COMPRESSIONS.indexOf(compression));
           // KIP-534: the attribute bit is set, and the base timestamp is the horizon.
-          expect((facts.attributes & 0x40) !== 0).toBe(deleteHorizonMs !== null);
-          if (deleteHorizonMs !== null) expect(facts.baseTimestampMs).toBe(deleteHorizonMs);
+          expect((meta.attributes & 0x40) !== 0).toBe(deleteHorizonMs !== null);
+          if (deleteHorizonMs !== null) expect(meta.baseTimestampMs).toBe(deleteHorizonMs);
           const again = recordFormat.open(after).keep([0], null);
           expect(plain(readRecords(again))).toEqual(plain([before[indexes[0]!]!]));
-          expect(recordFormat.facts(again).attributes).toBe(facts.attributes);
+          expect(recordFormat.meta(again).attributes).toBe(meta.attributes);
         },
       ),
       { numRuns: 40 },
@@ -75,7 +75,7 @@ test.each([
   const batch = buildBatch([{ key: new Uint8Array(1), value: null, timestampMs }]);
   const after = recordFormat.open(batch).keep([0], wantedMs);
   expect(readRecords(after)[0]!.timestampMs).toBe(timestampMs);
-  const { attributes, baseTimestampMs } = recordFormat.facts(after);
+  const { attributes, baseTimestampMs } = recordFormat.meta(after);
   expect(attributes & 0x40 ? baseTimestampMs : null).toBe(horizonMs);
 });
 
@@ -91,7 +91,7 @@ test("an empty batch keeps its offsets, producer and sequence, as in Kafka", () 
   const empty = recordFormat.withoutRecords(recordFormat.open(batch).keep([0, 1], 5000));
   expect(empty).toHaveLength(61);
   expect(verifyBatchCrc(empty)).toBe(true);
-  expect(readBatchFacts(empty)).toMatchObject({
+  expect(readBatchMetadata(empty)).toMatchObject({
     baseOffset: 7,
     lastOffset: 8,
     recordCount: 0,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { Uuid } from "@vitrine/core";
-import { CLIENT_ADVERTISED, GATEWAY_SPEAKS, isServed, newestVersion, PEER_ADVERTISED } from "../src/api-keys.ts";
+import { CLIENT_ADVERTISED, GATEWAY_VERSIONS, isServed, newestVersion, PEER_ADVERTISED } from "../src/api-keys.ts";
 import { decodeRequest, decodeResponse, peekRequest } from "../src/decode.ts";
 import {
   apiVersionRows,
@@ -163,8 +163,8 @@ describe("versions", () => {
   test("peers use the newest versions, clients the advertised ones, and the gateway those of the first release", () => {
     expect(newestVersion(PEER_ADVERTISED, ApiKey.Fetch)).toBe(18);
     expect(newestVersion(CLIENT_ADVERTISED, ApiKey.Metadata)).toBe(13);
-    expect(newestVersion(GATEWAY_SPEAKS, ApiKey.Fetch)).toBe(12);
-    expect(newestVersion(GATEWAY_SPEAKS, ApiKey.AddPartitionsToTxn)).toBe(3);
+    expect(newestVersion(GATEWAY_VERSIONS, ApiKey.Fetch)).toBe(12);
+    expect(newestVersion(GATEWAY_VERSIONS, ApiKey.AddPartitionsToTxn)).toBe(3);
     expect(newestVersion(CLIENT_ADVERTISED, ApiKey.Vote)).toBeNull();
   });
 

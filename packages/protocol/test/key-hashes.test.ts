@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { ProtocolError } from "../src/protocol-error.ts";
 import { murmur2 } from "../src/murmur2.ts";
-import { keyAnswerOf, keyAnswerTag, keyQuestionOf, keyQuestionTag } from "../src/key-search-tags.ts";
+import { keyResultOf, keyResultTag, keyQueryOf, keyQueryTag } from "../src/key-search-tags.ts";
 import { buildBatch } from "../src/records/build.ts";
 import { buildControlBatch } from "../src/records/control.ts";
 import { eachKeyHash, hashOfKeyText } from "../src/records/key-hashes.ts";
@@ -41,8 +41,8 @@ test("control records have no key hashes, and malformed records throw", () => {
 
 test("a key search query and its result round-trip through tags", () => {
   const query = { hash: 0xffff_ffff, from: 5, upTo: 2 ** 40, order: "newest" } as const;
-  expect(keyQuestionOf({ unknownTags: [keyQuestionTag(query)] })).toEqual(query);
+  expect(keyQueryOf({ unknownTags: [keyQueryTag(query)] })).toEqual(query);
   const result = { spans: [{ from: 7, upTo: 2 ** 40 }], reached: 6, indexed: 3 };
-  expect(keyAnswerOf({ unknownTags: [keyAnswerTag(result)] })).toEqual(result);
-  expect([keyQuestionOf({}), keyAnswerOf({})]).toEqual([null, null]);
+  expect(keyResultOf({ unknownTags: [keyResultTag(result)] })).toEqual(result);
+  expect([keyQueryOf({}), keyResultOf({})]).toEqual([null, null]);
 });

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
-import { BATCH_AT, BATCH_HEADER_BYTES, isBatchError, readBatchFacts } from "../src/batch.ts";
+import { BATCH_AT, BATCH_HEADER_BYTES, isBatchError, readBatchMetadata } from "../src/batch.ts";
 import { buildBatch, type RecordToWrite } from "../src/records/build.ts";
 import {
   compressionOf,
@@ -63,11 +63,11 @@ describe("a batch in the topic's own codec", () => {
       expect(codecOf(after)).toBe(to);
       expect(verifyBatchCrc(after)).toBe(true);
       expect(plainRecords(after)).toEqual(plainRecords(before));
-      const { crc, attributes, sizeBytes, ...facts } = readBatchFacts(before) as Exclude<
-        ReturnType<typeof readBatchFacts>,
+      const { crc, attributes, sizeBytes, ...meta } = readBatchMetadata(before) as Exclude<
+        ReturnType<typeof readBatchMetadata>,
         { reason: string }
       >;
-      expect(readBatchFacts(after)).toMatchObject(facts);
+      expect(readBatchMetadata(after)).toMatchObject(meta);
       expect([crc, attributes, sizeBytes]).not.toContain(undefined);
     },
   );
@@ -114,7 +114,7 @@ describe("a batch in the topic's own codec", () => {
     expect(verifyBatchCrc(check.bytes)).toBe(true);
     expect(codecOf(check.bytes)).toBe("snappy");
     expect(new Set(readRecords(check.bytes).map(({ timestampMs }) => timestampMs))).toEqual(new Set([NOW_MS + 5_000]));
-    expect(isBatchError(readBatchFacts(check.bytes))).toBe(false);
+    expect(isBatchError(readBatchMetadata(check.bytes))).toBe(false);
     expect(sent).toEqual(copy);
   });
 

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { seededRandom } from "@vitrine/core";
 import { describe, expect, test } from "vitest";
-import { BATCH_AT, isBatchError, patchBatch, readBatchFacts, splitBatches } from "../src/batch.ts";
+import { BATCH_AT, isBatchError, patchBatch, readBatchMetadata, splitBatches } from "../src/batch.ts";
 import { newLeaderChangeMessage, newSnapshotHeaderRecord } from "../src/gen/types.ts";
 import { metadataRecord } from "../src/metadata-record.ts";
 import { murmur2, partitionOfKey } from "../src/murmur2.ts";
@@ -63,8 +63,8 @@ describe("batches", () => {
         const back = readRecords(batch);
         expect(back.map(({ offset }) => offset)).toEqual(records.map((_, index) => baseOffset + index));
         expect(back.map(strip)).toEqual(records.map(strip));
-        const facts = readBatchFacts(batch);
-        expect(facts).toMatchObject({
+        const meta = readBatchMetadata(batch);
+        expect(meta).toMatchObject({
           baseOffset,
           leaderEpoch: 7,
           recordCount: records.length,
@@ -79,14 +79,18 @@ describe("batches", () => {
     const batch = buildBatch([{ key: null, value: text("x"), timestampMs: 5 }]);
     patchBatch(batch, 2 ** 40 + 3, 9);
     expect(verifyBatchCrc(batch)).toBe(true);
-    expect(readBatchFacts(batch)).toMatchObject({ baseOffset: 2 ** 40 + 3, lastOffset: 2 ** 40 + 3, leaderEpoch: 9 });
+    expect(readBatchMetadata(batch)).toMatchObject({
+      baseOffset: 2 ** 40 + 3,
+      lastOffset: 2 ** 40 + 3,
+      leaderEpoch: 9,
+    });
   });
 
   test("batches are split, and a truncated last batch is omitted", () => {
     const one = buildBatch([{ key: null, value: text("a"), timestampMs: 1 }]);
     const two = buildBatch([{ key: null, value: text("b"), timestampMs: 1 }], { baseOffset: 1 });
     const both = Buffer.concat([one, two]);
-    expect(splitBatches(both).batches.map(({ facts }) => facts.baseOffset)).toEqual([0, 1]);
+    expect(splitBatches(both).batches.map(({ meta }) => meta.baseOffset)).toEqual([0, 1]);
     for (let end = one.length; end < both.length; end++)
       expect(splitBatches(both.subarray(0, end))).toMatchObject({ batches: { length: 1 }, error: null });
   });
@@ -103,7 +107,7 @@ describe("batches", () => {
         }));
         const batch = buildBatch(records, { compression });
         for (let i = 0; i < 3; i++) batch[12 + (random.nextUint32() % (batch.length - 12))] = random.nextUint32();
-        if (isBatchError(readBatchFacts(batch))) return;
+        if (isBatchError(readBatchMetadata(batch))) return;
         try {
           readRecords(batch, 1_000_000);
         } catch (error) {
@@ -169,7 +173,7 @@ describe("produce validation", () => {
   };
 
   test("a valid batch is accepted with its parsed header", () => {
-    expect(validateProduceBatch(buildBatch(records), rules)).toMatchObject({ ok: true, facts: { recordCount: 2 } });
+    expect(validateProduceBatch(buildBatch(records), rules)).toMatchObject({ ok: true, meta: { recordCount: 2 } });
   });
 
   test.each<[string, string, Uint8Array | null, Partial<ProduceRules>]>([
@@ -226,7 +230,7 @@ describe("produce validation", () => {
   test("LogAppendTime replaces the client's timestamp without modifying the request", () => {
     const sent = buildBatch([{ key: null, value: text("x"), timestampMs: 5 }]);
     const check = validateProduceBatch(sent, { ...rules, timestampType: "LogAppendTime" });
-    expect(check).toMatchObject({ ok: true, facts: { maxTimestampMs: now } });
+    expect(check).toMatchObject({ ok: true, meta: { maxTimestampMs: now } });
     if (check.ok) expect(readRecords(check.bytes)[0]!.timestampMs).toBe(now);
     expect(readRecords(sent)[0]!.timestampMs).toBe(5);
   });
@@ -262,7 +266,7 @@ describe("internal records", () => {
       { type: "ABORT", coordinatorEpoch: 5 },
     ];
     const batch = buildControlBatch(records, 1);
-    expect(readBatchFacts(batch)).toMatchObject({ isControl: true });
+    expect(readBatchMetadata(batch)).toMatchObject({ isControl: true });
     expect(readControlBatch(batch)).toEqual(records);
   });
 });

@@ -127,8 +127,8 @@ describe.each(COMPRESSIONS)("a batch in %s", (codec) => {
     for (const maxTimestampMs of [-1, NOW_MS, NOW_MS + 10 * HOUR_MS]) {
       const sent = batchOf(records, codec, { maxTimestampMs });
       const copy = new Uint8Array(sent);
-      const { bytes, facts } = accepted(sent);
-      expect(facts.maxTimestampMs).toBe(NOW_MS + 90);
+      const { bytes, meta } = accepted(sent);
+      expect(meta.maxTimestampMs).toBe(NOW_MS + 90);
       expect(readRecords(bytes).map(({ timestampMs }) => timestampMs - NOW_MS)).toEqual([7, 90, -40]);
       expect(sent).toEqual(copy);
     }
@@ -141,15 +141,15 @@ describe.each(COMPRESSIONS)("a batch in %s", (codec) => {
       headers: i === 2 ? ([["trace", "x"]] as const) : [],
       timestampDelta: 100 * i,
     }));
-    const { bytes, facts, decodedRecords } = accepted(batchOf(records, codec, { producerId: 9 }));
+    const { bytes, meta, decodedRecords } = accepted(batchOf(records, codec, { producerId: 9 }));
     const read = readRecords(bytes);
     expect(read.map(({ offset }) => offset)).toEqual([0, 1, 2]);
     expect(read.map(({ key }) => text(key))).toEqual(["key 0", null, "key 2"]);
     expect(read.map(({ value }) => text(value))).toEqual(["one", "two", "three"]);
     expect(read.map(({ timestampMs }) => timestampMs - NOW_MS)).toEqual([0, 100, 200]);
     expect(read[2]!.headers.map(({ key, value }) => [key, text(value)])).toEqual([["trace", "x"]]);
-    expect(facts).toMatchObject({ producerId: 9, baseSequence: 5, recordCount: 3, lastOffset: 2 });
-    expect(facts.attributes & ATTRIBUTE.compressionMask).toBe(COMPRESSIONS.indexOf(codec));
+    expect(meta).toMatchObject({ producerId: 9, baseSequence: 5, recordCount: 3, lastOffset: 2 });
+    expect(meta.attributes & ATTRIBUTE.compressionMask).toBe(COMPRESSIONS.indexOf(codec));
     expect(decodedRecords).toBe(3);
   });
 
@@ -218,7 +218,7 @@ describe.each(COMPRESSIONS)("a batch in %s", (codec) => {
 
   test("B62 a client's LogAppendTime flag is cleared on a CreateTime topic, and rejected on a LogAppendTime topic", () => {
     const sent = batchOf(numbered(three), codec, { attributes: ATTRIBUTE.logAppendTime, maxTimestampMs: 5 });
-    expect(accepted(sent).facts).toMatchObject({ maxTimestampMs: NOW_MS, attributes: COMPRESSIONS.indexOf(codec) });
+    expect(accepted(sent).meta).toMatchObject({ maxTimestampMs: NOW_MS, attributes: COMPRESSIONS.indexOf(codec) });
     expect(validateProduceBatch(sent, { ...rules, timestampType: "LogAppendTime" })).toMatchObject({
       error: "INVALID_TIMESTAMP",
     });
@@ -230,8 +230,8 @@ describe.each(COMPRESSIONS)("a batch in %s", (codec) => {
       error: "INVALID_TIMESTAMP",
       recordErrors: [{ batchIndex: 1 }],
     });
-    const { facts } = accepted(batchOf(records, codec), { timestampType: "LogAppendTime" });
-    expect(facts.maxTimestampMs).toBe(NOW_MS);
+    const { meta } = accepted(batchOf(records, codec), { timestampType: "LogAppendTime" });
+    expect(meta.maxTimestampMs).toBe(NOW_MS);
   });
 
   test("B63 a missing key and an invalid timestamp are both reported, and the timestamp determines the error", () => {
@@ -265,9 +265,9 @@ const FROM_JAVA: readonly (readonly [codec: Compression, base64: string])[] = [
 
 test.each(FROM_JAVA)("B62 a batch of the Java client in %s passes as it was sent", (codec, base64) => {
   const sent = Buffer.from(base64, "base64");
-  const { bytes, facts } = accepted(sent, { nowMs: Date.UTC(2026, 11, 19) });
+  const { bytes, meta } = accepted(sent, { nowMs: Date.UTC(2026, 11, 19) });
   expect(bytes).toBe(sent);
-  expect(facts.attributes).toBe(COMPRESSIONS.indexOf(codec));
+  expect(meta.attributes).toBe(COMPRESSIONS.indexOf(codec));
   expect(readRecords(bytes).map(({ key, value }) => `${text(key)}: ${text(value)}`)).toEqual(
     [1, 2, 3, 4, 5, 6].map((number) => `k${number}: a value of many like it, number ${number}`),
   );
@@ -305,7 +305,7 @@ test("an lz4 block cannot exceed its frame's declared block size, which the size
 
 test("timestamp -1 passes the timestamp bounds, and any negative length is null, as in Kafka", () => {
   const bounded = { timestampBeforeMaxMs: HOUR_MS };
-  expect(accepted(batchOf(numbered(three), "none", { baseTimestampMs: -1 }), bounded).facts.maxTimestampMs).toBe(-1);
+  expect(accepted(batchOf(numbered(three), "none", { baseTimestampMs: -1 }), bounded).meta.maxTimestampMs).toBe(-1);
   const odd = accepted(batchOf(Uint8Array.of(12, 0, 0, 0, 3, 3, 0)));
   expect(readRecords(odd.bytes)).toMatchObject([{ key: null, value: null }]);
 });
@@ -349,8 +349,8 @@ describe("arbitrary records", () => {
         if (!check.ok) return;
         const read = readRecords(check.bytes);
         expect(read.map(({ offset }) => offset)).toEqual(read.map((_, index) => index));
-        expect(read).toHaveLength(check.facts.recordCount);
-        expect(check.facts.maxTimestampMs).toBe(Math.max(-1, ...read.map(({ timestampMs }) => timestampMs)));
+        expect(read).toHaveLength(check.meta.recordCount);
+        expect(check.meta.maxTimestampMs).toBe(Math.max(-1, ...read.map(({ timestampMs }) => timestampMs)));
       }),
       { numRuns: 1_000 },
     );

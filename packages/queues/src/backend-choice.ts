@@ -1,7 +1,7 @@
 /** Chooses the backend by what the cluster supports (QK1). */
 import type { Engine } from "@vitrine/engine";
 import { type Admin, anyBroker, brokerCall } from "@vitrine/kafka-client";
-import { refuse } from "@vitrine/operations";
+import { throwProblem } from "@vitrine/operations";
 import { ApiKey, jsonTag, newApiVersionsRequest, QUEUE_TAG, tagJson } from "@vitrine/protocol/types";
 import { VERSION } from "@vitrine/core";
 import { nativeStore, type QueueStore } from "./admin/store.ts";
@@ -50,14 +50,14 @@ async function detect(engine: Engine): Promise<Choice> {
   const response = await brokerCall(engine, ApiKey.ApiVersions, request, anyBroker(engine));
   const version = response.apiKeys.find(({ apiKey }) => apiKey === ApiKey.ShareFetch)?.maxVersion ?? -1;
   if (version < SHARE_FETCH_VERSION_MIN)
-    refuse(
+    throwProblem(
       unsupported(
         "queues need the share groups of Apache Kafka 4.2 or later, and these brokers are older",
         "upgrade the brokers, or use a consumer group: POST /groups/GROUP/members",
       ),
     );
   if (!response.finalizedFeatures.some(({ name, maxVersionLevel }) => name === "share.version" && maxVersionLevel > 0))
-    refuse(
+    throwProblem(
       unsupported(
         "queues need share groups, which are disabled in this cluster (share.version=0)",
         "enable them with kafka-features.sh upgrade --feature share.version=1",

@@ -12,7 +12,7 @@ import type {
 } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
 import { Admin, type ListedGroup } from "@vitrine/kafka-client";
-import { refuse } from "@vitrine/operations";
+import { throwProblem } from "@vitrine/operations";
 import { changeQueue, openQueue, putQueue, requireQueue } from "./admin/create.ts";
 import { describeQueue, listQueues, summarizeQueues, totalOf } from "./admin/describe.ts";
 import { deleteQueue, purgeQueue } from "./admin/remove.ts";
@@ -59,7 +59,7 @@ export class Queues {
       } catch (error) {
         if (!(error instanceof StaleTargetError)) throw error;
         this.#targets.forget(queue);
-        if (cached === undefined) refuse(unknownQueue(queue));
+        if (cached === undefined) throwProblem(unknownQueue(queue));
       }
     }
   }
@@ -97,7 +97,7 @@ export class Queues {
     const [{ members }, target] = await Promise.all([requireQueue(this.#admin, queue), readTarget(this.#admin, queue)]);
     const hint = `GET /queues/${encodeURIComponent(queue)} lists their gateways as members`;
     const all =
-      (await backend.workers?.(target)) ?? refuse(unsupported("Apache Kafka does not know HTTP workers", hint));
+      (await backend.workers?.(target)) ?? throwProblem(unsupported("Apache Kafka does not know HTTP workers", hint));
     const memberIds = new Set(members.map(({ memberId }) => memberId));
     return all.filter(({ worker }) => !memberIds.has(worker));
   }
@@ -110,7 +110,7 @@ export class Queues {
   async jobControl(): Promise<JobControl> {
     if ((await this.#choice.get()).backend instanceof NativeBackend) return JobControl.open(this.#admin.engine);
     const hint = "POST /queues/QUEUE/redrive without a mode copies the dead jobs back to their topic";
-    return refuse(unsupported("Apache Kafka cannot change the state of single jobs", hint));
+    return throwProblem(unsupported("Apache Kafka cannot change the state of single jobs", hint));
   }
 
   async runNow(queue: string, job: JobSource): Promise<void> {

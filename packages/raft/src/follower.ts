@@ -136,13 +136,13 @@ export function reviewAbstention(core: RaftCore): void {
 function appendAll(core: RaftCore, response: FetchResponse): void {
   const { log } = core;
   for (const batch of response.batches) {
-    const { facts } = batch;
+    const { meta } = batch;
     invariant(
-      facts.baseOffset === log.logEndOffset,
-      `leader ${response.leaderId} sent a batch at offset ${facts.baseOffset}, but the log ends at ` +
+      meta.baseOffset === log.logEndOffset,
+      `leader ${response.leaderId} sent a batch at offset ${meta.baseOffset}, but the log ends at ` +
         `${log.logEndOffset}`,
     );
-    invariant(facts.leaderEpoch <= core.epoch, `received a batch of epoch ${facts.leaderEpoch} in epoch ${core.epoch}`);
+    invariant(meta.leaderEpoch <= core.epoch, `received a batch of epoch ${meta.leaderEpoch} in epoch ${core.epoch}`);
     log.append(batch);
   }
   if (response.batches.length > 0) core.writtenTicket = core.store.nextTicket;

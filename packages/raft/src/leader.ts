@@ -48,12 +48,12 @@ export function becomeLeader(core: RaftCore, won: Candidate, nowMs: number): voi
 
 /** Asserts that a proposed batch starts at `baseOffset` and carries the current epoch. */
 export function checkBatch(core: RaftCore, batch: Batch, baseOffset: Offset): void {
-  const { facts } = batch;
+  const { meta } = batch;
   invariant(
-    facts.baseOffset === baseOffset,
-    `proposed a batch at offset ${facts.baseOffset}, but the log ends at ${baseOffset}`,
+    meta.baseOffset === baseOffset,
+    `proposed a batch at offset ${meta.baseOffset}, but the log ends at ${baseOffset}`,
   );
-  invariant(facts.leaderEpoch === core.epoch, `proposed a batch of epoch ${facts.leaderEpoch} in epoch ${core.epoch}`);
+  invariant(meta.leaderEpoch === core.epoch, `proposed a batch of epoch ${meta.leaderEpoch} in epoch ${core.epoch}`);
 }
 
 /** Runs check-quorum, sends BeginQuorumEpoch to voters that are not fetching, and completes parked fetches. */

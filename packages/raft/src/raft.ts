@@ -131,7 +131,7 @@ export class Raft {
     let end = firstOffset;
     for (const batch of batches) {
       checkBatch(core, batch, end);
-      end = Offset(batch.facts.lastOffset + 1);
+      end = Offset(batch.meta.lastOffset + 1);
     }
     invariant(end > firstOffset, "a proposal must not be empty");
     for (const batch of batches) core.log.append(batch);
@@ -145,7 +145,7 @@ export class Raft {
   }
 
   /** Resigns, and stays out of elections for long enough that each other voter gets a chance (R65). */
-  standAside(nowMs: number): void {
+  resignAndBackOff(nowMs: number): void {
     const { voters, timings } = this.#core.config;
     this.#core.ineligibleUntilMs = nowMs + 2 * voters.length * timings.electionTimeoutMs;
     this.resign(nowMs);

@@ -13,7 +13,7 @@ export function makeBatch(options: {
   const count = options.records ?? 1;
   return {
     bytes,
-    facts: {
+    meta: {
       baseOffset: Offset(options.baseOffset),
       lastOffset: Offset(options.baseOffset + count - 1),
       leaderEpoch: options.epoch,

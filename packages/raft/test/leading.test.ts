@@ -7,7 +7,7 @@ import { ScriptedNode, fetchRequest } from "./scripted-node.ts";
 describe("leading", () => {
   test("R9 a new leader appends a LeaderChange record and notifies the other voters", () => {
     const scripted = new ScriptedNode().lead();
-    expect(scripted.node.batches().map((batch) => batch.facts)).toMatchObject([
+    expect(scripted.node.batches().map((batch) => batch.meta)).toMatchObject([
       { baseOffset: 0, leaderEpoch: 1, isControl: true },
     ]);
     expect(scripted.wire.sent.filter(({ request }) => request.type === "beginQuorumEpoch").map(({ to }) => to)).toEqual(
@@ -98,7 +98,7 @@ describe("leading", () => {
       scripted.request(fetchRequest({ fetchOffset: Offset(1), lastFetchedEpoch: 1, highWatermark: 1 })),
     ).toBeUndefined();
     scripted.propose("a");
-    expect(scripted.wire.replies.at(-1)!.response).toMatchObject({ batches: [{ facts: { baseOffset: 1 } }] });
+    expect(scripted.wire.replies.at(-1)!.response).toMatchObject({ batches: [{ meta: { baseOffset: 1 } }] });
   });
 
   test("R14 a parked fetch completes when the high watermark advances or its deadline passes", () => {
@@ -127,7 +127,7 @@ describe("leading", () => {
     expect(scripted.request(fetchRequest({ replicaId: -1, maxWaitMs: 0 }), 9)).toMatchObject({ batches: [] });
     scripted.request(fetchRequest({ fetchOffset: Offset(1), lastFetchedEpoch: 1 }));
     expect(scripted.request(fetchRequest({ replicaId: -1, maxWaitMs: 0 }), 9)).toMatchObject({
-      batches: [{ facts: { baseOffset: 0 } }],
+      batches: [{ meta: { baseOffset: 0 } }],
     });
   });
 

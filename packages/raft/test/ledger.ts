@@ -168,11 +168,11 @@ export class Ledger {
   #read(node: TestNode, from: number): readonly Batch[] {
     const log = node.log!;
     const all = node.batches(from);
-    return all.filter((batch) => batch.facts.baseOffset >= from && batch.facts.lastOffset < log.highWatermark);
+    return all.filter((batch) => batch.meta.baseOffset >= from && batch.meta.lastOffset < log.highWatermark);
   }
 
   #compare(node: TestNode, batch: Batch): void {
-    const { baseOffset, lastOffset, leaderEpoch } = batch.facts;
+    const { baseOffset, lastOffset, leaderEpoch } = batch.meta;
     const known = this.#atBase.get(baseOffset);
     const text = textOf(batch);
     if (known !== undefined) {

@@ -135,7 +135,7 @@ export class Scenario implements Wire {
             this.#print(
               `${node.id}: ${node
                 .batches()
-                .map((b) => `${b.facts.baseOffset}@${b.facts.leaderEpoch} ${textOf(b)}`)
+                .map((b) => `${b.meta.baseOffset}@${b.meta.leaderEpoch} ${textOf(b)}`)
                 .join(" | ")}`,
             ),
           true,

@@ -45,7 +45,7 @@ export class TestDisk {
 
   /** Completes all pending cold reads. */
   completeReads(): void {
-    while (this.#store?.disk.answerRead());
+    while (this.#store?.disk.completeRead());
   }
 
   crash(surviving: number): void {
@@ -74,7 +74,7 @@ export class TestDisk {
     const log = this.#store?.logs.get(METADATA_LOG);
     if (!log) return [];
     const found: Batch[] = [];
-    for (let at = Math.max(from, log.logStartOffset); at < log.logEndOffset; at = found.at(-1)!.facts.lastOffset + 1) {
+    for (let at = Math.max(from, log.logStartOffset); at < log.logEndOffset; at = found.at(-1)!.meta.lastOffset + 1) {
       const spec: ReadSpec = { from: Offset(at), upTo: log.logEndOffset, maxBytes: 1 << 30 };
       const read = log.readTail(spec);
       if (read.kind === "cold") {

@@ -92,7 +92,7 @@ export class TestNode {
       retentionClass: "metadata",
     });
     // Commit the log's creation, as if the disk had been formatted earlier.
-    store.handOver();
+    store.submitWrites();
     this.disk.commitNext();
     this.#planted = new PlantedBugs(this.options.bugs ?? new Set(), voters, store, this.log);
     this.raft = new Raft(
@@ -171,7 +171,7 @@ export class TestNode {
   drain(): void {
     if (!this.raft || !this.store) return;
     const effects = this.raft.drainEffects();
-    this.store.handOver();
+    this.store.submitWrites();
     const { incarnation } = this;
     for (const effect of effects) {
       const gate = this.#planted?.onEffect(effect) ?? 0;

@@ -7,7 +7,7 @@
  * only in the same leader epoch and at the same position (KAFKA-13207).
  */
 import { type NodeId, Offset, invariant } from "@vitrine/core";
-import { readBatchFacts } from "@vitrine/protocol/batch";
+import { readBatchMetadata } from "@vitrine/protocol/batch";
 import { endOfEpoch, latestEpoch } from "./log-epochs.ts";
 import type { PartitionContext } from "./partition-context.ts";
 import type { FetchedData, FetchOutcome, FollowerFetchPosition } from "./types.ts";
@@ -142,22 +142,22 @@ export class Follower {
     const { log } = this.#context;
     let at = 0;
     while (at < records.length) {
-      const facts = readBatchFacts(records, at);
+      const meta = readBatchMetadata(records, at);
       // A partial batch at the end of a response is fetched again by the next request.
-      if ("reason" in facts) return facts.reason === "truncated" ? null : RETRY_CORRUPT;
-      const bytes = records.subarray(at, at + facts.sizeBytes);
-      at += facts.sizeBytes;
+      if ("reason" in meta) return meta.reason === "truncated" ? null : RETRY_CORRUPT;
+      const bytes = records.subarray(at, at + meta.sizeBytes);
+      at += meta.sizeBytes;
       if (!verifyCrc(bytes)) return RETRY_CORRUPT;
-      if (facts.leaderEpoch < latestEpoch(log)) this.#forgetEmptyEpochs();
-      if (facts.leaderEpoch > this.leaderEpoch || facts.leaderEpoch < latestEpoch(log)) return RETRY_CORRUPT;
-      if (facts.lastOffset < log.logEndOffset) continue;
-      if (facts.baseOffset < log.logEndOffset) {
+      if (meta.leaderEpoch < latestEpoch(log)) this.#forgetEmptyEpochs();
+      if (meta.leaderEpoch > this.leaderEpoch || meta.leaderEpoch < latestEpoch(log)) return RETRY_CORRUPT;
+      if (meta.lastOffset < log.logEndOffset) continue;
+      if (meta.baseOffset < log.logEndOffset) {
         // After DeleteRecords, the leader's log may start inside a batch. An empty log restarts at that batch's base
         // offset.
         if (log.logStartOffset < log.logEndOffset) return RETRY_CORRUPT;
-        this.#resetLogTo(facts.baseOffset);
+        this.#resetLogTo(meta.baseOffset);
       }
-      log.append({ facts, bytes });
+      log.append({ meta, bytes });
     }
     return null;
   }

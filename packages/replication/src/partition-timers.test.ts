@@ -30,7 +30,7 @@ function led(count: number, leaderRecoveryState = 0) {
     return partition.onFollowerFetch({ ...at, replicaId: 2, brokerEpoch: 2 }, nowMs);
   };
   const commit = () => {
-    store.handOver();
+    store.submitWrites();
     disk.commit();
   };
   return { timers, partitions, fetched, commit };
@@ -48,9 +48,9 @@ test("P14 only the written partition is checked, and its replica gets the full l
   for (const partition of partitions) fetched(partition, 1);
   timers.tick(LAG_CHECK_MS);
   const written = partitions[7]!;
-  const { bytes, facts } = makeBatch({ value: 1 });
+  const { bytes, meta } = makeBatch({ value: 1 });
   const writtenMs = 100 * LAG_CHECK_MS;
-  written.append({ bytes, facts, acks: 1, nowMs: writtenMs });
+  written.append({ bytes, meta, acks: 1, nowMs: writtenMs });
   commit();
   expect(timers.nextDeadlineMs).toBe(writtenMs + LAG_CHECK_MS);
   const proposed = () => written.state.role === "leader" && written.state.isr.pending !== null;

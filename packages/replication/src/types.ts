@@ -1,5 +1,5 @@
 /** Types shared within this package: the inputs and outputs of a partition. */
-import type { BatchFacts, ErrorName, NodeId, Offset, PartitionIndex, Uuid } from "@vitrine/core";
+import type { BatchMetadata, ErrorName, NodeId, Offset, PartitionIndex, Uuid } from "@vitrine/core";
 
 /** A partition's state in the metadata image (PartitionRegistration in Kafka). */
 export interface PartitionAssignment {
@@ -57,7 +57,7 @@ export interface LeaderAppend {
   /** One whole batch. Base offset and leader epoch are patched in place. */
   readonly bytes: Uint8Array;
   /** Read from the header; the caller has checked the CRC, the size and the records. */
-  readonly facts: BatchFacts;
+  readonly meta: BatchMetadata;
   readonly acks: Acks;
   /** Rejects the append unless the partition is still in this leader epoch; absent = any. */
   readonly expectedLeaderEpoch?: number;

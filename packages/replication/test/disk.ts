@@ -35,8 +35,8 @@ export class Disk {
     return this.#store;
   }
 
-  handOver(): void {
-    this.#store?.handOver();
+  submitWrites(): void {
+    this.#store?.submitWrites();
   }
 
   get hasWork(): boolean {
@@ -51,7 +51,7 @@ export class Disk {
   /** A synchronous cold read. The harness does not model read latency. */
   readNow(log: PartitionLog, spec: ReadSpec): readonly Batch[] {
     log.readCold(0, spec);
-    this.#store?.disk.answerRead();
+    this.#store?.disk.completeRead();
     if (this.#lastEvent?.type !== "read")
       throw new Error(`a cold read from ${spec.from} gave ${this.#lastEvent?.type}`);
     return this.#lastEvent.batches;

@@ -178,7 +178,7 @@ export class Harness {
         this.#timeOut(host, incarnation, to, requestId);
       },
       respond: (from, to, response, requestId) =>
-        this.#send(to, (node) => node.onAnswer(from, response, requestId), true),
+        this.#send(to, (node) => node.onResponse(from, response, requestId), true),
       alterPartition: (_from, item, requestId) => this.#alterPartition(host, incarnation, item, requestId),
       later: (_node, ms, run) =>
         this.#at(ms + 1, () => {
@@ -207,7 +207,7 @@ export class Harness {
   #timeOut(host: Host, incarnation: number, leader: NodeId, requestId: number): void {
     this.#at(800, () => {
       if (host.incarnation !== incarnation || !host.node) return;
-      host.node.onAnswer(leader, null, requestId);
+      host.node.onResponse(leader, null, requestId);
       this.#turn(host);
     });
   }
@@ -248,8 +248,8 @@ export class Harness {
       const { node } = host;
       if (!node?.partition.isLeader) continue;
       const value = ++this.#value;
-      const { bytes, facts } = makeBatch({ value, records: 1 + randomBelow(this.random, 3) });
-      const result = node.partition.append({ bytes, facts, acks: this.#occurs(300) ? 1 : -1, nowMs: this.#nowMs });
+      const { bytes, meta } = makeBatch({ value, records: 1 + randomBelow(this.random, 3) });
+      const result = node.partition.append({ bytes, meta, acks: this.#occurs(300) ? 1 : -1, nowMs: this.#nowMs });
       if (result.ok) {
         const { baseOffset, requiredOffset, leaderEpoch } = result;
         this.#waiting.push({ host, incarnation: host.incarnation, value, baseOffset, requiredOffset, leaderEpoch });
@@ -293,7 +293,7 @@ export class Harness {
     this.#at(randomBelow(this.random, 500), () => {
       if (host.incarnation !== incarnation || !host.node) return;
       host.incarnation++;
-      host.node.store.handOver();
+      host.node.store.submitWrites();
       host.disk.crash(randomBelow(this.random, 3));
       host.node = null;
       this.#boot(host);

@@ -59,7 +59,7 @@ export class Invariants {
     // S23, S25, S35: committed records are identical on all replicas and never change. A stale leader commits nothing.
     let epoch = -1;
     for (const batch of node.batches(before, highWatermark)) {
-      const { baseOffset, lastOffset, leaderEpoch } = batch.facts;
+      const { baseOffset, lastOffset, leaderEpoch } = batch.meta;
       if (leaderEpoch < epoch) throw new Error(`S33 node ${node.id}: leader epoch falls at ${baseOffset}`);
       epoch = leaderEpoch;
       const value = valueOf(batch.bytes);
@@ -92,7 +92,7 @@ export class Invariants {
     if (node.log.logEndOffset < upTo)
       throw new Error(`${what} ${node.id}: log ends at ${node.log.logEndOffset}, ${upTo} is committed`);
     const held = new Map(
-      node.batches(from, node.log.logEndOffset).map((batch) => [Number(batch.facts.baseOffset), valueOf(batch.bytes)]),
+      node.batches(from, node.log.logEndOffset).map((batch) => [Number(batch.meta.baseOffset), valueOf(batch.bytes)]),
     );
     for (const [offset, value] of this.committed) {
       if (offset < upTo && held.get(offset) !== value)

@@ -3,7 +3,7 @@
  * The lines after it are the expected output: the result, then the effects. `commands` below lists the commands and
  * their arguments.
  */
-import { type BatchFacts, type NodeId, Offset, Uuid } from "@vitrine/core";
+import { type BatchMetadata, type NodeId, Offset, Uuid } from "@vitrine/core";
 import type { LogKey } from "@vitrine/log";
 import {
   type AlterPartitionOutcome,
@@ -103,7 +103,7 @@ export class Scenario {
       // Commits all submitted writes.
       case "commit":
         partition.log.setHighWatermark(partition.log.highWatermark);
-        this.#disk.handOver();
+        this.#disk.submitWrites();
         this.#disk.commit();
         partition.onCommitted(this.#nowMs);
         return null;
@@ -237,7 +237,7 @@ export class Scenario {
   #append(args: Arguments): string {
     const producer = args.get("producer");
     const sequence = args.get("sequence");
-    const { bytes, facts } = makeBatch({
+    const { bytes, meta } = makeBatch({
       value: Number(args.get("value") ?? ++this.#sequence),
       records: Number(args.get("records") ?? 1),
       producerEpoch: Number(args.get("of") ?? (producer === undefined ? -1 : 0)),
@@ -248,7 +248,7 @@ export class Scenario {
     const acks = args.get("acks") === "1" ? 1 : -1;
     const result = this.#partition.append({
       bytes,
-      facts,
+      meta,
       acks,
       nowMs: this.#nowMs,
       ...(epoch === undefined ? {} : { expectedLeaderEpoch: Number(epoch) }),
@@ -336,7 +336,7 @@ function checkText(check: FetchCheck): string {
 function recordsOf(text: string, corrupt: string | undefined): Uint8Array {
   const batches = text.split(",").map((item) => {
     const [baseOffset, leaderEpoch, value] = item.split(/[@:]/).map(Number);
-    const { bytes }: { bytes: Uint8Array; facts: BatchFacts } = makeBatch({
+    const { bytes }: { bytes: Uint8Array; meta: BatchMetadata } = makeBatch({
       value: value!,
       baseOffset: baseOffset!,
       leaderEpoch: leaderEpoch!,

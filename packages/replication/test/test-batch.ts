@@ -1,7 +1,7 @@
 /**
  * Test batches: a real v2 header, an arbitrary payload, and a checksum in the CRC field that `hasValidCrc` verifies.
  */
-import { type BatchFacts, Offset } from "@vitrine/core";
+import { type BatchMetadata, Offset } from "@vitrine/core";
 import type { TransactionMarkerSpec } from "../src/index.ts";
 import {
   ATTRIBUTE,
@@ -9,7 +9,7 @@ import {
   BATCH_HEADER_BYTES,
   isBatchError,
   patchBatch,
-  readBatchFacts,
+  readBatchMetadata,
 } from "@vitrine/protocol/batch";
 
 export interface BatchSpec {
@@ -26,13 +26,13 @@ export interface BatchSpec {
 }
 
 /** A batch whose payload is one number, so that histories can be compared. */
-export function makeBatch(spec: BatchSpec): { bytes: Uint8Array; facts: BatchFacts } {
+export function makeBatch(spec: BatchSpec): { bytes: Uint8Array; meta: BatchMetadata } {
   const payload = new Uint8Array(spec.sizeBytes ?? 4);
   new DataView(payload.buffer).setInt32(0, spec.value);
   const bytes = sealed(payload, spec, spec.isTransactional ? ATTRIBUTE.transactional : 0);
-  const facts = readBatchFacts(bytes);
-  if (isBatchError(facts)) throw new Error(facts.message);
-  return { bytes, facts };
+  const meta = readBatchMetadata(bytes);
+  if (isBatchError(meta)) throw new Error(meta.message);
+  return { bytes, meta };
 }
 
 /** The control batch that ends a transaction. */

@@ -23,9 +23,9 @@ import {
   Partition,
   type ReplicationEffect,
   type ReplicationSettings,
-  toFetchOpening,
+  toSessionRequest,
   toFetchRequest,
-  toPlannedAnswer,
+  toPlannedResponse,
 } from "../src/index.ts";
 import type { Disk } from "./disk.ts";
 import { hasValidCrc, makeMarker } from "./test-batch.ts";
@@ -119,7 +119,7 @@ export class TestNode {
   }
 
   onFetch(from: NodeId, request: FetchRequest, requestId: number): void {
-    const opened = this.#sessions.begin(toFetchOpening(request), this.#environment.nowMs());
+    const opened = this.#sessions.begin(toSessionRequest(request), this.#environment.nowMs());
     if (!opened.ok) {
       this.#environment.respond(this.id, from, newFetchResponse({ errorCode: errorCode(opened.error) }), requestId);
       return;
@@ -140,9 +140,9 @@ export class TestNode {
     this.#environment.later(this, request.maxWaitMs, () => {});
   }
 
-  onAnswer(leader: NodeId, response: FetchResponse | null, requestId: number): void {
+  onResponse(leader: NodeId, response: FetchResponse | null, requestId: number): void {
     const nowMs = this.#environment.nowMs();
-    if (response) this.plans.onAnswer({ leader, requestId }, toPlannedAnswer(response), hasValidCrc, nowMs);
+    if (response) this.plans.onResponse({ leader, requestId }, toPlannedResponse(response), hasValidCrc, nowMs);
     else this.plans.onFailure({ leader, requestId }, nowMs);
   }
 
@@ -162,7 +162,7 @@ export class TestNode {
       const identity = { replicaId: this.id, brokerEpoch: this.brokerEpoch, directoryId: this.store.directoryId };
       this.#environment.fetch(this.id, planned.leader, toFetchRequest(planned, identity), planned.requestId);
     }
-    this.store.handOver();
+    this.store.submitWrites();
   }
 
   /** Whole batches in [from, upTo), from the tail and, after a restart, from the disk below it. */
@@ -175,21 +175,24 @@ export class TestNode {
       const batches = read.kind === "batches" ? read.batches : this.#disk.readNow(this.log, spec);
       if (batches.length === 0) break;
       found.push(...batches);
-      next = batches.at(-1)!.facts.lastOffset + 1;
+      next = batches.at(-1)!.meta.lastOffset + 1;
     }
     return found;
   }
 
   #unpark(fetch: ParkedFetch, nowMs: number): void {
     const { context, deadlineMs } = fetch;
-    const results = context.partitions.filter((spec) => context.stands(spec)).map((spec) => this.#readAgain(spec));
+    const results = context.partitions
+      .filter((spec) => context.isCurrentSpec(spec))
+      .map((spec) => this.#readAgain(spec));
     const ready = results.some((data) => data.errorCode !== 0 || data.records !== null);
-    if (ready || context.isOver || nowMs >= deadlineMs) this.#reply(fetch.from, fetch.requestId, context, results);
+    if (ready || context.isSuperseded || nowMs >= deadlineMs)
+      this.#reply(fetch.from, fetch.requestId, context, results);
     else this.#parked.push(fetch);
   }
 
   #reply(to: NodeId, requestId: number, context: FetchContext, results: readonly FetchResponsePartitionData[]): void {
-    const responded = context.answer(results, (data) => ({
+    const responded = context.filterResponse(results, (data) => ({
       topicId: TOPIC_ID,
       topicName: "",
       partitionIndex: data.partitionIndex,

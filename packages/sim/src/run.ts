@@ -3,7 +3,7 @@
  * always produces the same events.
  */
 import { invariant } from "@vitrine/core";
-import { Chance } from "./seeded-random.ts";
+import { SeededRandom } from "./seeded-random.ts";
 import { Checkers } from "./checkers/index.ts";
 import { Cluster } from "./cluster/cluster.ts";
 import { Faults } from "./faults/faults.ts";
@@ -78,23 +78,23 @@ class Run {
 
   constructor(options: RunOptions) {
     this.#options = options;
-    const chance = new Chance(options.seed);
-    const plan = planRun(options.profile, chance.stream("plan"));
+    const rng = new SeededRandom(options.seed);
+    const plan = planRun(options.profile, rng.stream("plan"));
     this.#faultMs = plan.faultMs;
-    const note = (line: string) => this.#trace(line);
+    const trace = (line: string) => this.#trace(line);
     this.#cluster = new Cluster(
       {
         ...plan,
         bugs: options.bugs ?? new Set(),
         onTurn: (node) => this.#afterTurn(node),
         onFatal: (node, reason) => this.#onFatal(node, reason),
-        note,
+        trace,
       },
       this.#time,
-      chance,
+      rng,
     );
     this.#checkers = new Checkers(this.#cluster);
-    const ports = { cluster: this.#cluster, time: this.#time, chance, note };
+    const ports = { cluster: this.#cluster, time: this.#time, rng, trace };
     this.#workload = new Workload(plan.workload, {
       ...ports,
       checkers: this.#checkers,
@@ -105,7 +105,7 @@ class Run {
       const kinds = plan.faults.filter(isSickDiskKind);
       if (options.profile !== "sick-disk" || this.#failure !== null) return;
       const until = (ms: number, done: () => boolean) => this.#until(ms, done);
-      checkSickDisk(kinds, { world: this.#checkers.world, chance: chance.stream("sick disk"), note, until });
+      checkSickDisk(kinds, { world: this.#checkers.world, rng: rng.stream("sick disk"), trace, until });
     };
   }
 

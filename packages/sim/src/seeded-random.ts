@@ -1,7 +1,7 @@
 import { randomBelow, seededRandom, type Random } from "@vitrine/core";
 
 /** Seeded random numbers. Each part of a run has its own stream, so that a change in one does not affect the others. */
-export class Chance {
+export class SeededRandom {
   readonly random: Random;
   readonly #seed: number;
 
@@ -11,10 +11,10 @@ export class Chance {
   }
 
   /** Derives an independent stream. Changing a stream's name changes the run of every seed. */
-  stream(name: string): Chance {
+  stream(name: string): SeededRandom {
     let hash = this.#seed;
     for (let i = 0; i < name.length; i++) hash = Math.imul(hash ^ name.charCodeAt(i), 0x01000193) ^ (hash >>> 15);
-    return new Chance(hash >>> 0);
+    return new SeededRandom(hash >>> 0);
   }
 
   /** An integer in [0, end). */

@@ -3,7 +3,7 @@ import type { Batch } from "@vitrine/log";
 
 /** A one-record batch with only an offset and an epoch. Its bytes are not in Kafka's format. */
 export function bareBatch(offset: number, leaderEpoch = 1): Batch {
-  const facts = {
+  const meta = {
     baseOffset: Offset(offset),
     lastOffset: Offset(offset),
     leaderEpoch,
@@ -19,5 +19,5 @@ export function bareBatch(offset: number, leaderEpoch = 1): Batch {
     isControl: false,
     isTransactional: false,
   };
-  return { facts, bytes: new Uint8Array([offset]) };
+  return { meta, bytes: new Uint8Array([offset]) };
 }

@@ -4,7 +4,7 @@
  * is time that writes spend waiting for each other.
  */
 import { ANONYMOUS, invariant, type NodeId } from "@vitrine/core";
-import { Chance } from "../src/seeded-random.ts";
+import { SeededRandom } from "../src/seeded-random.ts";
 import { createTopic, createTopicError, produce, produceOutcome } from "../src/clients/client-requests.ts";
 import { Cluster } from "../src/cluster/cluster.ts";
 import { VirtualTime } from "../src/cluster/scheduler.ts";
@@ -38,7 +38,7 @@ const SETTLED_MS = 1_500;
 export function measureWrites({ writesPerSecond, commitMs, partitions = PARTITIONS }: LatencySpec): WriteLatency {
   let turns = 0;
   const time = new VirtualTime();
-  const chance = new Chance(1);
+  const rng = new SeededRandom(1);
   const cluster = new Cluster(
     {
       brokers: 3,
@@ -53,10 +53,10 @@ export function measureWrites({ writesPerSecond, commitMs, partitions = PARTITIO
       bugs: new Set(),
       onTurn: () => void turns++,
       onFatal: ({ id }, reason) => invariant(false, `broker ${id} stopped: ${reason}`),
-      note: () => {},
+      trace: () => {},
     },
     time,
-    chance,
+    rng,
   );
   for (const node of cluster.nodes) node.start();
   makeTopic(cluster, time, partitions);
@@ -65,7 +65,7 @@ export function measureWrites({ writesPerSecond, commitMs, partitions = PARTITIO
   const leaders = Array.from({ length: partitions }, (_, index) => topic.partitions.get(index)!.leader);
   const turnsBefore = turns;
   const fetchesBefore = cluster.net.fetches;
-  const waitsMs = write(cluster, time, chance, { leaders, writesPerSecond });
+  const waitsMs = write(cluster, time, rng, { leaders, writesPerSecond });
   const at = (share: number) => waitsMs[Math.floor(waitsMs.length * share)]!;
   const writes = waitsMs.length;
   const fetchesPerWrite = (cluster.net.fetches - fetchesBefore) / writes;
@@ -103,7 +103,7 @@ function makeTopic(cluster: Cluster, time: VirtualTime, partitions: number): voi
 function write(
   cluster: Cluster,
   time: VirtualTime,
-  chance: Chance,
+  rng: SeededRandom,
   { leaders, writesPerSecond }: { readonly leaders: readonly NodeId[]; readonly writesPerSecond: number },
 ): readonly number[] {
   const waitsMs: number[] = [];
@@ -112,7 +112,7 @@ function write(
   let sent = 0;
   const next = () => {
     if (time.nowMs >= endMs) return;
-    time.after(everyMs * chance.between(0.5, 1.5), next);
+    time.after(everyMs * rng.between(0.5, 1.5), next);
     const partition = sent++ % leaders.length;
     const sentMs = time.nowMs;
     const request = produce(

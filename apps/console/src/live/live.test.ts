@@ -41,7 +41,7 @@ describe("TailRing", () => {
     headers: [],
     value: "x",
     encoding: "text" as const,
-    cutFromBytes: null,
+    fullBytes: null,
     schema: null,
   });
   test("deduplicates repeated records", () => {

@@ -1,4 +1,4 @@
-import { isGone, nodeColumns } from "@vitrine/api";
+import { isUnavailable, nodeColumns } from "@vitrine/api";
 import { useStore } from "zustand";
 import { liveStore } from "../live/store.ts";
 
@@ -9,7 +9,7 @@ export function useBootstrapServers(): string {
   return useStore(liveStore, ({ views }) => {
     const rows = [...(views.get("cluster")?.rows.values() ?? [])].map(({ row }) => nodeColumns.fields(row));
     const brokers = rows
-      .filter((node) => node.roles.includes("broker") && !isGone(node.state) && node.kafka_port > 0)
+      .filter((node) => node.roles.includes("broker") && !isUnavailable(node.state) && node.kafka_port > 0)
       .toSorted((a, b) => a.id - b.id);
     return brokers
       .slice(0, serversMax)

@@ -1,4 +1,4 @@
-import { isGone, nodeColumns } from "@vitrine/api";
+import { isUnavailable, nodeColumns } from "@vitrine/api";
 import { useMemo } from "react";
 import { useStore } from "zustand";
 import { liveStore } from "../live/store.ts";
@@ -8,7 +8,7 @@ export function useOfflineNodes(): ReadonlySet<number> {
   const text = useStore(liveStore, ({ views }) => {
     let ids = "";
     for (const { row } of views.get("cluster")?.rows.values() ?? [])
-      if (isGone(nodeColumns.get(row, "state"))) ids += `${nodeColumns.get(row, "id")},`;
+      if (isUnavailable(nodeColumns.get(row, "state"))) ids += `${nodeColumns.get(row, "id")},`;
     return ids;
   });
   return useMemo(

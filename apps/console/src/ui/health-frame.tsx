@@ -1,9 +1,9 @@
-import type { VerdictLevel } from "@vitrine/api";
+import type { HealthLevel } from "@vitrine/api";
 import { CircleCheck, CircleDashed, CircleX, LoaderCircle, TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
 import { classNames } from "./class-names.ts";
 
-const styles: Record<VerdictLevel | "unknown", { icon: typeof CircleCheck; text: string; edge: string; word: string }> =
+const styles: Record<HealthLevel | "unknown", { icon: typeof CircleCheck; text: string; edge: string; word: string }> =
   {
     ok: { icon: CircleCheck, text: "text-good", edge: "border-l-g-green", word: "Healthy" },
     unknown: { icon: CircleDashed, text: "text-ink-3", edge: "", word: "Unknown" },
@@ -20,7 +20,7 @@ export function HealthFrame({
   children,
 }: {
   label: string;
-  level: VerdictLevel | "unknown";
+  level: HealthLevel | "unknown";
   text: string;
   testId: string;
   children?: ReactNode;

@@ -1,7 +1,7 @@
 /** The cluster's HTTP API for commands and init files. Failed requests throw an `ApiError` worded for a terminal. */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Problem } from "@vitrine/api";
-import { type CallOptions, HttpClient, noAnswer, ProblemError, problemOf, sseEvents } from "@vitrine/live-client";
+import { type CallOptions, HttpClient, noResponse, ProblemError, problemOf, sseEvents } from "@vitrine/live-client";
 import { errorMessageOf } from "@vitrine/core";
 import { errorCodeOf } from "../outcome.ts";
 import { CommandError, EXIT } from "./command-error.ts";
@@ -106,7 +106,7 @@ export class ClusterApi {
     const request = { method: "POST", headers, body: JSON.stringify(json), signal };
     const response = await this.#send(`${this.location.url}/v1${path}`, request).catch((error: unknown) => {
       signal.throwIfAborted();
-      throw this.#failure(noAnswer("POST", path), path, causeOf(error));
+      throw this.#failure(noResponse("POST", path), path, causeOf(error));
     });
     if (response.body === null || response.headers.get("content-type")?.startsWith(EVENT_STREAM) !== true)
       throw this.#failure(problemOf(response.status, await response.text().catch(() => "")), path, "");

@@ -13,7 +13,7 @@ import {
   type ServedClusters,
 } from "@vitrine/http-api";
 import type { HttpInstance } from "@vitrine/http-server";
-import { KeptMinutes, LiveCluster, type LiveSource, PolledFeed } from "@vitrine/live";
+import { MetricHistory, LiveCluster, type LiveSource, PolledFeed } from "@vitrine/live";
 import { schemaValuesOnDemand } from "@vitrine/schema-registry/on-demand";
 import { type AttachedSpec, readProperties } from "./attached-specs.ts";
 import type { ServiceAddresses } from "../services/services.ts";
@@ -81,7 +81,7 @@ export function openLive(engine: KafkaEngine, errors: ContainedErrors) {
     version: VERSION,
     run: randomBytes(4).toString("hex"),
     // There is no data directory, so chart data restarts with the process.
-    minutes: new KeptMinutes({ file: null }),
+    minutes: new MetricHistory({ file: null }),
     errors,
   });
   let isStopped = false;

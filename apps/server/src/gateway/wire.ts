@@ -2,11 +2,11 @@
 import { randomBytes } from "node:crypto";
 import { Broker, type Logger } from "@vitrine/broker";
 import { sharedCluster } from "@vitrine/engine";
-import { openNodeLine } from "@vitrine/live-client";
+import { openNodeConnection } from "@vitrine/live-client";
 import { type ContainedErrors, GATEWAY_NODE_ID, VERSION } from "@vitrine/core";
 import { awaitKafkaEngine } from "@vitrine/engine-kafka";
 import { embeddedEngine } from "@vitrine/engine-embedded";
-import { GatewayMerge, KeptMinutes, LiveCluster } from "@vitrine/live";
+import { GatewayMerge, MetricHistory, LiveCluster } from "@vitrine/live";
 import {
   type ApiSecurity,
   asyncApiDocument,
@@ -19,7 +19,7 @@ import { schemaValuesOnDemand } from "@vitrine/schema-registry/on-demand";
 import { TcpPeerNetwork } from "@vitrine/kafka-connections";
 import { ClusterLab } from "@vitrine/lab";
 import { MemoryLogStore } from "@vitrine/log";
-import { GATEWAY_SPEAKS } from "@vitrine/protocol/types";
+import { GATEWAY_VERSIONS } from "@vitrine/protocol/types";
 import type { ProcessControl } from "@vitrine/operations";
 import { ROLE_GROUP_SETTINGS } from "@vitrine/security";
 import { openHttpSecurity } from "../node/security/http-security.ts";
@@ -120,13 +120,17 @@ export async function openGateway({
     run: randomBytes(4).toString("hex"),
     nodes: spec.nodes,
     processControl: processControl !== null,
-    minutes: new KeptMinutes({
+    minutes: new MetricHistory({
       file: start.chartsFile,
-      onFault: (error) => logger("warn", `cannot save chart data to ${start.chartsFile}: ${String(error)}`),
+      onError: (error) => logger("warn", `cannot save chart data to ${start.chartsFile}: ${String(error)}`),
     }),
     errors: broker.errors,
   });
-  const merge = new GatewayMerge({ cluster: live, engine: cluster.internal, openLine: await nodeLines(security) });
+  const merge = new GatewayMerge({
+    cluster: live,
+    engine: cluster.internal,
+    openConnection: await nodeLines(security),
+  });
   if (processControl) {
     live.applyProcesses(processControl.rows());
     processControl.onChange(() => live.applyProcesses(processControl.rows()));
@@ -187,15 +191,16 @@ export async function openGateway({
 
 function anonymousClients(logger: Logger): TcpPeerNetwork {
   const software = { name: "vitrine-http", version: VERSION };
-  return new TcpPeerNetwork({ clientId: "gateway", auth: null, software, advertised: GATEWAY_SPEAKS, logger });
+  return new TcpPeerNetwork({ clientId: "gateway", auth: null, software, advertised: GATEWAY_VERSIONS, logger });
 }
 
 /** On a secured cluster, the gateway reads the brokers' live feeds as the node. */
-async function nodeLines(security: ApiSecurity | undefined): Promise<typeof openNodeLine> {
+async function nodeLines(security: ApiSecurity | undefined): Promise<typeof openNodeConnection> {
   const calls = security?.nodeCalls;
-  if (calls === undefined) return openNodeLine;
+  if (calls === undefined) return openNodeConnection;
   const { nodeSocket } = await import("@vitrine/http-api/security");
-  return (baseUrl, handlers) => openNodeLine(baseUrl, handlers, (url, protocols) => nodeSocket(calls, url, protocols));
+  return (baseUrl, handlers) =>
+    openNodeConnection(baseUrl, handlers, (url, protocols) => nodeSocket(calls, url, protocols));
 }
 
 /** Serves each attached cluster at `/clusters/NAME`. One that is down becomes available once it responds. */

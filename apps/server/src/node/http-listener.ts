@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { VERSION, type ConnectedClient } from "@vitrine/core";
 import type { Broker, HostPort } from "@vitrine/broker";
 import { type SharedEngine, sharedCluster } from "@vitrine/engine";
-import { BrokerPositionFeed, KeptMinutes, LiveCluster, type NodePositions } from "@vitrine/live";
+import { BrokerPositionFeed, MetricHistory, LiveCluster, type NodePositions } from "@vitrine/live";
 import {
   asyncApiDocument,
   createHttpServer,
@@ -69,8 +69,8 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
     version: VERSION,
     run: randomBytes(4).toString("hex"),
     errors: broker.errors,
-    minutes: embeddedGateway === null ? null : new KeptMinutes({ file: null }),
-    restsUntilWatched: embeddedGateway === null,
+    minutes: embeddedGateway === null ? null : new MetricHistory({ file: null }),
+    isLazy: embeddedGateway === null,
   });
   const metrics = nodeMetricsReader({ broker, store, connections, stats: () => store.stats() });
   const positions: NodePositions = {

@@ -2,21 +2,21 @@ import { upperFirst } from "@vitrine/core";
 import type { Row } from "../views/columns.ts";
 import { inMask, isBelowMinIsr, isOffline, isUnderReplicated } from "../views/view-rows.ts";
 import { nodeColumns, type NodeState, partitionColumns } from "../views/views.ts";
-import type { VerdictLevel } from "./health-status.ts";
+import type { HealthLevel } from "./health-status.ts";
 
-export interface VerdictCause {
+export interface HealthCause {
   readonly kind: "no-quorum" | "offline" | "below-min-isr" | "under-replicated" | "node" | "catching-up";
-  readonly level: VerdictLevel;
+  readonly level: HealthLevel;
   readonly text: string;
   /** The console path, relative to `/c/:id`, that shows the cause. */
   readonly link: string;
 }
 
 /** The cluster's health status as shown at the top of the console, with its causes. */
-export interface Verdict {
-  readonly level: VerdictLevel;
+export interface HealthStatus {
+  readonly level: HealthLevel;
   readonly text: string;
-  readonly causes: readonly VerdictCause[];
+  readonly causes: readonly HealthCause[];
 }
 
 export interface HealthInput {
@@ -42,7 +42,7 @@ export interface ClusterHealth {
 }
 
 /** Whether a node in this state cannot serve clients. */
-export function isGone(state: NodeState): boolean {
+export function isUnavailable(state: NodeState): boolean {
   return state === "down" || state === "stopped" || state === "frozen" || state === "fenced" || state === "starting";
 }
 
@@ -90,10 +90,10 @@ export function clusterHealth(partitions: Iterable<Row>, nodes: Iterable<Row>): 
  * Summarizes the cluster's health: "Writable; 3 partitions are under-replicated because broker 2 has been down for 41
  * s".
  */
-export function evaluateCluster(input: HealthInput): Verdict {
+export function evaluateCluster(input: HealthInput): HealthStatus {
   // Rows arrive in order of last change, which must not affect the message.
   const nodes = [...input.nodes].toSorted((a, b) => nodeColumns.get(a, "id") - nodeColumns.get(b, "id"));
-  const causes: VerdictCause[] = [];
+  const causes: HealthCause[] = [];
   const { health } = input;
   const unhealthy = nodes.filter((node) => nodeColumns.get(node, "state") !== "online");
   const explanation = explainCauses(input, nodes);
@@ -152,7 +152,7 @@ function explainCauses(input: HealthInput, nodes: readonly Row[]): string {
   return reported.length === 0 ? "" : ` because ${list(reported)}`;
 }
 
-function noQuorum(input: HealthInput, nodes: readonly Row[]): VerdictCause {
+function noQuorum(input: HealthInput, nodes: readonly Row[]): HealthCause {
   const { voters } = input.quorum;
   const unavailable = nodes.filter(
     (node) =>
@@ -170,12 +170,12 @@ function noQuorum(input: HealthInput, nodes: readonly Row[]): VerdictCause {
   };
 }
 
-function offlineCause(health: ClusterHealth): VerdictCause {
+function offlineCause(health: ClusterHealth): HealthCause {
   const text = partitionsAre(health.offline, "offline");
   return { kind: "offline", level: "critical", text, link: topicLink(health.offline, health.firstOffline) };
 }
 
-function belowMinIsrCause(health: ClusterHealth): VerdictCause {
+function belowMinIsrCause(health: ClusterHealth): HealthCause {
   const text = `${partitionsAre(health.belowMinIsr, "below min.insync.replicas")}: acks=all writes get NOT_ENOUGH_REPLICAS`;
   return {
     kind: "below-min-isr",
@@ -185,19 +185,19 @@ function belowMinIsrCause(health: ClusterHealth): VerdictCause {
   };
 }
 
-function underReplicatedCause(health: ClusterHealth): VerdictCause {
+function underReplicatedCause(health: ClusterHealth): HealthCause {
   const text = partitionsAre(health.underReplicated, "under-replicated");
   return { kind: "under-replicated", level: "warning", text, link: "/topics" };
 }
 
-function nodeCause(node: Row, nowMs: number): VerdictCause {
+function nodeCause(node: Row, nowMs: number): HealthCause {
   const link = nodeColumns.get(node, "roles").includes("broker")
     ? `/brokers/${nodeColumns.get(node, "id")}`
     : "/quorum";
   return { kind: "node", level: "warning", text: upperFirst(nodeText(node, nowMs)), link };
 }
 
-function catchingUp(node: number, count: number): VerdictCause {
+function catchingUp(node: number, count: number): HealthCause {
   const text = `Broker ${node} is catching up on ${partitions(count)}`;
   return { kind: "catching-up", level: "warning", text, link: `/brokers/${node}` };
 }

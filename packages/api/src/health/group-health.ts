@@ -1,13 +1,13 @@
 /** A consumer group's health status and its message, determined by the group's worst partition (V7 to V9). */
 import { unreachable } from "@vitrine/core";
 import { isRebalancing, type GroupState } from "../views/group-rows.ts";
-import type { GroupVerdictKind, VerdictLevel } from "./health-status.ts";
+import type { GroupStatus, HealthLevel } from "./health-status.ts";
 import type { PartitionHealth } from "./partition-health.ts";
 import { durationText } from "./cluster-health.ts";
 
 export interface GroupHealth {
-  readonly verdict: GroupVerdictKind;
-  readonly level: VerdictLevel;
+  readonly verdict: GroupStatus;
+  readonly level: HealthLevel;
   readonly text: string;
   /** Estimated seconds until the lag reaches zero, or null if it is not shrinking. */
   readonly drainS: number | null;
@@ -25,7 +25,7 @@ export interface GroupHealthInput {
   readonly nowMs: number;
 }
 
-const WORST_FIRST: readonly GroupVerdictKind[] = [
+const WORST_FIRST: readonly GroupStatus[] = [
   "stalled",
   "stopped",
   "rewound",
@@ -59,7 +59,7 @@ export function evaluateGroup(group: GroupHealthInput): GroupHealth {
   return of(worst, levelOf(worst, group), statusMessage(worst, group, drainS), drainS);
 }
 
-const LEVELS: Record<GroupVerdictKind, VerdictLevel> = {
+const LEVELS: Record<GroupStatus, HealthLevel> = {
   caught_up: "ok",
   idle: "ok",
   draining: "ok",
@@ -73,15 +73,15 @@ const LEVELS: Record<GroupVerdictKind, VerdictLevel> = {
 };
 
 /** If the group has members, its unassigned partitions often belong to a topic that it no longer subscribes to. */
-function levelOf(worst: GroupVerdictKind, { members: count }: GroupHealthInput): VerdictLevel {
+function levelOf(worst: GroupStatus, { members: count }: GroupHealthInput): HealthLevel {
   return worst === "stopped" && count > 0 ? "warning" : LEVELS[worst];
 }
 
-function of(verdict: GroupVerdictKind, level: VerdictLevel, text: string, drainS: number | null): GroupHealth {
+function of(verdict: GroupStatus, level: HealthLevel, text: string, drainS: number | null): GroupHealth {
   return { verdict, level, text, drainS };
 }
 
-function statusMessage(kind: GroupVerdictKind, group: GroupHealthInput, drainS: number | null): string {
+function statusMessage(kind: GroupStatus, group: GroupHealthInput, drainS: number | null): string {
   const affected = group.partitions.filter((partition) => partition.verdict === kind);
   const where = affected.length === 1 ? affected[0]!.name : `${affected.length} partitions`;
   const count = affected.reduce((sum, partition) => sum + (partition.lag ?? 0), 0);

@@ -1,6 +1,6 @@
 /** The health statuses that view rows carry. */
 
-export type VerdictLevel = "ok" | "warning" | "critical";
+export type HealthLevel = "ok" | "warning" | "critical";
 
 /**
  * caught_up: no lag, or only very recent records. draining: the lag is shrinking. behind: the lag is constant.
@@ -21,4 +21,4 @@ export const GROUP_STATUSES = [
   "unknown",
 ] as const;
 
-export type GroupVerdictKind = (typeof GROUP_STATUSES)[number];
+export type GroupStatus = (typeof GROUP_STATUSES)[number];

@@ -3,7 +3,7 @@
  * V6). Most consumers commit every five seconds, so a healthy consumer's lag is a sawtooth. The status therefore
  * depends on averages and on how long ago the end offset was at the group's current position.
  */
-import type { GroupVerdictKind } from "./health-status.ts";
+import type { GroupStatus } from "./health-status.ts";
 
 export interface LagSample {
   readonly atMs: number;
@@ -27,7 +27,7 @@ const STALLED_MS = 30_000;
 export type PartitionReader = "member" | "unassigned" | "changing";
 
 export interface PartitionHealth {
-  readonly verdict: GroupVerdictKind;
+  readonly verdict: GroupStatus;
   /** Records committed per second over the window. */
   readonly rate: number;
   /** Change in lag per second, between the averages of the window's two halves. Negative if the lag is shrinking. */
@@ -69,7 +69,7 @@ interface Window {
 function statusOf(
   samples: readonly LagSample[],
   { first, last, spanMs, reader, isRead, commits, trend }: Window,
-): GroupVerdictKind {
+): GroupStatus {
   if (commits.hasRewound) return "rewound";
   if (last.lag === 0) return reader === "member" ? "caught_up" : "idle";
   if (reader === "changing") return "rebalancing";

@@ -104,7 +104,7 @@ export function unquoteJson(text: string | null): string | null {
 }
 
 /** Quotes a key or value for use in a filter, as in `key = "..."`. */
-export function quotedWord(text: string): string {
+export function quoteOperand(text: string): string {
   return `"${unquoteJson(text)?.replaceAll(/["\\]/g, "\\$&")}"`;
 }
 

@@ -9,12 +9,12 @@ export interface OffsetRun {
 }
 
 /** Sorted, non-adjacent offset ranges by partition. */
-export type RecordPlaces = ReadonlyMap<number, readonly OffsetRun[]>;
+export type RecordRanges = ReadonlyMap<number, readonly OffsetRun[]>;
 
 const PART = /^(\d{1,9}):(\d{1,15})(?:-(\d{1,15}))?$/;
 
 /** Returns null if the text is invalid. */
-export function parseRecordRanges(text: string): RecordPlaces | null {
+export function parseRecordRanges(text: string): RecordRanges | null {
   const ranges = new Map<number, OffsetRun[]>();
   for (const part of text.split(",")) {
     const [, partition, first, last = first] = PART.exec(part) ?? [];
@@ -28,7 +28,7 @@ export function parseRecordRanges(text: string): RecordPlaces | null {
 }
 
 /** Consecutive offsets are merged into ranges. */
-export function formatRecordPlaces(records: Iterable<{ readonly partition: number; readonly offset: number }>): string {
+export function formatRecordRanges(records: Iterable<{ readonly partition: number; readonly offset: number }>): string {
   return Array.from(Map.groupBy(records, ({ partition }) => partition))
     .toSorted(([a], [b]) => a - b)
     .flatMap(([partition, found]) =>

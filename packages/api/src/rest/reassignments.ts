@@ -118,7 +118,7 @@ const LeftToCopy = {
   seconds_left: Type.Union([Type.Integer(), Type.Null()]),
 };
 
-export const PartitionUnderWay = Type.Object({
+export const PartitionReassignment = Type.Object({
   topic: Type.String(),
   partition: PartitionSchema,
   replicas: Type.Array(BrokerId, { description: "target replicas" }),
@@ -127,18 +127,18 @@ export const PartitionUnderWay = Type.Object({
   bytes: Type.Union([Bytes, Type.Null()], { description: "total bytes to copy" }),
   ...LeftToCopy,
 });
-export type PartitionUnderWay = Static<typeof PartitionUnderWay>;
+export type PartitionReassignment = Static<typeof PartitionReassignment>;
 
 /** Response of `GET /reassignments`. */
-export const ReassignmentsUnderWay = Type.Object({
+export const OngoingReassignments = Type.Object({
   partitions: Type.Integer({ description: "number of reassignments in progress" }),
   ...LeftToCopy,
   throttled_topics: Type.Array(Type.String(), {
     description: "topics with throttled replicas; DELETE /reassignments also removes the throttle",
   }),
-  data: Type.Array(PartitionUnderWay, { description: "the first 1,000 partitions" }),
+  data: Type.Array(PartitionReassignment, { description: "the first 1,000 partitions" }),
 });
-export type ReassignmentsUnderWay = Static<typeof ReassignmentsUnderWay>;
+export type OngoingReassignments = Static<typeof OngoingReassignments>;
 
 const PartitionName = Type.Object({ topic: Type.String(), partition: PartitionSchema });
 

@@ -1,5 +1,5 @@
 /** Rows of the `groups` and `group:ID` views, and the `info` of `group:ID`. Null means not known yet. */
-import type { GroupVerdictKind, VerdictLevel } from "../health/health-status.ts";
+import type { GroupStatus, HealthLevel } from "../health/health-status.ts";
 import { columns } from "./columns.ts";
 
 /** Kafka's group states. The classic and consumer protocols each have their own two rebalancing states. */
@@ -48,8 +48,8 @@ export interface GroupFields {
   readonly lag_s: number | null;
   /** Time of the newest commit. */
   readonly commit_ts: number | null;
-  readonly level: VerdictLevel;
-  readonly verdict: GroupVerdictKind;
+  readonly level: HealthLevel;
+  readonly verdict: GroupStatus;
   /** The health status message. */
   readonly verdict_text: string;
   /** Estimated seconds until the lag reaches zero, based on the last minute. Null if it is not shrinking. */
@@ -104,7 +104,7 @@ export interface GroupPartitionFields {
   readonly metadata: string;
   /** Records committed per second over the last minute. */
   readonly rate: number;
-  readonly verdict: GroupVerdictKind;
+  readonly verdict: GroupStatus;
   readonly leader: number;
 }
 

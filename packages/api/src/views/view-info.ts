@@ -1,7 +1,7 @@
 import type { ProducerFields } from "./client-rows.ts";
 import type { ReplicaDamage } from "../rest/damage.ts";
 import type { Compaction } from "../rest/topics.ts";
-import type { Verdict } from "../health/cluster-health.ts";
+import type { HealthStatus } from "../health/cluster-health.ts";
 
 /** `info` of the views `cluster`, `quorum` and `events`. */
 export interface ClusterInfo {
@@ -12,7 +12,7 @@ export interface ClusterInfo {
   readonly colour: string | null;
   /** Version of Vitrine. */
   readonly version: string;
-  readonly verdict: Verdict;
+  readonly verdict: HealthStatus;
   /** The active controller, or -1 if unknown. */
   readonly controller: number;
   readonly quorum: {

@@ -1,7 +1,7 @@
 /** The rules for requests that write, locate or delete records. */
 import { checkTopicName } from "@vitrine/core";
 import {
-  keyQuestionOf,
+  keyQueryOf,
   newDescribeProducersResponsePartitionResponse,
   newListOffsetsResponseListOffsetsPartitionResponse,
   newOffsetForLeaderEpochResponseEpochEndOffset,
@@ -66,7 +66,7 @@ export const listOffsets: Rule<"ListOffsets"> = (request, { access }) => {
     ({ name, partitions }) =>
       access.check("DESCRIBE", "TOPIC", name) &&
       (!isPreview || access.check("DESCRIBE_CONFIGS", "TOPIC", name)) &&
-      (partitions.every((partition) => keyQuestionOf(partition) === null) || access.check("READ", "TOPIC", name)),
+      (partitions.every((partition) => keyQueryOf(partition) === null) || access.check("READ", "TOPIC", name)),
   );
   if (denied.length === 0) return null;
   const errors = denied.map(({ name, partitions }) => ({

@@ -39,7 +39,7 @@ function isReadable(type: ConfigDef["type"], text: string): boolean {
 
 /** Whether this is a Kafka setting that Vitrine accepts and reports, but does not act on. */
 export function hasNoEffect(name: string): boolean {
-  return definitionOf(name)?.idle === true;
+  return definitionOf(name)?.ignored === true;
 }
 
 function definitionOf(name: string): ConfigDef | undefined {

@@ -200,10 +200,10 @@ export class ActiveController {
   tick(): void {
     this.#checkSuspect();
     for (const [brokerId, endOffset] of this.#heartbeatWaits) {
-      this.#controller?.hear(brokerId, this.#runtime.nowMs);
+      this.#controller?.recordContact(brokerId, this.#runtime.nowMs);
       if (endOffset <= this.#metadata.position) this.#heartbeatWaits.delete(brokerId);
     }
-    this.#controller?.hear(this.#runtime.config.nodeId, this.#runtime.nowMs);
+    this.#controller?.recordContact(this.#runtime.config.nodeId, this.#runtime.nowMs);
     const deadline = this.#controller?.nextDeadlineMs() ?? null;
     if (this.#sessionGrace.isExpired(deadline, this.#runtime.nowMs)) this.execute({ type: "tick" }, () => {});
   }

@@ -213,7 +213,7 @@ export class ControllerChannel {
   }
 
   #sourceOf({ principal, actor }: Requester): CommandSource {
-    return actor ? { principal, asked: { by: actor, timeMs: this.#runtime.clock.wallMs() } } : { principal };
+    return actor ? { principal, audit: { by: actor, timeMs: this.#runtime.clock.wallMs() } } : { principal };
   }
 }
 

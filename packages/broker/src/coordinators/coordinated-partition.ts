@@ -9,7 +9,7 @@
 import { FREE_BYTES_TO_COORDINATE } from "@vitrine/log";
 import { Offset, type ErrorName } from "@vitrine/core";
 import { buildBatch, type RecordToWrite } from "@vitrine/protocol";
-import { isBatchError, readBatchFacts } from "@vitrine/protocol/batch";
+import { isBatchError, readBatchMetadata } from "@vitrine/protocol/batch";
 import type { Partition } from "@vitrine/replication";
 import { partitionLogKey } from "../replicas/partitions.ts";
 import type { Runtime } from "../runtime/runtime.ts";
@@ -260,11 +260,11 @@ export class CoordinatedPartition<
 
   #append({ records, producer }: Run): boolean {
     const bytes = buildBatch(records, producer ? { ...producer, isTransactional: true } : {});
-    const facts = readBatchFacts(bytes);
-    if (isBatchError(facts)) return false;
+    const meta = readBatchMetadata(bytes);
+    if (isBatchError(meta)) return false;
     const { partition, leaderEpoch: expectedLeaderEpoch } = this;
     const { nowMs } = this.#options.runtime;
-    return this.#onAppend(partition.append({ bytes, facts, acks: -1, expectedLeaderEpoch, nowMs }));
+    return this.#onAppend(partition.append({ bytes, meta, acks: -1, expectedLeaderEpoch, nowMs }));
   }
 
   #appendMarker(marker: TransactionMarker): boolean {

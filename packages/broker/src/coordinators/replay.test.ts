@@ -1,6 +1,6 @@
 import { Offset, randomUuid, seededRandom } from "@vitrine/core";
 import { type LogKey, MemoryLogStore } from "@vitrine/log";
-import { buildBatch, readBatchFacts } from "@vitrine/protocol";
+import { buildBatch, readBatchMetadata } from "@vitrine/protocol";
 import { isBatchError } from "@vitrine/protocol/batch";
 import { expect, test } from "vitest";
 import type { ColdRead } from "../runtime/runtime.ts";
@@ -12,10 +12,10 @@ test("B41 an unreadable log is retried with a growing backoff, and loads once it
   const key = `${topicId}-0` as LogKey;
   const log = store.create({ key, topicId, partition: 0, topicName: "t", retentionClass: "compact" });
   const bytes = buildBatch([{ key: new Uint8Array(1), value: null, timestampMs: 1 }]);
-  const facts = readBatchFacts(bytes);
-  if (isBatchError(facts)) throw new Error(facts.message);
-  log.append({ bytes, facts });
-  store.handOver();
+  const meta = readBatchMetadata(bytes);
+  if (isBatchError(meta)) throw new Error(meta.message);
+  log.append({ bytes, meta });
+  store.submitWrites();
   store.disk.settle();
 
   const messages: string[] = [];
@@ -40,7 +40,7 @@ test("B41 an unreadable log is retried with a growing backoff, and loads once it
   for (; runtime.nowMs < 600_000; runtime.nowMs += 100) replay.tick(runtime.nowMs);
   expect(messages.length).toBeLessThan(30);
   expect(messages[0]).toMatch(/groups, which are unavailable; retrying in 1 s.*the batch is damaged/);
-  read = { ok: true, batches: [{ bytes, facts }] };
+  read = { ok: true, batches: [{ bytes, meta }] };
   runtime.nowMs += 30_000;
   replay.tick(runtime.nowMs);
   expect(loaded).toBe(1);

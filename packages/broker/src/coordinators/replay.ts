@@ -81,17 +81,17 @@ export class Replay {
   #replayBatches(batches: readonly Batch[]): void {
     this.#backoffMs = RETRY_MS;
     for (const batch of batches) {
-      if (batch.facts.isControl) this.#replayMarkers(batch);
+      if (batch.meta.isControl) this.#replayMarkers(batch);
       else this.#replay(batch);
-      this.#position = Offset(batch.facts.lastOffset + 1);
+      this.#position = Offset(batch.meta.lastOffset + 1);
     }
     if (batches.length === 0) this.#position = this.#options.endOffset;
     this.#options.runtime.enqueue(() => this.#next());
   }
 
-  #replay({ facts, bytes }: Batch): void {
-    const { producerId, producerEpoch } = facts;
-    const producer = facts.isTransactional ? { producerId, producerEpoch } : null;
+  #replay({ meta, bytes }: Batch): void {
+    const { producerId, producerEpoch } = meta;
+    const producer = meta.isTransactional ? { producerId, producerEpoch } : null;
     // The batch is copied, because its memory is reused and the state machine retains parts of the records.
     for (const { key, value } of iterateRecords(bytes.slice())) {
       if (key) this.#options.onRecord(key, value, producer);
@@ -99,7 +99,7 @@ export class Replay {
     }
   }
 
-  #replayMarkers({ facts: { producerId, producerEpoch }, bytes }: Batch): void {
+  #replayMarkers({ meta: { producerId, producerEpoch }, bytes }: Batch): void {
     for (const control of readControlBatch(bytes)) {
       if (control.type !== "COMMIT" && control.type !== "ABORT") continue;
       const { coordinatorEpoch } = control;

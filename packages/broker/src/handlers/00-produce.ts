@@ -26,7 +26,7 @@ import {
   type ProduceRequest,
   type ProduceResponsePartitionProduceResponse,
 } from "@vitrine/protocol/types";
-import { isBatchError, readBatchFacts } from "@vitrine/protocol/batch";
+import { isBatchError, readBatchMetadata } from "@vitrine/protocol/batch";
 import type { Acks, Partition } from "@vitrine/replication";
 import type { ArrivingBatch } from "../log/arriving-batches.ts";
 import type { ApiRequest, Reply, RequestContext } from "../ports.ts";
@@ -212,13 +212,13 @@ function verifyTransaction(
   reject: (rejection: Refusal) => void,
   onVerified: (leaderEpoch: number) => void,
 ): void {
-  const facts = readBatchFacts(batch.records!);
-  const partition = isBatchError(facts) ? null : batch.admit();
-  if (isBatchError(facts)) return parts.arriving.arrive(batch);
+  const meta = readBatchMetadata(batch.records!);
+  const partition = isBatchError(meta) ? null : batch.admit();
+  if (isBatchError(meta)) return parts.arriving.arrive(batch);
   if (partition === null) return;
   const transactionalId = (request.body as ProduceRequest).transactionalId!;
-  const writer = { transactionalId, producerId: facts.producerId, producerEpoch: facts.producerEpoch };
-  parts.gate.firstSequences.arrived(partition, facts);
+  const writer = { transactionalId, producerId: meta.producerId, producerEpoch: meta.producerEpoch };
+  parts.gate.firstSequences.arrived(partition, meta);
   const adds = addsPartitions(request);
   parts.gate.verify(partition, writer, adds ? "add" : "verify", (error) => {
     const supports = { concurrentTransactions: adds, abortable: versionOf(request) >= ABORTABLE_SINCE };
@@ -295,19 +295,19 @@ function append(
 ): Appended {
   const { runtime, partitions, traffic, gate } = parts;
   if (!check.ok) return check;
-  const { bytes, facts, decodedRecords } = check;
+  const { bytes, meta, decodedRecords } = check;
   traffic.decodedRecords += decodedRecords;
   // A marker or a leader change may have invalidated the coordinator's approval (KAFKA-14884).
-  if (facts.isTransactional && verifiedInEpoch !== null && !gate.admits(partition, facts))
+  if (meta.isTransactional && verifiedInEpoch !== null && !gate.admits(partition, meta))
     return { ok: false, ...(partition.leaderEpoch === verifiedInEpoch ? NO_TRANSACTION : LEADER_CHANGED) };
-  if (facts.isTransactional && verifiedInEpoch !== null && gate.firstSequences.isAhead(partition, facts, isV2))
+  if (meta.isTransactional && verifiedInEpoch !== null && gate.firstSequences.isAhead(partition, meta, isV2))
     return { ok: false, ...OUT_OF_ORDER };
-  const appended = partition.append({ bytes, facts, acks, nowMs: runtime.nowMs });
+  const appended = partition.append({ bytes, meta, acks, nowMs: runtime.nowMs });
   if (!appended.ok) return appended;
-  if (facts.isTransactional) gate.begun(partition, facts);
+  if (meta.isTransactional) gate.begun(partition, meta);
   if (!appended.duplicate) {
     const { key } = partition.log.descriptor;
-    traffic.produced(key, facts.recordCount, facts.sizeBytes);
+    traffic.produced(key, meta.recordCount, meta.sizeBytes);
     runtime.touch(key);
   }
   const isStamped = partitions.topicConfig(partition.topicName).messageTimestampType === "LogAppendTime";

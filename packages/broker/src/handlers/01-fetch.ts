@@ -26,7 +26,7 @@ import {
 } from "@vitrine/core";
 import type { Batch } from "@vitrine/log";
 import { newFetchResponse, type FetchRequest, type FetchResponsePartitionData } from "@vitrine/protocol/types";
-import { fetcherId, toFetchOpening, type FetchContext, type FetchSpec, type Partition } from "@vitrine/replication";
+import { fetcherId, toSessionRequest, type FetchContext, type FetchSpec, type Partition } from "@vitrine/replication";
 import type { RequestAccess } from "../authorization/request-access.ts";
 import { isMetadataFetch } from "../quorum/metadata-topic.ts";
 import { serveCopy } from "../repair/copy-range.ts";
@@ -59,7 +59,7 @@ export const fetch: Handler = (parts, request, from, reply) => {
     return;
   }
   if (isFromNode && serveCopy(parts.runtime, body, reply)) return;
-  const opening = toFetchOpening(body);
+  const opening = toSessionRequest(body);
   const begun = parts.sessions.begin(opening, parts.runtime.nowMs, access?.principalText);
   if (!begun.ok) {
     reply(newFetchResponse({ errorCode: errorCode(begun.error) }));
@@ -148,9 +148,9 @@ class FetchInProgress {
       this.#respond();
       return;
     }
-    const { newsKey } = this.#context;
-    const keys = newsKey === null ? Array.from(this.#slots.values(), (slot) => slot.key) : [newsKey];
-    if (this.#access !== null && newsKey === null) keys.push(ACLS_KEY);
+    const { changeKey } = this.#context;
+    const keys = changeKey === null ? Array.from(this.#slots.values(), (slot) => slot.key) : [changeKey];
+    if (this.#access !== null && changeKey === null) keys.push(ACLS_KEY);
     this.#park(keys, nowMs + Math.max(0, this.#request.maxWaitMs));
   }
 
@@ -165,7 +165,7 @@ class FetchInProgress {
       this.#addChangedPartitions(false);
       this.#read();
       const isLate = nowMs >= maxWaitAtMs && !this.#isReading();
-      if (expired || isLate || this.#context.isOver || this.#canRespond()) {
+      if (expired || isLate || this.#context.isSuperseded || this.#canRespond()) {
         this.#respond();
         return true;
       }
@@ -307,7 +307,7 @@ class FetchInProgress {
     if (slot.reading) return null;
     const { log } = slot.partition!;
     const from = Offset(slot.spec.fetchOffset);
-    const spec = { from, upTo, maxBytes, tellsAborted: this.#readsCommitted, holds: this.#holds };
+    const spec = { from, upTo, maxBytes, includesAborted: this.#readsCommitted, holds: this.#holds };
     const read = log.readTail(spec);
     switch (read.kind) {
       case "batches":
@@ -353,8 +353,8 @@ class FetchInProgress {
     const { traffic } = this.#parts;
     let leaders: Set<number> | null = null;
     const current: Slot[] = [];
-    for (const slot of this.#slots.values()) if (this.#context.stands(slot.spec)) current.push(slot);
-    const { sessionId, results } = this.#context.answer(current, (slot) => ({
+    for (const slot of this.#slots.values()) if (this.#context.isCurrentSpec(slot.spec)) current.push(slot);
+    const { sessionId, results } = this.#context.filterResponse(current, (slot) => ({
       topicId: slot.spec.topicId,
       topicName: slot.spec.topicName,
       partitionIndex: slot.spec.partitionIndex,
@@ -393,7 +393,7 @@ class FetchInProgress {
     const { partitions, runtime, writeStages } = this.#parts;
     partitions.throttle.recordSent(partition, bytes, runtime.nowMs);
     const last = batches.at(-1);
-    if (last) writeStages.sent(partition, this.#replicaId, last.facts.lastOffset + 1);
+    if (last) writeStages.sent(partition, this.#replicaId, last.meta.lastOffset + 1);
   }
 
   /**

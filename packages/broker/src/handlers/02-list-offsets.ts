@@ -17,7 +17,7 @@ import { errorCode, type ErrorName, Offset } from "@vitrine/core";
 import type { Batch } from "@vitrine/log";
 import { findRecordByTime, ProtocolError, type TimedOffset } from "@vitrine/protocol";
 import {
-  keyQuestionOf,
+  keyQueryOf,
   newListOffsetsResponse,
   newListOffsetsResponseListOffsetsPartitionResponse,
   type ListOffsetsRequest,
@@ -119,7 +119,7 @@ function find(
   };
   const error = partition.checkLeaderEpoch(requested.currentLeaderEpoch);
   if (error) return fail(error);
-  const keyQuestion = keyQuestionOf(requested);
+  const keyQuestion = keyQueryOf(requested);
   if (keyQuestion) return findKeyRanges(parts.runtime, partition, keyQuestion, response, done);
   const { log } = partition;
   const latest = partition.latestOffset({ ...reader, currentLeaderEpoch: requested.currentLeaderEpoch });
@@ -152,9 +152,9 @@ function find(
       if (!batch) return settleNone();
       const record = recordIn(batch, timestampMs, log.logStartOffset);
       if (typeof record === "string") fail(record);
-      else if (record) settle(record.offset, record.timestampMs, batch.facts.leaderEpoch);
+      else if (record) settle(record.offset, record.timestampMs, batch.meta.leaderEpoch);
       // The matching record was compacted or is below the log start offset, so continue after this batch.
-      else search({ ...range, from: Offset(batch.facts.lastOffset + 1) });
+      else search({ ...range, from: Offset(batch.meta.lastOffset + 1) });
     });
   const readable = reader.readsCommitted ? log.lastStableOffset : log.highWatermark;
   search({ upTo: latest.ok ? latest.offset : readable });

@@ -42,12 +42,12 @@ export const NONE_ABORTED: readonly AbortedTransaction[] = [];
  * from the list per record, so it returns an aborted record if another transaction is listed ahead of its own.
  */
 export function abortedInBatchOrder({ aborted, batches }: Slot): readonly AbortedTransaction[] {
-  const start = batches[0]?.facts.baseOffset ?? 0;
+  const start = batches[0]?.meta.baseOffset ?? 0;
   // The log orders them by first offset, which differs only for transactions that began before the first batch.
   if (aborted.length < 2 || aborted[0]!.firstOffset >= start) return aborted;
   const firstBatches = new Map<number, number>();
-  for (const { facts } of batches)
-    if (!firstBatches.has(facts.producerId)) firstBatches.set(facts.producerId, facts.baseOffset);
+  for (const { meta } of batches)
+    if (!firstBatches.has(meta.producerId)) firstBatches.set(meta.producerId, meta.baseOffset);
   const firstBatchOf = ({ producerId, firstOffset }: AbortedTransaction) =>
     firstOffset >= start ? firstOffset : (firstBatches.get(producerId) ?? Number.MAX_SAFE_INTEGER);
   return aborted.toSorted((a, b) => firstBatchOf(a) - firstBatchOf(b));
@@ -101,8 +101,8 @@ export function recordFetched(
   reader: Reader,
 ): void {
   let count = 0;
-  for (const { facts } of batches) if (!facts.isControl) count += facts.recordCount;
+  for (const { meta } of batches) if (!meta.isControl) count += meta.recordCount;
   traffic.fetched(key, count, bytes);
-  const belowOffset = (batches.at(-1)?.facts.lastOffset ?? -1) + 1;
+  const belowOffset = (batches.at(-1)?.meta.lastOffset ?? -1) + 1;
   if (partition) traces.delivered(partition, { fromOffset: spec.fetchOffset, belowOffset }, reader);
 }

@@ -4,8 +4,8 @@
  */
 import { errorCode, Offset } from "@vitrine/core";
 import {
-  keyAnswerTag,
-  type KeyQuestion,
+  keyResultTag,
+  type KeySearchQuery,
   type ListOffsetsResponseListOffsetsPartitionResponse,
 } from "@vitrine/protocol/types";
 import type { Partition } from "@vitrine/replication";
@@ -15,7 +15,7 @@ import type { Runtime } from "../runtime/runtime.ts";
 export function findKeyRanges(
   runtime: Runtime,
   { log }: Partition,
-  query: KeyQuestion,
+  query: KeySearchQuery,
   response: ListOffsetsResponseListOffsetsPartitionResponse,
   done: () => void,
 ): void {
@@ -28,7 +28,7 @@ export function findKeyRanges(
     return done();
   }
   runtime.findKey(log, { hash: query.hash, from, upTo, order: query.order }, (ranges) => {
-    if (ranges) Object.assign(response, { unknownTags: [keyAnswerTag(ranges)] });
+    if (ranges) Object.assign(response, { unknownTags: [keyResultTag(ranges)] });
     done();
   });
 }

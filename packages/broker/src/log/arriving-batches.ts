@@ -43,7 +43,7 @@ interface Waiting {
 /** The total size of queued batches at which the listeners stop reading produce requests. */
 const WAITING_BYTES_MAX = 64 * 1024 * 1024;
 /**
- * A small batch can decompress to a large one, so validation within the turn stops at this multiple of `leastBytes`.
+ * A small batch can decompress to a large one, so validation within the turn stops at this multiple of `inlineBytesMax`.
  */
 const QUICK_RATIO_MAX = 8;
 
@@ -89,7 +89,7 @@ export class ArrivingBatches {
     if (
       !queue ||
       needsSchemaValidation(batch, config) ||
-      (isCompressing(batch.records, config) && sizeOf(batch) > this.#checks.leastBytes)
+      (isCompressing(batch.records, config) && sizeOf(batch) > this.#checks.inlineBytesMax)
     )
       this.#validateAsync(key, waiting, config);
   }
@@ -142,9 +142,9 @@ export class ArrivingBatches {
     if (needsSchemaValidation(batch, config)) return null;
     const rules = rulesOf(batch, config, nowMs);
     if (!isCompressing(records, config)) return validateProduceBatch(records, rules);
-    const { leastBytes } = this.#checks;
-    if (records!.length > leastBytes) return null;
-    const check = validateProduceBatch(records, { ...rules, decompressedBytesMax: QUICK_RATIO_MAX * leastBytes });
+    const { inlineBytesMax } = this.#checks;
+    if (records!.length > inlineBytesMax) return null;
+    const check = validateProduceBatch(records, { ...rules, decompressedBytesMax: QUICK_RATIO_MAX * inlineBytesMax });
     return check.ok || check.error !== "MESSAGE_TOO_LARGE" ? check : null;
   }
 }
@@ -159,7 +159,7 @@ export function batchChecksOf({ batchChecks, scheduler }: CheckOptions): BatchCh
  */
 export function checksInThisThread(later: (run: () => void) => void): BatchChecks {
   return {
-    leastBytes: 0,
+    inlineBytesMax: 0,
     check: (records, rules, onChecked) => later(() => onChecked(validateProduceBatch(records, rules))),
     buildDeadLetters: (source, spec, onBuilt) => later(() => onBuilt(buildDeadLetterBatch(source, spec))),
   };

@@ -1,6 +1,6 @@
 import { MemoryHolds, Offset, randomUuid, registerMemory, seededRandom } from "@vitrine/core";
 import { type LogKey, MemoryLogStore } from "@vitrine/log";
-import { buildBatch, readBatchFacts } from "@vitrine/protocol";
+import { buildBatch, readBatchMetadata } from "@vitrine/protocol";
 import { isBatchError } from "@vitrine/protocol/batch";
 import { expect, test } from "vitest";
 import { ColdReads } from "./cold-reads.ts";
@@ -15,10 +15,10 @@ function logOnDisk() {
   const reads = new ColdReads();
   store.onEvent((event) => "id" in event && reads.deliver(event));
   const bytes = buildBatch([{ key: null, value: new Uint8Array(9), timestampMs: 1 }]);
-  const facts = readBatchFacts(bytes);
-  if (isBatchError(facts)) throw new Error(facts.message);
-  log.append({ bytes, facts });
-  store.handOver();
+  const meta = readBatchMetadata(bytes);
+  if (isBatchError(meta)) throw new Error(meta.message);
+  log.append({ bytes, meta });
+  store.submitWrites();
   store.disk.settle();
   return { log, reads, disk: store.disk };
 }

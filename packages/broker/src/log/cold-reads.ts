@@ -1,7 +1,7 @@
 import { holdMemory, MemoryHolds, type Offset } from "@vitrine/core";
 import type {
   CleanRequest,
-  KeyPlaces,
+  KeyMatches,
   KeySearch,
   LogEvent,
   PartitionLog,
@@ -17,7 +17,7 @@ const COLD_READS_MAX = 10_000;
 /** A read in progress, and the callers that wait for it. */
 interface SharedRead {
   readonly spec: ReadSpec;
-  readonly cuts: number;
+  readonly rewrites: number;
   readonly waiters: { readonly holds: MemoryHolds | undefined; readonly onRead: (read: ColdRead) => void }[];
 }
 
@@ -65,12 +65,12 @@ export class ColdReads {
     this.#readers += 1;
     const waiter = { holds: spec.holds, onRead };
     const known = this.#shared.get(log);
-    if (known && known.cuts === log.cuts && canServe(known.spec, spec)) {
+    if (known && known.rewrites === log.rewrites && canServe(known.spec, spec)) {
       known.waiters.push(waiter);
       return;
     }
     const id = this.nextId();
-    const shared: SharedRead = { spec, cuts: log.cuts, waiters: [waiter] };
+    const shared: SharedRead = { spec, rewrites: log.rewrites, waiters: [waiter] };
     // The read has its own references, because its first waiter may be finished before the others are served.
     const holds = spec.holds && new MemoryHolds();
     this.#shared.set(log, shared);
@@ -115,12 +115,12 @@ export class ColdReads {
     log.findTimestamp(id, timestampMs, upTo, from);
   }
 
-  findKept(log: PartitionLog, bytes: number, onKept: (offset: Offset | null) => void): void {
-    this.#findOffset((id) => log.findKept(id, bytes), onKept);
+  findSizeRetentionOffset(log: PartitionLog, bytes: number, onKept: (offset: Offset | null) => void): void {
+    this.#findOffset((id) => log.findSizeRetentionOffset(id, bytes), onKept);
   }
 
-  findYoung(log: PartitionLog, sinceMs: number, onFound: (offset: Offset | null) => void): void {
-    this.#findOffset((id) => log.findYoung(id, sinceMs), onFound);
+  findTimeRetentionOffset(log: PartitionLog, sinceMs: number, onFound: (offset: Offset | null) => void): void {
+    this.#findOffset((id) => log.findTimeRetentionOffset(id, sinceMs), onFound);
   }
 
   #findOffset(send: (id: number) => void, onKept: (offset: Offset | null) => void): void {
@@ -133,13 +133,13 @@ export class ColdReads {
     send(id);
   }
 
-  findKey(log: PartitionLog, search: KeySearch, onFound: (ranges: KeyPlaces | null) => void): void {
+  findKey(log: PartitionLog, search: KeySearch, onFound: (ranges: KeyMatches | null) => void): void {
     if (this.#waiting.size >= COLD_READS_MAX) {
       onFound(null);
       return;
     }
     const id = this.nextId();
-    this.#waiting.set(id, (event) => onFound(event.type === "key-found" ? event.places : null));
+    this.#waiting.set(id, (event) => onFound(event.type === "key-found" ? event.matches : null));
     log.findKey(id, search);
   }
 
@@ -177,6 +177,6 @@ export class ColdReads {
  * the aborted transactions if they are needed.
  */
 function canServe(known: ReadSpec, requested: ReadSpec): boolean {
-  if (requested.isForRepair || (requested.tellsAborted && !known.tellsAborted)) return false;
+  if (requested.isForRepair || (requested.includesAborted && !known.includesAborted)) return false;
   return known.from === requested.from && known.upTo <= requested.upTo && known.maxBytes <= requested.maxBytes;
 }

@@ -40,7 +40,7 @@ const SETTINGS =
 /** The scanned part of a log's dirty range, so that the next scan reads only newer batches. */
 interface Dirty {
   readonly log: PartitionLog;
-  readonly cuts: number;
+  readonly rewrites: number;
   readonly rules: SegmentRules;
   readonly from: Offset;
   readonly upTo: Offset;
@@ -52,7 +52,7 @@ interface Run {
   readonly number: number;
   readonly partition: Partition;
   readonly log: PartitionLog;
-  readonly cuts: number;
+  readonly rewrites: number;
   readonly plan: CompactionPlan;
   readonly startedMs: number;
   from: Offset;
@@ -76,7 +76,7 @@ export interface CleanerReport {
   /** `uncleanable-partitions-count` */
   readonly uncleanablePartitions: number;
   /** `time-since-last-run-ms` */
-  readonly sinceLastLookMs: number;
+  readonly sinceLastScanMs: number;
   /** Compactions since the process started. */
   readonly compactions: number;
 }
@@ -122,8 +122,8 @@ export class LogCleaner {
   }
 
   report(nowMs: number): CleanerReport {
-    const sinceLastLookMs = Math.max(0, nowMs - this.#lastScanMs);
-    return { ...this.#last, uncleanablePartitions: this.#uncleanable.size, sinceLastLookMs };
+    const sinceLastScanMs = Math.max(0, nowMs - this.#lastScanMs);
+    return { ...this.#last, uncleanablePartitions: this.#uncleanable.size, sinceLastScanMs };
   }
 
   /** The statistics of compacted topics, over the scanned partitions that this broker leads (B97). */
@@ -177,11 +177,13 @@ export class LogCleaner {
     const before = this.#dirty.get(key);
     const isContinuation =
       before?.log === log &&
-      before.cuts === log.cuts &&
+      before.rewrites === log.rewrites &&
       before.from === from &&
       before.rules.segmentBytes === rules.segmentBytes &&
       before.rules.segmentMs === rules.segmentMs;
-    const known: Dirty = isContinuation ? before : { log, cuts: log.cuts, rules, from, upTo: from, segments: [] };
+    const known: Dirty = isContinuation
+      ? before
+      : { log, rewrites: log.rewrites, rules, from, upTo: from, segments: [] };
     this.#dirty.set(key, known);
     // Records of open transactions cannot be compacted.
     const upTo = log.lastStableOffset < log.durableEndOffset ? log.lastStableOffset : log.durableEndOffset;
@@ -224,7 +226,7 @@ export class LogCleaner {
   #stateOf(key: LogKey, { log }: Partition): CleanableState | null {
     const dirty = this.#dirty.get(key);
     // The log was truncated or its start offset advanced, so it needs a new survey.
-    if (!dirty || dirty.log !== log || dirty.cuts !== log.cuts || dirty.from < log.logStartOffset) return null;
+    if (!dirty || dirty.log !== log || dirty.rewrites !== log.rewrites || dirty.from < log.logStartOffset) return null;
     return { segments: dirty.segments, sizeBytes: log.sizeBytes, nowMs: this.#runtime.clockGuard.expiryMs() };
   }
 
@@ -255,7 +257,7 @@ export class LogCleaner {
       number: ++this.#runs,
       partition,
       log,
-      cuts: log.cuts,
+      rewrites: log.rewrites,
       plan,
       startedMs: this.#runtime.nowMs,
       from: log.logStartOffset,
@@ -305,10 +307,15 @@ export class LogCleaner {
    * False if the log was removed, damaged or truncated, or compaction was disabled. A run can safely stop after any
    * step.
    */
-  #isStillWanted({ partition, log, cuts }: Run): boolean {
+  #isStillWanted({ partition, log, rewrites }: Run): boolean {
     const here = this.#partitions.byKey(partitionLogKey(partition.topicId, partition.index));
     if (isDamaged(partition)) return false;
-    return here?.log === log && log.cuts === cuts && this.#configOf(partition).cleanupPolicy.compact && this.#mayRun();
+    return (
+      here?.log === log &&
+      log.rewrites === rewrites &&
+      this.#configOf(partition).cleanupPolicy.compact &&
+      this.#mayRun()
+    );
   }
 
   #done(run: Run, { end, counts }: CleanStep & { readonly kind: "filtered" }): void {

@@ -53,11 +53,13 @@ export function previewRetention(
   const bySize = (timeOffset: number) => {
     if (config.retentionBytes < 0 || log.sizeBytes <= config.retentionBytes) measure(timeOffset);
     else
-      runtime.findKept(log, config.retentionBytes, (sizeOffset) =>
+      runtime.findSizeRetentionOffset(log, config.retentionBytes, (sizeOffset) =>
         measure(Math.max(timeOffset, sizeOffset ?? logStart)),
       );
   };
   if (config.retentionMs < 0) bySize(logStart);
   else
-    runtime.findYoung(log, runtime.clock.wallMs() - config.retentionMs, (timeOffset) => bySize(timeOffset ?? logStart));
+    runtime.findTimeRetentionOffset(log, runtime.clock.wallMs() - config.retentionMs, (timeOffset) =>
+      bySize(timeOffset ?? logStart),
+    );
 }

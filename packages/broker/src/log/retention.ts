@@ -96,13 +96,17 @@ export class Retention {
     if (!config.cleanupPolicy.delete || log.logStartOffset >= log.highWatermark) return;
     // The first unexpired batch and all later ones are retained.
     if (config.retentionMs >= 0)
-      this.#runtime.findYoung(
+      this.#runtime.findTimeRetentionOffset(
         log,
         this.#runtime.clockGuard.expiryMs() - config.retentionMs,
         this.#beginLookup(partition, "retention.ms"),
       );
     if (config.retentionBytes >= 0 && log.sizeBytes > config.retentionBytes)
-      this.#runtime.findKept(log, config.retentionBytes, this.#beginLookup(partition, "retention.bytes"));
+      this.#runtime.findSizeRetentionOffset(
+        log,
+        config.retentionBytes,
+        this.#beginLookup(partition, "retention.bytes"),
+      );
   }
 
   #beginLookup(partition: Partition, setting: "retention.ms" | "retention.bytes"): (offset: Offset | null) => void {

@@ -83,7 +83,7 @@ export class Observer {
   }
 
   /** Reports this node's groups when they commit past an offset; null if the watch limit is reached. */
-  commitsBehind(
+  watchCommitsPast(
     at: { readonly topic: string; readonly partition: PartitionIndex; readonly offset: number },
     listener: RecordListener,
   ): (() => void) | null {

@@ -9,13 +9,13 @@ import {
   readControlBatch,
   readMetadataBatch as decodeMetadataBatch,
 } from "@vitrine/protocol";
-import { isBatchError, readBatchFacts, splitBatches } from "@vitrine/protocol/batch";
+import { isBatchError, readBatchMetadata, splitBatches } from "@vitrine/protocol/batch";
 import type { LeaderChange } from "@vitrine/raft";
 
 function batchOf(bytes: Uint8Array): Batch {
-  const facts = readBatchFacts(bytes);
-  invariant(!isBatchError(facts), "a batch that was just built cannot be read");
-  return { facts, bytes };
+  const meta = readBatchMetadata(bytes);
+  invariant(!isBatchError(meta), "a batch that was just built cannot be read");
+  return { meta, bytes };
 }
 
 export function buildMetadataBatch(
@@ -89,18 +89,18 @@ export function checkSnapshotBytes(bytes: Uint8Array): string | null {
   const damaged = batches.findIndex((batch) => !verifyBatchCrc(batch.bytes));
   if (damaged >= 0) return `batch ${damaged} of the snapshot is corrupt`;
   const last = batches.at(-1);
-  if (!last?.facts.isControl) return "the snapshot is incomplete: it has no footer";
+  if (!last?.meta.isControl) return "the snapshot is incomplete: it has no footer";
   const end = batches.reduce((size, batch) => size + batch.bytes.byteLength, 0);
   return end === bytes.byteLength ? null : "the snapshot is truncated";
 }
 
 /** When a snapshot was taken. */
 export function snapshotTimeMs(bytes: Uint8Array): number {
-  return splitBatches(bytes).batches[0]?.facts.maxTimestampMs ?? 0;
+  return splitBatches(bytes).batches[0]?.meta.maxTimestampMs ?? 0;
 }
 
 export function readSnapshot(bytes: Uint8Array): MetadataRecord[] {
   const error = checkSnapshotBytes(bytes);
   invariant(error === null, `the metadata snapshot cannot be used: ${error}`);
-  return splitBatches(bytes).batches.flatMap((batch) => (batch.facts.isControl ? [] : readMetadataBatch(batch.bytes)));
+  return splitBatches(bytes).batches.flatMap((batch) => (batch.meta.isControl ? [] : readMetadataBatch(batch.bytes)));
 }

@@ -79,13 +79,13 @@ export class MetadataHistory {
   }
 
   /** Records an applied batch and the resulting image. */
-  add({ facts, bytes }: Batch, image: MetadataImage): void {
+  add({ meta, bytes }: Batch, image: MetadataImage): void {
     const span = this.#spans.at(-1);
     if (span === undefined) return;
     const before = span.steps.at(-1) ?? span.begin;
-    const offset = (facts.lastOffset + 1) as Offset;
-    const timestampMs = Math.max(before.timestampMs, facts.maxTimestampMs);
-    const elected = facts.isControl ? changedController(bytes) : null;
+    const offset = (meta.lastOffset + 1) as Offset;
+    const timestampMs = Math.max(before.timestampMs, meta.maxTimestampMs);
+    const elected = meta.isControl ? changedController(bytes) : null;
     const controllerId = elected ?? before.controllerId;
     if (elected !== null) this.#endGap(before, timestampMs);
     // Copied, because the batch's memory is reused.
@@ -94,8 +94,8 @@ export class MetadataHistory {
       offset,
       timestampMs,
       controllerId,
-      epoch: facts.leaderEpoch,
-      isControl: facts.isControl,
+      epoch: meta.leaderEpoch,
+      isControl: meta.isControl,
       bytes: copy,
     });
     span.sizeBytes += copy.byteLength;

@@ -205,15 +205,15 @@ export class MetadataLog {
   /** Stops at a batch that needs more turns. The batches after it are read again later. */
   #applyAll(batches: readonly Batch[]): void {
     for (const batch of batches) {
-      if (batch.facts.lastOffset < this.#loadedOffset) continue;
-      if (batch.facts.isControl) {
+      if (batch.meta.lastOffset < this.#loadedOffset) continue;
+      if (batch.meta.isControl) {
         this.#loader.skipTo(this.#pass(batch));
         this.history.add(batch, this.#loader.image);
         continue;
       }
       // A batch that outlives this turn is copied, because its memory may be reused.
-      const bytes = batch.facts.recordCount < this.#recordsPerTurn ? batch.bytes : new Uint8Array(batch.bytes);
-      this.#replaySlice({ batch: { facts: batch.facts, bytes }, records: iterateMetadataBatch(bytes) });
+      const bytes = batch.meta.recordCount < this.#recordsPerTurn ? batch.bytes : new Uint8Array(batch.bytes);
+      this.#replaySlice({ batch: { meta: batch.meta, bytes }, records: iterateMetadataBatch(bytes) });
       if (this.#replay !== null) return;
     }
   }
@@ -238,9 +238,9 @@ export class MetadataLog {
   }
 
   /** Moves past a batch and returns the new position. */
-  #pass({ facts }: Batch): { offset: Offset; epoch: number } {
-    this.#loadedOffset = Offset(facts.lastOffset + 1);
-    this.#epoch = facts.leaderEpoch;
+  #pass({ meta }: Batch): { offset: Offset; epoch: number } {
+    this.#loadedOffset = Offset(meta.lastOffset + 1);
+    this.#epoch = meta.leaderEpoch;
     return { offset: this.#loadedOffset, epoch: this.#epoch };
   }
 
@@ -250,7 +250,7 @@ export class MetadataLog {
     // One broker registration changes all partitions that the broker leads, so its replay costs more than its size
     // suggests.
     const changedBytes = (applied?.delta.partitions.length ?? 0) * PARTITION_BYTES;
-    this.#bytesSinceSnapshot += Math.max(batch.facts.sizeBytes, changedBytes);
+    this.#bytesSinceSnapshot += Math.max(batch.meta.sizeBytes, changedBytes);
     if (applied) this.#unpublished = this.#unpublished === null ? applied.delta : "several";
   }
 

@@ -85,7 +85,7 @@ export class MetadataRepair {
   /** The delay lets a successor fetch the readable end of the log, without which it could not win. */
   #resign(): void {
     if (!this.#hasOtherVoters() || this.#quorum.raft.view().role !== "leader" || this.#blockedTimeouts() < 0.5) return;
-    this.#quorum.raft.standAside(this.#runtime.nowMs);
+    this.#quorum.raft.resignAndBackOff(this.#runtime.nowMs);
     this.#quorum.drain();
   }
 

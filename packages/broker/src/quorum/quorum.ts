@@ -149,14 +149,14 @@ export class Quorum {
         const { to, requestId, request, timeoutMs } = effect;
         runtime.afterTicket(effect.gate, () => {
           const wire = raftRequestToWire(request);
-          const lane = request.type === "fetch" || request.type === "fetchSnapshot" ? "raft" : "vote";
+          const connectionKind = request.type === "fetch" || request.type === "fetchSnapshot" ? "raft" : "vote";
           const apiRequest = {
             apiKey: wire.apiKey,
             apiVersion: -1,
             clientId: `node-${runtime.config.nodeId}`,
             body: wire.body,
           };
-          runtime.network.request(to, lane, apiRequest, timeoutMs, (result) => {
+          runtime.network.request(to, connectionKind, apiRequest, timeoutMs, (result) => {
             runtime.enqueue(() => {
               const response = result.ok ? raftResponseFromWire(wire.apiKey, result.body) : null;
               if (response) this.step({ type: "response", from: to, requestId, response });

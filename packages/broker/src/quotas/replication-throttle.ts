@@ -72,7 +72,7 @@ export class ReplicationThrottle implements FollowerThrottle {
     return isHeldBack ? PAUSE_MS : 0;
   }
 
-  took(partition: Partition, bytes: number, nowMs: number): void {
+  recordFetched(partition: Partition, bytes: number, nowMs: number): void {
     if (bytes > 0 && this.#isListed("follower", partition)) this.#rates.follower.record(bytes, nowMs);
   }
 

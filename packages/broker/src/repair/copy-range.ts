@@ -68,14 +68,14 @@ function readCopy(runtime: Runtime, range: LogRange, onResult: (result: CopyResu
     const aborted = (read.aborted ?? []).toSorted((a, b) => a.lastOffset - b.lastOffset);
     onResult({
       kind: "copied",
-      upTo: last ? Offset(last.facts.lastOffset + 1) : upTo,
+      upTo: last ? Offset(last.meta.lastOffset + 1) : upTo,
       batches,
       aborted,
       epochs,
       endOffset: log.durableEndOffset,
     });
   };
-  const spec = { from, upTo, maxBytes: PIECE_BYTES, tellsAborted: true, isForRepair: true };
+  const spec = { from, upTo, maxBytes: PIECE_BYTES, includesAborted: true, isForRepair: true };
   const tail = log.readTail(spec);
   if (tail.kind === "out-of-range") onResult({ kind: "absent", upTo: log.logStartOffset });
   else if (tail.kind === "batches") onRead({ ok: true, ...tail });

@@ -16,7 +16,7 @@ export function findLostAborts(
   const next = () => {
     const range = ranges.shift();
     if (!range) return onFound(found);
-    const spec = { from: Offset(range.from - 1), upTo: range.from, maxBytes: 1, tellsAborted: true };
+    const spec = { from: Offset(range.from - 1), upTo: range.from, maxBytes: 1, includesAborted: true };
     runtime.readCold(log, spec, (read) => {
       if (!read.ok) return onFound(null);
       found.push(...endingIn(range, read.aborted ?? []));

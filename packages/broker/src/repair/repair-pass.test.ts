@@ -12,7 +12,7 @@ function damagedLog(epochs: readonly number[], from: number, upTo: number) {
   const key = "t-0" as LogKey;
   const log = store.create({ key, topicId: ZERO_UUID, partition: 0, topicName: "t", retentionClass: "delete" });
   for (const batch of batchesIn(epochs)) log.append(batch);
-  store.handOver();
+  store.submitWrites();
   store.disk.settle();
   store.disk.damage(key, { from: Offset(from), upTo: Offset(upTo) });
   store.disk.scrub();

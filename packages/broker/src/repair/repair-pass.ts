@@ -109,10 +109,10 @@ export class RepairPass {
       this.#enter("intact", log.damaged.reduce(withoutRange, whole));
       return;
     }
-    const batches = copy.batches.filter(({ facts }) => facts.lastOffset < upTo);
+    const batches = copy.batches.filter(({ meta }) => meta.lastOffset < upTo);
     const aborted = copy.aborted.filter(({ lastOffset }) => lastOffset >= from && lastOffset < upTo);
     // The source's log may start inside a batch, which restores the offsets before it too.
-    const range = { from: Offset(Math.min(from, batches[0]?.facts.baseOffset ?? from)), upTo };
+    const range = { from: Offset(Math.min(from, batches[0]?.meta.baseOffset ?? from)), upTo };
     this.repairedOffsets += countOffsets(rangesWithin(log.damaged, range.from, upTo));
     this.usedSources.add(source);
     log.repair(range, batches, aborted);

@@ -5,10 +5,10 @@ import { verifyBatchCrc } from "@vitrine/protocol";
 import { ApiKey, type FetchResponse } from "@vitrine/protocol/types";
 import {
   type PlannedFetch,
-  type PlannedFetchAnswer,
+  type PlannedFetchResponse,
   REPLICA_FETCH_VERSION,
   toFetchRequest,
-  toPlannedAnswer,
+  toPlannedResponse,
 } from "@vitrine/replication";
 import type { Partitions } from "./partitions.ts";
 import type { Runtime } from "../runtime/runtime.ts";
@@ -47,13 +47,13 @@ export class ReplicaFetcher {
       clientId: this.#clientId,
       body: toFetchRequest(planned, identity),
     };
-    const lane = planned.maxWaitMs > 0 ? "follow" : "replication";
+    const connectionKind = planned.maxWaitMs > 0 ? "follow" : "replication";
     const timeoutMs = Math.min(settings.peerRequestTimeoutMs, settings.sessionTimeoutMs) + planned.maxWaitMs;
     const { leader, requestId } = planned;
     this.#writeStages.progressSent(planned.partitions);
-    network.request(leader, lane, request, timeoutMs, (result) => {
+    network.request(leader, connectionKind, request, timeoutMs, (result) => {
       this.#runtime.enqueueData(() => {
-        if (result.ok) this.#onResponse({ leader, requestId }, toPlannedAnswer(result.body as FetchResponse));
+        if (result.ok) this.#onResponse({ leader, requestId }, toPlannedResponse(result.body as FetchResponse));
         else this.#partitions.plans.onFailure({ leader, requestId }, this.#runtime.nowMs);
         // The records are appended or discarded by now (L100).
         if (result.ok) holdsOf(result.body as FetchResponse)?.release();
@@ -61,8 +61,8 @@ export class ReplicaFetcher {
     });
   }
 
-  #onResponse(request: Pick<PlannedFetch, "leader" | "requestId">, response: PlannedFetchAnswer): void {
-    this.#partitions.plans.onAnswer(request, response, verifyBatchCrc, this.#runtime.nowMs);
+  #onResponse(request: Pick<PlannedFetch, "leader" | "requestId">, response: PlannedFetchResponse): void {
+    this.#partitions.plans.onResponse(request, response, verifyBatchCrc, this.#runtime.nowMs);
     const written = response.partitions.find(({ records }) => records !== null && records.length > 0);
     const partition = written && this.#partitions.byKey(written.key as string as LogKey);
     if (partition) this.#writeStages.copied(partition);

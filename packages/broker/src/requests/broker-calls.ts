@@ -2,7 +2,7 @@
  * Sends requests from this broker to any broker, including itself, because this broker may be the partition's leader.
  */
 import type { NodeId } from "@vitrine/core";
-import type { ApiRequest, Lane, Reply } from "../ports.ts";
+import type { ApiRequest, ConnectionKind, Reply } from "../ports.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 
 export class BrokerCalls {
@@ -18,7 +18,7 @@ export class BrokerCalls {
   /** Calls `onResult` once, in a later turn. null means that no response arrived, so the outcome is unknown. */
   call<Body>(
     to: NodeId,
-    lane: Lane,
+    connectionKind: ConnectionKind,
     message: Pick<ApiRequest, "apiKey" | "body">,
     onResult: (body: Body | null) => void,
   ): void {
@@ -30,7 +30,7 @@ export class BrokerCalls {
         this.#serve(request, (body) => enqueue(() => onResult(body === "close" ? null : (body as Body | null)))),
       );
     else
-      network.request(to, lane, request, settings.peerRequestTimeoutMs, (result) =>
+      network.request(to, connectionKind, request, settings.peerRequestTimeoutMs, (result) =>
         enqueue(() => onResult(result.ok ? (result.body as Body) : null)),
       );
   }

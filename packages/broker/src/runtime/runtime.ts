@@ -6,7 +6,7 @@ import type {
   CleanError,
   CleanRequest,
   CleanStep,
-  KeyPlaces,
+  KeyMatches,
   KeySearch,
   LogStore,
   OffsetRange,
@@ -88,11 +88,11 @@ export interface Runtime {
     onFound: (found: TimestampSearch) => void,
   ): void;
   /** Finds the highest base offset from which the log still holds `bytes`; null if nothing can be deleted. */
-  findKept(log: PartitionLog, bytes: number, onKept: (offset: Offset | null) => void): void;
+  findSizeRetentionOffset(log: PartitionLog, bytes: number, onKept: (offset: Offset | null) => void): void;
   /** Finds the first batch that is not older than `sinceMs`; null if nothing can be deleted. */
-  findYoung(log: PartitionLog, sinceMs: number, onFound: (offset: Offset | null) => void): void;
+  findTimeRetentionOffset(log: PartitionLog, sinceMs: number, onFound: (offset: Offset | null) => void): void;
   /** Finds the offset ranges that may contain a key; null if the key index is unavailable. */
-  findKey(log: PartitionLog, search: KeySearch, onFound: (ranges: KeyPlaces | null) => void): void;
+  findKey(log: PartitionLog, search: KeySearch, onFound: (ranges: KeyMatches | null) => void): void;
   /** Divides a range of the log into segments; null if the range could not be read. */
   survey(log: PartitionLog, spec: SurveySpec, onSurvey: (survey: Survey | null) => void): void;
   /** Runs the next step of a compaction. */

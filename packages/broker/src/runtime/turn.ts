@@ -125,7 +125,7 @@ export class TurnLoop {
       this.#isDataOnly = true;
       for (const input of inputs) input();
       this.#body.run(isDataOnly);
-      const ticket = this.#store.handOver({ checkpoint: this.#isCheckpointDue(), wallMs: this.#clock.wallMs() });
+      const ticket = this.#store.submitWrites({ checkpoint: this.#isCheckpointDue(), wallMs: this.#clock.wallMs() });
       this.#holdFor(ticket);
       this.purgatory.settle(this.#nowMs);
       // Replies made while settling depend on nothing newer than this turn.

@@ -202,6 +202,6 @@ export class Acquisition {
   }
 }
 
-function isSent({ batches }: FetchSlot, { facts }: Batch): boolean {
-  return batches.at(-1)?.facts.baseOffset === facts.baseOffset;
+function isSent({ batches }: FetchSlot, { meta }: Batch): boolean {
+  return batches.at(-1)?.meta.baseOffset === meta.baseOffset;
 }

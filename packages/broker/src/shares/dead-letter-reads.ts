@@ -59,12 +59,12 @@ export function readFailedRecords(
 
 function select(requested: readonly DeadLetter[], batches: readonly Batch[]): FailedRecords {
   // A read returns a batch if there is one, so without any, compaction has removed all the records.
-  const lastOffset = batches.at(-1)?.facts.lastOffset ?? Infinity;
+  const lastOffset = batches.at(-1)?.meta.lastOffset ?? Infinity;
   const letters = requested.filter(({ offset }) => offset <= lastOffset);
   let next = 0;
-  const needed = batches.filter(({ facts }) => {
-    while (next < letters.length && letters[next]!.offset < facts.baseOffset) next++;
-    return next < letters.length && letters[next]!.offset <= facts.lastOffset;
+  const needed = batches.filter(({ meta }) => {
+    while (next < letters.length && letters[next]!.offset < meta.baseOffset) next++;
+    return next < letters.length && letters[next]!.offset <= meta.lastOffset;
   });
   const source = new Uint8Array(needed.reduce((sum, { bytes }) => sum + bytes.length, 0));
   let at = 0;

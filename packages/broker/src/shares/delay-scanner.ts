@@ -75,8 +75,8 @@ export class DelayScanner {
   }
 
   /** The HTTP API does not compress, so a compressed batch can be its own only if the topic sets a codec. */
-  #mayHaveDelays({ bytes, facts }: Batch): boolean {
-    if (compressionOf(facts.attributes) !== "none") return this.#share.isRecompressed;
+  #mayHaveDelays({ bytes, meta }: Batch): boolean {
+    if (compressionOf(meta.attributes) !== "none") return this.#share.isRecompressed;
     return containsDelayHeader(bytes);
   }
 }

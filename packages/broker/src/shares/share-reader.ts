@@ -110,7 +110,7 @@ export class ShareReader {
       const before = from;
       for (let at = indexOfOffset(found.batches, from); at < found.batches.length; at++) {
         const batch = found.batches[at]!;
-        const { baseOffset: firstOffset, lastOffset } = batch.facts;
+        const { baseOffset: firstOffset, lastOffset } = batch.meta;
         sizeBytes += batch.bytes.byteLength;
         if (batches.length > 0 && (sizeBytes > read.maxBytes || from > read.lastOffset)) return batches;
         if (lastOffset >= read.upTo) return batches;
@@ -174,7 +174,7 @@ export class ShareReader {
   }
 
   #readTail(read: ShareRead, from: number, maxBytes: number, holds: MemoryHolds): Found | "cold" {
-    const spec = { from: Offset(from), upTo: Offset(read.upTo), maxBytes, tellsAborted: read.readsCommitted, holds };
+    const spec = { from: Offset(from), upTo: Offset(read.upTo), maxBytes, includesAborted: read.readsCommitted, holds };
     const found = this.#log.readTail(spec);
     if (found.kind === "out-of-range") return { batches: [] };
     return found.kind === "cold" ? "cold" : found;
@@ -186,12 +186,12 @@ export class ShareReader {
     const holds = new MemoryHolds();
     const { cleanings } = this.#log;
     const maxBytes = Math.min(READ_AHEAD_BYTES_MAX, Math.max(READ_AHEAD_BYTES_MIN, 4 * wantedBytes));
-    const spec = { from: Offset(from), upTo: Offset(upTo), maxBytes, tellsAborted: readsCommitted, holds };
+    const spec = { from: Offset(from), upTo: Offset(upTo), maxBytes, includesAborted: readsCommitted, holds };
     this.#runtime.readCold(this.#log, spec, (result) => {
       this.#isReading = false;
       if (result.ok && !this.#isClosed) {
         const { batches, aborted = [] } = result;
-        const end = (batches.at(-1)?.facts.lastOffset ?? from - 1) + 1;
+        const end = (batches.at(-1)?.meta.lastOffset ?? from - 1) + 1;
         const sizeBytes = batches.reduce((sum, { bytes }) => sum + bytes.byteLength, 0);
         this.#add({ batches, aborted, from, end, upTo, readsCommitted, cleanings, sizeBytes, holds });
       } else holds.release();
@@ -224,19 +224,19 @@ function indexOfOffset(batches: readonly Batch[], offset: number): number {
   let [low, high] = [0, batches.length];
   while (low < high) {
     const middle = (low + high) >> 1;
-    if (batches[middle]!.facts.lastOffset < offset) low = middle + 1;
+    if (batches[middle]!.meta.lastOffset < offset) low = middle + 1;
     else high = middle;
   }
   return low;
 }
 
-function kindOf({ facts }: Batch, committed: Found | null): LogBatch["kind"] {
-  if (facts.isControl) return "control";
+function kindOf({ meta }: Batch, committed: Found | null): LogBatch["kind"] {
+  if (meta.isControl) return "control";
   const isAborted =
-    facts.isTransactional &&
+    meta.isTransactional &&
     committed?.aborted?.some(
       ({ producerId, firstOffset, lastOffset }) =>
-        producerId === facts.producerId && firstOffset <= facts.baseOffset && facts.lastOffset <= lastOffset,
+        producerId === meta.producerId && firstOffset <= meta.baseOffset && meta.lastOffset <= lastOffset,
     );
   return isAborted ? "aborted" : "data";
 }

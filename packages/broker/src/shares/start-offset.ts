@@ -26,13 +26,13 @@ export function resolveStartOffset(
   runtime.findTimestamp(log, sinceMs, { upTo }, (found) => {
     if (!found.ok) return onResolved(null);
     if (!found.batch) return onResolved(upTo);
-    const { bytes, facts } = found.batch;
+    const { bytes, meta } = found.batch;
     try {
       // Compaction or the log start may have removed the matching records of the batch.
-      onResolved(findRecordByTime(bytes, sinceMs, log.logStartOffset)?.offset ?? Offset(facts.lastOffset + 1));
+      onResolved(findRecordByTime(bytes, sinceMs, log.logStartOffset)?.offset ?? Offset(meta.lastOffset + 1));
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
-      onResolved(facts.baseOffset);
+      onResolved(meta.baseOffset);
     }
   });
 }

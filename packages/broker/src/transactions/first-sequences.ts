@@ -3,7 +3,7 @@
  * one batch may be rejected with a retriable error and a later batch accepted. As its producer's first batch it could
  * have any sequence number, and the retried earlier batch could then never be appended (KAFKA-14402).
  */
-import type { BatchFacts } from "@vitrine/core";
+import type { BatchMetadata } from "@vitrine/core";
 import type { LogKey } from "@vitrine/log";
 import type { Partition } from "@vitrine/replication";
 
@@ -14,7 +14,7 @@ interface FirstSequence {
   lowestSequence: number;
 }
 
-export type ProducerIdAndEpoch = Pick<BatchFacts, "producerId" | "producerEpoch">;
+export type ProducerIdAndEpoch = Pick<BatchMetadata, "producerId" | "producerEpoch">;
 
 /** Bounds the entries of producers that were rejected and never retried. The oldest is evicted. */
 const ENTRIES_MAX = 10_000;
@@ -23,16 +23,16 @@ export class FirstSequences {
   readonly #entries = new Map<string, FirstSequence>();
 
   /** Records a received batch, unless its producer has already written to the partition. */
-  arrived(partition: Partition, facts: BatchFacts): void {
-    if (hasWritten(partition, facts)) return;
-    const key = producerKey(partition, facts);
+  arrived(partition: Partition, meta: BatchMetadata): void {
+    if (hasWritten(partition, meta)) return;
+    const key = producerKey(partition, meta);
     const { leaderEpoch } = partition;
     const known = this.#entries.get(key);
     if (known?.leaderEpoch === leaderEpoch) {
-      known.lowestSequence = Math.min(known.lowestSequence, facts.baseSequence);
+      known.lowestSequence = Math.min(known.lowestSequence, meta.baseSequence);
       return;
     }
-    this.#entries.set(key, { partition, leaderEpoch, lowestSequence: facts.baseSequence });
+    this.#entries.set(key, { partition, leaderEpoch, lowestSequence: meta.baseSequence });
     if (this.#entries.size > ENTRIES_MAX) this.#entries.delete(this.#entries.keys().next().value!);
   }
 
@@ -40,10 +40,10 @@ export class FirstSequences {
    * Whether an earlier batch must be appended first. In transactions v2, every transaction has a new epoch and starts
    * at sequence 0.
    */
-  isAhead(partition: Partition, facts: BatchFacts, isV2: boolean): boolean {
-    if (hasWritten(partition, facts)) return false;
-    const first = isV2 ? 0 : (this.#entries.get(producerKey(partition, facts))?.lowestSequence ?? facts.baseSequence);
-    return facts.baseSequence > first;
+  isAhead(partition: Partition, meta: BatchMetadata, isV2: boolean): boolean {
+    if (hasWritten(partition, meta)) return false;
+    const first = isV2 ? 0 : (this.#entries.get(producerKey(partition, meta))?.lowestSequence ?? meta.baseSequence);
+    return meta.baseSequence > first;
   }
 
   /** Called when the producer's first batch is appended, or its transaction ends. */

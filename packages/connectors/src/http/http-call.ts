@@ -7,7 +7,7 @@ export interface HttpCall {
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string | Uint8Array<ArrayBuffer> | null;
   readonly timeoutMs: number;
-  readonly answerBytesMax: number;
+  readonly responseBytesMax: number;
   /** A longer response is cut off instead of being an error. */
   readonly truncates?: boolean;
   readonly signal: AbortSignal;
@@ -15,7 +15,7 @@ export interface HttpCall {
   readonly fetch?: typeof fetch;
 }
 
-export interface HttpAnswer {
+export interface HttpResponse {
   readonly status: number;
   readonly headers: Headers;
   readonly bytes: Buffer;
@@ -24,7 +24,7 @@ export interface HttpAnswer {
 }
 
 /** Rate limits, server errors other than "not implemented", and a request with the same key that is still in flight. */
-const isTransient = ({ status, headers }: HttpAnswer) =>
+const isTransient = ({ status, headers }: HttpResponse) =>
   [408, 425, 429].includes(status) ||
   (status >= 500 && status !== 501 && status !== 505) ||
   (status === 409 && headers.has("retry-after"));
@@ -32,10 +32,10 @@ const isTransient = ({ status, headers }: HttpAnswer) =>
 const SHOWN_MAX = 200;
 
 /** Returns the response. Throws a retriable error for a transient status, a timeout or a network failure. */
-export async function httpCall(call: HttpCall): Promise<HttpAnswer> {
+export async function httpCall(call: HttpCall): Promise<HttpResponse> {
   const { url, method, headers, body, timeoutMs, signal } = call;
   const label = `${method} ${shownUrl(url)}`;
-  let result: HttpAnswer;
+  let result: HttpResponse;
   try {
     const response = await (call.fetch ?? fetch)(url, {
       method,
@@ -63,7 +63,7 @@ export async function httpCall(call: HttpCall): Promise<HttpAnswer> {
 }
 
 /** The end of an error message, such as `responded 404: no such thing`. */
-export function outcome({ status, headers, text }: HttpAnswer): string {
+export function outcome({ status, headers, text }: HttpResponse): string {
   const target = headers.get("location");
   if (status >= 300 && status < 400 && target !== null)
     return `responded ${status} with a redirect to ${target}; if you trust that URL, use it instead`;
@@ -73,13 +73,14 @@ export function outcome({ status, headers, text }: HttpAnswer): string {
 
 class ResponseTooLong extends Error {}
 
-async function bounded(response: Response, { answerBytesMax, truncates }: HttpCall, label: string): Promise<Buffer> {
+async function bounded(response: Response, { responseBytesMax, truncates }: HttpCall, label: string): Promise<Buffer> {
   const chunks: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of response.body ?? []) {
     bytes += chunk.length;
-    if (bytes > answerBytesMax && truncates === true) break;
-    if (bytes > answerBytesMax) throw new ResponseTooLong(`${label} responded with more than ${answerBytesMax} bytes`);
+    if (bytes > responseBytesMax && truncates === true) break;
+    if (bytes > responseBytesMax)
+      throw new ResponseTooLong(`${label} responded with more than ${responseBytesMax} bytes`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);

@@ -5,7 +5,7 @@ import { DECIMAL, defineSink } from "@vitrine/connect/plugin";
 import { exactBytes, exactValue } from "../exact-bytes.ts";
 import { jsonWithDecimals } from "../numeric-decimals.ts";
 import { fillAddress } from "./address-template.ts";
-import { type HttpAnswer, headersOf, httpCall, outcome } from "./http-call.ts";
+import { type HttpResponse, headersOf, httpCall, outcome } from "./http-call.ts";
 import { HTTP_SINK_SETTINGS, type HttpSinkConfig, httpSinkFaults } from "./http-sink-settings.ts";
 import { AccessTokens } from "./oauth2.ts";
 import { signedHeaders } from "./webhook-signature.ts";
@@ -141,7 +141,7 @@ class HttpSinkTask implements SinkTask {
     return isRaw ? exactBytes(data) : Buffer.from(jsonWithDecimals(data, this.#config["decimal.format"]));
   }
 
-  #call(request: Request, batch: readonly SinkRecord[], authorization: string | undefined): Promise<HttpAnswer> {
+  #call(request: Request, batch: readonly SinkRecord[], authorization: string | undefined): Promise<HttpResponse> {
     const { "webhook.secret": secret, "http.timeout": timeoutS } = this.#config;
     const id = idempotencyKey(request, batch);
     return httpCall({
@@ -153,7 +153,7 @@ class HttpSinkTask implements SinkTask {
         ...(secret === null ? {} : signedHeaders(secret, id, Math.floor(Date.now() / 1000), request.body ?? "")),
       },
       timeoutMs: timeoutS * 1000,
-      answerBytesMax: RESPONSE_BYTES_MAX,
+      responseBytesMax: RESPONSE_BYTES_MAX,
       truncates: true,
       signal: this.#context!.signal,
     });

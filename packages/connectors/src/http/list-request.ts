@@ -2,7 +2,7 @@
 import type { ConnectValue } from "@vitrine/connect/plugin";
 import { parseJson } from "@vitrine/connect/plugin";
 import { fillAddress } from "./address-template.ts";
-import { type HttpAnswer, headersOf, httpCall, outcome } from "./http-call.ts";
+import { type HttpResponse, headersOf, httpCall, outcome } from "./http-call.ts";
 import { type HttpSourceConfig, PLACEHOLDER } from "./http-source-settings.ts";
 import { valueAt } from "./json-pointer.ts";
 import { morePagesPointer, nextPageUrl } from "./next-page.ts";
@@ -64,7 +64,7 @@ export async function fetchPage(
     },
     body,
     timeoutMs: config["http.client.read.timeout.millis"],
-    answerBytesMax: config["http.response.max.bytes"],
+    responseBytesMax: config["http.response.max.bytes"],
     signal,
   });
   if (response.status === NOT_MODIFIED) return null;
@@ -73,7 +73,7 @@ export async function fetchPage(
   return pageOf(config, url, response);
 }
 
-function pageOf(config: HttpSourceConfig, url: string, response: HttpAnswer): ListPage {
+function pageOf(config: HttpSourceConfig, url: string, response: HttpResponse): ListPage {
   const { "http.response.list.pointer": listPointer, "http.response.next.page.pointer": pointer } = config;
   const { origin } = new URL(url);
   const text = decoded(response, origin);
@@ -100,7 +100,7 @@ function pageOf(config: HttpSourceConfig, url: string, response: HttpAnswer): Li
 }
 
 /** JSON is UTF-8, and many servers declare another charset by mistake; it counts only if the body is not UTF-8. */
-function decoded({ bytes, headers }: HttpAnswer, origin: string): string {
+function decoded({ bytes, headers }: HttpResponse, origin: string): string {
   const declared = /charset="?([\w-]+)/i.exec(headers.get("content-type") ?? "")?.[1] ?? "utf-8";
   for (const charset of ["utf-8", declared]) {
     try {

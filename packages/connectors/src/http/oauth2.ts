@@ -69,7 +69,7 @@ export class AccessTokens {
       headers,
       body: form.toString(),
       timeoutMs: this.#timeoutMs,
-      answerBytesMax: RESPONSE_BYTES_MAX,
+      responseBytesMax: RESPONSE_BYTES_MAX,
       signal: this.#signal,
     });
     if (response.status >= 300) throw new Error(`oauth2.access.token.url ${outcome(response)}`);

@@ -15,7 +15,7 @@ import {
   submitSchema,
 } from "@vitrine/formats/registry-client";
 import type { SchemaType } from "@vitrine/formats/codecs";
-import { type HttpAnswer, httpCall, outcome } from "../http/http-call.ts";
+import { type HttpResponse, httpCall, outcome } from "../http/http-call.ts";
 import { RetriableError } from "../retriable-error.ts";
 import type { RegistryAddress } from "./converter-settings.ts";
 import { endpointOf } from "./registry-endpoint.ts";
@@ -93,7 +93,7 @@ export class RegistryClient {
           headers: { ...headers, Accept: "application/json", "Content-Type": "application/json" },
           body: body === undefined ? null : JSON.stringify(body),
           timeoutMs,
-          answerBytesMax: RESPONSE_BYTES_MAX,
+          responseBytesMax: RESPONSE_BYTES_MAX,
           signal: this.#signal,
           fetch,
         });
@@ -107,7 +107,7 @@ export class RegistryClient {
 }
 
 /** Only the registry's own rejection is final; any other failure is retriable (IO100). */
-function bodyOf(url: string, httpResponse: HttpAnswer): SchemaBody {
+function bodyOf(url: string, httpResponse: HttpResponse): SchemaBody {
   const response = readResponse(url, httpResponse.status, httpResponse.text);
   switch (response.outcome) {
     case "ok":

@@ -5,7 +5,7 @@ import {
   type EditableValue,
   type ParsedSchema,
   type ResolvedReference,
-  ValueFault,
+  InvalidValue,
 } from "../schema.ts";
 import { AvroDecodeError, decodeAvro } from "./decode-value.ts";
 import { avroDifferences } from "./differences.ts";
@@ -41,30 +41,30 @@ export class AvroSchema implements ParsedSchema {
     return parseAvroInput(text);
   }
 
-  encode(value: unknown, unions: "plain" | "named" = "plain"): Uint8Array | ValueFault {
+  encode(value: unknown, unions: "plain" | "named" = "plain"): Uint8Array | InvalidValue {
     try {
       return encodeAvro(this.root, value as AvroInput, unions);
     } catch (error) {
-      if (error instanceof AvroEncodeError) return new ValueFault(error.message);
+      if (error instanceof AvroEncodeError) return new InvalidValue(error.message);
       throw error;
     }
   }
 
-  decode(bytes: Uint8Array, unions: "plain" | "named" = "plain"): { readonly value: unknown } | ValueFault {
+  decode(bytes: Uint8Array, unions: "plain" | "named" = "plain"): { readonly value: unknown } | InvalidValue {
     try {
       return { value: decodeAvro(this.root, bytes, unions) };
     } catch (error) {
-      if (error instanceof AvroDecodeError) return new ValueFault(error.message);
+      if (error instanceof AvroDecodeError) return new InvalidValue(error.message);
       throw error;
     }
   }
 
-  decodeForEdit(bytes: Uint8Array): EditableValue | ValueFault {
+  decodeForEdit(bytes: Uint8Array): EditableValue | InvalidValue {
     const read = this.decode(bytes, "named");
-    return read instanceof ValueFault ? read : { text: formatEditable(read.value), message: null };
+    return read instanceof InvalidValue ? read : { text: formatEditable(read.value), message: null };
   }
 
-  encodeEdited(value: unknown): Uint8Array | ValueFault {
+  encodeEdited(value: unknown): Uint8Array | InvalidValue {
     return this.encode(value, "named");
   }
 

@@ -9,7 +9,7 @@ import {
   type ParsedSchema,
   type CompatibilityOptions,
   type ResolvedReference,
-  ValueFault,
+  InvalidValue,
 } from "../schema.ts";
 import { jsonDifferences } from "./differences.ts";
 import { Documents, isSchema, type JsonSchema, textOf } from "./documents.ts";
@@ -58,58 +58,58 @@ export class JsonSchemaText implements ParsedSchema {
     return null;
   }
 
-  encode(value: unknown): Uint8Array | ValueFault {
+  encode(value: unknown): Uint8Array | InvalidValue {
     return this.encodeText(formatExact(value));
   }
 
-  encodeText(json: string): Uint8Array | ValueFault {
+  encodeText(json: string): Uint8Array | InvalidValue {
     const read = this.#validated(json);
-    if (read instanceof ValueFault) return read;
+    if (read instanceof InvalidValue) return read;
     // To consumers of draft 4, `1.0` is not an integer; `1` is.
     return Buffer.from(draftOf(this.#root) === 4 ? JSON.stringify(read.value) : read.compact);
   }
 
-  decode(bytes: Uint8Array): { readonly value: unknown } | ValueFault {
+  decode(bytes: Uint8Array): { readonly value: unknown } | InvalidValue {
     return decoding(bytes, (text) => ({ value: parseExact(text) }));
   }
 
-  decodeText(bytes: Uint8Array): string | ValueFault {
+  decodeText(bytes: Uint8Array): string | InvalidValue {
     return decoding(bytes, (text) => readJson(text).compact);
   }
 
   /** The value has `JsonNumber`s. */
-  decodeExact(bytes: Uint8Array, validates: boolean): { readonly value: unknown } | ValueFault {
+  decodeExact(bytes: Uint8Array, validates: boolean): { readonly value: unknown } | InvalidValue {
     const read = decoding(bytes, (text) => ({ value: parseJsonExactly(text) }));
-    return read instanceof ValueFault || !validates ? read : (this.#check(read.value) ?? read);
+    return read instanceof InvalidValue || !validates ? read : (this.#check(read.value) ?? read);
   }
 
-  decodeForEdit(bytes: Uint8Array): EditableValue | ValueFault {
+  decodeForEdit(bytes: Uint8Array): EditableValue | InvalidValue {
     const read = this.decode(bytes);
-    return read instanceof ValueFault ? read : { text: Buffer.from(bytes).toString(), message: null };
+    return read instanceof InvalidValue ? read : { text: Buffer.from(bytes).toString(), message: null };
   }
 
   /** The text is validated and stored as it is, with its white space. */
-  encodeEdited(_value: unknown, { text }: EditableValue): Uint8Array | ValueFault {
+  encodeEdited(_value: unknown, { text }: EditableValue): Uint8Array | InvalidValue {
     const read = this.#validated(text);
-    if (read instanceof ValueFault) return read;
+    if (read instanceof InvalidValue) return read;
     return Buffer.from(text.isWellFormed() ? text : JSON.stringify(read.value));
   }
 
-  #validated(json: string): ExactJson | ValueFault {
+  #validated(json: string): ExactJson | InvalidValue {
     let read: ExactJson;
     try {
       read = readJson(json);
     } catch (error) {
       if (!(error instanceof SyntaxError)) throw error;
-      return new ValueFault("a value with a schema must be sent as JSON");
+      return new InvalidValue("a value with a schema must be sent as JSON");
     }
     return this.#check(read.value) ?? read;
   }
 
-  #check(value: unknown): ValueFault | null {
+  #check(value: unknown): InvalidValue | null {
     this.#validator ??= new Validator(this.#root, schemasOf(this.#references, parseJsonExactly));
     const message = this.#validator.validate(value);
-    return message === null ? null : new ValueFault(message);
+    return message === null ? null : new InvalidValue(message);
   }
 }
 
@@ -141,11 +141,11 @@ function schemasOf(texts: readonly ResolvedReference[], parse: (text: string) =>
   return schemas;
 }
 
-function decoding<Read>(bytes: Uint8Array, read: (text: string) => Read): Read | ValueFault {
-  if (!isUtf8(bytes)) return new ValueFault("the value is not JSON: it is not valid UTF-8");
+function decoding<Read>(bytes: Uint8Array, read: (text: string) => Read): Read | InvalidValue {
+  if (!isUtf8(bytes)) return new InvalidValue("the value is not JSON: it is not valid UTF-8");
   try {
     return read(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString());
   } catch (error) {
-    return new ValueFault(`the value is not JSON: ${error instanceof Error ? error.message : String(error)}`);
+    return new InvalidValue(`the value is not JSON: ${error instanceof Error ? error.message : String(error)}`);
   }
 }

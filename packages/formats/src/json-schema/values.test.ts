@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { ValueFault } from "../schema.ts";
+import { InvalidValue } from "../schema.ts";
 import { parseJsonSchema } from "./json-schema.ts";
 import { compilePattern } from "./pattern.ts";
 
@@ -18,7 +18,7 @@ function parse(schema: unknown, references: Readonly<Record<string, object>> = {
 /** The stored text, or the error. */
 function write(schema: unknown, json: string, references: Readonly<Record<string, object>> = {}): string {
   const bytes = parse(schema, references).encodeText(json);
-  return bytes instanceof ValueFault ? bytes.detail : Buffer.from(bytes).toString();
+  return bytes instanceof InvalidValue ? bytes.detail : Buffer.from(bytes).toString();
 }
 
 const twoPatterns = { properties: { country: { pattern: "^[A-Z]{2}$" }, zip: { pattern: "^[0-9]{5}$" } } };
@@ -129,7 +129,7 @@ test("SR44 ambiguous JSON is not stored, and invalid UTF-8 is not decoded", () =
   expect(write({ additionalProperties: { type: "number" } }, '{"a":"unchecked","a":1}')).toBe('{"a":1}');
   expect(write({ $schema: DRAFT_4, type: "integer" }, "1.0")).toBe("1");
   expect(write({ $schema: DRAFT_4, type: "integer" }, "1.00000000000000000000")).toBe("1");
-  expect(parse({}).decodeText(Uint8Array.of(0x22, 0xff, 0x22))).toBeInstanceOf(ValueFault);
+  expect(parse({}).decodeText(Uint8Array.of(0x22, 0xff, 0x22))).toBeInstanceOf(InvalidValue);
 });
 
 test("SR45 a pattern matches what JavaScript's own engine matches", () => {

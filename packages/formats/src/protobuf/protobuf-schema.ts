@@ -8,7 +8,7 @@ import {
   type ParsedSchema,
   type ResolvedReference,
   type SchemaMatch,
-  ValueFault,
+  InvalidValue,
 } from "../schema.ts";
 import { rethrowIfOutOfSteps } from "../budget/bounded.ts";
 import { compile, type CompiledFile, isDescriptor } from "./compile/compile.ts";
@@ -75,21 +75,21 @@ export class ProtobufSchema implements ParsedSchema {
   }
 
   /** As the first message of the file. */
-  encode(value: unknown): Uint8Array | ValueFault {
+  encode(value: unknown): Uint8Array | InvalidValue {
     return this.encodeEdited(value, { message: null });
   }
 
-  encodeEdited(value: unknown, { message: name }: Pick<EditableValue, "message">): Uint8Array | ValueFault {
+  encodeEdited(value: unknown, { message: name }: Pick<EditableValue, "message">): Uint8Array | InvalidValue {
     const message = this.message(name);
-    if (message === null) return new ValueFault(`the schema has no message${name === null ? "" : ` ${name}`}`);
+    if (message === null) return new InvalidValue(`the schema has no message${name === null ? "" : ` ${name}`}`);
     return attempt(() =>
       Buffer.concat([writeIndexes(message), encodeFields(fieldsFromJson(message, value, this.#compiled.types))]),
     );
   }
 
-  decode(bytes: Uint8Array): { readonly value: unknown; readonly name: string } | ValueFault {
+  decode(bytes: Uint8Array): { readonly value: unknown; readonly name: string } | InvalidValue {
     const read = this.decodeMessage(bytes);
-    return read instanceof ValueFault ? read : { value: read.value, name: read.message.typeName };
+    return read instanceof InvalidValue ? read : { value: read.value, name: read.message.typeName };
   }
 
   /** By its full name; null: the first of the file. */
@@ -99,13 +99,13 @@ export class ProtobufSchema implements ParsedSchema {
     return message?.file === file ? message : null;
   }
 
-  decodeForEdit(bytes: Uint8Array): EditableValue | ValueFault {
+  decodeForEdit(bytes: Uint8Array): EditableValue | InvalidValue {
     const read = this.decodeMessage(bytes);
-    return read instanceof ValueFault ? read : { text: formatEditable(read.value), message: read.message.typeName };
+    return read instanceof InvalidValue ? read : { text: formatEditable(read.value), message: read.message.typeName };
   }
 
   /** With the message type that the bytes name. */
-  decodeMessage(bytes: Uint8Array): { readonly value: unknown; readonly message: DescMessage } | ValueFault {
+  decodeMessage(bytes: Uint8Array): { readonly value: unknown; readonly message: DescMessage } | InvalidValue {
     return attempt(() => {
       const fields = this.#decodeFields(bytes);
       return { value: fieldsToJson(fields, { types: this.#compiled.types, isNative: false }), message: fields.type };
@@ -178,12 +178,12 @@ export function parseProtobufSchema(text: string, references: readonly ResolvedR
 }
 
 /** The library's reader throws plain errors for malformed bytes. */
-function attempt<Result>(convert: () => Result): Result | ValueFault {
+function attempt<Result>(convert: () => Result): Result | InvalidValue {
   try {
     return convert();
   } catch (error) {
     rethrowIfOutOfSteps(error);
-    return new ValueFault(messageOf(error));
+    return new InvalidValue(messageOf(error));
   }
 }
 

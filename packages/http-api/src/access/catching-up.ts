@@ -2,7 +2,7 @@
 import { kafkaProblem, type ViewSpec } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
 import { untilMetadata } from "@vitrine/kafka-client";
-import { refuse } from "@vitrine/operations";
+import { throwProblem } from "@vitrine/operations";
 import type { FastifyReply, FastifyRequest, HookHandlerDoneFunction } from "fastify";
 import { sendProblem } from "../errors/error-reply.ts";
 
@@ -44,7 +44,7 @@ export function afterCatchingUp(applies: (request: FastifyRequest) => boolean = 
 export async function requireCaughtUp(engine: Engine): Promise<void> {
   const hasCaughtUp = () => !isCatchingUp(engine);
   if (!hasCaughtUp() && !(await untilMetadata(engine, hasCaughtUp, performance.now() + WAIT_MS)))
-    refuse(startingProblem(engine));
+    throwProblem(startingProblem(engine));
 }
 
 function startingProblem(engine: Engine) {

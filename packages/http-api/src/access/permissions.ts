@@ -2,7 +2,7 @@
 import type { Problem } from "@vitrine/api";
 import { type AclOperation, type AclResourceType, CLUSTER_RESOURCE } from "@vitrine/core";
 import { denialOf, type Identity, type RequiredOperation, type RoutePermission } from "@vitrine/http-server";
-import { refuse } from "@vitrine/operations";
+import { throwProblem } from "@vitrine/operations";
 
 /** On the topic that the path names. Like a Kafka client, every route also needs the topic's metadata. */
 export function onTopic(operation: AclOperation): RequiredOperation[] {
@@ -42,7 +42,7 @@ export function authorize(
 ): void {
   for (const name of names) {
     const problem = denialOf(identity, operation, type, name);
-    if (problem !== null) refuse(problem);
+    if (problem !== null) throwProblem(problem);
   }
 }
 
@@ -58,7 +58,7 @@ export function topicsDenial(identity: Identity, operation: AclOperation, topics
 /** For topics that a body names. Call it before looking them up, because a hidden topic would give 404. */
 export function authorizeTopics(identity: Identity, operation: AclOperation, topics: Iterable<string>): void {
   const problem = topicsDenial(identity, operation, topics);
-  if (problem !== null) refuse(problem);
+  if (problem !== null) throwProblem(problem);
 }
 
 /** As in Kafka, CREATE and DELETE on the cluster apply to every topic. */

@@ -6,7 +6,7 @@ import { kafkaProblem } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
 import type { FastifyReply } from "fastify";
 import { QUOTA_WAIT_MS_MAX } from "@vitrine/kafka-client";
-import { refuse } from "@vitrine/operations";
+import { throwProblem } from "@vitrine/operations";
 
 const PROBLEM_TYPE = "https://iana.org/assignments/http-problem-types#quota-exceeded";
 
@@ -30,7 +30,7 @@ export function checkQuota(engine: Engine, reply: FastifyReply | null, kind: "pr
     side_effects: "none",
     hint: "HTTP requests use the quotas of the client id vitrine-http: kafka-configs --describe --entity-type clients",
   });
-  refuse(problem, {
+  throwProblem(problem, {
     "retry-after": String(seconds),
     "ratelimit-policy": policy,
     ratelimit: `"${kind}";r=0;t=${seconds}`,

@@ -4,7 +4,7 @@
  */
 import { httpProblem, type Problem } from "@vitrine/api";
 import type { Principal } from "@vitrine/core";
-import { refuse } from "@vitrine/operations";
+import { throwProblem } from "@vitrine/operations";
 import { CallerShares } from "@vitrine/security";
 
 interface LimitText {
@@ -39,7 +39,7 @@ export class SharedLimit {
   /** Rejects the request with 503 at the limit. Call the returned function once, to release the slot. */
   take(principal: Principal): () => void {
     const problem = this.problemFor(principal);
-    return problem === null ? this.add(principal) : refuse(problem);
+    return problem === null ? this.add(principal) : throwProblem(problem);
   }
 
   /** Like `take`, for a caller that `problemFor` has already admitted. */

@@ -4,7 +4,7 @@
  */
 import { httpProblem } from "@vitrine/api";
 import { RecordSplitter, type SplitMode } from "@vitrine/formats/lines";
-import { refuse } from "@vitrine/operations";
+import { throwProblem } from "@vitrine/operations";
 import { opensArray, skipSpace } from "./json-scanner.ts";
 import { LineEnds } from "./line-ends.ts";
 import type { LineEndRule } from "./line-ends.ts";
@@ -62,7 +62,8 @@ export class LineBodySplitter implements BodySplitter<Uint8Array> {
       const first = lines.find((line) => skipSpace(line, 0, line.length) < line.length);
       if (first !== undefined) {
         this.#begun = true;
-        if (this.#options.content === "json" && this.#options.mode === "lines" && opensArray(first)) refuse(ARRAY);
+        if (this.#options.content === "json" && this.#options.mode === "lines" && opensArray(first))
+          throwProblem(ARRAY);
       } else if (this.#splitter.overflow) this.#checkLineEnds(text);
     }
     return lines;
@@ -72,7 +73,7 @@ export class LineBodySplitter implements BodySplitter<Uint8Array> {
   #checkLineEnds(text: Uint8Array): void {
     const { content } = this.#options;
     const at = text.indexOf(CR);
-    if (!this.#begun && content === "text" && at !== -1 && at < text.length - 1) refuse(CR_ALONE);
+    if (!this.#begun && content === "text" && at !== -1 && at < text.length - 1) throwProblem(CR_ALONE);
   }
 }
 

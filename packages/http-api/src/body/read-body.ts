@@ -6,7 +6,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Readable, Transform } from "node:stream";
 import { createBrotliDecompress, createGunzip, createInflate, createZstdDecompress } from "node:zlib";
 import { httpProblem, type Problem } from "@vitrine/api";
-import { ProblemError, refuse } from "@vitrine/operations";
+import { ProblemError, throwProblem } from "@vitrine/operations";
 import { ChunkReader } from "./chunk-reader.ts";
 
 export interface BodyLimits {
@@ -133,7 +133,7 @@ export async function readBody(
     for await (const chunk of bodyChunks(request, limits)) chunks.push(chunk);
   } catch (error) {
     if (!(error instanceof IncompleteBodyError)) throw error;
-    refuse(
+    throwProblem(
       httpProblem({
         status: 400,
         slug: "body-cut",
@@ -148,7 +148,7 @@ export async function readBody(
 }
 
 function tooLarge(bytesMax: number): never {
-  refuse(
+  throwProblem(
     httpProblem({
       status: 413,
       slug: "body-too-large",
@@ -208,7 +208,7 @@ function decoderOf(coding: string): Transform {
 }
 
 function unsupportedCoding(coding: string): never {
-  refuse(
+  throwProblem(
     httpProblem({
       status: 415,
       slug: "unsupported-coding",

@@ -9,7 +9,7 @@ import type { Static, TSchema } from "typebox";
 import { Compile } from "typebox/compile";
 import type { Validator } from "typebox/compile";
 import { closest } from "@vitrine/core";
-import { refuse, rejectRequest } from "@vitrine/operations";
+import { throwProblem, rejectRequest } from "@vitrine/operations";
 import { nameChoices, type SchemaViolation } from "../errors/schema-violations.ts";
 import { JsonSyntaxError, lineAndColumn, scanText } from "./json-scanner.ts";
 import { mediaType } from "./media-type.ts";
@@ -55,7 +55,7 @@ export async function readJson<Schema extends TSchema>(
     check = Compile(schema) as Validator;
     compiled.set(schema, check);
   }
-  if (!check.Check(value)) refuse(schemaProblem(schema, check.Errors(value)));
+  if (!check.Check(value)) throwProblem(schemaProblem(schema, check.Errors(value)));
   return value as Static<Schema>;
 }
 
@@ -64,7 +64,7 @@ export function parseJson(bytes: Uint8Array): unknown {
   try {
     scanText(bytes);
   } catch (error) {
-    if (error instanceof JsonSyntaxError) refuse(syntaxProblem(bytes, error));
+    if (error instanceof JsonSyntaxError) throwProblem(syntaxProblem(bytes, error));
     throw error;
   }
   return JSON.parse(new TextDecoder().decode(bytes)) as unknown;

@@ -6,7 +6,7 @@
 import { TextDecoder } from "node:util";
 import { httpProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
-import { refuse, rejectRequest } from "@vitrine/operations";
+import { throwProblem, rejectRequest } from "@vitrine/operations";
 import { BYTES_HINT } from "./not-utf8.ts";
 
 /** A byte prefix that identifies an encoding. Its first `markBytes` are a byte-order mark. */
@@ -82,10 +82,10 @@ export class Utf8Converter {
   #begin(head: Uint8Array, signature: Signature | null): Uint8Array {
     this.#head = null;
     if (signature === null) return this.#convert(head);
-    if ("file" in signature) refuse(binaryFileProblem(signature));
+    if ("file" in signature) throwProblem(binaryFileProblem(signature));
     const { encoding, markBytes } = signature;
     if (markBytes > 0) this.#decoder = encoding === "utf-8" ? null : decoderOf(encoding);
-    else if (!this.#declared) refuse(missingBomProblem(encoding));
+    else if (!this.#declared) throwProblem(missingBomProblem(encoding));
     return this.#convert(head.subarray(markBytes));
   }
 

@@ -6,7 +6,7 @@ import { httpProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
 import { closest, type ContainedErrors } from "@vitrine/core";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
-import { foreseenProblem, ProblemError } from "@vitrine/operations";
+import { expectedProblem, ProblemError } from "@vitrine/operations";
 import { revocationProblem } from "../access/revocation.ts";
 import { pathHint } from "./path-hint.ts";
 import { toProblem } from "./to-problem.ts";
@@ -52,7 +52,7 @@ export function setErrorReplies(app: FastifyInstance, routes: RouteTable, errors
     // A revocation interrupts the handler, which then fails for some other reason.
     const revoked = revocationProblem(reply);
     const problem = revoked === null ? failure : { ...revoked, side_effects: failure.side_effects };
-    if (problem.status >= 500 && foreseenProblem(error) === null) {
+    if (problem.status >= 500 && expectedProblem(error) === null) {
       const route = `${request.method} ${request.routeOptions.url ?? "an unknown path"}`;
       errors.take("answer", `the response to ${route}`, error, { request: request.id });
     }

@@ -1,11 +1,11 @@
 /** Converts any thrown value to a problem document. */
 import { STATUS_CODES } from "node:http";
 import { httpProblem, type Problem } from "@vitrine/api";
-import { foreseenProblem } from "@vitrine/operations";
+import { expectedProblem } from "@vitrine/operations";
 
 /** An unexpected error becomes a 500 that reveals no internals. */
 export function toProblem(error: unknown): Problem {
-  const expected = foreseenProblem(error);
+  const expected = expectedProblem(error);
   if (expected !== null) return expected;
   const known = error as { readonly statusCode?: number; readonly code?: string; readonly message?: string };
   const status = known.statusCode ?? 500;

@@ -1,17 +1,19 @@
 /** Parses the target of an offset reset: a keyword, an offset, a time, a duration or a shift. */
 import type { ResetOffsetsBody } from "@vitrine/api";
-import { invalidField, refuse, type ResetTarget } from "@vitrine/operations";
+import { invalidField, throwProblem, type ResetTarget } from "@vitrine/operations";
 import { durationMs, parseDateMs } from "../http/parse-date.ts";
 
 /** Fails with 422 unless exactly one of `to` and `shift` is set. */
 export function resetTarget(body: ResetOffsetsBody, nowMs: number): ResetTarget {
   if (body.shift !== undefined && body.to !== undefined)
-    refuse(invalidField("/shift", "cannot be combined with to; specify only one"));
+    throwProblem(invalidField("/shift", "cannot be combined with to; specify only one"));
   if (body.shift !== undefined) return { to: "shift", by: body.shift };
   if (body.to === undefined)
-    return refuse(invalidField("/to", "is required: earliest, latest, an offset, a time, or a duration such as 15m"));
+    return throwProblem(
+      invalidField("/to", "is required: earliest, latest, an offset, a time, or a duration such as 15m"),
+    );
   if (typeof body.to === "number") return { to: "offset", offset: body.to };
-  return targetOf(body.to, nowMs) ?? refuse(invalidField("/to", WANTED));
+  return targetOf(body.to, nowMs) ?? throwProblem(invalidField("/to", WANTED));
 }
 
 const WANTED =

@@ -1,7 +1,7 @@
 /** Share groups under /groups: they are listed and described there, and everything else points to /queues. */
 import { type GroupDetail, httpProblem } from "@vitrine/api";
 import { type Admin, fail, type GroupDescription, unknownGroup } from "@vitrine/kafka-client";
-import { foreseenProblem, groupDetail, refuse } from "@vitrine/operations";
+import { expectedProblem, groupDetail, throwProblem } from "@vitrine/operations";
 import type { FastifyInstance } from "fastify";
 
 /** How a coordinator rejects a request about a group of another type. */
@@ -24,9 +24,9 @@ export async function shareGroupDetail(admin: Admin, group: GroupDescription): P
 export function explainShareGroups(app: FastifyInstance): void {
   app.setErrorHandler(async (error, request) => {
     const { group } = request.params as { readonly group?: string };
-    if (group === undefined || !OTHER_TYPE_ERRORS.has(foreseenProblem(error)?.kafka_error)) throw error;
+    if (group === undefined || !OTHER_TYPE_ERRORS.has(expectedProblem(error)?.kafka_error)) throw error;
     if ((await findShareGroup(request.admin, group)) === null) throw error;
-    refuse(
+    throwProblem(
       httpProblem({
         status: 409,
         slug: "share-group",

@@ -9,7 +9,7 @@ import { isUtf8 } from "node:buffer";
 import { httpProblem } from "@vitrine/api";
 import { ownValue } from "@vitrine/core";
 import type { RecordHeader } from "@vitrine/protocol";
-import { refuse, rejectRequest } from "@vitrine/operations";
+import { throwProblem, rejectRequest } from "@vitrine/operations";
 import { scanText, walkArray } from "../body/json-scanner.ts";
 import { withPosition } from "../body/envelope.ts";
 
@@ -89,10 +89,11 @@ export function eventsOfBatch(body: Uint8Array): { readonly events: readonly Uin
     const isList = body[text.start] === 0x5b;
     if (isList)
       walkArray(body, text.start, text.end, ({ start, end }) => {
-        if (body[start] !== 0x7b) refuse(invalidBatch(`/${events.length} is not a valid event: it must be an object`));
+        if (body[start] !== 0x7b)
+          throwProblem(invalidBatch(`/${events.length} is not a valid event: it must be an object`));
         events.push(body.subarray(start, end));
       });
-    else refuse(invalidBatch(`${EVENT_BATCH} must be an array of events`));
+    else throwProblem(invalidBatch(`${EVENT_BATCH} must be an array of events`));
   });
   return { events, type: EVENT };
 }

@@ -6,7 +6,7 @@
 import { httpProblem, kafkaProblem, strictObject } from "@vitrine/api";
 import type { FieldError } from "@vitrine/api";
 import { closest, type ErrorName, ownValue } from "@vitrine/core";
-import { ProblemError, refuse } from "@vitrine/operations";
+import { ProblemError, throwProblem } from "@vitrine/operations";
 import Type, { type TOptional, type TProperties } from "typebox";
 import { NOT_UTF8 } from "./query-string.ts";
 
@@ -117,7 +117,7 @@ export function parameterProblem(errors: readonly FieldError[], kafka?: ErrorNam
 
 /** Fails the request with 422 for one invalid parameter or header. */
 export function rejectParameter(pointer: string, detail: string, hint?: string): never {
-  refuse(parameterProblem([{ pointer, detail, ...(hint === undefined ? {} : { hint }) }]));
+  throwProblem(parameterProblem([{ pointer, detail, ...(hint === undefined ? {} : { hint }) }]));
 }
 
 function parse(text: string, field: FieldSchema, pattern: RegExp | null): Parsed {

@@ -13,7 +13,7 @@ import { SharedLimit } from "../access/shared-limit.ts";
 import { toProblem } from "../errors/to-problem.ts";
 import type { LiveViews, RingEntry } from "@vitrine/live";
 import { snapBody, type ViewMessage, type ViewSink, viewQuery } from "@vitrine/live";
-import { ProblemError, refuse } from "@vitrine/operations";
+import { ProblemError, throwProblem } from "@vitrine/operations";
 import { afterCatchingUp, needsMetadata } from "../access/catching-up.ts";
 import { negotiate } from "../http/negotiation.ts";
 import { RETRY_MS } from "../errors/error-reply.ts";
@@ -132,13 +132,13 @@ function live(request: FastifyRequest, reply: FastifyReply, parts: Parts): Fasti
   const names = query.all("view");
   if (names.length === 0) rejectParameter("?view", "is required", "?view=cluster");
   if (names.length > VIEWS_MAX) rejectParameter("?view", `may be specified at most ${VIEWS_MAX} times`);
-  const views = names.map((name) => parseView(name) ?? refuse(unknownView(name)));
+  const views = names.map((name) => parseView(name) ?? throwProblem(unknownView(name)));
   const hz = query.number("hz", 0.1, 60);
   const type = negotiate(request.headers.accept, query.one("accept"), [JSON_TYPE, SSE]);
   const at = query.one("at");
   // A stream reports a denied view with an error event, as long as there is another view to send.
   const denials = views.flatMap((view) => viewDenial(request.identity, view) ?? []);
-  if (denials.length === views.length || (denials.length > 0 && type === JSON_TYPE)) refuse(denials[0]!);
+  if (denials.length === views.length || (denials.length > 0 && type === JSON_TYPE)) throwProblem(denials[0]!);
   if (type === JSON_TYPE)
     return sendSnaps(
       reply,
@@ -288,7 +288,7 @@ function sseText(message: ViewMessage, name: string): string {
 function cursorOf(request: FastifyRequest, query: Query): string | undefined {
   const header = request.headers["last-event-id"];
   const text = typeof header === "string" && header !== "" ? header : query.one("from");
-  if (text !== undefined && !request.live.isEventCursor(text)) refuse(badEventCursor(text));
+  if (text !== undefined && !request.live.isEventCursor(text)) throwProblem(badEventCursor(text));
   return text;
 }
 
@@ -300,7 +300,7 @@ class Query {
     this.#values = request.query as Record<string, string | string[] | undefined>;
     const unknown = Object.keys(this.#values).filter((name) => !names.includes(name));
     if (unknown.length === 0) return;
-    refuse(
+    throwProblem(
       parameterProblem(
         unknown.map((name) => ({
           pointer: `?${name}`,

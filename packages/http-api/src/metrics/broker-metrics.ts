@@ -75,7 +75,7 @@ export interface BrokerReading {
     readonly bufferUtilizationPercent: number;
     readonly cleanTimeMs: number;
     readonly uncleanablePartitions: number;
-    readonly sinceLastLookMs: number;
+    readonly sinceLastScanMs: number;
     readonly compactions: number;
   };
   /** Null if the process does not take part in the quorum. */
@@ -326,7 +326,7 @@ function cleanerFamilies(registry: Metrics): Update {
     buffer.set(cleaner.bufferUtilizationPercent);
     seconds.set(cleaner.cleanTimeMs / 1000);
     uncleanable.set(cleaner.uncleanablePartitions);
-    age.set(cleaner.sinceLastLookMs / 1000);
+    age.set(cleaner.sinceLastScanMs / 1000);
   };
 }
 

@@ -2,7 +2,7 @@
 import type { QueueDetail } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
 import { Admin } from "@vitrine/kafka-client";
-import { foreseenProblem, surveyGroups, type SurveyOptions } from "@vitrine/operations";
+import { expectedProblem, surveyGroups, type SurveyOptions } from "@vitrine/operations";
 import { Queues, totalOf } from "@vitrine/queues";
 import type { HttpContext } from "../options.ts";
 import { surveyMetrics } from "./survey-metrics.ts";
@@ -60,7 +60,7 @@ async function surveyQueues(engine: Engine, queues: Queues, options: SurveyOptio
     includes: ({ type, group }) => type === "share" && engine.visibility?.canSee("group", group) !== false,
     read: (queue) =>
       queues.describe(queue).catch((error: unknown) => {
-        const status = foreseenProblem(error)?.status;
+        const status = expectedProblem(error)?.status;
         if (status === undefined) throw error;
         return status === 404 ? null : "error";
       }),

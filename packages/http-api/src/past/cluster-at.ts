@@ -1,9 +1,9 @@
 /** `?at=`: serves a past state of the cluster instead of the current one. */
 import { httpProblem } from "@vitrine/api";
-import type { ClusterHistory, ClusterMoment, Engine, PastCluster, TopicInfo } from "@vitrine/engine";
+import type { ClusterHistory, HistoryPoint, Engine, PastCluster, TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import { checkName, findTopic } from "@vitrine/kafka-client";
-import { refuse, rejectAs, rejectRequest } from "@vitrine/operations";
+import { throwProblem, rejectAs, rejectRequest } from "@vitrine/operations";
 import { rejectIfAttached } from "../access/attached.ts";
 import type { RequestContext } from "../options.ts";
 import { durationMs, parseDateMs } from "../http/parse-date.ts";
@@ -60,13 +60,13 @@ export function clusterAt(engine: Engine, at: string): PastCluster {
       retriable: true,
     });
   const found = resolveAt(history, at, last);
-  return found ?? refuse(beforeHistory(first));
+  return found ?? throwProblem(beforeHistory(first));
 }
 
-function resolveAt(history: ClusterHistory, at: string, last: ClusterMoment): PastCluster | null {
+function resolveAt(history: ClusterHistory, at: string, last: HistoryPoint): PastCluster | null {
   if (/^\d{1,15}$/.test(at)) {
     const offset = Number(at);
-    if (offset > last.offset) refuse(notYet(`the metadata log ends at offset ${last.offset}`));
+    if (offset > last.offset) throwProblem(notYet(`the metadata log ends at offset ${last.offset}`));
     return history.atOffset(offset);
   }
   const timestampMs = timeOf(at, Date.now());
@@ -76,7 +76,7 @@ function resolveAt(history: ClusterHistory, at: string, last: ClusterMoment): Pa
       "is not a valid point in time",
       "use a time such as 2026-11-20T09:30:00Z, an age such as -10m, or a metadata log offset such as 1042",
     );
-  if (timestampMs > Date.now() + CLOCK_SKEW_MS_MAX) refuse(notYet("that time is in the future"));
+  if (timestampMs > Date.now() + CLOCK_SKEW_MS_MAX) throwProblem(notYet("that time is in the future"));
   return history.atTime(timestampMs);
 }
 
@@ -98,7 +98,7 @@ function notYet(detail: string) {
 }
 
 /** An earlier time is an error, because the nearest retained state could be wrong for it. */
-function beforeHistory({ offset, timestampMs }: ClusterMoment) {
+function beforeHistory({ offset, timestampMs }: HistoryPoint) {
   const since = new Date(timestampMs).toISOString();
   return httpProblem({
     status: 410,

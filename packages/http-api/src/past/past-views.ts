@@ -5,7 +5,7 @@
 import { httpProblem, type Row, unknownColumns, viewCols, viewName, type ViewSpec } from "@vitrine/api";
 import type { PastCluster, Visibility } from "@vitrine/engine";
 import type { LiveSource } from "@vitrine/live";
-import { refuse } from "@vitrine/operations";
+import { throwProblem } from "@vitrine/operations";
 
 /** The console requests several views of the same point in time in succession. */
 const CACHED_MAX = 4;
@@ -24,7 +24,7 @@ export class PastViews {
     const { visibility } = past.engine;
     const known = this.#cache.find((cached) => cached.key === key && cached.visibility === visibility);
     if (known !== undefined) return known.views;
-    const views = this.#source.past?.(past) ?? refuse(noHistory("live views"));
+    const views = this.#source.past?.(past) ?? throwProblem(noHistory("live views"));
     if (this.#cache.push({ key, visibility, views }) > CACHED_MAX) this.#cache.shift();
     return views;
   }
@@ -32,7 +32,7 @@ export class PastViews {
 
 /** Sets the columns that the metadata log does not record to null. Rejects views without history. */
 export function pastRows(view: ViewSpec, rows: readonly Row[]): readonly Row[] {
-  const unknown = unknownColumns(view) ?? refuse(noHistory(`the view ${viewName(view)}`));
+  const unknown = unknownColumns(view) ?? throwProblem(noHistory(`the view ${viewName(view)}`));
   const isUnknown = viewCols(view).map((name) => unknown.has(name));
   return rows.map((row) => row.map((cell, index) => (isUnknown[index] ? null : cell)));
 }

@@ -7,7 +7,7 @@ import type { Problem } from "@vitrine/api";
 import { isInternalTopic } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { Admin, checkName, FRESHNESS_MS, hiddenTopic, KafkaError, sleep, untilMetadata } from "@vitrine/kafka-client";
-import { problemOf, refuse, rejectAs } from "@vitrine/operations";
+import { problemOf, throwProblem, rejectAs } from "@vitrine/operations";
 
 const CREATE_TIMEOUT_MS = 2_000;
 /** How long to wait for a new topic to appear in the local metadata before retrying the creation. */
@@ -43,7 +43,7 @@ export class TopicAutoCreator {
       const topic = engine.topic(name);
       if (topic !== undefined) return topic;
       const leftMs = deadline - performance.now();
-      if (leftMs <= 0) refuse(this.#timeoutProblem(name, timeoutMs));
+      if (leftMs <= 0) throwProblem(this.#timeoutProblem(name, timeoutMs));
       let creation = this.#creations.get(name);
       if (creation === undefined) {
         creation = this.#create(name, Math.min(CREATE_TIMEOUT_MS, leftMs), caller).finally(() =>
@@ -62,7 +62,7 @@ export class TopicAutoCreator {
   async #create(name: string, timeoutMs: number, caller: Engine): Promise<boolean> {
     const engine = this.#engine;
     const hidden = await hiddenTopic(engine, name);
-    if (hidden !== null) refuse(problemOf(hidden));
+    if (hidden !== null) throwProblem(problemOf(hidden));
     const setting = "auto.create.topics.enable";
     if ((await new Admin(this.#settings).brokerConfigs([setting])).get(setting)?.value === "false") {
       // Another client may have just created it.
@@ -77,10 +77,10 @@ export class TopicAutoCreator {
     return new Admin(caller).autoCreateTopic(name, timeoutMs).catch((error: unknown) => {
       if (!(error instanceof KafkaError)) throw error;
       const required = { operation: "CREATE", resource_type: "TOPIC", resource_name: name };
-      if (error.failure.error === "TOPIC_AUTHORIZATION_FAILED") refuse({ ...problemOf(error.failure), required });
+      if (error.failure.error === "TOPIC_AUTHORIZATION_FAILED") throwProblem({ ...problemOf(error.failure), required });
       if (error.failure.error !== "INVALID_REPLICATION_FACTOR") throw error;
       // The producer chose no replication factor, so the cause is that brokers are missing, which may be temporary.
-      return refuse({ ...problemOf(error.failure), status: 503, retriable: true });
+      return throwProblem({ ...problemOf(error.failure), status: 503, retriable: true });
     });
   }
 

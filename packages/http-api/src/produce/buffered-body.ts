@@ -91,20 +91,20 @@ export function validateBatch(
   records: readonly NewRecord[],
   check: (record: NewRecord) => Failure | null,
 ): Refusal | null {
-  const faults = records.flatMap((record, index) => {
+  const invalidRecords = records.flatMap((record, index) => {
     const failure = check(record);
     return failure === null ? [] : [{ index, failure }];
   });
-  return faults.length === 0 ? null : { ok: false, failure: faults[0]!.failure, faults };
+  return invalidRecords.length === 0 ? null : { ok: false, failure: invalidRecords[0]!.failure, invalidRecords };
 }
 
 /** Maximum number of errors reported; the first usually shows what to fix. */
 const ERRORS_MAX = 20;
 
-export function problemOfGroup(group: readonly Envelope[], { failure, faults = [] }: Refusal): Problem {
+export function problemOfGroup(group: readonly Envelope[], { failure, invalidRecords = [] }: Refusal): Problem {
   const problem = problemOf(failure);
-  if (faults.length === 0 || group.length === 1) return problem;
-  const errors = faults
+  if (invalidRecords.length === 0 || group.length === 1) return problem;
+  const errors = invalidRecords
     .slice(0, ERRORS_MAX)
     .map(({ index, failure: { message } }) => ({ pointer: group[index]!.pointer, detail: message }));
   const detail = `${errors[0]!.pointer}: ${problem.detail}; none of the ${group.length} records in its batch were written`;

@@ -8,7 +8,7 @@ import type { Problem } from "@vitrine/api";
 import { keyWriteDenial } from "../access/key-limit.ts";
 import { IncompleteBodyError, bodyChunks } from "../body/read-body.ts";
 import { type NewRecord, type Producer, recordCheck, sizeOf } from "@vitrine/kafka-client";
-import { foreseenProblem, problemOf } from "@vitrine/operations";
+import { expectedProblem, problemOf } from "@vitrine/operations";
 import type { BodySplitter } from "../body/body-splitter.ts";
 import { Latch } from "../latch.ts";
 import type { RequestContext } from "../options.ts";
@@ -104,7 +104,7 @@ export class StreamRun<Piece> {
         this.#queue.add(run.submission);
         run.records.push(withDelay(record, options));
       } catch (error) {
-        const problem = foreseenProblem(error);
+        const problem = expectedProblem(error);
         if (problem === null) throw error;
         this.#queue.addError(problem);
       }
@@ -154,7 +154,7 @@ export class StreamRun<Piece> {
   }
 
   #streamProblem(error: unknown): Problem {
-    const problem = foreseenProblem(error);
+    const problem = expectedProblem(error);
     if (problem !== null) return this.#afterRecords(problem);
     if (error instanceof IncompleteBodyError) return this.#ended(400, "body-cut", "Incomplete body", error.message);
     throw error;

@@ -7,7 +7,7 @@ import {
   type SubId,
   WS_LIMITS,
 } from "@vitrine/api";
-import { ProblemError, refuse } from "@vitrine/operations";
+import { ProblemError, throwProblem } from "@vitrine/operations";
 import { requireCaughtUp } from "../access/catching-up.ts";
 import type { Services } from "../access/principal-services.ts";
 import { checkQuota } from "../access/quota.ts";
@@ -48,8 +48,8 @@ export class SessionQueues {
 
   receive(frame: ReceiveFrame): void {
     const { engine, gate } = this.#host;
-    if (engine.isReadOnly === true) refuse(readOnlyProblem("receiving jobs"));
-    if (this.#receives.size >= WS_LIMITS.receives) refuse(tooMany("receives"));
+    if (engine.isReadOnly === true) throwProblem(readOnlyProblem("receiving jobs"));
+    if (this.#receives.size >= WS_LIMITS.receives) throwProblem(tooMany("receives"));
     checkQuota(engine, null, "fetch");
     this.#checkUnsent();
     const release = gate.take(this.#connection.identity.principal);
@@ -70,12 +70,12 @@ export class SessionQueues {
 
   acknowledge({ id, queue, acknowledgements }: AcknowledgeFrame): void {
     const { engine } = this.#host;
-    if (engine.isReadOnly === true) refuse(readOnlyProblem("acknowledging jobs"));
+    if (engine.isReadOnly === true) throwProblem(readOnlyProblem("acknowledging jobs"));
     const misplaced = misplacedOption(acknowledgements);
     if (misplaced !== null)
-      refuse({ ...invalidFrame(`acknowledge: ${misplaced.pointer} ${misplaced.detail}`), errors: [misplaced] });
+      throwProblem({ ...invalidFrame(`acknowledge: ${misplaced.pointer} ${misplaced.detail}`), errors: [misplaced] });
     if (this.#acknowledgements + acknowledgements.length > WS_LIMITS.acknowledgements)
-      refuse(tooMany("acknowledgements"));
+      throwProblem(tooMany("acknowledgements"));
     this.#acknowledgeIds.add(id);
     this.#acknowledgements += acknowledgements.length;
     void requireCaughtUp(engine)
@@ -127,7 +127,7 @@ export class SessionQueues {
     const unsentBytes = this.#connection.bufferedAmount;
     if (unsentBytes <= (this.#host.overfull() ? 0 : UNSENT_BYTES_MAX)) return;
     const detail = `the client has not read ${unsentBytes} bytes of earlier frames; read them, then receive again`;
-    refuse(httpProblem({ status: 429, slug: "unread-frames", title: "Unread frames", detail, retriable: true }));
+    throwProblem(httpProblem({ status: 429, slug: "unread-frames", title: "Unread frames", detail, retriable: true }));
   }
 }
 

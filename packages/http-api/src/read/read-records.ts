@@ -19,7 +19,7 @@ import {
   startPositions,
   unreadable,
 } from "@vitrine/kafka-client";
-import { problemOf, refuse, rejectAs } from "@vitrine/operations";
+import { problemOf, throwProblem, rejectAs } from "@vitrine/operations";
 import { Latch } from "../latch.ts";
 import { runSoon } from "../shared-tail/delivery-queue.ts";
 import { isSelected, type KeySet, selectKeys } from "../shared-tail/state/key-index.ts";
@@ -215,7 +215,7 @@ class BoundedRead {
       ),
     }));
     const parts = [...this.#parts.values()];
-    if (unavailable.length === parts.length && this.#count === 0) refuse(unavailable[0]!.problem);
+    if (unavailable.length === parts.length && this.#count === 0) throwProblem(unavailable[0]!.problem);
     return {
       parts,
       unavailable,
@@ -312,7 +312,7 @@ class BoundedRead {
     // up.
     const isHeldBack = part.next.offset > chunk.end && part.next.offset <= chunk.highWatermark;
     if (isHeldBack && this.#options.strict && part.records.length === 0)
-      refuse(
+      throwProblem(
         offsetOutOfRange({
           topic: this.#topic.name,
           partition: part.partition,
@@ -379,7 +379,7 @@ class BoundedRead {
     }
     const { offset } = part.next;
     if (this.#options.strict && (offset < logStart.offset || offset > end.offset))
-      refuse(
+      throwProblem(
         offsetOutOfRange({
           topic: this.#topic.name,
           partition: part.partition,

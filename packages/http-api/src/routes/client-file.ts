@@ -4,7 +4,7 @@ import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { FastifyInstance } from "fastify";
 import { httpProblem } from "@vitrine/api";
-import { refuse } from "@vitrine/operations";
+import { throwProblem } from "@vitrine/operations";
 import { PUBLIC } from "../access/permissions.ts";
 import { isNotModified } from "../http/etag.ts";
 
@@ -18,7 +18,7 @@ function serveFile(app: FastifyInstance, name: string, path: string): void {
   let file: { readonly bytes: Buffer; readonly etag: string } | null = null;
   app.get(`/${name}`, { config: PUBLIC, schema: { hide: true } }, async (request, reply) => {
     if (file === null) {
-      const bytes = await readFile(path).catch(() => refuse(notBuilt(name)));
+      const bytes = await readFile(path).catch(() => throwProblem(notBuilt(name)));
       file = { bytes, etag: `"${createHash("sha256").update(bytes).digest("base64url").slice(0, 16)}"` };
     }
     reply.headers({ etag: file.etag, "cache-control": "no-cache" });

@@ -1,7 +1,7 @@
 /** PATCH /cluster: sets the cluster's display name and colour. */
 import { ClusterReply, LabelClusterBody, httpProblem } from "@vitrine/api";
 import type { FastifyInstance } from "fastify";
-import { refuse } from "@vitrine/operations";
+import { throwProblem } from "@vitrine/operations";
 import { rejectIfAttached } from "../access/attached.ts";
 import { onCluster } from "../access/permissions.ts";
 import { readJson } from "../body/read-json.ts";
@@ -41,7 +41,7 @@ export function clusterLabelRoutes(app: FastifyInstance, context: HttpContext): 
       const isSeen = await admin.awaitMetadata(() =>
         wanted.every(([name, value]) => engine.clusterSetting(name) === value),
       );
-      if (!isSeen) refuse(notConfirmed());
+      if (!isSeen) throwProblem(notConfirmed());
       return reply.header("cache-control", "no-store").send(clusterReply(request.context));
     },
   });

@@ -1,6 +1,6 @@
 /** Cluster history step by step: the points in time that `?at=` accepts. */
 import { describeEvent, HistoryReply, type HistoryStep } from "@vitrine/api";
-import type { ClusterMoment } from "@vitrine/engine";
+import type { HistoryPoint } from "@vitrine/engine";
 import { isEventVisible } from "@vitrine/live";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
@@ -53,6 +53,6 @@ export function historyRoutes(app: FastifyInstance): void {
   });
 }
 
-function historyPoint(pointInTime: ClusterMoment | null): { at: number; ts: number } | null {
+function historyPoint(pointInTime: HistoryPoint | null): { at: number; ts: number } | null {
   return pointInTime === null ? null : { at: pointInTime.offset, ts: pointInTime.timestampMs };
 }

@@ -6,7 +6,7 @@ import {
   httpProblem,
   LAB_SCENARIO_NAMES,
   LAB_SCENARIOS,
-  type LabOutlook,
+  type LabDryRun,
   type LabReply,
   labScenario,
   type LabScenarioName,
@@ -16,7 +16,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { closest } from "@vitrine/core";
-import { type Lab, refuse, rejectRequest } from "@vitrine/operations";
+import { type Lab, throwProblem, rejectRequest } from "@vitrine/operations";
 import { onCluster } from "../access/permissions.ts";
 import type { HttpContext, RequestContext, RouteOptions } from "../options.ts";
 import { querySchema } from "../http/query.ts";
@@ -47,7 +47,7 @@ const Outlook = Type.Object(
 const LINES = new ByMediaType({ "application/x-ndjson": Type.String(), "application/json": Outlook });
 
 export function labRoutes(app: FastifyInstance, context: HttpContext, { lab, topicRates }: RouteOptions): void {
-  const requireLab = (): Lab => lab ?? refuse(noLab());
+  const requireLab = (): Lab => lab ?? throwProblem(noLab());
 
   addRoute(app, "GET", "/lab", {
     tags: ["lab"],
@@ -80,9 +80,9 @@ export function labRoutes(app: FastifyInstance, context: HttpContext, { lab, top
       if (request.query.dry_run === true) return reply.header("cache-control", "no-store").send(outlook);
       requireStartupToken(request, context);
       // Checked again, because another scenario may have started during the await.
-      const { hindrance } = requireLab().prognosis(name, request.engine);
-      if (hindrance !== null) refuse(cannot(name, hindrance));
-      if (outlook.under_load.length > 0 && request.query.disturb !== true) refuse(wouldDisturb(outlook));
+      const { hindrance } = requireLab().preview(name, request.engine);
+      if (hindrance !== null) throwProblem(cannot(name, hindrance));
+      if (outlook.under_load.length > 0 && request.query.disturb !== true) throwProblem(wouldDisturb(outlook));
       request.engine.noteAction("control-process", [
         { of: "lab", name, field: "scenario", before: null, after: "started" },
       ]);
@@ -118,8 +118,8 @@ async function runScenario(
   await lab.run(name, {
     // A scenario's own topics and groups stay out of the audit log.
     engine: request.services.engine,
-    tell: (line) => void out.write(`${JSON.stringify(line)}\n`),
-    acted: (broker, before, after) =>
+    emit: (line) => void out.write(`${JSON.stringify(line)}\n`),
+    onProcessChange: (broker, before, after) =>
       request.engine.noteAction("control-process", [
         { of: "broker", name: String(broker), field: "process", before, after },
       ]),
@@ -136,8 +136,8 @@ async function outlookOf(
   lab: Lab,
   scenario: LabScenarioName,
   rates: ReadonlyMap<string, number>,
-): Promise<LabOutlook> {
-  const { acts, hindrance } = lab.prognosis(scenario, context.engine);
+): Promise<LabDryRun> {
+  const { acts, hindrance } = lab.preview(scenario, context.engine);
   const control = context.processControl;
   const defaults = acts.length === 0 ? null : await topicDefaults(context.engine);
   return {
@@ -182,7 +182,7 @@ function cannot(name: LabScenarioName, hindrance: string) {
   return httpProblem({ status: 409, slug: "lab-hindered", title: `${name} cannot run now`, detail: hindrance });
 }
 
-function wouldDisturb({ scenario, under_load: topics, acts }: LabOutlook) {
+function wouldDisturb({ scenario, under_load: topics, acts }: LabDryRun) {
   const named = topics.slice(0, 5).map(({ topic, records_per_second: rate }) => `${topic} (${rate} records/s)`);
   const more = topics.length > 5 ? ` and ${topics.length - 5} more` : "";
   const what = acts.map(({ verdict }) => verdict).join(" ");

@@ -4,7 +4,7 @@ import type { TopicInfo } from "@vitrine/engine";
 import { findTopic, startPositions, type LogRecord } from "@vitrine/kafka-client";
 import type { FastifyInstance, FastifyReply } from "fastify";
 import Type from "typebox";
-import { refuse, rejectAs } from "@vitrine/operations";
+import { throwProblem, rejectAs } from "@vitrine/operations";
 import { allowsKey, keyProblem } from "../access/key-limit.ts";
 import { onTopic } from "../access/permissions.ts";
 import { isJson } from "../body/json-scanner.ts";
@@ -95,7 +95,7 @@ async function oneRecord(
   const record = part.records[0];
   if (record === undefined) {
     const { logStart, end, highWatermark } = part;
-    refuse(offsetOutOfRange({ topic: topic.name, partition, offset, logStart, end, highWatermark }));
+    throwProblem(offsetOutOfRange({ topic: topic.name, partition, offset, logStart, end, highWatermark }));
   }
   if (record.offset !== offset)
     rejectAs(
@@ -104,7 +104,9 @@ async function oneRecord(
       { status: 404, hint: `the next record is at offset ${record.offset}` },
     );
   if (context.keyLimit !== undefined && !allowsKey(context.keyLimit, record.key))
-    refuse(keyProblem(context.keyLimit, `read offset ${offset} of ${topic.name}-${partition}, which has another key`));
+    throwProblem(
+      keyProblem(context.keyLimit, `read offset ${offset} of ${topic.name}-${partition}, which has another key`),
+    );
   return { record, epoch: part.next.epoch };
 }
 

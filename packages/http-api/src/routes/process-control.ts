@@ -12,7 +12,7 @@ import type { Static } from "typebox";
 import { afterCatchingUp } from "../access/catching-up.ts";
 import { Admin } from "@vitrine/kafka-client";
 import { closest } from "@vitrine/core";
-import { type ProcessControl, type ProcessResult, refuse, rejectRequest } from "@vitrine/operations";
+import { type ProcessControl, type ProcessResult, throwProblem, rejectRequest } from "@vitrine/operations";
 import type { HttpContext } from "../options.ts";
 import { addRoute } from "./add-route.ts";
 import { DryRunQuery, replies } from "./schemas.ts";
@@ -79,7 +79,7 @@ async function runAction(
         "this server does not manage the cluster's processes; use the gateway of vitrine up (port 8080 by default)",
     });
   const row = control.rows().find((process) => process.kind === kind && process.id === id);
-  if (row === undefined) refuse(unknownProcess(control, kind, id));
+  if (row === undefined) throwProblem(unknownProcess(control, kind, id));
   if (request.query.dry_run === true)
     return reply
       .header("cache-control", "no-store")
@@ -87,10 +87,10 @@ async function runAction(
   // An unsupported action is reported without requiring the token.
   const unsupported = row.unsupported[verb];
   if (unsupported !== undefined)
-    refuse(actionProblem({ ok: false, reason: "unsupported", detail: unsupported }, kind, id, verb));
+    throwProblem(actionProblem({ ok: false, reason: "unsupported", detail: unsupported }, kind, id, verb));
   requireStartupToken(request, context);
   const result = await control.run({ verb, kind, id });
-  if (!result.ok) refuse(actionProblem(result, kind, id, verb));
+  if (!result.ok) throwProblem(actionProblem(result, kind, id, verb));
   request.engine.noteAction("control-process", [
     { of: kind, name: String(id), field: "process", before: row.state, after: result.reply.process.state },
   ]);
@@ -99,7 +99,7 @@ async function runAction(
 
 /** Where callers are not authenticated, the route's permission admits everyone, so only the token protects it. */
 export function requireStartupToken({ identity, headers }: FastifyRequest, { guard }: HttpContext): void {
-  if (identity.method === "none" && !guard.mayControl(headers)) refuse(guard.controlProblem());
+  if (identity.method === "none" && !guard.mayControl(headers)) throwProblem(guard.controlProblem());
 }
 
 function actionOf(word: string): ProcessAction {

@@ -19,7 +19,7 @@ import { type CallerIdentity } from "@vitrine/kafka-client";
 import type { StreamSource } from "../produce/stream-run.ts";
 import { checkQuota } from "../access/quota.ts";
 import type { NewRecord } from "@vitrine/kafka-client";
-import { refuse, rejectRequest } from "@vitrine/operations";
+import { throwProblem, rejectRequest } from "@vitrine/operations";
 import { produceStream } from "../produce/stream.ts";
 import { produceBatches, type BufferedWrite } from "../produce/buffered-body.ts";
 import { ValuesQuery, WriteQuery, writeOptions } from "../produce/write-options.ts";
@@ -158,7 +158,7 @@ async function produceBuffered(request: WriteRequest, reply: FastifyReply, write
     : write.records;
   for (const { record } of records) {
     const denial = keyWriteDenial(context.keyLimit, record);
-    if (denial !== null) refuse(denial);
+    if (denial !== null) throwProblem(denial);
   }
   return produceBatches(services.producer, reply, { topic, options: write.options, records, identity: write.identity });
 }

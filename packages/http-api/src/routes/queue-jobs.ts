@@ -10,7 +10,7 @@ import {
   ReceiveFrame,
   ReceiveReply,
 } from "@vitrine/api";
-import { refuse, rejectRequest } from "@vitrine/operations";
+import { throwProblem, rejectRequest } from "@vitrine/operations";
 import { QUEUE_LIMITS } from "@vitrine/protocol/types";
 import type { FastifyInstance } from "fastify";
 import Type, { type TUnsafe } from "typebox";
@@ -135,7 +135,7 @@ export function queueJobRoutes(app: FastifyInstance, context: HttpContext, gate:
         if (repeated !== undefined) rejectParameter(`?${repeated}`, "is also specified in the body");
         const acknowledgement = { ...query, ...body, receipt: params.receipt, action };
         const result = (await services.queues.acknowledge(params.queue, [acknowledgement]))[0]!;
-        return result.ok ? result : refuse(result.problem as Problem);
+        return result.ok ? result : throwProblem(result.problem as Problem);
       },
     });
   }

@@ -12,7 +12,7 @@ import {
   QueueList,
   RedriveReply,
 } from "@vitrine/api";
-import { refuse, withSideEffects } from "@vitrine/operations";
+import { throwProblem, withSideEffects } from "@vitrine/operations";
 import { QUEUE_LIMITS } from "@vitrine/protocol/types";
 import {
   discardDeadJob,
@@ -160,7 +160,7 @@ export function queueRoutes(app: FastifyInstance, context: HttpContext): void {
     response: replies({ 204: Type.Null() }, [404, 409, 422, 501, 503]),
     async handler({ raw, params: { queue }, query, admin, services }, reply) {
       await rejectOptionsInBody(raw, idleMs);
-      if (!(await services.queues.delete(admin, queue)) && query.missing_ok !== true) refuse(unknownQueue(queue));
+      if (!(await services.queues.delete(admin, queue)) && query.missing_ok !== true) throwProblem(unknownQueue(queue));
       return reply.code(204).send();
     },
   });
@@ -256,7 +256,8 @@ function singleJobRoutes(app: FastifyInstance, idleMs: number): void {
     async handler({ raw, params, query, identity, engine, services: { queues } }, reply) {
       await rejectOptionsInBody(raw, idleMs, ".../retry?mode=copy");
       const control = await queues.jobControl();
-      const target = (await queues.deadLetterTarget(params.queue)) ?? refuse(unknownDeadJob(params.queue, params));
+      const target =
+        (await queues.deadLetterTarget(params.queue)) ?? throwProblem(unknownDeadJob(params.queue, params));
       authorizeTopics(identity, "READ", [target.deadLetterTopic]);
       await retryDeadJob({ engine, target, inPlace: query.mode === "copy" ? null : control }, params);
       return reply.code(204).send();
@@ -275,7 +276,8 @@ function singleJobRoutes(app: FastifyInstance, idleMs: number): void {
       await rejectOptionsInBody(raw, idleMs);
       // Earlier releases cannot read the progress that this stores.
       await queues.jobControl();
-      const target = (await queues.deadLetterTarget(params.queue)) ?? refuse(unknownDeadJob(params.queue, params));
+      const target =
+        (await queues.deadLetterTarget(params.queue)) ?? throwProblem(unknownDeadJob(params.queue, params));
       authorizeTopics(identity, "READ", [target.deadLetterTopic]);
       await discardDeadJob(engine, target, params);
       return reply.code(204).send();

@@ -6,7 +6,7 @@ import {
   ElectionReply,
   ReassignBody,
   ReassignmentPlan,
-  ReassignmentsUnderWay,
+  OngoingReassignments,
 } from "@vitrine/api";
 import Type from "typebox";
 import type { Static } from "typebox";
@@ -54,7 +54,7 @@ export function reassignmentRoutes(app: FastifyInstance, context: HttpContext): 
     operationId: "listReassignments",
     permission: onCluster("DESCRIBE"),
     summary: "List reassignments in progress, with remaining bytes, rate and estimated time",
-    response: replies({ 200: ReassignmentsUnderWay }, [503, 504]),
+    response: replies({ 200: OngoingReassignments }, [503, 504]),
     handler: async (request, reply) =>
       reply.header("cache-control", "no-store").send(await request.services.reassignments.progress()),
   });

@@ -2,7 +2,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { formatCursor, ReadReply, strictObject } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/engine";
-import { refuse } from "@vitrine/operations";
+import { throwProblem } from "@vitrine/operations";
 import Type from "typebox";
 import { keyFilterDenial } from "../access/key-limit.ts";
 import { onTopic } from "../access/permissions.ts";
@@ -159,7 +159,7 @@ async function resolveRead(
 ): Promise<{ readonly topic: TopicInfo; readonly options: ReadOptions }> {
   const options = optionsOf(request, known, fallback);
   const denial = keyFilterDenial(context.keyLimit, request.query as RecordsQuery);
-  if (denial !== null) refuse(denial);
+  if (denial !== null) throwProblem(denial);
   if (earlierPositions(known, options.start).size === 0) return { topic: known, options };
   const topic = await refreshTopic(context.engine, known);
   return { topic, options: optionsOf(request, topic, fallback) };

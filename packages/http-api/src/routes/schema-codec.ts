@@ -1,7 +1,7 @@
 /** POST /topics/{topic}/decode and /encode: edit a key or value by its schema. Neither reads nor writes the topic. */
 import { DecodeBody, DecodeReply, EncodeBody, EncodeReply } from "@vitrine/api";
 import type { FastifyInstance } from "fastify";
-import { refuse } from "@vitrine/operations";
+import { throwProblem } from "@vitrine/operations";
 import { onTopic } from "../access/permissions.ts";
 import { readJson } from "../body/read-json.ts";
 import type { HttpContext } from "../options.ts";
@@ -51,7 +51,7 @@ export function schemaCodecRoutes(app: FastifyInstance, context: HttpContext): v
         });
         const encoded = await writer.encodeEdited(group.map(([, { text, message = null }]) => ({ text, message })));
         for (const [at, one] of encoded.entries()) {
-          if ("fault" in one && one.unfinished === "busy") refuse(encodingProblem(one));
+          if ("fault" in one && one.unfinished === "busy") throwProblem(encodingProblem(one));
           const [index, { in_header: isInHeader }] = group[at]!;
           if ("fault" in one) results[index] = { fault: one.fault };
           else if (isInHeader !== true) results[index] = { base64: base64Of(one.bytes) };

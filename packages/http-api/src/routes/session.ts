@@ -2,7 +2,7 @@
 import { aclRow, ChangePasswordBody, grantRow, SessionReply, type SessionUser, SignInBody } from "@vitrine/api";
 import { isNode, principalText } from "@vitrine/core";
 import { credentialsIn, type Identity, isSameOriginOrNoPage, SIGNED_OUT } from "@vitrine/http-server";
-import { refuse, rejectRequest } from "@vitrine/operations";
+import { throwProblem, rejectRequest } from "@vitrine/operations";
 import { isAdministrator, reservedPattern, roleOf } from "@vitrine/security";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import Type from "typebox";
@@ -142,7 +142,7 @@ function issueTicket({ guard, security }: HttpContext, { headers, identity }: Fa
     const login = requirePasswordLogin(identity, "open a session");
     return security.authenticator.issueTicket(login, TICKET_MS, identity.expiresMs);
   }
-  if (!guard.mayControl(headers)) refuse(guard.controlProblem());
+  if (!guard.mayControl(headers)) throwProblem(guard.controlProblem());
   const detail = "this server has no start-up token; use the gateway";
   return (
     guard.issueTicket(TICKET_MS) ??

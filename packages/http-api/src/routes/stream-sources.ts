@@ -1,7 +1,7 @@
 /** Determines from the content type and query whether a body is a record stream, and how to split and parse it. */
 import { httpProblem } from "@vitrine/api";
 import { ownValue } from "@vitrine/core";
-import { refuse } from "@vitrine/operations";
+import { throwProblem } from "@vitrine/operations";
 import { CsvBodySplitter } from "../body/csv/csv-body-splitter.ts";
 import type { CsvPiece } from "../body/csv/csv-body-splitter.ts";
 import { SEPARATORS } from "../body/csv/csv-head.ts";
@@ -40,7 +40,7 @@ export function csvSource(
   recordBytes: number,
 ): StreamSource<CsvPiece> | null {
   const { key = null, separator, header_line: headerLine = null, types = "text", split = "rows" } = query;
-  if (query.split === "rows" && type.name !== "text/csv") refuse(notSplit("rows", "text/csv", type));
+  if (query.split === "rows" && type.name !== "text/csv") throwProblem(notSplit("rows", "text/csv", type));
   if (type.name !== "text/csv" || split !== "rows") {
     const given = CSV_PARAMETERS.find((name) => query[name] !== undefined);
     if (given !== undefined) rejectParameter(`?${given}`, "applies only to text/csv rows");
@@ -77,7 +77,7 @@ export function valueSource(body: ValuesBody): StreamSource<Uint8Array> | null {
   if (splitter !== null)
     return { splitter, parse: (text, nowMs) => (isBlank(text) ? null : bare(jsonValue(text), nowMs)) };
   if (split === undefined) return null;
-  if (!LINES.has(type.name)) refuse(notSplit(split, "text/plain", type));
+  if (!LINES.has(type.name)) throwProblem(notSplit(split, "text/plain", type));
   const content = type.name === "application/octet-stream" ? "bytes" : "text";
   return {
     splitter: new LineBodySplitter({

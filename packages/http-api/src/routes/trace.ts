@@ -5,7 +5,7 @@ import type { PartitionInfo, TopicInfo } from "@vitrine/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { fail, unreadable, noPartition, findTopic } from "@vitrine/kafka-client";
-import { refuse, rejectRequest } from "@vitrine/operations";
+import { throwProblem, rejectRequest } from "@vitrine/operations";
 import { onTopic } from "../access/permissions.ts";
 import { HOP, forwardToBroker } from "../groups/member-forward.ts";
 import type { RouteOptions, RequestContext } from "../options.ts";
@@ -69,7 +69,7 @@ export function traceRoutes(app: FastifyInstance, { followRecords: follower }: R
       const broker = engine.broker(at.leader);
       if (broker === undefined || request.headers[HOP] !== undefined)
         fail(unreadable(engine, topic.name, at.partition, "LEADER_NOT_AVAILABLE"));
-      if (broker.httpPort === 0) refuse(noTrace(topic.name, at));
+      if (broker.httpPort === 0) throwProblem(noTrace(topic.name, at));
       const signal = gate.signalOf(reply);
       return gate.count(reply, () =>
         forwardToBroker(request, reply, { broker, signal, relation: "leads the partition" }),
@@ -119,7 +119,7 @@ async function streamCommits(
   let out: StreamReply | null = null;
   const position = { topic: topic.name, partition: request.params.partition, offset: behind };
   const stop =
-    follower.commitsBehind(position, ({ group = "", clientId = null }) => {
+    follower.watchCommitsPast(position, ({ group = "", clientId = null }) => {
       if (request.engine.visibility?.canSee("group", group) === false) return;
       const line: CommitLine = { stage: "committed", group, client_id: clientId };
       out?.write(`${JSON.stringify(line)}\n`);

@@ -1,6 +1,6 @@
 /** POST /transactions:run: atomically writes records to several topics and commits group offsets. */
 import { denialOf, type Identity } from "@vitrine/http-server";
-import { refuse } from "@vitrine/operations";
+import { throwProblem } from "@vitrine/operations";
 import type { FastifyInstance } from "fastify";
 import { RunTransactionReply } from "@vitrine/api";
 import { authorize, authorizeTopics } from "../access/permissions.ts";
@@ -80,7 +80,7 @@ function authorizeTransaction(
   authorizeTopics(identity, "READ", new Set(offsets.map(({ topic }) => topic)));
   const problem = denialOf(identity, "WRITE", "TRANSACTIONAL_ID", producers.transactionalId(0));
   if (problem !== null)
-    refuse({
+    throwProblem({
       ...problem,
       hint: `this route needs WRITE on the transactional ids with the prefix ${producers.idPrefix}`,
     });

@@ -3,7 +3,7 @@ import { isUtf8 } from "node:buffer";
 import { httpProblem, type Problem } from "@vitrine/api";
 import { SCHEMA_ID_HEADERS } from "@vitrine/core";
 import type { NewRecord } from "@vitrine/kafka-client";
-import { ProblemError, refuse, rejectRequest } from "@vitrine/operations";
+import { ProblemError, throwProblem, rejectRequest } from "@vitrine/operations";
 import type { Envelope } from "../body/envelope.ts";
 import type { RequestContext } from "../options.ts";
 import type { StreamSource } from "../produce/stream-run.ts";
@@ -166,7 +166,7 @@ export async function encodeAll(
     const record = results[at]!;
     if (!(record instanceof ProblemError)) return { ...one, record };
     const { problem } = record;
-    return refuse(records.length === 1 ? problem : { ...problem, detail: `${one.pointer}: ${problem.detail}` });
+    return throwProblem(records.length === 1 ? problem : { ...problem, detail: `${one.pointer}: ${problem.detail}` });
   });
 }
 

@@ -5,7 +5,7 @@ import {
   parseRecordFilter,
   parseRecordRanges,
   type RecordFilter,
-  type RecordPlaces,
+  type RecordRanges,
   requiredKey,
   unquoteJson,
 } from "@vitrine/api";
@@ -15,7 +15,7 @@ import { fail, startPositions, noPartition } from "@vitrine/kafka-client";
 import { durationMs } from "../http/parse-date.ts";
 import { rejectParameter } from "../http/query.ts";
 import type { TailStart } from "@vitrine/kafka-client";
-import { type OffsetRange, refuse, type SearchOrder, type SearchPlan } from "@vitrine/operations";
+import { type OffsetRange, throwProblem, type SearchOrder, type SearchPlan } from "@vitrine/operations";
 import { allowsKey, keyFilterDenial } from "../access/key-limit.ts";
 import type { RequestContext } from "../options.ts";
 import { listedPartitions, timeParameter } from "../read/read-options.ts";
@@ -55,14 +55,14 @@ export async function planOf(
   // The progress of an index lookup would reveal where another visitor's records are.
   const key = query.key ?? requiredKey(query.filter ?? "");
   const denial = key === null ? null : keyFilterDenial(keyLimit, { key });
-  if (denial !== null) refuse(denial);
+  if (denial !== null) throwProblem(denial);
   const isolation = query.isolation === "uncommitted" ? "uncommitted" : "committed";
   const [start, end] = [beginOf(query), endOf(query)];
   const recordRanges = recordRangesOf(query);
   return {
     topic,
-    ranges: await rangesOf(engine, { topic, query, places: recordRanges, order, isolation, start, end }),
-    places: recordRanges,
+    ranges: await rangesOf(engine, { topic, query, selectedOffsets: recordRanges, order, isolation, start, end }),
+    selectedOffsets: recordRanges,
     order,
     matches,
     allowsKey: (stored) => allowsKey(keyLimit, stored),
@@ -91,7 +91,7 @@ function filterOf({ filter: text, key }: SearchTerms): RecordFilter {
   return (record) => record.at("key", []) === wanted && filter.matches(record);
 }
 
-function recordRangesOf({ records }: SearchTerms): RecordPlaces | null {
+function recordRangesOf({ records }: SearchTerms): RecordRanges | null {
   if (records === undefined) return null;
   const recordRanges = parseRecordRanges(records);
   if (recordRanges === null)
@@ -124,7 +124,7 @@ async function decodingOf(
 interface RangeRequest {
   readonly topic: TopicInfo;
   readonly query: SearchTerms;
-  readonly places: RecordPlaces | null;
+  readonly selectedOffsets: RecordRanges | null;
   readonly order: SearchOrder;
   readonly isolation: "committed" | "uncommitted";
   readonly start: TailStart;
@@ -134,7 +134,7 @@ interface RangeRequest {
 /** The offset range to scan in each partition, bounded by the times, cursors and record list. */
 async function rangesOf(
   engine: Engine,
-  { topic, query, places: recordRanges, order, isolation, start: first, end }: RangeRequest,
+  { topic, query, selectedOffsets: recordRanges, order, isolation, start: first, end }: RangeRequest,
 ): Promise<ReadonlyMap<number, OffsetRange>> {
   const listed = listedPartitions(topic, query.partitions);
   for (const partition of recordRanges?.keys() ?? [])

@@ -3,7 +3,7 @@ import type { CreatePageTokenBody } from "@vitrine/api";
 import { packScope } from "@vitrine/authentication";
 import type { AclOperation, AclResourceType, Grant } from "@vitrine/core";
 import { denialOf, type Identity } from "@vitrine/http-server";
-import { refuse, rejectRequest } from "@vitrine/operations";
+import { throwProblem, rejectRequest } from "@vitrine/operations";
 import { covers, coversAll, includesOperation } from "@vitrine/security";
 import type { KeyLimit } from "../access/key-limit.ts";
 
@@ -21,7 +21,7 @@ export function pageTokenScope(creator: Identity, body: CreatePageTokenBody): Gr
     const denial = allowsPartOf(creator, grant)
       ? null
       : denialOf(creator, grant.operation, grant.resourceType, grant.resourceName);
-    if (denial !== null) refuse(denial);
+    if (denial !== null) throwProblem(denial);
   }
   const limit = creator.principal.scope;
   return checkedScope(limit === undefined ? requested : intersectScopes(requested, limit));

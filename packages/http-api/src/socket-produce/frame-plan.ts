@@ -3,7 +3,7 @@ import type { Problem, ProducedRange, ProduceFrame } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/engine";
 import type { Identity } from "@vitrine/http-server";
 import { fail, noPartition, type ProduceOutcome, recordCheck } from "@vitrine/kafka-client";
-import { refuse, rejectRequest } from "@vitrine/operations";
+import { throwProblem, rejectRequest } from "@vitrine/operations";
 import { partitionOfKey } from "@vitrine/protocol";
 import { rejectIfAttached } from "../access/attached.ts";
 import { keyWriteDenial } from "../access/key-limit.ts";
@@ -79,7 +79,7 @@ function checkEnvelopes({ keyLimit }: Identity, topic: TopicInfo, envelopes: rea
     rejectRequest({ status: 422, slug: "no-records", title: "No records", detail: "the body contains no records" });
   for (const { record, partition } of envelopes) {
     const denial = keyWriteDenial(keyLimit, record);
-    if (denial !== null) refuse(denial);
+    if (denial !== null) throwProblem(denial);
     if (partition !== null && topic.partitions[partition] === undefined) fail(noPartition(topic, partition));
   }
 }

@@ -36,15 +36,15 @@ export async function sendParts(all: readonly Part[], send: Send): Promise<void>
 }
 
 /** Fails the parts with a record that the leader named, and returns the others. */
-function failNamed(parts: readonly Part[], { faults = [] }: ProduceOutcome & { readonly ok: false }): Part[] {
-  const failures = new Map(faults.map(({ index, failure }) => [index, failure]));
+function failNamed(parts: readonly Part[], { invalidRecords = [] }: ProduceOutcome & { readonly ok: false }): Part[] {
+  const failures = new Map(invalidRecords.map(({ index, failure }) => [index, failure]));
   let next = 0;
   return parts.filter((part) => {
     const own = part.records.flatMap((_, index) => {
       const failure = failures.get(next++);
       return failure === undefined ? [] : [{ index, failure }];
     });
-    if (own.length > 0) part.settle({ ok: false, failure: own[0]!.failure, faults: own });
+    if (own.length > 0) part.settle({ ok: false, failure: own[0]!.failure, invalidRecords: own });
     return own.length === 0;
   });
 }

@@ -3,7 +3,7 @@ import { httpProblem, PRODUCE_LIMITS, type ProduceFrame, type SubId } from "@vit
 import { principalText, producerOwner } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/engine";
 import { failureOf, type NewRecord, type ProduceOutcome, producerIdOf, untilMetadata } from "@vitrine/kafka-client";
-import { problemOf, refuse, rejectAs } from "@vitrine/operations";
+import { problemOf, throwProblem, rejectAs } from "@vitrine/operations";
 import { rejectIfNeverConnected } from "../access/attached.ts";
 import { isCatchingUp, requireCaughtUp } from "../access/catching-up.ts";
 import type { Services } from "../access/principal-services.ts";
@@ -52,7 +52,7 @@ export class SessionProduce {
 
   produce(frame: ProduceFrame): void {
     const { engine, context } = this.#host;
-    if (engine.isReadOnly === true) refuse(readOnlyProblem(`producing to ${frame.topic}`));
+    if (engine.isReadOnly === true) throwProblem(readOnlyProblem(`producing to ${frame.topic}`));
     checkQuota(engine, null, "produce");
     if (this.#ids.size >= PRODUCE_LIMITS.frames)
       rejectBusy(`a connection may have ${PRODUCE_LIMITS.frames} produce frames in progress; wait for their responses`);
@@ -104,7 +104,7 @@ export class SessionProduce {
     const count = topic.partitions.length;
     if (count === 0) rejectAs("LEADER_NOT_AVAILABLE", `${topic.name} has no partitions yet`);
     if ((earlierCount ?? count) !== count)
-      refuse(problemOf(unrecognized(`${topic.name} has ${count} partitions now, not ${earlierCount}`)));
+      throwProblem(problemOf(unrecognized(`${topic.name} has ${count} partitions now, not ${earlierCount}`)));
     return topic;
   }
 
@@ -149,5 +149,7 @@ function unrecognized(reason: string) {
 }
 
 function rejectBusy(detail: string): never {
-  refuse(httpProblem({ status: 429, slug: "too-many-requests", title: "Too many requests", detail, retriable: true }));
+  throwProblem(
+    httpProblem({ status: 429, slug: "too-many-requests", title: "Too many requests", detail, retriable: true }),
+  );
 }

@@ -7,7 +7,7 @@ import { objectOf, ownValue } from "@vitrine/core";
 import { partitionId, type TopicPartition } from "@vitrine/group-member";
 import { groupFailure, byTopic } from "@vitrine/kafka-client";
 import type { OffsetToCommit, TopicPosition } from "@vitrine/kafka-client";
-import { problemOf, refuse } from "@vitrine/operations";
+import { problemOf, throwProblem } from "@vitrine/operations";
 import type { RequestContext } from "../options.ts";
 import type { GroupListener, GroupMembership } from "./group-membership.ts";
 
@@ -171,12 +171,14 @@ export class GroupSubscription extends RecordFlow<SubGroupFrame> implements Grou
   #positionsOf(next: NonNullable<AckFrame["next"]>): TopicPosition[] {
     const { topics } = this.frame;
     if (typeof next === "string" && topics.length > 1)
-      refuse(invalidFrame("ack: next must be an object of cursors by topic when the subscription has several topics"));
+      throwProblem(
+        invalidFrame("ack: next must be an object of cursors by topic when the subscription has several topics"),
+      );
     const pairs = typeof next === "string" ? [[topics[0]!, next] as const] : Object.entries(next);
     return pairs.flatMap(([topic, text]) => {
       const cursor = parseCursor(text);
       if (cursor === null || !topics.includes(topic))
-        return refuse(
+        return throwProblem(
           invalidFrame(`ack: ${JSON.stringify(text.slice(0, 100))} is not a valid cursor for ${topic.slice(0, 100)}`),
         );
       return Array.from(cursor, ([partition, at]) => ({ topic, partition, next: at }));

@@ -6,7 +6,7 @@ import { randomUUID } from "node:crypto";
 import { type ClientFrame, CLOSE, type Problem, type SubId, WS_LIMITS } from "@vitrine/api";
 import { unreachable } from "@vitrine/core";
 import type { Identity } from "@vitrine/http-server";
-import { refuse } from "@vitrine/operations";
+import { throwProblem } from "@vitrine/operations";
 import type { WebSocket } from "ws";
 import { toProblem } from "../errors/to-problem.ts";
 import type { SocketWriter } from "../live/socket-writer.ts";
@@ -182,7 +182,7 @@ export class Session implements SessionConnection {
       return this.close(CLOSE.duplicateId, `the id of this ${frame.t} frame is already in use`);
     try {
       const denial = frameDenial(this.identity, frame);
-      if (denial !== null) refuse(denial);
+      if (denial !== null) throwProblem(denial);
       this.#dispatch(frame);
     } catch (error) {
       this.error("id" in frame ? frame.id : undefined, toProblem(error));

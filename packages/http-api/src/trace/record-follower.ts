@@ -32,7 +32,7 @@ export interface RecordFollower {
    * Reports commits past an offset by groups that this broker coordinates. Returns a stop function, or null at the
    * limit.
    */
-  commitsBehind(
+  watchCommitsPast(
     at: { readonly topic: string; readonly partition: number; readonly offset: number },
     onMark: (mark: RecordMark) => void,
   ): (() => void) | null;

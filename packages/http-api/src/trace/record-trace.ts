@@ -80,7 +80,7 @@ export async function streamTrace(
   const { topic, partition, leader, leaderEpoch } = at;
   const position = { topic, partition, offset };
   write({ trace: { state: "waiting", ...position, leader, leader_epoch: leaderEpoch } });
-  const stopCommits = follower.commitsBehind(position, onMark);
+  const stopCommits = follower.watchCommitsPast(position, onMark);
   followCommits(caller, position, onMark, finished.signal);
   marks.open(onMark);
   if (signal.aborted) end("gone");

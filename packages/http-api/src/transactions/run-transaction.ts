@@ -16,7 +16,7 @@ import {
   recordCheck,
   splitBySize,
 } from "@vitrine/kafka-client";
-import { foreseenProblem, ProblemError, problemOf, refuse, rejectAs, rejectRequest } from "@vitrine/operations";
+import { expectedProblem, ProblemError, problemOf, throwProblem, rejectAs, rejectRequest } from "@vitrine/operations";
 import { type MemberIdentity, notCommitted } from "../groups/member-identity.ts";
 import type { TopicAutoCreator } from "../produce/auto-create.ts";
 import { partitionFor } from "../produce/write-options.ts";
@@ -67,11 +67,11 @@ export async function runTransaction(
       for (const [group, of] of Map.groupBy(offsets, (offset) => offset.group))
         await sendOffsets(producer, group, members.get(group), of);
       // A caller that gave up restarts from the committed offsets, so this work must not be committed too.
-      if (!isWanted()) refuse(callerGone());
+      if (!isWanted()) throwProblem(callerGone());
     } catch (error) {
       // If the abort fails too, the transaction times out instead.
       await producer.abortTransaction().catch(() => {});
-      const problem = foreseenProblem(error);
+      const problem = expectedProblem(error);
       throw problem === null ? error : new ProblemError(aborted(problem));
     }
     await producer.commitTransaction();
@@ -97,7 +97,8 @@ async function partsOf(
     const check = recordCheck(topic);
     for (const { record, pointer } of envelopes) {
       const failure = check(record);
-      if (failure) refuse({ ...problemOf(failure), detail: `${pointer}: ${failure.message}; nothing was written` });
+      if (failure)
+        throwProblem({ ...problemOf(failure), detail: `${pointer}: ${failure.message}; nothing was written` });
     }
     const byPartition = Map.groupBy(envelopes, ({ record, partition }) =>
       partitionFor(producer, topic, record, partition),

@@ -1,5 +1,5 @@
 /** Describes and changes the configs of topics, brokers and other resources. */
-import { type ConfigDef, isConfigValueKept, type NodeId } from "@vitrine/core";
+import { type ConfigDef, isCanonicalFormOf, type NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import {
   ApiKey,
@@ -185,7 +185,7 @@ export async function alterTopicConfigs(
 /** The controller may store another spelling of the requested value. */
 function isApplied(stored: string | undefined, requested: string | null): boolean {
   if (requested === null) return stored === undefined;
-  return stored !== undefined && isConfigValueKept(stored, requested);
+  return stored !== undefined && isCanonicalFormOf(stored, requested);
 }
 
 export async function alterBrokerConfigs(

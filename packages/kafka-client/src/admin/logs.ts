@@ -8,9 +8,9 @@ import {
   type DeleteRecordsRequest,
   type DeleteRecordsResponse,
   jsonTag,
-  type KeyAnswer,
-  keyAnswerOf,
-  keyQuestionTag,
+  type KeySearchResult,
+  keyResultOf,
+  keyQueryTag,
   type ListOffsetsRequest,
   type LossDecision,
   newDeleteRecordsRequest,
@@ -198,13 +198,13 @@ export async function previewRetention(
   });
 }
 
-export type KeyQuery = Parameters<typeof keyQuestionTag>[0] & { readonly partition: number };
+export type KeyQuery = Parameters<typeof keyQueryTag>[0] & { readonly partition: number };
 
 export interface KeyLocation {
   readonly partition: number;
   readonly error: ErrorName | CallFailure;
   /** Null after an error, and from a broker without a key index. */
-  readonly ranges: KeyAnswer | null;
+  readonly ranges: KeySearchResult | null;
 }
 
 export async function locateKey(
@@ -215,8 +215,8 @@ export async function locateKey(
   const partitions = queries.map(({ partition, ...query }) => ({
     partitionIndex: partition,
     timestamp: LATEST,
-    unknownTags: [keyQuestionTag(query)],
+    unknownTags: [keyQueryTag(query)],
   }));
   const results = await taggedListOffsets(engine, topic, partitions);
-  return results.map(({ partition, error, row }) => ({ partition, error, ranges: row ? keyAnswerOf(row) : null }));
+  return results.map(({ partition, error, row }) => ({ partition, error, ranges: row ? keyResultOf(row) : null }));
 }

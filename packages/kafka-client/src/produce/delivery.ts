@@ -32,7 +32,7 @@ export interface Failed {
   readonly ok: false;
   readonly failure: Failure;
   /** The invalid records, if the leader identified them. */
-  readonly faults?: readonly InvalidRecord[];
+  readonly invalidRecords?: readonly InvalidRecord[];
 }
 
 export type ProduceOutcome = Written | Failed;

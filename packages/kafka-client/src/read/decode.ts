@@ -45,7 +45,7 @@ export function decodeRecords(
   let compression: Compression = "none";
   for (const batch of batches) {
     if (records.length >= recordsMax) break;
-    const { facts } = batch;
+    const { meta } = batch;
     const before = records.length;
     try {
       if (!filter.hides(batch))
@@ -55,8 +55,8 @@ export function decodeRecords(
       records.length = before;
       break;
     }
-    if (records.length > before && compression === "none") compression = compressionOf(facts.attributes) ?? "none";
-    if (facts.lastOffset >= from.offset) next = { offset: facts.lastOffset + 1, epoch: facts.leaderEpoch };
+    if (records.length > before && compression === "none") compression = compressionOf(meta.attributes) ?? "none";
+    if (meta.lastOffset >= from.offset) next = { offset: meta.lastOffset + 1, epoch: meta.leaderEpoch };
   }
   return { records, next, compression };
 }
@@ -70,14 +70,14 @@ class AbortedFilter {
     this.#pending = aborted.toSorted((a, b) => a.firstOffset - b.firstOffset);
   }
 
-  hides({ bytes, facts }: BatchSlice): boolean {
-    while (this.#pending.length > 0 && this.#pending[0]!.firstOffset <= facts.lastOffset)
+  hides({ bytes, meta }: BatchSlice): boolean {
+    while (this.#pending.length > 0 && this.#pending[0]!.firstOffset <= meta.lastOffset)
       this.#open.add(this.#pending.shift()!.producerId);
-    if (facts.isControl) {
-      if (this.#open.has(facts.producerId) && readControlBatch(bytes)[0]?.type === "ABORT")
-        this.#open.delete(facts.producerId);
+    if (meta.isControl) {
+      if (this.#open.has(meta.producerId) && readControlBatch(bytes)[0]?.type === "ABORT")
+        this.#open.delete(meta.producerId);
       return true;
     }
-    return facts.isTransactional && this.#open.has(facts.producerId);
+    return meta.isTransactional && this.#open.has(meta.producerId);
   }
 }

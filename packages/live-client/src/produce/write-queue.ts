@@ -1,6 +1,6 @@
 /** Batches produce calls into frames, and resends them after a reconnect (WB1 to WB4). It has no clock or timer. */
 import { type ErrorFrame, type Problem, PRODUCE_LIMITS, type ProducedFrame, type ProduceFrame } from "@vitrine/api";
-import { noAnswer } from "../problem-error.ts";
+import { noResponse } from "../problem-error.ts";
 
 /** Even if each takes three bytes, the frame is below the server's limit. */
 const FRAME_CHARS_MAX = 250_000;
@@ -162,7 +162,7 @@ function post(topic: Topic, count: number): void {
 }
 
 function lost({ name }: Topic): Problem {
-  return noAnswer("produce", `to ${name}`);
+  return noResponse("produce", `to ${name}`);
 }
 
 /** A resent frame's first attempt may have been written, even if the resend is rejected. */

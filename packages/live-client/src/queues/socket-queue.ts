@@ -11,7 +11,7 @@ import type {
   SubId,
 } from "@vitrine/api";
 import { LiveConnection, type SubscriptionFrame } from "../live-connection.ts";
-import { noAnswer, ProblemError } from "../problem-error.ts";
+import { noResponse, ProblemError } from "../problem-error.ts";
 import type { HttpQueue } from "./http-queue.ts";
 import { type QueueCalls, type ReceiveRequest, RESPONSE_MS } from "./queue-calls.ts";
 import { pause } from "./retry.ts";
@@ -110,7 +110,7 @@ export class SocketQueue implements QueueCalls {
         signal?.removeEventListener("abort", cancel);
         this.#pending.delete(frame.id);
         if (typeof response === "string") resolve(response);
-        else reject(response ?? new ProblemError(noAnswer(frame.t, `for queue ${this.queue}`)));
+        else reject(response ?? new ProblemError(noResponse(frame.t, `for queue ${this.queue}`)));
       };
       const cancel = () => {
         clearTimeout(timer);

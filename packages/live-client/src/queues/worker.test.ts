@@ -1,7 +1,7 @@
 /** The worker on a virtual clock. The test responds to each request; `e2e/long/queue-worker*` uses real clusters. */
 import { type Acknowledgement, type AcknowledgementResult, httpProblem } from "@vitrine/api";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { noAnswer, ProblemError } from "../problem-error.ts";
+import { noResponse, ProblemError } from "../problem-error.ts";
 import { openQueue, RejectError, RetryError, type RunningJob, worker, type WorkerOptions } from "../queues.ts";
 import type { QueueCalls, ReceiveRequest } from "./queue-calls.ts";
 import { startWorker } from "./worker.ts";
@@ -18,7 +18,7 @@ afterEach(() => {
 const tick = (ms = 0) => vi.advanceTimersByTimeAsync(ms);
 const failure = (status: number, slug: string) =>
   new ProblemError(httpProblem({ status, slug, title: slug, detail: slug }));
-const DISCONNECTED = new ProblemError(noAnswer("POST", "/"));
+const DISCONNECTED = new ProblemError(noResponse("POST", "/"));
 
 class Scenario implements QueueCalls {
   readonly queue = "mail";

@@ -12,7 +12,7 @@ import {
 } from "@vitrine/api";
 import { randomBelow, seededRandom } from "@vitrine/core";
 import { afterAll, expect, test } from "vitest";
-import { KeptMinutes, MINUTES_RETAINED } from "./metric-history.ts";
+import { MetricHistory, MINUTES_RETAINED } from "./metric-history.ts";
 import { CLUSTER_SERIES } from "./minute.ts";
 
 const NOON = Date.parse("2025-01-02T12:00:00Z");
@@ -31,7 +31,7 @@ function second(tables: LiveTables, ts: number, inMsgs: number | null, urp = 0):
 
 test("a minute has the average of each rate and the maximum of other values", () => {
   const random = seededRandom(5);
-  const minutes = new KeptMinutes({ file: null });
+  const minutes = new MetricHistory({ file: null });
   const tables = new LiveTables();
   const expected: (readonly [number, number])[] = [];
   for (let minute = 0; minute < 20; minute++) {
@@ -56,7 +56,7 @@ test("a minute has the average of each rate and the maximum of other values", ()
 });
 
 test("unsampled minutes are omitted, and rates are null if no broker reported", () => {
-  const minutes = new KeptMinutes({ file: null });
+  const minutes = new MetricHistory({ file: null });
   const tables = new LiveTables();
   for (const [minute, rate] of [
     [0, 5],
@@ -77,16 +77,16 @@ test("unsampled minutes are omitted, and rates are null if no broker reported", 
 test("the history survives a restart, a torn line is skipped, and the file stays bounded", () => {
   const file = join(directory, "charts.ndjson");
   const tables = new LiveTables();
-  const minute = (minutes: KeptMinutes, at: number) => {
+  const minute = (minutes: MetricHistory, at: number) => {
     second(tables, NOON + at * 60_000, at);
     minutes.take(tables, NOON + at * 60_000);
   };
-  const first = new KeptMinutes({ file });
+  const first = new MetricHistory({ file });
   for (let at = 0; at < 3 * MINUTES_RETAINED; at++) minute(first, at);
   first.close();
   expect(readFileSync(file, "utf8").split("\n").length).toBeLessThanOrEqual(2 * MINUTES_RETAINED + 1);
   appendFileSync(file, '{"ts":17357');
-  const second_ = new KeptMinutes({ file });
+  const second_ = new MetricHistory({ file });
   const retained = [...second_.since(0)];
   expect(retained.length).toBe(MINUTES_RETAINED);
   expect(retained.at(-1)).toMatchObject({ ts: NOON + (3 * MINUTES_RETAINED - 1) * 60_000 });
@@ -95,9 +95,9 @@ test("the history survives a restart, a torn line is skipped, and the file stays
 
 test("an unwritable file does not affect the history in memory", () => {
   const errors: unknown[] = [];
-  const minutes = new KeptMinutes({
+  const minutes = new MetricHistory({
     file: join(directory, "missing", "charts.ndjson"),
-    onFault: (error) => errors.push(error),
+    onError: (error) => errors.push(error),
   });
   const tables = new LiveTables();
   second(tables, NOON, 3);

@@ -19,10 +19,10 @@ export interface MetricHistoryOptions {
   /** Null to store the history only in memory. */
   readonly file: string | null;
   /** Called for each failed file read or write. These errors are not fatal. */
-  readonly onFault?: (error: unknown) => void;
+  readonly onError?: (error: unknown) => void;
 }
 
-export class KeptMinutes {
+export class MetricHistory {
   readonly #options: MetricHistoryOptions;
   readonly #samples = new MinuteSamples();
   #lines: Line[] = [];
@@ -107,7 +107,7 @@ export class KeptMinutes {
     try {
       operation();
     } catch (error) {
-      this.#options.onFault?.(error);
+      this.#options.onError?.(error);
     }
   }
 }

@@ -66,11 +66,11 @@ export class GatewayMerge implements PositionFeed {
   constructor(parts: {
     readonly cluster: LiveCluster;
     readonly engine: Engine;
-    readonly openLine: OpenNodeConnection;
+    readonly openConnection: OpenNodeConnection;
   }) {
     this.#cluster = parts.cluster;
     this.#engine = parts.engine;
-    this.#connect = parts.openLine;
+    this.#connect = parts.openConnection;
     this.#brokerRows = new BrokerRows(parts.cluster.tables);
     this.#producers = new ProducerMerge(parts.cluster.tables);
   }
@@ -156,7 +156,7 @@ export class GatewayMerge implements PositionFeed {
         this.#cluster.errors.run("view", `the reports of broker ${id}`, () => this.#onFrame(id, connection, frame)),
       onContact: () => {
         connection.lastContactMs = performance.now();
-        this.#engine.heardFrom?.(id);
+        this.#engine.recordContact?.(id);
         if (connection.isSilent) this.#brokerRows.restore(id);
         connection.isSilent = false;
       },

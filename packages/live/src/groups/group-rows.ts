@@ -22,7 +22,7 @@ import {
   TOPICS_SHOWN,
   type ViewSpec,
 } from "@vitrine/api";
-import { type ContainedErrors, type NodeId, firstWaiting, partitionKey } from "@vitrine/core";
+import { type ContainedErrors, type NodeId, nextUnreadOffset, partitionKey } from "@vitrine/core";
 import { secondsSince } from "@vitrine/operations";
 import { ConsistentOffsets } from "./consistent-offsets.ts";
 import type { GroupTracker, TrackedCommit, TrackedGroup } from "./group-tracker.ts";
@@ -252,7 +252,7 @@ export class GroupRows {
     );
     const committed = commit?.offset ?? null;
     const lag = this.#parts.ends.lagOf(at, committed, bounds);
-    const waitingFrom = firstWaiting(committed, bounds);
+    const waitingFrom = nextUnreadOffset(committed, bounds);
     const health: PartitionHealth =
       lag === null
         ? { verdict: "unknown", rate: 0, lagRate: 0 }

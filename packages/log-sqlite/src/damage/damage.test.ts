@@ -82,7 +82,7 @@ describe("DF1 to DF11: every batch is intact, or its loss is reported and can be
       const isMetadata = descriptor === METADATA;
       const log = store.store.create(descriptor);
       expect(log.logStartOffset).toBeLessThanOrEqual(isMetadata ? (store.store.latestSnapshot()?.endOffset ?? 0) : 0);
-      const lostEnd = written.filter(({ facts }) => facts.baseOffset >= log.logEndOffset);
+      const lostEnd = written.filter(({ meta }) => meta.baseOffset >= log.logEndOffset);
       // At most the newest file's share.
       expect(lostEnd.length).toBeLessThanOrEqual((isMetadata ? lostMetadata : !cleanShutdown) ? 8 : 0);
       for (const { from, upTo } of await readOrReport(store, descriptor)) await repair(store, descriptor, from, upTo);
@@ -141,13 +141,13 @@ test("DF5 retention does not trust a flipped timestamp, and passes a missing fil
   editRootPage(pathOf(2), "batches_by_offset", (page) => (page[page.indexOf("0f4254", 0, "hex")] = 0x07));
   rmSync(pathOf(1));
   const store = await open();
-  expect(await store.query((id) => logOf(store).findYoung(id, 1_000_020))).toMatchObject({ offset: 20 });
+  expect(await store.query((id) => logOf(store).findTimeRetentionOffset(id, 1_000_020))).toMatchObject({ offset: 20 });
   expect(logOf(store).damaged).toEqual([range(0, 16), range(20, 22)]);
 });
 
 test("L111 DF2 a repair stores aborted transactions, and damage to them is reported", async () => {
   const aborted = [{ producerId: 7, firstOffset: Offset(0), lastOffset: Offset(3), lastStableOffset: Offset(4) }];
-  const spec = { from: Offset(0), upTo: Offset(4), maxBytes: 1, tellsAborted: true };
+  const spec = { from: Offset(0), upTo: Offset(4), maxBytes: 1, includesAborted: true };
   const store = await open();
   const read = () => store.query((id) => logOf(store).readCold(id, spec));
   for (let round = 0; round < 2; round++) {

@@ -1,7 +1,7 @@
 /** Finds the batches that may contain a key, using each file's key index or, if it has none, scanning its batches. */
 import { rmSync } from "node:fs";
 import { Offset } from "@vitrine/core";
-import type { KeyPlaces, OffsetRange } from "@vitrine/log";
+import type { KeyMatches, OffsetRange } from "@vitrine/log";
 import { eachKeyHash, ProtocolError } from "@vitrine/protocol";
 import { keyIndexPath } from "../files/file-names.ts";
 import { findDamage } from "../reading/find-damage.ts";
@@ -22,7 +22,7 @@ interface OffsetRow {
   readonly last_offset: number;
 }
 
-export function findKey(files: ReadFiles, message: KeyMessage): KeyPlaces {
+export function findKey(files: ReadFiles, message: KeyMessage): KeyMatches {
   const { partitionId, search } = message;
   const isNewest = search.order === "newest";
   const found = new FoundSpans(message);
@@ -145,12 +145,12 @@ class FoundSpans {
     return this.#spans.length >= SPANS_MAX;
   }
 
-  get result(): KeyPlaces {
+  get result(): KeyMatches {
     return { spans: this.#spans, reached: Offset(this.#reached), indexed: this.#indexed };
   }
 
   /** The result once the entire range has been searched. */
-  get completeResult(): KeyPlaces {
+  get completeResult(): KeyMatches {
     return { ...this.result, reached: this.#isNewest ? this.#search.from : this.#search.upTo };
   }
 

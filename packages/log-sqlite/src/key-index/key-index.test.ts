@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Offset } from "@vitrine/core";
-import type { Batch, KeyPlaces, OffsetRange } from "@vitrine/log";
+import type { Batch, KeyMatches, OffsetRange } from "@vitrine/log";
 import { buildBatch, hashOfKeyText, readRecords } from "@vitrine/protocol";
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -74,7 +74,7 @@ async function findAll(
     const search = { hash: hashOfKeyText(text), from, upTo, order };
     const result = await store.query((id) => log.findKey(id, search));
     if (result.type !== "key-found") throw new Error(JSON.stringify(result));
-    const extents: KeyPlaces = result.places;
+    const extents: KeyMatches = result.matches;
     spans.push(...extents.spans);
     indexed += extents.indexed;
     if (order === "newest") upTo = extents.reached;
@@ -94,11 +94,11 @@ async function check(store: TestStore): Promise<void> {
       readRecords(batch.bytes).some(({ key }) => key !== null && textOf.get(Buffer.from(key).toString()) === text);
     for (const order of ORDERS) {
       const { spans } = await findAll(store, text, order);
-      const found = batches.filter(({ facts }) =>
-        spans.some(({ from, upTo }) => facts.lastOffset >= from && facts.baseOffset < upTo),
+      const found = batches.filter(({ meta }) =>
+        spans.some(({ from, upTo }) => meta.lastOffset >= from && meta.baseOffset < upTo),
       );
-      expect(found.map(({ facts }) => facts.baseOffset)).toEqual(
-        batches.filter(holds).map(({ facts }) => facts.baseOffset),
+      expect(found.map(({ meta }) => meta.baseOffset)).toEqual(
+        batches.filter(holds).map(({ meta }) => meta.baseOffset),
       );
       const starts = spans.map(({ from }) => from);
       expect(starts).toEqual(starts.toSorted((a, b) => (order === "newest" ? b - a : a - b)));

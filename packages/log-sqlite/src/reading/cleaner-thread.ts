@@ -29,7 +29,7 @@ serveRequests(
   files,
   (request) => {
     if (request.type === "survey") return { type: "surveyed", id: request.id, survey: survey(request) };
-    if (request.type === "find-key") return { type: "key-found", id: request.id, places: findKey(files, request) };
+    if (request.type === "find-key") return { type: "key-found", id: request.id, matches: findKey(files, request) };
     return request.type === "clean" ? stepResponse(request.id, clean(request)) : null;
   },
   (error) => (error instanceof ProtocolError ? { type: "undecodable", reason: `${error.message}.` } : null),
@@ -61,7 +61,7 @@ function openStored(batch: Uint8Array): ReturnType<typeof recordFormat.open> {
     return recordFormat.open(batch);
   } catch (error) {
     if (!(error instanceof ProtocolError)) throw error;
-    const { baseOffset } = batchOf(batch).facts;
+    const { baseOffset } = batchOf(batch).meta;
     throw new ProtocolError(`the batch at offset ${baseOffset} cannot be decoded: ${error.message}`, error.errorName);
   }
 }
@@ -92,11 +92,11 @@ function clean({ partitionId, extents, run, plan, from }: CleanMessage): CleanSt
     for (const [row] of files.batches(partitionId, extents, readFrom, upTo)) {
       bytes += row.size_bytes;
       if (found.length > 0 && (bytes > maxBytes || found.length >= maxBatches)) break;
-      const { facts } = batchOf(row.bytes);
+      const { meta } = batchOf(row.bytes);
       // In files of earlier versions, a header may lack the max timestamp although its records have timestamps.
-      const ownMs = facts.maxTimestampMs < 0 ? newestTimestamp(row.bytes) : NO_TIME_MS;
+      const ownMs = meta.maxTimestampMs < 0 ? newestTimestamp(row.bytes) : NO_TIME_MS;
       const maxTimestampMs = ownMs >= 0 ? ownMs : row.max_timestamp_ms;
-      found.push({ bytes: row.bytes, facts: { ...facts, maxTimestampMs } });
+      found.push({ bytes: row.bytes, meta: { ...meta, maxTimestampMs } });
     }
     return found;
   };
@@ -115,6 +115,6 @@ function stepResponse(id: number, step: CleanStep): FromReader {
   if (step.kind === "noted" || step.batches === null) return { type: "cleaned", id, step, survivors: null };
   const { memory, ends } = inSharedMemory(step.batches.map(({ bytes }) => bytes));
   garbage.record(memory.byteLength);
-  const timesMs = step.batches.map(({ facts }) => facts.maxTimestampMs);
+  const timesMs = step.batches.map(({ meta }) => meta.maxTimestampMs);
   return { type: "cleaned", id, step: { ...step, batches: null }, survivors: { memory, ends, timesMs } };
 }

@@ -61,21 +61,24 @@ test("L101 read-ahead starts after two consecutive reads, and each range is read
   harness.read(3);
   expect(harness.pendingOffsets).toEqual([3]);
   expect(harness.complete().reports).toMatchObject(
-    [0, 1, 2, 3].map((id) => ({ id, batches: [{ facts: { baseOffset: id } }] })),
+    [0, 1, 2, 3].map((id) => ({ id, batches: [{ meta: { baseOffset: id } }] })),
   );
   expect(harness.freed).toEqual([]);
   holds.release();
   expect(harness.freed).toEqual([2]);
 });
 
-test.each([{ upTo: Offset(3) }, { maxBytes: 2 }, { tellsAborted: true }, { isForRepair: true }, { holds: undefined }])(
-  "L101 a read that differs by %o goes to the disk",
-  (difference) => {
-    const harness = new Harness().readEach(0, 1).complete();
-    harness.read(2, difference);
-    expect(harness.pending).toMatchObject([{ id: 2 }]);
-  },
-);
+test.each([
+  { upTo: Offset(3) },
+  { maxBytes: 2 },
+  { includesAborted: true },
+  { isForRepair: true },
+  { holds: undefined },
+])("L101 a read that differs by %o goes to the disk", (difference) => {
+  const harness = new Harness().readEach(0, 1).complete();
+  harness.read(2, difference);
+  expect(harness.pending).toMatchObject([{ id: 2 }]);
+});
 
 test("L101 a failed read-ahead is repeated for the read that waits for it", () => {
   const harness = new Harness().readEach(0, 1);
@@ -125,8 +128,8 @@ test("L102 a sequential reader of real files gets the batches that replaced trun
   const original = [0, 1, 2, 3, 4, 5, 6].map((at) => batchAt(at));
   await store.append(LOG, ...original);
   const log = store.store.logs.get(key)!;
-  const expectRead = async ({ bytes, facts }: Batch) => {
-    const spec = { from: facts.baseOffset, upTo: log.logEndOffset, maxBytes: 1, holds: new MemoryHolds() };
+  const expectRead = async ({ bytes, meta }: Batch) => {
+    const spec = { from: meta.baseOffset, upTo: log.logEndOffset, maxBytes: 1, holds: new MemoryHolds() };
     const read = await store.query((id) => log.readCold(id, spec));
     expect(read.type === "read" && Buffer.compare(read.batches[0]!.bytes, bytes)).toBe(0);
     spec.holds.release();

@@ -122,7 +122,7 @@ export class ReadAhead {
     if (Math.max(this.#unclaimed.size, this.#inFlight.size) >= PREDICTIONS_MAX) return;
     const sizeBytes = batches.reduce((sum, { bytes }) => sum + bytes.length, 0);
     if (sizeBytes < READ_BYTES_MIN || sizeBytes > READ_BYTES_MAX) return;
-    const from = Offset(batches.at(-1)!.facts.lastOffset + 1);
+    const from = Offset(batches.at(-1)!.meta.lastOffset + 1);
     if (from >= previous.upTo) return;
     const id = this.#nextId++;
     const spec = { ...previous, from, holds: new MemoryHolds() };
@@ -147,11 +147,11 @@ export class ReadAhead {
 }
 
 /** The log may have grown since the prediction. */
-function canServe(predicted: ReadSpec, { from, upTo, maxBytes, tellsAborted }: ReadSpec): boolean {
+function canServe(predicted: ReadSpec, { from, upTo, maxBytes, includesAborted }: ReadSpec): boolean {
   return (
     predicted.from === from &&
     predicted.upTo <= upTo &&
     predicted.maxBytes === maxBytes &&
-    predicted.tellsAborted === tellsAborted
+    predicted.includesAborted === includesAborted
   );
 }

@@ -168,7 +168,7 @@ export class ReadPool {
   }
 
   read(id: number, key: LogKey, spec: ReadSpec): void {
-    const { from, upTo, maxBytes, tellsAborted = false, isForRepair = false, holds } = spec;
+    const { from, upTo, maxBytes, includesAborted = false, isForRepair = false, holds } = spec;
     const transfers = holds !== undefined;
     const plan = (): Request | DiskReport => {
       const layout = this.#layouts.get(key);
@@ -180,7 +180,7 @@ export class ReadPool {
           error: "OFFSET_OUT_OF_RANGE",
           reason: `offset ${from} of ${key} was deleted`,
         };
-      const extents = this.#extents(layout, from, upTo, tellsAborted && !isForRepair);
+      const extents = this.#extents(layout, from, upTo, includesAborted && !isForRepair);
       const { partitionId } = layout;
       return {
         type: "read",
@@ -191,7 +191,7 @@ export class ReadPool {
         from,
         upTo,
         maxBytes,
-        tellsAborted,
+        includesAborted,
         isForRepair,
         transfers,
       };
@@ -218,7 +218,7 @@ export class ReadPool {
     });
   }
 
-  findKept(id: number, key: LogKey, bytes: number): void {
+  findSizeRetentionOffset(id: number, key: LogKey, bytes: number): void {
     this.#dispatch(id, key, () => {
       const layout = this.#layouts.get(key);
       if (!layout) return { type: "kept", id, offset: null };
@@ -235,7 +235,7 @@ export class ReadPool {
     });
   }
 
-  findYoung(id: number, key: LogKey, sinceMs: number): void {
+  findTimeRetentionOffset(id: number, key: LogKey, sinceMs: number): void {
     this.#dispatch(id, key, () => {
       const layout = this.#layouts.get(key);
       if (!layout) return { type: "kept", id, offset: null };
@@ -411,7 +411,7 @@ export class ReadPool {
         this.#listener({ type: "kept", id, offset: message.offset === null ? null : Offset(message.offset) });
         return;
       case "key-found":
-        this.#listener({ type: "key-found", id, places: message.places });
+        this.#listener({ type: "key-found", id, matches: message.matches });
         return;
       case "surveyed":
         this.#listener({ type: "surveyed", id, survey: message.survey });
@@ -441,7 +441,7 @@ export class ReadPool {
     this.#garbage.record(survivors.memory.byteLength);
     const batches = fromSharedMemory(survivors).map((bytes, at) => {
       const batch = batchOf(bytes);
-      return { ...batch, facts: { ...batch.facts, maxTimestampMs: survivors.timesMs[at]! } };
+      return { ...batch, meta: { ...batch.meta, maxTimestampMs: survivors.timesMs[at]! } };
     });
     return { ...step, batches };
   }

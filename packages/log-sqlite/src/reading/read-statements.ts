@@ -57,10 +57,10 @@ export function prepareReads(db: Database): ReadFile {
   // The unary plus stops SQLite from replanning the statement for each bound range value, which takes several times as
   // long as the search.
   const where = "WHERE partition_id = +? AND base_offset >= +? AND last_offset >= +? AND last_offset < +?";
-  const facts = "base_offset, last_offset, size_bytes, max_timestamp_ms";
+  const meta = "base_offset, last_offset, size_bytes, max_timestamp_ms";
   // `i` is read from the index and `t` from the table, so each copy of a column checks the other.
   const checked = (columns: string) =>
-    `SELECT ${facts}, ${columns} FROM batches AS i LEFT JOIN batches AS t NOT INDEXED USING (id, partition_id, ${facts})
+    `SELECT ${meta}, ${columns} FROM batches AS i LEFT JOIN batches AS t NOT INDEXED USING (id, partition_id, ${meta})
      WHERE partition_id = +? AND base_offset >= +? AND last_offset >= +? AND base_offset < +? ORDER BY base_offset`;
   const hasAborted = db.prepare("SELECT 1 FROM sqlite_schema WHERE 'aborted_transactions' IN (name, tbl_name)").get();
   return {
@@ -73,12 +73,12 @@ export function prepareReads(db: Database): ReadFile {
     batches: db.prepare(checked("t.leader_epoch, t.bytes")),
     entries: db.prepare(checked("t.leader_epoch")),
     byTimestamp: db.prepare(
-      `SELECT ${facts} FROM batches ${where} AND max_timestamp_ms >= +? ORDER BY base_offset LIMIT 1`,
+      `SELECT ${meta} FROM batches ${where} AND max_timestamp_ms >= +? ORDER BY base_offset LIMIT 1`,
     ),
-    firstEntry: db.prepare(`SELECT ${facts} FROM batches ${where} ORDER BY base_offset LIMIT 1`),
-    lastEntry: db.prepare(`SELECT ${facts} FROM batches ${where} ORDER BY base_offset DESC LIMIT 1`),
+    firstEntry: db.prepare(`SELECT ${meta} FROM batches ${where} ORDER BY base_offset LIMIT 1`),
+    lastEntry: db.prepare(`SELECT ${meta} FROM batches ${where} ORDER BY base_offset DESC LIMIT 1`),
     firstUnexpired: db.prepare(
-      `SELECT ${facts} FROM batches ${where}
+      `SELECT ${meta} FROM batches ${where}
        AND (max_timestamp_ms >= +? OR max_timestamp_ms = ${NO_TIME_MS} OR max_timestamp_ms <= +?) ORDER BY base_offset LIMIT 1`,
     ),
     sizesBackwards: db.prepare(`SELECT base_offset, size_bytes FROM batches ${where} ORDER BY base_offset DESC`),

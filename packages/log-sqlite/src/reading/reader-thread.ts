@@ -8,7 +8,7 @@ import { checkRange } from "../damage/check-range.ts";
 import { DamagedRange, type FileExtent } from "./extent-reader.ts";
 import { ReadFiles } from "./read-files.ts";
 import { type BatchRow, floorOf } from "./read-statements.ts";
-import { findKept, findYoung } from "./retention-search.ts";
+import { findSizeRetentionOffset, findTimeRetentionOffset } from "./retention-search.ts";
 import { inSharedMemory } from "../transfer/shared-batches.ts";
 import { ShortLivedGarbage } from "../transfer/shared-garbage.ts";
 import { toTransferred } from "../transfer/transferred-batches.ts";
@@ -28,17 +28,17 @@ serveRequests(parentPort!, files, (request) => {
   const { id } = request;
   if (request.type === "read") return files.inTransaction(() => readResponse(request));
   if (request.type === "find") return batchesResponse(id, findTimestamp(request));
-  if (request.type === "young") return { type: "kept", id, ...findYoung(files, request) };
+  if (request.type === "young") return { type: "kept", id, ...findTimeRetentionOffset(files, request) };
   if (request.type === "check") return check(request);
-  return request.type === "kept" ? { type: "kept", id, ...findKept(files, request) } : null;
+  return request.type === "kept" ? { type: "kept", id, ...findSizeRetentionOffset(files, request) } : null;
 });
 
 function readResponse(request: ReadRequest): FromReader {
   const batches = readBatches(request);
   const result = request.transfers ? transferredResponse(request.id, batches) : batchesResponse(request.id, batches);
   const last = batches.at(-1);
-  if (!request.tellsAborted || !last) return result;
-  const upTo = batchOf(last).facts.lastOffset + 1;
+  if (!request.includesAborted || !last) return result;
+  const upTo = batchOf(last).meta.lastOffset + 1;
   const range = [request.partitionId, request.extents, request.from, upTo] as const;
   return { ...result, aborted: request.isForRepair ? files.abortedByMarker(...range) : files.aborted(...range) };
 }
@@ -67,7 +67,7 @@ function readBatches(request: ReadRequest): Buffer[] {
       if (isLimited && bytes > request.maxBytes) return found;
       found.push(row.bytes);
       // kafkajs never gets past a response that has only empty batches, such as the one after an accepted loss.
-      isLimited ||= batchOf(row.bytes).facts.recordCount > 0 || found.length >= EMPTY_BATCHES_MAX;
+      isLimited ||= batchOf(row.bytes).meta.recordCount > 0 || found.length >= EMPTY_BATCHES_MAX;
       if (!isLimited) continue;
       const leftBytes = request.maxBytes - bytes;
       if (leftBytes <= 0) return found;

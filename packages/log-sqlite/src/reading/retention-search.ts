@@ -13,7 +13,7 @@ interface RetentionResult {
 }
 
 /** Size-based retention: finds the latest batch from which the rest of the log still has at least `bytes`. */
-export function findKept(
+export function findSizeRetentionOffset(
   files: ReadFiles,
   { partitionId, extents, from, bytes }: SizeRetentionRequest,
 ): RetentionResult {
@@ -54,7 +54,7 @@ export function findKept(
 }
 
 /** Time-based retention: finds the first unexpired batch, or the end of the last batch. */
-export function findYoung(files: ReadFiles, request: TimeRetentionRequest): RetentionResult {
+export function findTimeRetentionOffset(files: ReadFiles, request: TimeRetentionRequest): RetentionResult {
   const { partitionId, extents, from, sinceMs } = request;
   let end: number | null = null;
   let damage: Damage | undefined;

@@ -56,11 +56,11 @@ const timesOf = () =>
 
 async function found(store: TestStore, log: PartitionLog, timestampMs: number): Promise<number | null> {
   const result = await store.query((id) => log.findTimestamp(id, timestampMs, log.logEndOffset));
-  return result.type === "found" ? (result.batch?.facts.baseOffset ?? null) : -1;
+  return result.type === "found" ? (result.batch?.meta.baseOffset ?? null) : -1;
 }
 
 async function young(store: TestStore, log: PartitionLog, sinceMs: number): Promise<number | null> {
-  const result = await store.query((id) => log.findYoung(id, sinceMs));
+  const result = await store.query((id) => log.findTimeRetentionOffset(id, sinceMs));
   return result.type === "kept" ? result.offset : -1;
 }
 

@@ -140,7 +140,7 @@ function expectedAfter(steps: number): Contents {
     if (op.type === "create" && !logs.has(op.descriptor.key)) logs.set(op.descriptor.key, []);
     else if (op.type === "remove") logs.delete(op.key);
     else if (op.type === "truncate") logs.get(op.key)!.length = op.offset;
-    else if (op.type === "append") logs.get(op.key)!.push(`${op.batch.facts.baseOffset}@${op.batch.facts.leaderEpoch}`);
+    else if (op.type === "append") logs.get(op.key)!.push(`${op.batch.meta.baseOffset}@${op.batch.meta.leaderEpoch}`);
   }
   return new Map(Array.from(logs, ([key, batches]) => [key, `${batches.join()} ${batches.length - 1}`]));
 }

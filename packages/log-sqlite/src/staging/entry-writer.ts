@@ -107,14 +107,14 @@ export class EntryWriter {
   #op(op: StagedOp): void {
     switch (op.type) {
       case "append": {
-        const { facts, bytes } = op.batch;
+        const { meta, bytes } = op.batch;
         this.#byte(OP.append);
-        this.#number(facts.baseOffset);
-        this.#number(facts.lastOffset);
-        this.#number(facts.leaderEpoch);
-        this.#number(facts.maxTimestampMs);
-        this.#number(facts.recordCount);
-        this.#number(facts.crc);
+        this.#number(meta.baseOffset);
+        this.#number(meta.lastOffset);
+        this.#number(meta.leaderEpoch);
+        this.#number(meta.maxTimestampMs);
+        this.#number(meta.recordCount);
+        this.#number(meta.crc);
         this.#number(bytes.length);
         copyInto(this.#bytes, bytes, this.#at);
         this.#at += bytes.length;

@@ -215,7 +215,7 @@ test("L91 a write batch behind a direct commit is not staged before it", async (
   const publish = vi.spyOn(Ring.prototype, "publish");
   onTestFinished(() => publish.mockRestore());
   const log = store.store.create(LOG);
-  store.store.handOver({ checkpoint: true });
+  store.store.submitWrites({ checkpoint: true });
   // The ring is indexed before queued write batches, when this log would not exist yet.
   log.append(makeBatch({ baseOffset: 0 }));
   const committed = store.commit();
@@ -254,9 +254,9 @@ test("L94 staging.db stays small while many rings' worth of data pass through", 
   await fill(store, 250, 50_000);
   expect(statSync(join(dir, "staging.db")).size).toBeLessThan(1.5 * RING_BYTES);
   await store.disk.abandon();
-  const written = upTo(250).map((baseOffset) => makeBatch({ baseOffset, sizeBytes: 50_000 }).facts);
+  const written = upTo(250).map((baseOffset) => makeBatch({ baseOffset, sizeBytes: 50_000 }).meta);
   const found = await (await open()).readAll(LOG);
-  expect(found.map((batch) => (typeof batch === "string" ? batch : batch.facts))).toEqual(written);
+  expect(found.map((batch) => (typeof batch === "string" ? batch : batch.meta))).toEqual(written);
 });
 
 describe("L95 commits go to the data files if staging.db", () => {

@@ -29,7 +29,7 @@ export class UnindexedLogs {
     for (const op of ops) {
       // An abort concerns reads from the transaction's first record on.
       const offset =
-        op.type === "append" ? op.batch.facts.baseOffset : op.type === "aborted" ? op.transaction.firstOffset : null;
+        op.type === "append" ? op.batch.meta.baseOffset : op.type === "aborted" ? op.transaction.firstOffset : null;
       if (offset !== null && offset < (lowestOffsets.get(op.key) ?? Infinity)) lowestOffsets.set(op.key, offset);
     }
   }

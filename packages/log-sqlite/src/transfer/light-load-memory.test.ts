@@ -30,11 +30,11 @@ test("the storage thread releases slabs although too little is written to trigge
   const store = await open({ durability: "os", collectionIntervalMs: 20 });
   const beforeBytes = retainedBytes();
   for (let at = 0; at < 12; at++) {
-    const { facts, bytes } = makeBatch({ baseOffset: at, sizeBytes: MEBIBYTE });
+    const { meta, bytes } = makeBatch({ baseOffset: at, sizeBytes: MEBIBYTE });
     // This reference is never released, so the slab is not reused.
     const frame = store.disk.allocate(MEBIBYTE);
     frame.set(bytes);
-    await store.append(descriptor(), { facts, bytes: frame });
+    await store.append(descriptor(), { meta, bytes: frame });
   }
   while (retainedBytes() - beforeBytes > 4 * MEBIBYTE) await setImmediate();
   expect(await store.offsets(descriptor())).toHaveLength(12);

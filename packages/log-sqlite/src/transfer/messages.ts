@@ -7,7 +7,7 @@ import type {
   CleanStep,
   CompactionPlan,
   DiskReport,
-  KeyPlaces,
+  KeyMatches,
   KeySearch,
   LogKey,
   LogOp,
@@ -206,7 +206,7 @@ export interface ReadRequest {
   readonly upTo: number;
   readonly maxBytes: number;
   /** Also return aborted transactions. The extents then include later ones that may hold their markers. */
-  readonly tellsAborted: boolean;
+  readonly includesAborted: boolean;
   /** Only the aborted transactions whose markers are returned are looked up. */
   readonly isForRepair: boolean;
   /** Whether the batches will be released explicitly, and can therefore be transferred instead of copied. */
@@ -214,7 +214,7 @@ export interface ReadRequest {
 }
 
 /** A step of the scrub. */
-export interface CheckRequest extends Omit<ReadRequest, "type" | "tellsAborted" | "isForRepair" | "transfers"> {
+export interface CheckRequest extends Omit<ReadRequest, "type" | "includesAborted" | "isForRepair" | "transfers"> {
   readonly type: "check";
 }
 
@@ -338,7 +338,7 @@ export type FromReader =
       readonly id: number;
       readonly aborted?: readonly AbortedTransaction[];
     } & (BatchesInMemory | TransferredBatches))
-  | { readonly type: "key-found"; readonly id: number; readonly places: KeyPlaces }
+  | { readonly type: "key-found"; readonly id: number; readonly matches: KeyMatches }
   | ({ readonly type: "keys-indexed" } & IndexStep)
   | { readonly type: "surveyed"; readonly id: number; readonly survey: Survey }
   /** `survivors` replaces `step.batches`, and includes each batch's indexed timestamp. */

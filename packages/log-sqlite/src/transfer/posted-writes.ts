@@ -70,15 +70,15 @@ class Posting {
     rows[at + ROW.length] = IS_HIGH_WATERMARK;
   }
 
-  #fillBatch(rows: Float64Array, at: number, key: string, { facts, bytes }: Batch): void {
+  #fillBatch(rows: Float64Array, at: number, key: string, { meta, bytes }: Batch): void {
     rows[at + ROW.key] = this.#keyOf(key);
     const range = this.#rangeOf(bytes);
-    rows[at + ROW.offset] = facts.baseOffset;
-    rows[at + ROW.lastOffset] = facts.lastOffset;
-    rows[at + ROW.leaderEpoch] = facts.leaderEpoch;
-    rows[at + ROW.maxTimestampMs] = facts.maxTimestampMs;
-    rows[at + ROW.recordCount] = facts.recordCount;
-    rows[at + ROW.crc] = facts.crc;
+    rows[at + ROW.offset] = meta.baseOffset;
+    rows[at + ROW.lastOffset] = meta.lastOffset;
+    rows[at + ROW.leaderEpoch] = meta.leaderEpoch;
+    rows[at + ROW.maxTimestampMs] = meta.maxTimestampMs;
+    rows[at + ROW.recordCount] = meta.recordCount;
+    rows[at + ROW.crc] = meta.crc;
     rows[at + ROW.slab] = range.slab;
     rows[at + ROW.at] = range.at;
     rows[at + ROW.length] = range.length;

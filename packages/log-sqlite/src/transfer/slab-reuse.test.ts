@@ -13,10 +13,10 @@ const open = openInFreshDir(() => {});
 
 /** Appends a batch as the produce handler does: from a frame that is released afterwards. Returns the frame's slab. */
 function appendFrame({ disk }: TestStore, log: PartitionLog, sizeBytes: number): ArrayBufferLike {
-  const { facts, bytes } = makeBatch({ baseOffset: log.logEndOffset, sizeBytes });
+  const { meta, bytes } = makeBatch({ baseOffset: log.logEndOffset, sizeBytes });
   const frame = disk.allocate(sizeBytes);
   frame.set(bytes);
-  log.append({ facts, bytes: frame });
+  log.append({ meta, bytes: frame });
   releaseMemory(frame.buffer);
   return frame.buffer;
 }
@@ -27,7 +27,7 @@ function overwriteFreeSlabs({ disk }: TestStore): void {
 }
 
 function damageOf(batches: readonly Batch[]): (string | null)[] {
-  return batches.map(({ facts, bytes }) => findDamage(Buffer.from(bytes), facts.baseOffset));
+  return batches.map(({ meta, bytes }) => findDamage(Buffer.from(bytes), meta.baseOffset));
 }
 
 test.each([
@@ -66,7 +66,7 @@ test("L100 a truncated batch is not reused while its write is queued", async () 
   const log = store.store.create(descriptor());
   const slab = appendFrame(store, log, LARGE_BYTES);
   log.truncateTo(Offset(0));
-  store.store.handOver();
+  store.store.submitWrites();
   expect(store.disk.allocate(LARGE_BYTES).buffer === slab).toBe(false);
   await store.commit();
   expect(store.disk.allocate(LARGE_BYTES).buffer === slab).toBe(true);

@@ -49,7 +49,7 @@ describe("shared slabs", () => {
       .get(quiet.key)!
       .readTail({ from: Offset(0), upTo: Offset(20), maxBytes: MEBIBYTE });
     const batches = retained.kind === "batches" ? retained.batches : [];
-    expect(batches.map(({ facts }) => facts.baseOffset)).toEqual(Array.from({ length: 20 }, (_, at) => at));
+    expect(batches.map(({ meta }) => meta.baseOffset)).toEqual(Array.from({ length: 20 }, (_, at) => at));
     const memory = new Set(batches.map(({ bytes }) => bytes.buffer));
     expect([...memory].reduce((sum, { byteLength }) => sum + byteLength, 0)).toBeLessThan(10 * MEBIBYTE);
   });

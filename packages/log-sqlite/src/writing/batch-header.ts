@@ -13,7 +13,7 @@ export function batchOf(stored: Uint8Array): Batch {
   const attributes = bytes.readInt16BE(21);
   return {
     bytes: stored,
-    facts: {
+    meta: {
       baseOffset: Offset(baseOffset),
       lastOffset: Offset(baseOffset + bytes.readInt32BE(23)),
       leaderEpoch: bytes.readInt32BE(12),

@@ -58,7 +58,7 @@ export function abortedOf(shards: Shards, file: ShardFile, log: LogState, span: 
 
 /** Inserts a verified batch from another file. */
 export function copyBatch({ insertBatch }: Statements, id: number, { bytes, max_timestamp_ms }: BatchRow): void {
-  const { baseOffset, lastOffset, leaderEpoch, recordCount, crc } = batchOf(bytes).facts;
+  const { baseOffset, lastOffset, leaderEpoch, recordCount, crc } = batchOf(bytes).meta;
   insertBatch.run(id, baseOffset, lastOffset, leaderEpoch, max_timestamp_ms, recordCount, bytes.length, crc, bytes);
 }
 

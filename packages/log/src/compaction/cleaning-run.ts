@@ -88,7 +88,7 @@ export class CleaningRun {
     for (const batch of batches) {
       if (!this.#compaction.mapKeys(batch, aborted)) return { kind: "noted", readBytes };
       readBytes += batch.bytes.byteLength;
-      this.#mapFrom = Offset(batch.facts.lastOffset + 1);
+      this.#mapFrom = Offset(batch.meta.lastOffset + 1);
     }
     if (this.#mapFrom === null || this.#mapFrom >= this.#plan.upTo) {
       this.#mapFrom = null;
@@ -115,7 +115,7 @@ export class CleaningRun {
       keptBytes += survivor.bytes.byteLength;
       survivors.push(survivor);
     }
-    const upTo = last ? Offset(last.facts.lastOffset + 1) : end;
+    const upTo = last ? Offset(last.meta.lastOffset + 1) : end;
     const counts = this.#compaction.counts;
     const batchesNow = isChanged ? survivors : null;
     return { kind: "filtered", from, upTo, batches: batchesNow, readBytes, keptBytes, end, counts };
@@ -123,16 +123,16 @@ export class CleaningRun {
 
   /** A rebuilt batch without a timestamp keeps its indexed timestamp. */
   #changed(batch: Batch, bytes: Uint8Array): Batch {
-    const facts = this.#format.facts(bytes);
+    const meta = this.#format.meta(bytes);
     return {
       bytes,
-      facts: facts.maxTimestampMs < 0 ? { ...facts, maxTimestampMs: batch.facts.maxTimestampMs } : facts,
+      meta: meta.maxTimestampMs < 0 ? { ...meta, maxTimestampMs: batch.meta.maxTimestampMs } : meta,
     };
   }
 }
 
 /** Queries aborted transactions only if a batch is transactional, which is rare. */
 function abortedAround(batches: readonly Batch[], source: CleaningSource): readonly AbortedTransaction[] {
-  const first = batches.find(({ facts }) => facts.isTransactional && !facts.isControl);
-  return first ? source.aborted(first.facts.baseOffset, Offset(batches.at(-1)!.facts.lastOffset + 1)) : [];
+  const first = batches.find(({ meta }) => meta.isTransactional && !meta.isControl);
+  return first ? source.aborted(first.meta.baseOffset, Offset(batches.at(-1)!.meta.lastOffset + 1)) : [];
 }

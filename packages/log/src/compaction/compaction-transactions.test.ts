@@ -26,18 +26,18 @@ function committedRecords(log: TestLog): TestRecord[] {
   const records: TestRecord[] = [];
   const end = log.log.lastStableOffset;
   for (let from = log.log.logStartOffset; from < end;) {
-    const { batches, aborted = [] } = log.read({ from, upTo: end, maxBytes: 300, tellsAborted: true });
+    const { batches, aborted = [] } = log.read({ from, upTo: end, maxBytes: 300, includesAborted: true });
     if (batches.length === 0) break;
     const waiting = [...aborted];
     const dropped = new Set<number>();
     for (const batch of batches) {
-      const { producerId, lastOffset, isControl, isTransactional } = batch.facts;
+      const { producerId, lastOffset, isControl, isTransactional } = batch.meta;
       while (waiting[0] && waiting[0].firstOffset <= lastOffset) dropped.add(waiting.shift()!.producerId);
       if (isControl && transactionMarkerIn(batch.bytes)?.commits === false) dropped.delete(producerId);
       else if (!isControl && !(isTransactional && dropped.has(producerId)))
         records.push(...recordsOf(batch).filter(({ offset }) => offset >= from));
     }
-    from = Offset(batches.at(-1)!.facts.lastOffset + 1);
+    from = Offset(batches.at(-1)!.meta.lastOffset + 1);
   }
   return records;
 }
@@ -65,8 +65,7 @@ test("L77 a marker is retained for delete.retention.ms after its transaction's l
   ]);
   log.log.producers.expire(0, 1);
   log.log.producers.expire(1, 1);
-  const markers = () =>
-    log.batches().flatMap((it) => (it.facts.isControl ? [[it.facts.baseOffset, horizonOf(it)]] : []));
+  const markers = () => log.batches().flatMap((it) => (it.meta.isControl ? [[it.meta.baseOffset, horizonOf(it)]] : []));
   log.clean({ nowMs: 1000 });
   const without = [
     [1, null],
@@ -84,7 +83,7 @@ test("L77 a marker is retained for delete.retention.ms after its transaction's l
 test("L54 the marker that began a producer's epoch is retained, eventually as an empty batch", () => {
   const log = new TestLog([inTransaction(puts(0, ["a", "1"]), 7), marker(1, 7, ABORT), puts(2, ["b", "1"])]);
   for (const nowMs of [1000, 1001, 1001 + RETENTION_MS]) log.clean({ nowMs });
-  expect(log.batches().map(({ facts }) => [facts.baseOffset, facts.producerEpoch, facts.recordCount])).toEqual([
+  expect(log.batches().map(({ meta }) => [meta.baseOffset, meta.producerEpoch, meta.recordCount])).toEqual([
     [1, 1, 0],
     [2, -1, 1],
   ]);

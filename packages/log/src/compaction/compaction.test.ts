@@ -7,10 +7,10 @@ import { KeyOffsets } from "./key-offsets.ts";
 
 test("L50 the newest value of each key is retained at its original offset", () => {
   const test = new TestLog([puts(0, ["a", "1"], ["b", "1"]), puts(2, ["a", "2"]), puts(3, ["c", "1"], ["a", "3"])]);
-  const before = new Map(test.batches().map(({ facts }) => [facts.baseOffset as number, facts.lastOffset as number]));
+  const before = new Map(test.batches().map(({ meta }) => [meta.baseOffset as number, meta.lastOffset as number]));
   test.clean();
   expect(test.shown()).toEqual(["b=1@1", "c=1@3", "a=3@4"]);
-  for (const { facts } of test.batches()) expect(before.get(facts.baseOffset)).toBe(facts.lastOffset);
+  for (const { meta } of test.batches()) expect(before.get(meta.baseOffset)).toBe(meta.lastOffset);
   expect([test.log.cleanedTo, test.log.cleanings]).toEqual([5, 1]);
 });
 
@@ -48,17 +48,17 @@ test("L54 a producer's last batch is retained, even if empty, to preserve its se
   test.clean();
   expect(test.shown()).toEqual(["a=4@3"]);
   const [empty] = test.batches();
-  expect(empty!.facts).toMatchObject({ baseOffset: 2, lastOffset: 2, recordCount: 0, producerId: 7, baseSequence: 2 });
+  expect(empty!.meta).toMatchObject({ baseOffset: 2, lastOffset: 2, recordCount: 0, producerId: 7, baseSequence: 2 });
   test.log.producers.expire(0, 1);
   test.log.producers.expire(1, 1);
   test.clean();
-  expect(test.batches().map(({ facts }) => facts.baseOffset)).toEqual([3]);
+  expect(test.batches().map(({ meta }) => meta.baseOffset)).toEqual([3]);
 });
 
 test("L55 the last batch below the high watermark is retained, even if empty, to preserve the log end (KAFKA-17076)", () => {
   const test = new TestLog([puts(0, ["a", "1"]), puts(1, [null, "without a key"])]);
   test.clean();
-  expect(test.batches().map(({ facts }) => [facts.baseOffset, facts.recordCount])).toEqual([
+  expect(test.batches().map(({ meta }) => [meta.baseOffset, meta.recordCount])).toEqual([
     [0, 1],
     [1, 0],
   ]);
@@ -71,7 +71,7 @@ test("L56 records without a key are removed, and markers are retained", () => {
     puts(3, ["b", "1"]),
   ]);
   expect(test.clean().counts).toMatchObject({ recordsRead: 3, recordsKept: 2, recordsWithoutKey: 1 });
-  expect(test.batches().map(({ facts }) => facts.baseOffset)).toEqual([0, 2, 3]);
+  expect(test.batches().map(({ meta }) => meta.baseOffset)).toEqual([0, 2, 3]);
 });
 
 test("L57 a full key map ends the run after at least one batch, and the next run continues", () => {
@@ -95,10 +95,10 @@ test("L58 records truncated or deleted during a compaction do not reappear", () 
   test.log.replace(Offset(0), Offset(2), batches.slice(0, 1));
   test.commit();
   expect(test.shown()).toEqual(["b=1@2"]);
-  expect(test.log.cuts).toBe(0);
+  expect(test.log.rewrites).toBe(0);
   test.clean();
   test.log.truncateTo(Offset(2), { unclean: true });
-  expect([test.log.cuts, test.log.cleanedTo]).toEqual([1, 2]);
+  expect([test.log.rewrites, test.log.cleanedTo]).toEqual([1, 2]);
 });
 
 test("L59 the log's max timestamp reflects only the remaining records", () => {
@@ -138,22 +138,20 @@ test("L50 repeated and interrupted compaction of any history preserves the newes
       test.commit();
       const original = test.records();
       const originalAt = new Map(original.map((record) => [record.offset, record]));
-      const spans = new Map(test.batches().map(({ facts }) => [facts.baseOffset, facts.lastOffset]));
+      const spans = new Map(test.batches().map(({ meta }) => [meta.baseOffset, meta.lastOffset]));
       const firstCleaned = new Map<number, number>();
       let nowMs = 1000;
       for (const { keysMax, pieces, share, laterMs } of cleanings) {
         nowMs += laterMs;
         const dirtyFrom = test.log.cleanedTo;
-        const ends = test
-          .batches()
-          .flatMap(({ facts }) => (facts.lastOffset >= dirtyFrom ? [facts.lastOffset + 1] : []));
+        const ends = test.batches().flatMap(({ meta }) => (meta.lastOffset >= dirtyFrom ? [meta.lastOffset + 1] : []));
         if (ends.length === 0) break;
         const upTo = Offset(ends[Math.min(ends.length - 1, Math.floor(share * ends.length))]!);
         const { end } = test.clean({ keysMax, upTo, nowMs }, pieces + 1);
         const isDone = test.log.cleanedTo === end;
         const after = test.records();
         for (const record of after) expect(record).toEqual(originalAt.get(record.offset));
-        for (const { facts } of test.batches()) expect(facts.lastOffset).toBe(spans.get(facts.baseOffset));
+        for (const { meta } of test.batches()) expect(meta.lastOffset).toBe(spans.get(meta.baseOffset));
         // Records at or above the end offset are unchanged.
         const rest = (records: readonly TestRecord[]) => records.filter(({ offset }) => offset >= end);
         expect(rest(after)).toEqual(rest(original));
@@ -171,9 +169,9 @@ test("L50 repeated and interrupted compaction of any history preserves the newes
         expect(valuesOf(after)).toEqual(valuesOf(original));
         for (const entry of test.log.producers.entries) {
           const last = entry.batches.at(-1)!;
-          expect(test.batches().some(({ facts }) => facts.lastOffset === last.lastOffset)).toBe(true);
+          expect(test.batches().some(({ meta }) => meta.lastOffset === last.lastOffset)).toBe(true);
         }
-        expect(test.batches().at(-1)!.facts.lastOffset + 1).toBe(test.log.logEndOffset);
+        expect(test.batches().at(-1)!.meta.lastOffset + 1).toBe(test.log.logEndOffset);
       }
     }),
     { numRuns: 300 },

@@ -8,7 +8,7 @@
  * There are two passes: the first maps every key in the dirty range, and the second filters the whole log below the end
  * offset. This file does no I/O.
  */
-import type { BatchFacts, Offset } from "@vitrine/core";
+import type { BatchMetadata, Offset } from "@vitrine/core";
 import type { AbortedTransaction, Batch } from "../types.ts";
 import { KeyOffsets } from "./key-offsets.ts";
 import type { ProducerEntry } from "../producers/producer-state.ts";
@@ -36,7 +36,7 @@ export interface RecordFormat {
   /** An empty batch that keeps the offsets, producer and sequence numbers. */
   withoutRecords(batch: Uint8Array): Uint8Array;
   /** Reads the header of a rebuilt batch. */
-  facts(batch: Uint8Array): BatchFacts;
+  meta(batch: Uint8Array): BatchMetadata;
   /** A 16-byte digest of a key. */
   digest(key: Uint8Array): Uint8Array;
 }
@@ -119,14 +119,14 @@ export class Compaction {
    * leaves the batch for the next run. The first batch always fits. `aborted` must include the transactions that
    * overlap the batch.
    */
-  mapKeys({ facts, bytes }: Batch, aborted: readonly AbortedTransaction[]): boolean {
-    if (!facts.isControl && !isAborted(facts, aborted)) {
+  mapKeys({ meta, bytes }: Batch, aborted: readonly AbortedTransaction[]): boolean {
+    if (!meta.isControl && !isAborted(meta, aborted)) {
       const isFirst = this.#newest.size === 0;
-      if (!isFirst && this.#newest.isFullWith(facts.recordCount)) return false;
+      if (!isFirst && this.#newest.isFullWith(meta.recordCount)) return false;
       for (const { offset, key } of this.#format.open(bytes).records)
         if (key !== null && offset >= this.#plan.dirtyFrom) this.#newest.set(this.#format.digest(key), offset);
     }
-    this.#mappedTo = facts.lastOffset + 1;
+    this.#mappedTo = meta.lastOffset + 1;
     return true;
   }
 
@@ -137,16 +137,16 @@ export class Compaction {
 
   /** Filters a batch below `end`. */
   filter(batch: Batch, aborted: readonly AbortedTransaction[]): FilterResult {
-    const { facts, bytes } = batch;
-    if (facts.isControl) return this.#filterMarker(batch);
-    if (facts.isTransactional) this.#inTransaction.add(facts.producerId);
-    if (facts.recordCount === 0) return this.#mustRetain(facts) ? "unchanged" : "removed";
-    if (isAborted(facts, aborted)) {
-      this.#recordsRead += facts.recordCount;
+    const { meta, bytes } = batch;
+    if (meta.isControl) return this.#filterMarker(batch);
+    if (meta.isTransactional) this.#inTransaction.add(meta.producerId);
+    if (meta.recordCount === 0) return this.#mustRetain(meta) ? "unchanged" : "removed";
+    if (isAborted(meta, aborted)) {
+      this.#recordsRead += meta.recordCount;
       return this.#emptied(batch);
     }
     const opened = this.#format.open(bytes);
-    const horizonMs = (facts.attributes & DELETE_HORIZON) === 0 ? null : facts.baseTimestampMs;
+    const horizonMs = (meta.attributes & DELETE_HORIZON) === 0 ? null : meta.baseTimestampMs;
     const retained: number[] = [];
     let hasTombstones = false;
     for (const [index, record] of opened.records.entries()) {
@@ -172,34 +172,34 @@ export class Compaction {
 
   /** A marker's retention depends on its transaction, never on its key (KAFKA-14055). */
   #filterMarker(batch: Batch): FilterResult {
-    const { facts, bytes } = batch;
-    const hasRecords = this.#inTransaction.delete(facts.producerId);
-    if (facts.recordCount === 0) return this.#mustRetain(facts) ? "unchanged" : "removed";
+    const { meta, bytes } = batch;
+    const hasRecords = this.#inTransaction.delete(meta.producerId);
+    if (meta.recordCount === 0) return this.#mustRetain(meta) ? "unchanged" : "removed";
     if (hasRecords || transactionMarkerIn(bytes) === null) return "unchanged";
     const { nowMs, deleteRetentionMs } = this.#plan;
     // The transaction's records are gone, but a follower that has copied them still needs the marker. Start its delete
     // horizon.
-    if ((facts.attributes & DELETE_HORIZON) === 0) return this.#format.open(bytes).keep([0], nowMs + deleteRetentionMs);
-    return facts.baseTimestampMs <= nowMs ? this.#emptied(batch) : "unchanged";
+    if ((meta.attributes & DELETE_HORIZON) === 0) return this.#format.open(bytes).keep([0], nowMs + deleteRetentionMs);
+    return meta.baseTimestampMs <= nowMs ? this.#emptied(batch) : "unchanged";
   }
 
-  #emptied({ facts, bytes }: Batch): FilterResult {
-    return this.#mustRetain(facts) ? this.#format.withoutRecords(bytes) : "removed";
+  #emptied({ meta, bytes }: Batch): FilterResult {
+    return this.#mustRetain(meta) ? this.#format.withoutRecords(bytes) : "removed";
   }
 
   /**
    * Whether an empty batch must be retained. It may hold an active producer's last sequence number or epoch. Or it may
    * be the last batch below the high watermark, from which replicas learn the log end offset (KAFKA-17076).
    */
-  #mustRetain({ producerId, lastOffset }: BatchFacts): boolean {
+  #mustRetain({ producerId, lastOffset }: BatchMetadata): boolean {
     if (lastOffset + 1 === this.#plan.highWatermark) return true;
     return producerId >= 0 && this.#plan.producers.get(producerId) === lastOffset;
   }
 }
 
-function isAborted(facts: BatchFacts, aborted: readonly AbortedTransaction[]): boolean {
-  if (!facts.isTransactional || aborted.length === 0) return false;
-  const { producerId, baseOffset, lastOffset } = facts;
+function isAborted(meta: BatchMetadata, aborted: readonly AbortedTransaction[]): boolean {
+  if (!meta.isTransactional || aborted.length === 0) return false;
+  const { producerId, baseOffset, lastOffset } = meta;
   return aborted.some(
     (it) => it.producerId === producerId && it.firstOffset <= baseOffset && it.lastOffset > lastOffset,
   );

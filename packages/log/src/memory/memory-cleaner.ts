@@ -10,17 +10,17 @@ import type { AbortedTransaction, Batch } from "../types.ts";
 
 /** The batches after a `replace` operation. */
 export function replaced(batches: readonly Batch[], op: Extract<LogOp, { type: "replace" }>): Batch[] {
-  const before = batches.filter(({ facts }) => facts.lastOffset < op.from);
-  const after = batches.filter(({ facts }) => facts.lastOffset >= op.upTo);
+  const before = batches.filter(({ meta }) => meta.lastOffset < op.from);
+  const after = batches.filter(({ meta }) => meta.lastOffset >= op.upTo);
   return [...before, ...op.batches, ...after];
 }
 
 /** Segments of an array of batches. */
 export function surveyOf(batches: readonly Batch[], spec: SurveySpec): Survey {
   const splitter = new SegmentSplitter(spec);
-  for (const { facts, bytes } of batches) {
-    if (facts.lastOffset < spec.from || facts.lastOffset >= spec.upTo) continue;
-    const { baseOffset, lastOffset, maxTimestampMs } = facts;
+  for (const { meta, bytes } of batches) {
+    if (meta.lastOffset < spec.from || meta.lastOffset >= spec.upTo) continue;
+    const { baseOffset, lastOffset, maxTimestampMs } = meta;
     if (!splitter.add({ baseOffset, lastOffset, maxTimestampMs, sizeBytes: bytes.byteLength })) break;
   }
   return splitter.result();
@@ -52,8 +52,8 @@ export class MemoryCleaner {
         const found: Batch[] = [];
         let bytes = 0;
         for (const batch of log.batches) {
-          if (batch.facts.lastOffset < readFrom) continue;
-          if (batch.facts.lastOffset >= upTo || found.length >= maxBatches) break;
+          if (batch.meta.lastOffset < readFrom) continue;
+          if (batch.meta.lastOffset >= upTo || found.length >= maxBatches) break;
           bytes += batch.bytes.byteLength;
           if (found.length > 0 && bytes > maxBytes) break;
           found.push(batch);

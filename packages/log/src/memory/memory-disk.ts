@@ -108,16 +108,16 @@ export class MemoryDisk implements LogDisk {
     this.#enqueueRead(() => {
       const log = this.#state.logs.get(key);
       const found = log?.batches.find(
-        ({ facts }) =>
-          facts.maxTimestampMs >= timestampMs &&
-          facts.lastOffset >= Math.max(from, log.logStartOffset) &&
-          facts.lastOffset < upTo,
+        ({ meta }) =>
+          meta.maxTimestampMs >= timestampMs &&
+          meta.lastOffset >= Math.max(from, log.logStartOffset) &&
+          meta.lastOffset < upTo,
       );
       return { type: "found", id, batch: found ?? null };
     });
   }
 
-  findKept(id: number, key: LogKey, bytes: number): void {
+  findSizeRetentionOffset(id: number, key: LogKey, bytes: number): void {
     this.#enqueueRead(() => {
       const log = this.#state.logs.get(key);
       let retained = 0;
@@ -125,11 +125,11 @@ export class MemoryDisk implements LogDisk {
         retained += batch.bytes.byteLength;
         return retained >= bytes;
       });
-      return { type: "kept", id, offset: first && first !== log?.batches[0] ? first.facts.baseOffset : null };
+      return { type: "kept", id, offset: first && first !== log?.batches[0] ? first.meta.baseOffset : null };
     });
   }
 
-  findYoung(id: number, key: LogKey, sinceMs: number): void {
+  findTimeRetentionOffset(id: number, key: LogKey, sinceMs: number): void {
     this.#enqueueRead(() => ({
       type: "kept",
       id,
@@ -138,7 +138,7 @@ export class MemoryDisk implements LogDisk {
   }
 
   findKey(id: number, _key: LogKey, search: KeySearch): void {
-    this.#enqueueRead(() => ({ type: "key-found", id, places: entireRange(search) }));
+    this.#enqueueRead(() => ({ type: "key-found", id, matches: entireRange(search) }));
   }
 
   /** The in-memory disk has no key index. */
@@ -200,7 +200,7 @@ export class MemoryDisk implements LogDisk {
   }
 
   /** Completes the oldest read. Returns false if there is none. */
-  answerRead(): boolean {
+  completeRead(): boolean {
     const next = this.#reads.shift();
     if (!next) return false;
     for (const report of [next()].flat()) this.#listener(report);
@@ -209,7 +209,7 @@ export class MemoryDisk implements LogDisk {
 
   /** Commits and completes reads until nothing is pending. */
   settle(): void {
-    while (this.commitNext() || this.answerRead());
+    while (this.commitNext() || this.completeRead());
   }
 
   /** Simulates a failed fsync: no pending write batch is ever committed (T10). */
@@ -252,7 +252,7 @@ export class MemoryDisk implements LogDisk {
 
   #enqueueRead(read: () => DiskReport | DiskReport[]): void {
     this.#reads.push(read);
-    this.#auto?.(() => void this.answerRead());
+    this.#auto?.(() => void this.completeRead());
   }
 }
 

@@ -17,8 +17,8 @@ function harnessOf(from: Uuid | DurableState, options: { tailBytesMax: number },
     store,
     step: async () =>
       void (steps++ % 2 === 0
-        ? store.disk.answerRead() || store.disk.commitNext()
-        : store.disk.commitNext() || store.disk.answerRead()),
+        ? store.disk.completeRead() || store.disk.commitNext()
+        : store.disk.commitNext() || store.disk.completeRead()),
     crash: async () =>
       harnessOf(store.disk.crash(incarnation % (store.disk.pendingTickets.length + 1)), options, incarnation + 1),
     reopen: async () => harnessOf(store.disk.crash(), options, incarnation),
@@ -31,7 +31,7 @@ function lateReads(from: Uuid | DurableState, options: { tailBytesMax: number })
   const store = new MemoryLogStore(from, options);
   return {
     store,
-    step: async () => void (store.disk.commitNext() || store.disk.answerRead()),
+    step: async () => void (store.disk.commitNext() || store.disk.completeRead()),
     crash: async () => lateReads(store.disk.crash(store.disk.pendingTickets.length), options),
     reopen: async () => lateReads(store.disk.crash(), options),
     dispose: async () => {},
@@ -56,10 +56,10 @@ test("L40 after a failure, nothing is committed and the store reports it", () =>
   store.onEvent((event) => events.push(event));
   const log = store.create(descriptorOf(0));
   log.append(testBatch({ baseOffset: 0 }));
-  store.handOver();
+  store.submitWrites();
   store.disk.failNow("fsync failed");
   log.append(testBatch({ baseOffset: 1 }));
-  store.handOver();
+  store.submitWrites();
   store.disk.settle();
   expect(events).toEqual([{ type: "failed", reason: "fsync failed" }]);
   expect(store.health.state).toBe("offline");
@@ -73,7 +73,7 @@ test("L41 with `auto`, the disk commits and completes reads asynchronously", () 
   store.onEvent((event) => events.push(event.type));
   const log = store.create(descriptorOf(0));
   log.append(testBatch({ baseOffset: 0 }));
-  store.handOver();
+  store.submitWrites();
   log.findTimestamp(1, 0, Offset(1));
   expect(events).toEqual([]);
   for (const run of due) run();

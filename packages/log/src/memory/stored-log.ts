@@ -43,7 +43,7 @@ export function emptyStoredLog(descriptor: LogDescriptor): StoredLog {
 export function storedLogSize(log: StoredLog): { sizeBytes: number; maxTimestampMs: number } {
   return {
     sizeBytes: log.batches.reduce((sum, batch) => sum + batch.bytes.length, 0),
-    maxTimestampMs: log.batches.reduce((max, batch) => Math.max(max, batch.facts.maxTimestampMs), -1),
+    maxTimestampMs: log.batches.reduce((max, batch) => Math.max(max, batch.meta.maxTimestampMs), -1),
   };
 }
 
@@ -68,14 +68,14 @@ export function applyLogOp(log: StoredLog, op: Extract<LogOp, { key: LogKey }>):
   switch (op.type) {
     case "append":
       invariant(
-        op.batch.facts.baseOffset >= log.logEndOffset,
-        `the disk got a batch at ${op.batch.facts.baseOffset}, below ${log.logEndOffset}`,
+        op.batch.meta.baseOffset >= log.logEndOffset,
+        `the disk got a batch at ${op.batch.meta.baseOffset}, below ${log.logEndOffset}`,
       );
       log.batches.push(op.batch);
-      log.logEndOffset = Offset(op.batch.facts.lastOffset + 1);
+      log.logEndOffset = Offset(op.batch.meta.lastOffset + 1);
       return;
     case "truncate":
-      log.batches = log.batches.filter((batch) => batch.facts.lastOffset < op.offset);
+      log.batches = log.batches.filter((batch) => batch.meta.lastOffset < op.offset);
       log.logEndOffset = op.offset;
       log.logStartOffset = op.logStartOffset;
       if (log.highWatermark > op.offset) log.highWatermark = op.offset;
@@ -100,7 +100,7 @@ export function applyLogOp(log: StoredLog, op: Extract<LogOp, { key: LogKey }>):
       return;
     case "log-start":
       log.logStartOffset = op.offset;
-      log.batches = log.batches.filter((batch) => batch.facts.lastOffset >= op.offset);
+      log.batches = log.batches.filter((batch) => batch.meta.lastOffset >= op.offset);
       log.damaged = rangesWithin(log.damaged, op.offset, Infinity);
       return;
     case "high-watermark":
@@ -124,10 +124,10 @@ export function selectBatches(batches: readonly Batch[], spec: ReadSpec): Batch[
   const selected: Batch[] = [];
   let bytes = 0;
   for (const batch of batches) {
-    if (batch.facts.lastOffset < spec.from) continue;
-    if (batch.facts.lastOffset >= spec.upTo) break;
+    if (batch.meta.lastOffset < spec.from) continue;
+    if (batch.meta.lastOffset >= spec.upTo) break;
     bytes += batch.bytes.length;
-    if (bytes > spec.maxBytes && selected.some(({ facts }) => facts.recordCount > 0)) break;
+    if (bytes > spec.maxBytes && selected.some(({ meta }) => meta.recordCount > 0)) break;
     selected.push(batch);
   }
   return selected;

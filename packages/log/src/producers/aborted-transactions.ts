@@ -26,7 +26,7 @@ export function abortedAmong(
 ): readonly AbortedTransaction[] {
   const last = batches.at(-1);
   if (all.length === 0 || !last) return NONE;
-  return abortedIn(all, from, last.facts.lastOffset + 1);
+  return abortedIn(all, from, last.meta.lastOffset + 1);
 }
 
 /** Sorts by first offset, the order used in fetch responses. */
@@ -52,7 +52,7 @@ export function abortedAfter(all: readonly AbortedTransaction[], op: LogOp): rea
       if (op.aborted)
         return [...all.slice(0, firstEndingAt(all, op.from)), ...op.aborted, ...all.slice(firstEndingAt(all, op.upTo))];
       if (all.length === 0) return all;
-      const left = new Set(op.batches.flatMap(({ facts }) => (facts.recordCount > 0 ? [facts.lastOffset] : [])));
+      const left = new Set(op.batches.flatMap(({ meta }) => (meta.recordCount > 0 ? [meta.lastOffset] : [])));
       return all.filter(({ lastOffset }) => lastOffset < op.from || lastOffset >= op.upTo || left.has(lastOffset));
     }
     default:

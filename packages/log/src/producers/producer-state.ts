@@ -1,4 +1,4 @@
-import { type BatchFacts, invariant, type Offset } from "@vitrine/core";
+import { type BatchMetadata, invariant, type Offset } from "@vitrine/core";
 import { type EndedTransaction, OpenTransactions } from "./open-transactions.ts";
 import type { TransactionMarker } from "./transaction-marker.ts";
 
@@ -66,7 +66,7 @@ export type ProducerCheck =
     };
 
 /** A marker before it is written. */
-export interface MarkerFacts {
+export interface MarkerMetadata {
   readonly producerId: number;
   readonly producerEpoch: number;
   readonly coordinatorEpoch: number;
@@ -136,22 +136,22 @@ export class ProducerState {
    * Whether a batch may be appended. An unknown producer may start at any sequence number, because its state may have
    * expired.
    */
-  check(facts: BatchFacts): ProducerCheck {
-    const entry = facts.producerId < 0 ? undefined : this.#entries.get(facts.producerId);
+  check(meta: BatchMetadata): ProducerCheck {
+    const entry = meta.producerId < 0 ? undefined : this.#entries.get(meta.producerId);
     if (!entry) return OK;
-    if (facts.producerEpoch < entry.producerEpoch) return { kind: "error", error: "INVALID_PRODUCER_EPOCH" };
-    if (facts.isControl) return OK;
-    const isOutside = !facts.isTransactional && entry.transactionFirstOffset !== null;
-    if (facts.baseSequence < 0) return isOutside ? OUTSIDE_TRANSACTION : OK;
+    if (meta.producerEpoch < entry.producerEpoch) return { kind: "error", error: "INVALID_PRODUCER_EPOCH" };
+    if (meta.isControl) return OK;
+    const isOutside = !meta.isTransactional && entry.transactionFirstOffset !== null;
+    if (meta.baseSequence < 0) return isOutside ? OUTSIDE_TRANSACTION : OK;
     const accepted = isOutside ? OUTSIDE_TRANSACTION : OK;
-    if (facts.producerEpoch > entry.producerEpoch) return facts.baseSequence === 0 ? accepted : outOfOrder();
-    const lastSequence = lastSequenceOf(facts);
+    if (meta.producerEpoch > entry.producerEpoch) return meta.baseSequence === 0 ? accepted : outOfOrder();
+    const lastSequence = lastSequenceOf(meta);
     const known = entry.batches
       .slice(-PRODUCER_BATCHES_KEPT)
       .find(
         (batch) =>
-          batch.producerEpoch === facts.producerEpoch &&
-          batch.baseSequence === facts.baseSequence &&
+          batch.producerEpoch === meta.producerEpoch &&
+          batch.baseSequence === meta.baseSequence &&
           batch.lastSequence === lastSequence,
       );
     if (known) {
@@ -160,14 +160,14 @@ export class ProducerState {
     }
     const last = entry.batches.at(-1);
     // Only markers are known: the producer's earlier batches may have gone to a deleted topic of the same name.
-    if (!last && facts.isTransactional) return OK;
+    if (!last && meta.isTransactional) return OK;
     // If a marker has bumped the epoch, the sequence restarts at 0.
-    const expected = last?.producerEpoch === facts.producerEpoch ? nextSequence(last.lastSequence) : 0;
-    return facts.baseSequence === expected ? accepted : outOfOrder();
+    const expected = last?.producerEpoch === meta.producerEpoch ? nextSequence(last.lastSequence) : 0;
+    return meta.baseSequence === expected ? accepted : outOfOrder();
   }
 
   /** Whether a marker may be appended. Markers from a stale coordinator or for an earlier transaction are rejected. */
-  checkMarker({ producerId, producerEpoch, coordinatorEpoch, transactionVersion }: MarkerFacts): MarkerCheck {
+  checkMarker({ producerId, producerEpoch, coordinatorEpoch, transactionVersion }: MarkerMetadata): MarkerCheck {
     const entry = this.#entries.get(producerId);
     if (!entry) return "ok";
     if (producerEpoch < entry.producerEpoch) return "INVALID_PRODUCER_EPOCH";
@@ -183,8 +183,8 @@ export class ProducerState {
    * Records an appended batch or marker, and drops entries that are below the high watermark and not among the last
    * five. Returns the first offset of the transaction that it ended, or null.
    */
-  append(facts: BatchFacts, highWatermark: Offset, marker: TransactionMarker | null = null): Offset | null {
-    const { producerId, producerEpoch, baseOffset, isControl, isTransactional } = facts;
+  append(meta: BatchMetadata, highWatermark: Offset, marker: TransactionMarker | null = null): Offset | null {
+    const { producerId, producerEpoch, baseOffset, isControl, isTransactional } = meta;
     if (producerId < 0) return null;
     const before = this.#entries.get(producerId);
     let batches = before?.batches ?? [];
@@ -193,8 +193,8 @@ export class ProducerState {
     let coordinatorEpoch = before?.coordinatorEpoch ?? -1;
     let ended: Offset | null = null;
     if (!isControl) {
-      if (facts.baseSequence >= 0 || isTransactional)
-        batches = prune([...batches, toProducerBatch(facts)], highWatermark, (batch) => batch.lastOffset);
+      if (meta.baseSequence >= 0 || isTransactional)
+        batches = prune([...batches, toProducerBatch(meta)], highWatermark, (batch) => batch.lastOffset);
       if (isTransactional && transactionFirstOffset === null) {
         transactionFirstOffset = baseOffset;
         this.transactions.begin(producerId, baseOffset);
@@ -202,7 +202,7 @@ export class ProducerState {
     } else if (marker) {
       ended = transactionFirstOffset;
       ({ coordinatorEpoch } = marker);
-      const position = { offset: baseOffset, producerEpoch, coordinatorEpoch, timestampMs: facts.maxTimestampMs };
+      const position = { offset: baseOffset, producerEpoch, coordinatorEpoch, timestampMs: meta.maxTimestampMs };
       markers = prune(
         [...markers, { ...position, transactionFirstOffset: ended }],
         highWatermark,
@@ -323,19 +323,19 @@ export class ProducerState {
   }
 }
 
-function lastSequenceOf(facts: BatchFacts): number {
-  if (facts.baseSequence < 0) return -1;
-  return nextSequence(facts.baseSequence, facts.lastOffset - facts.baseOffset);
+function lastSequenceOf(meta: BatchMetadata): number {
+  if (meta.baseSequence < 0) return -1;
+  return nextSequence(meta.baseSequence, meta.lastOffset - meta.baseOffset);
 }
 
-function toProducerBatch(facts: BatchFacts): ProducerBatch {
+function toProducerBatch(meta: BatchMetadata): ProducerBatch {
   return {
-    producerEpoch: facts.producerEpoch,
-    baseSequence: facts.baseSequence,
-    lastSequence: lastSequenceOf(facts),
-    baseOffset: facts.baseOffset,
-    lastOffset: facts.lastOffset,
-    timestampMs: facts.maxTimestampMs,
+    producerEpoch: meta.producerEpoch,
+    baseSequence: meta.baseSequence,
+    lastSequence: lastSequenceOf(meta),
+    baseOffset: meta.baseOffset,
+    lastOffset: meta.lastOffset,
+    timestampMs: meta.maxTimestampMs,
   };
 }
 

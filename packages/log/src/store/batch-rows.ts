@@ -1,4 +1,11 @@
-import { type BatchFacts, holdMemory, type MemoryHolds, type Offset, releaseMemory, retainMemory } from "@vitrine/core";
+import {
+  type BatchMetadata,
+  holdMemory,
+  type MemoryHolds,
+  type Offset,
+  releaseMemory,
+  retainMemory,
+} from "@vitrine/core";
 import type { Batch } from "../types.ts";
 
 /** The columns of a row. */
@@ -65,23 +72,23 @@ export class BatchRows {
     return this.#end === this.#head;
   }
 
-  push({ facts, bytes }: Batch, age: number): void {
+  push({ meta, bytes }: Batch, age: number): void {
     const rows = this.#rows;
     const at = this.#end * COLUMNS;
-    rows[at + ROW.baseOffset] = facts.baseOffset;
-    rows[at + ROW.lastOffset] = facts.lastOffset;
-    rows[at + ROW.leaderEpoch] = facts.leaderEpoch;
+    rows[at + ROW.baseOffset] = meta.baseOffset;
+    rows[at + ROW.lastOffset] = meta.lastOffset;
+    rows[at + ROW.leaderEpoch] = meta.leaderEpoch;
     rows[at + ROW.age] = age;
-    rows[at + ROW.crc] = facts.crc;
-    rows[at + ROW.attributes] = facts.attributes;
-    rows[at + ROW.baseTimestampMs] = facts.baseTimestampMs;
-    rows[at + ROW.maxTimestampMs] = facts.maxTimestampMs;
-    rows[at + ROW.producerId] = facts.producerId;
-    rows[at + ROW.producerEpoch] = facts.producerEpoch;
-    rows[at + ROW.baseSequence] = facts.baseSequence;
-    rows[at + ROW.recordCount] = facts.recordCount;
-    rows[at + ROW.isControl] = facts.isControl ? 1 : 0;
-    rows[at + ROW.isTransactional] = facts.isTransactional ? 1 : 0;
+    rows[at + ROW.crc] = meta.crc;
+    rows[at + ROW.attributes] = meta.attributes;
+    rows[at + ROW.baseTimestampMs] = meta.baseTimestampMs;
+    rows[at + ROW.maxTimestampMs] = meta.maxTimestampMs;
+    rows[at + ROW.producerId] = meta.producerId;
+    rows[at + ROW.producerEpoch] = meta.producerEpoch;
+    rows[at + ROW.baseSequence] = meta.baseSequence;
+    rows[at + ROW.recordCount] = meta.recordCount;
+    rows[at + ROW.isControl] = meta.isControl ? 1 : 0;
+    rows[at + ROW.isTransactional] = meta.isTransactional ? 1 : 0;
     rows[at + ROW.bytesAt] = bytes.byteOffset;
     rows[at + ROW.bytesLength] = bytes.byteLength;
     this.#buffers[this.#end++] = bytes.buffer;
@@ -135,7 +142,7 @@ export class BatchRows {
     holdMemory(this.#buffers[index]!, holds);
     const rows = this.#rows;
     const at = index * COLUMNS;
-    const facts: BatchFacts = {
+    const meta: BatchMetadata = {
       baseOffset: rows[at + ROW.baseOffset] as Offset,
       lastOffset: rows[at + ROW.lastOffset] as Offset,
       leaderEpoch: rows[at + ROW.leaderEpoch]!,
@@ -151,7 +158,7 @@ export class BatchRows {
       isControl: rows[at + ROW.isControl] === 1,
       isTransactional: rows[at + ROW.isTransactional] === 1,
     };
-    return { facts, bytes: this.#bytes(index) };
+    return { meta, bytes: this.#bytes(index) };
   }
 
   /**

@@ -18,15 +18,15 @@ export function isUnexpired(indexedMs: number, sinceMs: number): boolean {
 }
 
 /**
- * The result of `findYoung` for batches in log order: the offset of the first unexpired batch, or null if that is the first
+ * The result of `findTimeRetentionOffset` for batches in log order: the offset of the first unexpired batch, or null if that is the first
  * batch.
  */
-export function firstUnexpiredOffset(batches: readonly Batch[], sinceMs: number): Batch["facts"]["baseOffset"] | null {
-  const at = batches.findIndex(({ facts }) => isUnexpired(facts.maxTimestampMs, sinceMs));
+export function firstUnexpiredOffset(batches: readonly Batch[], sinceMs: number): Batch["meta"]["baseOffset"] | null {
+  const at = batches.findIndex(({ meta }) => isUnexpired(meta.maxTimestampMs, sinceMs));
   if (at <= 0) return at === 0 || batches.length === 0 ? null : endOf(batches);
-  return batches[at]!.facts.baseOffset;
+  return batches[at]!.meta.baseOffset;
 }
 
-function endOf(batches: readonly Batch[]): Batch["facts"]["baseOffset"] {
-  return (batches.at(-1)!.facts.lastOffset + 1) as Batch["facts"]["baseOffset"];
+function endOf(batches: readonly Batch[]): Batch["meta"]["baseOffset"] {
+  return (batches.at(-1)!.meta.lastOffset + 1) as Batch["meta"]["baseOffset"];
 }

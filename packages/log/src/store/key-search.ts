@@ -12,7 +12,7 @@ export interface KeySearch extends OffsetRange {
   readonly order: "newest" | "oldest";
 }
 
-export interface KeyPlaces {
+export interface KeyMatches {
   /** Disjoint ranges, in search order. In the searched part, no record outside them has the key. */
   readonly spans: readonly OffsetRange[];
   /** The extent of the search: everything from this offset up if it ran newest first, otherwise everything below it. */
@@ -22,6 +22,6 @@ export interface KeyPlaces {
 }
 
 /** The result if keys cannot be inspected: the key may be anywhere. */
-export function entireRange({ from, upTo, order }: KeySearch): KeyPlaces {
+export function entireRange({ from, upTo, order }: KeySearch): KeyMatches {
   return { spans: from < upTo ? [{ from, upTo }] : [], reached: order === "newest" ? from : upTo, indexed: 0 };
 }

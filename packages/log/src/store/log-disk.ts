@@ -72,12 +72,12 @@ export interface LogDisk {
    * Finds the batch from which the log still holds at least `bytes`; everything before it exceeds `retention.bytes`.
    * null = the whole log is needed.
    */
-  findKept(id: number, key: LogKey, bytes: number): void;
+  findSizeRetentionOffset(id: number, key: LogKey, bytes: number): void;
   /**
    * Finds the offset of the first unexpired batch (`isUnexpired`): null if it is the log's first batch, or the
    * end if there is none.
    */
-  findYoung(id: number, key: LogKey, sinceMs: number): void;
+  findTimeRetentionOffset(id: number, key: LogKey, sinceMs: number): void;
   /** Finds the offsets that may contain a key, searching a bounded part of the range. */
   findKey(id: number, key: LogKey, search: KeySearch): void;
   /**

@@ -5,7 +5,7 @@
  * truncation caps the durable end as soon as it is requested, so that an append that replaces truncated records is
  * never considered durable too early.
  */
-import { type BatchFacts, invariant, Offset, releaseMemory } from "@vitrine/core";
+import { type BatchMetadata, invariant, Offset, releaseMemory } from "@vitrine/core";
 import { abortedAmong, abortedIn, byFirstOffset, RecentAborted } from "../producers/aborted-transactions.ts";
 import type { CleanRequest } from "../compaction/cleaning-run.ts";
 import type { AbortedTransaction, Batch, OffsetRange } from "../types.ts";
@@ -30,8 +30,8 @@ export interface LogQueue {
   round(): number;
   readCold(id: number, log: QueuedLog, spec: ReadSpec): void;
   findCold(id: number, log: QueuedLog, timestampMs: number, range: OffsetRange): void;
-  findKept(id: number, log: QueuedLog, bytes: number): void;
-  findYoung(id: number, log: QueuedLog, sinceMs: number): void;
+  findSizeRetentionOffset(id: number, log: QueuedLog, bytes: number): void;
+  findTimeRetentionOffset(id: number, log: QueuedLog, sinceMs: number): void;
   findKey(id: number, log: QueuedLog, search: KeySearch): void;
   /** The max timestamp of a batch's records, ignoring its header; -1 if none has one. */
   newestTimestamp(batch: Uint8Array): number;
@@ -138,7 +138,7 @@ export class QueuedLog implements PartitionLog {
     return this.#cleanings;
   }
 
-  get cuts(): number {
+  get rewrites(): number {
     return this.#rewrites;
   }
 
@@ -155,42 +155,39 @@ export class QueuedLog implements PartitionLog {
   }
 
   append(batch: Batch): void {
-    const { facts } = batch;
+    const { meta } = batch;
     const { key } = this.#descriptor;
     invariant(
-      facts.baseOffset >= this.#logEnd,
-      `append to ${key} at offset ${facts.baseOffset} is below its log end offset ${this.#logEnd}`,
+      meta.baseOffset >= this.#logEnd,
+      `append to ${key} at offset ${meta.baseOffset} is below its log end offset ${this.#logEnd}`,
     );
-    invariant(
-      facts.lastOffset >= facts.baseOffset,
-      `append to ${key}: the batch's last offset is below its base offset`,
-    );
+    invariant(meta.lastOffset >= meta.baseOffset, `append to ${key}: the batch's last offset is below its base offset`);
     const latestEpoch = this.epochs.latestEpoch;
     invariant(
-      facts.leaderEpoch >= latestEpoch,
-      `append to ${key} in epoch ${facts.leaderEpoch} is below its latest epoch ${latestEpoch}`,
+      meta.leaderEpoch >= latestEpoch,
+      `append to ${key} in epoch ${meta.leaderEpoch} is below its latest epoch ${latestEpoch}`,
     );
     const bytes = this.#queue.adopt(batch.bytes);
-    const stored = { facts: this.#withTime(facts, bytes), bytes };
-    const { maxTimestampMs } = stored.facts;
+    const stored = { meta: this.#withTime(meta, bytes), bytes };
+    const { maxTimestampMs } = stored.meta;
     this.tail.push(stored, this.#queue.round());
-    this.#logEnd = Offset(facts.lastOffset + 1);
+    this.#logEnd = Offset(meta.lastOffset + 1);
     this.#sizeBytes += bytes.byteLength;
     this.#appendedBytes += bytes.byteLength;
     if (maxTimestampMs > this.#maxTimestampMs) this.#maxTimestampMs = maxTimestampMs;
-    if (facts.leaderEpoch > latestEpoch) this.epochs.assign(facts.leaderEpoch, facts.baseOffset);
+    if (meta.leaderEpoch > latestEpoch) this.epochs.assign(meta.leaderEpoch, meta.baseOffset);
     this.#queue.push(this, { type: "append", key, batch: stored });
     // The tail and the queued write have their own references now.
     if (bytes.buffer !== batch.bytes.buffer) releaseMemory(bytes.buffer);
-    if (facts.isControl && facts.producerId >= 0) this.#appendMarker(facts, bytes);
-    else this.producers.append(facts, this.#highWatermark);
+    if (meta.isControl && meta.producerId >= 0) this.#appendMarker(meta, bytes);
+    else this.producers.append(meta, this.#highWatermark);
   }
 
-  #appendMarker(facts: BatchFacts, bytes: Uint8Array): void {
+  #appendMarker(meta: BatchMetadata, bytes: Uint8Array): void {
     const marker = transactionMarkerIn(bytes);
-    const firstOffset = this.producers.append(facts, this.#highWatermark, marker);
+    const firstOffset = this.producers.append(meta, this.#highWatermark, marker);
     if (firstOffset === null || marker?.commits !== false) return;
-    const { producerId, lastOffset } = facts;
+    const { producerId, lastOffset } = meta;
     const lastStableOffset = Offset(Math.min(this.producers.transactions.firstUndecidedOffset, lastOffset + 1));
     const transaction = { producerId, firstOffset, lastOffset, lastStableOffset };
     this.#aborted.add(transaction, this.tail.start);
@@ -198,9 +195,9 @@ export class QueuedLog implements PartitionLog {
   }
 
   /** Fills in a missing max timestamp. A leader may replicate such batches, which earlier versions stored unchanged. */
-  #withTime(facts: BatchFacts, bytes: Uint8Array): BatchFacts {
-    if (facts.maxTimestampMs >= 0) return facts;
-    return { ...facts, maxTimestampMs: this.#queue.newestTimestamp(bytes) };
+  #withTime(meta: BatchMetadata, bytes: Uint8Array): BatchMetadata {
+    if (meta.maxTimestampMs >= 0) return meta;
+    return { ...meta, maxTimestampMs: this.#queue.newestTimestamp(bytes) };
   }
 
   truncateTo(offset: Offset, options: { unclean?: boolean } = {}): void {
@@ -291,7 +288,7 @@ export class QueuedLog implements PartitionLog {
   /** `spec.from` must be at or above the start of the tail. */
   readMemory(spec: ReadSpec): { readonly batches: readonly Batch[]; readonly aborted?: readonly AbortedTransaction[] } {
     const batches = this.tail.read(spec);
-    if (!spec.tellsAborted) return { batches };
+    if (!spec.includesAborted) return { batches };
     return { batches, aborted: byFirstOffset(abortedAmong(this.#aborted.all, spec.from, batches)) };
   }
 
@@ -308,12 +305,12 @@ export class QueuedLog implements PartitionLog {
     this.#queue.findCold(id, this, timestampMs, { from: from > this.#logStart ? from : this.#logStart, upTo });
   }
 
-  findKept(id: number, bytes: number): void {
-    this.#queue.findKept(id, this, bytes);
+  findSizeRetentionOffset(id: number, bytes: number): void {
+    this.#queue.findSizeRetentionOffset(id, this, bytes);
   }
 
-  findYoung(id: number, sinceMs: number): void {
-    this.#queue.findYoung(id, this, sinceMs);
+  findTimeRetentionOffset(id: number, sinceMs: number): void {
+    this.#queue.findTimeRetentionOffset(id, this, sinceMs);
   }
 
   findKey(id: number, search: KeySearch): void {
@@ -343,8 +340,8 @@ export class QueuedLog implements PartitionLog {
       range.upTo <= this.durableEndOffset,
       `cannot repair ${this.#descriptor.key} up to ${range.upTo}: its durable end is ${this.durableEndOffset}`,
     );
-    const timed = batches.map(({ facts, bytes }) => ({ facts: this.#withTime(facts, bytes), bytes }));
-    for (const { facts } of timed) this.#maxTimestampMs = Math.max(this.#maxTimestampMs, facts.maxTimestampMs);
+    const timed = batches.map(({ meta, bytes }) => ({ meta: this.#withTime(meta, bytes), bytes }));
+    for (const { meta } of timed) this.#maxTimestampMs = Math.max(this.#maxTimestampMs, meta.maxTimestampMs);
     this.#replace(range, timed, { aborted: aborted.filter(({ lastOffset }) => lastOffset >= this.#logStart) });
     this.#damaged = withoutRange(this.#damaged, range);
     // A compaction that is in progress has read the old batches.
@@ -358,16 +355,16 @@ export class QueuedLog implements PartitionLog {
   ): void {
     const { key } = this.#descriptor;
     let before = from - 1;
-    for (const { facts } of batches) {
-      const isInside = facts.lastOffset >= from && facts.lastOffset < upTo && facts.lastOffset >= facts.baseOffset;
-      invariant(isInside && facts.lastOffset > before, `replacement of [${from}, ${upTo}) of ${key} is out of order`);
-      before = facts.lastOffset;
+    for (const { meta } of batches) {
+      const isInside = meta.lastOffset >= from && meta.lastOffset < upTo && meta.lastOffset >= meta.baseOffset;
+      invariant(isInside && meta.lastOffset > before, `replacement of [${from}, ${upTo}) of ${key} is out of order`);
+      before = meta.lastOffset;
     }
     if (upTo <= this.#logStart) return;
     const start = from > this.#logStart ? from : this.#logStart;
     const retained = batches
-      .filter(({ facts }) => facts.lastOffset >= start)
-      .map(({ facts, bytes }) => ({ facts, bytes: this.#queue.adopt(bytes) }));
+      .filter(({ meta }) => meta.lastOffset >= start)
+      .map(({ meta, bytes }) => ({ meta, bytes: this.#queue.adopt(bytes) }));
     // Evict the old batches, so that reads go to the disk, which switches from old to new atomically.
     this.tail.dropBelow(upTo);
     this.#aborted.dropBelow(upTo);

@@ -27,16 +27,16 @@ function append(log: PartitionLog, ...offsets: number[]): void {
 }
 
 const basesOf = (event: LogEvent | undefined) =>
-  event?.type === "read" ? event.batches.map(({ facts }) => facts.baseOffset) : event;
+  event?.type === "read" ? event.batches.map(({ meta }) => meta.baseOffset) : event;
 const isCold = (log: PartitionLog, from: number) =>
   log.readTail({ from: Offset(from), upTo: log.logEndOffset, maxBytes: 1 }).kind === "cold";
 
 test("L43 uncommitted batches are never evicted, and committed ones are evicted oldest first", () => {
   const { store, disk, log } = openStore(2);
   append(log, 0, 1, 2);
-  store.handOver();
+  store.submitWrites();
   append(log, 3, 4, 5, 6);
-  store.handOver();
+  store.submitWrites();
   disk.commitNext();
   expect([0, 1, 2, 3].map((from) => isCold(log, from))).toEqual([true, true, true, false]);
   expect(log.readTail({ from: Offset(3), upTo: Offset(7), maxBytes: 1000 })).toMatchObject({
@@ -52,7 +52,7 @@ test("L43 a busy log does not push a quiet one out of memory", () => {
   const quiet = store.create(descriptorOf(1));
   append(quiet, 0, 1);
   append(busy, ...Array.from({ length: 50 }, (_, i) => i));
-  store.handOver();
+  store.submitWrites();
   disk.commitNext();
   expect([isCold(quiet, 0), isCold(busy, 0), isCold(busy, 49)]).toEqual([false, true, false]);
 });
@@ -64,7 +64,7 @@ test("L79 batches that are minutes old are evicted, except for each log's newest
   const minute = (wallMs: number) => {
     append(log, ...Array.from({ length: 300 }, () => end++));
     if (wallMs === 0) append(other, 0);
-    store.handOver({ wallMs });
+    store.submitWrites({ wallMs });
     disk.commitNext();
   };
   for (let at = 0; at < 8; at++) minute(at * 60_000);
@@ -78,32 +78,32 @@ test("L79 batches that are minutes old are evicted, except for each log's newest
 test("L44 a search finds batches that were evicted while its disk query was in flight", () => {
   const { store, events, disk, log } = openStore(2);
   append(log, 0, 1, 2, 3);
-  store.handOver();
+  store.submitWrites();
   disk.commitNext();
   append(log, 4, 5, 6, 7);
-  store.handOver();
+  store.submitWrites();
   expect(isCold(log, 2)).toBe(false);
   log.findTimestamp(1, 25, Offset(8));
   disk.commitNext();
   expect(isCold(log, 3)).toBe(true);
   disk.settle();
   const found = events.at(-1)!;
-  expect(found.type === "found" && found.batch?.facts.baseOffset).toBe(3);
+  expect(found.type === "found" && found.batch?.meta.baseOffset).toBe(3);
 });
 
 test("L44 a read in a gap continues after it, even if those batches were evicted in the meantime", () => {
   const { store, events, disk, log } = openStore(2);
   append(log, 0, 1);
-  store.handOver();
+  store.submitWrites();
   disk.commitNext();
   // [2, 6) is a gap. After the truncation, the tail starts at its end.
   append(log, 6, 7);
-  store.handOver();
+  store.submitWrites();
   disk.commitNext();
   expect(isCold(log, 1)).toBe(true);
   log.truncateTo(Offset(6));
   append(log, 6, 7, 8, 9);
-  store.handOver();
+  store.submitWrites();
   log.readCold(1, { from: Offset(0), upTo: Offset(10), maxBytes: 1000 });
   log.readCold(2, { from: Offset(2), upTo: Offset(10), maxBytes: 1000 });
   disk.commitNext();
@@ -117,27 +117,27 @@ test("L44 a read in a gap continues after it, even if those batches were evicted
 test("L45 an uncommitted log start offset already hides the records below it", () => {
   const { store, events, disk, log } = openStore(1);
   append(log, 0, 1, 2, 3);
-  store.handOver();
+  store.submitWrites();
   disk.commitNext();
   log.setHighWatermark(Offset(4));
   log.setLogStartOffset(Offset(2));
   log.findTimestamp(1, 0, Offset(4));
-  disk.answerRead();
-  store.handOver();
+  disk.completeRead();
+  store.submitWrites();
   disk.settle();
   const found = events.find((event) => event.type === "found");
-  expect(found?.type === "found" && found.batch?.facts.baseOffset).toBe(2);
+  expect(found?.type === "found" && found.batch?.meta.baseOffset).toBe(2);
   expect(log.readTail({ from: Offset(1), upTo: Offset(4), maxBytes: 1 }).kind).toBe("out-of-range");
 });
 
 test("L46 an in-flight read does not return a batch removed by an unclean truncation", () => {
   const { store, events, disk, log } = openStore(1);
   append(log, 0, 1, 2, 3);
-  store.handOver();
+  store.submitWrites();
   disk.commitNext();
   log.readCold(1, { from: Offset(0), upTo: Offset(3), maxBytes: 1000 });
   log.truncateTo(Offset(1), { unclean: true });
-  disk.answerRead();
+  disk.completeRead();
   expect(basesOf(events.at(-1))).toEqual([0]);
 });
 
@@ -155,12 +155,12 @@ test("L48 high watermarks do not trigger a write, and are included in the next o
   const { store, disk, log } = openStore(10);
   const other = store.create(descriptorOf(1));
   append(log, 0);
-  const ticket = store.handOver();
+  const ticket = store.submitWrites();
   disk.commitNext();
   log.setHighWatermark(Offset(1));
-  expect(store.handOver()).toBe(ticket);
+  expect(store.submitWrites()).toBe(ticket);
   append(other, 0);
-  store.handOver();
+  store.submitWrites();
   disk.commitNext();
   const again = new MemoryLogStore(disk.crash());
   expect(again.logs.get(log.descriptor.key)!.highWatermark).toBe(1);

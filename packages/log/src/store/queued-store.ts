@@ -106,8 +106,10 @@ export class QueuedStore implements LogStore {
     adopt: (bytes: Uint8Array) => this.#disk.adopt(bytes),
     round: () => this.#tails.round,
     readCold: (id: number, log: QueuedLog, spec: ReadSpec) => this.#readCold(id, log, spec),
-    findKept: (id: number, log: QueuedLog, bytes: number) => this.#disk.findKept(id, log.descriptor.key, bytes),
-    findYoung: (id: number, log: QueuedLog, sinceMs: number) => this.#disk.findYoung(id, log.descriptor.key, sinceMs),
+    findSizeRetentionOffset: (id: number, log: QueuedLog, bytes: number) =>
+      this.#disk.findSizeRetentionOffset(id, log.descriptor.key, bytes),
+    findTimeRetentionOffset: (id: number, log: QueuedLog, sinceMs: number) =>
+      this.#disk.findTimeRetentionOffset(id, log.descriptor.key, sinceMs),
     findKey: (id: number, log: QueuedLog, search: KeySearch) => this.#disk.findKey(id, log.descriptor.key, search),
     newestTimestamp: (batch: Uint8Array) => this.#newestTimestamp(batch),
     findCold: (id: number, log: QueuedLog, timestampMs: number, range: OffsetRange) =>
@@ -223,7 +225,7 @@ export class QueuedStore implements LogStore {
     return this.#dirtyState.size > 0 && !this.#failed;
   }
 
-  handOver(options: SubmitOptions = {}): Ticket {
+  submitWrites(options: SubmitOptions = {}): Ticket {
     if (this.#failed) {
       this.#ops = [];
       return this.#lastTicket;
@@ -258,7 +260,7 @@ export class QueuedStore implements LogStore {
   }
 
   async close(brokerEpoch: number): Promise<void> {
-    this.handOver({ checkpoint: true });
+    this.submitWrites({ checkpoint: true });
     await this.#disk.close(brokerEpoch);
   }
 
@@ -273,7 +275,7 @@ export class QueuedStore implements LogStore {
     if (op.type === "replace") for (const { bytes } of op.batches) this.#trackQueued(bytes);
     if (op.type === "replace" && op.aborted) this.#hasMissingTimestamps = true;
     if (op.type !== "append") return;
-    if (op.batch.facts.maxTimestampMs < 0) this.#hasMissingTimestamps = true;
+    if (op.batch.meta.maxTimestampMs < 0) this.#hasMissingTimestamps = true;
     const { bytes } = op.batch;
     this.#trackQueued(bytes);
     this.#tails.appended(bytes);
@@ -299,7 +301,7 @@ export class QueuedStore implements LogStore {
   #readCold(id: number, log: QueuedLog, spec: ReadSpec): void {
     // Do not read the tail's offsets from disk, where pending writes may still change them.
     const diskUpTo = spec.upTo < log.tail.start ? spec.upTo : log.tail.start;
-    this.#coldReads.set(id, { log, spec, diskUpTo, aborted: spec.tellsAborted ? log.recentAborted(spec) : null });
+    this.#coldReads.set(id, { log, spec, diskUpTo, aborted: spec.includesAborted ? log.recentAborted(spec) : null });
     this.#disk.read(id, log.descriptor.key, { ...spec, upTo: diskUpTo });
   }
 
@@ -358,8 +360,8 @@ export class QueuedStore implements LogStore {
     }
     // Drop batches that an unclean truncation removed during the read.
     const end = pending?.log.logEndOffset ?? Infinity;
-    const isWhole = batches.every((batch) => batch.facts.lastOffset < end);
-    const left = isWhole ? batches : batches.filter((batch) => batch.facts.lastOffset < end);
+    const isWhole = batches.every((batch) => batch.meta.lastOffset < end);
+    const left = isWhole ? batches : batches.filter((batch) => batch.meta.lastOffset < end);
     if (!pending?.aborted) return this.#listener({ type: "read", id, batches: left });
     const all = joined(aborted, pending.aborted).filter(({ lastOffset }) => lastOffset < end);
     const known = abortedAmong(all, pending.spec.from, left);
@@ -411,9 +413,9 @@ function joined(onDisk: readonly AbortedTransaction[], inMemory: readonly Aborte
 /** Indexes batches without a timestamp under their append time. */
 function withTime(op: LogOp, wallMs: number): LogOp {
   const timed = (batch: Batch): Batch =>
-    batch.facts.maxTimestampMs >= 0
+    batch.meta.maxTimestampMs >= 0
       ? batch
-      : { bytes: batch.bytes, facts: { ...batch.facts, maxTimestampMs: encodeAppendTime(wallMs) } };
+      : { bytes: batch.bytes, meta: { ...batch.meta, maxTimestampMs: encodeAppendTime(wallMs) } };
   if (op.type === "append") return { ...op, batch: timed(op.batch) };
   return op.type === "replace" && op.aborted ? { ...op, batches: op.batches.map(timed) } : op;
 }

@@ -33,36 +33,36 @@ test("L42 the tail's reads and memory accounting match an array model", () => {
           end += by;
         } else if (what === "evict") {
           const first = model[0];
-          const goes = first !== undefined && first.facts.lastOffset < by;
+          const goes = first !== undefined && first.meta.lastOffset < by;
           expect(recent.evictOne(Offset(by))).toBe(goes ? first.bytes.byteLength : 0);
           if (goes) model = model.slice(1);
-          if (goes) start = first.facts.lastOffset + 1;
+          if (goes) start = first.meta.lastOffset + 1;
         } else if (what === "truncate") {
           const at = Offset(start + (by % (end - start + 1)));
           recent.truncateTo(at);
-          model = model.filter(({ facts }) => facts.lastOffset < at);
+          model = model.filter(({ meta }) => meta.lastOffset < at);
           end = Math.min(end, at);
         } else if (what === "evictOld") {
           recent.evictOld(by, Offset(by + 10), 500);
           let retained = memoryOf(model);
-          const stays = model.findIndex(({ facts, bytes }) => {
+          const stays = model.findIndex(({ meta, bytes }) => {
             retained -= bytes.byteLength + ROW_BYTES;
-            return facts.baseOffset >= by || retained < 500;
+            return meta.baseOffset >= by || retained < 500;
           });
-          if (stays > 0) start = model[stays - 1]!.facts.lastOffset + 1;
+          if (stays > 0) start = model[stays - 1]!.meta.lastOffset + 1;
           model = model.slice(Math.max(0, stays));
         } else if (what === "below") {
           const at = Offset(start + (by % (end - start + 1)));
           recent.dropBelow(at);
-          const gone = model.findLast(({ facts }) => facts.lastOffset < at);
-          if (gone) start = gone.facts.lastOffset + 1;
-          model = model.filter(({ facts }) => facts.lastOffset >= at);
+          const gone = model.findLast(({ meta }) => meta.lastOffset < at);
+          if (gone) start = gone.meta.lastOffset + 1;
+          model = model.filter(({ meta }) => meta.lastOffset >= at);
         } else {
           const from = Offset(start + (by % (end - start + 1)));
-          const wanted = model.filter(({ facts }) => facts.lastOffset >= from);
+          const wanted = model.filter(({ meta }) => meta.lastOffset >= from);
           expect(recent.read({ from, upTo: Offset(end), maxBytes: 1e9 })).toEqual(wanted);
           expect(recent.read({ from, upTo: Offset(end), maxBytes: 1 })).toEqual(wanted.slice(0, 1));
-          const newer = model.find(({ facts }) => facts.maxTimestampMs >= by % 100);
+          const newer = model.find(({ meta }) => meta.maxTimestampMs >= by % 100);
           expect(recent.findTimestamp(by % 100, recent.start, Offset(end))).toEqual(newer ?? null);
         }
         expect(recent.start).toBe(start);
@@ -87,10 +87,10 @@ test("L79 old batches are evicted except for the newest, which are copied out of
   const recent = new RecentBatches(Offset(0));
   const shared = new Uint8Array(1 << 20);
   for (let baseOffset = 0; baseOffset < 40; baseOffset++) {
-    const { facts, bytes } = testBatch({ baseOffset });
+    const { meta, bytes } = testBatch({ baseOffset });
     const place = shared.subarray(baseOffset * 100, baseOffset * 100 + bytes.length);
     place.set(bytes);
-    recent.push({ facts, bytes: place }, baseOffset);
+    recent.push({ meta, bytes: place }, baseOffset);
   }
   const large = testBatch({ baseOffset: 40 });
   recent.push(large, 40);
@@ -98,10 +98,10 @@ test("L79 old batches are evicted except for the newest, which are copied out of
   const locations = () => held().map(({ bytes: { buffer } }) => buffer === shared.buffer);
 
   recent.evictOld(30, Offset(20), 0);
-  expect(held()[0]!.facts.baseOffset).toBe(20);
+  expect(held()[0]!.meta.baseOffset).toBe(20);
   expect(locations()).toEqual(Array.from({ length: 21 }, (_, i) => i >= 10 && i < 20));
   recent.evictOld(100, Offset(100), 5 * (large.bytes.byteLength + ROW_BYTES));
-  expect(held().map(({ facts }) => facts.baseOffset)).toEqual([36, 37, 38, 39, 40]);
+  expect(held().map(({ meta }) => meta.baseOffset)).toEqual([36, 37, 38, 39, 40]);
   expect(locations()).toEqual([false, false, false, false, false]);
   expect(held().at(-1)!.bytes.buffer).toBe(large.bytes.buffer);
   expect(Buffer.from(held()[0]!.bytes)).toEqual(Buffer.from(testBatch({ baseOffset: 36 }).bytes));

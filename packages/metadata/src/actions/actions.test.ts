@@ -18,12 +18,12 @@ import { CLUSTER_ID, TestCluster } from "../../test/test-cluster.ts";
 const TOPIC = 2;
 const BROKER = 4;
 const by: Actor = { principal: "User:алиса", via: "http", address: "127.0.0.1", software: "curl/8.5.0" };
-const asked = { by, timeMs: 1_700_000_000_000 };
+const audit = { by, timeMs: 1_700_000_000_000 };
 
 /** A cluster with helpers that run audited commands. */
 function auditedCluster(brokers = 2) {
   const cluster = TestCluster.of(brokers);
-  const run = (command: Command) => cluster.run({ ...command, asked } as never);
+  const run = (command: Command) => cluster.run({ ...command, audit } as never);
   const set = (resourceType: number, resourceName: string, name: string, value: string | null) =>
     run({
       type: "incrementalAlterConfigs",
@@ -53,7 +53,7 @@ function create(name: string, partitions: number, configs: readonly { name: stri
 test("M84 an audit entry has the actor, the time, and each change's old and new values", () => {
   const { cluster, run, set, changes } = auditedCluster();
   run(create("orders", 2, [{ name: "retention.ms", value: "5" }]));
-  expect(cluster.image.actions).toMatchObject([{ type: "create-topics", by, timeMs: asked.timeMs, more: 0 }]);
+  expect(cluster.image.actions).toMatchObject([{ type: "create-topics", by, timeMs: audit.timeMs, more: 0 }]);
   expect(changes()).toEqual(["topic orders partitions: null -> 2", "topic orders retention.ms: null -> 5"]);
   set(TOPIC, "orders", "retention.ms", "7");
   expect(changes()).toEqual(["topic orders retention.ms: 5 -> 7"]);

@@ -31,14 +31,14 @@ const ACTIONS: ReadonlyMap<CommandType, ActionType> = new Map<CommandType, Actio
 ]);
 
 /** `before` is the image without the decision. A command that was rejected or changed nothing is not logged. */
-export function logAction(draft: Draft, before: MetadataImage, command: Command, asked: AuditContext): void {
+export function logAction(draft: Draft, before: MetadataImage, command: Command, audit: AuditContext): void {
   const type = actionTypeOf(command);
   if (type === undefined) return;
   const changes = command.type === "noteAction" ? command.changes : changesOf(before, draft.records);
   if (changes.length === 0) return;
   const stored = changes.slice(0, CHANGES_MAX);
   const more = changes.length - stored.length;
-  draft.add([actionRecord({ id: draft.endOffset, timeMs: asked.timeMs, type, by: asked.by, changes: stored, more })]);
+  draft.add([actionRecord({ id: draft.endOffset, timeMs: audit.timeMs, type, by: audit.by, changes: stored, more })]);
 }
 
 function actionTypeOf(command: Command): ActionType | undefined {

@@ -76,6 +76,6 @@ const FALLBACKS = new Map<string, readonly Fallback[]>([
 ]);
 
 /** In order of precedence. */
-export function standInsOf(name: string): readonly Fallback[] {
+export function fallbacksOf(name: string): readonly Fallback[] {
   return FALLBACKS.get(name) ?? [];
 }

@@ -151,7 +151,7 @@ function entry(
     readOnly,
     sensitive,
     type: def.type,
-    documentation: def.idle ? `${def.doc} Has no effect in Vitrine.` : def.doc,
+    documentation: def.ignored ? `${def.doc} Has no effect in Vitrine.` : def.doc,
     synonyms: synonyms.map(({ name, value, source }) => ({ name, value: sensitive ? null : value, source })),
   };
 }

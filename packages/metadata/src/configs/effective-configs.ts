@@ -4,7 +4,7 @@
  */
 import type { ConfigDef, NodeId } from "@vitrine/core";
 import { parseConfigValue } from "@vitrine/core";
-import { brokerConfigDef, standInsOf } from "./broker-configs.ts";
+import { brokerConfigDef, fallbacksOf } from "./broker-configs.ts";
 import { type MetadataImage, configOf } from "../image/image.ts";
 import { TOPIC_CONFIGS, topicConfigDef } from "./topic-configs.ts";
 
@@ -49,7 +49,7 @@ export function brokerConfigLayers(image: MetadataImage, name: string, node: Nod
     canonical(brokerConfigDef(name), configOf(image, "broker", resourceName).get(name));
   if (node.brokerId !== null) add("DYNAMIC_BROKER", name, set(String(node.brokerId)));
   add("DYNAMIC_DEFAULT_BROKER", name, set(""));
-  const fallbacks = standInsOf(name);
+  const fallbacks = fallbacksOf(name);
   add("STATIC_BROKER", name, node.staticConfigs.get(name));
   for (const other of fallbacks) add("STATIC_BROKER", other.name, node.staticConfigs.get(other.name), other.factor);
   add("DEFAULT", name, brokerConfigDef(name)?.default);

@@ -29,8 +29,8 @@ export function parseShareOffsetReset(value: string): ShareOffsetReset | null {
 
 /** Defines a setting whose default is the broker setting `group.<name>`. */
 function withBrokerDefault(name: string, value: number, doc: string, min: number): ConfigDef {
-  const idle = name.startsWith("streams.") ? { idle: true } : {};
-  return int(name, value, doc, { min, brokerDefault: `group.${name}`, ...idle });
+  const ignored = name.startsWith("streams.") ? { ignored: true } : {};
+  return int(name, value, doc, { min, brokerDefault: `group.${name}`, ...ignored });
 }
 
 export const GROUP_CONFIGS: readonly ConfigDef[] = [

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { CLUSTER_ID, TestCluster } from "../../test/test-cluster.ts";
 import { imageFromSnapshot, snapshotRecords } from "../image/snapshot.ts";
 
-const asked = { by: { principal: "User:admin", via: "http", address: null, software: null }, timeMs: 1 } as const;
+const audit = { by: { principal: "User:admin", via: "http", address: null, software: null }, timeMs: 1 } as const;
 const READ: Acl = {
   resourceType: "TOPIC",
   resourceName: "orders",
@@ -22,7 +22,7 @@ test("M98 ACLs are stored once, survive a snapshot, and are audited", () => {
   const creations = [READ, READ, { ...READ, principal: "alice" }]
     .map(aclCodes)
     .map(({ patternType, ...rest }) => ({ ...rest, resourcePatternType: patternType }));
-  const { reply } = cluster.run({ type: "createAcls", request: { creations }, asked });
+  const { reply } = cluster.run({ type: "createAcls", request: { creations }, audit });
   expect(reply.results.map(({ errorCode }) => errorFromCode(errorCode).name)).toEqual([
     "NONE",
     "NONE",
@@ -38,7 +38,7 @@ test("M98 ACLs are stored once, survive a snapshot, and are audited", () => {
     principalFilter: null,
     hostFilter: null,
   });
-  const deleted = cluster.run({ type: "deleteAcls", request: { filters: [filter, filter] }, asked });
+  const deleted = cluster.run({ type: "deleteAcls", request: { filters: [filter, filter] }, audit });
   expect(deleted.reply.filterResults.map(({ matchingAcls }) => matchingAcls.length)).toEqual([1, 1]);
   expect(cluster.image.acls.size).toBe(0);
   const rule = "ALLOW User:alice READ on TOPIC orders";
@@ -60,7 +60,7 @@ test("M99 API tokens need a user with a password, are limited in number, and are
       expiresMs: createdMs + 10,
       scope: null,
     };
-    return errorFromCode(cluster.run({ type: "alterApiToken", id, token, asked }).reply.errorCode).name;
+    return errorFromCode(cluster.run({ type: "alterApiToken", id, token, audit }).reply.errorCode).name;
   };
   const bytes = new Uint8Array(32);
   const alterUser = (fields: Parameters<typeof newAlterUserScramCredentialsRequest>[0]) =>

@@ -37,7 +37,7 @@ interface Change {
 export function alterUserScramCredentials(
   _control: Control,
   draft: Draft,
-  { request, scramKeys, asked }: Command<"alterUserScramCredentials">,
+  { request, scramKeys, audit }: Command<"alterUserScramCredentials">,
 ): ReplyOf<"alterUserScramCredentials"> {
   const fingerprint = tagJson(request, FIRST_ADMIN_TAG);
   if (typeof fingerprint === "string") {
@@ -55,7 +55,7 @@ export function alterUserScramCredentials(
     take(upsertion.name, {
       rejection:
         checkName(upsertion.name, upsertion.mechanism) ??
-        checkOwnChange(draft.image, upsertion.name, asked?.by.principal) ??
+        checkOwnChange(draft.image, upsertion.name, audit?.by.principal) ??
         checkUpsertion(upsertion, scramKeys),
       record: scramKeys && (() => credentialRecord(upsertion, scramKeys)),
     });

@@ -3,7 +3,7 @@ import type { LabLine, LabScenarioName, ProcessAction } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
 
 /** What a scenario would do, and what prevents it from running now, if anything. */
-export interface LabPrognosis {
+export interface LabPreview {
   readonly acts: readonly { readonly verb: ProcessAction; readonly node: number }[];
   readonly hindrance: string | null;
 }
@@ -11,9 +11,9 @@ export interface LabPrognosis {
 export interface LabRun {
   /** Bound to the principal that runs the scenario. */
   readonly engine: Engine;
-  readonly tell: (line: LabLine) => void;
+  readonly emit: (line: LabLine) => void;
   /** Reports a broker process's state change for the audit log. */
-  readonly acted: (broker: number, before: string, after: string) => void;
+  readonly onProcessChange: (broker: number, before: string, after: string) => void;
   /** The caller has disconnected. The scenario ends, and the cluster is still restored. */
   readonly gone: AbortSignal;
   /** This server is shutting down. */
@@ -27,7 +27,7 @@ export interface Lab {
   readonly running: LabScenarioName | null;
   /** The scenarios' own topics. Their clients do not count as users that a scenario would disturb. */
   readonly topics: ReadonlySet<string>;
-  prognosis(scenario: LabScenarioName, engine: Engine): LabPrognosis;
+  preview(scenario: LabScenarioName, engine: Engine): LabPreview;
   /** Resolves when the cluster is restored. Never rejects. */
   run(scenario: LabScenarioName, run: LabRun): Promise<void>;
   /** Stops the running scenario. Its caller still receives the final line. */

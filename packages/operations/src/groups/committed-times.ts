@@ -4,7 +4,7 @@
  * has no record (compacted, or a marker), the next record is used. The same read detects when only transaction markers
  * follow the offset, so that no record is waiting.
  */
-import { LAG_PROBE_RACK_ID, type NodeId, type Ends, firstWaiting, lagOf } from "@vitrine/core";
+import { LAG_PROBE_RACK_ID, type NodeId, type Ends, nextUnreadOffset, lagOf } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { fetchFromLeader } from "@vitrine/kafka-client";
 
@@ -45,7 +45,7 @@ export class CommittedTimes {
 
   /** A group's lag in offsets, as Kafka counts it, but 0 if a read has shown that these offsets hold no record. */
   lagOf(at: Omit<TimeQuery, "offset">, committed: number | null, ends: Ends): number | null {
-    const [lag, offset] = [lagOf(committed, ends), firstWaiting(committed, ends)];
+    const [lag, offset] = [lagOf(committed, ends), nextUnreadOffset(committed, ends)];
     if (lag === null || lag === 0 || offset === null) return lag;
     return this.#skipMarkers({ topic: at.topic, partition: at.partition, offset }) >= offset + lag ? 0 : lag;
   }

@@ -1,5 +1,5 @@
 /** Computes consumer lag in records, and in seconds from the timestamp of the record at the committed offset. */
-import { type Ends, firstWaiting } from "@vitrine/core";
+import { type Ends, nextUnreadOffset } from "@vitrine/core";
 import type { GroupLagReply, PartitionLag } from "@vitrine/api";
 import type { Admin, GroupDescription } from "@vitrine/kafka-client";
 import type { CommittedTimes } from "./committed-times.ts";
@@ -57,14 +57,14 @@ export async function groupLag(
   const bounds = (row: { topic: string; partition: number }) =>
     ends.get(row.topic)?.get(row.partition) ?? { logStart: null, end: null };
   const waiting = [...rows.values()].flatMap((row) => {
-    const offset = firstWaiting(row.committed, bounds(row));
+    const offset = nextUnreadOffset(row.committed, bounds(row));
     return (times.lagOf(row, row.committed, bounds(row)) ?? 0) > 0 && offset !== null ? [{ ...row, offset }] : [];
   });
   await times.read(waiting);
   const now = nowMs();
   const partitions = [...rows.entries()].map(([key, row]): PartitionLag => {
     const lag = times.lagOf(row, row.committed, bounds(row));
-    const offset = firstWaiting(row.committed, bounds(row));
+    const offset = nextUnreadOffset(row.committed, bounds(row));
     const time = lag === null || lag === 0 || offset === null ? undefined : times.known({ ...row, offset });
     return {
       topic: row.topic,

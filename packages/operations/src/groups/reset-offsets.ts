@@ -15,7 +15,7 @@ import {
   unreadable,
 } from "@vitrine/kafka-client";
 import { problemOf } from "../problems/failure-problems.ts";
-import { refuse } from "../problems/problem-error.ts";
+import { throwProblem } from "../problems/problem-error.ts";
 import { endsOf } from "./group-lag.ts";
 
 export type ResetTarget =
@@ -42,7 +42,7 @@ export async function resetOffsets(admin: Admin, group: string, body: ResetOffse
     const members = found.members.length;
     const count = members === 1 ? "a member" : `${members} members`;
     const message = `group ${group} is ${found.state} with ${count}: its offsets can be reset only when it is empty`;
-    refuse({ ...problemOf(failureOf("NON_EMPTY_GROUP", message, { group })), members, state: found.state });
+    throwProblem({ ...problemOf(failureOf("NON_EMPTY_GROUP", message, { group })), members, state: found.state });
   }
   const committed = await admin.fetchOffsets(group);
   precondition?.(found === null ? null : committed);
@@ -123,7 +123,7 @@ async function resetScope(
     const unknown = partitions.find((partition) => topic.partitions[partition] === undefined);
     if (unknown !== undefined) {
       const detail = `${name} has ${topic.partitions.length} partitions; partition ${unknown} does not exist`;
-      refuse(invalidField(`/partitions/${name}`, detail));
+      throwProblem(invalidField(`/partitions/${name}`, detail));
     }
     scope.set(name, new Set(partitions));
   }

@@ -18,22 +18,22 @@ export class ProblemError extends Error {
 }
 
 /** Shorthand: fails the request with a problem. */
-export function refuse(problem: Problem, headers?: Readonly<Record<string, string>>): never {
+export function throwProblem(problem: Problem, headers?: Readonly<Record<string, string>>): never {
   throw new ProblemError(problem, headers);
 }
 
 /** Fails the request with a problem that has no Kafka error code. */
 export function rejectRequest(options: HttpProblemOptions): never {
-  refuse(httpProblem(options));
+  throwProblem(httpProblem(options));
 }
 
 /** Fails the request with a Kafka error. */
 export function rejectAs(...problem: Parameters<typeof kafkaProblem>): never {
-  refuse(kafkaProblem(...problem));
+  throwProblem(kafkaProblem(...problem));
 }
 
 /** The problem document of an expected error; null for any other error. */
-export function foreseenProblem(error: unknown): Problem | null {
+export function expectedProblem(error: unknown): Problem | null {
   if (error instanceof ProblemError) return error.problem;
   return error instanceof KafkaError ? problemOf(error.failure) : null;
 }
@@ -43,9 +43,13 @@ export async function withSideEffects<Result>(sideEffects: SideEffects, step: Pr
   try {
     return await step;
   } catch (error) {
-    const problem = foreseenProblem(error);
+    const problem = expectedProblem(error);
     if (problem?.side_effects !== "none" || sideEffects === "none") throw error;
     const others = `other steps of the request ${sideEffects === "applied" ? "were" : "may have been"} applied`;
-    return refuse({ ...problem, detail: `${problem.detail.replace(/\.$/, "")}; ${others}`, side_effects: sideEffects });
+    return throwProblem({
+      ...problem,
+      detail: `${problem.detail.replace(/\.$/, "")}; ${others}`,
+      side_effects: sideEffects,
+    });
   }
 }

@@ -1,5 +1,5 @@
 /** Reassignment progress: the bytes that new replicas still lack relative to their leader, and the copy rate. */
-import type { PartitionUnderWay, ReassignmentsUnderWay } from "@vitrine/api";
+import type { PartitionReassignment, OngoingReassignments } from "@vitrine/api";
 import { partitionKey } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { type Admin, leaderOf, type Reassignment } from "@vitrine/kafka-client";
@@ -10,7 +10,7 @@ import { throttledTopics } from "./replication-throttle.ts";
 const SHOWN_MAX = 1_000;
 
 /** The bytes, rates and remaining times of all reassignments. `nowMs` must be monotonic. */
-export async function progressOf(admin: Admin, rates: CopyRates, nowMs: () => number): Promise<ReassignmentsUnderWay> {
+export async function progressOf(admin: Admin, rates: CopyRates, nowMs: () => number): Promise<OngoingReassignments> {
   const { engine } = admin;
   // Kafka lists the reassignments of all topics to a caller that may describe the cluster.
   const moves = (await admin.listReassignments()).filter(
@@ -21,7 +21,7 @@ export async function progressOf(admin: Admin, rates: CopyRates, nowMs: () => nu
   const measured = moves.map((move) => measure(engine, move, sizes));
   const copied = new Map(measured.map(({ key, bytes, left }) => [key, left === null ? null : bytes! - left]));
   const speeds = rates.measure(copied, nowMs());
-  const rows = measured.map(({ key, move, bytes, left }): PartitionUnderWay => {
+  const rows = measured.map(({ key, move, bytes, left }): PartitionReassignment => {
     const { topic, partition, replicas, adding, removing } = move;
     const lists = { replicas: [...replicas], adding: [...adding], removing: [...removing] };
     return { topic, partition, ...lists, bytes, ...leftOf(left, speeds.get(key) ?? null) };

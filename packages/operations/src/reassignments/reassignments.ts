@@ -3,7 +3,7 @@
  * requests.
  */
 import { kafkaProblem } from "@vitrine/api";
-import type { CancelledReassignments, ReassignBody, ReassignmentPlan, ReassignmentsUnderWay } from "@vitrine/api";
+import type { CancelledReassignments, ReassignBody, ReassignmentPlan, OngoingReassignments } from "@vitrine/api";
 import { partitionKey } from "@vitrine/core";
 import type { Admin, Reassignment } from "@vitrine/kafka-client";
 import { CopyRates } from "./copy-rates.ts";
@@ -12,7 +12,7 @@ import { hasGoal, readGoal } from "./read-goal.ts";
 import { effectOf } from "./reassignment-effect.ts";
 import { replicaSizes } from "./replica-sizes.ts";
 import { ReplicationThrottle } from "./replication-throttle.ts";
-import { refuse, rejectAs, withSideEffects } from "../problems/problem-error.ts";
+import { throwProblem, rejectAs, withSideEffects } from "../problems/problem-error.ts";
 
 /** The controller's limit per request. */
 const PARTITIONS_MAX = 10_000;
@@ -29,7 +29,7 @@ export class Reassignments {
 
   /** A dry run. */
   async plan(body: ReassignBody): Promise<ReassignmentPlan> {
-    if (!hasGoal(body)) refuse(noGoal());
+    if (!hasGoal(body)) throwProblem(noGoal());
     return this.#plan(body, await this.#admin.listReassignments());
   }
 
@@ -37,7 +37,7 @@ export class Reassignments {
   async start(body: ReassignBody, caller: Admin): Promise<ReassignmentPlan> {
     const inProgress = await this.#admin.listReassignments();
     const { throttle } = body;
-    if (!hasGoal(body) && (throttle === undefined || inProgress.length === 0)) refuse(noGoal());
+    if (!hasGoal(body) && (throttle === undefined || inProgress.length === 0)) throwProblem(noGoal());
     const plan = await this.#plan(hasGoal(body) ? body : { ...body, partitions: [] }, inProgress);
     if (plan.partitions.length > PARTITIONS_MAX)
       rejectAs(
@@ -52,7 +52,7 @@ export class Reassignments {
     return plan;
   }
 
-  progress(): Promise<ReassignmentsUnderWay> {
+  progress(): Promise<OngoingReassignments> {
     return progressOf(this.#admin, this.#rates, () => performance.now());
   }
 

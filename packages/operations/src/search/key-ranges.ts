@@ -2,7 +2,7 @@
 import type { ErrorName } from "@vitrine/core";
 import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";
 import { Admin } from "@vitrine/kafka-client";
-import type { KeyAnswer } from "@vitrine/protocol/types";
+import type { KeySearchResult } from "@vitrine/protocol/types";
 import type { SearchOrder, SearchWindow } from "./search-window.ts";
 
 export interface PartitionFailure {
@@ -28,6 +28,6 @@ export async function fetchKeyRanges(
 }
 
 /** For a broker without a key index. */
-function fullScan({ left: { from, until } }: SearchWindow, order: SearchOrder): KeyAnswer {
+function fullScan({ left: { from, until } }: SearchWindow, order: SearchOrder): KeySearchResult {
   return { spans: [{ from, upTo: until }], reached: order === "newest" ? from : until, indexed: 0 };
 }

@@ -2,7 +2,7 @@
  * The search state of one partition. Fetches only read forwards, so a newest-first search reads successive windows from
  * the end of the log.
  */
-import type { KeyAnswer } from "@vitrine/protocol/types";
+import type { KeySearchResult } from "@vitrine/protocol/types";
 
 export interface OffsetRange {
   readonly from: number;
@@ -27,7 +27,7 @@ export class SearchWindow {
   #left: OffsetRange;
   #records = RECORDS_FIRST;
   /** The known ranges that may contain matches. With null, every offset is scanned. */
-  #candidates: KeyAnswer | null = null;
+  #candidates: KeySearchResult | null = null;
   #indexed = 0;
 
   constructor(partition: number, range: OffsetRange, order: SearchOrder) {
@@ -73,7 +73,7 @@ export class SearchWindow {
   }
 
   /** Limits the scan to these ranges, up to `reached`. */
-  restrictTo(candidates: KeyAnswer): void {
+  restrictTo(candidates: KeySearchResult): void {
     this.#candidates = candidates;
     this.#indexed += candidates.indexed;
     this.#skipGap();

@@ -1,7 +1,7 @@
 /**
  * Scans a topic, window by window, for records that match a filter. Records that do not match never leave this process.
  */
-import { FilteredRecord, type RecordFilter, type RecordPlaces } from "@vitrine/api";
+import { FilteredRecord, type RecordFilter, type RecordRanges } from "@vitrine/api";
 import type { ErrorName, Position } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { Backoff, fetchFromLeader, isBatchError, type LogRecord, type PartitionChunk } from "@vitrine/kafka-client";
@@ -31,7 +31,7 @@ export interface SearchPlan {
   /** The offsets to scan, by partition. */
   readonly ranges: ReadonlyMap<number, OffsetRange>;
   /** Limits the scan to these records, unless null. */
-  readonly places: RecordPlaces | null;
+  readonly selectedOffsets: RecordRanges | null;
   readonly order: SearchOrder;
   readonly matches: RecordFilter;
   /** Records whose stored key fails this are neither decoded nor filtered. */
@@ -105,7 +105,7 @@ export class TopicSearch {
     this.#merge = new TimeMerge(plan.ranges.keys(), plan.order);
     this.#windows = Array.from(plan.ranges, ([partition, range]) => new SearchWindow(partition, range, plan.order));
     for (const window of this.#windows) {
-      const runs = plan.places?.get(window.partition);
+      const runs = plan.selectedOffsets?.get(window.partition);
       if (runs === undefined) continue;
       const { from, until } = window.left;
       const [spans, reached] = plan.order === "newest" ? [runs.toReversed(), from] : [runs, until];
@@ -201,8 +201,8 @@ export class TopicSearch {
 
   /** Queries the key index. A response covers a limited range and may be empty; the next step continues from there. */
   async #findKeyRanges(signal: AbortSignal, backoff: Backoff): Promise<PartitionFailure | null> {
-    const { keyHash: hash, order, places } = this.#plan;
-    if (hash === null || places !== null) return null;
+    const { keyHash: hash, order, selectedOffsets } = this.#plan;
+    if (hash === null || selectedOffsets !== null) return null;
     for (;;) {
       const windows = this.#windows.filter((window) => window.needsRanges);
       if (windows.length === 0 || signal.aborted) return null;
@@ -220,7 +220,7 @@ export class TopicSearch {
   /** One fetch from each leader. Returns the first retriable failure. */
   async #round(scans: readonly Scan[], signal: AbortSignal): Promise<PartitionFailure | null> {
     const topic = this.#topic;
-    const hasRanges = this.#plan.keyHash !== null || this.#plan.places !== null;
+    const hasRanges = this.#plan.keyHash !== null || this.#plan.selectedOffsets !== null;
     const leaderOf = ({ window }: Scan) => topic.partitions[window.partition]?.leader ?? -1;
     // A request names each partition once.
     const groups = Map.groupBy(scans, (scan) => `${leaderOf(scan)} ${scan.index}`);

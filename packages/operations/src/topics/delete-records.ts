@@ -3,7 +3,7 @@ import { kafkaProblem } from "@vitrine/api";
 import type { ActionChange } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/engine";
 import { type Admin, EARLIEST, KafkaError } from "@vitrine/kafka-client";
-import { refuse, withSideEffects } from "../problems/problem-error.ts";
+import { throwProblem, withSideEffects } from "../problems/problem-error.ts";
 import { knownOffsets } from "./log-bounds.ts";
 
 const STARTS_MS = 1_000;
@@ -43,7 +43,7 @@ async function deleteBefore(admin: Admin, topic: string, partition: number, offs
     if (!(error instanceof KafkaError) || error.failure.error !== "OFFSET_OUT_OF_RANGE") throw error;
     const detail = `cannot delete records before offset ${offset}: ${topic}-${partition} ends before that offset`;
     const hint = "before=latest deletes all committed records";
-    return refuse(kafkaProblem("OFFSET_OUT_OF_RANGE", detail, { topic, partition, hint }));
+    return throwProblem(kafkaProblem("OFFSET_OUT_OF_RANGE", detail, { topic, partition, hint }));
   }
 }
 

@@ -10,7 +10,7 @@ import {
   KafkaError,
 } from "@vitrine/kafka-client";
 import { problemOf } from "../problems/failure-problems.ts";
-import { refuse } from "../problems/problem-error.ts";
+import { throwProblem } from "../problems/problem-error.ts";
 
 const SOURCES: Readonly<Record<ConfigSource, string>> = {
   UNKNOWN: "default",
@@ -48,7 +48,7 @@ export async function alterTopicConfig(admin: Admin, topic: string, changes: Con
     const names = (await admin.describeConfigs({ type: "topic", name: topic })).map(({ name }) => name);
     const unknown = changes.find(([name]) => !names.includes(name))?.[0];
     const near = unknown === undefined ? undefined : closest(unknown, names);
-    refuse({ ...problemOf(error.failure), ...(near !== undefined && { hint: `did you mean ${near}?` }) });
+    throwProblem({ ...problemOf(error.failure), ...(near !== undefined && { hint: `did you mean ${near}?` }) });
   }
 }
 

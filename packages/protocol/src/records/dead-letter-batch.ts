@@ -71,18 +71,18 @@ function* originalsOf(
 ): Generator<readonly [Letter, StoredRecord | DeadLetterOmission]> {
   let at = 0;
   const nextOffset = () => letters[at]?.offset ?? Infinity;
-  for (const { bytes, facts } of splitBatches(source).batches) {
-    while (nextOffset() < facts.baseOffset) yield [letters[at++]!, omission];
-    if (facts.isControl || nextOffset() > facts.lastOffset) continue;
+  for (const { bytes, meta } of splitBatches(source).batches) {
+    while (nextOffset() < meta.baseOffset) yield [letters[at++]!, omission];
+    if (meta.isControl || nextOffset() > meta.lastOffset) continue;
     try {
       for (const record of iterateRecords(bytes)) {
         while (nextOffset() < record.offset) yield [letters[at++]!, omission];
         if (nextOffset() === record.offset) yield [letters[at++]!, record];
-        if (nextOffset() > facts.lastOffset) break;
+        if (nextOffset() > meta.lastOffset) break;
       }
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
-      while (nextOffset() <= facts.lastOffset) yield [letters[at++]!, "unreadable"];
+      while (nextOffset() <= meta.lastOffset) yield [letters[at++]!, "unreadable"];
     }
   }
   for (const letter of letters.slice(at)) yield [letter, omission];

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
-import type { BatchFacts } from "@vitrine/core";
-import { ATTRIBUTE, BATCH_AT, BATCH_HEADER_BYTES, isBatchError, readBatchFacts } from "../batch.ts";
+import type { BatchMetadata } from "@vitrine/core";
+import { ATTRIBUTE, BATCH_AT, BATCH_HEADER_BYTES, isBatchError, readBatchMetadata } from "../batch.ts";
 import { ProtocolError } from "../protocol-error.ts";
 import { Reader } from "../reader.ts";
 import { Writer } from "../writer.ts";
@@ -49,22 +49,22 @@ const writer = new Writer();
  * The record format that `packages/log` needs for compaction. Throws ProtocolError (CORRUPT_MESSAGE) if the bytes are
  * not valid records.
  */
-export const recordFormat = { open, withoutRecords, facts, digest };
+export const recordFormat = { open, withoutRecords, meta, digest };
 
 /** A 16-byte key digest. Kafka uses MD5; truncated SHA-256 resists deliberate collisions. */
 function digest(key: Uint8Array): Uint8Array {
   return hash("sha256", key, "buffer").subarray(0, DIGEST_BYTES);
 }
 
-function facts(batch: Uint8Array): BatchFacts {
-  const read = readBatchFacts(batch);
+function meta(batch: Uint8Array): BatchMetadata {
+  const read = readBatchMetadata(batch);
   if (isBatchError(read)) throw new ProtocolError(read.message, "CORRUPT_MESSAGE");
   return read;
 }
 
 /** Reads the keys and byte positions of a batch's records. */
 function open(batch: Uint8Array): OpenedBatch {
-  const { attributes, sizeBytes, recordCount, baseOffset, baseTimestampMs } = facts(batch);
+  const { attributes, sizeBytes, recordCount, baseOffset, baseTimestampMs } = meta(batch);
   const compression = compressionOf(attributes);
   if (compression === null)
     throw new ProtocolError(`unknown compression type ${attributes & 7}`, "UNSUPPORTED_COMPRESSION_TYPE");

@@ -1,4 +1,4 @@
-import { ATTRIBUTE, BATCH_HEADER_BYTES, isBatchError, readBatchFacts } from "../batch.ts";
+import { ATTRIBUTE, BATCH_HEADER_BYTES, isBatchError, readBatchMetadata } from "../batch.ts";
 import { ProtocolError } from "../protocol-error.ts";
 import { Reader } from "../reader.ts";
 import { compressionOf, decompress } from "./compression.ts";
@@ -18,9 +18,9 @@ export interface TimedOffset {
  * exceeds the decompression limit, or INVALID_RECORD if its payload is not valid records.
  */
 export function findRecordByTime(batch: Uint8Array, timestampMs: number, fromOffset: number): TimedOffset | null {
-  const facts = readBatchFacts(batch);
-  if (isBatchError(facts)) throw new ProtocolError(facts.message, "INVALID_RECORD");
-  const { attributes, sizeBytes, recordCount, baseOffset, baseTimestampMs, maxTimestampMs } = facts;
+  const meta = readBatchMetadata(batch);
+  if (isBatchError(meta)) throw new ProtocolError(meta.message, "INVALID_RECORD");
+  const { attributes, sizeBytes, recordCount, baseOffset, baseTimestampMs, maxTimestampMs } = meta;
   const isStamped = (attributes & ATTRIBUTE.logAppendTime) !== 0;
   try {
     const compression = compressionOf(attributes);
@@ -51,12 +51,12 @@ export function findRecordByTime(batch: Uint8Array, timestampMs: number, fromOff
  * The max timestamp of a batch's records, regardless of its header; -1 if none has one or the batch cannot be decoded.
  */
 export function newestTimestamp(batch: Uint8Array): number {
-  const facts = readBatchFacts(batch);
-  const compression = isBatchError(facts) ? null : compressionOf(facts.attributes);
-  if (isBatchError(facts) || compression === null) return NO_TIMESTAMP;
+  const meta = readBatchMetadata(batch);
+  const compression = isBatchError(meta) ? null : compressionOf(meta.attributes);
+  if (isBatchError(meta) || compression === null) return NO_TIMESTAMP;
   try {
-    const bytes = decompress(compression, batch.subarray(BATCH_HEADER_BYTES, facts.sizeBytes));
-    return walkRecords(bytes, 0, facts, ANY_RECORD).newestMs;
+    const bytes = decompress(compression, batch.subarray(BATCH_HEADER_BYTES, meta.sizeBytes));
+    return walkRecords(bytes, 0, meta, ANY_RECORD).newestMs;
   } catch (error) {
     if (error instanceof ProtocolError) return NO_TIMESTAMP;
     throw error;

@@ -3,7 +3,7 @@
  * because filters compare it that way (FL3 of packages/api). Hashes can collide, so the caller must compare the keys of
  * the records it finds.
  */
-import { ATTRIBUTE, BATCH_HEADER_BYTES, isBatchError, readBatchFacts } from "../batch.ts";
+import { ATTRIBUTE, BATCH_HEADER_BYTES, isBatchError, readBatchMetadata } from "../batch.ts";
 import { murmur2 } from "../murmur2.ts";
 import { ProtocolError } from "../protocol-error.ts";
 import { Reader } from "../reader.ts";
@@ -21,9 +21,9 @@ export function hashOfKeyText(text: string): number {
  * bytes are not valid records, in which case the batch's keys are unknown.
  */
 export function eachKeyHash(batch: Uint8Array, listener: (hash: number) => boolean): void {
-  const facts = readBatchFacts(batch);
-  if (isBatchError(facts)) throw new ProtocolError(facts.message, "CORRUPT_MESSAGE");
-  const { attributes, sizeBytes, recordCount } = facts;
+  const meta = readBatchMetadata(batch);
+  if (isBatchError(meta)) throw new ProtocolError(meta.message, "CORRUPT_MESSAGE");
+  const { attributes, sizeBytes, recordCount } = meta;
   if ((attributes & ATTRIBUTE.control) !== 0) return;
   const compression = compressionOf(attributes);
   if (compression === null) throw new ProtocolError(`unknown compression type ${attributes & 7}`, "CORRUPT_MESSAGE");

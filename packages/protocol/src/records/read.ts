@@ -1,4 +1,4 @@
-import { ATTRIBUTE, BATCH_HEADER_BYTES, isBatchError, readBatchFacts } from "../batch.ts";
+import { ATTRIBUTE, BATCH_HEADER_BYTES, isBatchError, readBatchMetadata } from "../batch.ts";
 import { ProtocolError } from "../protocol-error.ts";
 import { Reader } from "../reader.ts";
 import type { RecordHeader } from "./build.ts";
@@ -24,9 +24,9 @@ const NO_HEADERS: readonly RecordHeader[] = [];
  * malformed.
  */
 export function* iterateRecords(batch: Uint8Array, maxBytes = MAX_DECOMPRESSED_BYTES): Generator<StoredRecord, void> {
-  const { reader, facts, stampMs } = openBatch(batch, maxBytes);
-  for (let count = 0; count < facts.recordCount; count++)
-    yield readRecord(reader, facts.baseOffset, facts.baseTimestampMs, stampMs, nullableBytes);
+  const { reader, meta, stampMs } = openBatch(batch, maxBytes);
+  for (let count = 0; count < meta.recordCount; count++)
+    yield readRecord(reader, meta.baseOffset, meta.baseTimestampMs, stampMs, nullableBytes);
   checkEnd(reader);
 }
 
@@ -43,23 +43,23 @@ export function readBinaryStringRecords(batch: Uint8Array): StoredRecord<string>
 type ReadBytes<Bytes> = (reader: Reader) => Bytes | null;
 
 function readAll<Bytes>(batch: Uint8Array, maxBytes: number, readBytes: ReadBytes<Bytes>): StoredRecord<Bytes>[] {
-  const { reader, facts, stampMs } = openBatch(batch, maxBytes);
+  const { reader, meta, stampMs } = openBatch(batch, maxBytes);
   const records: StoredRecord<Bytes>[] = [];
-  for (let count = 0; count < facts.recordCount; count++)
-    records.push(readRecord(reader, facts.baseOffset, facts.baseTimestampMs, stampMs, readBytes));
+  for (let count = 0; count < meta.recordCount; count++)
+    records.push(readRecord(reader, meta.baseOffset, meta.baseTimestampMs, stampMs, readBytes));
   checkEnd(reader);
   return records;
 }
 
 function openBatch(batch: Uint8Array, maxBytes: number) {
-  const facts = readBatchFacts(batch);
-  if (isBatchError(facts)) throw new ProtocolError(facts.message, "CORRUPT_MESSAGE");
-  const compression = compressionOf(facts.attributes);
+  const meta = readBatchMetadata(batch);
+  if (isBatchError(meta)) throw new ProtocolError(meta.message, "CORRUPT_MESSAGE");
+  const compression = compressionOf(meta.attributes);
   if (compression === null)
-    throw new ProtocolError(`unknown compression type ${facts.attributes & 7}`, "UNSUPPORTED_COMPRESSION_TYPE");
-  const payload = decompress(compression, batch.subarray(BATCH_HEADER_BYTES, facts.sizeBytes), maxBytes);
-  const stampMs = facts.attributes & ATTRIBUTE.logAppendTime ? facts.maxTimestampMs : null;
-  return { reader: new Reader(payload), facts, stampMs };
+    throw new ProtocolError(`unknown compression type ${meta.attributes & 7}`, "UNSUPPORTED_COMPRESSION_TYPE");
+  const payload = decompress(compression, batch.subarray(BATCH_HEADER_BYTES, meta.sizeBytes), maxBytes);
+  const stampMs = meta.attributes & ATTRIBUTE.logAppendTime ? meta.maxTimestampMs : null;
+  return { reader: new Reader(payload), meta, stampMs };
 }
 
 function checkEnd(reader: Reader): void {

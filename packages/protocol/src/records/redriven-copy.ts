@@ -30,10 +30,10 @@ export function recordForQueue(record: StoredRecord, { queue, topicId }: QueueOf
 
 /** Whether an uncompressed batch has only copies for other queues. Ordinary batches are recognized by their end. */
 export function isForOtherQueues(
-  { bytes: batch, facts }: Pick<BatchSlice, "bytes" | "facts">,
+  { bytes: batch, meta }: Pick<BatchSlice, "bytes" | "meta">,
   reader: QueueOfTopic,
 ): boolean {
-  if ((facts.attributes & ATTRIBUTE.compressionMask) !== 0) return false;
+  if ((meta.attributes & ATTRIBUTE.compressionMask) !== 0) return false;
   const { topicId } = reader;
   const start = batch.length - topicId.length;
   for (let at = 0; at < topicId.length; at++) if (batch[start + at] !== topicId.charCodeAt(at)) return false;

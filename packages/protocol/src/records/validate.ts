@@ -1,5 +1,5 @@
-import { invariant, type BatchFacts, type ErrorName } from "@vitrine/core";
-import { ATTRIBUTE, BATCH_AT, BATCH_HEADER_BYTES, isBatchError, readBatchFacts } from "../batch.ts";
+import { invariant, type BatchMetadata, type ErrorName } from "@vitrine/core";
+import { ATTRIBUTE, BATCH_AT, BATCH_HEADER_BYTES, isBatchError, readBatchMetadata } from "../batch.ts";
 import { ProtocolError } from "../protocol-error.ts";
 import { compressionOf, decompress, type Compression } from "./compression.ts";
 import { computeBatchCrc, setMaxTimestamp } from "./crc32c.ts";
@@ -52,7 +52,7 @@ export type ProduceCheck =
        * codec.
        */
       readonly bytes: Uint8Array;
-      readonly facts: BatchFacts;
+      readonly meta: BatchMetadata;
       /** The number of records that were rewritten; 0 if at most the header changed. */
       readonly decodedRecords: number;
       /** Present if the rules require schemas. */
@@ -74,33 +74,33 @@ export type ProduceCheck =
 export function validateProduceBatch(records: Uint8Array | null, rules: ProduceRules): ProduceCheck {
   if (records === null || records.length === 0)
     return invalid("INVALID_RECORD", "the request contains no record batch");
-  const facts = readBatchFacts(records);
-  if (isBatchError(facts)) {
-    if (facts.reason === "time") return invalid("INVALID_TIMESTAMP", facts.message);
-    const isDamage = facts.reason === "length" || (facts.reason === "magic" && !isOldFormat(records));
-    return invalid(isDamage ? "CORRUPT_MESSAGE" : "INVALID_RECORD", facts.message);
+  const meta = readBatchMetadata(records);
+  if (isBatchError(meta)) {
+    if (meta.reason === "time") return invalid("INVALID_TIMESTAMP", meta.message);
+    const isDamage = meta.reason === "length" || (meta.reason === "magic" && !isOldFormat(records));
+    return invalid(isDamage ? "CORRUPT_MESSAGE" : "INVALID_RECORD", meta.message);
   }
-  if (facts.sizeBytes !== records.length)
+  if (meta.sizeBytes !== records.length)
     return invalid(
       "INVALID_RECORD",
-      `${records.length - facts.sizeBytes} bytes follow the batch: exactly one batch is allowed`,
+      `${records.length - meta.sizeBytes} bytes follow the batch: exactly one batch is allowed`,
     );
-  const compression = compressionOf(facts.attributes);
+  const compression = compressionOf(meta.attributes);
   if (compression === null)
-    return invalid("UNSUPPORTED_COMPRESSION_TYPE", `unknown compression type ${facts.attributes & 7}`);
+    return invalid("UNSUPPORTED_COMPRESSION_TYPE", `unknown compression type ${meta.attributes & 7}`);
   if (compression === "zstd" && rules.apiVersion !== undefined && rules.apiVersion < 7)
     return invalid("UNSUPPORTED_COMPRESSION_TYPE", "zstd requires Produce request version 7 or newer");
-  if (facts.sizeBytes > rules.maxMessageBytes)
+  if (meta.sizeBytes > rules.maxMessageBytes)
     return invalid(
       "MESSAGE_TOO_LARGE",
-      `the batch is ${facts.sizeBytes} bytes; max.message.bytes allows ${rules.maxMessageBytes}`,
+      `the batch is ${meta.sizeBytes} bytes; max.message.bytes allows ${rules.maxMessageBytes}`,
     );
-  if (facts.crc !== computeBatchCrc(records))
+  if (meta.crc !== computeBatchCrc(records))
     return invalid("CORRUPT_MESSAGE", "the batch does not match its CRC-32C: it was corrupted in transit");
-  const headerError = checkHeader(facts, rules);
+  const headerError = checkHeader(meta, rules);
   if (headerError !== null) return headerError;
   try {
-    return checkContent(records, facts, compression, rules);
+    return checkContent(records, meta, compression, rules);
   } catch (error) {
     if (!(error instanceof ProtocolError)) throw error;
     // The CRC matches, so the client built an invalid batch. CORRUPT_MESSAGE would make it retry in vain.
@@ -114,7 +114,7 @@ function isOldFormat(records: Uint8Array): boolean {
   return magic === 0 || magic === 1;
 }
 
-function checkHeader(batch: BatchFacts, rules: ProduceRules): ProduceCheck | null {
+function checkHeader(batch: BatchMetadata, rules: ProduceRules): ProduceCheck | null {
   if (batch.baseOffset !== 0)
     return invalid(
       "INVALID_RECORD",
@@ -144,7 +144,7 @@ function checkHeader(batch: BatchFacts, rules: ProduceRules): ProduceCheck | nul
 
 function checkContent(
   records: Uint8Array,
-  facts: BatchFacts,
+  meta: BatchMetadata,
   compression: Compression,
   rules: ProduceRules,
 ): ProduceCheck {
@@ -160,22 +160,22 @@ function checkContent(
         "producer to write independent blocks (block_linked=False, LZ4F_blockIndependent)",
     );
   const from = isCompressed ? 0 : BATCH_HEADER_BYTES;
-  const walked = walkRecords(plain, from, facts, recordRules(rules));
+  const walked = walkRecords(plain, from, meta, recordRules(rules));
   if (walked.invalidCount > 0) return invalidRecords(walked);
   const schemaFields =
-    rules.schemas === undefined ? {} : { schemaIds: schemaIdsIn(plain, from, facts.recordCount, rules.schemas) };
+    rules.schemas === undefined ? {} : { schemaIds: schemaIdsIn(plain, from, meta.recordCount, rules.schemas) };
   const { type, level } = rules.compression ?? KEEP;
   const target = type === "producer" ? compression : type === "uncompressed" ? "none" : type;
   const isStamped = rules.timestampType === "LogAppendTime";
   const maxTimestampMs = isStamped ? rules.nowMs : walked.newestMs;
-  const wasStamped = (facts.attributes & ATTRIBUTE.logAppendTime) !== 0;
+  const wasStamped = (meta.attributes & ATTRIBUTE.logAppendTime) !== 0;
   const isRewritten = target !== compression || !walked.hasSequentialOffsets;
-  if (!isRewritten && maxTimestampMs === facts.maxTimestampMs && isStamped === wasStamped)
-    return { ok: true, bytes: records, facts, decodedRecords: 0, ...schemaFields };
+  if (!isRewritten && maxTimestampMs === meta.maxTimestampMs && isStamped === wasStamped)
+    return { ok: true, bytes: records, meta, decodedRecords: 0, ...schemaFields };
   let bytes: Uint8Array;
   if (isRewritten) {
     const content = plain.subarray(from);
-    const { recordCount } = facts;
+    const { recordCount } = meta;
     bytes = rebuildBatch(
       records,
       walked.hasSequentialOffsets ? content : renumberRecords(content, recordCount),
@@ -192,9 +192,9 @@ function checkContent(
   // Copy the batch, because the request may be sent again.
   else bytes = new Uint8Array(records);
   setMaxTimestamp(bytes, maxTimestampMs, isStamped);
-  const changed = readBatchFacts(bytes);
+  const changed = readBatchMetadata(bytes);
   invariant(!isBatchError(changed), "the rewritten batch is invalid");
-  return { ok: true, bytes, facts: changed, decodedRecords: isRewritten ? facts.recordCount : 0, ...schemaFields };
+  return { ok: true, bytes, meta: changed, decodedRecords: isRewritten ? meta.recordCount : 0, ...schemaFields };
 }
 
 function recordRules(rules: ProduceRules): RecordRules {

@@ -13,7 +13,7 @@ import {
   startPositions,
   type TopicSpec,
 } from "@vitrine/kafka-client";
-import { foreseenProblem, refuse, withSideEffects } from "@vitrine/operations";
+import { expectedProblem, throwProblem, withSideEffects } from "@vitrine/operations";
 import type { QueueTarget } from "../backend.ts";
 import { invalidSetting, notAQueue, unknownQueue } from "../problems.ts";
 import { readTarget } from "../targets.ts";
@@ -30,11 +30,11 @@ const DEAD_LETTER_HEADER_BYTES = 16_384;
 async function findQueue(admin: Admin, queue: string): Promise<GroupDescription | null> {
   const group = await admin.findShareGroup(queue);
   const other = group === null ? await admin.findGroup(queue) : null;
-  return other === null ? group : refuse(notAQueue(queue, other.type));
+  return other === null ? group : throwProblem(notAQueue(queue, other.type));
 }
 
 export async function requireQueue(admin: Admin, queue: string): Promise<GroupDescription> {
-  return (await findQueue(admin, queue)) ?? refuse(unknownQueue(queue));
+  return (await findQueue(admin, queue)) ?? throwProblem(unknownQueue(queue));
 }
 
 /** Creates the queue, or applies the settings to it. Returns whether it was missing. */
@@ -62,23 +62,23 @@ export async function openQueue(store: QueueStore, queue: string): Promise<Queue
   try {
     await findTopic(admin.engine, queue);
   } catch (error) {
-    if ((foreseenProblem(error)?.status ?? 500) >= 500) throw error;
-    refuse(unknownQueue(queue, `queue ${queue} ${state}, and there is no topic of that name to create it from`));
+    if ((expectedProblem(error)?.status ?? 500) >= 500) throw error;
+    throwProblem(unknownQueue(queue, `queue ${queue} ${state}, and there is no topic of that name to create it from`));
   }
   try {
     if (!(await wasCreated(store, queue))) return await createQueue(store, queue, {});
     // Another process may have created it just now.
     const created = await readTarget(admin, queue);
     if (created.topics.length > 0) return created;
-    return refuse({
+    return throwProblem({
       ...unknownQueue(queue, `queue ${queue} was deleted, and a receive does not create it again`),
       hint: `PUT /queues/${queue} creates it and runs all of the topic's jobs again; {"from":"latest"} skips them`,
     });
   } catch (error) {
-    const problem = foreseenProblem(error);
+    const problem = expectedProblem(error);
     if (problem?.status !== 403) throw error;
     const detail = `queue ${queue} ${state}, and the caller may not create it: ${problem.detail}`;
-    return refuse({ ...problem, detail, hint: `an administrator can create it with PUT /queues/${queue}` });
+    return throwProblem({ ...problem, detail, hint: `an administrator can create it with PUT /queues/${queue}` });
   }
 }
 
@@ -121,7 +121,9 @@ async function createQueue(store: QueueStore, queue: string, body: CreateQueueBo
     return readTarget(admin, queue);
   };
   const target = await withSideEffects("possible", finish());
-  return target.topics.length > 0 ? target : refuse(unknownQueue(queue, `queue ${queue} was deleted concurrently`));
+  return target.topics.length > 0
+    ? target
+    : throwProblem(unknownQueue(queue, `queue ${queue} was deleted concurrently`));
 }
 
 /** A concurrent deletion of an earlier queue of this name may have removed the configs (QU5). */
@@ -164,18 +166,20 @@ function checkDeadLetterTopic(name: string, sources: readonly string[]): void {
   const hint = 'name another topic with {"dead_letter_topic":"..."}, or null to discard failed jobs';
   checkTopicField("dead_letter_topic", name, hint);
   if (sources.includes(name))
-    refuse(invalidSetting("dead_letter_topic", `the queue reads ${name}, so failed jobs would never leave it`, hint));
+    throwProblem(
+      invalidSetting("dead_letter_topic", `the queue reads ${name}, so failed jobs would never leave it`, hint),
+    );
 }
 
 function checkTopicField(field: string, name: string, hint: string): void {
   const error = isInternalTopic(name) ? `${name} is an internal topic` : checkTopicName(name);
-  if (error !== null) refuse(invalidSetting(field, error, hint));
+  if (error !== null) throwProblem(invalidSetting(field, error, hint));
 }
 
 function checkTopic({ queue, topics }: QueueTarget, requested: string | undefined): void {
   const names = topics.map(({ name }) => name);
   if (requested === undefined || names.includes(requested)) return;
-  refuse(
+  throwProblem(
     httpProblem({
       status: 409,
       slug: "queue-exists",

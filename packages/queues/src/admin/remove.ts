@@ -1,6 +1,6 @@
 /** Purges and deletes queues. Neither deletes a record or a topic. */
 import { findTopic, KafkaError } from "@vitrine/kafka-client";
-import { problemOf, refuse, withSideEffects } from "@vitrine/operations";
+import { problemOf, throwProblem, withSideEffects } from "@vitrine/operations";
 import type { QueueTarget } from "../backend.ts";
 import { notAQueue } from "../problems.ts";
 import { readTarget } from "../targets.ts";
@@ -23,7 +23,7 @@ export async function deleteQueue(store: QueueStore, queue: string): Promise<boo
   const { admin } = store;
   const group = await admin.findShareGroup(queue);
   const other = group === null ? await admin.findGroup(queue) : null;
-  if (other !== null) refuse(notAQueue(queue, other.type));
+  if (other !== null) throwProblem(notAQueue(queue, other.type));
   // An earlier release or a Kafka client may have created it.
   if (group !== null) await markCreated(store, queue);
   const deleteGroup = () => store.whileEmpty(queue, () => admin.deleteGroup(queue));
@@ -53,7 +53,7 @@ async function removeConfigs(store: QueueStore, queue: string): Promise<void> {
 function explainMembers(queue: string, action: string): (error: unknown) => never {
   return (error) => {
     if (!(error instanceof KafkaError) || error.failure.error !== "NON_EMPTY_GROUP") throw error;
-    return refuse({
+    return throwProblem({
       ...problemOf(error.failure),
       detail: `queue ${queue} cannot be ${action} while Kafka share consumers or other gateways are members of its group`,
       hint: `stop them first; GET /queues/${encodeURIComponent(queue)} lists them`,

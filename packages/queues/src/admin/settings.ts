@@ -1,7 +1,7 @@
 /** Queue settings are group configs. This file converts, reads and writes them. */
 import type { ChangeQueueBody, QueueSettings } from "@vitrine/api";
 import { type Admin, type Config, type ConfigChanges, KafkaError, pollUntil } from "@vitrine/kafka-client";
-import { problemOf, refuse, waitAtMost } from "@vitrine/operations";
+import { problemOf, throwProblem, waitAtMost } from "@vitrine/operations";
 
 export const CONFIG_OF = {
   lock_ms: "share.record.lock.duration.ms",
@@ -146,7 +146,7 @@ function explainBounds(error: unknown): never {
   if (field === undefined) throw error;
   const suffix = CONFIG_OF[field].slice("share.".length);
   const perJob = field === "lock_ms" ? "; a receive can request any lock duration with ?lock_ms=" : "";
-  return refuse({
+  return throwProblem({
     ...problemOf(error.failure),
     status: 422,
     hint: message.includes(overrideOf(CONFIG_OF[field]))

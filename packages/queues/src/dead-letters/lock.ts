@@ -1,7 +1,7 @@
 /** Changes to a queue's dead jobs exclude each other across processes (QD3). */
 import type { Engine } from "@vitrine/engine";
 import { Admin, GroupLock, pollUntil } from "@vitrine/kafka-client";
-import { refuse } from "@vitrine/operations";
+import { throwProblem } from "@vitrine/operations";
 import { redriveInProgress } from "./problems.ts";
 import { redriveGroup } from "./progress.ts";
 
@@ -18,9 +18,9 @@ export async function withRedriveLock<Result>(
   try {
     const acquire = async () => ((await lock.tryAcquire()) ? true : null);
     if ((await pollUntil(acquire, { timeoutMs: LOCK_WAIT_MS, backoffMs: 20 })) === null)
-      refuse(redriveInProgress(queue));
+      throwProblem(redriveInProgress(queue));
     return await change(async () => {
-      if (!(await lock.renew())) refuse(redriveInProgress(queue));
+      if (!(await lock.renew())) throwProblem(redriveInProgress(queue));
     });
   } finally {
     await lock.release();

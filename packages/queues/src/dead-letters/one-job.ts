@@ -1,6 +1,6 @@
 /** Retries or discards one dead job (QD8). */
 import type { Engine } from "@vitrine/engine";
-import { refuse, withSideEffects } from "@vitrine/operations";
+import { throwProblem, withSideEffects } from "@vitrine/operations";
 import { advance, isHandled } from "./handled.ts";
 import type { DeadLetter } from "./headers.ts";
 import { withRedriveLock } from "./lock.ts";
@@ -24,9 +24,9 @@ export function retryDeadJob(returning: Returning, at: Position): Promise<void> 
   return handle(returning.engine, returning.target, at, async (letter) => {
     const { jobs, outcomes } = await prepareJobs(returning, [letter], Infinity);
     const outcome = outcomes.get(letter) ?? (await returnJobs(returning, jobs))[0]!;
-    if (outcome.type === "needs_copy") refuse(needsCopy(letter.source));
-    if (outcome.type === "skipped") refuse(cannotReturn(outcome.reason));
-    if (outcome.type === "failed") refuse(outcome.problem);
+    if (outcome.type === "needs_copy") throwProblem(needsCopy(letter.source));
+    if (outcome.type === "skipped") throwProblem(cannotReturn(outcome.reason));
+    if (outcome.type === "failed") throwProblem(outcome.problem);
   });
 }
 
@@ -37,12 +37,12 @@ async function handle(
   retry: ((letter: DeadLetter) => Promise<void>) | null,
 ): Promise<void> {
   const { partition, offset } = at;
-  const topic = (await existingTopic(engine, deadLetterTopic)) ?? refuse(unknownDeadJob(queue, at));
+  const topic = (await existingTopic(engine, deadLetterTopic)) ?? throwProblem(unknownDeadJob(queue, at));
   await withRedriveLock(engine, queue, async (renewLock) => {
     const range = (await pendingRanges(engine, queue, topic, RETRY_MS)).find((one) => one.partition === partition);
-    if (range === undefined || offset >= range.to || isHandled(range, offset)) refuse(unknownDeadJob(queue, at));
+    if (range === undefined || offset >= range.to || isHandled(range, offset)) throwProblem(unknownDeadJob(queue, at));
     const { letters } = await readDeadLetters(engine, queue, topic, { partition, from: offset, to: offset + 1 });
-    const letter = letters[0] ?? refuse(unknownDeadJob(queue, at));
+    const letter = letters[0] ?? throwProblem(unknownDeadJob(queue, at));
     // Other records of the topic would otherwise hold the committed offset back.
     const head = await readDeadLetters(engine, queue, topic, range);
     const oldest = head.letters.find(({ record }) => record.offset !== offset && !isHandled(range, record.offset));

@@ -2,7 +2,7 @@
 import type { Uuid } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
 import { Admin, EARLIEST, fail, LATEST, retry, storableTopicId, unreadable } from "@vitrine/kafka-client";
-import { refuse } from "@vitrine/operations";
+import { throwProblem } from "@vitrine/operations";
 import { advance, decodeProgress, encodeProgress, type Progress } from "./handled.ts";
 import { tooScattered } from "./problems.ts";
 
@@ -77,7 +77,7 @@ export async function pendingRanges(
 /** Fails if the progress is too large to store. */
 export function metadataOf(queue: string, topic: TopicInfo, progress: Progress): string {
   const metadata = encodeProgress(storableTopicId(topic) ?? "", progress);
-  return metadata.length <= METADATA_LENGTH_MAX ? metadata : refuse(tooScattered(queue, progress.handled.length));
+  return metadata.length <= METADATA_LENGTH_MAX ? metadata : throwProblem(tooScattered(queue, progress.handled.length));
 }
 
 export function storeProgress(engine: Engine, queue: string, topic: TopicInfo, range: PendingRange) {

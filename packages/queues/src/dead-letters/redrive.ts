@@ -5,7 +5,7 @@
  */
 import type { Problem, RedriveReply } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/engine";
-import { refuse, withSideEffects } from "@vitrine/operations";
+import { throwProblem, withSideEffects } from "@vitrine/operations";
 import { unknownQueue } from "../problems.ts";
 import { countRanges } from "./count.ts";
 import { advance, isHandled } from "./handled.ts";
@@ -27,7 +27,9 @@ export async function redriveDeadJobs(returning: Returning, max: number): Promis
   if (topic === null || (await pendingRanges(engine, queue, topic, RETRY_MS)).length === 0) return nothing;
   // Every dead letter would be skipped as one of another topic, and so be discarded.
   if (target.topics.length === 0)
-    refuse(unknownQueue(queue, `queue ${queue} has no topic that the caller may describe, so no job can return to it`));
+    throwProblem(
+      unknownQueue(queue, `queue ${queue} has no topic that the caller may describe, so no job can return to it`),
+    );
   return withRedriveLock(engine, queue, (renew) => new Redrive(returning, topic, renew).run(max));
 }
 
@@ -111,6 +113,6 @@ class Redrive {
     const range = progress();
     if (range.from > before.from || !taken.every(staysDead))
       await storeProgress(engine, target.queue, this.#topic, range);
-    return blocking === null ? { range, next } : refuse(blocking);
+    return blocking === null ? { range, next } : throwProblem(blocking);
   }
 }

@@ -2,7 +2,7 @@
 import type { Acknowledgement, AcknowledgementResult, OpenJob, Problem, QueuePartition } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
 import { Admin, FRESHNESS_MS, untilMetadata } from "@vitrine/kafka-client";
-import { foreseenProblem, refuse, waitAtMost } from "@vitrine/operations";
+import { expectedProblem, throwProblem, waitAtMost } from "@vitrine/operations";
 import type { QueueBackend, QueueTarget, ReceivedJob, ReceiveOptions } from "../backend.ts";
 import { keyOf, partitionsOf } from "../native/leader-call.ts";
 import { decodeReceipt, type Receipt } from "../native/receipt.ts";
@@ -65,7 +65,7 @@ export class KafkaBackend implements QueueBackend {
         if (jobs !== null) return jobs;
       } catch (error) {
         if (isFirst || !(error instanceof StaleTargetError)) throw error;
-        refuse(unknownQueue(queue, `queue ${queue} or its topic was deleted during the wait`));
+        throwProblem(unknownQueue(queue, `queue ${queue} or its topic was deleted during the wait`));
       }
     }
     return [];
@@ -74,7 +74,7 @@ export class KafkaBackend implements QueueBackend {
   acknowledge(queue: string, acknowledgements: readonly Acknowledgement[]): Promise<AcknowledgementResult[]> {
     const results = acknowledgements.map((acknowledgement) =>
       this.#acknowledge(queue, acknowledgement).catch((error: unknown) => {
-        const problem = foreseenProblem(error);
+        const problem = expectedProblem(error);
         if (problem === null) throw error;
         return failedAcknowledgement(acknowledgement.receipt, problem);
       }),
@@ -108,9 +108,11 @@ export class KafkaBackend implements QueueBackend {
   async openJobs({ queue, topics }: QueueTarget, state: OpenJob["state"], max: number): Promise<OpenJob[]> {
     if (state === "delayed") return [];
     const hint = `GET /queues/${encodeURIComponent(queue)} shows the lag and the members`;
-    if (state === "waiting") refuse(unsupported("Apache Kafka does not report which jobs are waiting", hint));
+    if (state === "waiting") throwProblem(unsupported("Apache Kafka does not report which jobs are waiting", hint));
     if (await hasOtherMembers(new Admin(this.#engine), queue))
-      refuse(unsupported("Apache Kafka does not report which jobs other gateways and share consumers hold", hint));
+      throwProblem(
+        unsupported("Apache Kafka does not report which jobs other gateways and share consumers hold", hint),
+      );
     const jobs = openConsumers.of(this.#engine, queue).flatMap((consumer) => consumer.inFlight());
     return jobs.filter(({ topic }) => topics.some(({ name }) => name === topic)).slice(0, max);
   }
@@ -131,10 +133,11 @@ export class KafkaBackend implements QueueBackend {
 
   async #acknowledge(queue: string, acknowledgement: Acknowledgement): Promise<AcknowledgementResult> {
     const { receipt, action, delay_ms = 0 } = acknowledgement;
-    const position = decodeReceipt(queue, receipt) ?? refuse(invalidReceipt(queue));
-    if (action === "return") refuse(unsupported("Apache Kafka counts every delivery of a job", "release it instead"));
+    const position = decodeReceipt(queue, receipt) ?? throwProblem(invalidReceipt(queue));
+    if (action === "return")
+      throwProblem(unsupported("Apache Kafka counts every delivery of a job", "release it instead"));
     if (delay_ms > 0)
-      refuse(
+      throwProblem(
         unsupported(
           `delay_ms cannot be ${delay_ms}: Apache Kafka cannot delay a job`,
           "release it without a delay, or extend its lock by that time and let the lock end",

@@ -8,7 +8,7 @@ import {
   pollUntil,
   retry,
 } from "@vitrine/kafka-client";
-import { refuse, waitAtMost, withSideEffects } from "@vitrine/operations";
+import { throwProblem, waitAtMost, withSideEffects } from "@vitrine/operations";
 import { CONFIG_OF, COPY_RECORD, QUEUE_CONFIGS, readConfigs, settingsOf, writeConfigs } from "../admin/settings.ts";
 import type { QueueStore } from "../admin/store.ts";
 import { readDeadLetterTopic, writeDeadLetterTopic } from "./dead-letter-setting.ts";
@@ -75,7 +75,7 @@ export class KafkaStore implements QueueStore {
   async writeConfigs(queue: string, changes: ConfigChanges, topics: readonly string[]): Promise<void> {
     const deadLetterTopic = new Map(changes).get(DEAD_LETTER_TOPIC);
     if (typeof deadLetterTopic === "string" && topics.length === 0)
-      refuse(
+      throwProblem(
         unsupported(
           `queue ${queue} has no topic, so Apache Kafka cannot store its dead_letter_topic`,
           "set both with PUT",
@@ -98,7 +98,7 @@ export class KafkaStore implements QueueStore {
     const replicas = Number((await this.admin.brokerConfigs([STATE_REPLICAS])).get(STATE_REPLICAS)?.value);
     const { length } = engine.brokers();
     if (replicas > length)
-      refuse(noStateTopic(queue, `the topic needs ${replicas} brokers, and the cluster has ${length}`));
+      throwProblem(noStateTopic(queue, `the topic needs ${replicas} brokers, and the cluster has ${length}`));
   }
 
   async initialize(queue: string, offsets: readonly NewShareOffset[]): Promise<void> {
@@ -110,13 +110,14 @@ export class KafkaStore implements QueueStore {
     try {
       await retry(create, { timeoutMs: INITIALIZE_MS });
     } catch (error) {
-      if (error instanceof KafkaError && error.failure.retriable) refuse(noStateTopic(queue, error.failure.message));
+      if (error instanceof KafkaError && error.failure.retriable)
+        throwProblem(noStateTopic(queue, error.failure.message));
       // A gateway joins before it delivers, so a concurrent creation cannot reset a queue that is in use.
       if (!hasMembers(error) || !(await exists())) throw error;
     }
     // The coordinator lists the offsets only after it has responded.
     if ((await pollUntil(exists, { timeoutMs: INITIALIZE_MS })) === null)
-      refuse(noStateTopic(queue, "its start offsets were not initialized"));
+      throwProblem(noStateTopic(queue, "its start offsets were not initialized"));
   }
 
   /** The first attempt lets the cluster authorize the caller before any session is closed (QK10). */
@@ -138,7 +139,7 @@ export class KafkaStore implements QueueStore {
       const value = values.get(CONFIG_OF[field]);
       if (value === undefined || own.some(({ name }) => name === CONFIG_OF[field])) continue;
       if (value !== String(current[field]))
-        refuse(unsupported(`${field} cannot be ${value}: ${reason}`, `omit ${field}`));
+        throwProblem(unsupported(`${field} cannot be ${value}: ${reason}`, `omit ${field}`));
       values.delete(CONFIG_OF[field]);
     }
     if (current.dead_letter_topic === null) for (const name of [DEAD_LETTER_TOPIC, COPY_RECORD]) values.delete(name);

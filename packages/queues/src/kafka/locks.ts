@@ -3,7 +3,7 @@ import type { Acknowledgement } from "@vitrine/api";
 import type { NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { Backoff, fail, retry } from "@vitrine/kafka-client";
-import { foreseenProblem, refuse } from "@vitrine/operations";
+import { expectedProblem, throwProblem } from "@vitrine/operations";
 import { type LeaderError, permanentFailure, unavailable } from "../native/leader-call.ts";
 import { settleProblem } from "../problems.ts";
 import { type CachedSettings, cachedSettings } from "./cached-settings.ts";
@@ -16,7 +16,7 @@ const RENEW_RETRY_MS = 1_000;
 const ABANDON_RETRIES = {
   timeoutMs: 60_000,
   backoffMs: 1_000,
-  isRetriable: (error: unknown) => foreseenProblem(error)?.retriable === true,
+  isRetriable: (error: unknown) => expectedProblem(error)?.retriable === true,
 };
 /** The part of the broker's lock after which it is renewed. */
 export const RENEW_FRACTION = 1 / 3;
@@ -60,7 +60,7 @@ export class Locks {
       else if (action === "release") await this.#release(delivery, reason ?? RELEASED, "released");
       else if (action === "reject") await this.#reject(delivery, reason ?? REJECTED, "rejected");
       else if (!(await this.#renew(delivery)))
-        refuse(settleProblem("renewal_disabled", { ...delivery.at, offset: delivery.offset }));
+        throwProblem(settleProblem("renewal_disabled", { ...delivery.at, offset: delivery.offset }));
       const lockMs = lock_ms ?? this.#sessionAt(delivery.at.leader).lockMs;
       delivery.untilMs = performance.now() + lockMs;
       return delivery.outcome ?? lockMs;
@@ -163,8 +163,8 @@ export class Locks {
 
 function explain(cause: string): (error: unknown) => never {
   return (error) => {
-    const problem = foreseenProblem(error);
+    const problem = expectedProblem(error);
     if (problem === null) throw error;
-    return refuse({ ...problem, detail: `the job stays locked, because ${cause}: ${problem.detail}` });
+    return throwProblem({ ...problem, detail: `the job stays locked, because ${cause}: ${problem.detail}` });
   };
 }

@@ -1,7 +1,7 @@
 /** The share consumers of all principals in this process. It bounds their number, and closes them for a purge. */
 import type { OpenJob } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
-import { refuse } from "@vitrine/operations";
+import { throwProblem } from "@vitrine/operations";
 import { tooManyQueues } from "./problems.ts";
 
 /** Each has one share session per leader, of the 2,000 that a broker allows by default. */
@@ -25,7 +25,7 @@ class OpenConsumers {
 
   add(engine: Engine, queue: string, consumer: OpenConsumer): void {
     if (this.#consumers.size >= CONSUMERS_MAX)
-      void (this.#consumers.keys().find(({ isIdle }) => isIdle) ?? refuse(tooManyQueues(CONSUMERS_MAX))).close();
+      void (this.#consumers.keys().find(({ isIdle }) => isIdle) ?? throwProblem(tooManyQueues(CONSUMERS_MAX))).close();
     this.#consumers.set(consumer, keyOf(engine, queue));
   }
 

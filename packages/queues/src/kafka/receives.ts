@@ -1,7 +1,7 @@
 /** The receives of one consumer. They share its fetches, and are served in order of arrival (QK5). */
 import type { Engine } from "@vitrine/engine";
 import { fail, KafkaError, sleep } from "@vitrine/kafka-client";
-import { refuse } from "@vitrine/operations";
+import { throwProblem } from "@vitrine/operations";
 import { QUEUE_LIMITS } from "@vitrine/protocol/types";
 import type { QueueTarget, ReceivedJob, ReceiveOptions } from "../backend.ts";
 import { partitionsOf, permanentFailure, unavailable } from "../native/leader-call.ts";
@@ -43,7 +43,7 @@ export class Receives {
   }
 
   receive(options: ReceiveOptions): Promise<readonly ReceivedJob[]> {
-    if (this.#waiters.size >= WAITERS_MAX) refuse(tooManyWaiters(this.target.queue, WAITERS_MAX));
+    if (this.#waiters.size >= WAITERS_MAX) throwProblem(tooManyWaiters(this.target.queue, WAITERS_MAX));
     const { promise, resolve, reject } = Promise.withResolvers<readonly ReceivedJob[]>();
     const abort = () => waiter.finish([]);
     const waiter: Waiter = {

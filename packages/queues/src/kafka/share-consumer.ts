@@ -3,7 +3,7 @@ import type { Acknowledgement, OpenJob } from "@vitrine/api";
 import type { NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { Admin, isRetriable } from "@vitrine/kafka-client";
-import { refuse, waitAtMost } from "@vitrine/operations";
+import { throwProblem, waitAtMost } from "@vitrine/operations";
 import type { QueueTarget, ReceivedJob, ReceiveOptions } from "../backend.ts";
 import { readTarget, StaleTargetError } from "../targets.ts";
 import { Acquirer } from "./acquirer.ts";
@@ -73,7 +73,7 @@ export class ShareConsumer implements OpenConsumer {
     try {
       await this.#joined;
       if (options.lockMs !== null && !(await this.locks.settings.canRenew()))
-        refuse(
+        throwProblem(
           unsupported(
             "lock_ms needs lock renewal on Apache Kafka, and share.renew.acknowledge.enable is false",
             "omit lock_ms, or set that group config to true",

@@ -32,13 +32,13 @@ export function acquiredOffsets(
   let index = 0;
 
   const contentAt = (offset: number): Content => {
-    while (index < batches.length && batches[index]!.facts.lastOffset < offset) index++;
+    while (index < batches.length && batches[index]!.meta.lastOffset < offset) index++;
     const batch = batches[index];
     // The log may have a record there that the response lacks, so it must not be settled as a gap (KAFKA-19808).
     if (batch === undefined) return { action: { type: "return" }, gapsAfter: 0 };
-    if (!decoded.has(batch)) decoded.set(batch, decode(partitionKey, batch, batch.facts.lastOffset > lastAcquired));
+    if (!decoded.has(batch)) decoded.set(batch, decode(partitionKey, batch, batch.meta.lastOffset > lastAcquired));
     const all = decoded.get(batch)!;
-    if (all instanceof ProtocolError && offset >= batch.facts.baseOffset) {
+    if (all instanceof ProtocolError && offset >= batch.meta.baseOffset) {
       const reason = `the record batch cannot be decoded: ${all.message}`.slice(0, 200);
       return { action: { type: "release", delayMs: null, reason }, gapsAfter: 0 };
     }
@@ -47,7 +47,7 @@ export function acquiredOffsets(
       const record = recordForQueue(next, reader);
       return record === null ? { action: { type: "gap" }, gapsAfter: 0 } : { record };
     }
-    return { action: { type: "gap" }, gapsAfter: (next?.offset ?? batch.facts.lastOffset + 1) - offset - 1 };
+    return { action: { type: "gap" }, gapsAfter: (next?.offset ?? batch.meta.lastOffset + 1) - offset - 1 };
   };
 
   for (const { firstOffset, lastOffset, deliveryCount } of ranges)
@@ -58,7 +58,7 @@ export function acquiredOffsets(
 
 function decode(partitionKey: string, batch: BatchSlice, isNeededAgain: boolean) {
   try {
-    return batch.facts.isControl ? [] : CACHE.recordsOf(partitionKey, batch, isNeededAgain);
+    return batch.meta.isControl ? [] : CACHE.recordsOf(partitionKey, batch, isNeededAgain);
   } catch (error) {
     if (error instanceof ProtocolError) return error;
     throw error;

@@ -19,8 +19,8 @@ export class BatchCache {
   }
 
   /** Throws a ProtocolError if the batch cannot be decoded. */
-  recordsOf(partitionKey: string, { bytes, facts }: BatchSlice, isNeededAgain: boolean): readonly StoredRecord[] {
-    const key = `${partitionKey}/${facts.baseOffset}/${facts.leaderEpoch}/${facts.sizeBytes}/${facts.crc}`;
+  recordsOf(partitionKey: string, { bytes, meta }: BatchSlice, isNeededAgain: boolean): readonly StoredRecord[] {
+    const key = `${partitionKey}/${meta.baseOffset}/${meta.leaderEpoch}/${meta.sizeBytes}/${meta.crc}`;
     const cached = this.#entries.get(key);
     this.#remove(key);
     if (!isNeededAgain) return cached?.records ?? readRecords(bytes);

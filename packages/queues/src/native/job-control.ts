@@ -3,7 +3,7 @@ import { httpProblem, type Problem } from "@vitrine/api";
 import { type Uuid, VERSION, ZERO_UUID } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { brokerCall, pollUntil } from "@vitrine/kafka-client";
-import { refuse } from "@vitrine/operations";
+import { throwProblem } from "@vitrine/operations";
 import { ApiKey, JOB_CONTROL, jsonTag, newApiVersionsRequest, QUEUE_TAG, tagJson } from "@vitrine/protocol/types";
 import type { QueueTarget } from "../backend.ts";
 import type { JobSource } from "../dead-letters/headers.ts";
@@ -27,7 +27,7 @@ export class JobControl {
     const brokers = engine.brokers().filter(({ fenced }) => !fenced);
     const checks = brokers.map(async ({ id }) => {
       const response = await brokerCall(engine, ApiKey.ApiVersions, request, { node: id });
-      if (tagJson(response, QUEUE_TAG) !== JOB_CONTROL) refuse(notUpgraded(id));
+      if (tagJson(response, QUEUE_TAG) !== JOB_CONTROL) throwProblem(notUpgraded(id));
     });
     await Promise.all(checks);
     return new JobControl(engine);
@@ -45,9 +45,9 @@ export class JobControl {
 
   /** Succeeds for a job that is already waiting. */
   async runNow({ queue, topics }: QueueTarget, job: JobSource): Promise<void> {
-    const topicId = topics.find(({ name }) => name === job.topic)?.id ?? refuse(notDelayed(queue, job, "stale"));
+    const topicId = topics.find(({ name }) => name === job.topic)?.id ?? throwProblem(notDelayed(queue, job, "stale"));
     const settled = await this.#settler.settle(queue, { ...job, ...NO_DELIVERY, topicId }, { type: "run_now" });
-    if ("problem" in settled) refuse(settled.status ? notDelayed(queue, job, settled.status) : settled.problem);
+    if ("problem" in settled) throwProblem(settled.status ? notDelayed(queue, job, settled.status) : settled.problem);
   }
 }
 

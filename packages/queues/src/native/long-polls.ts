@@ -2,7 +2,7 @@
 import type { NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { Backoff } from "@vitrine/kafka-client";
-import { ProblemError, refuse } from "@vitrine/operations";
+import { ProblemError, throwProblem } from "@vitrine/operations";
 import type { ReceivedJob, ReceiveOptions } from "../backend.ts";
 import { tooManyWaiters, unknownQueue } from "../problems.ts";
 import type { JobSource } from "./job-source.ts";
@@ -53,7 +53,7 @@ export class LongPolls {
   }
 
   wait(options: ReceiveOptions, waitMs: number): Promise<readonly ReceivedJob[]> {
-    if (this.#waiters.size >= WAITERS_MAX) refuse(tooManyWaiters(this.#source.target.queue, WAITERS_MAX));
+    if (this.#waiters.size >= WAITERS_MAX) throwProblem(tooManyWaiters(this.#source.target.queue, WAITERS_MAX));
     const { promise, resolve, reject } = Promise.withResolvers<readonly ReceivedJob[]>();
     const expire = () => {
       waiter.isExpired = true;

@@ -1,7 +1,7 @@
 /** The queue backend for Vitrine's brokers, which lock jobs without a share session (`protocol/src/queue-tags.ts`). */
 import type { Acknowledgement, AcknowledgementResult, OpenJob, QueuePartition, QueueWorker } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
-import { refuse, waitAtMost } from "@vitrine/operations";
+import { throwProblem, waitAtMost } from "@vitrine/operations";
 import { QUEUE_LIMITS, type SettleAction } from "@vitrine/protocol/types";
 import type { QueueBackend, QueueTarget, ReceivedJob, ReceiveOptions } from "../backend.ts";
 import { failedAcknowledgement, invalidReceipt, tooLong } from "../problems.ts";
@@ -35,7 +35,7 @@ export class NativeBackend implements QueueBackend {
 
   receive(target: QueueTarget, options: ReceiveOptions): Promise<readonly ReceivedJob[]> {
     const { length } = options.worker;
-    if (length > QUEUE_LIMITS.workerLengthMax) refuse(tooLong("worker", length, QUEUE_LIMITS.workerLengthMax));
+    if (length > QUEUE_LIMITS.workerLengthMax) throwProblem(tooLong("worker", length, QUEUE_LIMITS.workerLengthMax));
     let receiver = this.#receivers.get(target.queue);
     if (receiver === undefined) {
       if (this.#receivers.size >= RECEIVERS_MAX)

@@ -2,7 +2,7 @@
 import type { NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import { Backoff, fail, FRESHNESS_MS, untilMetadata } from "@vitrine/kafka-client";
-import { refuse, waitAtMost } from "@vitrine/operations";
+import { throwProblem, waitAtMost } from "@vitrine/operations";
 import type { QueueTarget, ReceivedJob, ReceiveOptions } from "../backend.ts";
 import { workerBusy } from "../problems.ts";
 import { StaleTargetError } from "../targets.ts";
@@ -68,7 +68,7 @@ export class Receiver {
     await waitAtMost(OVERDUE_MS, this.#return(jobs.filter((job) => running > 0 || job !== alone)));
     if (running === 0) return [alone];
     this.#source.rewindTo(alone);
-    return refuse(workerBusy(this.#source.target.queue, running));
+    return throwProblem(workerBusy(this.#source.target.queue, running));
   }
 
   async #acquire(options: ReceiveOptions): Promise<readonly ReceivedJob[]> {

@@ -6,7 +6,7 @@ import {
 } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import { alterPartitionOutcomes, toAlterPartitionRequest } from "../leader/alter-partition-messages.ts";
-import { fetcherId, toFetchOpening, toFetchRequest, toPlannedAnswer } from "./fetch-messages.ts";
+import { fetcherId, toSessionRequest, toFetchRequest, toPlannedResponse } from "./fetch-messages.ts";
 import { partitionKey } from "./planned-fetch.ts";
 
 const TOPIC = Uuid("AAAAAAAAAAAAAAAAAAAAAQ");
@@ -33,7 +33,7 @@ test("F1 a fetch carries both follower positions, with the durable end offset in
   };
   const request = toFetchRequest(planned, { replicaId: 3, brokerEpoch: 44, directoryId: DIRECTORY });
   expect([fetcherId(request), request.replicaState.replicaEpoch]).toEqual([3, 44]);
-  expect(toFetchOpening(request)).toEqual({
+  expect(toSessionRequest(request)).toEqual({
     sessionId: 7,
     sessionEpoch: 3,
     brokerEpoch: 44,
@@ -56,7 +56,7 @@ test("F2 a response is split by partition", () => {
     sessionId: 7,
     responses: [newFetchResponseFetchableTopicResponse({ topicId: TOPIC, partitions: [data] })],
   });
-  const [reply] = toPlannedAnswer(response).partitions;
+  const [reply] = toPlannedResponse(response).partitions;
   expect(reply).toEqual({
     key: partitionKey({ topicId: TOPIC, index: 6 }),
     error: "OFFSET_OUT_OF_RANGE",

@@ -10,7 +10,7 @@ import {
   numberTag,
   tagNumber,
 } from "@vitrine/protocol/types";
-import type { PlannedFetchAnswer } from "./fetch-plan.ts";
+import type { PlannedFetchResponse } from "./fetch-plan.ts";
 import type { SessionRequest, FetchSpec } from "./fetch-session.ts";
 import { type PlannedFetch, type PlannedPartition, partitionKey } from "./planned-fetch.ts";
 
@@ -64,8 +64,8 @@ function toWirePartition(partition: PlannedPartition, replicaDirectoryId: Uuid):
 }
 
 /** Converts a leader's response to the form that the plan accepts. */
-export function toPlannedAnswer(response: FetchResponse): PlannedFetchAnswer {
-  const partitions: PlannedFetchAnswer["partitions"][number][] = [];
+export function toPlannedResponse(response: FetchResponse): PlannedFetchResponse {
+  const partitions: PlannedFetchResponse["partitions"][number][] = [];
   for (const topic of response.responses)
     for (const data of topic.partitions)
       partitions.push({
@@ -82,7 +82,7 @@ export function toPlannedAnswer(response: FetchResponse): PlannedFetchAnswer {
 /**
  * On the leader, converts a decoded Fetch request of any version for the session cache. Below v7, `session` is "none".
  */
-export function toFetchOpening(request: FetchRequest): SessionRequest {
+export function toSessionRequest(request: FetchRequest): SessionRequest {
   const partitions: FetchSpec[] = [];
   for (const { topicId, topic, partitions: requested } of request.topics)
     for (const partition of requested) partitions.push(toFetchSpec(topicId, topic, partition));

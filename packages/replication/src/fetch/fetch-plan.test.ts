@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { Disk } from "../../test/disk.ts";
 import { hasValidCrc, makeBatch, makeMarker } from "../../test/test-batch.ts";
 import { DiskLatency } from "../disk-latency.ts";
-import { FetchPlan, type PlannedFetchAnswer } from "./fetch-plan.ts";
+import { FetchPlan, type PlannedFetchResponse } from "./fetch-plan.ts";
 import { FetchPlans } from "./fetch-plans.ts";
 import { Partition } from "../partition.ts";
 import { partitionKey, type PlannedFetch } from "./planned-fetch.ts";
@@ -52,7 +52,7 @@ class Replica {
   }
 
   commit(): void {
-    this.disk.handOver();
+    this.disk.submitWrites();
     this.disk.commit();
   }
 }
@@ -70,9 +70,9 @@ function planned(...indexes: number[]) {
   return { replica, disk, plan, partitions, commit };
 }
 
-type Item = Partial<Omit<PlannedFetchAnswer["partitions"][number], "key">> & { index: number };
+type Item = Partial<Omit<PlannedFetchResponse["partitions"][number], "key">> & { index: number };
 
-function response(sessionId: number, ...items: Item[]): PlannedFetchAnswer {
+function response(sessionId: number, ...items: Item[]): PlannedFetchResponse {
   const data = { error: "NONE", highWatermark: 0, logStartOffset: 0, divergingEpoch: null, records: null } as const;
   return {
     error: "NONE",
@@ -99,10 +99,10 @@ test("F12 after a large response, the follower fetches ahead, then waits for its
   // The request that opens a session is not parked.
   expect([requested(first), first?.maxWaitMs]).toEqual([[[0, 0, 0]], 0]);
   expect(plan.next(0)).toBe(null);
-  plan.onAnswer(1, response(9, { index: 0, records: manyRecords(0) }), hasValidCrc, 0);
+  plan.onResponse(1, response(9, { index: 0, records: manyRecords(0) }), hasValidCrc, 0);
   const ahead = plan.next(0);
   expect([requested(ahead), ahead?.maxWaitMs]).toEqual([[[0, 1, 0]], 0]);
-  plan.onAnswer(2, response(9), hasValidCrc, 0);
+  plan.onResponse(2, response(9), hasValidCrc, 0);
   // The leader has no new data and the local disk is busy, so another fetch would only spin.
   expect(plan.next(0)).toBe(null);
   commit();
@@ -113,7 +113,7 @@ test("F12 after a large response, the follower fetches ahead, then waits for its
 test("F12 after a small response, the next fetch waits for the disk and reports the durable end offset", () => {
   const { commit, plan } = planned(0);
   plan.next(0);
-  plan.onAnswer(1, response(9, { index: 0, records: records(0) }), hasValidCrc, 0);
+  plan.onResponse(1, response(9, { index: 0, records: records(0) }), hasValidCrc, 0);
   expect(plan.next(0)).toBe(null);
   commit();
   const report = plan.next(0);
@@ -124,7 +124,7 @@ test("F12 with a slow disk, the fetch long-polls and durable end offsets are rep
   const { commit, disk, plan } = planned(0);
   for (let at = 0; at < 10; at++) disk.committed({ beganMs: 0, endedMs: 20 }, 20);
   const write = (requestId: number, offset: number, nowMs: number) =>
-    plan.onAnswer(requestId, response(9, { index: 0, records: records(offset) }), hasValidCrc, nowMs);
+    plan.onResponse(requestId, response(9, { index: 0, records: records(offset) }), hasValidCrc, nowMs);
   plan.next(0);
   write(1, 0, 0);
   commit();
@@ -145,7 +145,7 @@ test("F12 with a slow disk, the fetch long-polls and durable end offsets are rep
   expect(plan.next(60)?.maxWaitMs).toBe(500);
   commit();
   expect(plan.next(80)).toBe(null);
-  plan.onAnswer(report!.requestId, response(0, { index: 0 }), hasValidCrc, 81);
+  plan.onResponse(report!.requestId, response(0, { index: 0 }), hasValidCrc, 81);
   expect(requested(plan.next(81))).toEqual([[0, 3, 3]]);
 });
 
@@ -162,7 +162,7 @@ test("F12 a disk counts as slow by its reported latency, unless the CPUs are sat
 function waiting(...indexes: number[]) {
   const all = planned(...indexes);
   all.plan.next(0);
-  all.plan.onAnswer(1, response(9, ...indexes.map((index) => ({ index }))), hasValidCrc, 0);
+  all.plan.onResponse(1, response(9, ...indexes.map((index) => ({ index }))), hasValidCrc, 0);
   expect([requested(all.plan.next(0)), all.plan.next(0)]).toEqual([[], null]);
   return all;
 }
@@ -176,7 +176,7 @@ test("F13 added partitions overtake a parked request, and the new request lists 
   plan.add(replica.partition(3));
   expect(plan.next(1)).toBe(null);
   // The leader does not repeat data that it sent before the new request arrived.
-  plan.onAnswer(2, response(9, { index: 0, records: records(0) }, { index: 2, records: records(0) }), hasValidCrc, 2);
+  plan.onResponse(2, response(9, { index: 0, records: records(0) }, { index: 2, records: records(0) }), hasValidCrc, 2);
   expect(partitions.map(({ log }) => log.logEndOffset)).toEqual([1, 0]);
   expect(requested(plan.next(2))).toEqual([
     [3, 0, 0],
@@ -199,7 +199,7 @@ test("F15 many partitions join a session 250 at a time, and only the last reques
     const request = plan.next(0)!;
     reported.push([session(request), requested(request)?.length, request.maxWaitMs]);
     const responded = request.partitions.map(({ partitionIndex }) => ({ index: partitionIndex }));
-    plan.onAnswer(requestId, response(9, ...responded), hasValidCrc, 0);
+    plan.onResponse(requestId, response(9, ...responded), hasValidCrc, 0);
   }
   expect(reported).toEqual([
     [[0, 0], 250, 0],
@@ -211,7 +211,7 @@ test("F15 many partitions join a session 250 at a time, and only the last reques
 test("F15 a partition in the session does not wait behind those that have yet to join", () => {
   const { replica, plan, partitions } = waiting(0);
   for (let index = 1; index <= 1_500; index++) plan.add(replica.partition(index));
-  plan.onAnswer(2, response(9, { index: 0, records: records(0) }), hasValidCrc, 1);
+  plan.onResponse(2, response(9, { index: 0, records: records(0) }), hasValidCrc, 1);
   replica.commit();
   plan.onCommitted(partitions[0]!);
   const next = requested(plan.next(1));
@@ -222,10 +222,10 @@ test("F15 only changed partitions out of a thousand are visited, even when one i
   const { replica, plan, partitions } = planned(...Array.from({ length: 1_000 }, (_, index) => index));
   for (let requestId = 1; requestId <= 4; requestId++) {
     const joined = plan.next(0)!.partitions.map(({ partitionIndex }) => ({ index: partitionIndex }));
-    plan.onAnswer(requestId, response(9, ...joined), hasValidCrc, 0);
+    plan.onResponse(requestId, response(9, ...joined), hasValidCrc, 0);
   }
   expect([requested(plan.next(0)), plan.next(0)]).toEqual([[], null]);
-  plan.onAnswer(5, response(9, { index: 5, records: records(0) }), hasValidCrc, 1);
+  plan.onResponse(5, response(9, { index: 5, records: records(0) }), hasValidCrc, 1);
   expect(plan.changedCount).toBe(1);
   replica.commit();
   plan.onCommitted(partitions[5]!);
@@ -238,17 +238,17 @@ test("F15 only changed partitions out of a thousand are visited, even when one i
 test("F14 a failing partition backs off exponentially, and an idle partition's fetch does not delay its retry", () => {
   const { plan } = planned(0, 1);
   plan.next(0);
-  plan.onAnswer(1, response(9, { index: 0, error: "UNKNOWN_LEADER_EPOCH" }, { index: 1 }), hasValidCrc, 0);
+  plan.onResponse(1, response(9, { index: 0, error: "UNKNOWN_LEADER_EPOCH" }, { index: 1 }), hasValidCrc, 0);
   const without = plan.next(0);
   expect([
     requested(without),
     without?.forgotten.map(({ partitionIndex }) => partitionIndex),
     without?.maxWaitMs,
   ]).toEqual([[], [0], 20]);
-  plan.onAnswer(2, response(9), hasValidCrc, 20);
+  plan.onResponse(2, response(9), hasValidCrc, 20);
   const again = plan.next(20);
   expect(requested(again)).toEqual([[0, 0, 0]]);
-  plan.onAnswer(3, response(9, { index: 0, error: "UNKNOWN_LEADER_EPOCH" }), hasValidCrc, 21);
+  plan.onResponse(3, response(9, { index: 0, error: "UNKNOWN_LEADER_EPOCH" }), hasValidCrc, 21);
   expect(plan.next(21)?.maxWaitMs).toBe(40);
 });
 
@@ -267,14 +267,14 @@ test("F14 an unresponsive leader is retried after a backoff, which new metadata 
 test("F15 incremental fetches list only changes, and a lost session restarts with a full fetch carrying its id", () => {
   const { commit, plan } = planned(0, 1);
   expect(session(plan.next(0))).toEqual([0, 0]);
-  plan.onAnswer(1, response(9, { index: 0, records: manyRecords(0) }, { index: 1 }), hasValidCrc, 0);
+  plan.onResponse(1, response(9, { index: 0, records: manyRecords(0) }, { index: 1 }), hasValidCrc, 0);
   const second = plan.next(0);
   expect([session(second), requested(second)]).toEqual([[9, 1], [[0, 1, 0]]]);
-  plan.onAnswer(2, response(9), hasValidCrc, 0);
+  plan.onResponse(2, response(9), hasValidCrc, 0);
   commit();
   const third = plan.next(0);
   expect([session(third), requested(third)]).toEqual([[9, 2], [[0, 1, 1]]]);
-  plan.onAnswer(3, { error: "FETCH_SESSION_ID_NOT_FOUND", sessionId: 0, partitions: [] }, hasValidCrc, 0);
+  plan.onResponse(3, { error: "FETCH_SESSION_ID_NOT_FOUND", sessionId: 0, partitions: [] }, hasValidCrc, 0);
   const full = plan.next(0);
   expect([session(full), requested(full)]).toEqual([
     [9, 0],
@@ -288,7 +288,7 @@ test("F15 incremental fetches list only changes, and a lost session restarts wit
 test("F15 a leader whose session cache is full gets a full fetch every time", () => {
   const { plan } = planned(0);
   plan.next(0);
-  plan.onAnswer(1, response(0, { index: 0 }), hasValidCrc, 0);
+  plan.onResponse(1, response(0, { index: 0 }), hasValidCrc, 0);
   expect(session(plan.next(0))).toEqual([0, 0]);
 });
 
@@ -302,7 +302,7 @@ test("F2 after a leader change, the partition is fetched from the new leader and
   plans.sync(partition);
   const [toNew] = plans.next(0);
   expect([toOld?.leader, toNew?.leader]).toEqual([2, 3]);
-  plans.onAnswer({ leader: 2, requestId: 1 }, response(9, { index: 0, records: records(0) }), hasValidCrc, 1);
+  plans.onResponse({ leader: 2, requestId: 1 }, response(9, { index: 0, records: records(0) }), hasValidCrc, 1);
   expect(partition.log.logEndOffset).toBe(0);
   partition.close();
   plans.sync(partition);
@@ -313,12 +313,12 @@ test("F2 after a leader change, the partition is fetched from the new leader and
 test("F15 a partition that is re-added and removed before the next request leaves the session", () => {
   const { plan, partitions } = planned(0, 1);
   plan.next(0);
-  plan.onAnswer(1, response(9, { index: 0, records: manyRecords(0) }, { index: 1 }), hasValidCrc, 0);
+  plan.onResponse(1, response(9, { index: 0, records: manyRecords(0) }, { index: 1 }), hasValidCrc, 0);
   // This request is not parked, so it cannot be overtaken.
   expect(plan.next(0)?.maxWaitMs).toBe(0);
   plan.add(partitions[1]!);
   plan.remove(partitions[1]!);
-  plan.onAnswer(2, response(9, { index: 0, records: manyRecords(1) }), hasValidCrc, 1);
+  plan.onResponse(2, response(9, { index: 0, records: manyRecords(1) }), hasValidCrc, 1);
   expect(plan.next(1)?.forgotten.map(({ partitionIndex }) => partitionIndex)).toEqual([1]);
 });
 
@@ -326,8 +326,8 @@ test("F15 a partition that gets a stale response and is removed before the next 
   const { replica, plan, partitions } = waiting(0);
   plan.add(replica.partition(1));
   plan.next(1);
-  plan.onAnswer(2, response(9, { index: 0, records: records(0) }), hasValidCrc, 2);
-  plan.onAnswer(3, response(9, { index: 0, records: records(0) }), hasValidCrc, 2);
+  plan.onResponse(2, response(9, { index: 0, records: records(0) }), hasValidCrc, 2);
+  plan.onResponse(3, response(9, { index: 0, records: records(0) }), hasValidCrc, 2);
   plan.remove(partitions[0]!);
   replica.commit();
   expect(plan.next(3)?.forgotten.map(({ partitionIndex }) => partitionIndex)).toEqual([0]);

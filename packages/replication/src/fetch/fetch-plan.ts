@@ -67,11 +67,11 @@ export interface FollowerThrottle {
   /** Milliseconds until the partition may be fetched again; 0 = now. */
   pauseMs(partition: Partition, nowMs: number): number;
   /** Records the bytes received for a partition. */
-  took(partition: Partition, bytes: number, nowMs: number): void;
+  recordFetched(partition: Partition, bytes: number, nowMs: number): void;
 }
 
 /** The response to one request. */
-export interface PlannedFetchAnswer {
+export interface PlannedFetchResponse {
   /** The top-level error. */
   readonly error: FetchedData["error"];
   readonly sessionId: number;
@@ -184,9 +184,9 @@ export class FetchPlan {
   }
 
   /** Handles the response to the request with this id. Responses to abandoned requests are dropped. */
-  onAnswer(
+  onResponse(
     requestId: number,
-    response: PlannedFetchAnswer,
+    response: PlannedFetchResponse,
     verifyCrc: (batch: Uint8Array) => boolean,
     nowMs: number,
   ): void {
@@ -239,7 +239,7 @@ export class FetchPlan {
   }
 
   #applyPartitionData(
-    data: PlannedFetchAnswer["partitions"][number],
+    data: PlannedFetchResponse["partitions"][number],
     requestId: number,
     verifyCrc: (batch: Uint8Array) => boolean,
     nowMs: number,
@@ -247,7 +247,7 @@ export class FetchPlan {
     const entry = this.#entries.get(data.key);
     // A later request has changed this partition's position and will get its own response.
     if (!entry?.sessionPosition || entry.sentInRequestId > requestId) return;
-    if (this.#throttle?.isActive) this.#throttle.took(entry.partition, data.records?.byteLength ?? 0, nowMs);
+    if (this.#throttle?.isActive) this.#throttle.recordFetched(entry.partition, data.records?.byteLength ?? 0, nowMs);
     const outcome = entry.partition.onFetchResponse(data, entry.sessionPosition, verifyCrc);
     this.#changed.add(entry);
     switch (outcome.kind) {

@@ -5,7 +5,7 @@
 import type { NodeId } from "@vitrine/core";
 import { earliest } from "../deadline.ts";
 import { DiskLatency } from "../disk-latency.ts";
-import { FetchPlan, type FollowerThrottle, type PlannedFetchAnswer } from "./fetch-plan.ts";
+import { FetchPlan, type FollowerThrottle, type PlannedFetchResponse } from "./fetch-plan.ts";
 import type { Partition } from "../partition.ts";
 import type { PlannedFetch } from "./planned-fetch.ts";
 import type { ReplicationSettings } from "../settings.ts";
@@ -64,13 +64,13 @@ export class FetchPlans {
     return requests;
   }
 
-  onAnswer(
+  onResponse(
     to: { leader: NodeId; requestId: number },
-    response: PlannedFetchAnswer,
+    response: PlannedFetchResponse,
     verifyCrc: (batch: Uint8Array) => boolean,
     nowMs: number,
   ): void {
-    this.#plans.get(to.leader)?.onAnswer(to.requestId, response, verifyCrc, nowMs);
+    this.#plans.get(to.leader)?.onResponse(to.requestId, response, verifyCrc, nowMs);
   }
 
   onFailure(to: { leader: NodeId; requestId: number }, nowMs: number): void {

@@ -10,7 +10,7 @@ import {
 
 const TOPIC = Uuid("AAAAAAAAAAAAAAAAAAAAAQ");
 
-function sessions(options: { slots?: number; onNews?: (newsKey: string) => void } = {}) {
+function sessions(options: { slots?: number; onChange?: (changeKey: string) => void } = {}) {
   let id = 100;
   return new FetchSessions({ ...options, minEvictionMs: 1000, newSessionId: () => ++id });
 }
@@ -58,7 +58,7 @@ function begun(cache: FetchSessions, request: Partial<SessionRequest>, nowMs = 0
 }
 
 const responded = (context: FetchContext, ...results: PartitionSummary[]) =>
-  context.answer(results, (result) => result);
+  context.filterResponse(results, (result) => result);
 const indexes = (context: FetchContext) => context.partitions.map(({ partitionIndex }) => partitionIndex);
 
 test("F16 incremental requests and responses contain only changes (KIP-227)", () => {
@@ -147,7 +147,7 @@ test("F18 in a full cache, a follower evicts a consumer's session, and a consume
 
 test("F19 only changed partitions are visited in a session with thousands", () => {
   const woken: string[] = [];
-  const cache = sessions({ onNews: (newsKey) => void woken.push(newsKey) });
+  const cache = sessions({ onChange: (changeKey) => void woken.push(changeKey) });
   const all = Array.from({ length: 10_000 }, (_, index) => index);
   const first = begun(cache, { partitions: all.map((index) => spec(index)) });
   for (const requested of first.partitions) first.watch(requested, `log ${requested.partitionIndex}`);
@@ -157,7 +157,7 @@ test("F19 only changed partitions are visited in a session with thousands", () =
   woken.length = 0;
   cache.touch("log 7000");
   cache.touch("unwatched log");
-  expect([indexes(idle), woken]).toEqual([[7000], [idle.newsKey]]);
+  expect([indexes(idle), woken]).toEqual([[7000], [idle.changeKey]]);
   // The partition stays marked until it has nothing left to report.
   expect(responded(idle, summary(7000, { hasRecords: true })).results.length).toBe(1);
   const next = begun(cache, { sessionId: 101, sessionEpoch: 2, partitions: [spec(7000, 1)] });
@@ -171,7 +171,7 @@ test.each([
   { isFollower: false, wakeUps: 1 },
 ])("F20 progress is reported to every session, and wakes only a consumer's: %o", ({ isFollower, wakeUps }) => {
   const woken: string[] = [];
-  const cache = sessions({ onNews: (newsKey) => void woken.push(newsKey) });
+  const cache = sessions({ onChange: (changeKey) => void woken.push(changeKey) });
   const first = begun(cache, { isFollower, partitions: [spec(0)] });
   first.watch(first.partitions[0]!, "log");
   responded(first, summary(0));
@@ -186,11 +186,11 @@ test("F13 a parked request is superseded when its session gets another request o
   const first = begun(cache, { partitions: [spec(0), spec(1)] });
   const requested = first.partitions;
   const second = begun(cache, { sessionId: 101, sessionEpoch: 1, partitions: [spec(1)] });
-  expect([first.isOver, second.isOver]).toEqual([true, false]);
-  expect(requested.map((spec) => first.stands(spec))).toEqual([true, false]);
+  expect([first.isSuperseded, second.isSuperseded]).toEqual([true, false]);
+  expect(requested.map((spec) => first.isCurrentSpec(spec))).toEqual([true, false]);
   const laterRequest = second.partitions;
   begun(cache, { sessionId: 101, sessionEpoch: 0, partitions: [spec(0)] });
-  expect([second.isOver, laterRequest.some((spec) => second.stands(spec))]).toEqual([true, false]);
+  expect([second.isSuperseded, laterRequest.some((spec) => second.isCurrentSpec(spec))]).toEqual([true, false]);
 });
 
 test("F16 a partition that a Vitrine follower lists again is reported again, in case it discarded the response", () => {
@@ -202,7 +202,7 @@ test("F16 a partition that a Vitrine follower lists again is reported again, in 
 
 test("F13 a superseded request serves no position of its successor, and watches nothing in a closed session", () => {
   const woken: string[] = [];
-  const cache = sessions({ onNews: (newsKey) => void woken.push(newsKey) });
+  const cache = sessions({ onChange: (changeKey) => void woken.push(changeKey) });
   const first = begun(cache, { partitions: [spec(0)] });
   first.watch(spec(0), "log 0");
   const second = begun(cache, { sessionId: 101, sessionEpoch: 1, partitions: [spec(1)] });

@@ -68,21 +68,21 @@ export interface FetchContext {
    * In a session, the key passed to `onChange` when partitions are added. If null, the waiter watches each partition
    * itself.
    */
-  readonly newsKey: string | null;
+  readonly changeKey: string | null;
   /**
    * The session was closed or has received a later request. Respond to this one now, including only the partitions
    * whose session entry is still current.
    */
-  readonly isOver: boolean;
+  readonly isSuperseded: boolean;
   /** Whether no later request has changed the session's entry for this partition. */
-  stands(spec: FetchSpec): boolean;
+  isCurrentSpec(spec: FetchSpec): boolean;
   /** Registers the key by which `touch` refers to this partition. */
   watch(spec: FetchSpec, key: string): void;
   /**
    * Selects the partitions for the response, which in a session are those with new information. Call it once, when
    * building the response; it records what the fetcher will then know.
    */
-  answer<Result>(
+  filterResponse<Result>(
     results: readonly Result[],
     summaryOf: (result: Result) => PartitionSummary,
   ): { sessionId: number; results: Result[] };
@@ -113,7 +113,7 @@ interface CachedPartition {
 interface Session {
   readonly id: number;
   readonly owner: string;
-  readonly newsKey: string;
+  readonly changeKey: string;
   readonly isFollower: boolean;
   readonly usesTopicIds: boolean;
   readonly partitions: PartitionMap<CachedPartition>;
@@ -133,7 +133,7 @@ export interface FetchSessionOptions {
   /** Returns a random integer in [1, 2^31), so that ids do not repeat after a restart. */
   readonly newSessionId: () => number;
   /** A session changed, so requests that wait on its key should be rechecked. */
-  readonly onNews?: (newsKey: string) => void;
+  readonly onChange?: (changeKey: string) => void;
 }
 
 const EPOCH_LAST = 0x7fff_ffff;
@@ -142,7 +142,7 @@ export class FetchSessions {
   readonly #slots: number;
   readonly #minEvictionMs: number;
   readonly #newSessionId: () => number;
-  readonly #onChange: (newsKey: string) => void;
+  readonly #onChange: (changeKey: string) => void;
   /** Least recently used first. */
   readonly #sessions = new Map<number, Session>();
   readonly #watchers = new Map<string, CachedPartition[]>();
@@ -159,7 +159,7 @@ export class FetchSessions {
     this.#slots = options.slots ?? 1000;
     this.#minEvictionMs = options.minEvictionMs ?? 120_000;
     this.#newSessionId = options.newSessionId;
-    this.#onChange = options.onNews ?? (() => {});
+    this.#onChange = options.onChange ?? (() => {});
   }
 
   get size(): number {
@@ -176,7 +176,7 @@ export class FetchSessions {
     for (const cached of watchers) {
       const { session } = cached;
       session.changed.add(cached);
-      if (!isProgress || !session.isFollower) this.#onChange(session.newsKey);
+      if (!isProgress || !session.isFollower) this.#onChange(session.changeKey);
     }
   }
 
@@ -185,7 +185,7 @@ export class FetchSessions {
     for (const session of this.#sessions.values()) {
       if (session.isFollower) continue;
       for (const cached of session.partitions.values()) session.changed.add(cached);
-      this.#onChange(session.newsKey);
+      this.#onChange(session.changeKey);
     }
   }
 
@@ -217,7 +217,7 @@ export class FetchSessions {
     for (const spec of partitions) updatePartition(session, spec);
     for (const name of request.forgotten) this.#forget(session, name);
     // Wakes the session's previous request, if it is still parked, because this one supersedes it.
-    this.#onChange(session.newsKey);
+    this.#onChange(session.changeKey);
     return { ok: true, context: new SessionContext(session, false, this.#watch) };
   }
 
@@ -228,7 +228,7 @@ export class FetchSessions {
     const session: Session = {
       id,
       owner,
-      newsKey: `fetch-session ${id}`,
+      changeKey: `fetch-session ${id}`,
       isFollower: request.isFollower,
       usesTopicIds: request.partitions.some(usesTopicId),
       partitions: new PartitionMap(),
@@ -265,7 +265,7 @@ export class FetchSessions {
     session.isClosed = true;
     this.#sessions.delete(session.id);
     for (const cached of session.partitions.values()) this.#unwatch(cached);
-    this.#onChange(session.newsKey);
+    this.#onChange(session.changeKey);
   }
 
   #forget(session: Session, name: SessionRequest["forgotten"][number]): void {
@@ -288,7 +288,7 @@ export class FetchSessions {
 /** A class, because V8 creates an object literal with getters on a slow path, and there is one for every fetch. */
 class SessionContext implements FetchContext {
   readonly isEmpty: boolean;
-  readonly newsKey: string;
+  readonly changeKey: string;
   readonly throttledSessionId: number;
   readonly #session: Session;
   readonly #nextEpoch: number;
@@ -298,7 +298,7 @@ class SessionContext implements FetchContext {
   /** `isFull`: the request opens the session, so its response lists all partitions. */
   constructor(session: Session, isFull: boolean, watch: (cached: CachedPartition, key: string) => void) {
     this.isEmpty = session.partitions.isEmpty;
-    this.newsKey = session.newsKey;
+    this.changeKey = session.changeKey;
     // A throttled fetcher does not learn the id of a new session, and opens another with its next request.
     this.throttledSessionId = isFull ? 0 : session.id;
     this.#session = session;
@@ -309,15 +309,15 @@ class SessionContext implements FetchContext {
 
   get partitions(): readonly FetchSpec[] {
     const specs: FetchSpec[] = [];
-    if (!this.isOver) for (const cached of this.#session.changed) specs.push(cached.spec);
+    if (!this.isSuperseded) for (const cached of this.#session.changed) specs.push(cached.spec);
     return specs;
   }
 
-  get isOver(): boolean {
+  get isSuperseded(): boolean {
     return this.#session.isClosed || this.#session.nextEpoch !== this.#nextEpoch;
   }
 
-  stands(spec: FetchSpec): boolean {
+  isCurrentSpec(spec: FetchSpec): boolean {
     return !this.#session.isClosed && this.#session.partitions.get(spec)?.spec === spec;
   }
 
@@ -326,7 +326,7 @@ class SessionContext implements FetchContext {
     if (cached && !this.#session.isClosed) this.#watch(cached, key);
   }
 
-  answer<Result>(
+  filterResponse<Result>(
     results: readonly Result[],
     summaryOf: (result: Result) => PartitionSummary,
   ): { sessionId: number; results: Result[] } {
@@ -350,11 +350,11 @@ function sessionlessContext(partitions: readonly FetchSpec[]): FetchContext {
   return {
     partitions,
     isEmpty: partitions.length === 0,
-    newsKey: null,
-    isOver: false,
-    stands: () => true,
+    changeKey: null,
+    isSuperseded: false,
+    isCurrentSpec: () => true,
     watch() {},
-    answer: (results) => ({ sessionId: 0, results: [...results] }),
+    filterResponse: (results) => ({ sessionId: 0, results: [...results] }),
     throttledSessionId: 0,
   };
 }

@@ -5,8 +5,8 @@
  * log's durable end >= high watermark; the high watermark never decreases; at most one AlterPartition is in flight
  * (leader/isr.ts).
  */
-import { type BatchFacts, type ErrorName, type NodeId, Offset, invariant } from "@vitrine/core";
-import { isBatchError, patchBatch, readBatchFacts } from "@vitrine/protocol/batch";
+import { type BatchMetadata, type ErrorName, type NodeId, Offset, invariant } from "@vitrine/core";
+import { isBatchError, patchBatch, readBatchMetadata } from "@vitrine/protocol/batch";
 import { highWatermark } from "./high-watermark.ts";
 import { type ProposalResult, IsrState } from "./isr.ts";
 import { earliest } from "../deadline.ts";
@@ -73,20 +73,20 @@ export class Leader {
   append(request: LeaderAppend): AppendResult {
     const { log } = this.#context;
     if (request.acks === -1 && this.isr.committed.length < this.minIsr) return this.#notEnoughReplicas();
-    const checked = log.producers.check(request.facts);
+    const checked = log.producers.check(request.meta);
     if (checked.kind === "duplicate") {
       const { baseOffset, lastOffset, timestampMs: maxTimestampMs } = checked;
       return this.#accepted({ baseOffset, lastOffset, maxTimestampMs, duplicate: true });
     }
     if (checked.kind === "error") {
-      const { producerId, producerEpoch, baseSequence } = request.facts;
+      const { producerId, producerEpoch, baseSequence } = request.meta;
       const problem =
         checked.error === "INVALID_TXN_STATE"
           ? `sent a non-transactional batch to ${this.#context.label} while it has a transaction open there`
           : `sent sequence ${baseSequence} to ${this.#context.label} out of order`;
       return reject(checked.error, `producer ${producerId} (epoch ${producerEpoch}) ${problem}`);
     }
-    return this.#write(request.bytes, request.facts, request.nowMs);
+    return this.#write(request.bytes, request.meta, request.nowMs);
   }
 
   appendMarker(marker: TransactionMarkerSpec): AppendResult {
@@ -99,9 +99,9 @@ export class Leader {
       return reject(checked, `a transaction marker of ${producer} is older than that producer's state in ${label}`);
     }
     const bytes = this.#context.markerBatch(marker);
-    const facts = readBatchFacts(bytes);
-    invariant(!isBatchError(facts), "a transaction marker must be a valid batch");
-    return this.#write(bytes, facts, marker.nowMs);
+    const meta = readBatchMetadata(bytes);
+    invariant(!isBatchError(meta), "a transaction marker must be a valid batch");
+    return this.#write(bytes, meta, marker.nowMs);
   }
 
   #notEnoughReplicas(): AppendResult {
@@ -112,16 +112,16 @@ export class Leader {
     );
   }
 
-  #write(bytes: Uint8Array, asSent: BatchFacts, nowMs: number): AppendResult {
+  #write(bytes: Uint8Array, asSent: BatchMetadata, nowMs: number): AppendResult {
     const { log } = this.#context;
     for (const progress of this.#followers.values()) progress.beforeLeaderAppend(log.logEndOffset, nowMs);
     const baseOffset = log.logEndOffset;
     const lastOffset = Offset(baseOffset + (asSent.lastOffset - asSent.baseOffset));
     patchBatch(bytes, baseOffset, this.leaderEpoch);
-    const facts: BatchFacts = { ...asSent, baseOffset, lastOffset, leaderEpoch: this.leaderEpoch };
-    log.append({ facts, bytes });
+    const meta: BatchMetadata = { ...asSent, baseOffset, lastOffset, leaderEpoch: this.leaderEpoch };
+    log.append({ meta, bytes });
     this.#scheduleLagCheck(nowMs);
-    return this.#accepted({ baseOffset, lastOffset, maxTimestampMs: facts.maxTimestampMs, duplicate: false });
+    return this.#accepted({ baseOffset, lastOffset, maxTimestampMs: meta.maxTimestampMs, duplicate: false });
   }
 
   #accepted({

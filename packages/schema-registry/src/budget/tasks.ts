@@ -10,7 +10,7 @@ import {
   type EditableValue,
   type ParsedSchema,
   type SchemaMatch,
-  ValueFault,
+  InvalidValue,
 } from "@vitrine/formats/schema";
 import type { RegistrySettings } from "../types.ts";
 import type { SchemaSource } from "./schema-source.ts";
@@ -55,8 +55,8 @@ function compare(
   return { differences: found.map((one) => ({ ...one, path: truncated(one.path), detail: truncated(one.detail) })) };
 }
 
-function encoded(bytes: Uint8Array | ValueFault): Encoded {
-  return bytes instanceof ValueFault ? { fault: bytes.detail } : { bytes };
+function encoded(bytes: Uint8Array | InvalidValue): Encoded {
+  return bytes instanceof InvalidValue ? { fault: bytes.detail } : { bytes };
 }
 
 function encode(schema: ParsedSchema, json: string, toBytes: ParsedSchema["encode"]): Encoded {
@@ -90,7 +90,7 @@ function decode(
 ): { readonly json: string; readonly name: string | null } | Invalid {
   const read = schema.decodeText?.(bytes) ?? schema.decode(bytes);
   if (typeof read === "string") return { json: read, name: schema.name };
-  return read instanceof ValueFault
+  return read instanceof InvalidValue
     ? { fault: read.detail }
     : { json: formatEditable(read.value), name: read.name ?? schema.name };
 }
@@ -101,7 +101,7 @@ function decodeForEdit(
   bytes: Uint8Array,
 ): (EditableValue & { readonly exact: boolean; readonly name: string | null }) | Invalid {
   const read = schema.decodeForEdit(bytes);
-  if (read instanceof ValueFault) return { fault: read.detail };
+  if (read instanceof InvalidValue) return { fault: read.detail };
   const again = encodeEdited(schema, read);
   return {
     ...read,

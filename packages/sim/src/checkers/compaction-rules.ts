@@ -56,8 +56,8 @@ export class CompactionRules {
     const log = node.options.disk.logs.get(key)!;
     const ledger = this.#world.ledger(key);
     const found = new Map<string, number>();
-    for (const { bytes, facts } of log.batches) {
-      if (facts.lastOffset >= log.cleanedTo) break;
+    for (const { bytes, meta } of log.batches) {
+      if (meta.lastOffset >= log.cleanedTo) break;
       for (const record of readRecords(bytes)) {
         if (record.key === null) continue;
         const text = textOf(record.key);

@@ -91,17 +91,17 @@ export class Checkers {
         // Replicas compact independently, so each must hold a subset of the committed records. S48 checks completeness.
         this.#compaction.checkFinalState(node, key);
         for (const batch of has) {
-          const entry = ledger.at(batch.facts.baseOffset);
+          const entry = ledger.at(batch.meta.baseOffset);
           invariant(
             entry && ledger.isSame(entry, batch),
-            `S23 replica ${id} of ${name} differs at ${batch.facts.baseOffset}`,
+            `S23 replica ${id} of ${name} differs at ${batch.meta.baseOffset}`,
           );
         }
         continue;
       }
       const expected = ledger.entries.filter((entry) => entry.baseOffset >= log.logStartOffset);
       const differs = expected.findIndex(
-        (entry, at) => has[at]?.facts.baseOffset !== entry.baseOffset || has[at]?.facts.crc !== entry.crc,
+        (entry, at) => has[at]?.meta.baseOffset !== entry.baseOffset || has[at]?.meta.crc !== entry.crc,
       );
       invariant(
         differs === -1 && has.length === expected.length,

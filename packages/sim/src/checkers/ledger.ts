@@ -33,7 +33,7 @@ export class Ledger {
 
   /** Records or verifies a batch that is below some replica's high watermark. Returns whether it is new. */
   committed(batch: Batch, where: string): boolean {
-    const { baseOffset, lastOffset, leaderEpoch, crc } = batch.facts;
+    const { baseOffset, lastOffset, leaderEpoch, crc } = batch.meta;
     const known = this.#atBase.get(baseOffset);
     if (known) {
       const same = this.isSame(known, batch);
@@ -60,8 +60,8 @@ export class Ledger {
   }
 
   /** Whether a batch is the committed one, or what compaction left of it. */
-  isSame(entry: Entry, { facts, bytes }: Batch): boolean {
-    const { baseOffset, lastOffset, leaderEpoch, crc } = facts;
+  isSame(entry: Entry, { meta, bytes }: Batch): boolean {
+    const { baseOffset, lastOffset, leaderEpoch, crc } = meta;
     if (entry.baseOffset !== baseOffset || entry.epoch !== leaderEpoch || entry.end !== lastOffset + 1) return false;
     return entry.crc === crc || (this.#compacts && isPartOf(entry.bytes, bytes));
   }
@@ -96,7 +96,7 @@ export function batchesOf(
   // The disk still has the batches of a pending truncation, so it is consulted only below the in-memory tail.
   const stored = memoryFrom > first ? node.disk.logs.get(key)?.batches : undefined;
   const onDisk = (stored ?? []).filter(
-    ({ facts }) => facts.lastOffset >= first && facts.lastOffset < Math.min(memoryFrom, upTo),
+    ({ meta }) => meta.lastOffset >= first && meta.lastOffset < Math.min(memoryFrom, upTo),
   );
   const read = memoryFrom < upTo ? log.readTail({ ...spec, from: Offset(memoryFrom) }) : null;
   return read?.kind === "batches" ? [...onDisk, ...read.batches] : onDisk;

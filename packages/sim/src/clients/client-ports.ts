@@ -1,5 +1,5 @@
 /** The interface through which simulated clients use their run. */
-import type { Chance } from "../seeded-random.ts";
+import type { SeededRandom } from "../seeded-random.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { HistoryOp } from "../history.ts";
 import type { VirtualTime } from "../cluster/scheduler.ts";
@@ -21,7 +21,7 @@ export interface ClientOptions {
 export interface ClientPorts {
   readonly cluster: Cluster;
   readonly time: VirtualTime;
-  readonly chance: Chance;
+  readonly rng: SeededRandom;
   readonly history: HistoryOp[];
   readonly options: ClientOptions;
   readonly targets: readonly Target[];

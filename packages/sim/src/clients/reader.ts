@@ -18,17 +18,17 @@ export class Reader {
   }
 
   next(): void {
-    const { cluster, time, chance } = this.#ports;
+    const { cluster, time, rng } = this.#ports;
     if (!this.#onEnd && !this.#ports.isReading()) return;
     const leader = this.#ports.believedLeader(this.#target);
     const at = this.#offset;
     cluster.call(leader, fetch(this.#target, at, this.#onEnd ? 0 : 150), 1200, (result) => {
-      if (!result.ok) return void time.after(chance.between(5, 80), () => this.next());
+      if (!result.ok) return void time.after(rng.between(5, 80), () => this.next());
       const { error, highWatermark, records } = fetchOutcome(result.body, at);
       this.#recordPoll(records);
       const isAtEnd = this.#onEnd && error === "NONE" && records.length === 0 && this.#offset >= highWatermark;
       if (isAtEnd) this.#onEnd?.();
-      else time.after(records.length > 0 ? chance.between(0, 5) : chance.between(5, 60), () => this.next());
+      else time.after(records.length > 0 ? rng.between(0, 5) : rng.between(5, 60), () => this.next());
     });
   }
 

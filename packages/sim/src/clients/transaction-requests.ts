@@ -144,14 +144,14 @@ export function committedRead(body: unknown, fetchOffset: number): CommittedRead
   const skipped = new Set<number>();
   let next = fetchOffset;
   if (error === "NONE" && partition?.records)
-    for (const { facts, bytes } of splitBatches(partition.records).batches) {
-      while (aborted[0] && aborted[0].firstOffset <= facts.lastOffset) skipped.add(aborted.shift()!.producerId);
-      if (facts.isControl) {
-        if (readControlBatch(bytes)[0]?.type === "ABORT") skipped.delete(facts.producerId);
-      } else if (!skipped.has(facts.producerId))
+    for (const { meta, bytes } of splitBatches(partition.records).batches) {
+      while (aborted[0] && aborted[0].firstOffset <= meta.lastOffset) skipped.add(aborted.shift()!.producerId);
+      if (meta.isControl) {
+        if (readControlBatch(bytes)[0]?.type === "ABORT") skipped.delete(meta.producerId);
+      } else if (!skipped.has(meta.producerId))
         for (const { offset, value } of readRecords(bytes))
           if (offset >= fetchOffset) records.push({ offset, value: decoder.decode(value ?? new Uint8Array(0)) });
-      next = facts.lastOffset + 1;
+      next = meta.lastOffset + 1;
     }
   return { error, records, next, lastStableOffset, highWatermark };
 }

@@ -49,10 +49,10 @@ export class TransactionWorkload {
   }
 
   #follow(partition: number, offset: number): void {
-    const { time, chance } = this.#ports;
+    const { time, rng } = this.#ports;
     this.#read(partition, offset, ({ records, next }) => {
       for (const { offset: at, value } of records) this.#seen.set(`${partition} ${at}`, value);
-      if (this.#ports.isActive()) time.after(chance.between(5, 60), () => this.#follow(partition, next));
+      if (this.#ports.isActive()) time.after(rng.between(5, 60), () => this.#follow(partition, next));
     });
   }
 

@@ -4,7 +4,7 @@
  */
 import { invariant, type ErrorName } from "@vitrine/core";
 import type { ApiRequest } from "@vitrine/broker";
-import type { Chance } from "../seeded-random.ts";
+import type { SeededRandom } from "../seeded-random.ts";
 import {
   commitOutcome,
   committedOffset,
@@ -32,7 +32,7 @@ import {
 export interface TransactionalProducerPorts {
   readonly cluster: Cluster;
   readonly time: VirtualTime;
-  readonly chance: Chance;
+  readonly rng: SeededRandom;
   readonly replicationFactor: number;
   /** The leader according to some broker's possibly stale metadata. */
   leaderOf(topic: string, partition: number): number;
@@ -93,13 +93,13 @@ export class TransactionalProducer {
   }
 
   next(): void {
-    const { time, chance } = this.#ports;
+    const { time, rng } = this.#ports;
     this.isBusy = false;
-    time.after(chance.between(2, 60), () => {
+    time.after(rng.between(2, 60), () => {
       if (!this.#ports.isActive()) return;
       this.isBusy = true;
       // Occasionally reinitialize, to simulate another instance taking over the transactional id.
-      if (this.#identity === null || chance.percent(10)) this.#init();
+      if (this.#identity === null || rng.percent(10)) this.#init();
       else this.#transact(this.#identity);
     });
   }
@@ -132,9 +132,9 @@ export class TransactionalProducer {
 
   /** Fetches the group's committed offset, once it is stable. */
   offset(onOffset: (offset: number) => void): void {
-    const { cluster, time, chance } = this.#ports;
+    const { cluster, time, rng } = this.#ports;
     const again = () => void time.after(30, () => this.offset(onOffset));
-    cluster.call(chance.pick(cluster.brokers).id, findCoordinator(this.#groupId), REQUEST_TIMEOUT_MS, (found) => {
+    cluster.call(rng.pick(cluster.brokers).id, findCoordinator(this.#groupId), REQUEST_TIMEOUT_MS, (found) => {
       const coordinator = found.ok ? coordinatorOutcome(found.body) : -1;
       if (coordinator < 0) return again();
       cluster.call(coordinator, committedOffset(this.#groupId, TOPIC, true), REQUEST_TIMEOUT_MS, (result) => {
@@ -160,7 +160,7 @@ export class TransactionalProducer {
   /** Writes as a zombie producer that does not know it was fenced (S54). */
   #writeAs(replaced: Identity): void {
     const { cluster, time } = this.#ports;
-    const partition = this.#ports.chance.pick(PARTITIONS);
+    const partition = this.#ports.rng.pick(PARTITIONS);
     const batch = {
       values: [`${REPLACED} ${this.id}`],
       sequence: this.#sequences.get(partition) ?? 0,
@@ -177,18 +177,18 @@ export class TransactionalProducer {
   }
 
   #transact(identity: Identity): void {
-    const { chance } = this.#ports;
+    const { rng } = this.#ports;
     const number = this.transactions.length;
     // Occasionally abort an empty transaction, as KIP-890 allows.
-    if (this.#flow === "new" && chance.percent(10)) return this.#abortEmpty(identity);
-    const partitions = chance.percent(60) ? PARTITIONS : [chance.pick(PARTITIONS)];
+    if (this.#flow === "new" && rng.percent(10)) return this.#abortEmpty(identity);
+    const partitions = rng.percent(60) ? PARTITIONS : [rng.pick(PARTITIONS)];
     const values = new Map(
       partitions.map((partition) => [
         partition,
-        Array.from({ length: 1 + chance.below(3) }, (_, at) => `${this.id}-${number}-${partition}-${at}`),
+        Array.from({ length: 1 + rng.below(3) }, (_, at) => `${this.id}-${number}-${partition}-${at}`),
       ]),
     );
-    const hasOffset = chance.percent(40);
+    const hasOffset = rng.percent(40);
     const transaction: Transaction = { number, values, hasOffset, outcome: "aborted" };
     this.transactions.push(transaction);
     const steps = [
@@ -197,7 +197,7 @@ export class TransactionalProducer {
     ];
     const go = () => {
       const step = steps.shift();
-      if (!step) return this.#end(identity, transaction, chance.percent(75));
+      if (!step) return this.#end(identity, transaction, rng.percent(75));
       step((error) => {
         // After an error, reinitializing aborts the open transaction.
         if (error === "NONE") go();
@@ -252,14 +252,14 @@ export class TransactionalProducer {
   }
 
   #sendToGroup(request: ApiRequest, onError: (error: string) => void): void {
-    const { cluster, chance } = this.#ports;
-    cluster.call(chance.pick(cluster.brokers).id, findCoordinator(this.#groupId), REQUEST_TIMEOUT_MS, (found) => {
+    const { cluster, rng } = this.#ports;
+    cluster.call(rng.pick(cluster.brokers).id, findCoordinator(this.#groupId), REQUEST_TIMEOUT_MS, (found) => {
       const coordinator = found.ok ? coordinatorOutcome(found.body) : -1;
       // Only a lookup creates the offsets topic.
       if (coordinator < 0) return void this.#ports.time.after(30, () => this.#sendToGroup(request, onError));
       let isFirst = true;
       this.#sendWithRetry(request, commitOutcome, onError, () => {
-        const at = isFirst ? coordinator : chance.pick(cluster.brokers).id;
+        const at = isFirst ? coordinator : rng.pick(cluster.brokers).id;
         isFirst = false;
         return at;
       });
@@ -273,10 +273,9 @@ export class TransactionalProducer {
     onFinal: (error: string, body: unknown) => void,
     find: () => number = () => this.#coordinator,
   ): void {
-    const { cluster, time, chance } = this.#ports;
+    const { cluster, time, rng } = this.#ports;
     const to = find();
-    const again = () =>
-      void time.after(chance.between(5, 60), () => this.#sendWithRetry(request, errorOf, onFinal, find));
+    const again = () => void time.after(rng.between(5, 60), () => this.#sendWithRetry(request, errorOf, onFinal, find));
     if (to < 0) return this.#lookUp(again);
     cluster.call(to, request, REQUEST_TIMEOUT_MS, (result) => {
       const error = result.ok ? errorOf(result.body) : result.reason;
@@ -287,8 +286,8 @@ export class TransactionalProducer {
   }
 
   #lookUp(onDone: () => void): void {
-    const { cluster, chance } = this.#ports;
-    cluster.call(chance.pick(cluster.brokers).id, findTransactionCoordinator(this.id), REQUEST_TIMEOUT_MS, (result) => {
+    const { cluster, rng } = this.#ports;
+    cluster.call(rng.pick(cluster.brokers).id, findTransactionCoordinator(this.id), REQUEST_TIMEOUT_MS, (result) => {
       this.#coordinator = result.ok ? coordinatorOutcome(result.body) : -1;
       onDone();
     });

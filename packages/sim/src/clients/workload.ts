@@ -3,7 +3,7 @@
  * clients, they trust the possibly stale metadata of any node and retry on errors. Their results form the history.
  */
 import type { Checkers } from "../checkers/index.ts";
-import type { Chance } from "../seeded-random.ts";
+import type { SeededRandom } from "../seeded-random.ts";
 import { countDown, ensureTopic } from "./client-calls.ts";
 import { COMPACTED, createTopic } from "./client-requests.ts";
 import type { ClientOptions, ClientPorts, Target } from "./client-ports.ts";
@@ -39,7 +39,7 @@ export class Workload {
   readonly #options: WorkloadOptions;
   readonly #cluster: Cluster;
   readonly #time: VirtualTime;
-  readonly #rng: Chance;
+  readonly #rng: SeededRandom;
   readonly #checkers: Checkers;
   readonly #onFailure: (error: unknown) => void;
   readonly #committers: readonly Committer[];
@@ -60,7 +60,7 @@ export class Workload {
     ports: {
       cluster: Cluster;
       time: VirtualTime;
-      chance: Chance;
+      rng: SeededRandom;
       checkers: Checkers;
       onFailure: (error: unknown) => void;
     },
@@ -68,13 +68,13 @@ export class Workload {
     this.#options = options;
     this.#cluster = ports.cluster;
     this.#time = ports.time;
-    this.#rng = ports.chance.stream("workload");
+    this.#rng = ports.rng.stream("workload");
     this.#checkers = ports.checkers;
     this.#onFailure = ports.onFailure;
     const committing = {
       ...ports,
       // A separate random stream, so that committers do not affect the writers' and readers' choices.
-      chance: ports.chance.stream("committers"),
+      rng: ports.rng.stream("committers"),
       world: ports.checkers.world,
       pauseMs: [5, 120] as const,
       topic: () => this.targets[0]?.topic ?? null,
@@ -83,14 +83,14 @@ export class Workload {
     };
     const transacting = {
       ...committing,
-      chance: ports.chance.stream("transactors"),
+      rng: ports.rng.stream("transactors"),
       replicationFactor: options.replicationFactor,
       leaderOf: (topic: string, partition: number) => this.#believedLeader({ topic, partition }),
     };
     this.#transactors = new TransactionWorkload(transacting, options.transactors);
-    this.#groups = new GroupWorkload({ ...transacting, chance: ports.chance.stream("sharers") }, options.groups);
+    this.#groups = new GroupWorkload({ ...transacting, rng: ports.rng.stream("sharers") }, options.groups);
     const isWriting = () => this.#writing || this.#busyWriters > 0;
-    const queuePorts = { ...transacting, chance: ports.chance.stream("queue"), isWriting };
+    const queuePorts = { ...transacting, rng: ports.rng.stream("queue"), isWriting };
     this.#queue = options.hasQueue ? new ShareWorkload(queuePorts) : null;
     this.#committers = Array.from({ length: options.committers }, (_, at) => new Committer(committing, `g${at}`));
   }
@@ -176,7 +176,7 @@ export class Workload {
     return {
       cluster: this.#cluster,
       time: this.#time,
-      chance: this.#rng,
+      rng: this.#rng,
       history: this.history,
       options: this.#options,
       targets: this.targets,

@@ -1,4 +1,4 @@
-import type { Chance } from "../seeded-random.ts";
+import type { SeededRandom } from "../seeded-random.ts";
 import { produce, produceOutcome } from "./client-requests.ts";
 import type { ClientPorts, Target } from "./client-ports.ts";
 import type { SendOp } from "../history.ts";
@@ -24,7 +24,7 @@ export class Writer {
   readonly #acks: -1 | 1;
   readonly #isIdempotent: boolean;
   readonly #producerId: number;
-  readonly #codecs: Chance;
+  readonly #codecs: SeededRandom;
   #sequence = 0;
   #count = 0;
   #processes = 0;
@@ -32,20 +32,20 @@ export class Writer {
   constructor(ports: ClientPorts, name: string) {
     this.#ports = ports;
     this.#name = name;
-    this.#target = ports.chance.pick(ports.targets);
-    this.#acks = ports.chance.percent(ports.options.weakPercent) ? 1 : -1;
-    this.#isIdempotent = this.#acks === -1 && ports.chance.percent(60);
+    this.#target = ports.rng.pick(ports.targets);
+    this.#acks = ports.rng.percent(ports.options.weakPercent) ? 1 : -1;
+    this.#isIdempotent = this.#acks === -1 && ports.rng.percent(60);
     this.#producerId = this.#isIdempotent ? ports.newProducerId() : -1;
     // A separate random stream, so that choosing codecs does not affect other choices.
-    this.#codecs = ports.chance.stream(`codecs of ${name}`);
+    this.#codecs = ports.rng.stream(`codecs of ${name}`);
   }
 
   next(): void {
-    const { time, chance, options } = this.#ports;
-    time.after(chance.between(options.pauseMs[0], options.pauseMs[1]), () => {
+    const { time, rng, options } = this.#ports;
+    time.after(rng.between(options.pauseMs[0], options.pauseMs[1]), () => {
       if (!this.#ports.isWriting()) return;
       this.#ports.busy(1);
-      const values = Array.from({ length: 1 + chance.below(3) }, () => `${this.#name}-${++this.#count}`);
+      const values = Array.from({ length: 1 + rng.below(3) }, () => `${this.#name}-${++this.#count}`);
       this.#attempt(values, false);
     });
   }
@@ -108,8 +108,8 @@ export class Writer {
   }
 
   #again(values: readonly string[], mayBeWritten: boolean): void {
-    const { time, chance } = this.#ports;
-    time.after(chance.between(5, 60), () => {
+    const { time, rng } = this.#ports;
+    time.after(rng.between(5, 60), () => {
       if (this.#ports.isWriting()) this.#attempt(values, mayBeWritten);
       else this.#end(values, mayBeWritten ? "info" : "fail", null);
     });

@@ -3,7 +3,7 @@ import type { ApiRequest, PeerEndpoint, Reply } from "@vitrine/broker";
 import { ANONYMOUS, randomUuid, type NodeId } from "@vitrine/core";
 import type { ClientConnection } from "./client-connection.ts";
 import { COPYING, ENCODING } from "./transfer.ts";
-import type { Chance } from "../seeded-random.ts";
+import type { SeededRandom } from "../seeded-random.ts";
 import { plantInCarrier, type Bugs } from "../faults/planted-bugs.ts";
 import type { VirtualTime } from "./scheduler.ts";
 import { type DiskFaults, SimDisk } from "./sim-disk.ts";
@@ -37,7 +37,7 @@ export interface ClusterOptions {
   readonly bugs: Bugs;
   readonly onTurn: (node: SimNode) => void;
   readonly onFatal: (node: SimNode, reason: string) => void;
-  readonly note: (line: string) => void;
+  readonly trace: (line: string) => void;
 }
 
 /** The outcome of a client's call. A refused connection guarantees that it had no effect. */
@@ -50,25 +50,25 @@ export class Cluster {
   readonly net: SimNetwork;
   readonly options: ClusterOptions;
   readonly #time: VirtualTime;
-  readonly #rng: Chance;
+  readonly #rng: SeededRandom;
 
-  constructor(options: ClusterOptions, time: VirtualTime, chance: Chance) {
+  constructor(options: ClusterOptions, time: VirtualTime, rng: SeededRandom) {
     this.options = options;
     this.#time = time;
-    this.#rng = chance.stream("clients");
+    this.#rng = rng.stream("clients");
     const carrier = plantInCarrier(options.encode ? ENCODING : COPYING, options.bugs);
-    this.net = new SimNetwork({ time, chance: chance.stream("net"), carrier, faults: options.net });
+    this.net = new SimNetwork({ time, rng: rng.stream("net"), carrier, faults: options.net });
     const brokerIds = Array.from({ length: options.brokers }, (_, index) => index + 1);
     const controllerIds =
       options.controllers > 0 ? Array.from({ length: options.controllers }, (_, index) => index + 101) : brokerIds;
     const voters = controllerIds.map((nodeId): PeerEndpoint => ({ nodeId, host: "sim", port: 9100 + nodeId }));
     const ids = [...new Set([...brokerIds, ...controllerIds])];
     this.nodes = ids.map((nodeId) => {
-      const own = chance.stream(`node ${nodeId}`);
+      const own = rng.stream(`node ${nodeId}`);
       const disk = new SimDisk({
         directoryId: randomUuid(own.random),
         time,
-        chance: own.stream("disk"),
+        rng: own.stream("disk"),
         faults: options.disk,
         lies: options.bugs.has("disk-lies"),
       });
@@ -84,14 +84,14 @@ export class Cluster {
         store: options.readsFromDisk ? { tailBytesMax: 2_000 } : {},
         net: this.net,
         time,
-        chance: own,
+        rng: own,
         changesPerTurn: options.changesPerTurn ?? own.stream("changes").pick([1, 3, 200]),
         metadataRecordsPerTurn: options.metadataRecordsPerTurn ?? own.stream("replay").pick([2, 5, 500]),
         bugs: options.bugs,
         skew,
         onTurn: options.onTurn,
         onFatal: options.onFatal,
-        note: options.note,
+        trace: options.trace,
       });
     });
   }
@@ -189,7 +189,7 @@ export class Cluster {
 }
 
 /** Short timeouts and small limits make rare events frequent. */
-function propertiesOf(options: ClusterOptions, chance: Chance): ReadonlyMap<string, string> {
+function propertiesOf(options: ClusterOptions, rng: SeededRandom): ReadonlyMap<string, string> {
   return new Map([
     ["broker.heartbeat.interval.ms", "250"],
     ["broker.session.timeout.ms", "1500"],
@@ -197,11 +197,11 @@ function propertiesOf(options: ClusterOptions, chance: Chance): ReadonlyMap<stri
     ["controller.quorum.fetch.timeout.ms", "800"],
     ["controller.quorum.election.backoff.max.ms", "300"],
     ["controller.quorum.request.timeout.ms", "600"],
-    ["metadata.log.max.record.bytes.between.snapshots", String(chance.pick([1500, 6000, 1 << 20]))],
+    ["metadata.log.max.record.bytes.between.snapshots", String(rng.pick([1500, 6000, 1 << 20]))],
     ["replica.lag.time.max.ms", "1000"],
-    ["replica.fetch.wait.max.ms", String(chance.pick([100, 500]))],
+    ["replica.fetch.wait.max.ms", String(rng.pick([100, 500]))],
     ["replica.fetch.backoff.ms", "50"],
-    ["replica.fetch.max.bytes", String(chance.pick([300, 2000, 1 << 20]))],
+    ["replica.fetch.max.bytes", String(rng.pick([300, 2000, 1 << 20]))],
     ["request.timeout.ms", "1500"],
     ["default.replication.factor", String(Math.min(3, options.brokers))],
     ["min.insync.replicas", String(options.minInsyncReplicas)],

@@ -2,7 +2,7 @@ import { ZERO_UUID } from "@vitrine/core";
 import type { DiskReport, WriteBatch, LogKey, LogOp, Ticket } from "@vitrine/log";
 import { expect, test } from "vitest";
 import { bareBatch } from "../../test/bare-batch.ts";
-import { Chance } from "../seeded-random.ts";
+import { SeededRandom } from "../seeded-random.ts";
 import { VirtualTime } from "./scheduler.ts";
 import { type DiskFaults, SimDisk } from "./sim-disk.ts";
 
@@ -11,7 +11,7 @@ const GOOD: DiskFaults = { commitMs: [1, 5], slowPercent: 0, slowMs: 5, failPerc
 
 function setUp(faults: DiskFaults, seed = 1) {
   const time = new VirtualTime();
-  const disk = new SimDisk({ directoryId: ZERO_UUID, time, chance: new Chance(seed), faults, lies: false });
+  const disk = new SimDisk({ directoryId: ZERO_UUID, time, rng: new SeededRandom(seed), faults, lies: false });
   const reports: DiskReport[] = [];
   const session = disk.open();
   session.onReport((report) => reports.push(report));

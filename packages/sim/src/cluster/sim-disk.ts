@@ -36,7 +36,7 @@ import {
   firstUnexpiredOffset,
 } from "@vitrine/log";
 import { recordFormat } from "@vitrine/protocol";
-import type { Chance } from "../seeded-random.ts";
+import type { SeededRandom } from "../seeded-random.ts";
 import type { VirtualTime } from "./scheduler.ts";
 
 const HANG_STEP_MS = 50;
@@ -67,7 +67,7 @@ export class SimDisk {
   /** Their damage is found at the start, without a read. */
   readonly logsWithMissingFile = new Set<LogKey>();
   readonly #time: VirtualTime;
-  readonly #rng: Chance;
+  readonly #rng: SeededRandom;
   #quorumState: QuorumStateRecord | null = null;
   #snapshot: SnapshotFile | null = null;
   #session: Session | null = null;
@@ -78,10 +78,10 @@ export class SimDisk {
   /** The disk completes no operation until this time. */
   hangsUntilMs = 0;
 
-  constructor(options: { directoryId: Uuid; time: VirtualTime; chance: Chance; faults: DiskFaults; lies: boolean }) {
+  constructor(options: { directoryId: Uuid; time: VirtualTime; rng: SeededRandom; faults: DiskFaults; lies: boolean }) {
     this.directoryId = options.directoryId;
     this.#time = options.time;
-    this.#rng = options.chance;
+    this.#rng = options.rng;
     this.faults = options.faults;
     this.#lies = options.lies;
   }
@@ -112,7 +112,7 @@ export class SimDisk {
     invariant(this.#session === null, "the disk is in use");
     const session = new Session(this.#loaded(), {
       time: this.#time,
-      chance: this.#rng,
+      rng: this.#rng,
       faults: () => this.faults,
       nearlyFull: () => this.nearlyFull,
       hangsUntilMs: () => this.hangsUntilMs,
@@ -168,7 +168,7 @@ export class SimDisk {
   #loseReported(): void {
     for (const log of this.logs.values()) {
       const last = log.batches.pop();
-      if (last) log.logEndOffset = last.facts.baseOffset;
+      if (last) log.logEndOffset = last.meta.baseOffset;
       if (log.highWatermark > log.logEndOffset) log.highWatermark = log.logEndOffset;
     }
   }
@@ -219,7 +219,7 @@ export class SimDisk {
 
 interface SessionPorts {
   readonly time: VirtualTime;
-  readonly chance: Chance;
+  readonly rng: SeededRandom;
   readonly faults: () => DiskFaults;
   readonly nearlyFull: () => boolean;
   readonly hangsUntilMs: () => number;
@@ -274,30 +274,30 @@ class Session implements LogDisk {
       const batches = this.#ports.log(key)?.batches ?? [];
       const batch =
         batches.find(
-          ({ facts }) => facts.maxTimestampMs >= timestampMs && facts.lastOffset >= from && facts.lastOffset < upTo,
+          ({ meta }) => meta.maxTimestampMs >= timestampMs && meta.lastOffset >= from && meta.lastOffset < upTo,
         ) ?? null;
       this.#report({ type: "found", id, batch });
     });
   }
 
-  findKept(id: number, key: LogKey, bytes: number): void {
+  findSizeRetentionOffset(id: number, key: LogKey, bytes: number): void {
     this.#later(() => {
       let kept = 0;
       const first = this.#ports.log(key)?.batches.findLast((batch) => (kept += batch.bytes.length) >= bytes);
-      this.#report({ type: "kept", id, offset: first?.facts.baseOffset ?? null });
+      this.#report({ type: "kept", id, offset: first?.meta.baseOffset ?? null });
     });
   }
 
-  findYoung(id: number, key: LogKey, sinceMs: number): void {
+  findTimeRetentionOffset(id: number, key: LogKey, sinceMs: number): void {
     this.#later(() => {
       const log = this.#ports.log(key);
-      const live = log?.batches.filter(({ facts }) => facts.lastOffset >= log.logStartOffset) ?? [];
+      const live = log?.batches.filter(({ meta }) => meta.lastOffset >= log.logStartOffset) ?? [];
       this.#report({ type: "kept", id, offset: firstUnexpiredOffset(live, sinceMs) });
     });
   }
 
   findKey(id: number, _key: LogKey, search: KeySearch): void {
-    this.#later(() => this.#report({ type: "key-found", id, places: entireRange(search) }));
+    this.#later(() => this.#report({ type: "key-found", id, matches: entireRange(search) }));
   }
 
   /** The simulated disk has no key index. */
@@ -350,12 +350,12 @@ class Session implements LogDisk {
 
   /** Group commit: all queued write batches share one transaction. */
   #commit(): void {
-    const { time, chance, faults } = this.#ports;
+    const { time, rng, faults } = this.#ports;
     const { commitMs, slowPercent, slowMs, failPercent } = faults();
-    const slow = chance.percent(slowPercent);
-    const takesMs = slow ? chance.between(commitMs[1], slowMs) : chance.between(commitMs[0], commitMs[1]);
+    const slow = rng.percent(slowPercent);
+    const takesMs = slow ? rng.between(commitMs[1], slowMs) : rng.between(commitMs[0], commitMs[1]);
     const group = this.queue.length;
-    const fails = failPercent > 0 && chance.percent(failPercent);
+    const fails = failPercent > 0 && rng.percent(failPercent);
     const beganMs = time.nowMs;
     this.#isCommitting = true;
     this.#after(takesMs, () => {
@@ -376,7 +376,7 @@ class Session implements LogDisk {
   }
 
   #later(run: () => void): void {
-    this.#after(this.#ports.chance.between(0.05, 2), run);
+    this.#after(this.#ports.rng.between(0.05, 2), run);
   }
 
   /** Runs a callback after the delay and after any hang, unless the process has crashed by then. */

@@ -1,7 +1,7 @@
 import type { ApiRequest, PeerEvent, PeerResult, Reply } from "@vitrine/broker";
 import { expect, test } from "vitest";
 import { COPYING } from "./transfer.ts";
-import { Chance } from "../seeded-random.ts";
+import { SeededRandom } from "../seeded-random.ts";
 import { VirtualTime } from "./scheduler.ts";
 import { SimNetwork } from "./sim-net.ts";
 
@@ -10,7 +10,7 @@ function setUp() {
   const time = new VirtualTime();
   const net = new SimNetwork({
     time,
-    chance: new Chance(7),
+    rng: new SeededRandom(7),
     carrier: COPYING,
     faults: { delayMs: [1, 2], tailPercent: 0, tailMs: 2, resetPercent: 0 },
   });

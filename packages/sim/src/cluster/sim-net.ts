@@ -5,10 +5,18 @@
  * processed although its sender sees "disconnected".
  */
 import type { NodeId } from "@vitrine/core";
-import type { ApiRequest, Lane, PeerEndpoint, PeerEvent, PeerNetwork, PeerResult, Reply } from "@vitrine/broker";
+import type {
+  ApiRequest,
+  ConnectionKind,
+  PeerEndpoint,
+  PeerEvent,
+  PeerNetwork,
+  PeerResult,
+  Reply,
+} from "@vitrine/broker";
 import { ApiKey } from "@vitrine/protocol";
 import type { Carrier } from "./transfer.ts";
-import type { Chance } from "../seeded-random.ts";
+import type { SeededRandom } from "../seeded-random.ts";
 import type { Timer, VirtualTime } from "./scheduler.ts";
 
 /** The network's latency and fault rates. */
@@ -46,7 +54,7 @@ interface Call {
 interface Connection {
   readonly from: NodeId;
   readonly to: NodeId;
-  readonly lane: Lane;
+  readonly connectionKind: ConnectionKind;
   readonly fromIncarnation: number;
   state: "opening" | "open" | "broken";
   toIncarnation: number;
@@ -61,7 +69,7 @@ interface Connection {
 
 export class SimNetwork {
   readonly #time: VirtualTime;
-  readonly #rng: Chance;
+  readonly #rng: SeededRandom;
   readonly #carrier: Carrier;
   readonly #listeners = new Map<NodeId, Listener>();
   readonly #peers = new Map<NodeId, SimPeerNetwork>();
@@ -71,9 +79,9 @@ export class SimNetwork {
   /** The number of inter-node Fetch requests so far, including those for the metadata log. */
   fetches = 0;
 
-  constructor(options: { time: VirtualTime; chance: Chance; carrier: Carrier; faults: NetFaults }) {
+  constructor(options: { time: VirtualTime; rng: SeededRandom; carrier: Carrier; faults: NetFaults }) {
     this.#time = options.time;
-    this.#rng = options.chance;
+    this.#rng = options.rng;
     this.#carrier = options.carrier;
     this.faults = options.faults;
   }
@@ -130,15 +138,20 @@ export class SimNetwork {
   request(
     from: NodeId,
     to: NodeId,
-    options: { lane: Lane; request: ApiRequest; timeoutMs: number; onResult: (result: PeerResult) => void },
+    options: {
+      connectionKind: ConnectionKind;
+      request: ApiRequest;
+      timeoutMs: number;
+      onResult: (result: PeerResult) => void;
+    },
   ): void {
     const peer = this.#peers.get(from);
     if (!peer) return;
-    const { lane, timeoutMs, onResult } = options;
+    const { connectionKind, timeoutMs, onResult } = options;
     if (options.request.apiKey === ApiKey.Fetch) this.fetches += 1;
     const body = this.#carrier.request(options.request.apiKey, options.request.apiVersion, options.request.body);
     const request = { ...options.request, body };
-    const connection = this.#connectionFor(from, to, lane, peer.incarnation);
+    const connection = this.#connectionFor(from, to, connectionKind, peer.incarnation);
     const call: Call = { request, onResult, connection, timer: null, settled: false, sent: false, reply: null };
     call.timer = this.#time.after(timeoutMs, () =>
       this.#settle(call, { ok: false, reason: call.sent ? "timeout" : "not-sent" }),
@@ -201,20 +214,20 @@ export class SimNetwork {
     return !this.#cuts.has(`${from}>${to}`);
   }
 
-  #connectionFor(from: NodeId, to: NodeId, lane: Lane, fromIncarnation: number): Connection {
-    if (lane !== "poll")
+  #connectionFor(from: NodeId, to: NodeId, connectionKind: ConnectionKind, fromIncarnation: number): Connection {
+    if (connectionKind !== "poll")
       for (const connection of this.#connections)
         if (
           connection.from === from &&
           connection.to === to &&
-          connection.lane === lane &&
+          connection.connectionKind === connectionKind &&
           connection.state !== "broken"
         )
           return connection;
     const connection: Connection = {
       from,
       to,
-      lane,
+      connectionKind,
       fromIncarnation,
       state: "opening",
       toIncarnation: -1,
@@ -311,7 +324,7 @@ export class SimNetwork {
         this.#settle(call, { ok: true, body });
       else if (connection.state === "open") connection.hasDropped = true;
       else this.#settle(call, { ok: false, reason: "disconnected" });
-      if (connection.lane === "poll" && connection.calls.length === 0) this.#connections.delete(connection);
+      if (connection.connectionKind === "poll" && connection.calls.length === 0) this.#connections.delete(connection);
     });
   }
 
@@ -348,7 +361,7 @@ export class SimPeerNetwork implements PeerNetwork {
 
   request(
     to: NodeId,
-    lane: Lane,
+    connectionKind: ConnectionKind,
     request: ApiRequest,
     timeoutMs: number,
     onResult: (result: PeerResult) => void,
@@ -357,7 +370,7 @@ export class SimPeerNetwork implements PeerNetwork {
       this.#net.soon(() => onResult({ ok: false, reason: "not-sent" }));
       return;
     }
-    this.#net.request(this.#nodeId, to, { lane, request, timeoutMs, onResult });
+    this.#net.request(this.#nodeId, to, { connectionKind, request, timeoutMs, onResult });
   }
 
   probe(to: NodeId): void {

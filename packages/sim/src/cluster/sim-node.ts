@@ -13,7 +13,7 @@ import {
 } from "@vitrine/broker";
 import { ANONYMOUS, randomUuid, type NodeId } from "@vitrine/core";
 import { QueuedStore, type LogDisk, type LogStore, type QueuedStoreOptions } from "@vitrine/log";
-import type { Chance } from "../seeded-random.ts";
+import type { SeededRandom } from "../seeded-random.ts";
 import { delayOf, plantInRequest, plantInStore, type Bugs } from "../faults/planted-bugs.ts";
 import type { Timer, VirtualTime } from "./scheduler.ts";
 import type { SimDisk } from "./sim-disk.ts";
@@ -29,7 +29,7 @@ export interface SimNodeOptions {
   readonly store: QueuedStoreOptions;
   readonly net: SimNetwork;
   readonly time: VirtualTime;
-  readonly chance: Chance;
+  readonly rng: SeededRandom;
   readonly changesPerTurn: number;
   readonly metadataRecordsPerTurn: number;
   readonly bugs: Bugs;
@@ -37,7 +37,7 @@ export interface SimNodeOptions {
   readonly skew: { readonly offsetMs: number; readonly rate: number };
   readonly onTurn: (node: SimNode) => void;
   readonly onFatal: (node: SimNode, reason: string) => void;
-  readonly note: (line: string) => void;
+  readonly trace: (line: string) => void;
 }
 
 /** A node's scheduled work is cancelled when it crashes, and delayed while it is paused. */
@@ -71,7 +71,7 @@ export class SimNode {
     const { options } = this;
     this.incarnation += 1;
     this.#paused = false;
-    const { nodeId, disk, net, chance } = options;
+    const { nodeId, disk, net, rng } = options;
     const store = plantInStore(new QueuedStore(this.#guarded(disk.open()), options.store), options.bugs);
     this.store = store;
     this.network = net.join(nodeId, {
@@ -83,7 +83,7 @@ export class SimNode {
           reply,
         ),
     });
-    const own = chance.stream(`life ${this.incarnation}`);
+    const own = rng.stream(`life ${this.incarnation}`);
     const broker = new Broker({
       config: this.#config(own),
       clock: this.#clock(),
@@ -94,7 +94,7 @@ export class SimNode {
       batchChecks: this.#checks(own.stream("checks")),
       changesPerTurn: options.changesPerTurn,
       metadataRecordsPerTurn: options.metadataRecordsPerTurn,
-      logger: (level, message) => options.note(`${nodeId} ${level}: ${message}`),
+      logger: (level, message) => options.trace(`${nodeId} ${level}: ${message}`),
       onFatal: (reason) => options.onFatal(this, reason),
     });
     this.broker = broker;
@@ -197,14 +197,14 @@ export class SimNode {
   }
 
   /** Simulates the validation threads, whose results arrive out of order and sometimes late. */
-  #checks(chance: Chance): BatchChecks {
+  #checks(rng: SeededRandom): BatchChecks {
     return checksInThisThread((run) => {
-      const afterMs = chance.percent(5) ? chance.between(20, 400) : chance.between(0.05, 3);
+      const afterMs = rng.percent(5) ? rng.between(20, 400) : rng.between(0.05, 3);
       this.options.time.after(afterMs, this.#inThisIncarnation(run));
     });
   }
 
-  #config(chance: Chance): BrokerConfig {
+  #config(rng: SeededRandom): BrokerConfig {
     const { nodeId, roles, voters, properties } = this.options;
     const at = (port: number) => ({ host: "sim", port });
     return {
@@ -214,7 +214,7 @@ export class SimNode {
       voters,
       advertised: { clients: [{ name: "CLIENT", ...at(9000 + nodeId) }], peer: at(9100 + nodeId), http: null },
       rack: null,
-      incarnationId: randomUuid(chance.random),
+      incarnationId: randomUuid(rng.random),
       properties,
     };
   }
@@ -228,8 +228,8 @@ export class SimNode {
       adopt: (bytes) => disk.adopt(bytes),
       write: (writeBatch) => disk.write(writeBatch),
       read: (id, key, spec) => disk.read(id, key, spec),
-      findKept: (id, key, bytes) => disk.findKept(id, key, bytes),
-      findYoung: (id, key, sinceMs) => disk.findYoung(id, key, sinceMs),
+      findSizeRetentionOffset: (id, key, bytes) => disk.findSizeRetentionOffset(id, key, bytes),
+      findTimeRetentionOffset: (id, key, sinceMs) => disk.findTimeRetentionOffset(id, key, sinceMs),
       indexKeys: (key, isWanted) => disk.indexKeys(key, isWanted),
       findKey: (id, key, search) => disk.findKey(id, key, search),
       findTimestamp: (id, key, timestampMs, range) => disk.findTimestamp(id, key, timestampMs, range),

@@ -7,7 +7,7 @@ import { type LogKey, type OffsetRange, rangesWithin, type StoredLog, withRange 
 import type { World } from "../checkers/world.ts";
 import type { VirtualTime } from "../cluster/scheduler.ts";
 import type { SimNode } from "../cluster/sim-node.ts";
-import type { Chance } from "../seeded-random.ts";
+import type { SeededRandom } from "../seeded-random.ts";
 
 export type FileDamageKind = "bit-flips" | "old-file-missing" | "newest-file-missing" | "stale-file";
 
@@ -16,8 +16,8 @@ const SCRUB_INTERVAL_MS = [50, 700] as const;
 interface DamagePorts {
   readonly world: World;
   readonly time: VirtualTime;
-  readonly chance: Chance;
-  readonly note: (line: string) => void;
+  readonly rng: SeededRandom;
+  readonly trace: (line: string) => void;
   readonly crash: (node: SimNode, downMs: number) => void;
   readonly isHealed: () => boolean;
 }
@@ -32,8 +32,8 @@ export class DamagedFiles {
   }
 
   inject(kind: FileDamageKind): void {
-    const { world, chance } = this.#ports;
-    const node = chance.pick(world.cluster.brokers);
+    const { world, rng } = this.#ports;
+    const node = rng.pick(world.cluster.brokers);
     if (kind === "bit-flips") for (const each of world.cluster.brokers) this.#flipBits(each);
     else if (kind === "old-file-missing") this.#loseOldFile(node);
     else if (kind === "stale-file") this.#rollBackLater(node);
@@ -41,49 +41,49 @@ export class DamagedFiles {
   }
 
   #flipBits(node: SimNode): void {
-    for (const log of this.#someLogs(node)) this.#damage(node, log, this.#ports.chance.below(log.batches.length), 1);
+    for (const log of this.#someLogs(node)) this.#damage(node, log, this.#ports.rng.below(log.batches.length), 1);
     this.#scrubLater(node);
   }
 
   #loseOldFile(node: SimNode): void {
-    const { chance, crash } = this.#ports;
-    crash(node, chance.between(20, 400));
+    const { rng, crash } = this.#ports;
+    crash(node, rng.between(20, 400));
     for (const log of this.#someLogs(node)) {
-      const first = chance.percent(50) ? 0 : chance.below(log.batches.length);
-      if (this.#damage(node, log, first, 1 + chance.below(log.batches.length - first)))
+      const first = rng.percent(50) ? 0 : rng.below(log.batches.length);
+      if (this.#damage(node, log, first, 1 + rng.below(log.batches.length - first)))
         node.options.disk.logsWithMissingFile.add(log.descriptor.key);
     }
   }
 
   #damage(node: SimNode, log: StoredLog, firstBatch: number, batches: number): boolean {
-    const from = log.batches[firstBatch]!.facts.baseOffset;
-    const upTo = Offset(log.batches[firstBatch + batches - 1]!.facts.lastOffset + 1);
-    const { world, note } = this.#ports;
+    const from = log.batches[firstBatch]!.meta.baseOffset;
+    const upTo = Offset(log.batches[firstBatch + batches - 1]!.meta.lastOffset + 1);
+    const { world, trace } = this.#ports;
     const { key } = log.descriptor;
     if (upTo > world.ledger(key).end || !this.#hasOtherCopy(node, key, { from, upTo })) return false;
     log.damaged = withRange(log.damaged, { from, upTo });
     this.count++;
-    note(`${node.id} cannot read [${from}, ${upTo}) of ${world.nameOf(key)}`);
+    trace(`${node.id} cannot read [${from}, ${upTo}) of ${world.nameOf(key)}`);
     return true;
   }
 
   #rollBackLater(node: SimNode): void {
-    const { time, chance, isHealed } = this.#ports;
+    const { time, rng, isHealed } = this.#ports;
     const copies = this.#someLogs(node).map((log) => ({
       ...log,
       batches: [...log.batches],
       producers: new Map(log.producers),
     }));
-    time.after(chance.between(20, 800), () => {
+    time.after(rng.between(20, 800), () => {
       if (!isHealed()) this.#rollBack(node, new Map(copies.map((log) => [log.descriptor.key, log])));
     });
   }
 
   /** Replaces logs with their earlier states; null removes one. The node detects that it has lost commits. */
   #rollBack(node: SimNode, earlier: ReadonlyMap<LogKey, StoredLog | null>): void {
-    const { world, chance, crash, note } = this.#ports;
+    const { world, rng, crash, trace } = this.#ports;
     const { disk } = node.options;
-    crash(node, chance.between(20, 400));
+    crash(node, rng.between(20, 400));
     for (const [key, log] of earlier) {
       const end = { from: log?.highWatermark ?? Offset(0), upTo: Offset(world.ledger(key).end) };
       if (![...(log?.damaged ?? []), end].every((range) => this.#hasOtherCopy(node, key, range))) continue;
@@ -92,7 +92,7 @@ export class DamagedFiles {
       disk.losses.add("records");
       world.rolledBack.add(node.id);
       this.count++;
-      note(`${world.nameOf(key)} on ${node.id} is rolled back to ${log?.logEndOffset ?? "nothing"}`);
+      trace(`${world.nameOf(key)} on ${node.id} is rolled back to ${log?.logEndOffset ?? "nothing"}`);
     }
     this.#scrubLater(node);
   }
@@ -116,16 +116,16 @@ export class DamagedFiles {
 
   /** The logs that share the damaged file. */
   #someLogs(node: SimNode): StoredLog[] {
-    const { world, chance } = this.#ports;
+    const { world, rng } = this.#ports;
     const logs = [...world.partitions()].flatMap(({ key }) => node.options.disk.logs.get(key) ?? []);
-    return logs.filter((log) => log.batches.length > 0 && chance.percent(70));
+    return logs.filter((log) => log.batches.length > 0 && rng.percent(70));
   }
 
   #scrubLater(node: SimNode): void {
-    const { time, chance } = this.#ports;
+    const { time, rng } = this.#ports;
     const { disk } = node.options;
     if (!disk.isDamaged) return;
-    time.after(chance.between(...SCRUB_INTERVAL_MS), () => {
+    time.after(rng.between(...SCRUB_INTERVAL_MS), () => {
       disk.scrub();
       this.#scrubLater(node);
     });

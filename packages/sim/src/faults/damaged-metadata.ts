@@ -7,15 +7,15 @@ import { Cluster } from "../cluster/cluster.ts";
 import { VirtualTime } from "../cluster/scheduler.ts";
 import type { MetadataFile } from "../cluster/sim-disk.ts";
 import type { SimNode } from "../cluster/sim-node.ts";
-import type { Chance } from "../seeded-random.ts";
+import type { SeededRandom } from "../seeded-random.ts";
 
 export type MetadataDamageKind = "metadata-missing" | "metadata-stale" | "metadata-corrupt";
 
 interface Ports {
   readonly world: World;
   readonly time: VirtualTime;
-  readonly chance: Chance;
-  readonly note: (line: string) => void;
+  readonly rng: SeededRandom;
+  readonly trace: (line: string) => void;
   readonly crash: (node: SimNode, downMs: number) => void;
   readonly isHealed: () => boolean;
 }
@@ -30,7 +30,7 @@ export function damageMetadata(kind: MetadataDamageKind, node: SimNode, ports: P
     return replaceFile(node, NO_FILE, ports);
   }
   const copy = node.options.disk.copyMetadata();
-  ports.time.after(ports.chance.between(20, 1_500), () => {
+  ports.time.after(ports.rng.between(20, 1_500), () => {
     if (!ports.isHealed()) replaceFile(node, copy, ports);
   });
 }
@@ -50,40 +50,40 @@ function hasGoodCopy(node: SimNode, { cluster }: World): boolean {
 }
 
 function replaceFile(node: SimNode, file: MetadataFile, ports: Ports): void {
-  const { world, chance, crash, note } = ports;
-  crash(node, chance.between(20, 400));
+  const { world, rng, crash, trace } = ports;
+  crash(node, rng.between(20, 400));
   if (!hasGoodCopy(node, world)) return;
   node.options.disk.replaceMetadata(file);
-  note(`the metadata of ${node.id} is rolled back to ${file.log?.logEndOffset ?? "nothing"}`);
+  trace(`the metadata of ${node.id} is rolled back to ${file.log?.logEndOffset ?? "nothing"}`);
   scrubLater(node, ports);
 }
 
 function corrupt(node: SimNode, ports: Ports): void {
   const log = node.options.disk.logs.get(METADATA_LOG);
-  const committed = log?.batches.filter(({ facts }) => facts.lastOffset < log.highWatermark) ?? [];
+  const committed = log?.batches.filter(({ meta }) => meta.lastOffset < log.highWatermark) ?? [];
   if (!log || committed.length === 0 || !hasGoodCopy(node, ports.world)) return;
-  const { baseOffset, lastOffset } = ports.chance.pick(committed).facts;
+  const { baseOffset, lastOffset } = ports.rng.pick(committed).meta;
   log.damaged = withRange(log.damaged, { from: baseOffset, upTo: Offset(lastOffset + 1) });
-  ports.note(`${node.id} cannot read offset ${baseOffset} of the metadata log`);
+  ports.trace(`${node.id} cannot read offset ${baseOffset} of the metadata log`);
   scrubLater(node, ports);
 }
 
 function scrubLater(node: SimNode, ports: Ports): void {
   const { disk } = node.options;
   if (!disk.logs.get(METADATA_LOG)?.damaged.length) return;
-  ports.time.after(ports.chance.between(100, 1_500), () => {
+  ports.time.after(ports.rng.between(100, 1_500), () => {
     disk.scrub();
     scrubLater(node, ports);
   });
 }
 
 /** Runs a sole broker on a copy of the node's partitions. It starts a new history, so it needs its own cluster. */
-function startAloneWithoutMetadata(node: SimNode, { world, chance }: Ports): void {
+function startAloneWithoutMetadata(node: SimNode, { world, rng }: Ports): void {
   const time = new VirtualTime();
   const { options } = world.cluster;
-  const hooks = { onTurn() {}, onFatal() {}, note() {} };
+  const hooks = { onTurn() {}, onFatal() {}, trace() {} };
   const shape = { brokers: 1, controllers: 0, minInsyncReplicas: 1, disk: { ...options.disk, failPercent: 0 } };
-  const sole = new Cluster({ ...options, ...shape, ...hooks }, time, chance.stream("sole broker")).nodes[0]!;
+  const sole = new Cluster({ ...options, ...shape, ...hooks }, time, rng.stream("sole broker")).nodes[0]!;
   const logs = [...node.options.disk.logs].filter(([key]) => key !== METADATA_LOG);
   for (const [key, log] of logs) sole.options.disk.logs.set(key, { ...log });
   sole.start();

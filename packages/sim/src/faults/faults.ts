@@ -1,6 +1,6 @@
 /** Injects the planned faults into the cluster until the run heals it. */
 import { randomUuid } from "@vitrine/core";
-import type { Chance } from "../seeded-random.ts";
+import type { SeededRandom } from "../seeded-random.ts";
 import type { World } from "../checkers/world.ts";
 import { reassign } from "../clients/client-requests.ts";
 import type { Cluster } from "../cluster/cluster.ts";
@@ -21,23 +21,23 @@ export class Faults {
   readonly #world: World;
   readonly #plan: RunPlan;
   readonly #time: VirtualTime;
-  readonly #rng: Chance;
+  readonly #rng: SeededRandom;
   readonly #trace: (line: string) => void;
   #healed = false;
 
   constructor(
     plan: RunPlan,
-    ports: { cluster: Cluster; world: World; time: VirtualTime; chance: Chance; note: (line: string) => void },
+    ports: { cluster: Cluster; world: World; time: VirtualTime; rng: SeededRandom; trace: (line: string) => void },
   ) {
     this.#world = ports.world;
     this.#plan = plan;
     this.#cluster = ports.cluster;
     this.#time = ports.time;
-    this.#rng = ports.chance.stream("faults");
-    this.#trace = ports.note;
+    this.#rng = ports.rng.stream("faults");
+    this.#trace = ports.trace;
     this.files = new DamagedFiles({
       ...ports,
-      chance: ports.chance.stream("files"),
+      rng: ports.rng.stream("files"),
       crash: (node, downMs) => this.crash(node, downMs),
       isHealed: () => this.#healed,
     });
@@ -94,10 +94,10 @@ export class Faults {
   }
 
   #do(kind: FaultKind): void {
-    const chance = this.#rng;
+    const rng = this.#rng;
     const { nodes } = this.#cluster;
-    const node = chance.pick(nodes);
-    const durationMs = chance.percent(60) ? chance.between(20, 400) : chance.between(400, 3500);
+    const node = rng.pick(nodes);
+    const durationMs = rng.percent(60) ? rng.between(20, 400) : rng.between(400, 3500);
     switch (kind) {
       case "crash":
         return this.crash(node, durationMs);
@@ -106,12 +106,12 @@ export class Faults {
       case "crash-controller":
         return this.crash(this.#cluster.controller() ?? node, durationMs);
       case "crash-many":
-        for (const other of nodes) if (chance.percent(60)) this.crash(other, chance.between(20, 1500));
+        for (const other of nodes) if (rng.percent(60)) this.crash(other, rng.between(20, 1500));
         return;
       case "pause":
         this.#trace(`${node.id} is paused`);
         node.pause();
-        return void this.#time.after(chance.between(50, 2500), () => node.resume());
+        return void this.#time.after(rng.between(50, 2500), () => node.resume());
       case "stop":
         return this.#stop(node);
       case "isolate":
@@ -122,7 +122,7 @@ export class Faults {
       case "depose":
         return this.#depose(durationMs);
       case "one-way": {
-        const other = chance.pick(nodes.filter((candidate) => candidate !== node));
+        const other = rng.pick(nodes.filter((candidate) => candidate !== node));
         if (!other) return;
         this.#trace(`messages from ${node.id} to ${other.id} are dropped`);
         this.#cluster.net.cut(node.id, other.id);
@@ -139,8 +139,8 @@ export class Faults {
         return damageMetadata(kind, node, {
           world: this.#world,
           time: this.#time,
-          chance,
-          note: this.#trace,
+          rng,
+          trace: this.#trace,
           crash: (crashed, downMs) => this.crash(crashed, downMs),
           isHealed: () => this.#healed,
         });
@@ -156,10 +156,10 @@ export class Faults {
       case "disk-fills":
         this.#trace(`${kind} on ${node.id}`);
         setSick(node.options.disk, kind, true);
-        return this.#untilHealed(chance.between(...SICK_MS), () => setSick(node.options.disk, kind, false));
+        return this.#untilHealed(rng.between(...SICK_MS), () => setSick(node.options.disk, kind, false));
       case "clock-jumps": {
         // The clock is either set wrongly or corrected.
-        node.wallErrorMs = chance.percent(30) ? 0 : chance.between(-CLOCK_ERROR_MS, CLOCK_ERROR_MS);
+        node.wallErrorMs = rng.percent(30) ? 0 : rng.between(-CLOCK_ERROR_MS, CLOCK_ERROR_MS);
         return this.#trace(`the clock of ${node.id} is wrong by ${(node.wallErrorMs / HOUR_MS).toFixed(1)} h`);
       }
       case "disk-full":
@@ -200,14 +200,13 @@ export class Faults {
   #newDisk(node: SimNode): void {
     if (this.#world.minInsyncReplicas < 2 || this.#cluster.controllerCount === 1) return;
     if (!this.#world.isFullyReplicated()) return this.#untilHealed(50, () => this.#newDisk(node));
-    const chance = this.#rng;
-    const downMs = chance.between(700, 2500);
+    const rng = this.#rng;
+    const downMs = rng.between(700, 2500);
     this.crash(node, downMs);
-    node.options.disk.replace(randomUuid(chance.random));
+    node.options.disk.replace(randomUuid(rng.random));
     this.#world.lostDisk(node.id);
     this.#trace(`${node.id} gets a new disk`);
-    if (chance.percent(50))
-      this.#untilHealed(downMs + chance.between(5, 300), () => this.crash(node, chance.between(20, 400)));
+    if (rng.percent(50)) this.#untilHealed(downMs + rng.between(5, 300), () => this.crash(node, rng.between(20, 400)));
   }
 
   /**
@@ -215,15 +214,15 @@ export class Faults {
    * fail, and its result is ignored.
    */
   #reassign(node: SimNode): void {
-    const chance = this.#rng;
+    const rng = this.#rng;
     const partitions = [...this.#world.partitions()];
     if (partitions.length === 0) return;
-    const { name, index } = chance.pick(partitions);
+    const { name, index } = rng.pick(partitions);
     const brokers = this.#cluster.brokers.map(({ id }) => id);
     const wanted: number[] = [];
-    const count = chance.pick(brokers.map((_, at) => at + 1).filter((size) => size >= this.#plan.minInsyncReplicas));
-    while (wanted.length < count) wanted.push(chance.pick(brokers.filter((id) => !wanted.includes(id))));
-    const replicas = chance.percent(20) ? null : wanted;
+    const count = rng.pick(brokers.map((_, at) => at + 1).filter((size) => size >= this.#plan.minInsyncReplicas));
+    while (wanted.length < count) wanted.push(rng.pick(brokers.filter((id) => !wanted.includes(id))));
+    const replicas = rng.percent(20) ? null : wanted;
     this.#trace(
       `${name}-${index} is reassigned to ${replicas ? `replicas ${replicas.join(",")}` : "its original replicas"}`,
     );

@@ -95,7 +95,7 @@ export function transactionOverrides(log: PartitionLog, bugs: Bugs): Partial<Rec
   if (bugs.has("no-producer-fencing"))
     overrides.producers = new Proxy(log.producers, {
       get(producers, key) {
-        if (key === "check") return (facts: Batch["facts"]) => unfenced(producers.check(facts));
+        if (key === "check") return (meta: Batch["meta"]) => unfenced(producers.check(meta));
         const value: unknown = Reflect.get(producers, key, producers);
         return typeof value === "function" ? value.bind(producers) : value;
       },
@@ -114,7 +114,7 @@ function unfenced(check: ProducerCheck): ProducerCheck {
 
 /** Returns a predicate for the batches that the log drops, or null. */
 function forgotten({ descriptor }: PartitionLog, bugs: Bugs): ((batch: Batch) => boolean) | null {
-  if (bugs.has("one-partition-gets-no-marker") && descriptor.partition === 1) return ({ facts }) => facts.isControl;
+  if (bugs.has("one-partition-gets-no-marker") && descriptor.partition === 1) return ({ meta }) => meta.isControl;
   if (!bugs.has("decision-is-not-written") || descriptor.topicName !== "__transaction_state") return null;
   let decisions = 0;
   return () => {

@@ -1,5 +1,5 @@
 /** Chooses a run's faults from its seed. A profile sets the theme; swarm picks two or three fault kinds within it. */
-import type { Chance } from "../seeded-random.ts";
+import type { SeededRandom } from "../seeded-random.ts";
 import type { DiskFaults } from "../cluster/sim-disk.ts";
 import type { NetFaults } from "../cluster/sim-net.ts";
 import type { WorkloadOptions } from "../clients/workload.ts";
@@ -135,53 +135,53 @@ const KINDS: Readonly<Record<Profile, readonly FaultKind[]>> = {
 };
 
 /** Chooses a run's cluster, workload and fault kinds. */
-export function planRun(profile: Profile, chance: Chance): RunPlan {
-  const plan = basePlan(profile, chance);
-  return profile === "disk-faults" ? withDiskFaults(plan, chance) : plan;
+export function planRun(profile: Profile, rng: SeededRandom): RunPlan {
+  const plan = basePlan(profile, rng);
+  return profile === "disk-faults" ? withDiskFaults(plan, rng) : plan;
 }
 
 /** Frequent faults on replicated data. The load is light, so that many seeds can run. */
-function withDiskFaults(plan: RunPlan, chance: Chance): RunPlan {
-  const data = chance.pick(["plain", "plain", "plain", "plain", "compacted", "compacted", "offsets", "transactions"]);
+function withDiskFaults(plan: RunPlan, rng: SeededRandom): RunPlan {
+  const data = rng.pick(["plain", "plain", "plain", "plain", "compacted", "compacted", "offsets", "transactions"]);
   const compacts = data === "compacted";
   const workload: WorkloadOptions = {
     ...plan.workload,
     topics: 1,
-    replicationFactor: chance.pick([3, 3, 2]),
+    replicationFactor: rng.pick([3, 3, 2]),
     writers: 1,
-    readers: chance.below(2),
+    readers: rng.below(2),
     pauseMs: [2, 150],
     compacts,
     committers: data === "offsets" ? 1 : 0,
     transactors: data === "transactions" ? 1 : 0,
   };
-  const readsFromDisk = chance.percent(50);
+  const readsFromDisk = rng.percent(50);
   return { ...plan, brokers: 3, controllers: 0, compacts, readsFromDisk, everyMs: [100, 800], workload };
 }
 
-function basePlan(profile: Profile, chance: Chance): RunPlan {
-  const separate = chance.percent(25);
-  const brokers = separate ? chance.pick([2, 3]) : chance.pick([3, 3, 3, 3, 4, 1]);
+function basePlan(profile: Profile, rng: SeededRandom): RunPlan {
+  const separate = rng.percent(25);
+  const brokers = separate ? rng.pick([2, 3]) : rng.pick([3, 3, 3, 3, 4, 1]);
   const kinds = KINDS[profile];
-  const faults = kinds.filter(() => kinds.length <= 3 || chance.percent(55));
+  const faults = kinds.filter(() => kinds.length <= 3 || rng.percent(55));
   const isQuiet = profile === "quiet";
   const compacts = profile === "compact";
   const hasQueue = profile === "shares";
   // Hangs and clock jumps affect timeouts, so these profiles also exercise the coordinators.
   const affectsTimeouts = profile === "hangs" || profile === "clocks";
-  const replicationFactor = Math.min(brokers, chance.pick([3, 3, 2]));
+  const replicationFactor = Math.min(brokers, rng.pick([3, 3, 2]));
   return {
     brokers,
-    controllers: separate ? chance.pick([1, 3]) : 0,
-    minInsyncReplicas: Math.min(replicationFactor, chance.pick([2, 2, 2, 1])),
-    encode: chance.percent(15),
-    skewed: chance.percent(30),
+    controllers: separate ? rng.pick([1, 3]) : 0,
+    minInsyncReplicas: Math.min(replicationFactor, rng.pick([2, 2, 2, 1])),
+    encode: rng.percent(15),
+    skewed: rng.percent(30),
     // A job's delay ends by the next leader's wall clock (SP51), and the run must outlast it.
     ...(hasQueue && { skewMaxMs: 1_000 }),
     compacts: compacts || hasQueue,
     ...(kinds.some(isSickDiskKind) && { properties: SICK_DISK_PROPERTIES }),
-    net: netOf(profile, chance),
-    disk: diskOf(profile, chance),
+    net: netOf(profile, rng),
+    disk: diskOf(profile, rng),
     // Always include the fault that the profile is named after.
     faults: [
       ...(faults.length > 0 ? faults : kinds.slice(0, 1)),
@@ -194,29 +194,29 @@ function basePlan(profile: Profile, chance: Chance): RunPlan {
     everyMs: isQuiet || hasQueue ? [150, 900] : [200, 1500],
     faultMs: 3500,
     workload: {
-      topics: hasQueue ? 1 : chance.pick([1, 1, 2]),
-      partitions: chance.pick([1, 2]),
+      topics: hasQueue ? 1 : rng.pick([1, 1, 2]),
+      partitions: rng.pick([1, 2]),
       replicationFactor,
-      writers: isQuiet ? 1 : 1 + chance.below(hasQueue ? 2 : 4),
-      readers: hasQueue ? 0 : chance.below(3),
-      pauseMs: isQuiet ? [100, 800] : [2, chance.pick(hasQueue ? [40, 100] : [40, 100, 250])],
+      writers: isQuiet ? 1 : 1 + rng.below(hasQueue ? 2 : 4),
+      readers: hasQueue ? 0 : rng.below(3),
+      pauseMs: isQuiet ? [100, 800] : [2, rng.pick(hasQueue ? [40, 100] : [40, 100, 250])],
       weakPercent: 20,
-      committers: hasQueue ? 0 : chance.pick([0, 1, 2]),
+      committers: hasQueue ? 0 : rng.pick([0, 1, 2]),
       compacts,
-      transactors: profile === "transactions" || (affectsTimeouts && chance.percent(50)) ? 2 : 0,
-      groups: profile === "groups" || (affectsTimeouts && chance.percent(50)) ? 2 : 0,
+      transactors: profile === "transactions" || (affectsTimeouts && rng.percent(50)) ? 2 : 0,
+      groups: profile === "groups" || (affectsTimeouts && rng.percent(50)) ? 2 : 0,
       hasQueue,
     },
   };
 }
 
-function netOf(profile: Profile, chance: Chance): NetFaults {
+function netOf(profile: Profile, rng: SeededRandom): NetFaults {
   if (profile === "network") return ROUGH_NET;
-  return profile !== "no-fault" && chance.percent(25) ? ROUGH_NET : CALM_NET;
+  return profile !== "no-fault" && rng.percent(25) ? ROUGH_NET : CALM_NET;
 }
 
-function diskOf(profile: Profile, chance: Chance): DiskFaults {
-  if (profile === "shares") return chance.pick([CALM_DISK, CALM_DISK, SLOW_DISK, BAD_DISK]);
-  if (profile === "disk") return chance.pick([SLOW_DISK, BAD_DISK]);
-  return profile !== "no-fault" && chance.percent(30) ? SLOW_DISK : CALM_DISK;
+function diskOf(profile: Profile, rng: SeededRandom): DiskFaults {
+  if (profile === "shares") return rng.pick([CALM_DISK, CALM_DISK, SLOW_DISK, BAD_DISK]);
+  if (profile === "disk") return rng.pick([SLOW_DISK, BAD_DISK]);
+  return profile !== "no-fault" && rng.percent(30) ? SLOW_DISK : CALM_DISK;
 }

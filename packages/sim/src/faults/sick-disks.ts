@@ -2,7 +2,7 @@
 import { DISK_STALL_TIMEOUT, invariant } from "@vitrine/core";
 import type { World } from "../checkers/world.ts";
 import type { SimDisk } from "../cluster/sim-disk.ts";
-import type { Chance } from "../seeded-random.ts";
+import type { SeededRandom } from "../seeded-random.ts";
 
 export type SickDiskKind = "disk-stalls" | "disk-fills";
 
@@ -24,25 +24,25 @@ export function setSick(disk: SimDisk, kind: SickDiskKind, isSick: boolean): voi
 
 interface CheckPorts {
   readonly world: World;
-  readonly chance: Chance;
-  readonly note: (line: string) => void;
+  readonly rng: SeededRandom;
+  readonly trace: (line: string) => void;
   /** Runs the cluster until the condition holds, for at most this long. */
   readonly until: (ms: number, done: () => boolean) => void;
 }
 
 /** Injects one fault into a healed cluster under load. Failover deadlines can be checked only without other faults. */
 export function checkSickDisk(kinds: readonly SickDiskKind[], ports: CheckPorts): void {
-  const kind = ports.chance.pick(kinds);
+  const kind = ports.rng.pick(kinds);
   awaitRecovery(ports);
-  if (ports.world.cluster.brokers.length === 1 || ports.chance.percent(25)) checkSharedDisk(kind, ports);
+  if (ports.world.cluster.brokers.length === 1 || ports.rng.percent(25)) checkSharedDisk(kind, ports);
   else checkOneDisk(kind, ports);
   awaitRecovery(ports);
 }
 
-function checkOneDisk(kind: SickDiskKind, { world, chance, note, until }: CheckPorts): void {
+function checkOneDisk(kind: SickDiskKind, { world, rng, trace, until }: CheckPorts): void {
   const { cluster } = world;
-  const node = chance.pick(cluster.brokers);
-  note(`${kind} on ${node.id} alone`);
+  const node = rng.pick(cluster.brokers);
+  trace(`${kind} on ${node.id} alone`);
   setSick(node.options.disk, kind, true);
   node.broker?.disk.probe();
   until(STALL_MS, () => false);
@@ -67,13 +67,13 @@ function checkOneDisk(kind: SickDiskKind, { world, chance, note, until }: CheckP
   setSick(node.options.disk, kind, false);
 }
 
-function checkSharedDisk(kind: SickDiskKind, { world, chance, note, until }: CheckPorts): void {
-  note(`${kind} on all nodes`);
+function checkSharedDisk(kind: SickDiskKind, { world, rng, trace, until }: CheckPorts): void {
+  trace(`${kind} on all nodes`);
   const epochs = new Map([...world.partitions()].map(({ key, partition }) => [key, partition.leaderEpoch]));
   for (const isSick of [true, false]) {
     for (const node of world.cluster.nodes) {
       setSick(node.options.disk, kind, isSick);
-      until(chance.between(0, 30), () => false);
+      until(rng.between(0, 30), () => false);
     }
     until(2 * STALL_MS, () => false);
   }

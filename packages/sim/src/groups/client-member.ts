@@ -86,7 +86,7 @@ export class ClientMember implements SimulatedMember {
         heartbeatIntervalMs: 150,
         maxPollIntervalMs: 2_500,
       },
-      this.#ports.chance.random,
+      this.#ports.rng.random,
     );
   }
 
@@ -154,12 +154,12 @@ export class ClientMember implements SimulatedMember {
   }
 
   #call({ call, to, timeoutMs, message }: MemberEffect & { readonly type: "call" }): void {
-    const { cluster, chance } = this.#ports;
+    const { cluster, rng } = this.#ports;
     const [apiKey, apiVersion] = CALLS[message.kind];
     const request = memberRequest(apiKey, apiVersion, message.request);
     const member = this.#member;
     const waitMs = message.kind === "join" || message.kind === "sync" ? timeoutMs : REQUEST_TIMEOUT_MS;
-    cluster.call(to ?? chance.pick(cluster.brokers).id, request, waitMs, (result) => {
+    cluster.call(to ?? rng.pick(cluster.brokers).id, request, waitMs, (result) => {
       if (message.kind === "leave" || message.kind === "consumerLeave" || member !== this.#member) return;
       if (result.ok)
         this.#step({ type: "response", call, response: { kind: message.kind, body: result.body } as MemberResponse });

@@ -4,7 +4,7 @@
  */
 import { invariant } from "@vitrine/core";
 import type { World } from "../checkers/world.ts";
-import type { Chance } from "../seeded-random.ts";
+import type { SeededRandom } from "../seeded-random.ts";
 import {
   commitOffset,
   commitOutcome,
@@ -23,7 +23,7 @@ const REQUEST_TIMEOUT_MS = 1_500;
 export interface CommitterPorts {
   readonly cluster: Cluster;
   readonly time: VirtualTime;
-  readonly chance: Chance;
+  readonly rng: SeededRandom;
   readonly world: World;
   /** The range of the pause between requests. */
   readonly pauseMs: readonly [number, number];
@@ -50,19 +50,19 @@ export class Committer {
   }
 
   next(): void {
-    const { time, chance, pauseMs } = this.#ports;
-    time.after(chance.between(pauseMs[0], pauseMs[1]), () => {
+    const { time, rng, pauseMs } = this.#ports;
+    time.after(rng.between(pauseMs[0], pauseMs[1]), () => {
       if (!this.#ports.isActive()) return;
       if (this.#coordinator < 0) this.#lookUp();
-      else if (chance.percent(30)) this.#fetchOffset(() => this.next());
+      else if (rng.percent(30)) this.#fetchOffset(() => this.next());
       else this.#commit();
     });
   }
 
   /** Retries until the current coordinator responds, and checks that no acknowledged commit is lost. */
   readBack(onDone: () => void): void {
-    const { time, chance, cluster } = this.#ports;
-    this.#call(chance.pick(cluster.brokers).id, findCoordinator(this.groupId), (body) => {
+    const { time, rng, cluster } = this.#ports;
+    this.#call(rng.pick(cluster.brokers).id, findCoordinator(this.groupId), (body) => {
       this.#coordinator = body === null ? -1 : coordinatorOutcome(body);
       this.#fetchOffset((isVerified) => {
         if (isVerified) onDone();
@@ -72,8 +72,8 @@ export class Committer {
   }
 
   #lookUp(): void {
-    const { cluster, chance } = this.#ports;
-    this.#call(chance.pick(cluster.brokers).id, findCoordinator(this.groupId), (body) => {
+    const { cluster, rng } = this.#ports;
+    this.#call(rng.pick(cluster.brokers).id, findCoordinator(this.groupId), (body) => {
       this.#coordinator = body === null ? -1 : coordinatorOutcome(body);
       this.next();
     });
@@ -99,7 +99,7 @@ export class Committer {
     const before = coordinatorEpochOf(world, this.groupId, this.#coordinator);
     const acknowledged = Math.max(this.#acknowledged, this.#seen);
     if (topic === null) return onDone(false);
-    this.#call(this.#coordinator, committedOffset(this.groupId, topic, this.#ports.chance.percent(50)), (body) => {
+    this.#call(this.#coordinator, committedOffset(this.groupId, topic, this.#ports.rng.percent(50)), (body) => {
       const after = coordinatorEpochOf(world, this.groupId, this.#coordinator);
       const { error, offset } = body === null ? { error: "timeout", offset: -1 } : committedOutcome(body);
       const isCurrent = before !== null && before === after;

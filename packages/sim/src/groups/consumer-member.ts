@@ -43,7 +43,7 @@ export class ConsumerMember implements SimulatedMember {
   constructor(ports: GroupPorts, options: MemberOptions) {
     this.#ports = ports;
     this.#options = options;
-    this.#memberId = randomUuid(ports.chance.random);
+    this.#memberId = randomUuid(ports.rng.random);
     this.work = new MemberWork(ports, {
       ...options,
       identity: () => this.identity,
@@ -63,7 +63,7 @@ export class ConsumerMember implements SimulatedMember {
 
   leave(onEnded: () => void): void {
     const { instanceId } = this.#options;
-    const comesBack = instanceId !== null && this.#ports.chance.percent(50);
+    const comesBack = instanceId !== null && this.#ports.rng.percent(50);
     const isMember = this.#epoch > 0;
     this.work.revoke(this.work.partitions, () => {
       this.crash();
@@ -86,10 +86,10 @@ export class ConsumerMember implements SimulatedMember {
 
   #heartbeat(): void {
     if (this.#isStopped) return;
-    const { cluster, chance } = this.#ports;
+    const { cluster, rng } = this.#ports;
     if (this.#coordinator < 0) {
       const request = findCoordinator(this.#options.groupId);
-      return cluster.call(chance.pick(cluster.brokers).id, request, REQUEST_TIMEOUT_MS, (found) => {
+      return cluster.call(rng.pick(cluster.brokers).id, request, REQUEST_TIMEOUT_MS, (found) => {
         this.#coordinator = found.ok ? coordinatorOutcome(found.body) : -1;
         this.#again(this.#coordinator < 0 ? 50 : 1);
       });
@@ -117,12 +117,12 @@ export class ConsumerMember implements SimulatedMember {
     } else if (error === "FENCED_INSTANCE_ID") {
       // A delayed join from the previous instance fenced this one, so rejoin with a new member id.
       this.work.lose();
-      this.#memberId = randomUuid(this.#ports.chance.random);
+      this.#memberId = randomUuid(this.#ports.rng.random);
       this.#epoch = 0;
     } else if (RETRIABLE.has(error)) this.#coordinator = -1;
     else return this.#ports.fail(new Error(`S62 a member of ${this.#options.groupId} received ${error}`));
     this.#sendsFullRequest = true;
-    this.#again(this.#ports.chance.between(5, 80));
+    this.#again(this.#ports.rng.between(5, 80));
   }
 
   #applyResponse({ memberEpoch, assignment, heartbeatIntervalMs }: ReturnType<typeof heartbeatOutcome>): void {

@@ -46,10 +46,10 @@ export class GroupWorkload {
 
   constructor(ports: GroupWorkloadPorts, count: number) {
     this.#ports = ports;
-    const { chance } = ports;
+    const { rng } = ports;
     this.#groups = Array.from(
       { length: count },
-      (_, at) => new SimulatedGroup(ports, `s${at}`, chance.pick(["classic", "consumer", "both", "both"] as const)),
+      (_, at) => new SimulatedGroup(ports, `s${at}`, rng.pick(["classic", "consumer", "both", "both"] as const)),
     );
   }
 
@@ -67,11 +67,11 @@ export class GroupWorkload {
   }
 
   #grow(): void {
-    const { cluster, chance, time, world } = this.#ports;
-    time.after(chance.between(300, 2_000), () => {
+    const { cluster, rng, time, world } = this.#ports;
+    time.after(rng.between(300, 2_000), () => {
       const count = partitionCount(world) + 1;
       if (!this.#ports.isActive() || count > PARTITIONS_MAX) return;
-      cluster.call(chance.pick(cluster.brokers).id, createPartitions(TOPIC, count), 1_500, () => this.#grow());
+      cluster.call(rng.pick(cluster.brokers).id, createPartitions(TOPIC, count), 1_500, () => this.#grow());
     });
   }
 
@@ -111,7 +111,7 @@ class SimulatedGroup {
     this.#ports = ports;
     this.#groupId = groupId;
     this.#protocols = protocols;
-    this.#assignor = ports.chance.pick(["range", "cooperative-sticky"] as const);
+    this.#assignor = ports.rng.pick(["range", "cooperative-sticky"] as const);
     this.numbers = new CommittedNumbers(groupId);
   }
 
@@ -122,7 +122,7 @@ class SimulatedGroup {
 
   /** Runs successive members in one slot. Those in slot 0 share a static instance id. */
   #runMember(slot: number): void {
-    const { time, chance } = this.#ports;
+    const { time, rng } = this.#ports;
     const options = {
       groupId: this.#groupId,
       topic: TOPIC,
@@ -130,20 +130,20 @@ class SimulatedGroup {
       numbers: this.numbers,
       onAdded: (partitions: readonly number[]) => this.#onAdded(partitions),
     };
-    const isClassic = this.#protocols === "classic" || (this.#protocols === "both" && chance.percent(50));
+    const isClassic = this.#protocols === "classic" || (this.#protocols === "both" && rng.percent(50));
     const groupProtocol = isClassic ? "classic" : "consumer";
     // `ConsumerMember` is independent of our client, and also checks the errors that it receives (S62).
     const member =
-      isClassic || chance.percent(50)
+      isClassic || rng.percent(50)
         ? new ClientMember(this.#ports, options, { groupProtocol, assignors: [this.#assignor] })
         : new ConsumerMember(this.#ports, options);
     this.#members.set(slot, member);
-    time.after(chance.between(300, 3_000), () => {
+    time.after(rng.between(300, 3_000), () => {
       // Members stay in the group once the workload has stopped.
       if (!this.#ports.isActive()) return;
-      const pauseMs = chance.between(10, 400);
+      const pauseMs = rng.between(10, 400);
       const next = () => void time.after(pauseMs, () => this.#runMember(slot));
-      if (chance.percent(50)) return member.leave(next);
+      if (rng.percent(50)) return member.leave(next);
       this.#kill(member);
       next();
     });
@@ -165,9 +165,9 @@ class SimulatedGroup {
   }
 
   #commitAsZombie(identity: MemberIdentity, partition: number): void {
-    const { cluster, chance } = this.#ports;
+    const { cluster, rng } = this.#ports;
     const request = commitAsMember(this.#groupId, identity, { topic: TOPIC, partition }, 0);
-    cluster.call(chance.pick(cluster.brokers).id, request, REQUEST_TIMEOUT_MS, (result) => {
+    cluster.call(rng.pick(cluster.brokers).id, request, REQUEST_TIMEOUT_MS, (result) => {
       if (result.ok && commitOutcome(result.body) === "NONE")
         this.#ports.fail(
           new Error(
@@ -180,13 +180,13 @@ class SimulatedGroup {
 
   /** S61: periodically checks that no partition has two owners. */
   #watch(): void {
-    const { cluster, time, chance } = this.#ports;
+    const { cluster, time, rng } = this.#ports;
     const request = memberRequest(
       ApiKey.ConsumerGroupDescribe,
       1,
       newConsumerGroupDescribeRequest({ groupIds: [this.#groupId] }),
     );
-    cluster.call(chance.pick(cluster.brokers).id, request, REQUEST_TIMEOUT_MS, (result) => {
+    cluster.call(rng.pick(cluster.brokers).id, request, REQUEST_TIMEOUT_MS, (result) => {
       const group = result.ok ? (result.body as ConsumerGroupDescribeResponse).groups[0] : undefined;
       const owners = new Map<number, string>();
       for (const { memberId, assignment } of group?.members ?? [])
@@ -198,7 +198,7 @@ class SimulatedGroup {
             );
           owners.set(partition, memberId);
         }
-      if (this.#ports.isActive()) time.after(chance.between(50, 300), () => this.#watch());
+      if (this.#ports.isActive()) time.after(rng.between(50, 300), () => this.#watch());
     });
   }
 
@@ -236,9 +236,9 @@ class SimulatedGroup {
 
   /** S64: the stored offset is at least the last acknowledged one. */
   #check(partition: number, onDone: () => void): void {
-    const { cluster, time, chance, world } = this.#ports;
+    const { cluster, time, rng, world } = this.#ports;
     const again = () => void time.after(30, () => this.#check(partition, onDone));
-    cluster.call(chance.pick(cluster.brokers).id, findCoordinator(this.#groupId), REQUEST_TIMEOUT_MS, (found) => {
+    cluster.call(rng.pick(cluster.brokers).id, findCoordinator(this.#groupId), REQUEST_TIMEOUT_MS, (found) => {
       const coordinator = found.ok ? coordinatorOutcome(found.body) : -1;
       const coordinatorEpoch = coordinatorEpochOf(world, this.#groupId, coordinator);
       if (coordinatorEpoch === null) return again();

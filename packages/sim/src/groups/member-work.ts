@@ -3,7 +3,7 @@
  * number. A partition's sole owner never commits a number that was already acknowledged (S60).
  */
 import { invariant } from "@vitrine/core";
-import type { Chance } from "../seeded-random.ts";
+import type { SeededRandom } from "../seeded-random.ts";
 import type { World } from "../checkers/world.ts";
 import { commitOutcome, committedOutcome } from "../clients/client-requests.ts";
 import type { Cluster } from "../cluster/cluster.ts";
@@ -17,7 +17,7 @@ export const REQUEST_TIMEOUT_MS = 1_200;
 export interface GroupPorts {
   readonly cluster: Cluster;
   readonly time: VirtualTime;
-  readonly chance: Chance;
+  readonly rng: SeededRandom;
   readonly world: World;
   isActive(): boolean;
   fail(error: unknown): void;
@@ -106,15 +106,15 @@ export class MemberWork {
   }
 
   #next(): void {
-    const { time, chance } = this.#ports;
-    time.after(chance.between(3, 60), () => {
+    const { time, rng } = this.#ports;
+    time.after(rng.between(3, 60), () => {
       if (this.#isStopped) return;
       const identity = this.#options.identity();
       const coordinator = this.#options.coordinator();
       if (!this.#ports.isActive() || this.#positions.size === 0 || identity === null || coordinator < 0)
         return this.#next();
       this.#isBusy = true;
-      const partition = chance.pick(this.partitions);
+      const partition = rng.pick(this.partitions);
       const position = this.#positions.get(partition) ?? null;
       if (position === null) this.#read(identity, coordinator, partition);
       else this.#commit(identity, coordinator, partition, position + 1);

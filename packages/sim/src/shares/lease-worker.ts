@@ -26,19 +26,19 @@ export class LeaseWorker {
   }
 
   next(): void {
-    const { time, chance } = this.#ports;
-    time.after(chance.between(5, 100), () => {
+    const { time, rng } = this.#ports;
+    time.after(rng.between(5, 100), () => {
       if (this.#ports.isActive()) this.#receive();
     });
   }
 
   #receive(): void {
-    const { cluster, time, chance, history } = this.#ports;
+    const { cluster, time, rng, history } = this.#ports;
     const at = this.#at;
     const leader = this.#ports.leaderOf(at.topic, at.partition);
     const leaseId = `${this.#name} ${++this.#leases}`;
     const unknownTags = [jsonTag(QUEUE_TAG, { type: "receive", worker: this.#name, lockMs: null })];
-    const maxRecords = chance.pick(this.#ports.isThrottled() ? [1, 1, 3] : [1, 5, 100]);
+    const maxRecords = rng.pick(this.#ports.isThrottled() ? [1, 1, 3] : [1, 5, 100]);
     const request = shareFetch(at, { memberId: leaseId, maxRecords, unknownTags });
     const requestedAtMs = time.nowMs;
     cluster.call(leader, request, REQUEST_TIMEOUT_MS, (result) => {
@@ -51,19 +51,19 @@ export class LeaseWorker {
         const { offset, deliveryCount } = delivery;
         return this.#actionsFor(offset).map((action) => ({ offset, leaseId, deliveryCount, stateEpoch, action }));
       });
-      if (settlements.length > 0) time.after(workMs(chance), () => this.#settle(settlements));
+      if (settlements.length > 0) time.after(workMs(rng), () => this.#settle(settlements));
     });
   }
 
   /** Without a final action, the lock expires. */
   #actionsFor(offset: number): SettleAction[] {
-    const { chance } = this.#ports;
-    if (chance.percent(2)) return [{ type: "return" }];
-    const actions: SettleAction[] = chance.percent(10) ? [{ type: "extend", lockMs: null }] : [];
-    if (chance.percent(2)) return actions;
-    const type = actionFor(offset, chance);
-    const reason = chance.pick([null, "Größe ".repeat(chance.below(100))]);
-    if (type === "release") return [...actions, { type, reason, delayMs: chance.pick([null, 0, chance.below(600)]) }];
+    const { rng } = this.#ports;
+    if (rng.percent(2)) return [{ type: "return" }];
+    const actions: SettleAction[] = rng.percent(10) ? [{ type: "extend", lockMs: null }] : [];
+    if (rng.percent(2)) return actions;
+    const type = actionFor(offset, rng);
+    const reason = rng.pick([null, "Größe ".repeat(rng.below(100))]);
+    if (type === "release") return [...actions, { type, reason, delayMs: rng.pick([null, 0, rng.below(600)]) }];
     return [...actions, type === "accept" ? { type } : { type, reason }];
   }
 

@@ -40,22 +40,22 @@ export class SessionConsumer {
 
   /** The broker may notice the close only after the next session has begun. */
   #reconnect({ connection }: Session): void {
-    const { time, chance } = this.#ports;
-    time.after(chance.between(0, 100), () => connection.close());
-    time.after(chance.between(10, 100), () => this.connect());
+    const { time, rng } = this.#ports;
+    time.after(rng.between(0, 100), () => connection.close());
+    time.after(rng.between(10, 100), () => this.connect());
   }
 
   #fetch(session: Session, acknowledgements: readonly Acknowledgement[]): void {
-    const { cluster, time, chance, history } = this.#ports;
+    const { cluster, time, rng, history } = this.#ports;
     if (!this.#ports.isActive()) return;
     const isThrottled = this.#ports.isThrottled();
     const fields = {
       memberId: this.#memberId,
       shareSessionEpoch: session.epoch++,
-      maxWaitMs: chance.pick([0, 200]),
-      maxBytes: chance.pick([200, 100_000, 100_000]),
-      maxRecords: chance.pick([2, 10, 100]),
-      shareAcquireMode: chance.below(2),
+      maxWaitMs: rng.pick([0, 200]),
+      maxBytes: rng.pick([200, 100_000, 100_000]),
+      maxRecords: rng.pick([2, 10, 100]),
+      shareAcquireMode: rng.below(2),
       ...(isThrottled && { maxRecords: 1, shareAcquireMode: RECORD_LIMIT_MODE }),
     };
     const request = shareFetch(this.#at, fields, acknowledgements);
@@ -66,19 +66,19 @@ export class SessionConsumer {
       if (row?.errorCode !== 0) return this.#reconnect(session);
       const next = deliveriesOf(row).map((delivery) => {
         history.delivered(this.#at, delivery, session.leader, requestedAtMs);
-        return { offset: delivery.offset, action: actionFor(delivery.offset, chance) };
+        return { offset: delivery.offset, action: actionFor(delivery.offset, rng) };
       });
-      time.after(workMs(chance) + (isThrottled ? THROTTLE_MS : 0), () => {
-        if (chance.percent(4)) this.#reconnect(session);
-        else if (next.length > 0 && chance.percent(50)) this.#acknowledge(session, next);
+      time.after(workMs(rng) + (isThrottled ? THROTTLE_MS : 0), () => {
+        if (rng.percent(4)) this.#reconnect(session);
+        else if (next.length > 0 && rng.percent(50)) this.#acknowledge(session, next);
         else this.#fetch(session, next);
       });
     });
   }
 
   #acknowledge(session: Session, acknowledgements: readonly Acknowledgement[]): void {
-    const { cluster, chance } = this.#ports;
-    const isFinal = chance.percent(5);
+    const { cluster, rng } = this.#ports;
+    const isFinal = rng.percent(5);
     const fields = { memberId: this.#memberId, shareSessionEpoch: isFinal ? -1 : session.epoch++ };
     const request = shareAcknowledge(this.#at, fields, acknowledgements);
     cluster.callOn(session.connection, session.leader, request, REQUEST_TIMEOUT_MS, (result) => {

@@ -52,14 +52,14 @@ export class ShareWorkload {
   }
 
   start(targets: readonly Target[]): void {
-    const { chance, replicationFactor } = this.#ports;
+    const { rng, replicationFactor } = this.#ports;
     const onPrepared = countDown(3, () => this.#create(targets));
     const groupConfigs = {
       "share.record.lock.duration.ms": String(LOCK_MS),
-      "share.delivery.count.limit": String(chance.pick([2, 3, 5])),
-      "share.partition.max.record.locks": String(chance.pick([100, 2_000])),
-      "share.isolation.level": chance.pick(["read_committed", "read_uncommitted"]),
-      "vitrine.share.backoff.ms": String(chance.pick([0, 30])),
+      "share.delivery.count.limit": String(rng.pick([2, 3, 5])),
+      "share.partition.max.record.locks": String(rng.pick([100, 2_000])),
+      "share.isolation.level": rng.pick(["read_committed", "read_uncommitted"]),
+      "vitrine.share.backoff.ms": String(rng.pick([0, 30])),
       "errors.deadletterqueue.topic.name": DEAD_LETTER_TOPIC,
       "errors.deadletterqueue.copy.record.enable": "true",
     };
@@ -87,12 +87,12 @@ export class ShareWorkload {
   }
 
   #startWorkers(): void {
-    const hasBacklog = this.#ports.chance.percent(50);
+    const hasBacklog = this.#ports.rng.percent(50);
     const isThrottled = () => hasBacklog && this.#ports.isWriting();
     const ports = { ...this.#ports, history: this.#history, isActive: () => !this.#isEmpty, isThrottled };
     for (const [index, at] of this.#partitions.entries()) {
       new LeaseWorker(ports, `worker ${index}`, at).next();
-      for (let left = ports.chance.pick([0, 1, 1, 2]); left > 0; left--)
+      for (let left = ports.rng.pick([0, 1, 1, 2]); left > 0; left--)
         new SessionConsumer(ports, `consumer ${index}.${left}`, at).connect();
     }
     this.#hasWorkers = true;
@@ -114,8 +114,8 @@ export class ShareWorkload {
 
   /** Sends the request to random brokers until one gives the expected response. */
   #retry(request: ApiRequest, isExpected: (body: never) => boolean, onDone: () => void): void {
-    const { cluster, time, chance } = this.#ports;
-    cluster.call(chance.pick(cluster.brokers).id, request, REQUEST_TIMEOUT_MS, (result) => {
+    const { cluster, time, rng } = this.#ports;
+    cluster.call(rng.pick(cluster.brokers).id, request, REQUEST_TIMEOUT_MS, (result) => {
       if (result.ok && isExpected(result.body as never)) onDone();
       else time.after(30, () => this.#retry(request, isExpected, onDone));
     });

@@ -1,7 +1,7 @@
 /** What simulated share consumers and lease workers have in common. */
 import type { Cluster } from "../cluster/cluster.ts";
 import type { VirtualTime } from "../cluster/scheduler.ts";
-import type { Chance } from "../seeded-random.ts";
+import type { SeededRandom } from "../seeded-random.ts";
 import type { JobHistory } from "./job-history.ts";
 import type { Acknowledgement } from "./share-requests.ts";
 
@@ -11,7 +11,7 @@ export const LOCK_MS = 1_000;
 export interface WorkerPorts {
   readonly cluster: Cluster;
   readonly time: VirtualTime;
-  readonly chance: Chance;
+  readonly rng: SeededRandom;
   readonly history: JobHistory;
   /** According to the possibly stale metadata of some broker. */
   leaderOf(topic: string, partition: number): number;
@@ -21,12 +21,12 @@ export interface WorkerPorts {
 }
 
 /** Some jobs are never accepted, so only a dead letter can account for them. */
-export function actionFor(offset: number, chance: Chance): Acknowledgement["action"] {
+export function actionFor(offset: number, rng: SeededRandom): Acknowledgement["action"] {
   if (offset % 13 === 5) return "reject";
-  return offset % 29 === 7 || chance.percent(10) ? "release" : "accept";
+  return offset % 29 === 7 || rng.percent(10) ? "release" : "accept";
 }
 
 /** Work sometimes outlasts its lock, or its partition's leader. */
-export function workMs(chance: Chance): number {
-  return chance.percent(3) ? chance.between(200, 1.5 * LOCK_MS) : chance.between(1, 40);
+export function workMs(rng: SeededRandom): number {
+  return rng.percent(3) ? rng.between(200, 1.5 * LOCK_MS) : rng.between(1, 40);
 }

@@ -1,5 +1,5 @@
 import type { GroupFields } from "@vitrine/api";
-import { isGone, nodeColumns } from "@vitrine/api";
+import { isUnavailable, nodeColumns } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
 import { useMemo } from "react";
 import { formatInteger } from "../../format/numbers.ts";
@@ -17,7 +17,7 @@ export function CoordinatorStat({ summary, partition }: { summary: GroupFields; 
   const id = useClusterId();
   const { coordinator } = summary;
   const row = useRow("cluster", String(coordinator));
-  const gone = row !== undefined && isGone(nodeColumns.get(row, "state"));
+  const gone = row !== undefined && isUnavailable(nodeColumns.get(row, "state"));
   return (
     <div className="min-w-0">
       <dt

@@ -1,4 +1,4 @@
-import type { GroupState, GroupVerdictKind, VerdictLevel } from "@vitrine/api";
+import type { GroupState, GroupStatus, HealthLevel } from "@vitrine/api";
 import { CircleCheck, CircleDashed, CircleOff, LoaderCircle, RefreshCw } from "lucide-react";
 import type { LucideIcon } from "lucide-react";
 import { Status } from "../../ui/status.tsx";
@@ -66,10 +66,10 @@ export function GroupStateBadge({
   );
 }
 
-export const levelTones: Record<VerdictLevel, Tone> = { ok: "good", warning: "warn", critical: "bad" };
+export const levelTones: Record<HealthLevel, Tone> = { ok: "good", warning: "warn", critical: "bad" };
 
 /** Short health labels for table cells. */
-export const healthLabels: Record<GroupVerdictKind, string> = {
+export const healthLabels: Record<GroupStatus, string> = {
   caught_up: "caught up",
   idle: "idle",
   draining: "draining",
@@ -83,7 +83,7 @@ export const healthLabels: Record<GroupVerdictKind, string> = {
 };
 
 /** The severity of a partition's health status. The server reports the severity of the whole group. */
-export const healthTones: Record<GroupVerdictKind, Tone> = {
+export const healthTones: Record<GroupStatus, Tone> = {
   caught_up: "good",
   idle: "quiet",
   draining: "accent",

@@ -1,5 +1,5 @@
 import { groupColumns } from "@vitrine/api";
-import type { GroupFields, GroupState, Row, VerdictLevel } from "@vitrine/api";
+import type { GroupFields, GroupState, Row, HealthLevel } from "@vitrine/api";
 import { useMemo } from "react";
 import { useRows } from "../../live/selectors.ts";
 import { type SortableColumn, useSortedRows } from "../../ui/table/use-sorted-rows.ts";
@@ -8,7 +8,7 @@ import type { Sorting } from "../../url/search.ts";
 
 const get = (name: Exclude<keyof GroupFields, "topics">) => (row: Row) => groupColumns.get(row, name);
 
-const levelRanks: Record<VerdictLevel, number> = { ok: 0, warning: 1, critical: 2 };
+const levelRanks: Record<HealthLevel, number> = { ok: 0, warning: 1, critical: 2 };
 
 /** Sort key for a group's health: severity, then time lag, then lag in records. */
 export function severityRank(group: Pick<GroupFields, "level" | "lag_s" | "lag">): number {

@@ -1,4 +1,4 @@
-import type { LabOutlook, LabScenario } from "@vitrine/api";
+import type { LabDryRun, LabScenario } from "@vitrine/api";
 import { useQuery } from "@tanstack/react-query";
 import { Play, Square } from "lucide-react";
 import { useState } from "react";
@@ -29,7 +29,7 @@ export function ScenarioPanel({ scenario }: { scenario: LabScenario }) {
   const [disturb, setDisturb] = useState(false);
   const preview = useQuery({
     queryKey: ["lab", name],
-    queryFn: ({ signal }) => http.json<LabOutlook>("POST", `/lab/${name}`, { query: { dry_run: 1 }, signal }),
+    queryFn: ({ signal }) => http.json<LabDryRun>("POST", `/lab/${name}`, { query: { dry_run: 1 }, signal }),
     refetchInterval: isActive ? false : refetchMs,
     enabled: !isActive && denial === null,
     staleTime: 0,
@@ -115,7 +115,7 @@ export function ScenarioPanel({ scenario }: { scenario: LabScenario }) {
   );
 }
 
-function Impact({ preview: { acts } }: { preview: LabOutlook }) {
+function Impact({ preview: { acts } }: { preview: LabDryRun }) {
   if (acts.length === 0)
     return <Status tone="good">This scenario stops no processes and uses its own topics and groups.</Status>;
   return (

@@ -1,4 +1,4 @@
-import type { VerdictCause } from "@vitrine/api";
+import type { HealthCause } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
 import type { LinkOptions } from "@tanstack/react-router";
 import { ArrowRight } from "lucide-react";
@@ -36,7 +36,7 @@ export function HealthPanel() {
 }
 
 /** Link labels for causes whose text would repeat the health status. */
-const kindLabels: Record<VerdictCause["kind"], string> = {
+const kindLabels: Record<HealthCause["kind"], string> = {
   "no-quorum": "Quorum",
   offline: "Topics with offline partitions",
   "below-min-isr": "Topics under min ISR",
@@ -56,7 +56,7 @@ function linkOf(path: string, id: string): LinkOptions {
   return { to: "/c/$id/topics", params: { id }, search: { sort: "-isr", internal: "1" } };
 }
 
-function CauseLink({ cause, id, verdict }: { cause: VerdictCause; id: string; verdict: string }) {
+function CauseLink({ cause, id, verdict }: { cause: HealthCause; id: string; verdict: string }) {
   return (
     <Link
       {...linkOf(cause.link, id)}

@@ -1,4 +1,4 @@
-import type { PartitionUnderWay, ReassignmentsUnderWay } from "@vitrine/api";
+import type { PartitionReassignment, OngoingReassignments } from "@vitrine/api";
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import { Undo2 } from "lucide-react";
 import { ADMINISTRATOR } from "../../access/permission.ts";
@@ -15,7 +15,7 @@ import { partitionColumn, PartitionTable } from "../../ui/table/partition-table.
 import { ReplicaChange } from "./replica-change.tsx";
 
 /** Polls the reassignments, every second while any is in progress. No live view has their sizes. */
-export function useReassignments(): UseQueryResult<ReassignmentsUnderWay> {
+export function useReassignments(): UseQueryResult<OngoingReassignments> {
   return useQuery({
     queryKey: ["reassignments"],
     queryFn: () => http.reassignments(),
@@ -25,7 +25,7 @@ export function useReassignments(): UseQueryResult<ReassignmentsUnderWay> {
 }
 
 /** The progress of ongoing reassignments, with a button that cancels them or removes a leftover throttle. */
-export function ReassignmentProgress({ query }: { query: UseQueryResult<ReassignmentsUnderWay> }) {
+export function ReassignmentProgress({ query }: { query: UseQueryResult<OngoingReassignments> }) {
   const { data } = query;
   const cancel = useDialogMutation({
     refresh: ["reassignments"],
@@ -91,7 +91,7 @@ function remainingLabel({
   bytes_left: bytes,
   bytes_per_second: rate,
   seconds_left: seconds,
-}: ReassignmentsUnderWay): string {
+}: OngoingReassignments): string {
   if (bytes === null) return "A broker has not reported its progress.";
   if (bytes === 0) return "All data is copied; the new replicas are catching up with the latest records.";
   const left = `${formatBytes(bytes)} remaining`;
@@ -99,7 +99,7 @@ function remainingLabel({
   return `${left} at ${formatByteRate(rate)}, about ${formatDuration(seconds * 1_000)}.`;
 }
 
-const columns: readonly Column<PartitionUnderWay>[] = [
+const columns: readonly Column<PartitionReassignment>[] = [
   partitionColumn(80),
   {
     id: "replicas",
@@ -137,7 +137,7 @@ const columns: readonly Column<PartitionUnderWay>[] = [
   },
 ];
 
-function Progress({ row: { topic, partition, bytes, bytes_left: left } }: { row: PartitionUnderWay }) {
+function Progress({ row: { topic, partition, bytes, bytes_left: left } }: { row: PartitionReassignment }) {
   if (bytes === null || left === null) return <>{unknown}</>;
   const percent = bytes === 0 ? 100 : Math.floor(((bytes - left) / bytes) * 100);
   return (

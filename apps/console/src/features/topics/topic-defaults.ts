@@ -1,5 +1,5 @@
 import type { ConfigList } from "@vitrine/api";
-import { isGone, nodeColumns } from "@vitrine/api";
+import { isUnavailable, nodeColumns } from "@vitrine/api";
 import { useQuery } from "@tanstack/react-query";
 import { onCluster } from "../../access/permission.ts";
 import { useDenial } from "../../access/use-access.ts";
@@ -23,7 +23,7 @@ const noDefaults: ReadonlyMap<string, string> = new Map();
 export function useTopicDefaults(): ReadonlyMap<string, string> {
   const broker = useRows("cluster")
     .map((row) => nodeColumns.fields(row))
-    .find(({ roles, state }) => roles.includes("broker") && !isGone(state))?.id;
+    .find(({ roles, state }) => roles.includes("broker") && !isUnavailable(state))?.id;
   const mayRead = useDenial(onCluster("DESCRIBE_CONFIGS")) === null;
   const config = useQuery({
     queryKey: ["topic-defaults", broker],

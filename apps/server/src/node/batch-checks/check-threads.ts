@@ -9,7 +9,7 @@ import { invariant, retainMemory } from "@vitrine/core";
 import type { DeadLetterBatch, DeadLetterSpec, ProduceCheck, ProduceRules } from "@vitrine/protocol";
 import { copyInto } from "@vitrine/protocol/copy-into";
 import type { SchemaIds, SchemaRules } from "@vitrine/protocol/produce-check";
-import { isBatchError, readBatchFacts } from "@vitrine/protocol/batch";
+import { isBatchError, readBatchMetadata } from "@vitrine/protocol/batch";
 import {
   type CheckResponse,
   type CheckRequest,
@@ -46,7 +46,7 @@ export interface CheckThreadsOptions {
 /** Threads start on demand; most nodes never need one. */
 export class CheckThreads implements BatchChecks {
   /** A round trip to a thread costs about as much CPU time as decompressing this many bytes. */
-  readonly leastBytes = 1024;
+  readonly inlineBytesMax = 1024;
   readonly #options: CheckThreadsOptions;
   readonly #threads = new Set<CheckThread>();
   #lastId = 0;
@@ -155,7 +155,7 @@ function loadOf({ pending, building }: CheckThread): number {
 }
 
 function unchanged(bytes: Uint8Array): ProduceCheck {
-  const facts = readBatchFacts(bytes);
-  invariant(!isBatchError(facts), "a validated batch cannot be parsed");
-  return { ok: true, bytes, facts, decodedRecords: 0 };
+  const meta = readBatchMetadata(bytes);
+  invariant(!isBatchError(meta), "a validated batch cannot be parsed");
+  return { ok: true, bytes, meta, decodedRecords: 0 };
 }

@@ -90,7 +90,7 @@ function createNode(allowIfNoAcl: boolean) {
       type: "alterUserScramCredentials",
       request: newAlterUserScramCredentialsRequest(fields),
       scramKeys: () => ({ storedKey: KEY, serverKey: KEY }),
-      asked: { by: { principal: `User:${caller}`, via: "http", address: null, software: null }, timeMs: 1 },
+      audit: { by: { principal: `User:${caller}`, via: "http", address: null, software: null }, timeMs: 1 },
     });
   const setPassword = (name: string, caller?: string) =>
     alterPasswords({ upsertions: [{ name, mechanism: 1, iterations: 4_096, salt: KEY, saltedPassword: KEY }] }, caller);

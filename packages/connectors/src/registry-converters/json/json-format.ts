@@ -1,6 +1,6 @@
 /** JSON Schema as a format of the registry converter. The value is plain JSON after the schema id. */
 import type { Schema } from "@vitrine/connect/plugin";
-import { type JsonSchemaText, type ParsedSchema, ValueFault } from "@vitrine/formats/codecs";
+import { type JsonSchemaText, type ParsedSchema, InvalidValue } from "@vitrine/formats/codecs";
 import type { RegistryFormat } from "../registry-format.ts";
 import { widenedSchema, withoutDroppedFields } from "../widened-schema.ts";
 import { jsonSchemaTextOf } from "./connect-to-json.ts";
@@ -29,10 +29,10 @@ export function jsonFormat(options: JsonOptions): RegistryFormat {
     writer: (registered) => (schema, value, digits) => {
       const target = registered as JsonSchemaText;
       const bytes = target.encodeText(writeValue(schema, value, options, digits));
-      if (!(bytes instanceof ValueFault)) return bytes;
+      if (!(bytes instanceof InvalidValue)) return bytes;
       // A struct has null for an absent property, and a schema may allow only its absence.
       const sparse = target.encodeText(writeValue(schema, value, { ...options, omitsNulls: true }, digits));
-      if (sparse instanceof ValueFault) throw new Error(sparse.detail);
+      if (sparse instanceof InvalidValue) throw new Error(sparse.detail);
       return sparse;
     },
     reader(registered) {
@@ -41,7 +41,7 @@ export function jsonFormat(options: JsonOptions): RegistryFormat {
       const schema = declared && withoutDroppedFields(declared);
       return (bytes) => {
         const read = source.decodeExact(bytes, options.validatesReads);
-        if (read instanceof ValueFault) throw new Error(read.detail);
+        if (read instanceof InvalidValue) throw new Error(read.detail);
         return readValue(schema, read.value, options.replacesNull);
       };
     },

@@ -1,6 +1,6 @@
 /** Protobuf as a format of the registry converter. */
 import { checked } from "@vitrine/connect/plugin";
-import { type DescMessage, type ProtobufSchema, ValueFault } from "@vitrine/formats/codecs";
+import { type DescMessage, type ProtobufSchema, InvalidValue } from "@vitrine/formats/codecs";
 import type { RegistryFormat } from "../registry-format.ts";
 import { protoOf } from "./connect-to-proto.ts";
 import { MessageReaders } from "./proto-to-connect.ts";
@@ -24,7 +24,7 @@ export function protobufFormat(options: ProtobufOptions): RegistryFormat {
         const complete = schema === null ? value : checked(schema, value, defaults);
         const json = writer.json({ message }, schema ?? undefined, complete);
         const bytes = registered.encodeEdited(json, { message: message.typeName });
-        if (bytes instanceof ValueFault) throw new Error(bytes.detail);
+        if (bytes instanceof InvalidValue) throw new Error(bytes.detail);
         return bytes;
       };
     },
@@ -33,7 +33,7 @@ export function protobufFormat(options: ProtobufOptions): RegistryFormat {
       const readers = new MessageReaders(registered, options);
       return (bytes) => {
         const decoded = registered.decodeMessage(bytes);
-        if (decoded instanceof ValueFault) throw new Error(decoded.detail);
+        if (decoded instanceof InvalidValue) throw new Error(decoded.detail);
         const { schema, read } = readers.of(decoded.message);
         return { schema, value: read(decoded.value) };
       };

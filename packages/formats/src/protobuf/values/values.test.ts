@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ValueFault } from "../../schema.ts";
+import { InvalidValue } from "../../schema.ts";
 import { parseProtobufSchema, type ProtobufSchema } from "../protobuf-schema.ts";
 
 const imports = ["any", "duration", "struct", "timestamp"].map((name) => `import "google/protobuf/${name}.proto";`);
@@ -37,7 +37,7 @@ test.each<readonly [unknown, string]>([
   [{ "@unknown": "CA==" }, "/@unknown: expected encoded Protobuf fields"],
   [{ i: 1, "@unknown": "CAI=" }, "i is also set in @unknown"],
 ])("SR56 %o is rejected", (value, message) => {
-  expect(schema.encode(value)).toEqual(new ValueFault(expect.stringContaining(message) as string));
+  expect(schema.encode(value)).toEqual(new InvalidValue(expect.stringContaining(message) as string));
 });
 
 test("SR56 an integer may be written in any exact way", () => {
@@ -48,7 +48,7 @@ test("SR56 an integer may be written in any exact way", () => {
 test("SR56 a field with another wire type is unknown, and truncated bytes are rejected", () => {
   expect(decode("000a0141")).toMatchObject({ value: { i: 0, "@unknown": "CgFB" } });
   for (const hex of ["", "0008", "002a0541", "0052020880", "000c", "002a01ff"])
-    expect(decode(hex), hex).toBeInstanceOf(ValueFault);
+    expect(decode(hex), hex).toBeInstanceOf(InvalidValue);
 });
 
 test("SR55 message indexes count map entries, unless only the other way fits", () => {
@@ -61,5 +61,5 @@ test("SR55 message indexes count map entries, unless only the other way fits", (
 test("SR56 a value that is too deep to decode is not encoded", () => {
   const nested = (depth: number): object => (depth === 0 ? {} : { m: nested(depth - 1) });
   expect(schema.decode(schema.encode(nested(100)) as Uint8Array)).toHaveProperty("value");
-  expect(schema.encode(nested(101))).toEqual(new ValueFault("messages are nested more than 100 deep"));
+  expect(schema.encode(nested(101))).toEqual(new InvalidValue("messages are nested more than 100 deep"));
 });

@@ -5,7 +5,7 @@
 import { httpProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
 import { CsvError, Parser } from "csv-parse";
-import { ProblemError, refuse } from "@vitrine/operations";
+import { ProblemError, throwProblem } from "@vitrine/operations";
 import type { BodySplitter } from "../body-splitter.ts";
 import { Utf8Converter } from "../text-encoding.ts";
 import { CsvColumns } from "./csv-columns.ts";
@@ -80,7 +80,7 @@ export class CsvBodySplitter implements BodySplitter<CsvPiece> {
       if (this.#hasLineBreak !== false || !(error instanceof ProblemError)) throw error;
       const { problem } = error;
       const others = problem.hint === undefined ? "" : `; otherwise ${problem.hint}`;
-      return refuse({ ...problem, hint: `the text has no line break; ${LINE_BREAKS_HINT}${others}` });
+      return throwProblem({ ...problem, hint: `the text has no line break; ${LINE_BREAKS_HINT}${others}` });
     }
   }
 
@@ -106,8 +106,8 @@ export class CsvBodySplitter implements BodySplitter<CsvPiece> {
         this.#problem = this.#problemOf(error);
       }
     }
-    if (this.#problem !== null) refuse(this.#problem);
-    if (this.#columns === null && this.#options.headerLine !== null) refuse(NO_HEADER);
+    if (this.#problem !== null) throwProblem(this.#problem);
+    if (this.#columns === null && this.#options.headerLine !== null) throwProblem(NO_HEADER);
     return pieces;
   }
 
@@ -130,7 +130,7 @@ export class CsvBodySplitter implements BodySplitter<CsvPiece> {
   }
 
   async #parse(parser: Parser, text: Uint8Array): Promise<readonly CsvPiece[]> {
-    if (this.#problem !== null) refuse(this.#problem);
+    if (this.#problem !== null) throwProblem(this.#problem);
     const pieces: CsvPiece[] = [];
     const { promise: written, resolve } = Promise.withResolvers<Error | null | undefined>();
     parser.write(text, resolve);

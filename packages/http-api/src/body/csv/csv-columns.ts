@@ -5,7 +5,7 @@
 import { isUtf8 } from "node:buffer";
 import { httpProblem } from "@vitrine/api";
 import { closest } from "@vitrine/core";
-import { refuse, rejectRequest } from "@vitrine/operations";
+import { throwProblem, rejectRequest } from "@vitrine/operations";
 import { ENCODING_HINT, readAsWindows1252 } from "../not-utf8.ts";
 
 export interface CsvRow {
@@ -52,7 +52,7 @@ export class CsvColumns {
       cells.length !== this.#count &&
       (cells.length < this.#count || cells.slice(this.#count).some((cell) => cell !== ""))
     )
-      refuse(this.#wrongCount(cells.length, line));
+      throwProblem(this.#wrongCount(cells.length, line));
     let json = "";
     let key: Uint8Array | null = null;
     for (let i = 0; i < this.#count; i++) {

@@ -1,7 +1,7 @@
 /** Buffers the start of a CSV body until its separator is known, and rejects an ambiguous one. */
 import { httpProblem } from "@vitrine/api";
 import { type CsvAmbiguity, CsvSampler, isSpaced } from "@vitrine/formats/csv";
-import { refuse } from "@vitrine/operations";
+import { throwProblem } from "@vitrine/operations";
 
 /** By their names in the query parameter `separator`. */
 export const SEPARATORS: Readonly<Record<string, string>> = { comma: ",", semicolon: ";", tab: "\t", pipe: "|" };
@@ -46,7 +46,7 @@ export class CsvHead {
 
   end(): CsvBeginning {
     const { separator, ambiguity, index, line } = this.#sampler.end();
-    if (ambiguity !== null) refuse(problemOf(ambiguity));
+    if (ambiguity !== null) throwProblem(problemOf(ambiguity));
     const rest = Buffer.concat(this.#held).subarray(index);
     const [firstLine = ""] = /[^\r\n]+/.exec(rest.toString("latin1")) ?? [];
     return { separator, spaced: isSpaced(firstLine, separator), line, rest };

@@ -2,7 +2,7 @@
 import { TransferBody, UserDependents } from "@vitrine/api";
 import { errorMessageOf, isBlocked, type Principal } from "@vitrine/core";
 import { actorOf, ADMINISTRATOR_ONLY } from "@vitrine/http-server";
-import { foreseenProblem, rejectRequest, withSideEffects } from "@vitrine/operations";
+import { expectedProblem, rejectRequest, withSideEffects } from "@vitrine/operations";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { readJson } from "../../body/read-json.ts";
 import type { HttpContext } from "../../options.ts";
@@ -29,7 +29,7 @@ export function dependentRoutes(app: FastifyInstance, context: HttpContext, addr
     try {
       return { queues, queries: await ownedQueries(request, addresses(), { user }), warnings: [] };
     } catch (error) {
-      const reason = foreseenProblem(error)?.detail ?? errorMessageOf(error);
+      const reason = expectedProblem(error)?.detail ?? errorMessageOf(error);
       return { queues, queries: [], warnings: [`SQL queries were not checked: ${reason}`] };
     }
   };
@@ -74,7 +74,7 @@ export function dependentRoutes(app: FastifyInstance, context: HttpContext, addr
 async function checkQueue({ context, services }: FastifyRequest, queue: string, owner: Principal): Promise<void> {
   const { topics } = await services.queues.describe(queue).catch((error: unknown) => {
     // A group can have settings before it exists as a share group.
-    if (![404, 409].includes(foreseenProblem(error)?.status ?? 0)) throw error;
+    if (![404, 409].includes(expectedProblem(error)?.status ?? 0)) throw error;
     return { topics: [] };
   });
   const missing = missingDeadLetterAccess(context.security, { queue, topics }, owner);

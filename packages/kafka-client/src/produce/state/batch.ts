@@ -93,7 +93,7 @@ export class Batch {
     if (hadEffects && this.identity === null) return result;
     const isLost = failure.sideEffects === "possible" && failure.error !== "KAFKA_STORAGE_ERROR";
     if (!isLost && result.isIsrRecovering !== true) {
-      if (!failure.retriable && !hadEffects) return this.#fail(failure, result.faults);
+      if (!failure.retriable && !hadEffects) return this.#fail(failure, result.invalidRecords);
       // Only a retry can resolve the unknown outcome of an earlier attempt.
       const mustRetry = this.#mayBeWritten && failure.retriable;
       if (this.#context.shouldRetry(failure)) this.#backoffMs = BACKOFF_MAX_MS;
@@ -126,8 +126,9 @@ export class Batch {
     return this.expiresAtMs > nowMs && shouldRetry(failure) ? this.#backOff(nowMs) : { ok: false, failure };
   }
 
-  #fail(failure: Failure, faults?: Failed["faults"]): Failed {
-    if (!this.#mayBeWritten || failure.sideEffects !== "none") return { ok: false, failure, ...(faults && { faults }) };
+  #fail(failure: Failure, invalidRecords?: Failed["invalidRecords"]): Failed {
+    if (!this.#mayBeWritten || failure.sideEffects !== "none")
+      return { ok: false, failure, ...(invalidRecords && { invalidRecords }) };
     return { ok: false, failure: rejectedAfterUnknown(this.#context.cluster, this.delivery, failure) };
   }
 }

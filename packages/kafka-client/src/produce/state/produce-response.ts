@@ -75,11 +75,15 @@ export function resultOfResponse(
     return { ok: false, failure, isIsrRecovering: alive.length >= (failure.minInsyncReplicas ?? Infinity) };
   }
   const name = `${delivery.topic.name}-${delivery.partition}`;
-  const faults = response.recordErrors.map(({ batchIndex: index, batchIndexErrorMessage: message }) => ({
+  const invalidRecords = response.recordErrors.map(({ batchIndex: index, batchIndexErrorMessage: message }) => ({
     index,
     failure: message === null ? failure : rejectedByLeader(cluster, delivery, error, `${name}: ${message}`),
   }));
-  return { ok: false, failure, ...(faults.length > 0 && { faults: faults.sort((a, b) => a.index - b.index) }) };
+  return {
+    ok: false,
+    failure,
+    ...(invalidRecords.length > 0 && { invalidRecords: invalidRecords.sort((a, b) => a.index - b.index) }),
+  };
 }
 
 function lost(cluster: ClusterMetadata, { delivery, sentTo }: Attempt): Failed {

@@ -45,9 +45,9 @@ function write(
           ? rejection("INVALID_RECORD")
           : null;
     if (rejected !== null) {
-      const faults = bad.map((index) => ({ index, failure: failureOf("INVALID_RECORD", "bad") }));
+      const invalidRecords = bad.map((index) => ({ index, failure: failureOf("INVALID_RECORD", "bad") }));
       const named = leader.names !== false && rejected.failure.error === "INVALID_RECORD";
-      for (const { job, outcome } of queue.onBatchFailed(batch, named ? { ...rejected, faults } : rejected))
+      for (const { job, outcome } of queue.onBatchFailed(batch, named ? { ...rejected, invalidRecords } : rejected))
         job.onOutcome(job.from, job.records.length, outcome);
       continue;
     }

@@ -86,12 +86,12 @@ export class RecordQueue {
 
   /** Returns the jobs that fail with a batch, and puts the others back at the head of the queue (PR9). */
   onBatchFailed(batch: readonly Job[], outcome: Failed): CompletedJob[] {
-    const { failure, faults = [] } = outcome;
+    const { failure, invalidRecords = [] } = outcome;
     const failAll = () => batch.map((job) => ({ job, outcome }));
     // Records that an earlier attempt may have written must not be sent again in a different batch.
     if (failure.sideEffects !== "none") return failAll();
     const count = batch.reduce((sum, job) => sum + job.records.length, 0);
-    const identified = faults.filter(({ index }) => index >= 0 && index < count);
+    const identified = invalidRecords.filter(({ index }) => index >= 0 && index < count);
     if (identified.length > 0) return this.#requeueValid(batch, identified);
     const isIndivisible = batch.length === 1 && (batch[0]!.isAtomic || count === 1);
     if (isIndivisible || !isRecordFailure(failure)) return failAll();
@@ -106,7 +106,7 @@ export class RecordQueue {
     return [];
   }
 
-  #requeueValid(batch: readonly Job[], faults: readonly InvalidRecord[]): CompletedJob[] {
+  #requeueValid(batch: readonly Job[], invalidRecords: readonly InvalidRecord[]): CompletedJob[] {
     const failed: CompletedJob[] = [];
     const again: Job[] = [];
     let start = 0;
@@ -114,10 +114,11 @@ export class RecordQueue {
     for (const job of batch) {
       const end = start + job.records.length;
       const own: InvalidRecord[] = [];
-      for (; next < faults.length && faults[next]!.index < end; next++)
-        own.push({ ...faults[next]!, index: faults[next]!.index - start });
+      for (; next < invalidRecords.length && invalidRecords[next]!.index < end; next++)
+        own.push({ ...invalidRecords[next]!, index: invalidRecords[next]!.index - start });
       if (own.length === 0) again.push(job);
-      else if (job.isAtomic) failed.push({ job, outcome: { ok: false, failure: own[0]!.failure, faults: own } });
+      else if (job.isAtomic)
+        failed.push({ job, outcome: { ok: false, failure: own[0]!.failure, invalidRecords: own } });
       else {
         let valid = 0;
         for (const { index, failure } of own) {

@@ -1,6 +1,6 @@
 import { errorCode, type ErrorName, randomBelow, seededRandom, type Uuid } from "@vitrine/core";
 import type { BrokerInfo, CallResult, PartitionInfo, TopicInfo } from "@vitrine/engine";
-import { isBatchError, readBatchFacts } from "@vitrine/protocol/batch";
+import { isBatchError, readBatchMetadata } from "@vitrine/protocol/batch";
 import {
   newProduceResponse,
   newProduceResponsePartitionProduceResponse as newPartitionResponse,
@@ -251,17 +251,17 @@ class ModelPartition {
     const currentLeader = { leaderId: this.leader, leaderEpoch: this.leaderEpoch };
     if (node !== this.leader) return reject("NOT_LEADER_OR_FOLLOWER", { currentLeader });
     if (values.some(isInvalid)) return reject("INVALID_RECORD");
-    const facts = readBatchFacts(bytes);
-    if (isBatchError(facts)) throw new Error("the batch is malformed");
-    const batches = this.#producers.get(facts.producerId) ?? [];
-    const duplicate = batches.find(({ sequence, count }) => sequence === facts.baseSequence && count === values.length);
+    const meta = readBatchMetadata(bytes);
+    if (isBatchError(meta)) throw new Error("the batch is malformed");
+    const batches = this.#producers.get(meta.producerId) ?? [];
+    const duplicate = batches.find(({ sequence, count }) => sequence === meta.baseSequence && count === values.length);
     if (duplicate !== undefined) return newPartitionResponse({ index, baseOffset: duplicate.offset });
     const last = batches.at(-1);
-    if (last !== undefined && facts.baseSequence !== last.sequence + last.count)
+    if (last !== undefined && meta.baseSequence !== last.sequence + last.count)
       return reject("OUT_OF_ORDER_SEQUENCE_NUMBER");
     const offset = this.log.push(...values) - values.length;
-    const batch = { sequence: facts.baseSequence, count: values.length, offset };
-    this.#producers.set(facts.producerId, [...batches.slice(-4), batch]);
+    const batch = { sequence: meta.baseSequence, count: values.length, offset };
+    this.#producers.set(meta.producerId, [...batches.slice(-4), batch]);
     return newPartitionResponse({ index, baseOffset: offset });
   }
 }

@@ -18,7 +18,7 @@ export const CLUSTER: readonly ConfigDef[] = [
     "initial.broker.registration.timeout.ms",
     60_000,
     "Timeout of a broker's initial registration, in milliseconds. Vitrine retries indefinitely.",
-    { idle: true },
+    { ignored: true },
   ),
   flag("controlled.shutdown.enable", true, "Whether a broker transfers its partition leaderships before it stops."),
   int(
@@ -46,28 +46,28 @@ export const CLUSTER: readonly ConfigDef[] = [
     "controller.quorum.append.linger.ms",
     25,
     "Time to accumulate metadata records before writing them, in milliseconds. Vitrine writes them without delay.",
-    { min: 0, idle: true },
+    { min: 0, ignored: true },
   ),
   int("controller.quorum.request.timeout.ms", 2_000, "Timeout of quorum requests, in milliseconds.", {
     min: 0,
   }),
   int("controller.quorum.retry.backoff.ms", 20, "Backoff before retrying a failed quorum request, in milliseconds.", {
     min: 0,
-    idle: true,
+    ignored: true,
   }),
   int("controller.quorum.fetch.max.bytes", 1_048_576, "Maximum bytes of metadata records per fetch.", {
     min: 1,
-    idle: true,
+    ignored: true,
   }),
   int("controller.quorum.fetch.snapshot.max.bytes", 1_048_576, "Maximum bytes of a metadata snapshot per request.", {
     min: 1,
-    idle: true,
+    ignored: true,
   }),
   flag("controller.quorum.auto.join.enable", false, "Whether a new controller automatically becomes a voter.", {
-    idle: true,
+    ignored: true,
   }),
   int("controller.socket.timeout.ms", 30_000, "Socket timeout of controller connections, in milliseconds.", {
-    idle: true,
+    ignored: true,
   }),
   long(
     "metadata.log.max.record.bytes.between.snapshots",
@@ -83,14 +83,14 @@ export const CLUSTER: readonly ConfigDef[] = [
   ),
   int("metadata.log.segment.bytes", 1_073_741_824, "Maximum size of a metadata log segment, in bytes.", {
     min: 8_388_608,
-    idle: true,
+    ignored: true,
   }),
   long(
     "metadata.log.segment.ms",
     604_800_000,
     "Maximum age of a metadata log segment before it rolls, in milliseconds.",
     {
-      idle: true,
+      ignored: true,
     },
   ),
   int(
@@ -99,7 +99,7 @@ export const CLUSTER: readonly ConfigDef[] = [
     "Interval at which an idle controller writes a no-op record, in milliseconds.",
     {
       min: 0,
-      idle: true,
+      ignored: true,
     },
   ),
   long(
@@ -107,7 +107,7 @@ export const CLUSTER: readonly ConfigDef[] = [
     104_857_600,
     "Maximum retained size of the metadata log and its snapshots, in bytes.",
     {
-      idle: true,
+      ignored: true,
     },
   ),
   long(
@@ -115,7 +115,7 @@ export const CLUSTER: readonly ConfigDef[] = [
     604_800_000,
     "Retention time of the metadata log and its snapshots, in milliseconds.",
     {
-      idle: true,
+      ignored: true,
     },
   ),
 ];

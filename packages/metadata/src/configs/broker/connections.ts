@@ -21,25 +21,25 @@ export const CONNECTIONS: readonly ConfigDef[] = [
       min: 1,
     },
   ),
-  int("socket.send.buffer.bytes", 102_400, "Socket send buffer size, in bytes.", { idle: true }),
-  int("socket.receive.buffer.bytes", 102_400, "Socket receive buffer size, in bytes.", { idle: true }),
+  int("socket.send.buffer.bytes", 102_400, "Socket send buffer size, in bytes.", { ignored: true }),
+  int("socket.receive.buffer.bytes", 102_400, "Socket receive buffer size, in bytes.", { ignored: true }),
   int("socket.listen.backlog.size", 50, "Maximum number of connections waiting to be accepted.", {
     min: 1,
-    idle: true,
+    ignored: true,
   }),
   long(
     "socket.connection.setup.timeout.ms",
     10_000,
     "Timeout for establishing a connection to a node, in milliseconds.",
     {
-      idle: true,
+      ignored: true,
     },
   ),
   long(
     "socket.connection.setup.timeout.max.ms",
     30_000,
     "Maximum timeout for establishing a connection after repeated failures, in milliseconds.",
-    { idle: true },
+    { ignored: true },
   ),
   int("fetch.max.bytes", 57_671_680, "Maximum fetch response size, in bytes. The first batch is always returned.", {
     min: 1_024,
@@ -74,7 +74,7 @@ export const CONNECTIONS: readonly ConfigDef[] = [
     "connections.max.idle.ms",
     600_000,
     "Idle time after which a connection is closed, in milliseconds. Vitrine always uses ten minutes.",
-    { idle: true },
+    { ignored: true },
   ),
   long(
     "connections.max.reauth.ms",
@@ -90,23 +90,23 @@ export const CONNECTIONS: readonly ConfigDef[] = [
   int("request.timeout.ms", 30_000, "Timeout of requests between nodes, in milliseconds.", { min: 1 }),
   int("queued.max.requests", 500, "Number of queued requests at which the broker stops reading from sockets.", {
     min: 1,
-    idle: true,
+    ignored: true,
   }),
   long(
     "queued.max.request.bytes",
     -1,
     "Bytes of queued requests at which the broker stops reading from sockets; -1 means no limit.",
-    { idle: true },
+    { ignored: true },
   ),
   int("num.network.threads", 3, "Number of network threads. Vitrine uses one event loop.", {
     min: 1,
     dynamic: true,
-    idle: true,
+    ignored: true,
   }),
   int("num.io.threads", 8, "Number of request handler threads. Vitrine uses one event loop.", {
     min: 1,
     dynamic: true,
-    idle: true,
+    ignored: true,
   }),
   int(
     "max.incremental.fetch.session.cache.slots",
@@ -114,7 +114,7 @@ export const CONNECTIONS: readonly ConfigDef[] = [
     "Maximum number of cached fetch sessions. Vitrine always uses 1,000.",
     {
       min: 0,
-      idle: true,
+      ignored: true,
     },
   ),
   int(
@@ -126,21 +126,21 @@ export const CONNECTIONS: readonly ConfigDef[] = [
     },
   ),
   int("fetch.purgatory.purge.interval.requests", 1_000, "Purge interval of the fetch purgatory, in requests.", {
-    idle: true,
+    ignored: true,
   }),
   int("producer.purgatory.purge.interval.requests", 1_000, "Purge interval of the produce purgatory, in requests.", {
-    idle: true,
+    ignored: true,
   }),
   int(
     "delete.records.purgatory.purge.interval.requests",
     1,
     "Purge interval of the DeleteRecords purgatory, in requests.",
-    { idle: true },
+    { ignored: true },
   ),
   int(
     "share.fetch.purgatory.purge.interval.requests",
     1_000,
     "Purge interval of the share fetch purgatory, in requests.",
-    { idle: true },
+    { ignored: true },
   ),
 ];

@@ -11,7 +11,7 @@ export const COORDINATORS: readonly ConfigDef[] = [
     0,
     "Compression codec of __consumer_offsets: 0 none, 1 gzip, 2 snappy, 3 lz4, 4 zstd.",
     {
-      idle: true,
+      ignored: true,
     },
   ),
   int("offsets.retention.minutes", 10_080, "Retention time of an empty group's offsets, in minutes.", { min: 1 }),
@@ -31,7 +31,7 @@ export const COORDINATORS: readonly ConfigDef[] = [
   ),
   int("offsets.load.buffer.size", 5_242_880, "Read buffer size for loading a group coordinator, in bytes.", {
     min: 1,
-    idle: true,
+    ignored: true,
   }),
   int("offset.metadata.max.bytes", 4_096, "Maximum size of the metadata committed with an offset, in bytes.", {
     min: 0,
@@ -61,27 +61,27 @@ export const COORDINATORS: readonly ConfigDef[] = [
   int("group.max.size", INT_MAX, "Maximum number of members in a classic group.", { min: 1 }),
   list("group.coordinator.rebalance.protocols", "classic,consumer,streams", "Enabled rebalance protocols.", {
     oneOf: ["consumer", "classic", "share", "streams"],
-    idle: true,
+    ignored: true,
   }),
   int("group.coordinator.threads", 4, "Number of group coordinator threads. Vitrine uses one event loop.", {
     min: 1,
-    idle: true,
+    ignored: true,
   }),
   int("group.coordinator.background.threads", 2, "Number of group coordinator background threads.", {
     min: 1,
-    idle: true,
+    ignored: true,
   }),
   int(
     "group.coordinator.append.linger.ms",
     -1,
     "Time that the group coordinator accumulates records before writing them, in milliseconds; -1 means adaptive.",
-    { min: -1, idle: true },
+    { min: -1, ignored: true },
   ),
   int(
     "group.coordinator.cached.buffer.max.bytes",
     1_048_588,
     "Maximum size of the write buffer that the group coordinator reuses, in bytes.",
-    { min: 524_288, dynamic: true, idle: true },
+    { min: 524_288, dynamic: true, ignored: true },
   ),
   int("group.consumer.session.timeout.ms", 45_000, "Session timeout in consumer groups (KIP-848), in milliseconds.", {
     min: 1,

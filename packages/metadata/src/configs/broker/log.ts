@@ -33,19 +33,19 @@ export const LOG: readonly ConfigDef[] = [
     LONG_MAX,
     "Interval between checks for logs to flush, in milliseconds. Vitrine flushes every write before " +
       "acknowledging it.",
-    { idle: true },
+    { ignored: true },
   ),
   int(
     "log.flush.offset.checkpoint.interval.ms",
     60_000,
     "Interval between recovery point checkpoints, in milliseconds.",
-    { min: 0, idle: true },
+    { min: 0, ignored: true },
   ),
   int(
     "log.flush.start.offset.checkpoint.interval.ms",
     60_000,
     "Interval between log start offset checkpoints, in milliseconds.",
-    { min: 0, idle: true },
+    { min: 0, ignored: true },
   ),
   int("log.index.interval.bytes", 4_096, "Default of index.interval.bytes.", { min: 0, dynamic: true }),
   int("log.index.size.max.bytes", 10_485_760, "Default of segment.index.bytes.", { min: 4, dynamic: true }),
@@ -69,7 +69,7 @@ export const LOG: readonly ConfigDef[] = [
     30_000,
     "Time after which a broker stops if it cannot report a failed log directory, in milliseconds. Vitrine " +
       "stops immediately.",
-    { min: 1, idle: true },
+    { min: 1, ignored: true },
   ),
   flag("log.cleaner.enable", true, "Whether log compaction is enabled."),
   int("log.cleaner.threads", 1, "Number of log cleaner threads; 0 disables compaction. Vitrine uses at most one.", {
@@ -99,7 +99,7 @@ export const LOG: readonly ConfigDef[] = [
     {
       min: 0,
       dynamic: true,
-      idle: true,
+      ignored: true,
     },
   ),
   double("log.cleaner.io.buffer.load.factor", "0.9", "Maximum load factor of the log cleaner's key map.", {
@@ -123,7 +123,7 @@ export const LOG: readonly ConfigDef[] = [
     "num.recovery.threads.per.data.dir",
     2,
     "Number of log recovery and flush threads per directory. Vitrine needs no log recovery.",
-    { min: 1, dynamic: true, idle: true },
+    { min: 1, dynamic: true, ignored: true },
   ),
   flag(
     "vitrine.key.index.enable",
@@ -133,5 +133,5 @@ export const LOG: readonly ConfigDef[] = [
       dynamic: true,
     },
   ),
-  int("background.threads", 10, "Number of background threads.", { min: 1, dynamic: true, idle: true }),
+  int("background.threads", 10, "Number of background threads.", { min: 1, dynamic: true, ignored: true }),
 ];

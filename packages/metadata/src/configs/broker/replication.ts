@@ -12,7 +12,7 @@ export const REPLICATION: readonly ConfigDef[] = [
   int("replica.fetch.wait.max.ms", 500, "Maximum wait time of a follower's fetch, in milliseconds.", { min: 0 }),
   int("replica.fetch.min.bytes", 1, "Minimum bytes that a follower's fetch waits for. Vitrine always uses 1.", {
     min: 0,
-    idle: true,
+    ignored: true,
   }),
   int(
     "replica.fetch.max.bytes",
@@ -31,27 +31,31 @@ export const REPLICATION: readonly ConfigDef[] = [
   int("replica.fetch.backoff.ms", 1_000, "Maximum backoff of a follower after a fetch error, in milliseconds.", {
     min: 0,
   }),
-  int("replica.socket.timeout.ms", 30_000, "Socket timeout of followers, in milliseconds.", { idle: true }),
+  int("replica.socket.timeout.ms", 30_000, "Socket timeout of followers, in milliseconds.", { ignored: true }),
   int("replica.socket.receive.buffer.bytes", 65_536, "Socket receive buffer size of followers, in bytes.", {
-    idle: true,
+    ignored: true,
   }),
   long(
     "replica.high.watermark.checkpoint.interval.ms",
     5_000,
     "Interval between high watermark checkpoints, in milliseconds. Vitrine stores high watermarks with the " +
       "batches.",
-    { idle: true },
+    { ignored: true },
   ),
   text("replica.selector.class", null, "Class that selects the replica that a consumer reads from (KIP-392)."),
-  int("num.replica.fetchers", 1, "Number of fetcher threads per leader broker.", { min: 1, dynamic: true, idle: true }),
+  int("num.replica.fetchers", 1, "Number of fetcher threads per leader broker.", {
+    min: 1,
+    dynamic: true,
+    ignored: true,
+  }),
   int("num.replica.alter.log.dirs.threads", null, "Number of threads that move replicas between log directories.", {
-    idle: true,
+    ignored: true,
   }),
   flag(
     "follower.fetch.last.tiered.offset.enable",
     false,
     "Whether a new follower starts fetching after the last tiered offset.",
-    { dynamic: true, idle: true },
+    { dynamic: true, ignored: true },
   ),
   long(
     "leader.replication.throttled.rate",
@@ -69,7 +73,7 @@ export const REPLICATION: readonly ConfigDef[] = [
     "replica.alter.log.dirs.io.max.bytes.per.second",
     LONG_MAX,
     "Maximum bytes per second for moving replicas between log directories.",
-    { min: 0, dynamic: true, idle: true },
+    { min: 0, dynamic: true, ignored: true },
   ),
   flag("auto.leader.rebalance.enable", true, "Whether leadership automatically returns to the preferred leaders."),
   long("leader.imbalance.check.interval.seconds", 300, "Interval between leader imbalance checks, in seconds.", {

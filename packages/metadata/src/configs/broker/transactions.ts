@@ -13,7 +13,7 @@ export const TRANSACTIONS: readonly ConfigDef[] = [
     "transaction.state.log.load.buffer.size",
     5_242_880,
     "Read buffer size for loading a transaction coordinator, in bytes.",
-    { min: 1, idle: true },
+    { min: 1, ignored: true },
   ),
   int(
     "transaction.max.timeout.ms",
@@ -46,7 +46,7 @@ export const TRANSACTIONS: readonly ConfigDef[] = [
     "transaction.two.phase.commit.enable",
     false,
     "Whether transactions may take part in a two-phase commit with an external coordinator.",
-    { idle: true },
+    { ignored: true },
   ),
   int(
     "transactional.id.expiration.ms",

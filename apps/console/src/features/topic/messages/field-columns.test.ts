@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { availableFields, fieldCell, parseFieldColumns } from "./field-columns.ts";
 
-const record = (value: string, cutFromBytes: number | null = null) =>
-  ({ key: '{"id":7}', keyBase64: false, value, encoding: "text", cutFromBytes }) as const;
+const record = (value: string, fullBytes: number | null = null) =>
+  ({ key: '{"id":7}', keyBase64: false, value, encoding: "text", fullBytes }) as const;
 const ORDER =
   '{"n":9223372036854775807,"to":{"city":"Zo\\u00eb"},"a,\\"b\\\\":1.50,"items":[{"sku":"x"},2],"__proto__":null}';
 

@@ -14,7 +14,7 @@ export const FIELD_COLUMNS_MAX = 8;
 const SAMPLED_RECORDS = 200;
 const COLUMN = new RegExp(`(?<=^|,)(?:key|value)${PATH_PATTERN}(?=,|$)`, "gu");
 
-type Source = Pick<TailRecord, "key" | "keyBase64" | "keyJson" | "value" | "encoding" | "cutFromBytes">;
+type Source = Pick<TailRecord, "key" | "keyBase64" | "keyJson" | "value" | "encoding" | "fullBytes">;
 type Documents = Readonly<Record<"key" | "value", string | null>>;
 
 /** Invalid entries are ignored. */
@@ -36,7 +36,7 @@ export function fieldCell(record: Source, column: string): { readonly json: stri
   const part = column.startsWith("key") ? "key" : "value";
   const document = documentsOf(record)[part];
   const json = document === null ? undefined : fieldAt(document, column.slice(part.length));
-  const isTruncated = part === "value" && record.cutFromBytes !== null && record.encoding !== "base64";
+  const isTruncated = part === "value" && record.fullBytes !== null && record.encoding !== "base64";
   if (json === undefined) return isTruncated ? "truncated" : "missing";
   return isTruncated && json.includes(TRUNCATION_MARK) ? "truncated" : { json };
 }
@@ -44,10 +44,10 @@ export function fieldCell(record: Source, column: string): { readonly json: stri
 const cache = new WeakMap<Source, Documents>();
 
 function documentsOf(record: Source): Documents {
-  const { key, keyBase64, keyJson, value, encoding, cutFromBytes } = record;
+  const { key, keyBase64, keyJson, value, encoding, fullBytes } = record;
   const documents = cache.get(record) ?? {
     key: documentOf(keyJson ?? (keyBase64 ? null : key), false),
-    value: documentOf(encoding === "base64" ? null : value, cutFromBytes !== null),
+    value: documentOf(encoding === "base64" ? null : value, fullBytes !== null),
   };
   cache.set(record, documents);
   return documents;

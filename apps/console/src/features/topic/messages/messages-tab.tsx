@@ -47,11 +47,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
   const session = useTail({ topic, range, from, isMerged, previewBytes: hasLongPreviews ? 16_384 : 1_024 });
   const state = useSyncExternalStore(session?.subscribe ?? subscribeNothing, () => session?.state ?? none);
   // Fields may lie beyond a short preview. Longer ones restart the tail, so they are requested only when needed.
-  if (
-    !hasLongPreviews &&
-    (wantsFields || hasColumns) &&
-    state.records.some(({ cutFromBytes }) => cutFromBytes !== null)
-  )
+  if (!hasLongPreviews && (wantsFields || hasColumns) && state.records.some(({ fullBytes }) => fullBytes !== null))
     setLongPreviews(true);
   const [isListPaused, setListPaused] = useState(false);
   const [isInteracting, setInteracting] = useState(false);

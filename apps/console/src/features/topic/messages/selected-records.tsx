@@ -1,4 +1,4 @@
-import { formatRecordPlaces } from "@vitrine/api";
+import { formatRecordRanges } from "@vitrine/api";
 import { Send } from "lucide-react";
 import { useState } from "react";
 import { onTopic } from "../../../access/permission.ts";
@@ -25,7 +25,7 @@ export function SelectedRecords({
   onNone: () => void;
 }) {
   const [isSending, setSending] = useState(false);
-  const positions = formatRecordPlaces(records);
+  const positions = formatRecordRanges(records);
   const search = { topic, filter: "", partition: null, positions };
   const count = plural(records.length, "record");
   return (

@@ -49,7 +49,7 @@ export function TailTable({
     setPickedAt(jumps);
   };
   const hasHeaders = useMemo(() => records.some(({ headers }) => headers.length > 0), [records]);
-  const hasTruncated = useMemo(() => records.some(({ cutFromBytes }) => cutFromBytes !== null), [records]);
+  const hasTruncated = useMemo(() => records.some(({ fullBytes }) => fullBytes !== null), [records]);
   const [{ cols }] = useViewState();
   const shown = useMemo(() => {
     // Empty columns would take room from the values.
@@ -221,6 +221,6 @@ const columns: readonly Column<TailRecord>[] = [
     priority: 3,
     hint: "Size of the full value, if the preview is truncated",
     cell: (record) =>
-      record.cutFromBytes === null ? "" : <span className="text-ink-2">{formatBytes(record.cutFromBytes)}</span>,
+      record.fullBytes === null ? "" : <span className="text-ink-2">{formatBytes(record.fullBytes)}</span>,
   },
 ];

@@ -98,8 +98,7 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
   const isJson = record.encoding === "json" || (fullValue.data !== undefined && /^\s*[[{]/.test(fullValue.data));
   const body = text === null ? null : (isJson && pretty ? prettyJson(text) : text).slice(0, displayedMax);
   const isTruncated =
-    text !== null &&
-    (fullValue.data === undefined ? record.cutFromBytes !== null : fullValue.data.length > displayedMax);
+    text !== null && (fullValue.data === undefined ? record.fullBytes !== null : fullValue.data.length > displayedMax);
   const asWritten = (written: string) =>
     record.encoding === "base64" ? (
       <Suspense>
@@ -148,10 +147,10 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
         <div className="mb-1 flex items-center gap-2">
           <h3 className="text-xs font-medium text-ink-3">Value</h3>
           {record.value !== null && <Tag>{record.encoding}</Tag>}
-          {isTruncated && record.cutFromBytes !== null && (
+          {isTruncated && record.fullBytes !== null && (
             <span className="text-xs text-warn">
               the first {formatBytes(new Blob([fullValue.data?.slice(0, displayedMax) ?? record.value ?? ""]).size)} of{" "}
-              {formatBytes(record.cutFromBytes)}
+              {formatBytes(record.fullBytes)}
               {fullValue.data !== undefined && "; download the full value"}
             </span>
           )}
@@ -163,7 +162,7 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
             )}
             {text !== null && (
               <CopyButton
-                text={fullValue.data === undefined && record.cutFromBytes !== null ? readFullValue : text}
+                text={fullValue.data === undefined && record.fullBytes !== null ? readFullValue : text}
                 label="Copy value"
               />
             )}
@@ -186,7 +185,7 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
         )}
         {record.value !== null && (
           <div className="mt-2 flex flex-wrap gap-2">
-            {record.cutFromBytes !== null && fullValue.data === undefined && (
+            {record.fullBytes !== null && fullValue.data === undefined && (
               <Button
                 size="small"
                 icon={<FileText aria-hidden size={13} />}

@@ -1,4 +1,4 @@
-import { FILTER_CHARS_MAX, quotedWord } from "@vitrine/api";
+import { FILTER_CHARS_MAX, quoteOperand } from "@vitrine/api";
 import { ChevronDown, ChevronUp, History } from "lucide-react";
 import { useState } from "react";
 import { type TailRecord, recordKey } from "../../../live/tail-record.ts";
@@ -22,7 +22,7 @@ export function SameKey({ topic, record, text }: { topic: string; record: TailRe
   const [ends, setEnds] = useState<readonly Direction[]>([]);
   const [pending, setPending] = useState<Direction | null>(null);
   const [error, setError] = useState<string | null>(null);
-  const filter = `key = ${quotedWord(text)}`;
+  const filter = `key = ${quoteOperand(text)}`;
   const { partition, offset } = record;
   const go = async (direction: Direction) => {
     setPending(direction);

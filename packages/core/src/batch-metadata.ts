@@ -4,7 +4,7 @@ import type { Offset } from "./offset.ts";
  * The fields of a v2 record batch's 61-byte header. They suffice to store, index and replicate the batch without
  * decoding it.
  */
-export interface BatchFacts {
+export interface BatchMetadata {
   readonly baseOffset: Offset;
   /** Inclusive. */
   readonly lastOffset: Offset;
