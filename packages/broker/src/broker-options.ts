@@ -1,10 +1,9 @@
-import type { Random } from "@vitrine/core";
+import type { Logger, Random } from "@vitrine/core";
 import type { CompileTopicRegex } from "@vitrine/group-coordinator";
 import type { LogStore } from "@vitrine/log";
 import type { ScramKeys } from "@vitrine/metadata";
 import type { BrokerConfig } from "./config/config.ts";
 import type { BatchChecks, Clock, PeerNetwork, Scheduler } from "./ports.ts";
-import type { Logger } from "./runtime/runtime.ts";
 
 /** Everything that a node needs from outside: its configuration and its ports. */
 export interface BrokerOptions {

@@ -317,3 +317,9 @@ export function errorCode(name: ErrorName): number {
 export function errorFromCode(code: number): ErrorInfo {
   return byCode.get(code) ?? byCode.get(-1)!;
 }
+
+/** The error code and message of a rejected request. As in Kafka's responses, the message may be null. */
+export interface Rejection {
+  readonly error: ErrorName;
+  readonly message: string | null;
+}

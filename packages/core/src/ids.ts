@@ -7,6 +7,11 @@ export type NodeId = number;
 /** Number of a partition within its topic, from 0. */
 export type PartitionIndex = number;
 
+export interface TopicPartition {
+  readonly topic: string;
+  readonly partition: PartitionIndex;
+}
+
 /** A UUID in Kafka's text form: 22 characters of URL-safe base64 without padding. Topic ids, directory ids, incarnation ids. */
 export type Uuid = Brand<string, "Uuid">;
 

@@ -21,6 +21,7 @@ export { portableSyntax } from "./java-pattern-syntax.ts";
 export * from "./lag.ts";
 export * from "./lag-probe.ts";
 export * from "./listener-names.ts";
+export type * from "./logger.ts";
 export type * from "./node-reports.ts";
 export * from "./offset.ts";
 export * from "./position.ts";

@@ -1,5 +1,6 @@
 /** Sends audit log entries to the controller for actions that it did not perform itself. */
-import { auditEntryRequest, type AuditEntry, type Broker, type ChannelResult, type Logger } from "@vitrine/broker";
+import type { Logger } from "@vitrine/core";
+import { auditEntryRequest, type AuditEntry, type Broker, type ChannelResult } from "@vitrine/broker";
 import type { Caller } from "@vitrine/engine";
 
 const INCREMENTAL_ALTER_CONFIGS = 44;

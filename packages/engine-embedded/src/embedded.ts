@@ -12,18 +12,18 @@ import {
   type ChannelResult,
   type ConnectionKind,
   type PeerEndpoint,
-  type Logger,
   type PeerNetwork,
   type PeerResult,
   type RequestContext,
 } from "@vitrine/broker";
 import {
-  ANONYMOUS,
   type Action,
   type ActionChange,
   type ActionType,
-  principalText,
+  ANONYMOUS,
+  type Logger,
   type NodeId,
+  principalText,
   type Uuid,
 } from "@vitrine/core";
 import { configOf, internalEndpointOf } from "@vitrine/metadata";

@@ -1,9 +1,15 @@
 /** Sends a service's audit log entries to the cluster (HS8). Apache Kafka ignores their private tags. */
 import { setTimeout as delay } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import { type ActionChange, type ActionType, type Actor, errorCode, readActionChange } from "@vitrine/core";
+import {
+  type ActionChange,
+  type ActionType,
+  type Actor,
+  errorCode,
+  type Logger,
+  readActionChange,
+} from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import type { Logger } from "@vitrine/kafka-connections";
 import {
   ACTION_TAG,
   ACTOR_TAG,

@@ -1,5 +1,5 @@
-import type { ClusterColour, ContainedErrors } from "@vitrine/core";
-import type { ChannelAuth, Logger, Software, TlsChoice } from "@vitrine/kafka-connections";
+import type { ClusterColour, ContainedErrors, Logger } from "@vitrine/core";
+import type { ChannelAuth, Software, TlsChoice } from "@vitrine/kafka-connections";
 
 export interface KafkaAddress {
   readonly host: string;

@@ -2,8 +2,7 @@
  * A member of a consumer group: a state machine that turns events into effects, without a clock or sockets. This class
  * enforces the poll interval and the revocation deadline, and passes everything else to the configured group protocol.
  */
-import { type NodeId, type Random, randomUuid, unreachable } from "@vitrine/core";
-import type { TopicPartition } from "./assignors/assignor.ts";
+import { type NodeId, type Random, randomUuid, type TopicPartition, unreachable } from "@vitrine/core";
 import { ClassicProtocol } from "./classic/classic-protocol.ts";
 import { HeartbeatProtocol } from "./consumer/heartbeat-protocol.ts";
 import type { MemberContext, MemberEffect, MemberEvent, MemberSettings, MemberState } from "./member-types.ts";

@@ -5,7 +5,6 @@ export {
   type PartitionCounts,
   type PartitionRacks,
   partitionId,
-  type TopicPartition,
 } from "./assignors/assignor.ts";
 export { ASSIGNOR_NAMES, assignorOf, protocolsOf } from "./assignors/by-name.ts";
 export type { CustomAssignment, CustomAssignor, CustomMember } from "./assignors/custom.ts";

@@ -1,5 +1,5 @@
 /** The events and effects exchanged between the member state machine and its driver. */
-import type { ErrorName, NodeId, Uuid } from "@vitrine/core";
+import type { ErrorName, NodeId, TopicPartition, Uuid } from "@vitrine/core";
 import type {
   ConsumerGroupHeartbeatRequest,
   ConsumerGroupHeartbeatResponse,
@@ -13,7 +13,6 @@ import type {
   SyncGroupRequest,
   SyncGroupResponse,
 } from "@vitrine/protocol/types";
-import type { TopicPartition } from "./assignors/assignor.ts";
 import type { CustomAssignor } from "./assignors/custom.ts";
 
 export type AssignorName = "range" | "roundrobin" | "sticky" | "cooperative-sticky";

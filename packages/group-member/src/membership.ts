@@ -1,7 +1,6 @@
 /** The state and the steps that both group protocols share, and the interface that each protocol implements. */
-import { errorFromCode, errorInfo, type ErrorName, type NodeId } from "@vitrine/core";
+import { errorFromCode, errorInfo, type ErrorName, type NodeId, type TopicPartition } from "@vitrine/core";
 import { type FindCoordinatorResponse, newFindCoordinatorRequest } from "@vitrine/protocol/types";
-import type { TopicPartition } from "./assignors/assignor.ts";
 import { InFlightRequests, type RequestPurpose } from "./in-flight-requests.ts";
 import type {
   MemberContext,

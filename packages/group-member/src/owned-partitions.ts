@@ -1,4 +1,5 @@
-import { partitionId, type TopicPartition } from "./assignors/assignor.ts";
+import type { TopicPartition } from "@vitrine/core";
+import { partitionId } from "./assignors/assignor.ts";
 
 /** The partitions that a member owns. A partition that is being revoked is owned until it is released. */
 export class OwnedPartitions {

@@ -1,5 +1,5 @@
 /** Drives a member in tests with scripted coordinator responses. */
-import { errorCode, type ErrorName, seededRandom, type Uuid } from "@vitrine/core";
+import { errorCode, type ErrorName, seededRandom, type TopicPartition, type Uuid } from "@vitrine/core";
 import {
   newFindCoordinatorResponse,
   newFindCoordinatorResponseCoordinator,
@@ -14,7 +14,6 @@ import {
   type MemberEvent,
   type MemberSettings,
   partitionId,
-  type TopicPartition,
   writeAssignment,
   writeSubscription,
 } from "../src/index.ts";

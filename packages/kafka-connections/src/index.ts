@@ -3,7 +3,6 @@
  */
 export { ClientConnection, type ClientOptions } from "./client-connection.ts";
 export { FrameDecoder, FrameError, type FrameMemory, FrameTooLarge } from "./frame-decoder.ts";
-export type { Logger } from "./logger.ts";
 export { TcpPeerNetwork, type PeerNetworkOptions } from "./peer-network.ts";
 export type { ConnectionError } from "./peer-node.ts";
 export type { ChannelAuth, Software, TlsChoice } from "./request-channel.ts";

@@ -1,4 +1,4 @@
-import type { NodeId } from "@vitrine/core";
+import type { Logger, NodeId } from "@vitrine/core";
 import type {
   ApiRequest,
   ConnectionKind,
@@ -22,7 +22,6 @@ import type { FrameMemory } from "./frame-decoder.ts";
 import { failCall, type ConnectionLimits, type PeerCall } from "./peer-connection.ts";
 import { type ConnectionError, PeerNode, type PeerNodeSettings } from "./peer-node.ts";
 import type { ChannelAuth, Software, TlsChoice } from "./request-channel.ts";
-import type { Logger } from "./logger.ts";
 
 export interface PeerNetworkOptions {
   /** The default client ID. */

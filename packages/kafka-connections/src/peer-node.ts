@@ -1,10 +1,10 @@
+import type { Logger } from "@vitrine/core";
 import type { ConnectionKind, PeerEndpoint, PeerEvent } from "@vitrine/protocol/types";
 import { CallTimeouts } from "./call-timeouts.ts";
 import type { FrameMemory } from "./frame-decoder.ts";
 import { ConnectionPool } from "./connection-pool.ts";
 import { failCall, PeerConnection, type ConnectionLimits, type PeerCall, startTimeout } from "./peer-connection.ts";
 import { RequestChannel, type ChannelAuth, type ChannelEnd, type Software, type TlsChoice } from "./request-channel.ts";
-import type { Logger } from "./logger.ts";
 
 /** State shared by all peers of a network. */
 export interface PeerNodeSettings {

@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
-import { principalText, type ConnectedClient } from "@vitrine/core";
-import { FrameDecoder, FrameError, type FrameMemory, FrameTooLarge, type Logger } from "@vitrine/kafka-connections";
+import { type ConnectedClient, type Logger, principalText } from "@vitrine/core";
+import { FrameDecoder, FrameError, type FrameMemory, FrameTooLarge } from "@vitrine/kafka-connections";
 import { ApiKey, peekRequest, ProtocolError } from "@vitrine/protocol";
 import { ClientRecord } from "./client-record.ts";
 import type { SharedReadBuffer } from "./shared-read-buffer.ts";

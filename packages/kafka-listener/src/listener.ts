@@ -1,7 +1,7 @@
-import { canonicalAddress, type ConnectedClient } from "@vitrine/core";
+import { canonicalAddress, type ConnectedClient, type Logger } from "@vitrine/core";
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Socket } from "node:net";
-import type { FrameMemory, Logger } from "@vitrine/kafka-connections";
+import type { FrameMemory } from "@vitrine/kafka-connections";
 import { ApiKey, CLIENT_ADVERTISED, PEER_ADVERTISED, type Advertised } from "@vitrine/protocol/types";
 import { AcceptQueue } from "./accept-queue.ts";
 import { hostOf, RejectedClients, rejectedConnection, remoteOf } from "./connected-client.ts";

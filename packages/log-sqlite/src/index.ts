@@ -1,5 +1,5 @@
 export type { DiskStats } from "./writing/commit-times.ts";
 export { openSqliteLogStore } from "./open-log-store.ts";
-export type { Logger, LogLevel, SqliteDiskOptions } from "./options.ts";
+export type { SqliteDiskOptions } from "./options.ts";
 export { openSqliteDisk, type SqliteDisk } from "./sqlite-disk.ts";
 export { LOG_FILE_GLOBS } from "./files/file-names.ts";

@@ -1,11 +1,6 @@
+import type { Logger } from "@vitrine/core";
 import { FREE_BYTES_MIN } from "@vitrine/log";
 import { COLLECTION_INTERVAL_MS } from "./transfer/shared-garbage.ts";
-
-/** The level of a log message. */
-export type LogLevel = "info" | "warn" | "error";
-
-/** Receives the store's log messages. */
-export type Logger = (level: LogLevel, message: string, fields?: Readonly<Record<string, unknown>>) => void;
 
 export interface SqliteDiskOptions {
   /** The node's log directory. It is created with mode 0700 if it does not exist. */

@@ -1,7 +1,7 @@
 /** The broker-thread side of the SQLite LogDisk (packages/log). It posts write batches, plans reads and never blocks. */
 import { mkdirSync } from "node:fs";
 import { Worker } from "node:worker_threads";
-import { type Uuid } from "@vitrine/core";
+import { type Logger, type Uuid } from "@vitrine/core";
 import type {
   CleanRequest,
   DiskReport,
@@ -25,7 +25,7 @@ import { directoryFailure } from "./disk/disk-errors.ts";
 import { FreeSpace } from "./disk/free-space.ts";
 import { KeyIndexer } from "./key-index/key-indexer.ts";
 import type { CommitStats, FromStorage, OpenedDirectory, StorageThreadData, ToStorage } from "./transfer/messages.ts";
-import { type Logger, resolveOptions, type ResolvedOptions, type SqliteDiskOptions } from "./options.ts";
+import { resolveOptions, type ResolvedOptions, type SqliteDiskOptions } from "./options.ts";
 import { postedFrom } from "./transfer/posted-writes.ts";
 import { IdleCpu } from "./key-index/idle-cpu.ts";
 import { EXPIRY_INTERVAL_MS, ReadAhead } from "./reading/read-ahead.ts";

@@ -1,8 +1,7 @@
 /** The types exchanged between a transaction coordinator and its driver. */
-import type { ErrorName, Offset } from "@vitrine/core";
+import type { ErrorName, Offset, TopicPartition } from "@vitrine/core";
 import type * as wire from "@vitrine/protocol/types";
 import type { TransactionRecord } from "@vitrine/protocol/types";
-import type { TopicPartition } from "./partition-set.ts";
 import type { TransactionState } from "./transaction-state.ts";
 
 /**

@@ -1,10 +1,5 @@
 /** Immutable sets of topic partitions. */
-import type { PartitionIndex } from "@vitrine/core";
-
-export interface TopicPartition {
-  readonly topic: string;
-  readonly partition: PartitionIndex;
-}
+import type { PartitionIndex, TopicPartition } from "@vitrine/core";
 
 export type PartitionSet = ReadonlyMap<string, ReadonlySet<PartitionIndex>>;
 

@@ -1,5 +1,5 @@
 /** A transactional id as the live views show it. */
-import type { TopicPartition } from "./partition-set.ts";
+import type { TopicPartition } from "@vitrine/core";
 import { listPartitions } from "./partition-set.ts";
 import { partitionsOf, type Entry } from "./shard.ts";
 import type { TransactionState } from "./transaction-state.ts";

@@ -1,6 +1,6 @@
+import type { TopicPartition } from "@vitrine/core";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import type { TopicPartition } from "../src/partition-set.ts";
 import { TestPartition, type ClientTransaction } from "./test-partition.ts";
 import { producerOf, TestTransactions, type Delivery, type Producer } from "./test-transactions.ts";
 

@@ -1,9 +1,9 @@
 /** Wires the gateway: an observer of the metadata log, the engine on top of it, the HTTP API and the console. */
 import { randomBytes } from "node:crypto";
-import { Broker, type Logger } from "@vitrine/broker";
+import { Broker } from "@vitrine/broker";
 import { sharedCluster } from "@vitrine/engine";
 import { openNodeConnection } from "@vitrine/live-client";
-import { type ContainedErrors, GATEWAY_NODE_ID, VERSION } from "@vitrine/core";
+import { type ContainedErrors, GATEWAY_NODE_ID, type Logger, VERSION } from "@vitrine/core";
 import { awaitKafkaEngine } from "@vitrine/engine-kafka";
 import { embeddedEngine } from "@vitrine/engine-embedded";
 import { GatewayMerge, MetricHistory, LiveCluster } from "@vitrine/live";

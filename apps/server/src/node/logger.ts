@@ -1,7 +1,7 @@
 /** A node's logger: pino writes JSON lines to a file in the data directory, or to standard output. */
 import { mkdirSync, renameSync, statSync } from "node:fs";
 import { dirname } from "node:path";
-import type { Logger } from "@vitrine/broker";
+import type { Logger } from "@vitrine/core";
 import { destination, pino } from "pino";
 
 /** Lines that would exceed this buffer size are dropped. */

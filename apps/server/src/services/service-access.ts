@@ -1,8 +1,8 @@
 /** How a service reaches the brokers and authenticates its callers. The two are independent. */
+import type { Logger } from "@vitrine/core";
 import type { KafkaEngineOptions } from "@vitrine/engine-kafka";
 import type { HttpSecurity } from "@vitrine/http-server";
 import type { DelegationOptions } from "@vitrine/http-server/delegated";
-import type { Logger } from "@vitrine/kafka-connections";
 import { readProperties } from "../attach/attached-specs.ts";
 import type { ServiceStart } from "./service-messages.ts";
 

@@ -1,5 +1,6 @@
 /** A provider's signing keys, which stay in use while it is unreachable (ID5, ID6). */
 import { createReadStream } from "node:fs";
+import type { Logger } from "@vitrine/core";
 import type { JSONWebKeySet } from "jose";
 
 export interface KeySettings {
@@ -9,8 +10,6 @@ export interface KeySettings {
   /** `sasl.oauthbearer.jwks.endpoint.refresh.ms`. */
   readonly refreshMs: number;
 }
-
-type Logger = (level: "info" | "warn", message: string) => void;
 
 const RELOAD_COOLDOWN_MS = 5_000;
 const FETCH_TIMEOUT_MS = 5_000;

@@ -13,7 +13,16 @@
  * - A transactional batch is accepted once its partition is in the transaction. Up to v11 the client adds the partition
  *   and the coordinator verifies it; from v12 the broker adds it (KIP-890).
  */
-import { errorCode, type ErrorName, holdsOf, isInternalTopic, type Offset, type Uuid, ZERO_UUID } from "@vitrine/core";
+import {
+  errorCode,
+  type ErrorName,
+  holdsOf,
+  isInternalTopic,
+  type Offset,
+  type Rejection,
+  type Uuid,
+  ZERO_UUID,
+} from "@vitrine/core";
 import { FREE_MEBIBYTES_TO_RESUME } from "@vitrine/log";
 import type { TopicImage } from "@vitrine/metadata";
 import type { ProduceCheck, RecordProblem } from "@vitrine/protocol";
@@ -83,7 +92,7 @@ export const produce: Handler = (parts, request, from, reply) => {
     for (const item of topic.partitionData) {
       const data = newProduceResponsePartitionProduceResponse({ index: item.index, baseOffset: -1 });
       results.push({ topic: topic.name, topicId: topic.topicId, data });
-      const reject = ({ error, message }: Refusal) => {
+      const reject = ({ error, message }: Rejection) => {
         data.errorCode = errorCode(error);
         data.errorMessage = message;
         if (includesLeader && found && error === "NOT_LEADER_OR_FOLLOWER")
@@ -209,7 +218,7 @@ function verifyTransaction(
   parts: BrokerParts,
   request: ApiRequest,
   batch: ArrivingBatch,
-  reject: (rejection: Refusal) => void,
+  reject: (rejection: Rejection) => void,
   onVerified: (leaderEpoch: number) => void,
 ): void {
   const meta = readBatchMetadata(batch.records!);
@@ -228,12 +237,7 @@ function verifyTransaction(
   });
 }
 
-interface Refusal {
-  readonly error: ErrorName;
-  readonly message: string;
-}
-
-function unknownTarget({ name, topicId }: { readonly name: string; readonly topicId: Uuid }, index: number): Refusal {
+function unknownTarget({ name, topicId }: { readonly name: string; readonly topicId: Uuid }, index: number): Rejection {
   const error = topicId !== ZERO_UUID ? "UNKNOWN_TOPIC_ID" : "UNKNOWN_TOPIC_OR_PARTITION";
   return { error, message: `partition ${name || topicId}-${index} is unknown to this broker` };
 }
@@ -245,7 +249,7 @@ function targetOf(
   index: number,
   { acks }: ProduceRequest,
   { listener }: RequestContext,
-): Partition | Refusal {
+): Partition | Rejection {
   const { health } = parts.runtime.store;
   const { id, name } = topic;
   if (acks !== -1 && acks !== 0 && acks !== 1)
@@ -281,7 +285,7 @@ type Appended =
       readonly leaderEpoch: number;
       readonly logAppendTimeMs: number;
     }
-  | (Refusal & { readonly ok: false; readonly recordErrors?: readonly RecordProblem[] });
+  | (Rejection & { readonly ok: false; readonly recordErrors?: readonly RecordProblem[] });
 
 function append(
   parts: BrokerParts,

@@ -1,5 +1,5 @@
 /** Schedules the repair of this broker's damaged replicas, and reports what it finds (DR5 to DR8). */
-import type { NodeId, PartitionIndex } from "@vitrine/core";
+import type { LogLevel, NodeId, PartitionIndex } from "@vitrine/core";
 import {
   type AbortedTransaction,
   countOffsets,
@@ -14,7 +14,7 @@ import type { MetadataDelta } from "@vitrine/metadata";
 import type { Partition } from "@vitrine/replication";
 import type { Partitions } from "../replicas/partitions.ts";
 import { EventListeners } from "../runtime/event-listeners.ts";
-import type { LogLevel, Runtime } from "../runtime/runtime.ts";
+import type { Runtime } from "../runtime/runtime.ts";
 import { requestCopy } from "./copy-range.ts";
 import { RepairPass } from "./repair-pass.ts";
 import { findLostAborts, giveUpRange } from "./lost-range.ts";

@@ -1,6 +1,6 @@
+import type { Logger } from "@vitrine/core";
 import { ApiKey, apiName, encodeRequest, newestVersion, PEER_ADVERTISED, ProtocolError } from "@vitrine/protocol";
 import type { ApiRequest } from "../ports.ts";
-import type { Logger } from "../runtime/runtime.ts";
 
 /**
  * Throws ProtocolError if an in-process request has a value that does not fit its wire type. Such requests skip the

@@ -1,5 +1,5 @@
 /** State shared by the broker's components: configuration, ports, the current turn's time, and the two queues. */
-import type { ContainedErrors, Offset, Random } from "@vitrine/core";
+import type { ContainedErrors, Logger, Offset, Random } from "@vitrine/core";
 import type {
   AbortedTransaction,
   Batch,
@@ -20,11 +20,6 @@ import type { BrokerConfig } from "../config/config.ts";
 import type { Clock, PeerNetwork } from "../ports.ts";
 import type { BrokerSettings } from "../config/settings.ts";
 import type { ClockGuard } from "../safeguards/clock-guard.ts";
-
-export type LogLevel = "debug" | "info" | "warn" | "error";
-
-/** Receives log messages: pino in production, and the trace in the simulator. */
-export type Logger = (level: LogLevel, message: string, fields?: Record<string, unknown>) => void;
 
 /** The result of a disk read, for batches that are no longer in memory. */
 export type ColdRead =

@@ -3,10 +3,10 @@
  * markers for one broker in one turn share a request. Leaders can move and brokers can fail, so a failed write is
  * retried after a backoff, with the leader from current metadata.
  */
-import { errorFromCode, type ErrorName, type NodeId } from "@vitrine/core";
+import { errorFromCode, type ErrorName, type NodeId, type TopicPartition } from "@vitrine/core";
 import type { MetadataImage } from "@vitrine/metadata";
 import { ApiKey, newWriteTxnMarkersRequest, type WriteTxnMarkersResponse } from "@vitrine/protocol/types";
-import type { TopicPartition, TransactionEffect } from "@vitrine/transaction-coordinator";
+import type { TransactionEffect } from "@vitrine/transaction-coordinator";
 import type { BrokerCalls } from "../requests/broker-calls.ts";
 import type { BrokerPart } from "../runtime/broker-part.ts";
 import type { Runtime } from "../runtime/runtime.ts";

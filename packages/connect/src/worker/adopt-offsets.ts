@@ -1,6 +1,7 @@
 /** Earlier releases ignored `consumer.override.group.id` and committed in `connect-NAME`. Those offsets move once. */
+import type { TopicPartition } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import { partitionId, type TopicPartition } from "@vitrine/group-member";
+import { partitionId } from "@vitrine/group-member";
 import { Admin, byTopic, type Consumer, fail, failureOf, KafkaError } from "@vitrine/kafka-client";
 
 export async function adoptOffsets(

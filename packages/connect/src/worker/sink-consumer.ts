@@ -2,9 +2,9 @@
  * The consumer of a sink task. It is a static group member, so a worker that takes the task over replaces the member
  * immediately, and the previous one can no longer commit.
  */
-import { ZERO_UUID } from "@vitrine/core";
+import { type TopicPartition, ZERO_UUID } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import { partitionId, type TopicPartition } from "@vitrine/group-member";
+import { partitionId } from "@vitrine/group-member";
 import { Consumer, KafkaError, storableTopicId, type TopicPosition } from "@vitrine/kafka-client";
 import type { TopicOffset } from "../plugin/record.ts";
 import type { RawRecord } from "../thread/record-transfer.ts";

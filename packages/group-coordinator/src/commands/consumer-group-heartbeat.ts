@@ -2,7 +2,7 @@
  * Handles ConsumerGroupHeartbeat (KIP-848). Members use this one request to join, keep their session alive, change
  * subscriptions, acknowledge revocations, receive assignments and leave.
  */
-import { errorCode, type ErrorName, sameItems } from "@vitrine/core";
+import { errorCode, type ErrorName, type Rejection, sameItems } from "@vitrine/core";
 import {
   newConsumerGroupHeartbeatResponse,
   type ConsumerGroupHeartbeatRequest,
@@ -32,7 +32,7 @@ import {
   refreshTarget,
 } from "../consumer-group/rebalance.ts";
 import { memberRecord, currentAssignmentRecord } from "../consumer-group/records.ts";
-import { isRejection, rejection, type Refusal } from "../consumer-group/rejection.ts";
+import { isRejection, rejection } from "../consumer-group/rejection.ts";
 import { removeOrDowngrade } from "../consumer-group/migration.ts";
 import type { Client, Command, Token } from "../coordinator-types.ts";
 import { coordinatorErrorOf } from "../records.ts";
@@ -46,11 +46,14 @@ export function consumerGroupHeartbeat(draft: Draft, command: Command<"consumerG
   if (error) draft.respond(token, errorResponse(error));
 }
 
-function errorResponse({ error, message }: Refusal): ConsumerGroupHeartbeatResponse {
+function errorResponse({ error, message }: Rejection): ConsumerGroupHeartbeatResponse {
   return newConsumerGroupHeartbeatResponse({ errorCode: errorCode(error), errorMessage: message });
 }
 
-function handleHeartbeat(draft: Draft, { token, request, client }: Command<"consumerGroupHeartbeat">): Refusal | null {
+function handleHeartbeat(
+  draft: Draft,
+  { token, request, client }: Command<"consumerGroupHeartbeat">,
+): Rejection | null {
   const known = draft.shard.durable.consumers.get(request.groupId) ?? new ConsumerGroup(request.groupId);
   const memberId = request.memberId || known.newMemberId(draft.shard.random);
   const resolved = resolveMember(draft, { ...request, memberId });
@@ -168,7 +171,7 @@ function respondWhenCommitted(draft: Draft, token: Token, response: ConsumerGrou
 }
 
 /** Epoch -1 removes the member. With -2, a static member retains its partitions until its session expires. */
-function leave(draft: Draft, token: Token, request: ConsumerGroupHeartbeatRequest): Refusal | null {
+function leave(draft: Draft, token: Token, request: ConsumerGroupHeartbeatRequest): Rejection | null {
   const { groupId, memberId, instanceId, memberEpoch } = request;
   const group = draft.shard.durable.consumers.get(groupId);
   if (!group) return rejection("GROUP_ID_NOT_FOUND", `Group ${groupId} is not a consumer group or does not exist.`);

@@ -1,12 +1,12 @@
 /** Handles ShareGroupHeartbeat (KIP-932), with which members join, stay, change their topics and leave. */
-import { errorCode, sameItems } from "@vitrine/core";
+import { errorCode, type Rejection, sameItems } from "@vitrine/core";
 import {
   newShareGroupHeartbeatResponse as newResponse,
   type ShareGroupHeartbeatRequest,
   type ShareGroupHeartbeatResponse,
 } from "@vitrine/protocol/types";
 import { readPartitions, samePartitions } from "../consumer-group/partitions.ts";
-import { isRejection, rejection, type Refusal } from "../consumer-group/rejection.ts";
+import { isRejection, rejection } from "../consumer-group/rejection.ts";
 import type { Client, Command } from "../coordinator-types.ts";
 import { coordinatorErrorOf } from "../records.ts";
 import type { Draft } from "../shard.ts";
@@ -38,11 +38,11 @@ export function shareGroupHeartbeat(draft: Draft, { token, request, client }: Co
   );
 }
 
-function errorResponse({ error, message }: Refusal): ShareGroupHeartbeatResponse {
+function errorResponse({ error, message }: Rejection): ShareGroupHeartbeatResponse {
   return newResponse({ errorCode: errorCode(error), errorMessage: message });
 }
 
-function checkFields(request: ShareGroupHeartbeatRequest): Refusal | null {
+function checkFields(request: ShareGroupHeartbeatRequest): Rejection | null {
   const { groupId, memberId, memberEpoch, rackId, subscribedTopicNames } = request;
   const invalid = (message: string) => rejection("INVALID_REQUEST", message);
   if (memberId.trim() === "" || memberId.length > MEMBER_ID_LENGTH_MAX)
@@ -54,7 +54,7 @@ function checkFields(request: ShareGroupHeartbeatRequest): Refusal | null {
   return memberEpoch < LEAVE ? invalid(`MemberEpoch ${memberEpoch} is invalid.`) : null;
 }
 
-function checkMember(draft: Draft, { groupId, memberId, memberEpoch }: ShareGroupHeartbeatRequest): Refusal | null {
+function checkMember(draft: Draft, { groupId, memberId, memberEpoch }: ShareGroupHeartbeatRequest): Rejection | null {
   const group = draft.shard.durable.shares.get(groupId);
   if (!group) return memberEpoch === JOIN ? checkCreation(draft, groupId) : shareGroupNotFound(draft, groupId);
   if (!group.members.has(memberId)) {
@@ -71,7 +71,7 @@ function checkMember(draft: Draft, { groupId, memberId, memberEpoch }: ShareGrou
   return rejection("FENCED_MEMBER_EPOCH", message);
 }
 
-function leave(draft: Draft, request: ShareGroupHeartbeatRequest): ShareGroupHeartbeatResponse | Refusal {
+function leave(draft: Draft, request: ShareGroupHeartbeatRequest): ShareGroupHeartbeatResponse | Rejection {
   const { groupId, memberId, memberEpoch } = request;
   if (draft.context.writeError !== null) return rejection(coordinatorErrorOf(draft.context.writeError));
   removeMember(draft, draft.shard.durable.shares.get(groupId)!, memberId, "left");
@@ -82,7 +82,7 @@ function handleHeartbeat(
   draft: Draft,
   request: ShareGroupHeartbeatRequest,
   { clientId, clientHost }: Client,
-): ShareGroupHeartbeatResponse | Refusal {
+): ShareGroupHeartbeatResponse | Rejection {
   const { groupId, memberId, subscribedTopicNames: names } = request;
   const known = draft.shard.durable.shares.get(groupId);
   const before = known?.members.get(memberId);

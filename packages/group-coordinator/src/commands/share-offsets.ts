@@ -1,12 +1,12 @@
 /** Handles DescribeShareGroupOffsets, AlterShareGroupOffsets and DeleteShareGroupOffsets. */
-import { errorCode, type ErrorName, ZERO_UUID } from "@vitrine/core";
+import { errorCode, type ErrorName, type Rejection, ZERO_UUID } from "@vitrine/core";
 import {
   newAlterShareGroupOffsetsResponse,
   newDeleteShareGroupOffsetsResponse,
   type AlterShareGroupOffsetsRequestAlterShareGroupOffsetsRequestPartition as AlteredPartition,
 } from "@vitrine/protocol/types";
 import type { TopicSummary } from "../cluster-view.ts";
-import { rejection, type Refusal } from "../consumer-group/rejection.ts";
+import { rejection } from "../consumer-group/rejection.ts";
 import type { Command, ShareTopicOffsets, Token } from "../coordinator-types.ts";
 import { coordinatorErrorOf } from "../records.ts";
 import type { Draft } from "../shard.ts";
@@ -74,7 +74,7 @@ export function alterShareOffsets(draft: Draft, command: Command<"alterShareOffs
   respondWhenCommitted(draft, token, newAlterShareGroupOffsetsResponse({ responses }));
 }
 
-function checkPartition(topic: TopicSummary | undefined, requested: AlteredPartition): Refusal | null {
+function checkPartition(topic: TopicSummary | undefined, requested: AlteredPartition): Rejection | null {
   const { partitionIndex, startOffset } = requested;
   if (!topic || partitionIndex < 0 || partitionIndex >= topic.partitionCount)
     return rejection("UNKNOWN_TOPIC_OR_PARTITION", "The topic or partition does not exist.");
@@ -99,7 +99,7 @@ export function deleteShareOffsets(draft: Draft, { token, request }: Command<"de
   respondWhenCommitted(draft, token, newDeleteShareGroupOffsetsResponse({ responses }));
 }
 
-function checkEmpty({ members }: ShareGroup): Refusal | null {
+function checkEmpty({ members }: ShareGroup): Rejection | null {
   if (members.size === 0) return null;
   return rejection(
     "NON_EMPTY_GROUP",
@@ -107,7 +107,7 @@ function checkEmpty({ members }: ShareGroup): Refusal | null {
   );
 }
 
-function checkWritable({ context: { writeError } }: Draft): Refusal | null {
+function checkWritable({ context: { writeError } }: Draft): Rejection | null {
   return writeError && rejection(coordinatorErrorOf(writeError));
 }
 
@@ -116,6 +116,6 @@ function respondWhenCommitted(draft: Draft, token: Token, response: object): voi
   draft.afterWrites((later, error) => later.respond(token, error ? failed(coordinatorErrorOf(error)) : response));
 }
 
-function errorFields(failure: Refusal | null) {
+function errorFields(failure: Rejection | null) {
   return { errorCode: errorCode(failure?.error ?? "NONE"), errorMessage: failure?.message ?? null };
 }

@@ -1,5 +1,5 @@
 /** Handles ReadShareGroupState and WriteShareGroupState, which partition leaders send. */
-import { errorCode, type ErrorName, type Uuid } from "@vitrine/core";
+import { errorCode, type ErrorName, type Rejection, type Uuid } from "@vitrine/core";
 import {
   newReadShareGroupStateResponsePartitionResult as newReadResult,
   shareStateOf,
@@ -10,7 +10,7 @@ import {
   type WriteShareGroupStateRequestPartitionData,
   type WriteShareGroupStateResponse,
 } from "@vitrine/protocol/types";
-import { isRejection, rejection, type Refusal } from "../consumer-group/rejection.ts";
+import { isRejection, rejection } from "../consumer-group/rejection.ts";
 import type { Command } from "../coordinator-types.ts";
 import { coordinatorErrorOf } from "../records.ts";
 import type { Draft } from "../shard.ts";
@@ -72,7 +72,7 @@ function write(
   groupId: string,
   topicId: Uuid,
   data: WriteShareGroupStateRequestPartitionData,
-): Refusal | null {
+): Rejection | null {
   const update = shareStateOf(data);
   if (!update) return rejection("INVALID_REQUEST", "The update has no sequence, or its state batches are invalid.");
   if (update.ranges.some(({ reason }) => reason !== null && reason.length > REASON_LENGTH_MAX))
@@ -94,7 +94,7 @@ function find(
   topicId: Uuid,
   { partition, leaderEpoch }: { readonly partition: number; readonly leaderEpoch: number },
   errorWithoutState: ErrorName,
-): StoredPartition | Refusal {
+): StoredPartition | Rejection {
   const topic = shard.cluster.topicById(topicId);
   if (!topic || partition < 0 || partition >= topic.partitionCount) return rejection("UNKNOWN_TOPIC_OR_PARTITION");
   const stored = shard.durable.shares.get(groupId)?.stateOf(topicId, partition);
@@ -108,6 +108,6 @@ function find(
   return rejection("FENCED_LEADER_EPOCH", `Leader epoch ${leaderEpoch} is older than ${known}.`);
 }
 
-function resultOf(partition: number, failure: Refusal | null) {
+function resultOf(partition: number, failure: Rejection | null) {
   return { partition, errorCode: failure ? errorCode(failure.error) : 0, errorMessage: failure?.message ?? null };
 }

@@ -2,9 +2,10 @@
  * Validates the fields of a ConsumerGroupHeartbeat request, independently of the group
  * (`throwIfConsumerGroupHeartbeatRequestIsInvalid`).
  */
+import type { Rejection } from "@vitrine/core";
 import type { ConsumerGroupHeartbeatRequest } from "@vitrine/protocol/types";
 import { STATIC_LEAVE_EPOCH, LEAVE_EPOCH } from "./consumer-member.ts";
-import { rejection, type Refusal } from "./rejection.ts";
+import { rejection } from "./rejection.ts";
 
 /** The first version in which members generate their own ids (KIP-1082). */
 const OWN_MEMBER_IDS_SINCE = 1;
@@ -13,7 +14,7 @@ export function checkHeartbeat(
   request: ConsumerGroupHeartbeatRequest,
   apiVersion: number,
   assignors: readonly string[],
-): Refusal | null {
+): Rejection | null {
   const { memberEpoch, memberId, serverAssignor } = request;
   const invalid = (message: string) => rejection("INVALID_REQUEST", message);
   const needsMemberId = apiVersion >= OWN_MEMBER_IDS_SINCE || memberEpoch > 0 || memberEpoch === LEAVE_EPOCH;

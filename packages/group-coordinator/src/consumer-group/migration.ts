@@ -2,7 +2,7 @@
  * Online migration between the group protocols (`group.consumer.migration.policy`). The first consumer-protocol member
  * upgrades a classic group to a consumer group. When the last one leaves, the group is downgraded.
  */
-import { invariant, type Uuid } from "@vitrine/core";
+import { invariant, type Rejection, type Uuid } from "@vitrine/core";
 import type { ConsumerGroupRecord, GroupMetadataValue } from "@vitrine/protocol/types";
 import { ClassicGroup } from "../classic-group.ts";
 import { metadataFor, NO_ASSIGNMENT, type ClassicMember } from "../classic-member.ts";
@@ -30,7 +30,7 @@ import {
   targetEpochRecord,
   targetRecord,
 } from "./records.ts";
-import { rejection, type Refusal } from "./rejection.ts";
+import { rejection } from "./rejection.ts";
 
 export interface UpgradePlan {
   /** The group as it will be after the upgrade. */
@@ -42,7 +42,7 @@ export interface UpgradePlan {
  * Computes the consumer group that replaces a classic group, without changing state. An empty group retains only its
  * offsets.
  */
-export function planUpgrade(draft: Draft, classic: ClassicGroup): UpgradePlan | Refusal {
+export function planUpgrade(draft: Draft, classic: ClassicGroup): UpgradePlan | Rejection {
   const { groupId } = classic;
   const { migrationPolicy, consumerMaxSize } = draft.shard.settings;
   const group = new ConsumerGroup(groupId);

@@ -1,15 +1,9 @@
-import type { ErrorName } from "@vitrine/core";
+import type { ErrorName, Rejection } from "@vitrine/core";
 
-/** The error code and message of a rejected request. */
-export interface Refusal {
-  readonly error: ErrorName;
-  readonly message: string | null;
-}
-
-export function rejection(error: ErrorName, message: string | null = null): Refusal {
+export function rejection(error: ErrorName, message: string | null = null): Rejection {
   return { error, message };
 }
 
-export function isRejection(value: object): value is Refusal {
+export function isRejection(value: object): value is Rejection {
   return "error" in value;
 }

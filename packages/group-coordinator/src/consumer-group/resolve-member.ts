@@ -1,4 +1,5 @@
 /** Identifies the member that sent a heartbeat and validates its epoch, before any record is written. */
+import type { Rejection } from "@vitrine/core";
 import type { ConsumerGroupHeartbeatRequest } from "@vitrine/protocol/types";
 import type { Draft } from "../shard.ts";
 import { ConsumerGroup } from "./consumer-group.ts";
@@ -7,7 +8,7 @@ import { planUpgrade, upgrade } from "./migration.ts";
 import { ownsAll } from "./partitions.ts";
 import { append } from "./rebalance.ts";
 import { memberRecord, memberTombstones, currentAssignmentRecord, targetRecord } from "./records.ts";
-import { isRejection, rejection, type Refusal } from "./rejection.ts";
+import { isRejection, rejection } from "./rejection.ts";
 import { cancelTimeouts } from "./timeouts.ts";
 
 export interface ResolvedMember {
@@ -19,7 +20,7 @@ export interface ResolvedMember {
   readonly begin: () => ConsumerGroup;
 }
 
-export function resolveMember(draft: Draft, request: ConsumerGroupHeartbeatRequest): ResolvedMember | Refusal {
+export function resolveMember(draft: Draft, request: ConsumerGroupHeartbeatRequest): ResolvedMember | Rejection {
   const { groupId, memberId, instanceId, memberEpoch } = request;
   const found = findGroup(draft, groupId, memberEpoch === 0);
   if (isRejection(found)) return found;
@@ -59,7 +60,7 @@ interface Found {
   readonly begin: () => ConsumerGroup;
 }
 
-function findGroup(draft: Draft, groupId: string, isJoining: boolean): Found | Refusal {
+function findGroup(draft: Draft, groupId: string, isJoining: boolean): Found | Rejection {
   const group = draft.shard.durable.consumers.get(groupId);
   if (group) return { group, begin: () => group };
   if (draft.shard.durable.shares.get(groupId))
@@ -85,7 +86,7 @@ function findGroup(draft: Draft, groupId: string, isJoining: boolean): Found | R
 function checkEpoch(
   member: ConsumerMember,
   { memberEpoch, topicPartitions }: ConsumerGroupHeartbeatRequest,
-): Refusal | null {
+): Rejection | null {
   if (memberEpoch === 0 || memberEpoch === member.epoch) return null;
   const isBehind = memberEpoch < member.epoch;
   const hasMissedResponse =

@@ -2,9 +2,9 @@
  * Creates and deletes share groups and their partitions' state. Except for `syncShareTopics`, these functions write
  * immediately, so the partition must be writable.
  */
-import type { Uuid } from "@vitrine/core";
+import type { Rejection, Uuid } from "@vitrine/core";
 import type { TopicSummary } from "../cluster-view.ts";
-import { rejection, type Refusal } from "../consumer-group/rejection.ts";
+import { rejection } from "../consumer-group/rejection.ts";
 import type { Draft } from "../shard.ts";
 import { shareRecord } from "./records.ts";
 import { FIRST_EPOCH, type ShareGroup } from "./share-group.ts";
@@ -17,7 +17,7 @@ export const RETRY_MS = 500;
 /** Per offsets partition. Share groups never expire. */
 const GROUPS_MAX = 200_000;
 
-export function shareGroupNotFound(draft: Draft, groupId: string): Refusal {
+export function shareGroupNotFound(draft: Draft, groupId: string): Rejection {
   const message = isOtherType(draft, groupId)
     ? `Group ${groupId} is not a share group.`
     : `Share group ${groupId} not found.`;
@@ -25,7 +25,7 @@ export function shareGroupNotFound(draft: Draft, groupId: string): Refusal {
 }
 
 /** Returns an error if a share group with this id cannot be created, otherwise null. */
-export function checkCreation(draft: Draft, groupId: string): Refusal | null {
+export function checkCreation(draft: Draft, groupId: string): Rejection | null {
   if (isOtherType(draft, groupId)) return shareGroupNotFound(draft, groupId);
   if (draft.shard.durable.shares.size < GROUPS_MAX) return null;
   const message = `The coordinator has reached its limit of ${GROUPS_MAX} share groups. Delete unused groups.`;

@@ -2,11 +2,7 @@
  * The input and output of assignors: members with their subscriptions and owned partitions, and topics' partition
  * counts.
  */
-
-export interface TopicPartition {
-  readonly topic: string;
-  readonly partition: number;
-}
+import type { TopicPartition } from "@vitrine/core";
 
 /** A member as an assignor sees it. */
 export interface AssignorMember {

@@ -1,5 +1,6 @@
 /** An assignor that the application supplies (GM25). It is cooperative, and exchanges its own user data. */
-import type { AssignorMember, TopicPartition } from "./assignor.ts";
+import type { TopicPartition } from "@vitrine/core";
+import type { AssignorMember } from "./assignor.ts";
 
 export interface CustomMember extends AssignorMember {
   /** Null if the member sent none, or its subscription is malformed. */

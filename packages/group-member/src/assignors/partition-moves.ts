@@ -2,7 +2,8 @@
  * Tracks the partition moves of a balancing run to avoid swaps within a topic. If a partition moved from A to B and
  * another of the same topic would move from B to A, the first one moves back instead.
  */
-import { partitionId, type TopicPartition } from "./assignor.ts";
+import type { TopicPartition } from "@vitrine/core";
+import { partitionId } from "./assignor.ts";
 
 interface Move {
   readonly from: string;

@@ -1,5 +1,6 @@
 /** Determines each partition's previous owner from the members' claims, as the basis for sticky assignment. */
-import { type AssignorMember, partitionId, type PartitionCounts, type TopicPartition } from "./assignor.ts";
+import type { TopicPartition } from "@vitrine/core";
+import { type AssignorMember, partitionId, type PartitionCounts } from "./assignor.ts";
 
 export interface PreviousOwners {
   /** The partitions that each member may keep. Every member has an entry. */

@@ -8,6 +8,7 @@
  * preserved: a member gets a partition number in all of those topics or in none. The remaining partitions are assigned
  * as without racks.
  */
+import type { TopicPartition } from "@vitrine/core";
 import {
   type AssignorMember,
   type Assignor,
@@ -16,7 +17,6 @@ import {
   type PartitionCounts,
   type PartitionRacks,
   subscribedTopics,
-  type TopicPartition,
 } from "./assignor.ts";
 
 export const assignRange: Assignor = (

@@ -2,6 +2,7 @@
  * Kafka's `roundrobin` assignor. It assigns the sorted partitions to the sorted members in turn, skipping members that
  * do not subscribe to the topic.
  */
+import type { TopicPartition } from "@vitrine/core";
 import {
   type AssignorMember,
   type Assignor,
@@ -9,7 +10,6 @@ import {
   type PartitionCounts,
   partitionsOf,
   subscribedTopics,
-  type TopicPartition,
 } from "./assignor.ts";
 
 export const assignRoundRobin: Assignor = (members: readonly AssignorMember[], counts: PartitionCounts) => {

@@ -3,6 +3,7 @@
  * unassigned ones go to the least loaded members. Partitions then move to members that have at least two fewer,
  * preferably to a previous owner, until no move helps. The moves are reverted if they do not improve the balance.
  */
+import type { TopicPartition } from "@vitrine/core";
 import {
   type Assignment,
   type AssignorMember,
@@ -11,7 +12,6 @@ import {
   type PartitionCounts,
   partitionsOf,
   subscribedTopics,
-  type TopicPartition,
 } from "./assignor.ts";
 import { PartitionMoves } from "./partition-moves.ts";
 import type { PreviousOwners } from "./previous-owners.ts";

@@ -2,6 +2,7 @@
  * Sticky assignment for members with identical subscriptions (KIP-54, KAFKA-9987). Each member keeps its partitions up
  * to its quota, and members below quota are filled in turn. Quotas differ by at most one, and movement is minimal.
  */
+import type { TopicPartition } from "@vitrine/core";
 import {
   type Assignment,
   type AssignorMember,
@@ -10,7 +11,6 @@ import {
   type PartitionCounts,
   partitionsOf,
   subscribedTopics,
-  type TopicPartition,
 } from "./assignor.ts";
 import type { PreviousOwners } from "./previous-owners.ts";
 

@@ -5,9 +5,8 @@
  * States: finding -> joining -> syncing -> stable -> revoking -> joining ... Eager members revoke all partitions before
  * they rejoin. Cooperative members revoke only what the new assignment removes, and then rejoin.
  */
-import { errorFromCode, errorInfo, type ErrorName, unreachable } from "@vitrine/core";
+import { errorFromCode, errorInfo, type ErrorName, type TopicPartition, unreachable } from "@vitrine/core";
 import type { JoinGroupResponse, SyncGroupResponse } from "@vitrine/protocol/types";
-import type { TopicPartition } from "../assignors/assignor.ts";
 import { readAssignment, readAssignmentUserData } from "../consumer-protocol.ts";
 import type { RequestPurpose } from "../in-flight-requests.ts";
 import type { MemberContext, MemberResponse } from "../member-types.ts";

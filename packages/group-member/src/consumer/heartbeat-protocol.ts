@@ -5,13 +5,12 @@
  * States: finding -> joining -> stable <-> revoking. A fenced member returns to `joining`. At most one request is in
  * flight, so responses cannot arrive out of order.
  */
-import { errorFromCode, errorInfo, type ErrorName } from "@vitrine/core";
+import { errorFromCode, errorInfo, type ErrorName, type TopicPartition } from "@vitrine/core";
 import {
   type ConsumerGroupHeartbeatRequest,
   type ConsumerGroupHeartbeatResponse,
   newConsumerGroupHeartbeatRequest,
 } from "@vitrine/protocol/types";
-import type { TopicPartition } from "../assignors/assignor.ts";
 import type { RequestPurpose } from "../in-flight-requests.ts";
 import type { MemberContext, MemberResponse } from "../member-types.ts";
 import { type LeaveCause, type MemberProtocol, type Membership, REQUEST_TIMEOUT_MS, RETRY_MS } from "../membership.ts";

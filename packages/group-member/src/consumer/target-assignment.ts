@@ -1,6 +1,5 @@
-import type { Uuid } from "@vitrine/core";
+import type { TopicPartition, Uuid } from "@vitrine/core";
 import type { ConsumerGroupHeartbeatRequestTopicPartitions as TopicIdPartitions } from "@vitrine/protocol/types";
-import type { TopicPartition } from "../assignors/assignor.ts";
 import type { MemberContext } from "../member-types.ts";
 import type { OwnedPartitions } from "../owned-partitions.ts";
 

@@ -2,9 +2,8 @@
  * The member on whose behalf a transaction commits offsets (KIP-447). The coordinator rejects unknown members and stale
  * generations.
  */
-import type { ErrorName, SideEffects } from "@vitrine/core";
+import type { ErrorName, SideEffects, TopicPartition } from "@vitrine/core";
 import { errorInfo } from "@vitrine/core";
-import type { TopicPartition } from "@vitrine/group-member";
 import { groupFailure } from "@vitrine/kafka-client";
 
 export interface MemberIdentity {

@@ -5,9 +5,9 @@
  */
 import { setImmediate } from "node:timers/promises";
 import type { JoinGroupBody, MemberReply, OffsetsByTopic, Problem } from "@vitrine/api";
-import type { ErrorName } from "@vitrine/core";
+import type { ErrorName, TopicPartition } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import { partitionId, type TopicPartition } from "@vitrine/group-member";
+import { partitionId } from "@vitrine/group-member";
 import { denialOf, type Identity } from "@vitrine/http-server";
 import {
   byTopic,

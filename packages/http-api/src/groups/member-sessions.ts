@@ -4,9 +4,8 @@
  */
 import { randomBytes } from "node:crypto";
 import type { JoinGroupBody } from "@vitrine/api";
-import { ownValue } from "@vitrine/core";
+import { ownValue, type TopicPartition } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import type { TopicPartition } from "@vitrine/group-member";
 import { Admin, fail } from "@vitrine/kafka-client";
 import { waitAtMost } from "@vitrine/operations";
 import { SharedLimit } from "../access/shared-limit.ts";

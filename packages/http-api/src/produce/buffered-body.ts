@@ -85,12 +85,12 @@ function checkIdentity(identity: CallerIdentity, acks: Acks, partitionCount: num
     );
 }
 
-type Refusal = ProduceOutcome & { readonly ok: false };
+type FailedProduce = ProduceOutcome & { readonly ok: false };
 
 export function validateBatch(
   records: readonly NewRecord[],
   check: (record: NewRecord) => Failure | null,
-): Refusal | null {
+): FailedProduce | null {
   const invalidRecords = records.flatMap((record, index) => {
     const failure = check(record);
     return failure === null ? [] : [{ index, failure }];
@@ -101,7 +101,7 @@ export function validateBatch(
 /** Maximum number of errors reported; the first usually shows what to fix. */
 const ERRORS_MAX = 20;
 
-export function problemOfGroup(group: readonly Envelope[], { failure, invalidRecords = [] }: Refusal): Problem {
+export function problemOfGroup(group: readonly Envelope[], { failure, invalidRecords = [] }: FailedProduce): Problem {
   const problem = problemOf(failure);
   if (invalidRecords.length === 0 || group.length === 1) return problem;
   const errors = invalidRecords

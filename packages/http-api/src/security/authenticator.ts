@@ -8,6 +8,7 @@ import {
   canonicalAddress,
   type Grant,
   isBlocked,
+  type Logger,
   loginEpoch,
   NODE_PRINCIPAL,
   type SsoClaims,
@@ -19,7 +20,7 @@ import type { FastifyRequest } from "fastify";
 import { type KeyLimit, visitorIdOf } from "../access/key-limit.ts";
 import { type Accounts, type Login, loginOf, type UserIdentity } from "./accounts.ts";
 import { Cookie, type CookieSite, mayUseSessionCookie } from "./cookies.ts";
-import { type FailureLog, failureLog, type Logger } from "./failure-log.ts";
+import { type FailureLog, failureLog } from "./failure-log.ts";
 import { JwtChecks } from "./jwt-checks.ts";
 import { type OidcSettings, OidcSignIn } from "./oidc-sign-in.ts";
 import { PasswordChecks } from "./password-checks.ts";

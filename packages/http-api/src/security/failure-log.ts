@@ -1,6 +1,6 @@
 /** Logs failed authentication at a bounded rate, so that anonymous callers cannot fill the disk. */
+import type { Logger } from "@vitrine/core";
 
-export type Logger = (level: "info" | "warn", message: string, fields?: Record<string, string | number>) => void;
 /** The reason must not contain a secret. */
 export type FailureLog = (reason: string, address: string) => void;
 

@@ -3,9 +3,10 @@
  * partitions and the sent and acknowledged offsets, commits, and releases partitions when the subscriber has finished
  * with them or times out.
  */
+import type { TopicPartition } from "@vitrine/core";
 import { kafkaProblem, type Problem, type SubGroupFrame } from "@vitrine/api";
 import type { Engine } from "@vitrine/engine";
-import { partitionId, type TopicPartition } from "@vitrine/group-member";
+import { partitionId } from "@vitrine/group-member";
 import { Consumer, type Failure, KafkaError, type OffsetToCommit, type TopicPosition } from "@vitrine/kafka-client";
 import { toProblem } from "../errors/to-problem.ts";
 

@@ -3,8 +3,8 @@
  * assignment changes.
  */
 import { type AckFrame, formatCursor, parseCursor, type Problem, type SubGroupFrame } from "@vitrine/api";
-import { objectOf, ownValue } from "@vitrine/core";
-import { partitionId, type TopicPartition } from "@vitrine/group-member";
+import { objectOf, ownValue, type TopicPartition } from "@vitrine/core";
+import { partitionId } from "@vitrine/group-member";
 import { groupFailure, byTopic } from "@vitrine/kafka-client";
 import type { OffsetToCommit, TopicPosition } from "@vitrine/kafka-client";
 import { problemOf, throwProblem } from "@vitrine/operations";

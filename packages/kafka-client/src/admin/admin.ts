@@ -2,9 +2,8 @@
  * The admin client. It keeps no state, so one can be created for every request. Methods retry for up to ten seconds and
  * then throw a `KafkaError`. Those marked "best effort" send one request per broker and omit what got no response.
  */
-import type { Acl, AclFilter, NodeId, Uuid } from "@vitrine/core";
+import type { Acl, AclFilter, NodeId, TopicPartition, Uuid } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/engine";
-import type { TopicPartition } from "@vitrine/group-member";
 import { awaitMetadata, type ChangeOptions } from "../requests/admin-call.ts";
 import { fail } from "../failure.ts";
 import type { OffsetToCommit } from "../groups/commit-offsets.ts";

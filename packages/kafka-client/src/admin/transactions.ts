@@ -1,7 +1,6 @@
 /** Inspects and aborts the transactions of other producers (KIP-664). */
-import { errorFromCode, type NodeId, partitionKey } from "@vitrine/core";
+import { errorFromCode, type NodeId, partitionKey, type TopicPartition } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import type { TopicPartition } from "@vitrine/group-member";
 import {
   ApiKey,
   type DescribeProducersResponseProducerState,

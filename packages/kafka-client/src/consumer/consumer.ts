@@ -1,7 +1,14 @@
 /** A Kafka consumer: manual assignment or group subscription, prefetching, offset resets and commits. See SPEC.md. */
-import { errorInfo, type ErrorName, invariant, isInTopic, lagOf, type Position } from "@vitrine/core";
+import {
+  errorInfo,
+  type ErrorName,
+  invariant,
+  isInTopic,
+  lagOf,
+  type Position,
+  type TopicPartition,
+} from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import type { TopicPartition } from "@vitrine/group-member";
 import type { RecordBytes } from "@vitrine/protocol";
 import { alterOffsets } from "../admin/group-offsets.ts";
 import { sleep } from "../backoff.ts";

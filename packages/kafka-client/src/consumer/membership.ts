@@ -1,7 +1,7 @@
 /** Applies a group member's rebalances to the consumer's assignment, and runs the application's callbacks. */
-import type { ErrorName } from "@vitrine/core";
+import type { ErrorName, TopicPartition } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import { ASSIGNOR_NAMES, type TopicPartition } from "@vitrine/group-member";
+import { ASSIGNOR_NAMES } from "@vitrine/group-member";
 import { MemberDriver } from "../groups/member-driver.ts";
 import type { ConsumerOptions, RebalanceListener } from "./options.ts";
 import type { ConsumerState } from "./state/consumer-state.ts";

@@ -1,7 +1,6 @@
 /** Fetches a group's committed offsets. */
-import { errorFromCode, objectOf } from "@vitrine/core";
+import { errorFromCode, objectOf, type TopicPartition } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import type { TopicPartition } from "@vitrine/group-member";
 import {
   ApiKey,
   newOffsetFetchRequest,

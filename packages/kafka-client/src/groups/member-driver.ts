@@ -3,7 +3,7 @@
  * timer for its deadlines, wakes it on metadata changes, and reports assignment changes through hooks.
  */
 import { randomInt } from "node:crypto";
-import { errorFromCode, type ErrorName, type NodeId, type SideEffects } from "@vitrine/core";
+import { errorFromCode, type ErrorName, type NodeId, type SideEffects, type TopicPartition } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
 import {
   GroupMember,
@@ -14,7 +14,6 @@ import {
   type MemberSettings,
   partitionId,
   readSubscription,
-  type TopicPartition,
 } from "@vitrine/group-member";
 import { ApiKey, newOffsetCommitRequest } from "@vitrine/protocol/types";
 import { Attempts } from "../requests/attempts.ts";

@@ -1,6 +1,5 @@
-import { errorFromCode, type ErrorName, type NodeId, partitionKey } from "@vitrine/core";
+import { errorFromCode, type ErrorName, type NodeId, partitionKey, type TopicPartition } from "@vitrine/core";
 import type { CallFailure, Engine } from "@vitrine/engine";
-import type { TopicPartition } from "@vitrine/group-member";
 import { ApiKey, newListOffsetsRequest } from "@vitrine/protocol/types";
 
 export interface ListedOffset {

@@ -1,7 +1,6 @@
 /** Sends admin requests to partition leaders. */
-import { errorFromCode, type ErrorName, type NodeId } from "@vitrine/core";
+import { errorFromCode, type ErrorName, type NodeId, type TopicPartition } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import type { TopicPartition } from "@vitrine/group-member";
 import type { ApiKeyNumber, RequestOf, ResponseOf } from "@vitrine/protocol/types";
 import { adminBackoff } from "./admin-call.ts";
 import type { Attempts } from "./attempts.ts";

@@ -2,9 +2,10 @@
 import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import type { Logger } from "@vitrine/core";
 import { SCRUB_FILE } from "../files/file-names.ts";
 import { checkedJson, readJsonFile } from "../files/json-file.ts";
-import type { Logger, ResolvedOptions } from "../options.ts";
+import type { ResolvedOptions } from "../options.ts";
 import type { ReadPool } from "../reading/read-pool.ts";
 
 const STEP_BYTES = 1024 * 1024;

@@ -3,9 +3,10 @@
  * is space for it.
  */
 import { statfs } from "node:fs/promises";
+import type { Logger } from "@vitrine/core";
 import { type FileSystemBlocks, RESUME_FACTOR, spaceOf } from "@vitrine/log";
 import { writeBallast } from "./ballast.ts";
-import type { Logger, ResolvedOptions } from "../options.ts";
+import type { ResolvedOptions } from "../options.ts";
 
 const MEBIBYTE = 1024 * 1024;
 /** Delay before writing the ballast at startup, so that it does not slow down the first commits. */

@@ -4,10 +4,10 @@
  */
 import { existsSync } from "node:fs";
 import { basename } from "node:path";
+import type { Logger } from "@vitrine/core";
 import type { LogKey } from "@vitrine/log";
 import { keyIndexPath, METADATA_FILE_NO, parseDataFileName } from "../files/file-names.ts";
 import type { IndexStep } from "../transfer/messages.ts";
-import type { Logger } from "../options.ts";
 import type { ReadPool } from "../reading/read-pool.ts";
 
 /** The pause after a step, as a multiple of its duration: 2% of one CPU during writes or on a busy host, else 50%. */

@@ -1,4 +1,5 @@
-import { type Logger, resolveOptions } from "../options.ts";
+import type { Logger } from "@vitrine/core";
+import { resolveOptions } from "../options.ts";
 import { openDirectory } from "./open-directory.ts";
 
 /**

@@ -5,13 +5,12 @@
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { randomUuid, Uuid } from "@vitrine/core";
+import { type Logger, randomUuid, Uuid } from "@vitrine/core";
 import { isMissing, describeOpenFailure } from "../disk/disk-errors.ts";
 import { DIRECTORY_FILE, FORMAT_VERSION } from "../files/file-names.ts";
 import { syncDirectory } from "./synced-files.ts";
 import { readJsonFile, writeJsonFile } from "../files/json-file.ts";
 import { setAside } from "../files/set-aside.ts";
-import type { Logger } from "../options.ts";
 
 export interface DirectoryIdentity {
   readonly directoryId: Uuid;

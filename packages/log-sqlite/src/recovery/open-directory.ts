@@ -5,7 +5,7 @@
 import { rmSync, statfsSync } from "node:fs";
 import { join } from "node:path";
 import type Database from "better-sqlite3";
-import { Offset } from "@vitrine/core";
+import { type Logger, Offset } from "@vitrine/core";
 import { type LoadedLog, type OffsetRange, spaceOf } from "@vitrine/log";
 import { releaseBallast } from "../disk/ballast.ts";
 import { tryLockDirectory } from "../directory-lock.ts";
@@ -15,7 +15,7 @@ import { FileAccess } from "../files/file-access.ts";
 import { loadSideTables, loadStates, quorumStateOf, snapshotOf } from "./load-logs.ts";
 import { layoutOf, sizeOf } from "../writing/log-state.ts";
 import type { FromStorage, OpenedDirectory } from "../transfer/messages.ts";
-import type { Logger, ResolvedOptions } from "../options.ts";
+import type { ResolvedOptions } from "../options.ts";
 import { checkSqliteVersion } from "../files/shard-file.ts";
 import { Shards } from "../files/shards.ts";
 import { Storage } from "../writing/storage.ts";

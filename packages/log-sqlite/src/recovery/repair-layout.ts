@@ -1,10 +1,10 @@
 /** Start-up repairs after an interrupted move between shards, and after damage to a newest file (DF8). */
+import type { Logger } from "@vitrine/core";
 import { unlessDamaged } from "../disk/disk-errors.ts";
 import { inFile, liveBytesByFile } from "../files/file-maintenance.ts";
 import { setAside } from "../files/set-aside.ts";
 import { removeFiles, type Shards } from "../files/shards.ts";
 import { prepareStatements } from "../files/statements.ts";
-import type { Logger } from "../options.ts";
 import { ReadFiles } from "../reading/read-files.ts";
 import { readStagedRows } from "../staging/staging-file.ts";
 import { NO_SIDE_TABLES } from "../writing/log-state.ts";

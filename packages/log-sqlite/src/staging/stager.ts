@@ -1,7 +1,8 @@
 /** The broker thread's side of staging: puts write batches into the ring, runs the commit thread and reports commits. */
 import { Worker } from "node:worker_threads";
+import type { Logger } from "@vitrine/core";
 import type { WriteBatch, LogKey, Ticket } from "@vitrine/log";
-import type { Logger, ResolvedOptions } from "../options.ts";
+import type { ResolvedOptions } from "../options.ts";
 import type { CommitStats } from "../transfer/messages.ts";
 import type { CommitThreadData, FromCommitThread } from "./commit-thread.ts";
 import type { Baseline } from "./entry-format.ts";

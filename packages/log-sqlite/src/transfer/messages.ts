@@ -2,6 +2,7 @@
  * Messages between the storage threads. Payload bytes are never cloned: an append refers to a range of a shared memory
  * slab.
  */
+import type { LogLevel } from "@vitrine/core";
 import type {
   AbortedTransaction,
   CleanStep,
@@ -20,7 +21,7 @@ import type {
   SurveySpec,
 } from "@vitrine/log";
 import type { LoadedLog } from "@vitrine/log";
-import type { LogLevel, ResolvedOptions } from "../options.ts";
+import type { ResolvedOptions } from "../options.ts";
 import type { Baseline } from "../staging/entry-format.ts";
 
 /** A byte range in a shared slab. `slab` is an index into the message's slabs. */

@@ -1,9 +1,18 @@
 /** CreateAcls and DeleteAcls. */
-import { type Acl, aclCodes, aclFilterOfCodes, aclKey, aclOfCodes, randomUuid, type Uuid } from "@vitrine/core";
+import {
+  type Acl,
+  aclCodes,
+  aclFilterOfCodes,
+  aclKey,
+  aclOfCodes,
+  randomUuid,
+  type Rejection,
+  type Uuid,
+} from "@vitrine/core";
 import { aclError, matchesFilter } from "@vitrine/security";
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { aclRecord, removeAclRecord } from "../image/records.ts";
-import { type Control, type Draft, errorFields, type Refusal, reject } from "./draft.ts";
+import { type Control, type Draft, errorFields, reject } from "./draft.ts";
 
 /** Every node holds all ACLs in memory, and indexes them again after a change. */
 const ACLS_MAX = 100_000;
@@ -14,7 +23,7 @@ const COMPARISONS_MAX = 20_000_000;
 export function createAcls(control: Control, draft: Draft, { request }: Command<"createAcls">): ReplyOf<"createAcls"> {
   const principals = new Set(request.creations.map(({ principal }) => principal));
   const existing = new Set([...draft.image.acls.values()].filter((acl) => principals.has(acl.principal)).map(aclKey));
-  const create = (acl: Acl | null): Refusal | null => {
+  const create = (acl: Acl | null): Rejection | null => {
     if (acl === null)
       return reject(
         "INVALID_REQUEST",

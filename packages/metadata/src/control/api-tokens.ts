@@ -1,10 +1,10 @@
 /** Creates and revokes API tokens. The node that sends the command has already authorized the caller. */
-import { type ApiToken, isBlocked, userNames } from "@vitrine/core";
+import { type ApiToken, isBlocked, type Rejection, userNames } from "@vitrine/core";
 import { apiTokenRecord } from "../api-tokens.ts";
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { hasScramCredential, type MetadataImage } from "../image/image.ts";
 import { userStateOf } from "../user-states.ts";
-import { type Control, type Draft, errorFields, type Refusal, reject } from "./draft.ts";
+import { type Control, type Draft, errorFields, reject } from "./draft.ts";
 
 const TOKENS_PER_USER_MAX = 100;
 
@@ -27,7 +27,7 @@ export function removeApiTokens(draft: Draft, isRemoved: (token: ApiToken) => bo
   draft.add(removed.map(({ id }) => apiTokenRecord({ id, token: null })));
 }
 
-function rejectionOf(image: MetadataImage, { owner, sso }: ApiToken): Refusal | null {
+function rejectionOf(image: MetadataImage, { owner, sso }: ApiToken): Rejection | null {
   if (userNames(owner, sso).some((name) => isBlocked(userStateOf(image, name))))
     return reject("INVALID_REQUEST", `${owner} is disabled or deleted, so it cannot have API tokens.`);
   if (sso === undefined && !hasScramCredential(image, owner))

@@ -1,10 +1,9 @@
 /** Validates manual replica assignments and turns assignments into records for new partitions. */
-import type { NodeId, PartitionIndex, Uuid } from "@vitrine/core";
+import type { NodeId, PartitionIndex, Rejection, Uuid } from "@vitrine/core";
 import { ZERO_UUID } from "@vitrine/core";
 import { type MetadataImage, isActive, isHealthy } from "../image/image.ts";
 import type { PlacementBroker } from "../partitions/placement.ts";
 import { type MetadataRecord, partitionRecord } from "../image/records.ts";
-import type { Refusal } from "./draft.ts";
 import { reject } from "./draft.ts";
 
 /** Validates one partition's manual assignment. `replicationFactor` is that of the preceding partitions, if any. */
@@ -12,7 +11,7 @@ export function checkAssignment(
   image: MetadataImage,
   brokerIds: readonly NodeId[],
   replicationFactor: number | null,
-): Refusal | null {
+): Rejection | null {
   const invalid = (message: string) => reject("INVALID_REPLICA_ASSIGNMENT", message);
   if (brokerIds.length === 0) return invalid("The manual partition assignment includes an empty replica list.");
   const seen = new Set<NodeId>();

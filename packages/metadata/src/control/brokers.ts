@@ -3,7 +3,7 @@
  * incarnation that was never fenced (M97). The broker epoch is the offset of the registration record. A fenced broker
  * is in no ISR and leads no partition.
  */
-import type { NodeId } from "@vitrine/core";
+import type { NodeId, Rejection } from "@vitrine/core";
 import { errorCode } from "@vitrine/core";
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { featureRanges, supportedBy } from "../features.ts";
@@ -11,7 +11,7 @@ import { enableAutomaticFeatures } from "./features.ts";
 import type { BrokerRegistration, MetadataImage } from "../image/image.ts";
 import { brokerRegistrationChangeRecord, registerBrokerRecord, unregisterBrokerRecord } from "../image/records.ts";
 import type { BrokerRegistrationRequest } from "@vitrine/protocol/types";
-import type { Control, Draft, Refusal } from "./draft.ts";
+import type { Control, Draft } from "./draft.ts";
 import { errorFields, reject } from "./draft.ts";
 import { updatePartitions } from "./partition-updates.ts";
 
@@ -76,7 +76,7 @@ function checkRegistration(
   draft: Draft,
   request: BrokerRegistrationRequest,
   known: BrokerRegistration | undefined,
-): Refusal | null {
+): Rejection | null {
   const { image } = draft;
   if (request.clusterId !== image.clusterId)
     return reject("INCONSISTENT_CLUSTER_ID", `Expected cluster id ${image.clusterId}, got ${request.clusterId}.`);
@@ -97,7 +97,7 @@ function hasValidSession(control: Control, draft: Draft, broker: BrokerRegistrat
   return last !== null && draft.at.nowMs - last < control.settings.sessionTimeoutMs;
 }
 
-function checkFeatures(image: MetadataImage, request: BrokerRegistrationRequest): Refusal | null {
+function checkFeatures(image: MetadataImage, request: BrokerRegistrationRequest): Rejection | null {
   const features = featureRanges(request.features);
   for (const [name, level] of image.features) {
     const { min, max } = supportedBy({ features }, name);

@@ -1,11 +1,11 @@
 /** AlterClientQuotas (KIP-546, KIP-612). Each entity changes atomically, and only changed values are written. */
-import { canonicalAddress } from "@vitrine/core";
+import { canonicalAddress, type Rejection } from "@vitrine/core";
 import type { AlterClientQuotasRequestEntryData } from "@vitrine/protocol/types";
 import { CLIENT_QUOTAS, IP_QUOTAS, isQuotaEntityType, type QuotaKind, wireEntity } from "../configs/client-quotas.ts";
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { type QuotaEntity, type QuotaEntityType, quotaKey } from "../image/image.ts";
 import { type MetadataRecord, clientQuotaRecord } from "../image/records.ts";
-import type { Control, Refusal } from "./draft.ts";
+import type { Control } from "./draft.ts";
 import { Draft, errorFields, reject } from "./draft.ts";
 
 /** Maximum quota entities, because every broker holds all of them in memory. */
@@ -65,7 +65,7 @@ function alterOne(draft: Draft, { entity: parts, ops }: AlterClientQuotasRequest
 function readEntity(
   parts: AlterClientQuotasRequestEntryData["entity"],
   entity: Map<QuotaEntityType, string | null>,
-): Refusal | null {
+): Rejection | null {
   if (parts.length === 0) return reject("INVALID_REQUEST", "Invalid empty client quota entity");
   for (const { entityType, entityName } of parts) {
     if (!isQuotaEntityType(entityType))
@@ -85,7 +85,7 @@ function readEntity(
   return null;
 }
 
-function checkValue(quotas: ReadonlyMap<string, QuotaKind>, key: string, value: number): Refusal | null {
+function checkValue(quotas: ReadonlyMap<string, QuotaKind>, key: string, value: number): Rejection | null {
   const kind = quotas.get(key);
   if (kind === undefined) return reject("INVALID_REQUEST", `Invalid configuration key ${key}`);
   if (!(value > 0)) return reject("INVALID_REQUEST", `Quota ${key} must be greater than 0`);

@@ -3,7 +3,7 @@
  * topics. Each resource changes atomically. Lowering min.insync.replicas clears the eligible leader replicas that
  * future commits no longer need (KIP-966).
  */
-import type { ConfigDef } from "@vitrine/core";
+import type { ConfigDef, Rejection } from "@vitrine/core";
 import { checkTopicName, parseConfigValue } from "@vitrine/core";
 import type {
   CreateTopicsRequestCreatableTopic,
@@ -30,7 +30,7 @@ import {
 } from "../image/records.ts";
 import { repeated } from "../repeated.ts";
 import { TOPIC_CONFIGS, checkTopicConfigs, topicConfigDef } from "../configs/topic-configs.ts";
-import type { Control, Refusal } from "./draft.ts";
+import type { Control } from "./draft.ts";
 import { Draft, clusterConfigs, errorFields, reject } from "./draft.ts";
 import { electLeaderless } from "./elections.ts";
 
@@ -95,7 +95,7 @@ function alterResource(
   draft: Draft,
   resource: IncrementalAlterConfigsRequestAlterConfigsResource,
   changed: Set<string>,
-): Refusal | null {
+): Rejection | null {
   const { resourceName, configs } = resource;
   const type = resourceTypeOf(resource.resourceType);
   if (type === null) return reject("INVALID_REQUEST", unsupportedResourceMessage(resource.resourceType));
@@ -143,7 +143,7 @@ function alterOne(
   resourceName: string,
   config: IncrementalAlterConfigsRequestAlterableConfig,
   values: Map<string, string>,
-): Refusal | null {
+): Rejection | null {
   const { name, configOperation: operation, value } = config;
   // Deleting an unknown setting succeeds, because scripts may refer to obsolete settings.
   if (operation === DELETE) {
@@ -196,7 +196,7 @@ function alterOne(
   return rejection;
 }
 
-function checkLength(name: string, value: string): Refusal | null {
+function checkLength(name: string, value: string): Rejection | null {
   const length = utf8Length(value);
   return length > VALUE_BYTES_MAX
     ? reject("INVALID_CONFIG", `The value of ${name} is ${length} bytes long; the maximum is ${VALUE_BYTES_MAX}.`)
@@ -221,7 +221,7 @@ function checkMinIsrChange(
   resourceName: string,
   name: string,
   operation: number,
-): Refusal | null {
+): Rejection | null {
   if (name !== MIN_ISR || !elrEnabled(image)) return null;
   if (resourceName !== "")
     return reject(
@@ -279,7 +279,7 @@ function unsupportedResourceMessage(code: number): string {
   return `Resource type ${code} is not supported.`;
 }
 
-function checkResourceName(type: ResourceType, name: string): Refusal | null {
+function checkResourceName(type: ResourceType, name: string): Rejection | null {
   switch (type) {
     case "topic": {
       if (name === "") return reject("INVALID_REQUEST", "Default topic resources are not allowed.");
@@ -297,7 +297,7 @@ function checkResourceName(type: ResourceType, name: string): Refusal | null {
   }
 }
 
-function checkResourceExists(image: MetadataImage, type: ResourceType, name: string): Refusal | null {
+function checkResourceExists(image: MetadataImage, type: ResourceType, name: string): Rejection | null {
   if (type === "topic" && !image.topicsByName.has(name))
     return reject("UNKNOWN_TOPIC_OR_PARTITION", `The topic '${name}' does not exist.`);
   if (type === "broker" && name !== "" && !image.brokers.has(Number(name)))
@@ -311,7 +311,7 @@ function checkBrokerBounds(
   settings: ControllerSettings,
   name: string,
   value: number,
-): Refusal | null {
+): Rejection | null {
   const { min, max } = groupConfigBounds(name);
   const bound = (of: string) => effectiveBrokerValue(image, of, clusterConfigs(settings));
   const [least, most] = [bound(min), bound(max)];
@@ -328,7 +328,7 @@ function checkShareTimeouts(
   settings: ControllerSettings,
   old: ReadonlyMap<string, string>,
   values: ReadonlyMap<string, string>,
-): Refusal | null {
+): Rejection | null {
   const [timeout, interval] = ["share.session.timeout.ms", "share.heartbeat.interval.ms"];
   if ([timeout, interval].every((name) => values.get(name) === old.get(name))) return null;
   const valueOf = (name: string) =>
@@ -360,7 +360,7 @@ export function newTopicConfigs(
   image: MetadataImage,
   requested: CreateTopicsRequestCreatableTopic,
   settings: ControllerSettings,
-): ReadonlyMap<string, string> | Refusal {
+): ReadonlyMap<string, string> | Rejection {
   const own = new Map<string, string>();
   for (const { name, value } of requested.configs) {
     const def = topicConfigDef(name);

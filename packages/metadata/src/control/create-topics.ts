@@ -2,7 +2,7 @@
  * CreateTopics: validates names, counts, assignments and settings, places the replicas and writes the records,
  * atomically per topic.
  */
-import type { NodeId, PartitionIndex } from "@vitrine/core";
+import type { NodeId, PartitionIndex, Rejection } from "@vitrine/core";
 import { ZERO_UUID, checkTopicName, errorCode, metricTopicName, randomUuid } from "@vitrine/core";
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { CONFIG_SOURCE_CODES, topicConfigEntries } from "../configs/describe-configs.ts";
@@ -16,7 +16,7 @@ import type {
 } from "@vitrine/protocol/types";
 import { checkAssignment, newPartitionRecord, placementBrokers } from "./assignments.ts";
 import { newTopicConfigs } from "./config-changes.ts";
-import type { Control, Refusal } from "./draft.ts";
+import type { Control } from "./draft.ts";
 import { Draft, OVER_QUOTA, clusterConfigs, errorFields, reject } from "./draft.ts";
 
 /** Maximum new partitions per request, because they must fit in one metadata batch. */
@@ -49,7 +49,7 @@ export function createTopics(
   };
 }
 
-function checkPartitionLimit(control: Control, topics: readonly CreateTopicsRequestCreatableTopic[]): Refusal | null {
+function checkPartitionLimit(control: Control, topics: readonly CreateTopicsRequestCreatableTopic[]): Rejection | null {
   let total = 0;
   for (const topic of topics)
     total +=
@@ -100,7 +100,7 @@ function createOne(
   };
 }
 
-function checkName(image: MetadataImage, name: string, metricNames: MetricNames): Refusal | null {
+function checkName(image: MetadataImage, name: string, metricNames: MetricNames): Rejection | null {
   const problem = checkTopicName(name);
   if (problem) return reject("INVALID_TOPIC_EXCEPTION", problem);
   if (name === METADATA_TOPIC)
@@ -136,7 +136,7 @@ class MetricNames {
   }
 }
 
-function checkCounts(requested: CreateTopicsRequestCreatableTopic): Refusal | null {
+function checkCounts(requested: CreateTopicsRequestCreatableTopic): Rejection | null {
   if (requested.assignments.length > 0) {
     if (requested.replicationFactor !== -1)
       return reject(
@@ -165,7 +165,7 @@ function assign(
   control: Control,
   image: MetadataImage,
   requested: CreateTopicsRequestCreatableTopic,
-): readonly (readonly NodeId[])[] | Refusal {
+): readonly (readonly NodeId[])[] | Rejection {
   if (requested.assignments.length > 0) return manualAssignment(image, requested);
   const partitions = requested.numPartitions === -1 ? control.settings.numPartitions : requested.numPartitions;
   const replicationFactor =
@@ -181,7 +181,7 @@ function assign(
 function manualAssignment(
   image: MetadataImage,
   requested: CreateTopicsRequestCreatableTopic,
-): readonly (readonly NodeId[])[] | Refusal {
+): readonly (readonly NodeId[])[] | Rejection {
   const sorted = [...requested.assignments].sort((a, b) => a.partitionIndex - b.partitionIndex);
   for (const [at, { partitionIndex, brokerIds }] of sorted.entries()) {
     if (partitionIndex !== at)
@@ -192,7 +192,7 @@ function manualAssignment(
   return sorted.map((assignment) => assignment.brokerIds);
 }
 
-function noActiveReplicaError(requested: CreateTopicsRequestCreatableTopic, partitionId: PartitionIndex): Refusal {
+function noActiveReplicaError(requested: CreateTopicsRequestCreatableTopic, partitionId: PartitionIndex): Rejection {
   return requested.assignments.length > 0
     ? reject(
         "INVALID_REPLICA_ASSIGNMENT",
@@ -211,7 +211,7 @@ function resultConfigs(control: Control, image: MetadataImage, topicName: string
   }));
 }
 
-function errorResult(name: string, rejection: Refusal): CreateTopicsResponseCreatableTopicResult {
+function errorResult(name: string, rejection: Rejection): CreateTopicsResponseCreatableTopicResult {
   return {
     name,
     topicId: ZERO_UUID,

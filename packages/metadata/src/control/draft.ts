@@ -1,5 +1,5 @@
 /** A decision in progress. Records are applied to the working image as they are added, so that later steps see them. */
-import type { ErrorName, NodeId, Offset, Random } from "@vitrine/core";
+import type { ErrorName, NodeId, Offset, Random, Rejection } from "@vitrine/core";
 import { Offset as toOffset, errorCode } from "@vitrine/core";
 import { applyRecord } from "../image/apply.ts";
 import type { At, ControllerEvent, ControllerSettings } from "../controller-types.ts";
@@ -58,25 +58,19 @@ export class Draft {
   }
 }
 
-/** An error to return in a response. */
-export interface Refusal {
-  readonly error: ErrorName;
-  readonly message: string;
-}
-
 /** Characters kept at each end of a long message. */
 const MESSAGE_END = 1_000;
 
 /** The message may quote user input and must fit in a Kafka string, so the middle of a long one is elided. */
-export function reject(error: ErrorName, message: string): Refusal {
+export function reject(error: ErrorName, message: string): Rejection {
   if (message.length <= 2 * MESSAGE_END) return { error, message };
   return { error, message: `${message.slice(0, MESSAGE_END)}...${message.slice(-MESSAGE_END)}`.toWellFormed() };
 }
 
 /** `controller_mutation_rate` is exceeded (KIP-599). The caller sets the throttle time. */
-export const OVER_QUOTA: Refusal = reject("THROTTLING_QUOTA_EXCEEDED", "The throttling quota has been exceeded.");
+export const OVER_QUOTA: Rejection = reject("THROTTLING_QUOTA_EXCEEDED", "The throttling quota has been exceeded.");
 
-export function errorFields(rejection: Refusal | null): { errorCode: number; errorMessage: string | null } {
+export function errorFields(rejection: Rejection | null): { errorCode: number; errorMessage: string | null } {
   if (rejection === null) return { errorCode: 0, errorMessage: null };
   return { errorCode: errorCode(rejection.error), errorMessage: rejection.message };
 }
@@ -92,7 +86,7 @@ export function uncleanElectionOf(image: MetadataImage, topicName: string, setti
 }
 
 /** Returns null if the broker is registered with this epoch. */
-export function checkBrokerEpoch(image: MetadataImage, id: NodeId, epoch: number): Refusal | null {
+export function checkBrokerEpoch(image: MetadataImage, id: NodeId, epoch: number): Rejection | null {
   const broker = image.brokers.get(id);
   if (!broker) return reject("STALE_BROKER_EPOCH", `Broker ${id} is not registered.`);
   if (broker.epoch !== epoch)

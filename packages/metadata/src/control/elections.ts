@@ -1,5 +1,5 @@
 /** ElectLeaders, and the automatic return of leadership to preferred leaders. */
-import type { NodeId } from "@vitrine/core";
+import type { NodeId, Rejection } from "@vitrine/core";
 import { errorCode } from "@vitrine/core";
 import type {
   ElectLeadersResponsePartitionResult,
@@ -8,7 +8,7 @@ import type {
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { isActive } from "../image/image.ts";
 import { type MetadataRecord, NO_LEADER } from "../image/records.ts";
-import type { Control, Draft, Refusal } from "./draft.ts";
+import type { Control, Draft } from "./draft.ts";
 import { errorFields, reject, uncleanElectionOf } from "./draft.ts";
 import { emitUncleanElection, proposeChange } from "./partition-updates.ts";
 
@@ -48,7 +48,13 @@ export function electLeaders(
   return { throttleTimeMs: 0, errorCode: 0, replicaElectionResults: results };
 }
 
-function electOne(control: Control, draft: Draft, topicName: string, partitionId: number, kind: Kind): Refusal | null {
+function electOne(
+  control: Control,
+  draft: Draft,
+  topicName: string,
+  partitionId: number,
+  kind: Kind,
+): Rejection | null {
   const topic = draft.image.topicsByName.get(topicName);
   const partition = topic?.partitions.get(partitionId);
   if (!topic || !partition)

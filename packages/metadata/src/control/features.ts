@@ -2,6 +2,7 @@
  * UpdateFeatures (KIP-584, KIP-778). Finalized levels decrease only in an explicit downgrade. A request is applied
  * atomically.
  */
+import type { Rejection } from "@vitrine/core";
 import type { UpdateFeaturesRequestFeatureUpdateKey } from "@vitrine/protocol/types";
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { AUTOMATIC_FEATURES, losesMetadata, METADATA_VERSION, SUPPORTED_FEATURES, supportedBy } from "../features.ts";
@@ -13,7 +14,7 @@ import {
   featureLevelRecord,
   partitionChangeRecord,
 } from "../image/records.ts";
-import type { Control, Refusal } from "./draft.ts";
+import type { Control } from "./draft.ts";
 import { Draft, errorFields, reject } from "./draft.ts";
 
 const ELR = "eligible.leader.replicas.version";
@@ -30,7 +31,7 @@ export function updateFeatures(
 ): ReplyOf<"updateFeatures"> {
   const updates = request.featureUpdates;
   const target = new Draft(draft.image, draft.at, draft.image.epoch);
-  let rejection: Refusal | null = null;
+  let rejection: Rejection | null = null;
   for (const update of updates) rejection ??= updateOne(control, target, update);
   if (!rejection && !request.validateOnly) draft.add(target.records);
   return {
@@ -41,7 +42,7 @@ export function updateFeatures(
   };
 }
 
-function updateOne(control: Control, draft: Draft, update: UpdateFeaturesRequestFeatureUpdateKey): Refusal | null {
+function updateOne(control: Control, draft: Draft, update: UpdateFeaturesRequestFeatureUpdateKey): Rejection | null {
   const { feature, maxVersionLevel: level } = update;
   const invalid = (message: string) =>
     reject("INVALID_UPDATE_VERSION", `Invalid update version ${level} for feature ${feature}. ${message}`);

@@ -3,7 +3,7 @@
  * that adds the new replicas to the existing ones. The record that completes it is written when the leader reports a
  * sufficient ISR (`leader-election.ts`).
  */
-import type { NodeId } from "@vitrine/core";
+import type { NodeId, Rejection } from "@vitrine/core";
 import { errorCode } from "@vitrine/core";
 import type {
   AlterPartitionReassignmentsRequestReassignablePartition,
@@ -14,7 +14,7 @@ import { isActive } from "../image/image.ts";
 import type { PartitionImage } from "../image/partition-map.ts";
 import type { PartitionChange } from "../partitions/leader-election.ts";
 import { checkAssignment } from "./assignments.ts";
-import type { Control, Draft, Refusal } from "./draft.ts";
+import type { Control, Draft } from "./draft.ts";
 import { errorFields, reject, uncleanElectionOf } from "./draft.ts";
 import type { PartitionRef } from "./partition-updates.ts";
 import { emitUncleanElection, proposeChange } from "./partition-updates.ts";
@@ -53,7 +53,7 @@ function alterOne(
   topicName: string,
   target: AlterPartitionReassignmentsRequestReassignablePartition,
   allowFactorChange: boolean,
-): Refusal | null {
+): Rejection | null {
   const topic = draft.image.topicsByName.get(topicName);
   if (!topic) return reject("UNKNOWN_TOPIC_OR_PARTITION", `Unable to find a topic named ${topicName}.`);
   const partition = topic.partitions.get(target.partitionIndex);
@@ -72,7 +72,7 @@ function move(
   ref: PartitionRef,
   wanted: readonly NodeId[],
   allowFactorChange: boolean,
-): Refusal | null {
+): Rejection | null {
   const { partition } = ref;
   const rejection = checkAssignment(draft.image, wanted, null);
   if (rejection) return rejection;
@@ -97,7 +97,7 @@ function move(
 }
 
 /** Reverts to the original replicas. */
-function cancel(control: Control, draft: Draft, ref: PartitionRef): Refusal | null {
+function cancel(control: Control, draft: Draft, ref: PartitionRef): Rejection | null {
   const { topic, partitionId, partition } = ref;
   if (!isMoving(partition)) return reject("NO_REASSIGNMENT_IN_PROGRESS", "No partition reassignment is in progress.");
   const replicas = partition.replicas.filter((id) => !partition.addingReplicas.includes(id));

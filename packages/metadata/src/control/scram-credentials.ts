@@ -2,7 +2,7 @@
  * AlterUserScramCredentials (KIP-554). The client sends the salted password, and only the two keys derived from it are
  * stored (RFC 5802).
  */
-import { type ErrorName, isBlocked } from "@vitrine/core";
+import { type ErrorName, isBlocked, type Rejection } from "@vitrine/core";
 import {
   type AlterUserScramCredentialsRequestScramCredentialUpsertion,
   type AlterUserScramCredentialsResponseAlterUserScramCredentialsResult,
@@ -15,7 +15,7 @@ import { hasScramCredential, type MetadataImage, scramKey } from "../image/image
 import { type MetadataRecord, removeUserScramCredentialRecord, userScramCredentialRecord } from "../image/records.ts";
 import { userStateOf } from "../user-states.ts";
 import { removeApiTokens } from "./api-tokens.ts";
-import type { Control, Draft, Refusal } from "./draft.ts";
+import type { Control, Draft } from "./draft.ts";
 import { errorFields, reject } from "./draft.ts";
 import { enableUser } from "./users.ts";
 
@@ -29,7 +29,7 @@ const BYTES_MAX = 1_024;
 const MECHANISMS = [1, 2];
 
 interface Change {
-  readonly rejection: Refusal | null;
+  readonly rejection: Rejection | null;
   readonly record: (() => MetadataRecord) | null;
 }
 
@@ -97,19 +97,19 @@ const DUPLICATE: Change = {
   record: null,
 };
 
-function checkName(name: string, mechanism: number): Refusal | null {
+function checkName(name: string, mechanism: number): Rejection | null {
   if (name === "") return reject("UNACCEPTABLE_CREDENTIAL", "Username must not be empty");
   return MECHANISMS.includes(mechanism) ? null : reject("UNSUPPORTED_SASL_MECHANISM", "Unknown SCRAM mechanism");
 }
 
 /** A user's own password change may still be in flight when it is deleted, and must not create it again. */
-function checkOwnChange(image: MetadataImage, name: string, caller: string | undefined): Refusal | null {
+function checkOwnChange(image: MetadataImage, name: string, caller: string | undefined): Rejection | null {
   return caller === `User:${name}` && isBlocked(userStateOf(image, name))
     ? reject("UNACCEPTABLE_CREDENTIAL", `${name} is disabled or deleted, so it cannot change its password`)
     : null;
 }
 
-function checkCredentialExists(image: MetadataImage, name: string, mechanism: number): Refusal | null {
+function checkCredentialExists(image: MetadataImage, name: string, mechanism: number): Rejection | null {
   return image.scramCredentials.has(scramKey(name, mechanism))
     ? null
     : reject("RESOURCE_NOT_FOUND", "Attempt to delete a user credential that does not exist");
@@ -118,7 +118,7 @@ function checkCredentialExists(image: MetadataImage, name: string, mechanism: nu
 function checkUpsertion(
   { iterations, salt, saltedPassword }: AlterUserScramCredentialsRequestScramCredentialUpsertion,
   scramKeys: ScramKeys | null,
-): Refusal | null {
+): Rejection | null {
   const unacceptable = (message: string) => reject("UNACCEPTABLE_CREDENTIAL" satisfies ErrorName, message);
   if (iterations < ITERATIONS_MIN) return unacceptable("Too few iterations");
   if (iterations > ITERATIONS_MAX) return unacceptable("Too many iterations");

@@ -1,5 +1,5 @@
 /** DeleteTopics and CreatePartitions. */
-import type { NodeId } from "@vitrine/core";
+import type { NodeId, Rejection } from "@vitrine/core";
 import { ZERO_UUID } from "@vitrine/core";
 import type {
   CreatePartitionsRequestCreatePartitionsTopic,
@@ -13,7 +13,7 @@ import { type MetadataRecord, removeTopicRecord } from "../image/records.ts";
 import { repeated } from "../repeated.ts";
 import { checkAssignment, newPartitionRecord, placementBrokers } from "./assignments.ts";
 import { NEW_PARTITIONS_MAX } from "./create-topics.ts";
-import type { Control, Refusal } from "./draft.ts";
+import type { Control } from "./draft.ts";
 import { Draft, OVER_QUOTA, errorFields, reject } from "./draft.ts";
 
 export function deleteTopics(
@@ -47,7 +47,7 @@ export function deleteTopics(
   return { throttleTimeMs: 0, responses };
 }
 
-function findTopic(image: MetadataImage, state: DeleteTopicsRequestDeleteTopicState): TopicImage | Refusal {
+function findTopic(image: MetadataImage, state: DeleteTopicsRequestDeleteTopicState): TopicImage | Rejection {
   const { name, topicId } = state;
   if (name !== null && topicId !== ZERO_UUID)
     return reject("INVALID_REQUEST", "You may not specify both topic name and topic id.");
@@ -83,7 +83,7 @@ function growTopic(
   draft: Draft,
   requested: CreatePartitionsRequestCreatePartitionsTopic,
   spend: ((partitions: number) => boolean) | undefined,
-): Refusal | null {
+): Rejection | null {
   const topic = draft.image.topicsByName.get(requested.name);
   if (!topic) return reject("UNKNOWN_TOPIC_OR_PARTITION", `Topic ${requested.name} does not exist.`);
   const present = topic.partitions.size;
@@ -117,7 +117,7 @@ function assignNew(
   image: MetadataImage,
   topic: TopicImage,
   requested: CreatePartitionsRequestCreatePartitionsTopic,
-): readonly (readonly NodeId[])[] | Refusal {
+): readonly (readonly NodeId[])[] | Rejection {
   const partitions = requested.count - topic.partitions.size;
   const first = topic.partitions.get(0);
   // During a reassignment, the replicas being removed do not count toward the replication factor.

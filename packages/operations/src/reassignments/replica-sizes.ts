@@ -1,6 +1,5 @@
 /** Fetches replica sizes and free disk space from the brokers (DescribeLogDirs). */
-import { partitionKey } from "@vitrine/core";
-import type { TopicPartition } from "@vitrine/group-member";
+import { partitionKey, type TopicPartition } from "@vitrine/core";
 import type { Admin } from "@vitrine/kafka-client";
 
 const TIMEOUT_MS = 3_000;

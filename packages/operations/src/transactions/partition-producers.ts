@@ -2,8 +2,7 @@
  * Reads producer state from partition leaders: where open transactions start, and how far the high watermark is ahead.
  */
 import type { Transaction, TransactionPosition } from "@vitrine/api";
-import { partitionKey } from "@vitrine/core";
-import type { TopicPartition } from "@vitrine/group-member";
+import { partitionKey, type TopicPartition } from "@vitrine/core";
 import { type Admin, LATEST, leaderOf } from "@vitrine/kafka-client";
 import { isOpen } from "./transaction-reads.ts";
 

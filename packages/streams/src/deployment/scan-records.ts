@@ -1,5 +1,5 @@
+import type { TopicPartition } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import type { TopicPartition } from "@vitrine/group-member";
 import { Consumer, type ConsumerBatch } from "@vitrine/kafka-client";
 import { RetriableError } from "../api/errors.ts";
 

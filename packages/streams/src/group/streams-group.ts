@@ -16,9 +16,9 @@
  *   never be committed with it: check for a loss synchronously before every call of `consumer.groupMetadata()`.
  */
 import { createHash } from "node:crypto";
-import type { ErrorName } from "@vitrine/core";
+import type { ErrorName, TopicPartition } from "@vitrine/core";
 import type { Engine } from "@vitrine/engine";
-import type { CustomAssignor, TopicPartition } from "@vitrine/group-member";
+import type { CustomAssignor } from "@vitrine/group-member";
 import { Consumer, type ConsumerBatch, type ConsumerOptions, untilMetadata } from "@vitrine/kafka-client";
 import { readBinaryStringRecords } from "@vitrine/protocol";
 import { StreamsError } from "../api/errors.ts";

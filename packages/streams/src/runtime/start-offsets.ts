@@ -1,6 +1,5 @@
 /** Looks up where a task starts to read its inputs, and how far it must restore first (SU12, SU13). */
-import { errorMessageOf } from "@vitrine/core";
-import type { TopicPartition } from "@vitrine/group-member";
+import { errorMessageOf, type TopicPartition } from "@vitrine/core";
 import { Admin, byTopic, type Committed, EARLIEST, findTopic, LATEST, retry } from "@vitrine/kafka-client";
 import { RetriableError, StreamsError } from "../api/errors.ts";
 import type { Subtopology } from "../core/plan.ts";

@@ -1,11 +1,7 @@
+import type { TopicPartition } from "@vitrine/core";
 import { useMemo } from "react";
 import type { Column, DataTableProps } from "./data-table.tsx";
 import { MapTable } from "./map-table.tsx";
-
-interface TopicPartition {
-  readonly topic: string;
-  readonly partition: number;
-}
 
 interface PartitionTableProps<T> extends Omit<DataTableProps<T>, "keys" | "useRow" | "rowTestId"> {
   partitions: readonly T[];

@@ -4,8 +4,8 @@
  */
 import { availableParallelism } from "node:os";
 import { Worker } from "node:worker_threads";
-import type { BatchChecks, Logger } from "@vitrine/broker";
-import { invariant, retainMemory } from "@vitrine/core";
+import type { BatchChecks } from "@vitrine/broker";
+import { invariant, type Logger, retainMemory } from "@vitrine/core";
 import type { DeadLetterBatch, DeadLetterSpec, ProduceCheck, ProduceRules } from "@vitrine/protocol";
 import { copyInto } from "@vitrine/protocol/copy-into";
 import type { SchemaIds, SchemaRules } from "@vitrine/protocol/produce-check";

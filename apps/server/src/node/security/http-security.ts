@@ -1,7 +1,7 @@
 /** The security of a node's or the gateway's HTTP port. Its implementation is loaded only if something is secured. */
 import { readFile } from "node:fs/promises";
-import type { Broker, Logger } from "@vitrine/broker";
-import { HTTP_LISTENER, isLoopback, PEER_LISTENER } from "@vitrine/core";
+import type { Broker } from "@vitrine/broker";
+import { HTTP_LISTENER, isLoopback, type Logger, PEER_LISTENER } from "@vitrine/core";
 import type { Cluster } from "@vitrine/engine";
 import type { ApiSecurity } from "@vitrine/http-api";
 import type { NodeSecurity } from "./node-security.ts";

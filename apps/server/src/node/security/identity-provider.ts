@@ -1,8 +1,8 @@
 /** One process's access to the identity provider, shared by console sign-in, HTTP and the Kafka listeners. */
+import type { Logger } from "@vitrine/core";
 import { type JwtValidator, jwtValidator, ProviderKeys, tlsFetch } from "@vitrine/authentication";
 import { TlsSettingError, type TlsSettings, trustedCertificates } from "@vitrine/certificates";
 import type { OidcSettings } from "@vitrine/http-api/security";
-import type { Logger } from "@vitrine/kafka-connections";
 import { jaasOptions } from "./jaas-options.ts";
 import { ListenerSettingError, type Properties } from "./protocols.ts";
 import { readJwtSettings, readSignInSettings } from "./provider-settings.ts";

@@ -1,7 +1,14 @@
 /** Builds the security of a node's Kafka listeners from its settings. */
 import type { StoredPassword } from "@vitrine/authentication";
-import { authorizerSettings, type Logger, type NamedEndpoint } from "@vitrine/broker";
-import { INTERNAL_LISTENER, isLoopback, NODE_PRINCIPAL, PEER_LISTENER, type UserStates } from "@vitrine/core";
+import { authorizerSettings, type NamedEndpoint } from "@vitrine/broker";
+import {
+  INTERNAL_LISTENER,
+  isLoopback,
+  type Logger,
+  NODE_PRINCIPAL,
+  PEER_LISTENER,
+  type UserStates,
+} from "@vitrine/core";
 import { clientSecurity, clusterSecurity, userAuthenticator } from "@vitrine/kafka-listener";
 import type { ListenerSecurity, ListenerTls, SaslAuthenticator } from "@vitrine/kafka-listener";
 import { parsePrincipalMapping, SASL_SERVER_MECHANISMS, type SaslMechanismName } from "@vitrine/security";

@@ -4,8 +4,8 @@
  */
 import { commonNameOf, type LoadedTls, ReloadingTls, subjectOf } from "@vitrine/certificates";
 import { TlsSettingError, type TlsSource } from "@vitrine/certificates";
-import { INTERNAL_SERVER_NAME, isReservedListener, PEER_LISTENER } from "@vitrine/core";
-import type { Logger, TlsChoice } from "@vitrine/kafka-connections";
+import { INTERNAL_SERVER_NAME, isReservedListener, type Logger, PEER_LISTENER } from "@vitrine/core";
+import type { TlsChoice } from "@vitrine/kafka-connections";
 import { LoginLimiter } from "@vitrine/security";
 import { IdentityProvider } from "./identity-provider.ts";
 import { configuredName, ListenerSettingError, listenerSettings, overrideOf } from "./protocols.ts";

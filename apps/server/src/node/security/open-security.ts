@@ -1,7 +1,7 @@
 /** Connects a node's security settings to its metadata: users' credentials and dynamic settings. */
 import { SCRAM_MECHANISMS } from "@vitrine/authentication";
-import type { Broker, Logger } from "@vitrine/broker";
-import { HTTP_LISTENER } from "@vitrine/core";
+import type { Broker } from "@vitrine/broker";
+import { HTTP_LISTENER, type Logger } from "@vitrine/core";
 import { configOf, type MetadataImage, scramKey, userStateOf } from "@vitrine/metadata";
 import type { NodeConfig } from "../config.ts";
 import { type SecuredListeners, secureListeners } from "./listener-security.ts";

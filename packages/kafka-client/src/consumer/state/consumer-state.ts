@@ -2,9 +2,9 @@
  * A consumer's assignment, positions and buffered records. It decides what to request and what a response means, and
  * does no I/O. The rules are in `../SPEC.md`.
  */
-import type { ErrorName, Position } from "@vitrine/core";
+import type { ErrorName, Position, TopicPartition } from "@vitrine/core";
 import type { CallFailure } from "@vitrine/engine";
-import { partitionId, type TopicPartition } from "@vitrine/group-member";
+import { partitionId } from "@vitrine/group-member";
 import { type Failure, failureOf } from "../../failure.ts";
 import { type Fetched, PartitionState, type Step } from "./partition-state.ts";
 import type { ConsumerBatch, LogOffsets, OffsetReset, PositionReset, TakeLimits } from "./types.ts";
