@@ -356,15 +356,9 @@ importers:
       '@vitrine/app-server':
         specifier: workspace:*
         version: link:../server
-      '@vitrine/authentication':
-        specifier: workspace:*
-        version: link:../../packages/authentication
       '@vitrine/core':
         specifier: workspace:*
         version: link:../../packages/core
-      '@vitrine/engine-kafka':
-        specifier: workspace:*
-        version: link:../../packages/engine-kafka
       '@vitrine/formats':
         specifier: workspace:*
         version: link:../../packages/formats
@@ -377,9 +371,9 @@ importers:
       '@vitrine/live-client':
         specifier: workspace:*
         version: link:../../packages/live-client
-      '@vitrine/move':
+      '@vitrine/operations':
         specifier: workspace:*
-        version: link:../../packages/move
+        version: link:../../packages/operations
       '@vitrine/security':
         specifier: workspace:*
         version: link:../../packages/security
@@ -501,15 +495,9 @@ importers:
       '@vitrine/api':
         specifier: workspace:*
         version: link:../../packages/api
-      '@vitrine/authentication':
-        specifier: workspace:*
-        version: link:../../packages/authentication
       '@vitrine/broker':
         specifier: workspace:*
         version: link:../../packages/broker
-      '@vitrine/certificates':
-        specifier: workspace:*
-        version: link:../../packages/certificates
       '@vitrine/connect':
         specifier: workspace:*
         version: link:../../packages/connect
@@ -519,15 +507,6 @@ importers:
       '@vitrine/core':
         specifier: workspace:*
         version: link:../../packages/core
-      '@vitrine/engine':
-        specifier: workspace:*
-        version: link:../../packages/engine
-      '@vitrine/engine-embedded':
-        specifier: workspace:*
-        version: link:../../packages/engine-embedded
-      '@vitrine/engine-kafka':
-        specifier: workspace:*
-        version: link:../../packages/engine-kafka
       '@vitrine/http-api':
         specifier: workspace:*
         version: link:../../packages/http-api
@@ -540,24 +519,9 @@ importers:
       '@vitrine/kafka-connections':
         specifier: workspace:*
         version: link:../../packages/kafka-connections
-      '@vitrine/kafka-listener':
-        specifier: workspace:*
-        version: link:../../packages/kafka-listener
-      '@vitrine/lab':
-        specifier: workspace:*
-        version: link:../../packages/lab
-      '@vitrine/live':
-        specifier: workspace:*
-        version: link:../../packages/live
       '@vitrine/live-client':
         specifier: workspace:*
         version: link:../../packages/live-client
-      '@vitrine/log':
-        specifier: workspace:*
-        version: link:../../packages/log
-      '@vitrine/log-sqlite':
-        specifier: workspace:*
-        version: link:../../packages/log-sqlite
       '@vitrine/metadata':
         specifier: workspace:*
         version: link:../../packages/metadata
@@ -576,6 +540,9 @@ importers:
       '@vitrine/sql':
         specifier: workspace:*
         version: link:../../packages/sql
+      '@vitrine/storage':
+        specifier: workspace:*
+        version: link:../../packages/storage
       pino:
         specifier: 'catalog:'
         version: 10.4.0
@@ -633,12 +600,6 @@ importers:
       '@vitrine/app-vitrine':
         specifier: workspace:*
         version: link:../apps/vitrine
-      '@vitrine/authentication':
-        specifier: workspace:*
-        version: link:../packages/authentication
-      '@vitrine/certificates':
-        specifier: workspace:*
-        version: link:../packages/certificates
       '@vitrine/connect':
         specifier: workspace:*
         version: link:../packages/connect
@@ -648,9 +609,6 @@ importers:
       '@vitrine/core':
         specifier: workspace:*
         version: link:../packages/core
-      '@vitrine/engine-kafka':
-        specifier: workspace:*
-        version: link:../packages/engine-kafka
       '@vitrine/formats':
         specifier: workspace:*
         version: link:../packages/formats
@@ -761,26 +719,20 @@ importers:
         specifier: 'catalog:'
         version: 1.4.3
 
-  packages/authentication:
-    dependencies:
-      '@vitrine/core':
-        specifier: workspace:*
-        version: link:../core
-      jose:
-        specifier: 'catalog:'
-        version: 6.3.1
-
   packages/broker:
     dependencies:
+      '@vitrine/coordinators':
+        specifier: workspace:*
+        version: link:../coordinators
       '@vitrine/core':
         specifier: workspace:*
         version: link:../core
-      '@vitrine/group-coordinator':
+      '@vitrine/kafka-client':
         specifier: workspace:*
-        version: link:../group-coordinator
-      '@vitrine/log':
+        version: link:../kafka-client
+      '@vitrine/kafka-connections':
         specifier: workspace:*
-        version: link:../log
+        version: link:../kafka-connections
       '@vitrine/metadata':
         specifier: workspace:*
         version: link:../metadata
@@ -796,21 +748,9 @@ importers:
       '@vitrine/security':
         specifier: workspace:*
         version: link:../security
-      '@vitrine/share-partition':
+      '@vitrine/storage':
         specifier: workspace:*
-        version: link:../share-partition
-      '@vitrine/transaction-coordinator':
-        specifier: workspace:*
-        version: link:../transaction-coordinator
-
-  packages/certificates:
-    dependencies:
-      '@peculiar/x509':
-        specifier: 'catalog:'
-        version: 3.1.0(@peculiar/asn1-schema@3.1.1(asn1js@4.1.0))(asn1js@4.1.0)
-      reflect-metadata:
-        specifier: 'catalog:'
-        version: 0.2.2
+        version: link:../storage
 
   packages/connect:
     dependencies:
@@ -823,15 +763,9 @@ importers:
       '@vitrine/core':
         specifier: workspace:*
         version: link:../core
-      '@vitrine/engine':
-        specifier: workspace:*
-        version: link:../engine
       '@vitrine/formats':
         specifier: workspace:*
         version: link:../formats
-      '@vitrine/group-member':
-        specifier: workspace:*
-        version: link:../group-member
       '@vitrine/http-server':
         specifier: workspace:*
         version: link:../http-server
@@ -854,12 +788,9 @@ importers:
       '@vitrine/broker':
         specifier: workspace:*
         version: link:../broker
-      '@vitrine/engine-embedded':
+      '@vitrine/storage':
         specifier: workspace:*
-        version: link:../engine-embedded
-      '@vitrine/log':
-        specifier: workspace:*
-        version: link:../log
+        version: link:../storage
 
   packages/connectors:
     dependencies:
@@ -869,27 +800,21 @@ importers:
       '@redis/client':
         specifier: 'catalog:'
         version: 6.4.0(@node-rs/xxhash@1.7.8)(@opentelemetry/api@1.10.0)
-      '@vitrine/authentication':
-        specifier: workspace:*
-        version: link:../authentication
       '@vitrine/connect':
         specifier: workspace:*
         version: link:../connect
       '@vitrine/core':
         specifier: workspace:*
         version: link:../core
-      '@vitrine/engine':
-        specifier: workspace:*
-        version: link:../engine
-      '@vitrine/engine-kafka':
-        specifier: workspace:*
-        version: link:../engine-kafka
       '@vitrine/formats':
         specifier: workspace:*
         version: link:../formats
       '@vitrine/kafka-client':
         specifier: workspace:*
         version: link:../kafka-client
+      '@vitrine/security':
+        specifier: workspace:*
+        version: link:../security
       better-sqlite3:
         specifier: 'catalog:'
         version: 13.2.0
@@ -928,52 +853,20 @@ importers:
         specifier: 'catalog:'
         version: 1.31.5
 
+  packages/coordinators:
+    dependencies:
+      '@vitrine/core':
+        specifier: workspace:*
+        version: link:../core
+      '@vitrine/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+    devDependencies:
+      re2js:
+        specifier: 'catalog:'
+        version: 2.10.0
+
   packages/core: {}
-
-  packages/engine:
-    dependencies:
-      '@vitrine/core':
-        specifier: workspace:*
-        version: link:../core
-      '@vitrine/protocol':
-        specifier: workspace:*
-        version: link:../protocol
-
-  packages/engine-embedded:
-    dependencies:
-      '@vitrine/broker':
-        specifier: workspace:*
-        version: link:../broker
-      '@vitrine/core':
-        specifier: workspace:*
-        version: link:../core
-      '@vitrine/engine':
-        specifier: workspace:*
-        version: link:../engine
-      '@vitrine/metadata':
-        specifier: workspace:*
-        version: link:../metadata
-      '@vitrine/protocol':
-        specifier: workspace:*
-        version: link:../protocol
-
-  packages/engine-kafka:
-    dependencies:
-      '@vitrine/certificates':
-        specifier: workspace:*
-        version: link:../certificates
-      '@vitrine/core':
-        specifier: workspace:*
-        version: link:../core
-      '@vitrine/engine':
-        specifier: workspace:*
-        version: link:../engine
-      '@vitrine/kafka-connections':
-        specifier: workspace:*
-        version: link:../kafka-connections
-      '@vitrine/protocol':
-        specifier: workspace:*
-        version: link:../protocol
 
   packages/formats:
     dependencies:
@@ -1000,28 +893,6 @@ importers:
         specifier: 'catalog:'
         version: 4.10.2
 
-  packages/group-coordinator:
-    dependencies:
-      '@vitrine/core':
-        specifier: workspace:*
-        version: link:../core
-      '@vitrine/protocol':
-        specifier: workspace:*
-        version: link:../protocol
-    devDependencies:
-      re2js:
-        specifier: 'catalog:'
-        version: 2.10.0
-
-  packages/group-member:
-    dependencies:
-      '@vitrine/core':
-        specifier: workspace:*
-        version: link:../core
-      '@vitrine/protocol':
-        specifier: workspace:*
-        version: link:../protocol
-
   packages/http-api:
     dependencies:
       '@fastify/swagger':
@@ -1033,30 +904,18 @@ importers:
       '@vitrine/api':
         specifier: workspace:*
         version: link:../api
-      '@vitrine/authentication':
-        specifier: workspace:*
-        version: link:../authentication
       '@vitrine/core':
         specifier: workspace:*
         version: link:../core
-      '@vitrine/engine':
-        specifier: workspace:*
-        version: link:../engine
       '@vitrine/formats':
         specifier: workspace:*
         version: link:../formats
-      '@vitrine/group-member':
-        specifier: workspace:*
-        version: link:../group-member
       '@vitrine/http-server':
         specifier: workspace:*
         version: link:../http-server
       '@vitrine/kafka-client':
         specifier: workspace:*
         version: link:../kafka-client
-      '@vitrine/live':
-        specifier: workspace:*
-        version: link:../live
       '@vitrine/operations':
         specifier: workspace:*
         version: link:../operations
@@ -1112,12 +971,6 @@ importers:
       '@vitrine/api':
         specifier: workspace:*
         version: link:../api
-      '@vitrine/authentication':
-        specifier: workspace:*
-        version: link:../authentication
-      '@vitrine/certificates':
-        specifier: workspace:*
-        version: link:../certificates
       '@vitrine/core':
         specifier: workspace:*
         version: link:../core
@@ -1137,39 +990,6 @@ importers:
       '@vitrine/core':
         specifier: workspace:*
         version: link:../core
-      '@vitrine/engine':
-        specifier: workspace:*
-        version: link:../engine
-      '@vitrine/group-member':
-        specifier: workspace:*
-        version: link:../group-member
-      '@vitrine/protocol':
-        specifier: workspace:*
-        version: link:../protocol
-
-  packages/kafka-connections:
-    dependencies:
-      '@vitrine/core':
-        specifier: workspace:*
-        version: link:../core
-      '@vitrine/protocol':
-        specifier: workspace:*
-        version: link:../protocol
-
-  packages/kafka-listener:
-    dependencies:
-      '@vitrine/authentication':
-        specifier: workspace:*
-        version: link:../authentication
-      '@vitrine/broker':
-        specifier: workspace:*
-        version: link:../broker
-      '@vitrine/certificates':
-        specifier: workspace:*
-        version: link:../certificates
-      '@vitrine/core':
-        specifier: workspace:*
-        version: link:../core
       '@vitrine/kafka-connections':
         specifier: workspace:*
         version: link:../kafka-connections
@@ -1180,50 +1000,11 @@ importers:
         specifier: workspace:*
         version: link:../security
 
-  packages/lab:
+  packages/kafka-connections:
     dependencies:
-      '@vitrine/api':
-        specifier: workspace:*
-        version: link:../api
       '@vitrine/core':
         specifier: workspace:*
         version: link:../core
-      '@vitrine/engine':
-        specifier: workspace:*
-        version: link:../engine
-      '@vitrine/kafka-client':
-        specifier: workspace:*
-        version: link:../kafka-client
-      '@vitrine/kafka-connections':
-        specifier: workspace:*
-        version: link:../kafka-connections
-      '@vitrine/operations':
-        specifier: workspace:*
-        version: link:../operations
-      '@vitrine/protocol':
-        specifier: workspace:*
-        version: link:../protocol
-
-  packages/live:
-    dependencies:
-      '@vitrine/api':
-        specifier: workspace:*
-        version: link:../api
-      '@vitrine/core':
-        specifier: workspace:*
-        version: link:../core
-      '@vitrine/engine':
-        specifier: workspace:*
-        version: link:../engine
-      '@vitrine/group-member':
-        specifier: workspace:*
-        version: link:../group-member
-      '@vitrine/kafka-client':
-        specifier: workspace:*
-        version: link:../kafka-client
-      '@vitrine/operations':
-        specifier: workspace:*
-        version: link:../operations
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../protocol
@@ -1247,31 +1028,6 @@ importers:
         specifier: 'catalog:'
         version: 19.3.1
 
-  packages/log:
-    dependencies:
-      '@vitrine/core':
-        specifier: workspace:*
-        version: link:../core
-
-  packages/log-sqlite:
-    dependencies:
-      '@vitrine/core':
-        specifier: workspace:*
-        version: link:../core
-      '@vitrine/log':
-        specifier: workspace:*
-        version: link:../log
-      '@vitrine/protocol':
-        specifier: workspace:*
-        version: link:../protocol
-      better-sqlite3:
-        specifier: 'catalog:'
-        version: 13.2.0
-    devDependencies:
-      '@types/better-sqlite3':
-        specifier: 'catalog:'
-        version: 9.6.0
-
   packages/metadata:
     dependencies:
       '@vitrine/core':
@@ -1284,21 +1040,6 @@ importers:
         specifier: workspace:*
         version: link:../security
 
-  packages/move:
-    dependencies:
-      '@vitrine/core':
-        specifier: workspace:*
-        version: link:../core
-      '@vitrine/engine':
-        specifier: workspace:*
-        version: link:../engine
-      '@vitrine/engine-kafka':
-        specifier: workspace:*
-        version: link:../engine-kafka
-      '@vitrine/kafka-client':
-        specifier: workspace:*
-        version: link:../kafka-client
-
   packages/operations:
     dependencies:
       '@vitrine/api':
@@ -1307,15 +1048,12 @@ importers:
       '@vitrine/core':
         specifier: workspace:*
         version: link:../core
-      '@vitrine/engine':
-        specifier: workspace:*
-        version: link:../engine
-      '@vitrine/group-member':
-        specifier: workspace:*
-        version: link:../group-member
       '@vitrine/kafka-client':
         specifier: workspace:*
         version: link:../kafka-client
+      '@vitrine/kafka-connections':
+        specifier: workspace:*
+        version: link:../kafka-connections
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../protocol
@@ -1349,9 +1087,6 @@ importers:
       '@vitrine/core':
         specifier: workspace:*
         version: link:../core
-      '@vitrine/engine':
-        specifier: workspace:*
-        version: link:../engine
       '@vitrine/kafka-client':
         specifier: workspace:*
         version: link:../kafka-client
@@ -1367,30 +1102,27 @@ importers:
       '@vitrine/core':
         specifier: workspace:*
         version: link:../core
-      '@vitrine/log':
+      '@vitrine/storage':
         specifier: workspace:*
-        version: link:../log
+        version: link:../storage
 
   packages/replication:
     dependencies:
       '@vitrine/core':
         specifier: workspace:*
         version: link:../core
-      '@vitrine/log':
-        specifier: workspace:*
-        version: link:../log
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../protocol
+      '@vitrine/storage':
+        specifier: workspace:*
+        version: link:../storage
 
   packages/schema-registry:
     dependencies:
       '@vitrine/core':
         specifier: workspace:*
         version: link:../core
-      '@vitrine/engine':
-        specifier: workspace:*
-        version: link:../engine
       '@vitrine/formats':
         specifier: workspace:*
         version: link:../formats
@@ -1416,39 +1148,39 @@ importers:
 
   packages/security:
     dependencies:
+      '@peculiar/x509':
+        specifier: 'catalog:'
+        version: 3.1.0(@peculiar/asn1-schema@3.1.1(asn1js@4.1.0))(asn1js@4.1.0)
       '@vitrine/core':
         specifier: workspace:*
         version: link:../core
-
-  packages/share-partition:
-    dependencies:
-      '@vitrine/core':
-        specifier: workspace:*
-        version: link:../core
-      '@vitrine/protocol':
-        specifier: workspace:*
-        version: link:../protocol
+      jose:
+        specifier: 'catalog:'
+        version: 6.3.1
+      reflect-metadata:
+        specifier: 'catalog:'
+        version: 0.2.2
 
   packages/sim:
     dependencies:
       '@vitrine/broker':
         specifier: workspace:*
         version: link:../broker
+      '@vitrine/coordinators':
+        specifier: workspace:*
+        version: link:../coordinators
       '@vitrine/core':
         specifier: workspace:*
         version: link:../core
-      '@vitrine/group-coordinator':
+      '@vitrine/kafka-client':
         specifier: workspace:*
-        version: link:../group-coordinator
-      '@vitrine/group-member':
-        specifier: workspace:*
-        version: link:../group-member
-      '@vitrine/log':
-        specifier: workspace:*
-        version: link:../log
+        version: link:../kafka-client
       '@vitrine/protocol':
         specifier: workspace:*
         version: link:../protocol
+      '@vitrine/storage':
+        specifier: workspace:*
+        version: link:../storage
 
   packages/sql:
     dependencies:
@@ -1467,9 +1199,6 @@ importers:
       '@vitrine/core':
         specifier: workspace:*
         version: link:../core
-      '@vitrine/engine':
-        specifier: workspace:*
-        version: link:../engine
       '@vitrine/formats':
         specifier: workspace:*
         version: link:../formats
@@ -1511,23 +1240,30 @@ importers:
         specifier: 'catalog:'
         version: 4.10.2
 
+  packages/storage:
+    dependencies:
+      '@vitrine/core':
+        specifier: workspace:*
+        version: link:../core
+      '@vitrine/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      better-sqlite3:
+        specifier: 'catalog:'
+        version: 13.2.0
+    devDependencies:
+      '@types/better-sqlite3':
+        specifier: 'catalog:'
+        version: 9.6.0
+
   packages/streams:
     dependencies:
       '@vitrine/core':
         specifier: workspace:*
         version: link:../core
-      '@vitrine/engine':
-        specifier: workspace:*
-        version: link:../engine
-      '@vitrine/engine-kafka':
-        specifier: workspace:*
-        version: link:../engine-kafka
       '@vitrine/formats':
         specifier: workspace:*
         version: link:../formats
-      '@vitrine/group-member':
-        specifier: workspace:*
-        version: link:../group-member
       '@vitrine/kafka-client':
         specifier: workspace:*
         version: link:../kafka-client
@@ -1544,15 +1280,6 @@ importers:
       '@types/better-sqlite3':
         specifier: 'catalog:'
         version: 9.6.0
-
-  packages/transaction-coordinator:
-    dependencies:
-      '@vitrine/core':
-        specifier: workspace:*
-        version: link:../core
-      '@vitrine/protocol':
-        specifier: workspace:*
-        version: link:../protocol
 
 packages:
 

@@ -14,7 +14,7 @@ const TEST_FILES = [
   "e2e/{bench,conformance,exactly-once,queue-defaults,queue-failures,runner,soak}/*.test.ts",
 ];
 /** Only Vite's module runner supports JSX and `vi.mock`. */
-const TRANSFORMED_FILES = ["apps/console/**/*.test.ts", "packages/log-sqlite/src/recovery/open-directory.test.ts"];
+const TRANSFORMED_FILES = ["apps/console/**/*.test.ts", "packages/storage/src/sqlite/recovery/open-directory.test.ts"];
 /** In a shared thread, `vi.getTimerCount()` also counts a timer that is set when an earlier file's socket closes. */
 const TIMER_COUNTING_FILES = [
   "packages/kafka-client/src/retry.test.ts",

@@ -14,21 +14,26 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "packages/core": [],
   "packages/api": ["@vitrine/core", "@vitrine/formats/decimal", "@vitrine/formats/json"],
   "packages/security": ["@vitrine/core"],
-  "packages/authentication": ["@vitrine/core"],
-  "packages/certificates": ["@vitrine/core"],
+  "packages/security/src/authentication": ["@vitrine/core"],
+  "packages/security/src/certificates": ["@vitrine/core"],
   "packages/formats": ["@vitrine/core"],
-  "packages/log": ["@vitrine/core"],
+  "packages/storage/src/log": ["@vitrine/core"],
   "packages/protocol": ["@vitrine/core"],
   // Its cleaner thread looks into records.
-  "packages/log-sqlite": ["core", "log", "protocol", "protocol/copy-into", "protocol/crc32c"].map(
+  "packages/storage/src/sqlite": ["core", "log", "protocol", "protocol/copy-into", "protocol/crc32c"].map(
     (name) => `@vitrine/${name}`,
   ),
-  "packages/raft": ["@vitrine/core", "@vitrine/log", "@vitrine/protocol/types", "@vitrine/protocol/batch"],
+  "packages/raft": ["@vitrine/core", "@vitrine/storage/log", "@vitrine/protocol/types", "@vitrine/protocol/batch"],
   "packages/metadata": ["@vitrine/core", "@vitrine/security", "@vitrine/protocol/types"],
-  "packages/replication": ["@vitrine/core", "@vitrine/log", "@vitrine/protocol/types", "@vitrine/protocol/batch"],
-  "packages/group-coordinator": ["@vitrine/core", "@vitrine/protocol/types"],
-  "packages/transaction-coordinator": ["@vitrine/core", "@vitrine/protocol/types"],
-  "packages/share-partition": ["@vitrine/core", "@vitrine/protocol/types"],
+  "packages/replication": [
+    "@vitrine/core",
+    "@vitrine/storage/log",
+    "@vitrine/protocol/types",
+    "@vitrine/protocol/batch",
+  ],
+  "packages/coordinators/src/group": ["@vitrine/core", "@vitrine/protocol/types"],
+  "packages/coordinators/src/transaction": ["@vitrine/core", "@vitrine/protocol/types"],
+  "packages/coordinators/src/share-partition": ["@vitrine/core", "@vitrine/protocol/types"],
   "packages/broker": [
     "core",
     "share-partition",
@@ -45,9 +50,9 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "security",
     "api",
   ].map((name) => `@vitrine/${name}`),
-  "packages/group-member": ["@vitrine/core", "@vitrine/protocol", "@vitrine/protocol/types"],
-  "packages/engine": ["@vitrine/core", "@vitrine/protocol/types"],
-  "packages/engine-embedded": ["core", "broker", "engine", "metadata", "protocol/types"].map(
+  "packages/kafka-client/src/group-member": ["@vitrine/core", "@vitrine/protocol", "@vitrine/protocol/types"],
+  "packages/kafka-client/src/engine": ["@vitrine/core", "@vitrine/protocol/types"],
+  "packages/broker/src/embedded-engine": ["core", "broker", "engine", "metadata", "protocol/types"].map(
     (name) => `@vitrine/${name}`,
   ),
   "packages/operations": ["core", "api", "engine", "group-member", "kafka-client", "protocol/types"].map(
@@ -56,10 +61,15 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   "packages/queues": ["core", "api", "engine", "kafka-client", "operations", "protocol", "protocol/types"].map(
     (name) => `@vitrine/${name}`,
   ),
-  "packages/move": ["core", "engine", "engine-kafka", "kafka-client"].map((name) => `@vitrine/${name}`),
-  "packages/engine-kafka": ["certificates", "core", "engine", "kafka-connections", "protocol", "protocol/types"].map(
-    (name) => `@vitrine/${name}`,
-  ),
+  "packages/operations/src/move": ["core", "engine", "engine-kafka", "kafka-client"].map((name) => `@vitrine/${name}`),
+  "packages/kafka-client/src/network-engine": [
+    "certificates",
+    "core",
+    "engine",
+    "kafka-connections",
+    "protocol",
+    "protocol/types",
+  ].map((name) => `@vitrine/${name}`),
   "packages/kafka-client": ["core", "engine", "group-member", "protocol", "protocol/types"].map(
     (name) => `@vitrine/${name}`,
   ),
@@ -123,9 +133,15 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "formats/json",
     "formats/schema",
   ].map((name) => `@vitrine/${name}`),
-  "packages/live": ["core", "api", "engine", "group-member", "kafka-client", "operations", "protocol/types"].map(
-    (name) => `@vitrine/${name}`,
-  ),
+  "packages/http-api/src/live-state": [
+    "core",
+    "api",
+    "engine",
+    "group-member",
+    "kafka-client",
+    "operations",
+    "protocol/types",
+  ].map((name) => `@vitrine/${name}`),
   "packages/http-server": ["core", "api", "security", "authentication", "certificates"].map(
     (name) => `@vitrine/${name}`,
   ),
@@ -165,7 +181,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "formats/lines",
     "formats/csv",
   ].map((name) => `@vitrine/${name}`),
-  "packages/kafka-listener": [
+  "packages/broker/src/listener": [
     "core",
     "broker",
     "security",
@@ -180,7 +196,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     (name) => `@vitrine/${name}`,
   ),
   // Some scenarios need their own connections to the Kafka ports.
-  "packages/lab": [
+  "packages/operations/src/lab": [
     "core",
     "api",
     "engine",
@@ -220,7 +236,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
  */
 const MACHINES = [
   ...(JSON.parse(readFileSync(join(ROOT, "tsconfig.pure.json"), "utf8")) as { include: string[] }).include.map(dirname),
-  "packages/group-member",
+  "packages/kafka-client/src/group-member",
   "packages/broker",
   "packages/connect/src/cluster",
   "packages/kafka-client/src/consumer/state",
@@ -326,7 +342,7 @@ describe("tidy", () => {
     const { dependencies } = JSON.parse(text(`packages/${name}/package.json`)) as { dependencies: object };
     const used = [...Object.keys(dependencies), ...MAY_IMPORT[`packages/${name}`]!];
     // Client properties name key stores, which the listeners' loader reads.
-    if (name === "engine-kafka") allowed.push("@vitrine/certificates");
+    if (name === "engine-kafka") allowed.push("@vitrine/security/certificates");
     const ours = used.filter((one) => one.startsWith("@vitrine/"));
     expect(ours.filter((one) => !allowed.includes(one.split("/", 2).join("/")))).toEqual([]);
   });
@@ -347,7 +363,7 @@ describe("tidy", () => {
     const wrong = sources.filter(
       (path) =>
         importsOf(text(path)).includes("better-sqlite3") &&
-        !path.startsWith("packages/log-sqlite/") &&
+        !path.startsWith("packages/storage/src/sqlite/") &&
         !path.startsWith("packages/connectors/src/jdbc/") &&
         !path.startsWith("packages/streams/src/state/") &&
         !path.startsWith("packages/sql/src/views/") &&

@@ -22,11 +22,15 @@ export const append: Bench = {
     const repeats = options.repeat ?? REPEATS;
     const lines: AppendLine[] = [];
     for (let i = 0; i < repeats; i++) {
-      const run = await runCommand("node", ["packages/log-sqlite/bench/append.ts", "fsync", String(SECONDS_PER_ROW)], {
-        timeoutMs: 60_000,
-      });
+      const run = await runCommand(
+        "node",
+        ["packages/storage/bench/sqlite/append.ts", "fsync", String(SECONDS_PER_ROW)],
+        {
+          timeoutMs: 60_000,
+        },
+      );
       if (run.exitCode !== 0)
-        throw new Error(`packages/log-sqlite/bench/append.ts ended with ${run.exitCode}:\n${run.output}`);
+        throw new Error(`packages/storage/bench/sqlite/append.ts ended with ${run.exitCode}:\n${run.output}`);
       const found = run.output
         .split("\n")
         .filter((line) => line.startsWith("{"))

@@ -18,7 +18,7 @@ export interface ClientDriver {
 /** Only the measured library is loaded. */
 export const DRIVERS: Readonly<Record<ClientName, (brokers: string[]) => Promise<ClientDriver>>> = {
   async Vitrine(brokers) {
-    const { openKafkaEngine } = await import("@vitrine/engine-kafka");
+    const { openKafkaEngine } = await import("@vitrine/kafka-client/network-engine");
     const { Consumer, KafkaError, Producer } = await import("@vitrine/kafka-client");
     const bootstrap = brokers.map((address) => {
       const { hostname, port } = new URL(`kafka://${address}`);

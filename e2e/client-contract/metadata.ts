@@ -1,5 +1,5 @@
 /** The metadata requests of an engine, counted on its connections. */
-import type { KafkaEngine } from "@vitrine/engine-kafka";
+import type { KafkaEngine } from "@vitrine/kafka-client/network-engine";
 import { maxMessageBytesOf } from "@vitrine/kafka-client";
 import { TcpPeerNetwork } from "@vitrine/kafka-connections";
 import { apiName, buildBatch } from "@vitrine/protocol";

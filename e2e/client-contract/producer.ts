@@ -1,4 +1,4 @@
-import type { KafkaEngine } from "@vitrine/engine-kafka";
+import type { KafkaEngine } from "@vitrine/kafka-client/network-engine";
 import { BufferBudget, Producer, producerIdOf } from "@vitrine/kafka-client";
 import { ApiKey } from "@vitrine/protocol/types";
 import kafkajs, { type KafkaMessage } from "kafkajs";

@@ -1,5 +1,5 @@
 /** The three-broker cluster that the client's contract tests run against: Vitrine or Apache Kafka. */
-import { type KafkaEngine, type KafkaEngineOptions, openKafkaEngine } from "@vitrine/engine-kafka";
+import { type KafkaEngine, type KafkaEngineOptions, openKafkaEngine } from "@vitrine/kafka-client/network-engine";
 import { ApiKey, newFindCoordinatorRequest } from "@vitrine/protocol/types";
 import { Kafka, logLevel } from "kafkajs";
 import { untilKnown } from "../clients/kafka-requests.ts";

@@ -5,7 +5,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { openKafkaEngine, parseServers } from "@vitrine/engine-kafka";
+import { openKafkaEngine, parseServers } from "@vitrine/kafka-client/network-engine";
 import { Admin } from "@vitrine/kafka-client";
 import { expect, onTestFailed, test } from "vitest";
 import { findPython } from "../clients/python.ts";

@@ -10,7 +10,7 @@ import type { TopicSummary } from "@vitrine/api";
 import { randomBelow, seededRandom } from "@vitrine/core";
 import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { openSqliteLogStore } from "../../packages/log-sqlite/src/index.ts";
+import { openSqliteLogStore } from "../../packages/storage/src/sqlite/index.ts";
 import { type RunningCluster, startCluster, waitFor } from "../fixtures/cluster.ts";
 import { commandLine } from "../fixtures/command-line.ts";
 import { DamageWorkload, TOPICS } from "../fixtures/damage-workload.ts";

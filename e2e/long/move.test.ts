@@ -1,9 +1,9 @@
 /** `vitrine move` between real clusters: the seeded model, and the command itself. kafkajs verifies every result. */
 import { spawn } from "node:child_process";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { expectSame } from "../../packages/move/test/invariants.ts";
-import { DAY_MS, runModel, SOURCE_RETENTION_MS } from "../../packages/move/test/model.ts";
-import { runMove } from "../../packages/move/test/run-move.ts";
+import { expectSame } from "../../packages/operations/test/move/invariants.ts";
+import { DAY_MS, runModel, SOURCE_RETENTION_MS } from "../../packages/operations/test/move/model.ts";
+import { runMove } from "../../packages/operations/test/move/run-move.ts";
 import { startCluster, waitFor } from "../fixtures/cluster.ts";
 import { kafkaJars } from "../fixtures/kafka-jars.ts";
 import { startKafka } from "../fixtures/kafka-peer.ts";

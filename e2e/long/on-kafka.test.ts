@@ -1,5 +1,5 @@
 /** Suites that need only a plain Apache Kafka broker share this one. Each uses topics and groups of its own. */
-import { openKafkaEngine, parseServers } from "@vitrine/engine-kafka";
+import { openKafkaEngine, parseServers } from "@vitrine/kafka-client/network-engine";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ABORT_RESULTS, playAbortSequences } from "../fixtures/abort-sequences.ts";
 import { startCluster } from "../fixtures/cluster.ts";

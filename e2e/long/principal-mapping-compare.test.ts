@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { parsePrincipalMapping } from "@vitrine/security";
 import fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
-import { distinguishedName } from "../../packages/certificates/src/distinguished-name.ts";
+import { distinguishedName } from "../../packages/security/src/certificates/distinguished-name.ts";
 import { javaProgram } from "../clients/available.ts";
 import { SHORT_LIVED_JVM_FLAGS } from "../fixtures/kafka-jars.ts";
 import { describeWith } from "../fixtures/prerequisite.ts";

@@ -2,7 +2,7 @@
  * `attach --read-only` and the consumer lag metrics, against Apache Kafka. The tests run in order: first against a
  * cluster without internal topics, then with a schema, a group and a transaction.
  */
-import { openKafkaEngine } from "@vitrine/engine-kafka";
+import { openKafkaEngine } from "@vitrine/kafka-client/network-engine";
 import { CommittedTimes, LAG_SURVEY_LIMITS, surveyLag } from "@vitrine/operations";
 import {
   ApiKey,

@@ -6,8 +6,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TLSSocket } from "node:tls";
-import { saltPassword } from "@vitrine/authentication";
-import { createAuthority, issueCertificate } from "@vitrine/certificates/issue";
+import { saltPassword } from "@vitrine/security/authentication";
+import { createAuthority, issueCertificate } from "@vitrine/security/certificates/issue";
 import { parseProperties } from "@vitrine/core";
 import * as protocol from "@vitrine/protocol";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
@@ -17,7 +17,7 @@ import {
   SaslPeer,
   scramFinal,
   scramFirst,
-} from "../../packages/kafka-listener/test/sasl-peer.ts";
+} from "../../packages/broker/test/listener/sasl-peer.ts";
 import { javaProgram } from "../clients/available.ts";
 import { waitFor } from "../fixtures/cluster.ts";
 import { freePorts } from "../fixtures/free-ports.ts";

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createAuthority, issueCertificate } from "@vitrine/certificates/issue";
+import { createAuthority, issueCertificate } from "@vitrine/security/certificates/issue";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { type RunningCluster, startCluster, trustCertificates, type UserClient, waitFor } from "../fixtures/cluster.ts";
 import { childrenOf } from "../fixtures/process-memory.ts";

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { join } from "node:path";
-import { openKafkaEngine, parseServers } from "@vitrine/engine-kafka";
+import { openKafkaEngine, parseServers } from "@vitrine/kafka-client/network-engine";
 import { Producer } from "@vitrine/kafka-client";
 import { type KafkaStreams, QueryableStoreTypes, StreamsBuilder } from "@vitrine/streams";
 import { afterAll, beforeAll, test } from "vitest";

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { type CreatedApiToken, type SessionReply, WS_SUBPROTOCOL } from "@vitrine/api";
-import { createAuthority, issueCertificate } from "@vitrine/certificates/issue";
+import { createAuthority, issueCertificate } from "@vitrine/security/certificates/issue";
 import kafkajs from "kafkajs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { WebSocket } from "ws";

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join as joinPath } from "node:path";
-import { type KafkaEngine, openKafkaEngine } from "@vitrine/engine-kafka";
+import { type KafkaEngine, openKafkaEngine } from "@vitrine/kafka-client/network-engine";
 import { Admin, Producer } from "@vitrine/kafka-client";
 import { KafkaStreams, resetApplication, StreamsBuilder } from "@vitrine/streams";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";

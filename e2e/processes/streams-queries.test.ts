@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createAuthority, issueCertificate } from "@vitrine/certificates/issue";
+import { createAuthority, issueCertificate } from "@vitrine/security/certificates/issue";
 import {
   KafkaStreams,
   QueryableStoreTypes,

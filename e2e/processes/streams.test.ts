@@ -1,7 +1,7 @@
 /** `KafkaStreams` on a secured cluster, as a user who has only the ACLs that the manual lists. */
 import { readFileSync } from "node:fs";
 import { parseProperties } from "@vitrine/core";
-import { clientPropertiesOf, openKafkaEngine, parseServers } from "@vitrine/engine-kafka";
+import { clientPropertiesOf, openKafkaEngine, parseServers } from "@vitrine/kafka-client/network-engine";
 import { afterAll, beforeAll, test } from "vitest";
 import { type RunningCluster, startCluster } from "../fixtures/cluster.ts";
 import { testRuntime } from "../streams-runtime/runtime-tests.ts";

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { KafkaEngine } from "@vitrine/engine-kafka";
+import type { KafkaEngine } from "@vitrine/kafka-client/network-engine";
 import { Admin, Consumer, Producer, type ProducerRecord } from "@vitrine/kafka-client";
 import { KafkaStreams, serdes, StreamsBuilder, type StreamsConfig } from "@vitrine/streams";
 import type { ExpectStatic, TestFunction } from "vitest";

@@ -25,11 +25,11 @@ const ENTRIES = {
   "sql-main": "apps/server/src/services/sql-main.ts",
   "check-thread": "apps/server/src/node/batch-checks/check-thread.ts",
   "schema-thread": "packages/schema-registry/src/budget/schema-thread.ts",
-  "storage-thread": "packages/log-sqlite/src/storage-thread.ts",
-  "commit-thread": "packages/log-sqlite/src/staging/commit-thread.ts",
-  "reader-thread": "packages/log-sqlite/src/reading/reader-thread.ts",
-  "cleaner-thread": "packages/log-sqlite/src/reading/cleaner-thread.ts",
-  "checkpoint-thread": "packages/log-sqlite/src/files/checkpoint-thread.ts",
+  "storage-thread": "packages/storage/src/sqlite/storage-thread.ts",
+  "commit-thread": "packages/storage/src/sqlite/staging/commit-thread.ts",
+  "reader-thread": "packages/storage/src/sqlite/reading/reader-thread.ts",
+  "cleaner-thread": "packages/storage/src/sqlite/reading/cleaner-thread.ts",
+  "checkpoint-thread": "packages/storage/src/sqlite/files/checkpoint-thread.ts",
 };
 
 /**

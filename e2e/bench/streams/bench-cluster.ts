@@ -1,6 +1,6 @@
 /** The broker that both libraries use: loads inputs, follows committed offsets and summarizes outputs. */
 import { crc32 } from "node:zlib";
-import { type KafkaEngine, openKafkaEngine } from "@vitrine/engine-kafka";
+import { type KafkaEngine, openKafkaEngine } from "@vitrine/kafka-client/network-engine";
 import { Admin, Consumer, Producer, type ProducerRecord } from "@vitrine/kafka-client";
 import { type RunningCluster, waitFor } from "../../fixtures/cluster.ts";
 import type { Instance } from "./instance.ts";

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { saltPassword } from "@vitrine/authentication";
+import { saltPassword } from "@vitrine/security/authentication";
 import { ClientConnection } from "@vitrine/kafka-connections";
 import {
   ApiKey,

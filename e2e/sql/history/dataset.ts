@@ -2,7 +2,7 @@
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import { seededRandom } from "@vitrine/core";
-import type { KafkaEngine } from "@vitrine/engine-kafka";
+import type { KafkaEngine } from "@vitrine/kafka-client/network-engine";
 import { Admin, KafkaError, LATEST, Producer } from "@vitrine/kafka-client";
 
 export const MINUTE_MS = 60_000;

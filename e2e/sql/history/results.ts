@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { KafkaEngine } from "@vitrine/engine-kafka";
+import type { KafkaEngine } from "@vitrine/kafka-client/network-engine";
 import { Consumer, type ConsumerBatch, findTopic } from "@vitrine/kafka-client";
 import { INPUTS } from "./dataset.ts";
 import type { Query } from "./queries.ts";

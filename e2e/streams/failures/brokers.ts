@@ -1,5 +1,5 @@
 /** The cluster of a failure test. */
-import { type KafkaEngine, openKafkaEngine } from "@vitrine/engine-kafka";
+import { type KafkaEngine, openKafkaEngine } from "@vitrine/kafka-client/network-engine";
 import type { Target } from "../../clients/target.ts";
 
 /** By default, a broker waits 30 s for a frozen peer, for example to write a transaction marker. */

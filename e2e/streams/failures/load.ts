@@ -1,5 +1,5 @@
 /** Continuously produces the workload to the topics `PREFIX.events` and `PREFIX.receipts`. */
-import type { KafkaEngine } from "@vitrine/engine-kafka";
+import type { KafkaEngine } from "@vitrine/kafka-client/network-engine";
 import { Producer, sleep } from "@vitrine/kafka-client";
 import { eventOf, PARTITIONS, receiptOf } from "./workload.ts";
 

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { seededRandom } from "@vitrine/core";
-import type { KafkaEngine } from "@vitrine/engine-kafka";
+import type { KafkaEngine } from "@vitrine/kafka-client/network-engine";
 import { Admin, sleep } from "@vitrine/kafka-client";
 import { untilInSync } from "../../clients/partition-requests.ts";
 import type { Target } from "../../clients/target.ts";

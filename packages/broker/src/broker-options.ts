@@ -1,6 +1,6 @@
 import type { Logger, Random } from "@vitrine/core";
-import type { CompileTopicRegex } from "@vitrine/group-coordinator";
-import type { LogStore } from "@vitrine/log";
+import type { CompileTopicRegex } from "@vitrine/coordinators/group";
+import type { LogStore } from "@vitrine/storage/log";
 import type { ScramKeys } from "@vitrine/metadata";
 import type { BrokerConfig } from "./config/config.ts";
 import type { BatchChecks, Clock, PeerNetwork, Scheduler } from "./ports.ts";

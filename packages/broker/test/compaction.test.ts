@@ -1,4 +1,4 @@
-import type { LogKey } from "@vitrine/log";
+import type { LogKey } from "@vitrine/storage/log";
 import { ZERO_UUID } from "@vitrine/core";
 import { buildBatch, readRecords, splitBatches } from "@vitrine/protocol";
 import {

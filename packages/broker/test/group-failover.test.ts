@@ -1,6 +1,6 @@
 /** Groups and their `__consumer_offsets` partition across coordinator changes. */
 import { ZERO_UUID, type NodeId } from "@vitrine/core";
-import { groupPartition } from "@vitrine/group-coordinator";
+import { groupPartition } from "@vitrine/coordinators/group";
 import {
   ApiKey,
   newDeleteTopicsRequest,

@@ -1,5 +1,5 @@
 import { ZERO_UUID, type NodeId } from "@vitrine/core";
-import { groupPartition } from "@vitrine/group-coordinator";
+import { groupPartition } from "@vitrine/coordinators/group";
 import {
   ApiKey,
   newDeleteGroupsRequest,

@@ -1,4 +1,4 @@
-import { METADATA_LOG } from "@vitrine/log";
+import { METADATA_LOG } from "@vitrine/storage/log";
 import { sameCluster } from "@vitrine/metadata";
 import {
   ApiKey,

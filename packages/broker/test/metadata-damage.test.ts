@@ -1,6 +1,6 @@
 /** Missing, stale and corrupt metadata: it heals from other nodes, and never causes a deletion. */
 import { type NodeId, Offset } from "@vitrine/core";
-import { type DurableState, emptyDisk, METADATA_LOG } from "@vitrine/log";
+import { type DurableState, emptyDisk, METADATA_LOG } from "@vitrine/storage/log";
 import { snapshotRecords } from "@vitrine/metadata";
 import { ApiKey, newDeleteTopicsRequest } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";

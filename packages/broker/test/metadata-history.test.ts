@@ -1,5 +1,5 @@
 import { Offset, randomBelow, seededRandom } from "@vitrine/core";
-import { METADATA_LOG } from "@vitrine/log";
+import { METADATA_LOG } from "@vitrine/storage/log";
 import { emptyImage, MetadataLoader, sameCluster, type MetadataImage } from "@vitrine/metadata";
 import { ApiKey, newDeleteTopicsRequest } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";

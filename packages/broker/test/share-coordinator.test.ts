@@ -1,6 +1,6 @@
 /** Share groups and share partition state at the group coordinator, through the broker's handlers. */
 import type { NodeId, Uuid } from "@vitrine/core";
-import { groupPartition } from "@vitrine/group-coordinator";
+import { groupPartition } from "@vitrine/coordinators/group";
 import {
   ApiKey,
   jsonTag,

@@ -9,7 +9,7 @@ import {
   QUEUE_TAG,
   tagJson,
 } from "@vitrine/protocol/types";
-import { OPEN_RECORDS_MAX } from "@vitrine/share-partition";
+import { OPEN_RECORDS_MAX } from "@vitrine/coordinators/share-partition";
 import { expect, test, vi } from "vitest";
 import type { ApiRequest } from "../src/ports.ts";
 import { rowsOf, SHARE_PROPERTIES, summaryOf, TestConsumer, TestQueue } from "./share-client.ts";

@@ -3,7 +3,7 @@
  * tests the rules of individual requests; the simulator covers the rest.
  */
 import { ANONYMOUS, NODE_PRINCIPAL, type NodeId, type Principal, randomUuid, seededRandom } from "@vitrine/core";
-import { type DurableState, MemoryLogStore } from "@vitrine/log";
+import { type DurableState, MemoryLogStore } from "@vitrine/storage/log";
 import { newestVersion, PEER_ADVERTISED, recordFormat } from "@vitrine/protocol";
 import {
   Broker,

@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { openRecordTail } from "@vitrine/kafka-client";
 import { type ConnectorStatus, Connectors, type ConnectWorker, openConnectWorker } from "../src/index.ts";
 

@@ -1,5 +1,5 @@
 import { errorCode } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { ApiKey, type FetchResponse, type ListOffsetsRequest, type ListOffsetsResponse } from "@vitrine/protocol/types";
 
 /**

@@ -1,10 +1,10 @@
 /** A complete broker in a test's process, with real groups and logs, but without a disk or a port. */
 import { Broker, type PeerNetwork, type Scheduler } from "@vitrine/broker";
 import { randomUuid, seededRandom } from "@vitrine/core";
-import type { SharedEngine } from "@vitrine/engine";
-import { embeddedEngine } from "@vitrine/engine-embedded";
+import type { SharedEngine } from "@vitrine/kafka-client/engine";
+import { embeddedEngine } from "@vitrine/broker/embedded-engine";
 import { Admin, Producer } from "@vitrine/kafka-client";
-import { MemoryLogStore } from "@vitrine/log";
+import { MemoryLogStore } from "@vitrine/storage/log";
 
 const ALONE: PeerNetwork = {
   setEndpoints: () => undefined,

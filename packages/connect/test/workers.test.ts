@@ -1,7 +1,7 @@
 /** Several workers on one cluster: task assignment and failover. */
 import { writeFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { CallOptions, CallResult, Engine } from "@vitrine/engine";
+import type { CallOptions, CallResult, Engine } from "@vitrine/kafka-client/engine";
 import { ApiKey } from "@vitrine/protocol/types";
 import { Admin } from "@vitrine/kafka-client";
 import { openConnectWorker } from "../src/index.ts";

@@ -2,7 +2,7 @@
 import type { ServiceAddresses } from "./services/service-routes.ts";
 import type { Compaction, ReplicaDamage } from "@vitrine/api";
 import type { ContainedErrors, Principal } from "@vitrine/core";
-import type { Cluster, Engine } from "@vitrine/engine";
+import type { Cluster, Engine } from "@vitrine/kafka-client/engine";
 import type { FastifyInstance } from "fastify";
 import type { OpenMetricsContentType, Registry } from "prom-client";
 import type { Lab, ProcessControl } from "@vitrine/operations";

@@ -1,4 +1,4 @@
-import type { Caller } from "@vitrine/engine";
+import type { Caller } from "@vitrine/kafka-client/engine";
 import { expect, test } from "vitest";
 import { serve } from "./harness.ts";
 

@@ -3,7 +3,7 @@ import { createServer, type IncomingHttpHeaders } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { aclOfRow, type SessionReply } from "@vitrine/api";
-import { nodeAuthorization, principalOfNodeAuthorization } from "@vitrine/authentication";
+import { nodeAuthorization, principalOfNodeAuthorization } from "@vitrine/security/authentication";
 import fc from "fast-check";
 import { afterEach, expect, test, vi } from "vitest";
 import { Cookie } from "../src/security/cookies.ts";

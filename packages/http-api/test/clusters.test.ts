@@ -1,7 +1,7 @@
 /** Several clusters on one server, each under its own path. */
 import { once } from "node:events";
 import { WS_SUBPROTOCOL } from "@vitrine/api";
-import { type Outage, sharedCluster } from "@vitrine/engine";
+import { type Outage, sharedCluster } from "@vitrine/kafka-client/engine";
 import { afterAll, expect, test } from "vitest";
 import { WebSocket } from "ws";
 import { createHttpServer, servedCluster, type HttpApiOptions, type ServedClusters } from "../src/index.ts";

@@ -1,5 +1,5 @@
 /** A server on the memory engine. Finite requests are injected; streams use a real socket. */
-import { sharedCluster } from "@vitrine/engine";
+import { sharedCluster } from "@vitrine/kafka-client/engine";
 import type { FastifyInstance, InjectOptions } from "fastify";
 import { afterFile } from "../../../e2e/runner/file-cleanup.ts";
 import { createHttpServer } from "../src/index.ts";

@@ -1,10 +1,10 @@
 /** Page tokens that are limited to keys, on a broker that denies nothing itself. */
 import type { AddressInfo } from "node:net";
 import { CLIENT_FRAMES, CLOSE, type SessionReply } from "@vitrine/api";
-import { verifyClaims } from "@vitrine/authentication";
-import { sharedCluster } from "@vitrine/engine";
+import { verifyClaims } from "@vitrine/security/authentication";
+import { sharedCluster } from "@vitrine/kafka-client/engine";
 import { PAGE_TOKEN_ROUTES, pageTokenLiveDenial, UNSECURED } from "@vitrine/http-server";
-import { LiveCluster } from "@vitrine/live";
+import { LiveCluster } from "@vitrine/http-api/live-state";
 import { afterAll, expect, onTestFinished, test } from "vitest";
 import { startBroker } from "../../connect/test/one-broker.ts";
 import { createHttpServer, liveEndpoints } from "../src/index.ts";

@@ -14,10 +14,10 @@ import {
   watchView,
 } from "@vitrine/live-client";
 import { afterEach, describe, expect, test } from "vitest";
-import { LiveCluster } from "@vitrine/live";
+import { LiveCluster } from "@vitrine/http-api/live-state";
 import { liveServer, type LiveServer, produce, until } from "./live-server.ts";
 import { MemoryEngine } from "./memory-engine.ts";
-import { ViewEngine } from "../../live/test/view-engine.ts";
+import { ViewEngine } from "./live-state/view-engine.ts";
 
 const toClose: (() => unknown)[] = [];
 afterEach(async () => {

@@ -1,10 +1,10 @@
 /** A server with live endpoints on loopback, and a raw WebSocket client for frame-level tests. */
 import type { AddressInfo } from "node:net";
 import { WS_SUBPROTOCOL } from "@vitrine/api";
-import { type Engine, sharedCluster } from "@vitrine/engine";
+import { type Engine, sharedCluster } from "@vitrine/kafka-client/engine";
 import { WebSocket } from "ws";
 import { createHttpServer, type HttpApiOptions, liveEndpoints, type LiveEndpointsOptions } from "../src/index.ts";
-import { LiveCluster } from "@vitrine/live";
+import { LiveCluster } from "@vitrine/http-api/live-state";
 
 export interface LiveServer {
   readonly port: number;

@@ -1,7 +1,7 @@
 /** The memory engine's admin request handlers. */
 import { checkTopicName, errorCode, metricTopicName } from "@vitrine/core";
 import type { ErrorName, Uuid } from "@vitrine/core";
-import type { PartitionInfo } from "@vitrine/engine";
+import type { PartitionInfo } from "@vitrine/kafka-client/engine";
 import { BATCH_AT } from "@vitrine/protocol/batch";
 import {
   newCreatePartitionsResponse,

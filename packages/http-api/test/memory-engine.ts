@@ -14,7 +14,7 @@ import type {
   Engine,
   QuotaState,
   TopicInfo,
-} from "@vitrine/engine";
+} from "@vitrine/kafka-client/engine";
 import { BATCH_AT, buildBatch, patchBatch, sealBatch, splitBatches } from "@vitrine/protocol";
 import {
   newFetchResponse,

@@ -1,11 +1,11 @@
 /** Reads with `?at=`, over a history that the test builds from the engine's earlier responses. */
 import { newClusterView, foldFrame, partitionColumns, topicColumns, type SnapFrame } from "@vitrine/api";
-import type { ClusterHistory, ClusterStep, Engine, PastCluster } from "@vitrine/engine";
+import type { ClusterHistory, ClusterStep, Engine, PastCluster } from "@vitrine/kafka-client/engine";
 import { Offset } from "@vitrine/core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { stepEvents } from "../src/past/step-events.ts";
 import { liveServer, type LiveServer } from "./live-server.ts";
-import { ViewEngine } from "../../live/test/view-engine.ts";
+import { ViewEngine } from "./live-state/view-engine.ts";
 
 const NOON = Date.parse("2025-01-02T12:00:00Z");
 

@@ -2,7 +2,7 @@
 import { formatCursor, mergeCursor, parseCursor } from "@vitrine/api";
 import type { Cursor, Problem, SubRecordsFrame } from "@vitrine/api";
 import { ContainedErrors } from "@vitrine/core";
-import { sharedCluster } from "@vitrine/engine";
+import { sharedCluster } from "@vitrine/kafka-client/engine";
 import { UNRESTRICTED } from "@vitrine/security";
 import { expect, onTestFinished } from "vitest";
 import type { RequestContext } from "../src/options.ts";

@@ -1,6 +1,6 @@
 /** Extends the memory engine with transactions, leader epochs, truncation and ACLs. */
 import { errorCode, type ErrorName } from "@vitrine/core";
-import type { Caller, CallOptions, CallResult } from "@vitrine/engine";
+import type { Caller, CallOptions, CallResult } from "@vitrine/kafka-client/engine";
 import { buildBatch, buildControlBatch, splitBatches } from "@vitrine/protocol";
 import { ApiKey, newFetchResponse, newFetchResponsePartitionData } from "@vitrine/protocol/types";
 import type { FetchRequest, FetchRequestFetchPartition } from "@vitrine/protocol/types";

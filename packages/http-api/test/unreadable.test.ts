@@ -1,6 +1,6 @@
 /** Permanently unreadable partitions produce an error for every reader, never an empty result. */
 import { errorCode } from "@vitrine/core";
-import { writeAssignment } from "@vitrine/group-member";
+import { writeAssignment } from "@vitrine/kafka-client/group-member";
 import {
   ApiKey,
   type FetchRequest,

@@ -1,4 +1,4 @@
-import { nodeAuthorization } from "@vitrine/authentication";
+import { nodeAuthorization } from "@vitrine/security/authentication";
 import { type Actor, NODE_PRINCIPAL } from "@vitrine/core";
 import { expect, test } from "vitest";
 import { actorHeaders } from "./actor.ts";

@@ -1,5 +1,5 @@
 import { aclRow, type SessionReply, type SessionUser } from "@vitrine/api";
-import { nodeAuthorization, principalOfNodeAuthorization } from "@vitrine/authentication";
+import { nodeAuthorization, principalOfNodeAuthorization } from "@vitrine/security/authentication";
 import { NODE_PRINCIPAL } from "@vitrine/core";
 import { aclsOfRole } from "@vitrine/security";
 import { expect, test } from "vitest";

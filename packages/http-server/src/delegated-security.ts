@@ -1,7 +1,7 @@
 /** Authentication for a process without the cluster's metadata: the cluster's HTTP API identifies each caller. */
 import { createHmac, randomBytes } from "node:crypto";
 import { aclOfRow, grantOfRow, httpProblem, type SessionReply, type SessionUser } from "@vitrine/api";
-import { nodeAuthorization, principalOfNodeAuthorization } from "@vitrine/authentication";
+import { nodeAuthorization, principalOfNodeAuthorization } from "@vitrine/security/authentication";
 import { canonicalAddress, NODE_PRINCIPAL, type Principal, principalKey, readPrincipal } from "@vitrine/core";
 import { authorizerOfRules, type DeniedOperation, type Permissions, permissionsOf } from "@vitrine/security";
 import { challengeFor, credentialsIn } from "./credentials.ts";

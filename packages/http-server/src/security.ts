@@ -1,6 +1,6 @@
 /** How an HTTP server authenticates its callers, and how a route declares who may call it. */
 import type { Problem, SignInMethod } from "@vitrine/api";
-import type { TlsSource } from "@vitrine/certificates";
+import type { TlsSource } from "@vitrine/security/certificates";
 import { type AclOperation, type AclResourceType, ANONYMOUS, type Principal } from "@vitrine/core";
 import { type Permissions, UNRESTRICTED } from "@vitrine/security";
 import type { FastifyRequest } from "fastify";

@@ -2,7 +2,7 @@
 import type { Server } from "node:http";
 import type { Server as HttpsServer } from "node:https";
 import { createSecureContext, type SecureContext, type TlsOptions } from "node:tls";
-import type { TlsSource } from "@vitrine/certificates";
+import type { TlsSource } from "@vitrine/security/certificates";
 import { INTERNAL_SERVER_NAME } from "@vitrine/core";
 import Fastify, { type FastifyContextConfig, type FastifyHttpOptions, type FastifyInstance } from "fastify";
 import type { HttpSecurity } from "./security.ts";

@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, type Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
-import { tlsFetch } from "@vitrine/authentication";
-import { createAuthority, issueCertificate } from "@vitrine/certificates/issue";
+import { tlsFetch } from "@vitrine/security/authentication";
+import { createAuthority, issueCertificate } from "@vitrine/security/certificates/issue";
 import { afterAll, afterEach, expect, test, vi } from "vitest";
 import { createServer } from "./server.ts";
 import { HANDSHAKE_MS } from "./tls-port.ts";

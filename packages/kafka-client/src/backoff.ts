@@ -1,5 +1,5 @@
 /** Exponential backoff, bounded by a deadline and an abort signal. It loads nothing, so task threads can use it. */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 
 /** Most transient conditions, such as pending transaction markers or a loading coordinator, last milliseconds. */
 const BACKOFF_MS = 2;

@@ -1,5 +1,5 @@
 /** Chooses the backend by what the cluster supports (QK1). */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { type Admin, anyBroker, brokerCall } from "@vitrine/kafka-client";
 import { throwProblem } from "@vitrine/operations";
 import { ApiKey, jsonTag, newApiVersionsRequest, QUEUE_TAG, tagJson } from "@vitrine/protocol/types";

@@ -10,7 +10,7 @@ import type {
   QueueSummary,
   QueueWorker,
 } from "@vitrine/api";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, type ListedGroup } from "@vitrine/kafka-client";
 import { throwProblem } from "@vitrine/operations";
 import { changeQueue, openQueue, putQueue, requireQueue } from "./admin/create.ts";

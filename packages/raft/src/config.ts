@@ -1,5 +1,5 @@
 import type { NodeId, Offset, Random, Uuid } from "@vitrine/core";
-import type { Batch, SnapshotFile } from "@vitrine/log";
+import type { Batch, SnapshotFile } from "@vitrine/storage/log";
 
 /** Quorum timings in milliseconds. Names follow Kafka's `controller.quorum.*` settings. */
 export interface RaftTimings {

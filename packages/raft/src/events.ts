@@ -1,6 +1,6 @@
 /** The inputs (events) and outputs (effects) of the state machine. */
 import type { ErrorName, NodeId, Offset, DiskFault } from "@vitrine/core";
-import type { Batch, Ticket } from "@vitrine/log";
+import type { Batch, Ticket } from "@vitrine/storage/log";
 import type { RaftRequest, RaftResponse } from "./messages.ts";
 
 /** Why a request that raft sent has no response. */

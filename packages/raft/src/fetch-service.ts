@@ -4,7 +4,7 @@
  * watermark advances, its deadline passes or leadership is lost.
  */
 import { type ErrorName, Offset } from "@vitrine/core";
-import type { Batch } from "@vitrine/log";
+import type { Batch } from "@vitrine/storage/log";
 import type { FetchRequest, FetchResponse, SnapshotId } from "./messages.ts";
 import type { ParkedFetch } from "./parked-fetches.ts";
 import type { Leader } from "./quorum-state.ts";

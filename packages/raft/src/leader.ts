@@ -4,7 +4,7 @@
  * once this epoch's first record does (Raft figure 8, KAFKA-12619).
  */
 import { invariant, type NodeId, Offset, ZERO_UUID } from "@vitrine/core";
-import type { Batch } from "@vitrine/log";
+import type { Batch } from "@vitrine/storage/log";
 import { completeParkedFetches } from "./fetch-service.ts";
 import type { Candidate, Leader } from "./quorum-state.ts";
 import type { RaftCore } from "./raft-core.ts";

@@ -4,7 +4,7 @@
  * is independent of API versions.
  */
 import type { ErrorName, NodeId, Offset, Uuid } from "@vitrine/core";
-import type { Batch } from "@vitrine/log";
+import type { Batch } from "@vitrine/storage/log";
 
 /** End offset (exclusive) of a snapshot, and the epoch of the last record below it. */
 export interface SnapshotId {

@@ -4,7 +4,7 @@
  * state's requests.
  */
 import { invariant, type NodeId, randomBelow, type Uuid, ZERO_UUID } from "@vitrine/core";
-import type { LogStore, PartitionLog, QuorumStateRecord, Ticket } from "@vitrine/log";
+import type { LogStore, PartitionLog, QuorumStateRecord, Ticket } from "@vitrine/storage/log";
 import type { RaftConfig } from "./config.ts";
 import type { RaftEffect, RaftDisk } from "./events.ts";
 import type { RaftRequest, RaftResponse } from "./messages.ts";

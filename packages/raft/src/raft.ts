@@ -7,7 +7,7 @@
  * turn, before or after it submits the store's writes, and sends a tick at `nextDeadlineMs`.
  */
 import { type ErrorName, invariant, type NodeId, Offset, unreachable, type Uuid } from "@vitrine/core";
-import type { Batch, LogStore, PartitionLog } from "@vitrine/log";
+import type { Batch, LogStore, PartitionLog } from "@vitrine/storage/log";
 import type { RaftConfig } from "./config.ts";
 import {
   handleVoteRequest,

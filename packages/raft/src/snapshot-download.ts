@@ -1,5 +1,5 @@
 import { invariant } from "@vitrine/core";
-import type { SnapshotFile } from "@vitrine/log";
+import type { SnapshotFile } from "@vitrine/storage/log";
 import type { SnapshotId } from "./messages.ts";
 
 /** A snapshot that is being downloaded in chunks. It belongs to the follower state and is discarded with it. */

@@ -1,5 +1,5 @@
 import { Offset } from "@vitrine/core";
-import type { Batch } from "@vitrine/log";
+import type { Batch } from "@vitrine/storage/log";
 
 /** Builds a batch with a string as its payload. Raft reads only the header fields. */
 export function makeBatch(options: {

@@ -1,6 +1,6 @@
 /** The reference state of a simulated quorum. Rules R31 to R39 are checked against it after every event. */
 import { invariant, type NodeId } from "@vitrine/core";
-import type { Batch } from "@vitrine/log";
+import type { Batch } from "@vitrine/storage/log";
 import type { RaftEffect } from "../src/index.ts";
 import { textOf } from "./batches.ts";
 import type { TestNode } from "./test-node.ts";

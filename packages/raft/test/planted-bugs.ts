@@ -3,7 +3,7 @@
  * between a Raft and its disk, log and network, so the state machine needs no switches for them.
  */
 import { type NodeId, Offset } from "@vitrine/core";
-import type { LogStore, PartitionLog, Ticket } from "@vitrine/log";
+import type { LogStore, PartitionLog, Ticket } from "@vitrine/storage/log";
 import type { RaftEffect, RaftEvent, RaftRequest } from "../src/index.ts";
 
 type FetchRequest = Extract<RaftRequest, { readonly type: "fetch" }>;

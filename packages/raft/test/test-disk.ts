@@ -11,7 +11,7 @@ import {
   MemoryLogStore,
   METADATA_LOG,
   type ReadSpec,
-} from "@vitrine/log";
+} from "@vitrine/storage/log";
 
 /** The id for the test's own reads. Raft's read ids start at 1. */
 const OWN_READ = -1;

@@ -1,6 +1,6 @@
 /** One node of a test cluster: a Raft, its disk that survives crashes, and the driver between them. */
 import { Offset, seededRandom, type NodeId, type Random, type Uuid } from "@vitrine/core";
-import { type Batch, type LogStore, METADATA_LOG, type PartitionLog } from "@vitrine/log";
+import { type Batch, type LogStore, METADATA_LOG, type PartitionLog } from "@vitrine/storage/log";
 import {
   DEFAULT_RAFT_LIMITS,
   DEFAULT_RAFT_TIMINGS,

@@ -2,7 +2,7 @@
  * The recent commit latency of this broker's disk, as the disk reports it, so that waiting for a CPU is not mistaken
  * for a slow disk.
  */
-import type { CommitSpan } from "@vitrine/log";
+import type { CommitSpan } from "@vitrine/storage/log";
 
 /** The average commit latency from which the disk counts as slow. Few records arrive during a faster commit. */
 const SLOW_COMMIT_MS = 1.5;

@@ -1,5 +1,5 @@
 /** The two lookups that replication makes in a log's leader epoch cache (KIP-101, KIP-279). */
-import type { PartitionLog } from "@vitrine/log";
+import type { PartitionLog } from "@vitrine/storage/log";
 import type { DivergingEpoch } from "./types.ts";
 
 /**

@@ -1,6 +1,6 @@
 /** The interface through which a role (leader or follower) uses its partition. Only Partition implements it. */
 import type { NodeId, PartitionIndex, Uuid } from "@vitrine/core";
-import type { PartitionLog } from "@vitrine/log";
+import type { PartitionLog } from "@vitrine/storage/log";
 import type { EffectSink, PartitionEffect } from "./effects.ts";
 import type { PartitionTimers, TimedPartition } from "./partition-timers.ts";
 import type { ReplicationSettings } from "./settings.ts";

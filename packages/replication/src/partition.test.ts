@@ -1,5 +1,5 @@
 import { Uuid } from "@vitrine/core";
-import type { LogKey } from "@vitrine/log";
+import type { LogKey } from "@vitrine/storage/log";
 import { expect, test } from "vitest";
 import { Disk } from "../test/disk.ts";
 import { makeMarker } from "../test/test-batch.ts";

@@ -9,7 +9,7 @@
  * an already known partition epoch is ignored.
  */
 import { type ErrorName, type NodeId, Offset, type PartitionIndex, type Uuid } from "@vitrine/core";
-import type { PartitionLog } from "@vitrine/log";
+import type { PartitionLog } from "@vitrine/storage/log";
 import { checkFetch, readableEnd } from "./fetch/check-fetch.ts";
 import { type PartitionKey, partitionKey } from "./fetch/planned-fetch.ts";
 import type { PartitionEffect } from "./effects.ts";

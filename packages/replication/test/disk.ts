@@ -10,7 +10,7 @@ import {
   MemoryLogStore,
   type PartitionLog,
   type ReadSpec,
-} from "@vitrine/log";
+} from "@vitrine/storage/log";
 
 export class Disk {
   /** A commit is in progress. */

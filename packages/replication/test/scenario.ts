@@ -4,7 +4,7 @@
  * their arguments.
  */
 import { type BatchMetadata, type NodeId, Offset, Uuid } from "@vitrine/core";
-import type { LogKey } from "@vitrine/log";
+import type { LogKey } from "@vitrine/storage/log";
 import {
   type AlterPartitionOutcome,
   type AppendResult,

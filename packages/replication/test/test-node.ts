@@ -3,7 +3,7 @@
  * `Environment`.
  */
 import { errorCode, type NodeId, Offset, type Random, randomBelow, Uuid } from "@vitrine/core";
-import type { Batch, LogKey, LogStore } from "@vitrine/log";
+import type { Batch, LogKey, LogStore } from "@vitrine/storage/log";
 import {
   newFetchResponse,
   newFetchResponseEpochEndOffset,

@@ -1,4 +1,4 @@
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { expect, test } from "vitest";
 import { schemaValuesOnDemand } from "./on-demand.ts";
 

@@ -1,5 +1,5 @@
 /** Loads the registry on first use, for callers that may never need it. */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import type { SchemaValues } from "./schema-values.ts";
 
 export type { SchemaValues };

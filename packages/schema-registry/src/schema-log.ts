@@ -3,7 +3,7 @@
  * that any registry committed before the request, and an idle registry costs nothing.
  */
 import type { ErrorName, Position, Uuid } from "@vitrine/core";
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import {
   Admin,
   EARLIEST,

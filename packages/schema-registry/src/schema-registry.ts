@@ -1,6 +1,6 @@
 /** A cluster's schema registry. Any number of instances may run on one cluster, and all give the same responses. */
 import { setTimeout as delay } from "node:timers/promises";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { KafkaError, pollUntil } from "@vitrine/kafka-client";
 import { RegistryError, registryErrors } from "./registry-error.ts";
 import type { RegistryAccess } from "./rest/exchange.ts";

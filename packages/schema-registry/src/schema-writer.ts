@@ -5,7 +5,7 @@
  * finished their writes.
  */
 import type { ErrorName } from "@vitrine/core";
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import {
   Admin,
   fail,

@@ -1,7 +1,7 @@
 /**
  * Registries on a real broker, including delayed metadata and a new leader that does not know its high watermark yet.
  */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin } from "@vitrine/kafka-client";
 import { ApiKey, type FetchResponse } from "@vitrine/protocol/types";
 import { afterEach, beforeEach, expect, test } from "vitest";

@@ -1,5 +1,5 @@
 import { Offset } from "@vitrine/core";
-import type { Batch } from "@vitrine/log";
+import type { Batch } from "@vitrine/storage/log";
 
 /** A one-record batch with only an offset and an epoch. Its bytes are not in Kafka's format. */
 export function bareBatch(offset: number, leaderEpoch = 1): Batch {

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ANONYMOUS } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { UNRESTRICTED } from "@vitrine/security";
 import { onTestFinished, vi } from "vitest";
 import { SqlError } from "../src/language/errors.ts";

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Acl, AclOperation, Principal } from "@vitrine/core";
-import type { CallOptions, CallResult, Engine } from "@vitrine/engine";
+import type { CallOptions, CallResult, Engine } from "@vitrine/kafka-client/engine";
 import { Admin } from "@vitrine/kafka-client";
 import { ApiKey } from "@vitrine/protocol/types";
 import { Authorizer, permissionsOf } from "@vitrine/security";

@@ -2,7 +2,12 @@
 import { readFileSync } from "node:fs";
 import type { BrokerSummary } from "@vitrine/api";
 import { errorMessageOf } from "@vitrine/core";
-import { type ClientProperties, type KafkaEngine, openKafkaEngine, parseServers } from "@vitrine/engine-kafka";
+import {
+  type ClientProperties,
+  type KafkaEngine,
+  openKafkaEngine,
+  parseServers,
+} from "@vitrine/kafka-client/network-engine";
 import { durationMs } from "@vitrine/http-api/parse-date";
 import { KafkaError } from "@vitrine/kafka-client";
 import { resetWithEngine } from "@vitrine/streams/reset";

@@ -1,7 +1,12 @@
 /** `vitrine attach`: serves the HTTP API, WebSocket API and console for existing Apache Kafka clusters. */
 import { ContainedErrors, errorMessageOf } from "@vitrine/core";
 import { listenHttp } from "@vitrine/http-api";
-import { awaitKafkaEngine, type KafkaEngine, type KafkaEngineOptions, openKafkaEngine } from "@vitrine/engine-kafka";
+import {
+  awaitKafkaEngine,
+  type KafkaEngine,
+  type KafkaEngineOptions,
+  openKafkaEngine,
+} from "@vitrine/kafka-client/network-engine";
 import { untilMetadata } from "@vitrine/kafka-client";
 import { waitAtMost } from "@vitrine/operations";
 import { parseAttachOptions, type AttachOptions, type RawAttachOptions } from "./attach-options.ts";

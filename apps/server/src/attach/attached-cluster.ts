@@ -1,8 +1,8 @@
 /** One attached cluster: its engine, its live views, and the HTTP instance that serves it. */
 import { randomBytes } from "node:crypto";
 import { type ContainedErrors, type Principal, VERSION } from "@vitrine/core";
-import { type Cluster, sharedCluster } from "@vitrine/engine";
-import type { ClientProperties, KafkaEngine, KafkaEngineOptions } from "@vitrine/engine-kafka";
+import { type Cluster, sharedCluster } from "@vitrine/kafka-client/engine";
+import type { ClientProperties, KafkaEngine, KafkaEngineOptions } from "@vitrine/kafka-client/network-engine";
 import {
   type ApiSecurity,
   asyncApiDocument,
@@ -13,7 +13,7 @@ import {
   type ServedClusters,
 } from "@vitrine/http-api";
 import type { HttpInstance } from "@vitrine/http-server";
-import { MetricHistory, LiveCluster, type LiveSource, PolledFeed } from "@vitrine/live";
+import { MetricHistory, LiveCluster, type LiveSource, PolledFeed } from "@vitrine/http-api/live-state";
 import { schemaValuesOnDemand } from "@vitrine/schema-registry/on-demand";
 import { type AttachedSpec, readProperties } from "./attached-specs.ts";
 import type { ServiceAddresses } from "../services/services.ts";

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { parseServers } from "@vitrine/engine-kafka/client-properties";
+import { parseServers } from "@vitrine/kafka-client/network-engine/client-properties";
 import { parseAttached, parseAttachFlags } from "./attached-specs.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "vitrine-specs-"));

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { CLUSTER_COLOURS, type ClusterColour } from "@vitrine/core";
-import type { KafkaAddress } from "@vitrine/engine-kafka";
+import type { KafkaAddress } from "@vitrine/kafka-client/network-engine";
 import {
   type ClientProperties,
   parseServers,
@@ -10,7 +10,7 @@ import {
   type ReadProperties,
   readSignInProperties,
   type SignInProperties,
-} from "@vitrine/engine-kafka/client-properties";
+} from "@vitrine/kafka-client/network-engine/client-properties";
 import { type Outcome, failure } from "../outcome.ts";
 
 /** One attached cluster. Must be serializable, because it is sent to the gateway process. */

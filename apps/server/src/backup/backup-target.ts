@@ -4,8 +4,8 @@
  */
 import { chmodSync, mkdirSync, readdirSync, rmSync, statfsSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { FREE_BYTES_MIN } from "@vitrine/log";
-import { syncDirectory } from "@vitrine/log-sqlite/backup";
+import { FREE_BYTES_MIN } from "@vitrine/storage/log";
+import { syncDirectory } from "@vitrine/storage/sqlite/backup";
 import { GIT_IGNORE_FILE, ignoreInGit } from "../node/git-ignore.ts";
 import { type ClusterFile, INCOMPLETE_BACKUP, storedClusterFile } from "../data-directory/cluster-file.ts";
 import { makeDirectory, removeEmpty } from "../data-directory/data-directory.ts";

@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { copyFileSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { type ConsistentCut, takeConsistentCut } from "@vitrine/log-sqlite/backup";
+import { type ConsistentCut, takeConsistentCut } from "@vitrine/storage/sqlite/backup";
 import { type ClusterFile, parseClusterFile } from "../data-directory/cluster-file.ts";
 import { isAbandoned, readLock } from "../data-directory/cluster-lock.ts";
 import { errorCodeOf } from "../outcome.ts";

@@ -4,7 +4,7 @@ import { openConnectWorker } from "@vitrine/connect";
 import { createConnectServer, LogLevels, workerLog } from "@vitrine/connect/rest";
 import { CONNECTORS_MODULE, CONVERTERS_MODULE } from "@vitrine/connectors/module";
 import { VERSION } from "@vitrine/core";
-import { type KafkaAddress, type KafkaEngineOptions, openKafkaEngine } from "@vitrine/engine-kafka";
+import { type KafkaAddress, type KafkaEngineOptions, openKafkaEngine } from "@vitrine/kafka-client/network-engine";
 import type { AccessOptions, HttpInstance, HttpSecurity } from "@vitrine/http-server";
 
 export interface ConnectStart {

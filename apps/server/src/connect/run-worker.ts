@@ -2,11 +2,11 @@
 import { once } from "node:events";
 import { createServer, type RequestListener, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
-import type { TlsSource } from "@vitrine/certificates";
-import { clientPropertiesOf } from "@vitrine/engine-kafka";
+import type { TlsSource } from "@vitrine/security/certificates";
+import { clientPropertiesOf } from "@vitrine/kafka-client/network-engine";
 import { CONNECTIONS_MAX, guardTlsPort, HANDSHAKE_MS } from "@vitrine/http-server";
 import { delegatedAuthentication } from "@vitrine/http-server/delegated";
-import { parseServers } from "@vitrine/engine-kafka/client-properties";
+import { parseServers } from "@vitrine/kafka-client/network-engine/client-properties";
 import { onShutdown } from "../up/shutdown-triggers.ts";
 import { hostPort, reachable } from "../layout/layout.ts";
 import { errorCodeOf, failCommand } from "../outcome.ts";

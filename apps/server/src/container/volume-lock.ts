@@ -4,7 +4,7 @@
  */
 import { accessSync, constants } from "node:fs";
 import { resolve } from "node:path";
-import { isDirectoryLocked, tryLockDirectory } from "@vitrine/log-sqlite/lock";
+import { isDirectoryLocked, tryLockDirectory } from "@vitrine/storage/sqlite/lock";
 import { attempt, makeDirectory, nodeDirectories } from "../data-directory/data-directory.ts";
 import { type Outcome, failure } from "../outcome.ts";
 

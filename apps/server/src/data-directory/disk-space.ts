@@ -1,6 +1,6 @@
 /** Warns at start-up about a nearly full disk, which explains why writes are rejected later. */
 import { statfsSync } from "node:fs";
-import { FREE_BYTES_MIN, FREE_MEBIBYTES_TO_RESUME, spaceOf } from "@vitrine/log";
+import { FREE_BYTES_MIN, FREE_MEBIBYTES_TO_RESUME, spaceOf } from "@vitrine/storage/log";
 import type { DataDirectory } from "./data-directory.ts";
 
 const MEBIBYTE = 1024 * 1024;

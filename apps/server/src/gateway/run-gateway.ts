@@ -3,7 +3,7 @@
  * control.
  */
 import { errorMessageOf, isLoopback } from "@vitrine/core";
-import { parseServers } from "@vitrine/engine-kafka/client-properties";
+import { parseServers } from "@vitrine/kafka-client/network-engine/client-properties";
 import { hostPort, reachable } from "../layout/layout.ts";
 import { errorCodeOf, failCommand, failure } from "../outcome.ts";
 import { parsePort, portErrorMessage } from "../layout/ports.ts";

@@ -1,6 +1,6 @@
 import type { ServedCluster } from "@vitrine/api";
 import type { ClusterColour } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { servedCluster, type ServedClusters } from "@vitrine/http-api";
 import type { HttpInstance } from "@vitrine/http-server";
 

@@ -1,12 +1,12 @@
 /** Wires the gateway: an observer of the metadata log, the engine on top of it, the HTTP API and the console. */
 import { randomBytes } from "node:crypto";
 import { Broker } from "@vitrine/broker";
-import { sharedCluster } from "@vitrine/engine";
+import { sharedCluster } from "@vitrine/kafka-client/engine";
 import { openNodeConnection } from "@vitrine/live-client";
 import { type ContainedErrors, GATEWAY_NODE_ID, type Logger, VERSION } from "@vitrine/core";
-import { awaitKafkaEngine } from "@vitrine/engine-kafka";
-import { embeddedEngine } from "@vitrine/engine-embedded";
-import { GatewayMerge, MetricHistory, LiveCluster } from "@vitrine/live";
+import { awaitKafkaEngine } from "@vitrine/kafka-client/network-engine";
+import { embeddedEngine } from "@vitrine/broker/embedded-engine";
+import { GatewayMerge, MetricHistory, LiveCluster } from "@vitrine/http-api/live-state";
 import {
   type ApiSecurity,
   asyncApiDocument,
@@ -17,8 +17,8 @@ import {
 } from "@vitrine/http-api";
 import { schemaValuesOnDemand } from "@vitrine/schema-registry/on-demand";
 import { TcpPeerNetwork } from "@vitrine/kafka-connections";
-import { ClusterLab } from "@vitrine/lab";
-import { MemoryLogStore } from "@vitrine/log";
+import { ClusterLab } from "@vitrine/operations/lab";
+import { MemoryLogStore } from "@vitrine/storage/log";
 import { GATEWAY_VERSIONS } from "@vitrine/protocol/types";
 import type { ProcessControl } from "@vitrine/operations";
 import { ROLE_GROUP_SETTINGS } from "@vitrine/security";

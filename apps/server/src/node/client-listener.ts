@@ -4,7 +4,7 @@
  * Other brokers list this one only after it is unfenced, so no client is directed to a closed port.
  */
 import type { Broker } from "@vitrine/broker";
-import { listen, type Listener, type ListenerOptions } from "@vitrine/kafka-listener";
+import { listen, type Listener, type ListenerOptions } from "@vitrine/broker/listener";
 
 export interface ClientListener extends Pick<Listener, "connectionCount" | "clients" | "close"> {
   /** Resolves when the port is open; rejects with the system's error if another process has taken it meanwhile. */

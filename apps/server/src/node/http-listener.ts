@@ -3,8 +3,8 @@ import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { VERSION, type ConnectedClient } from "@vitrine/core";
 import type { Broker, HostPort } from "@vitrine/broker";
-import { type SharedEngine, sharedCluster } from "@vitrine/engine";
-import { BrokerPositionFeed, MetricHistory, LiveCluster, type NodePositions } from "@vitrine/live";
+import { type SharedEngine, sharedCluster } from "@vitrine/kafka-client/engine";
+import { BrokerPositionFeed, MetricHistory, LiveCluster, type NodePositions } from "@vitrine/http-api/live-state";
 import {
   asyncApiDocument,
   createHttpServer,
@@ -14,7 +14,7 @@ import {
   liveEndpoints,
 } from "@vitrine/http-api";
 import type { SchemaValues } from "@vitrine/schema-registry/on-demand";
-import type { openSqliteLogStore } from "@vitrine/log-sqlite";
+import type { openSqliteLogStore } from "@vitrine/storage/sqlite";
 import type { NodeConfig } from "./config.ts";
 import type { NodeLogger } from "./logger.ts";
 import { brokerReading, nodeMetricsReader } from "./node-metrics.ts";

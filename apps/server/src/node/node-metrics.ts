@@ -1,10 +1,10 @@
 /** Process metrics: memory, CPU, disk and rates for the console, and the broker's counters for /metrics. */
 import type { Broker, BrokerOptions } from "@vitrine/broker";
-import type { Engine } from "@vitrine/engine";
-import { type NodeMetrics } from "@vitrine/live";
+import type { Engine } from "@vitrine/kafka-client/engine";
+import { type NodeMetrics } from "@vitrine/http-api/live-state";
 import { lagOf } from "@vitrine/core";
 import type { BrokerReading, BrokerTraffic, LedPartition } from "@vitrine/http-api";
-import type { DiskStats } from "@vitrine/log-sqlite";
+import type { DiskStats } from "@vitrine/storage/sqlite";
 import { apiName } from "@vitrine/protocol";
 
 export interface NodeMetricsParts {

@@ -1,12 +1,12 @@
 /** Wires a node: log store, network, state machines, Kafka listeners and HTTP. */
 import { LAB_DAMAGED_TOPIC } from "@vitrine/api";
-import { scramKeys } from "@vitrine/authentication";
+import { scramKeys } from "@vitrine/security/authentication";
 import { Broker, type BrokerConfig } from "@vitrine/broker";
-import type { SharedEngine } from "@vitrine/engine";
-import { embeddedEngine } from "@vitrine/engine-embedded";
+import type { SharedEngine } from "@vitrine/kafka-client/engine";
+import { embeddedEngine } from "@vitrine/broker/embedded-engine";
 import { TcpPeerNetwork } from "@vitrine/kafka-connections";
-import { listen, type Listener } from "@vitrine/kafka-listener";
-import { LOG_FILE_GLOBS, openSqliteLogStore } from "@vitrine/log-sqlite";
+import { listen, type Listener } from "@vitrine/broker/listener";
+import { LOG_FILE_GLOBS, openSqliteLogStore } from "@vitrine/storage/sqlite";
 import { addonWarnings } from "@vitrine/protocol";
 import { CheckThreads } from "./batch-checks/check-threads.ts";
 import { checkSchemaIds } from "./batch-checks/registered-schemas.ts";

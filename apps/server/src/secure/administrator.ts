@@ -1,7 +1,7 @@
 /** The first administrator's file, and the client files that contain its password. */
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
-import { generatePassword } from "@vitrine/authentication";
+import { generatePassword } from "@vitrine/security/authentication";
 import type { AdminFile } from "../node/security/admin-file.ts";
 import { errorCodeOf } from "../outcome.ts";
 import { ADMIN_USERNAME, PASSWORD_VARIABLE, type SecurityFiles, writePrivate } from "./security-files.ts";

@@ -1,7 +1,7 @@
 /** When the certificates in a cluster's `security` directory expire, for `vitrine status`. */
 import { readdirSync } from "node:fs";
 import { basename, join } from "node:path";
-import { certificatesOf, parseStore, readStoreFile, subjectOf } from "@vitrine/certificates";
+import { certificatesOf, parseStore, readStoreFile, subjectOf } from "@vitrine/security/certificates";
 import { errorMessageOf } from "@vitrine/core";
 import { GATEWAY_NAME, securityFiles } from "./security-files.ts";
 

@@ -12,7 +12,7 @@ export interface NodeAccess {
 export function fetchAsNode({ secret, security }: NodeAccess): typeof fetch {
   if (security === undefined) return (input, init) => fetch(input, init);
   return async (input, init) => {
-    const { nodeAuthorization, nodeFetch } = await import("@vitrine/authentication");
+    const { nodeAuthorization, nodeFetch } = await import("@vitrine/security/authentication");
     if (httpSchemeOf(security) === "https") return nodeFetch({ secret, ca: authorityOf(security) })(input, init);
     const headers = new Headers(init?.headers);
     headers.set("authorization", nodeAuthorization(secret));

@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { issueCertificate } from "@vitrine/certificates/issue";
+import { issueCertificate } from "@vitrine/security/certificates/issue";
 import { expect, onTestFinished, test } from "vitest";
 import { openAuthority, renewKeyStore } from "./node-certificates.ts";
 import { makePrivateDirectory, securityFiles } from "./security-files.ts";

@@ -2,7 +2,7 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { isIP, isIPv6 } from "node:net";
 import { domainToASCII } from "node:url";
-import type { KeyAndCertificate } from "@vitrine/certificates/issue";
+import type { KeyAndCertificate } from "@vitrine/security/certificates/issue";
 import { INTERNAL_SERVER_NAME } from "@vitrine/core";
 import { readIfExists, type SecurityFiles, writePrivate } from "./security-files.ts";
 
@@ -13,7 +13,7 @@ const LOCAL_NAMES = [INTERNAL_SERVER_NAME, "localhost", "127.0.0.1", "::1"];
 export async function openAuthority(files: SecurityFiles, clusterId: string): Promise<KeyAndCertificate> {
   const [certificate, key] = [readIfExists(files.authority), readIfExists(files.authorityKey)];
   if (certificate === null) {
-    const { createAuthority } = await import("@vitrine/certificates/issue");
+    const { createAuthority } = await import("@vitrine/security/certificates/issue");
     const created = await createAuthority(`Vitrine CA ${clusterId}`.slice(0, 64));
     // The certificate comes last, so that an interrupted start leaves no CA without a key.
     writePrivate(files.authorityKey, created.key);
@@ -34,7 +34,7 @@ export async function issueKeyStore(
   commonName: string,
   hosts: readonly string[],
 ): Promise<string> {
-  const { issueCertificate } = await import("@vitrine/certificates/issue");
+  const { issueCertificate } = await import("@vitrine/security/certificates/issue");
   const { key, certificate } = await issueCertificate(authority, { commonName, hosts: namesFor(hosts) });
   return key + certificate;
 }

@@ -2,7 +2,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { clientPropertiesOf } from "@vitrine/engine-kafka/client-properties";
+import { clientPropertiesOf } from "@vitrine/kafka-client/network-engine/client-properties";
 import { afterAll, expect, test } from "vitest";
 import { expiryLines, readExpiry } from "./certificate-expiry.ts";
 import { loadOwnCertificate } from "./own-certificate.ts";

@@ -2,7 +2,13 @@
 import { X509Certificate } from "node:crypto";
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { getCACertificates } from "node:tls";
-import { certificatesOf, parseStore, privateKeyOf, readStoreFile, verifyServerChain } from "@vitrine/certificates";
+import {
+  certificatesOf,
+  parseStore,
+  privateKeyOf,
+  readStoreFile,
+  verifyServerChain,
+} from "@vitrine/security/certificates";
 import { errorMessageOf } from "@vitrine/core";
 import { isValidFor } from "./node-certificates.ts";
 import type { OwnCertificatePaths } from "./secure-options.ts";

@@ -3,8 +3,8 @@
  * the cluster.
  */
 import { VERSION } from "@vitrine/core";
-import { actingFor } from "@vitrine/engine";
-import { openKafkaEngine } from "@vitrine/engine-kafka";
+import { actingFor } from "@vitrine/kafka-client/engine";
+import { openKafkaEngine } from "@vitrine/kafka-client/network-engine";
 import { SchemaRegistry } from "@vitrine/schema-registry";
 import { createRegistryServer } from "@vitrine/schema-registry/rest";
 import { runService } from "./run-service.ts";

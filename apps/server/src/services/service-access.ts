@@ -1,6 +1,6 @@
 /** How a service reaches the brokers and authenticates its callers. The two are independent. */
 import type { Logger } from "@vitrine/core";
-import type { KafkaEngineOptions } from "@vitrine/engine-kafka";
+import type { KafkaEngineOptions } from "@vitrine/kafka-client/network-engine";
 import type { HttpSecurity } from "@vitrine/http-server";
 import type { DelegationOptions } from "@vitrine/http-server/delegated";
 import { readProperties } from "../attach/attached-specs.ts";
@@ -38,7 +38,7 @@ export async function openServiceAccess(service: string, start: ServiceStart): P
     throw new TypeError("a secured service needs the cluster secret and the addresses of the HTTP API");
   const [{ openNodeSecurity }, { nodeTlsOptions, tlsFetch }, { delegatedAuthentication }] = await Promise.all([
     import("../node/security/node-security.ts"),
-    import("@vitrine/authentication"),
+    import("@vitrine/security/authentication"),
     import("@vitrine/http-server/delegated"),
   ]);
   const { tlsOf, peerTls } = openNodeSecurity(new Map(Object.entries(settings)), logProblems);

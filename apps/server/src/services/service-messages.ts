@@ -1,5 +1,5 @@
 /** The messages between a service's port and its process. */
-import type { KafkaAddress } from "@vitrine/engine-kafka";
+import type { KafkaAddress } from "@vitrine/kafka-client/network-engine";
 import type { AccessOptions } from "@vitrine/http-server";
 import type { ServerOptions } from "../server-options.ts";
 import type { ServiceAddresses } from "./services.ts";

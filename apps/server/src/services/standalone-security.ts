@@ -1,7 +1,7 @@
 /** HTTPS and authentication for the REST API of a standalone Connect worker or SQL server, from its properties. */
 import { isLoopback } from "@vitrine/core";
-import type { TlsSource } from "@vitrine/certificates";
-import { clientPropertiesOf } from "@vitrine/engine-kafka";
+import type { TlsSource } from "@vitrine/security/certificates";
+import { clientPropertiesOf } from "@vitrine/kafka-client/network-engine";
 import { type Outcome, failure } from "../outcome.ts";
 import { logProblems } from "./service-access.ts";
 
@@ -45,7 +45,7 @@ async function openTls(https: Settings): Promise<Outcome<TlsSource | undefined>>
     return failure(
       `${HTTPS_PREFIX}ssl.client.auth is not supported; authenticate callers with ${AUTHENTICATION_SETTING}.`,
     );
-  const { ReloadingTls, TlsSettingError } = await import("@vitrine/certificates");
+  const { ReloadingTls, TlsSettingError } = await import("@vitrine/security/certificates");
   const withDefaults = new Map([["ssl.keystore.type", "PEM"], ...https]);
   try {
     const settings = (name: string) => withDefaults.get(name);
@@ -71,7 +71,7 @@ async function openClusterApi(settings: Settings): Promise<Outcome<ClusterApi | 
   const trust = [...([...own].some(isTrustStore) ? own : settings)].filter(isTrustStore);
   const client = clientPropertiesOf(new Map([["security.protocol", "SSL"], ["ssl.truststore.type", "PEM"], ...trust]));
   if (!client.ok) return client;
-  const { tlsFetch } = await import("@vitrine/authentication");
+  const { tlsFetch } = await import("@vitrine/security/authentication");
   const fetchHttps = tlsFetch(client.value.tls ?? {});
   const fetchApi: typeof fetch = (url, init) =>
     (new Request(url).url.startsWith("https:") ? fetchHttps : fetch)(url, init);

@@ -3,7 +3,7 @@ import { mkdirSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { resolve } from "node:path";
 import { VERSION } from "@vitrine/core";
-import { type KafkaAddress, type KafkaEngineOptions, openKafkaEngine } from "@vitrine/engine-kafka";
+import { type KafkaAddress, type KafkaEngineOptions, openKafkaEngine } from "@vitrine/kafka-client/network-engine";
 import type { AccessOptions, HttpInstance } from "@vitrine/http-server";
 import { createSqlServer, openSqlService, type SqlServerOptions } from "@vitrine/sql";
 import { ignoreInGit } from "../node/git-ignore.ts";

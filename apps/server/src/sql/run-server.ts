@@ -1,8 +1,8 @@
 /** `vitrine sql server`: runs a SQL server in its own process. Servers with the same service id share the work. */
 import type { AddressInfo } from "node:net";
 import { errorMessageOf } from "@vitrine/core";
-import { clientPropertiesOf } from "@vitrine/engine-kafka";
-import { parseServers } from "@vitrine/engine-kafka/client-properties";
+import { clientPropertiesOf } from "@vitrine/kafka-client/network-engine";
+import { parseServers } from "@vitrine/kafka-client/network-engine/client-properties";
 import { hostPort, reachable } from "../layout/layout.ts";
 import { parsePort, portErrorMessage } from "../layout/ports.ts";
 import { errorCodeOf, failCommand, type Outcome, failure } from "../outcome.ts";

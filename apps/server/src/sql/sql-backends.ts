@@ -1,5 +1,5 @@
 /** How the SQL server reaches Schema Registry and Kafka Connect. */
-import { nodeAuthorization } from "@vitrine/authentication";
+import { nodeAuthorization } from "@vitrine/security/authentication";
 import type { SqlServerOptions } from "@vitrine/sql";
 import type { SecuredCluster } from "../services/service-access.ts";
 import { CONNECT_SETTING, REGISTRY_LOGIN_SETTING, REGISTRY_SETTING } from "./sql-properties.ts";

@@ -1,7 +1,7 @@
 /** Finds the log directories of a cluster directory, a backup or a single node. */
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { isLogDirectory } from "@vitrine/log-sqlite/verify";
+import { isLogDirectory } from "@vitrine/storage/sqlite/verify";
 import { parseClusterFile } from "../data-directory/cluster-file.ts";
 
 export interface FoundNodes {

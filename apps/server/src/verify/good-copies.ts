@@ -1,7 +1,7 @@
 /** Matches each damaged range with the replicas in other log directories that can read it. */
 import { type OffsetSpan, offsetSpanOf } from "@vitrine/api";
-import { type OffsetRange, rangesWithin, withoutRange } from "@vitrine/log";
-import type { VerifiedLog } from "@vitrine/log-sqlite/verify";
+import { type OffsetRange, rangesWithin, withoutRange } from "@vitrine/storage/log";
+import type { VerifiedLog } from "@vitrine/storage/sqlite/verify";
 
 export interface DamageReport extends OffsetSpan {
   readonly file: string;

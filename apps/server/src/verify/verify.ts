@@ -2,7 +2,7 @@
 import { basename, resolve } from "node:path";
 import { describeSpans } from "@vitrine/api";
 import { counted, errorMessageOf } from "@vitrine/core";
-import { acceptDirectoryLoss, DirectoryVerifier } from "@vitrine/log-sqlite/verify";
+import { acceptDirectoryLoss, DirectoryVerifier } from "@vitrine/storage/sqlite/verify";
 import { byteProgress, megabytes } from "../byte-progress.ts";
 import { commandFor } from "../command-name.ts";
 import { errorCodeOf } from "../outcome.ts";

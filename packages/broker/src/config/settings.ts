@@ -2,8 +2,8 @@
  * The typed static settings that a running broker reads. Names and defaults are Kafka's; Vitrine's own start with
  * `vitrine.`.
  */
-import { DEFAULT_GROUP_SETTINGS, type GroupCoordinatorSettings } from "@vitrine/group-coordinator";
-import { DEFAULT_TRANSACTION_SETTINGS, type TransactionCoordinatorSettings } from "@vitrine/transaction-coordinator";
+import { DEFAULT_GROUP_SETTINGS, type GroupCoordinatorSettings } from "@vitrine/coordinators/group";
+import { DEFAULT_TRANSACTION_SETTINGS, type TransactionCoordinatorSettings } from "@vitrine/coordinators/transaction";
 import type { BrokerConfig } from "./config.ts";
 import { RACK_AWARE_SELECTOR } from "../replicas/replica-selector.ts";
 import type { QuotaSettings } from "../quotas/client-quotas.ts";

@@ -11,7 +11,7 @@
  * that shut down cleanly.
  */
 import { HTTP_LISTENER, INTERNAL_LISTENER, PEER_LISTENER, errorFromCode, type Offset } from "@vitrine/core";
-import { METADATA_LOG } from "@vitrine/log";
+import { METADATA_LOG } from "@vitrine/storage/log";
 import { type MetadataImage, supportedFeatures, diskReportTag } from "@vitrine/metadata";
 import {
   ApiKey,

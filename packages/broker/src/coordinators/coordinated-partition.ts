@@ -6,7 +6,7 @@
  *   active  : requests are handled; records wait in `queue` until the turn's inputs are done, then form one batch
  *   stopped : leadership moved or an append failed; all waiting requests have received an error
  */
-import { FREE_BYTES_TO_COORDINATE } from "@vitrine/log";
+import { FREE_BYTES_TO_COORDINATE } from "@vitrine/storage/log";
 import { Offset, type ErrorName } from "@vitrine/core";
 import { buildBatch, type RecordToWrite } from "@vitrine/protocol";
 import { isBatchError, readBatchMetadata } from "@vitrine/protocol/batch";

@@ -5,7 +5,7 @@
  * for one leader epoch and is never rolled back: after a failed append, a new instance replays the log.
  */
 import type { ErrorName, Offset } from "@vitrine/core";
-import type { DecisionContext } from "@vitrine/transaction-coordinator";
+import type { DecisionContext } from "@vitrine/coordinators/transaction";
 
 export type { DecisionContext };
 

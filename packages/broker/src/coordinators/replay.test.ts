@@ -1,5 +1,5 @@
 import { Offset, randomUuid, seededRandom } from "@vitrine/core";
-import { type LogKey, MemoryLogStore } from "@vitrine/log";
+import { type LogKey, MemoryLogStore } from "@vitrine/storage/log";
 import { buildBatch, readBatchMetadata } from "@vitrine/protocol";
 import { isBatchError } from "@vitrine/protocol/batch";
 import { expect, test } from "vitest";

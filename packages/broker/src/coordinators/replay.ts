@@ -1,6 +1,6 @@
 /** Reads a partition of a coordinator's topic in pieces, from the log start to the offset at which leadership began. */
 import { Offset } from "@vitrine/core";
-import type { Batch, PartitionLog } from "@vitrine/log";
+import type { Batch, PartitionLog } from "@vitrine/storage/log";
 import { iterateRecords, readControlBatch } from "@vitrine/protocol";
 import type { Runtime } from "../runtime/runtime.ts";
 import type { TransactionMarker, TransactionProducer } from "./coordinator-machine.ts";

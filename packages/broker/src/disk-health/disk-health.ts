@@ -1,6 +1,6 @@
 /** Samples the store for the disk monitor, and passes the result to the quorum, heartbeats and readiness checks. */
 import { describeDiskFault, type DiskFault, type DiskTimings, diskTimingsOf } from "@vitrine/core";
-import { FREE_BYTES_MIN, RESUME_FACTOR, FREE_BYTES_TO_COORDINATE } from "@vitrine/log";
+import { FREE_BYTES_MIN, RESUME_FACTOR, FREE_BYTES_TO_COORDINATE } from "@vitrine/storage/log";
 import { type DiskHealthReport, isHealthy, type MetadataImage } from "@vitrine/metadata";
 import type { ColdReads } from "../log/cold-reads.ts";
 import type { Quorum } from "../quorum/quorum.ts";

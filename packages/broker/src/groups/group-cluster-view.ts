@@ -1,6 +1,6 @@
 /** The cluster state that group coordinators can read: topics and per-group configs. */
 import type { PartitionIndex, Uuid } from "@vitrine/core";
-import type { ClusterView, ConsumerGroupConfig, ShareGroupConfig, TopicSummary } from "@vitrine/group-coordinator";
+import type { ClusterView, ConsumerGroupConfig, ShareGroupConfig, TopicSummary } from "@vitrine/coordinators/group";
 import {
   groupConfigDef,
   groupConfigLayers,

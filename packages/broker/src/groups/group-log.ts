@@ -1,5 +1,5 @@
 /** Converts between group records and their format in `__consumer_offsets`. */
-import type { GroupLogEntry } from "@vitrine/group-coordinator";
+import type { GroupLogEntry } from "@vitrine/coordinators/group";
 import { decodeGroupRecord, encodeGroupRecord } from "@vitrine/protocol";
 import type { TransactionMarker, TransactionProducer, EncodedEntry } from "../coordinators/coordinator-machine.ts";
 

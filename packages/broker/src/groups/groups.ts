@@ -15,7 +15,7 @@ import {
   type GroupEvent,
   type GroupLogEntry,
   type ReplyOf,
-} from "@vitrine/group-coordinator";
+} from "@vitrine/coordinators/group";
 import type { MetadataDelta, MetadataImage } from "@vitrine/metadata";
 import type { ControllerChannel } from "../controller/controller-channel.ts";
 import type { CoordinatedPartition } from "../coordinators/coordinated-partition.ts";

@@ -23,7 +23,7 @@ import {
   type Uuid,
   ZERO_UUID,
 } from "@vitrine/core";
-import { FREE_MEBIBYTES_TO_RESUME } from "@vitrine/log";
+import { FREE_MEBIBYTES_TO_RESUME } from "@vitrine/storage/log";
 import type { TopicImage } from "@vitrine/metadata";
 import type { ProduceCheck, RecordProblem } from "@vitrine/protocol";
 import {

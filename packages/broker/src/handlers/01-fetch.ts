@@ -24,7 +24,7 @@ import {
   type Uuid,
   ZERO_UUID,
 } from "@vitrine/core";
-import type { Batch } from "@vitrine/log";
+import type { Batch } from "@vitrine/storage/log";
 import { newFetchResponse, type FetchRequest, type FetchResponsePartitionData } from "@vitrine/protocol/types";
 import { fetcherId, toSessionRequest, type FetchContext, type FetchSpec, type Partition } from "@vitrine/replication";
 import type { RequestAccess } from "../authorization/request-access.ts";

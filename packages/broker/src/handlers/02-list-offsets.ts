@@ -14,7 +14,7 @@
  * - Only the leader responds, even to requests from replicas, which no longer send this request.
  */
 import { errorCode, type ErrorName, Offset } from "@vitrine/core";
-import type { Batch } from "@vitrine/log";
+import type { Batch } from "@vitrine/storage/log";
 import { findRecordByTime, ProtocolError, type TimedOffset } from "@vitrine/protocol";
 import {
   keyQueryOf,

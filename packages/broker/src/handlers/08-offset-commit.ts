@@ -7,7 +7,7 @@
  * - v10+: topic ids; an unknown id gets UNKNOWN_TOPIC_ID. All versions store the topic id with the offset.
  */
 import { errorCode, ZERO_UUID, type ErrorName } from "@vitrine/core";
-import { offsetCommitError } from "@vitrine/group-coordinator";
+import { offsetCommitError } from "@vitrine/coordinators/group";
 import type { TopicImage } from "@vitrine/metadata";
 import {
   newOffsetCommitResponse,

@@ -10,7 +10,7 @@
  * - With ACCEPT_LOSS_TAG, the leader gives up its damaged offsets instead (DR8), also in internal and compacted topics.
  */
 import { errorCode, isInternalTopic, type ActionChange, type ErrorName } from "@vitrine/core";
-import { describeRanges } from "@vitrine/log";
+import { describeRanges } from "@vitrine/storage/log";
 import type { TopicConfig } from "@vitrine/metadata";
 import {
   ACCEPT_LOSS_TAG,

@@ -8,7 +8,7 @@
  * - An unknown topic or partition gets UNKNOWN_TOPIC_OR_PARTITION; the other offsets are stored.
  */
 import { errorCode, type ErrorName, type Uuid } from "@vitrine/core";
-import { txnOffsetCommitError } from "@vitrine/group-coordinator";
+import { txnOffsetCommitError } from "@vitrine/coordinators/group";
 import {
   newTxnOffsetCommitResponse,
   type TxnOffsetCommitRequest,

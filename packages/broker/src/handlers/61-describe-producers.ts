@@ -3,7 +3,7 @@
  * the leader, or a broker that the user specifies.
  */
 import { checkTopicName, errorCode, type ErrorName } from "@vitrine/core";
-import type { ProducerEntry } from "@vitrine/log";
+import type { ProducerEntry } from "@vitrine/storage/log";
 import {
   newDescribeProducersResponse,
   newDescribeProducersResponsePartitionResponse,

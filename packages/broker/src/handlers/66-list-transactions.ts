@@ -11,8 +11,8 @@ import {
   type ListTransactionsRequest,
   type ListTransactionsResponseTransactionState,
 } from "@vitrine/protocol/types";
-import type { CompileTopicRegex } from "@vitrine/group-coordinator";
-import { isTransactionState } from "@vitrine/transaction-coordinator";
+import type { CompileTopicRegex } from "@vitrine/coordinators/group";
+import { isTransactionState } from "@vitrine/coordinators/transaction";
 import type { BrokerParts, Handler } from "../requests/request.ts";
 
 export const listTransactions: Handler = (parts, request, _from, reply) => {

@@ -3,7 +3,7 @@
  *
  * - Only nodes can send it. Unlike in Kafka, it is served by the group's coordinator.
  */
-import { shareReadError } from "@vitrine/group-coordinator";
+import { shareReadError } from "@vitrine/coordinators/group";
 import type { ReadShareGroupStateRequest, ReadShareGroupStateResponse } from "@vitrine/protocol/types";
 import type { Handler } from "../requests/request.ts";
 import { configFence } from "../shares/config-fence.ts";

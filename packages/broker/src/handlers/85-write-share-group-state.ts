@@ -4,7 +4,7 @@
  * - Only nodes can send it. Unlike in Kafka, it is served by the group's coordinator.
  * - Responds once the changes are committed.
  */
-import { shareWriteError } from "@vitrine/group-coordinator";
+import { shareWriteError } from "@vitrine/coordinators/group";
 import type { WriteShareGroupStateRequest } from "@vitrine/protocol/types";
 import type { Handler } from "../requests/request.ts";
 

@@ -7,7 +7,7 @@
  * - With `QUEUE_TAG` on the request itself, it is a queue request, which the partitions' leader serves.
  */
 import { errorCode, errorFromCode, type ErrorName } from "@vitrine/core";
-import type { ShareTopicOffsets } from "@vitrine/group-coordinator";
+import type { ShareTopicOffsets } from "@vitrine/coordinators/group";
 import {
   newDescribeShareGroupOffsetsResponse,
   newDescribeShareGroupOffsetsResponseDescribeShareGroupOffsetsResponseGroup as newGroup,

@@ -1,5 +1,5 @@
 import { type ErrorName, LAG_PROBE_RACK_ID, type NodeId, Offset, type Uuid } from "@vitrine/core";
-import type { AbortedTransaction, Batch, LogKey } from "@vitrine/log";
+import type { AbortedTransaction, Batch, LogKey } from "@vitrine/storage/log";
 import type { FetchRequest } from "@vitrine/protocol/types";
 import type { DivergingEpoch, FetchSpec, Partition } from "@vitrine/replication";
 import type { ApiRequest, RequestContext } from "../ports.ts";

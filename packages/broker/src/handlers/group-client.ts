@@ -1,4 +1,4 @@
-import type { Client } from "@vitrine/group-coordinator";
+import type { Client } from "@vitrine/coordinators/group";
 import type { ApiRequest, RequestContext } from "../ports.ts";
 
 /** The client's identity for the group coordinator. The host has Kafka's format: a leading slash and no port. */

@@ -3,7 +3,7 @@
  * appended while their request is handled. A batch that must be decompressed is validated outside the turn. Later
  * batches for the same partition queue behind it, so that batches are appended in arrival order.
  */
-import type { LogKey } from "@vitrine/log";
+import type { LogKey } from "@vitrine/storage/log";
 import type { TopicConfig } from "@vitrine/metadata";
 import {
   buildDeadLetterBatch,

@@ -8,7 +8,7 @@ import type {
   ReadSpec,
   Survey,
   SurveySpec,
-} from "@vitrine/log";
+} from "@vitrine/storage/log";
 import type { CleanResult, ColdRead, SearchRange, TimestampSearch } from "../runtime/runtime.ts";
 
 /** Maximum number of disk operations in flight, and of callers that wait for reads. Further calls fail immediately. */

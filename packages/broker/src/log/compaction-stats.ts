@@ -1,6 +1,6 @@
 /** Compaction statistics per topic: the backlog, and the work done since the process started. Pure. */
 import type { CompactionReport } from "@vitrine/core";
-import type { LogKey } from "@vitrine/log";
+import type { LogKey } from "@vitrine/storage/log";
 
 type ScanResult = Pick<CompactionReport, "cleanBytes" | "dirtyBytes" | "dueRatio">;
 type LogStats = ScanResult & Pick<CompactionReport, "wonBytes" | "lastRunMs">;

@@ -1,4 +1,4 @@
-import type { Batch } from "@vitrine/log";
+import type { Batch } from "@vitrine/storage/log";
 import { copyInto } from "@vitrine/protocol/copy-into";
 
 /**

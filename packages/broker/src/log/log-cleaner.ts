@@ -20,7 +20,7 @@ import {
   type PartitionLog,
   type SegmentRules,
   type VirtualSegment,
-} from "@vitrine/log";
+} from "@vitrine/storage/log";
 import type { MetadataDelta, TopicConfig } from "@vitrine/metadata";
 import type { Partition } from "@vitrine/replication";
 import { CompactionStats } from "./compaction-stats.ts";

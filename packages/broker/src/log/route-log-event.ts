@@ -1,5 +1,5 @@
 /** Passes each event of the log store to the components that wait for it (T4). */
-import { type LogEvent, METADATA_LOG } from "@vitrine/log";
+import { type LogEvent, METADATA_LOG } from "@vitrine/storage/log";
 import type { MetadataRepair } from "../quorum/metadata-repair.ts";
 import type { BrokerParts } from "../requests/request.ts";
 import type { ColdReads } from "./cold-reads.ts";

@@ -3,7 +3,7 @@
  * partitions once per tick.
  */
 import type { NodeId, PartitionIndex, PartitionPositions, ProducerReport, QuorumReport } from "@vitrine/core";
-import type { LogKey } from "@vitrine/log";
+import type { LogKey } from "@vitrine/storage/log";
 import type { Partition } from "@vitrine/replication";
 import { partitionLogKey } from "../replicas/partitions.ts";
 import type { BrokerParts } from "../requests/request.ts";

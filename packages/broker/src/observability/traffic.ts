@@ -1,5 +1,5 @@
 /** Monotonic counters of incoming and outgoing traffic, for the console's rates and for the metrics. */
-import type { LogKey } from "@vitrine/log";
+import type { LogKey } from "@vitrine/storage/log";
 
 export interface Counters {
   recordsIn: number;

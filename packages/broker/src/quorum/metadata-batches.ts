@@ -1,6 +1,6 @@
 /** Record batches of the metadata log and of its snapshots. */
 import { invariant, type NodeId, ZERO_UUID } from "@vitrine/core";
-import type { Batch, SnapshotFile } from "@vitrine/log";
+import type { Batch, SnapshotFile } from "@vitrine/storage/log";
 import type { MetadataRecord } from "@vitrine/metadata";
 import {
   buildControlBatch,

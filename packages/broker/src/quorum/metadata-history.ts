@@ -5,7 +5,7 @@
  * Invariant: the steps of a span follow its image without a gap, and each span begins where the previous one ends.
  */
 import type { NodeId, Offset } from "@vitrine/core";
-import type { Batch } from "@vitrine/log";
+import type { Batch } from "@vitrine/storage/log";
 import { MetadataLoader, type MetadataDelta, type MetadataImage } from "@vitrine/metadata";
 import { changedController, readMetadataBatch } from "./metadata-batches.ts";
 import { type QuorumGap, QuorumGaps } from "./quorum-gaps.ts";

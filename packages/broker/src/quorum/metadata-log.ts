@@ -8,7 +8,7 @@
  * Invariants: the position only increases, and each batch is applied once. After a start, one disk read runs at a time.
  */
 import { Offset } from "@vitrine/core";
-import { METADATA_LOG, type Batch, type SnapshotFile } from "@vitrine/log";
+import { METADATA_LOG, type Batch, type SnapshotFile } from "@vitrine/storage/log";
 import {
   diffImages,
   emptyImage,

@@ -1,6 +1,6 @@
 /** Repairs this node's copy of the metadata log while it runs, and reports the recovery of a voter (DG10 to DG12). */
 import { invariant, type Offset } from "@vitrine/core";
-import type { OffsetRange } from "@vitrine/log";
+import type { OffsetRange } from "@vitrine/storage/log";
 import type { Runtime } from "../runtime/runtime.ts";
 import type { MetadataLog } from "./metadata-log.ts";
 import type { Quorum } from "./quorum.ts";

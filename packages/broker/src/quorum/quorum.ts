@@ -1,7 +1,7 @@
 /**
  * Drives raft: delivers its incoming messages, and sends its outgoing ones once the writes they depend on are durable.
  */
-import { METADATA_LOG, type LogEvent, type PartitionLog } from "@vitrine/log";
+import { METADATA_LOG, type LogEvent, type PartitionLog } from "@vitrine/storage/log";
 import type { NodeId, Offset } from "@vitrine/core";
 import {
   DEFAULT_RAFT_LIMITS,

@@ -1,6 +1,6 @@
 /** Reads a range of a replica for a repair, from this node or another one. */
 import { Offset, ZERO_UUID } from "@vitrine/core";
-import type { LogKey, OffsetRange } from "@vitrine/log";
+import type { LogKey, OffsetRange } from "@vitrine/storage/log";
 import { verifyBatchCrc } from "@vitrine/protocol";
 import { splitBatches } from "@vitrine/protocol/batch";
 import {

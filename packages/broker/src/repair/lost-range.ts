@@ -1,6 +1,6 @@
 /** Replaces offsets that no replica has, without exposing the aborted records before them (DR8). */
 import { Offset } from "@vitrine/core";
-import type { AbortedTransaction, OffsetRange, PartitionLog } from "@vitrine/log";
+import type { AbortedTransaction, OffsetRange, PartitionLog } from "@vitrine/storage/log";
 import { buildControlBatch, buildEmptyBatch } from "@vitrine/protocol";
 import { splitBatches } from "@vitrine/protocol/batch";
 import type { Runtime } from "../runtime/runtime.ts";

@@ -1,5 +1,5 @@
 import { Offset, ZERO_UUID } from "@vitrine/core";
-import { type LogKey, MemoryLogStore } from "@vitrine/log";
+import { type LogKey, MemoryLogStore } from "@vitrine/storage/log";
 import { buildEmptyBatch, splitBatches } from "@vitrine/protocol";
 import { expect, test } from "vitest";
 import { RepairPass } from "./repair-pass.ts";

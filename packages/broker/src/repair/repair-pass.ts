@@ -9,7 +9,7 @@ import {
   type PartitionLog,
   rangesWithin,
   withoutRange,
-} from "@vitrine/log";
+} from "@vitrine/storage/log";
 
 export interface CopyRequest extends OffsetRange {
   readonly source: NodeId;

@@ -9,7 +9,7 @@ import {
   type OffsetRange,
   withoutRange,
   withRange,
-} from "@vitrine/log";
+} from "@vitrine/storage/log";
 import type { MetadataDelta } from "@vitrine/metadata";
 import type { Partition } from "@vitrine/replication";
 import type { Partitions } from "../replicas/partitions.ts";

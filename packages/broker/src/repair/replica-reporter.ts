@@ -2,7 +2,7 @@
  * Reports to the controller which replicas are damaged (DR6), and the log end offsets of partitions without an eligible
  * replica (DR9). Reports are repeated until the metadata shows their effect, so their responses are ignored.
  */
-import type { LogKey } from "@vitrine/log";
+import type { LogKey } from "@vitrine/storage/log";
 import { type MetadataDelta, type MetadataImage, needsLogEnds } from "@vitrine/metadata";
 import {
   ApiKey,

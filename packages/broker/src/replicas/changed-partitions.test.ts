@@ -1,5 +1,5 @@
 import { Uuid } from "@vitrine/core";
-import type { LogKey } from "@vitrine/log";
+import type { LogKey } from "@vitrine/storage/log";
 import { expect, test } from "vitest";
 import { ChangedPartitions, CHANGES_PER_TURN, LOG_CHANGE_COST } from "./changed-partitions.ts";
 

@@ -4,7 +4,7 @@
  * slice's writes are on disk. Heartbeats, elections and writes therefore never wait for more than one slice.
  */
 import type { PartitionIndex, Uuid } from "@vitrine/core";
-import type { LogKey } from "@vitrine/log";
+import type { LogKey } from "@vitrine/storage/log";
 import type { Partition } from "@vitrine/replication";
 import type { Runtime } from "../runtime/runtime.ts";
 

@@ -2,7 +2,7 @@
  * Sends the ISR changes that leaders propose to the controller. One AlterPartition request covers many partitions, and
  * only one is in flight.
  */
-import type { LogKey } from "@vitrine/log";
+import type { LogKey } from "@vitrine/storage/log";
 import type { AlterPartitionResponse } from "@vitrine/protocol/types";
 import { ApiKey } from "@vitrine/protocol/types";
 import { alterPartitionOutcomes, toAlterPartitionRequest, type ReplicationEffect } from "@vitrine/replication";

@@ -3,7 +3,7 @@
  * up once per request.
  */
 import { Offset, type PartitionIndex, type Uuid } from "@vitrine/core";
-import type { CommitSpan, LogKey } from "@vitrine/log";
+import type { CommitSpan, LogKey } from "@vitrine/storage/log";
 import {
   configOf,
   effectiveBrokerValue,

@@ -1,6 +1,6 @@
 /** The follower side of replication: sends the requests that the fetch plans produce and passes the responses back. */
 import { holdsOf } from "@vitrine/core";
-import type { LogKey } from "@vitrine/log";
+import type { LogKey } from "@vitrine/storage/log";
 import { verifyBatchCrc } from "@vitrine/protocol";
 import { ApiKey, type FetchResponse } from "@vitrine/protocol/types";
 import {

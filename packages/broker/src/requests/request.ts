@@ -2,7 +2,7 @@
  * The handler interface: a handler receives a decoded request and replies exactly once, immediately or later. It is
  * never awaited.
  */
-import type { CompileTopicRegex } from "@vitrine/group-coordinator";
+import type { CompileTopicRegex } from "@vitrine/coordinators/group";
 import type { MetadataImage } from "@vitrine/metadata";
 import type { FetchSessions } from "@vitrine/replication";
 import type { AccessControl } from "../authorization/access-control.ts";

@@ -1,4 +1,4 @@
-import type { Ticket } from "@vitrine/log";
+import type { Ticket } from "@vitrine/storage/log";
 import { expect, test } from "vitest";
 import { Outbox } from "./outbox.ts";
 

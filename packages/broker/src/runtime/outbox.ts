@@ -1,4 +1,4 @@
-import type { Ticket } from "@vitrine/log";
+import type { Ticket } from "@vitrine/storage/log";
 
 /**
  * The disk gate (T5): effects that depend on this turn's writes wait here until their ticket is committed.

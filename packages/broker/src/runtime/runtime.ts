@@ -15,7 +15,7 @@ import type {
   Survey,
   SurveySpec,
   Ticket,
-} from "@vitrine/log";
+} from "@vitrine/storage/log";
 import type { BrokerConfig } from "../config/config.ts";
 import type { Clock, PeerNetwork } from "../ports.ts";
 import type { BrokerSettings } from "../config/settings.ts";

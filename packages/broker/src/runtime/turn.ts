@@ -3,7 +3,7 @@
  * the state machines' timers, submits its writes as one unit, completes parked requests, and releases the effects that
  * no longer wait for the disk.
  */
-import type { LogStore, Ticket } from "@vitrine/log";
+import type { LogStore, Ticket } from "@vitrine/storage/log";
 import { Outbox } from "./outbox.ts";
 import type { Clock, Scheduler } from "../ports.ts";
 import { Purgatory } from "./purgatory.ts";

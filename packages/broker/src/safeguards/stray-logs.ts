@@ -1,6 +1,6 @@
 /** Deletes a log that the metadata does not assign to this broker only on evidence of its removal (DG1 to DG4). */
 import type { Uuid } from "@vitrine/core";
-import { type LogKey, METADATA_LOG, type PartitionLog } from "@vitrine/log";
+import { type LogKey, METADATA_LOG, type PartitionLog } from "@vitrine/storage/log";
 import {
   DELETED_TOPICS_MAX,
   effectiveBrokerValue,

@@ -1,5 +1,5 @@
 /** Applies a session's acknowledgements, and waits until changes are written (SH30 to SH32). */
-import type { AcknowledgementBatch, SharePartitionMachine } from "@vitrine/share-partition";
+import type { AcknowledgementBatch, SharePartitionMachine } from "@vitrine/coordinators/share-partition";
 import { versionOf } from "../handlers/request-version.ts";
 import type { BrokerParts } from "../requests/request.ts";
 import { HostedShare, nowOf, type ShareError } from "./hosted-share.ts";

@@ -1,7 +1,7 @@
 /** Acquires records of several partitions for one request, within its limits (SH20 to SH26). */
 import { holdMemory, MemoryHolds } from "@vitrine/core";
-import type { Batch } from "@vitrine/log";
-import type { AcquiredRange, Acquirer, SharePartitionMachine } from "@vitrine/share-partition";
+import type { Batch } from "@vitrine/storage/log";
+import type { AcquiredRange, Acquirer, SharePartitionMachine } from "@vitrine/coordinators/share-partition";
 import type { Outcome } from "./acknowledgements.ts";
 import { type HostedShare, nowOf } from "./hosted-share.ts";
 import { hideForeignCopies } from "./redriven-copies.ts";

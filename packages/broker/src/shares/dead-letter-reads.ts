@@ -1,9 +1,9 @@
 /** Reads the log batches that contain failed records. */
 import { MemoryHolds, type Offset } from "@vitrine/core";
-import type { Batch } from "@vitrine/log";
+import type { Batch } from "@vitrine/storage/log";
 import type { DeadLetterOmission } from "@vitrine/protocol";
 import type { Partition } from "@vitrine/replication";
-import type { DeadLetter } from "@vitrine/share-partition";
+import type { DeadLetter } from "@vitrine/coordinators/share-partition";
 import type { Runtime } from "../runtime/runtime.ts";
 
 export interface FailedRecords {

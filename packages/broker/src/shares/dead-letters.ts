@@ -7,7 +7,7 @@ import { DEAD_LETTER_TOPIC, effectiveTopicValue, type MetadataImage, type TopicI
 import { buildDeadLetterBatch, type DeadLetterBatch } from "@vitrine/protocol";
 import { ApiKey, newProduceRequest, type ProduceResponse } from "@vitrine/protocol/types";
 import type { Partition } from "@vitrine/replication";
-import type { DeadLetter } from "@vitrine/share-partition";
+import type { DeadLetter } from "@vitrine/coordinators/share-partition";
 import type { AccessControl } from "../authorization/access-control.ts";
 import type { BatchChecks } from "../ports.ts";
 import type { BrokerCalls } from "../requests/broker-calls.ts";

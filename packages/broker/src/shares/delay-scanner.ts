@@ -1,8 +1,8 @@
 /** Finds the records whose producer has delayed them, and reports each once to the state machine (SH50, SH51). */
 import { MemoryHolds } from "@vitrine/core";
-import type { Batch } from "@vitrine/log";
+import type { Batch } from "@vitrine/storage/log";
 import { compressionOf, containsDelayHeader, delaysOf } from "@vitrine/protocol";
-import { type Now, OPEN_RECORDS_MAX, type SharePartitionMachine } from "@vitrine/share-partition";
+import { type Now, OPEN_RECORDS_MAX, type SharePartitionMachine } from "@vitrine/coordinators/share-partition";
 import type { ReadBatch, ShareReader } from "./share-reader.ts";
 
 /** Bounds the work of one turn. */

@@ -16,7 +16,7 @@ import {
   SHARE_VERSION,
   type ShareOffsetReset,
 } from "@vitrine/metadata";
-import type { ShareSettings } from "@vitrine/share-partition";
+import type { ShareSettings } from "@vitrine/coordinators/share-partition";
 import { decodeDeadLetterPrincipal } from "../authorization/dead-letter-principal.ts";
 import type { BrokerConfig } from "../config/config.ts";
 

@@ -2,7 +2,7 @@
 import type { ErrorName } from "@vitrine/core";
 import type { ShareState, ShareStateUpdate } from "@vitrine/protocol/types";
 import type { Partition } from "@vitrine/replication";
-import { type Now, SharePartition, type SharePartitionMachine } from "@vitrine/share-partition";
+import { type Now, SharePartition, type SharePartitionMachine } from "@vitrine/coordinators/share-partition";
 import type { Runtime } from "../runtime/runtime.ts";
 import type { DeadLetterSource } from "./dead-letters.ts";
 import { DelayScanner } from "./delay-scanner.ts";

@@ -1,5 +1,5 @@
 /** The names of a queue's HTTP workers, which join no group. Only the partition leaders see all of them. */
-import type { Now } from "@vitrine/share-partition";
+import type { Now } from "@vitrine/coordinators/share-partition";
 import type { HostedShare } from "./hosted-share.ts";
 import type { ShareRequest, ShareSlot } from "./share-request.ts";
 

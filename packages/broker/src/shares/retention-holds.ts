@@ -12,7 +12,7 @@ import {
   type QueueSkipLag,
 } from "@vitrine/protocol/types";
 import type { Partition } from "@vitrine/replication";
-import { OVERDUE_MS_MAX } from "@vitrine/share-partition";
+import { OVERDUE_MS_MAX } from "@vitrine/coordinators/share-partition";
 import { partitionLogKey } from "../replicas/partitions.ts";
 import type { BrokerCalls } from "../requests/broker-calls.ts";
 import type { Purgatory } from "../runtime/purgatory.ts";

@@ -1,7 +1,7 @@
 /** Reads the log for one share partition, from memory or ahead from disk (SH23, SH24). */
 import { describeNoGoodCopy, type ErrorName, MemoryHolds, Offset } from "@vitrine/core";
-import type { AbortedTransaction, Batch, PartitionLog } from "@vitrine/log";
-import type { LogBatch } from "@vitrine/share-partition";
+import type { AbortedTransaction, Batch, PartitionLog } from "@vitrine/storage/log";
+import type { LogBatch } from "@vitrine/coordinators/share-partition";
 import type { Partition } from "@vitrine/replication";
 import { readErrorFor } from "../repair/read-error.ts";
 import type { Runtime } from "../runtime/runtime.ts";

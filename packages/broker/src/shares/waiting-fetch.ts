@@ -7,7 +7,7 @@ import {
   type ShareFetchResponse,
   type ShareFetchResponsePartitionData,
 } from "@vitrine/protocol/types";
-import type { Acquirer } from "@vitrine/share-partition";
+import type { Acquirer } from "@vitrine/coordinators/share-partition";
 import { joinBatches, piecesOf } from "../log/joined-batches.ts";
 import type { QuotaClient } from "../quotas/client-limits.ts";
 import { isMetered, quotaClient } from "../quotas/request-meter.ts";

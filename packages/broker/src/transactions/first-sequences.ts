@@ -4,7 +4,7 @@
  * have any sequence number, and the retried earlier batch could then never be appended (KAFKA-14402).
  */
 import type { BatchMetadata } from "@vitrine/core";
-import type { LogKey } from "@vitrine/log";
+import type { LogKey } from "@vitrine/storage/log";
 import type { Partition } from "@vitrine/replication";
 
 interface FirstSequence {

@@ -6,7 +6,7 @@
 import { errorFromCode, type ErrorName, type NodeId, type TopicPartition } from "@vitrine/core";
 import type { MetadataImage } from "@vitrine/metadata";
 import { ApiKey, newWriteTxnMarkersRequest, type WriteTxnMarkersResponse } from "@vitrine/protocol/types";
-import type { TransactionEffect } from "@vitrine/transaction-coordinator";
+import type { TransactionEffect } from "@vitrine/coordinators/transaction";
 import type { BrokerCalls } from "../requests/broker-calls.ts";
 import type { BrokerPart } from "../runtime/broker-part.ts";
 import type { Runtime } from "../runtime/runtime.ts";

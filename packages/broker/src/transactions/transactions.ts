@@ -1,6 +1,6 @@
 /** The transactions that this broker coordinates, which are those in the `__transaction_state` partitions it leads. */
 import type { ErrorName, NodeId, PartitionIndex } from "@vitrine/core";
-import { groupPartition as coordinatorPartition } from "@vitrine/group-coordinator";
+import { groupPartition as coordinatorPartition } from "@vitrine/coordinators/group";
 import type { MetadataImage } from "@vitrine/metadata";
 import type { TransactionRecord } from "@vitrine/protocol/types";
 import {
@@ -11,7 +11,7 @@ import {
   type ReplyOf,
   type TransactionEffect,
   type TransactionEvent,
-} from "@vitrine/transaction-coordinator";
+} from "@vitrine/coordinators/transaction";
 import type { ControllerChannel } from "../controller/controller-channel.ts";
 import type { CoordinatedPartition } from "../coordinators/coordinated-partition.ts";
 import { CoordinatorTopic } from "../coordinators/coordinator-topic.ts";

@@ -4,7 +4,7 @@
  * check of an empty set.
  */
 import type { NodeId } from "@vitrine/core";
-import type { CommitSpan } from "@vitrine/log";
+import type { CommitSpan } from "@vitrine/storage/log";
 import type { Partition } from "@vitrine/replication";
 
 /** A stage that the record has reached. Times are monotonic. */

@@ -3,7 +3,7 @@
  * follower path, which is enough to distinguish a slow disk from a slow follower at negligible cost.
  */
 import { type NodeId, WRITE_PARTS } from "@vitrine/core";
-import type { CommitSpan } from "@vitrine/log";
+import type { CommitSpan } from "@vitrine/storage/log";
 import type { Partition, PlannedFetch } from "@vitrine/replication";
 import type { RecordTraces } from "./record-traces.ts";
 import { type StageReading, StageTimes } from "./stage-times.ts";

@@ -1,6 +1,6 @@
 /** The HTTP server of a worker: path and body parsing, and errors as `{"error_code":...,"message":...}`. */
 import { objectOf } from "@vitrine/core";
-import { actingFor } from "@vitrine/engine";
+import { actingFor } from "@vitrine/kafka-client/engine";
 import {
   allowedMethods,
   auditRoutes,

@@ -1,7 +1,7 @@
 /** Earlier releases ignored `consumer.override.group.id` and committed in `connect-NAME`. Those offsets move once. */
 import type { TopicPartition } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
-import { partitionId } from "@vitrine/group-member";
+import type { Engine } from "@vitrine/kafka-client/engine";
+import { partitionId } from "@vitrine/kafka-client/group-member";
 import { Admin, byTopic, type Consumer, fail, failureOf, KafkaError } from "@vitrine/kafka-client";
 
 export async function adoptOffsets(

@@ -2,7 +2,7 @@
  * A Connect worker. It runs its assigned connectors and tasks, and serves requests for all of them. Workers coordinate
  * through the internal topics and their group (CN11).
  */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, Producer } from "@vitrine/kafka-client";
 import type { ConnectorRow, Settings } from "../cluster/connector-table.ts";
 import { statusRecord, topicRecord, type Unit, type UnitStatus } from "../cluster/status-table.ts";

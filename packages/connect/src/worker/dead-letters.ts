@@ -2,7 +2,7 @@
  * The dead letter queue: records that a sink skips are written unchanged, with the error in Kafka's context headers
  * (CN34).
  */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, type Producer } from "@vitrine/kafka-client";
 import type { RawHeader } from "../thread/record-transfer.ts";
 import type { DeadLetter } from "./task-host.ts";

@@ -1,5 +1,5 @@
 /** The partitions that a sink's task has open, each with the id of the topic that its records came from (CN46). */
-import { partitionId } from "@vitrine/group-member";
+import { partitionId } from "@vitrine/kafka-client/group-member";
 import type { TopicPartition } from "../plugin/record.ts";
 import type { TopicIds } from "../thread/thread-calls.ts";
 

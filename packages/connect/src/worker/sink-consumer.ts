@@ -3,8 +3,8 @@
  * immediately, and the previous one can no longer commit.
  */
 import { type TopicPartition, ZERO_UUID } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
-import { partitionId } from "@vitrine/group-member";
+import type { Engine } from "@vitrine/kafka-client/engine";
+import { partitionId } from "@vitrine/kafka-client/group-member";
 import { Consumer, KafkaError, storableTopicId, type TopicPosition } from "@vitrine/kafka-client";
 import type { TopicOffset } from "../plugin/record.ts";
 import type { RawRecord } from "../thread/record-transfer.ts";

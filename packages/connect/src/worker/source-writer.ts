@@ -2,7 +2,7 @@
  * Writes a source's records in order within each partition, and retries until they are written. With a transactional
  * id, each write and its offsets form one transaction (CN37). Records that a leader rejects are reported one by one.
  */
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { type Failure, isRecordFailure, KafkaError, Producer, type ProducerRecord, sleep } from "@vitrine/kafka-client";
 import type { Compression } from "@vitrine/protocol";
 import type { RawRecord } from "../thread/record-transfer.ts";

@@ -2,7 +2,7 @@
  * A compacted topic with state that all workers share. Every worker reads it from the beginning, follows it and writes
  * to it.
  */
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import {
   Admin,
   KafkaError,

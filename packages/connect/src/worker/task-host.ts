@@ -1,5 +1,5 @@
 /** The interface through which a running task uses its worker. */
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import type { ProducerRecord, TopicSpec } from "@vitrine/kafka-client";
 import type { Settings } from "../cluster/connector-table.ts";
 import type { Progress } from "../cluster/status-table.ts";

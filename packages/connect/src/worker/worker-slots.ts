@@ -1,5 +1,5 @@
 /** This worker's slots: the partitions of the offsets topic that the worker group assigns to it (CN11, CN12). */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, Consumer, LATEST } from "@vitrine/kafka-client";
 import type { Slots } from "../cluster/units.ts";
 

@@ -1,5 +1,5 @@
 /** The three internal topics that workers share, and the state read from them. */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import type { Producer, ProducerRecord } from "@vitrine/kafka-client";
 import { ConnectorTable, type Restart } from "../cluster/connector-table.ts";
 import { OffsetTable } from "../cluster/offset-table.ts";

@@ -1,7 +1,7 @@
 /** The settings of a mirror's source and target clusters, and the connections to them. */
 import { type ConfigOf, type SettingDefs, unsupportedSetting } from "@vitrine/connect/plugin";
 import { ownValue } from "@vitrine/core";
-import type { KafkaEngine } from "@vitrine/engine-kafka";
+import type { KafkaEngine } from "@vitrine/kafka-client/network-engine";
 import { RetriableError } from "../retriable-error.ts";
 
 const TLS = { importance: "low" } as const;
@@ -221,7 +221,7 @@ function addressOf(text: string): { readonly host: string; readonly port: number
 
 /** Resolves once the cluster responds. */
 export async function openCluster(end: End | "signal", config: object): Promise<KafkaEngine> {
-  const { clientPropertiesOf, openKafkaEngine } = await import("@vitrine/engine-kafka");
+  const { clientPropertiesOf, openKafkaEngine } = await import("@vitrine/kafka-client/network-engine");
   const value = (name: string) =>
     ownValue(config as Readonly<Record<string, unknown>>, `${end}.cluster.${name}`) ?? null;
   const servers = value("bootstrap.servers") as readonly string[];

@@ -1,6 +1,6 @@
 import type { SourceContext, SourceRecord, SourceTask } from "@vitrine/connect/plugin";
-import type { Engine } from "@vitrine/engine";
-import type { KafkaEngine } from "@vitrine/engine-kafka";
+import type { Engine } from "@vitrine/kafka-client/engine";
+import type { KafkaEngine } from "@vitrine/kafka-client/network-engine";
 import { Admin, type Committed, KafkaError, openRecordTail, type RecordTail } from "@vitrine/kafka-client";
 import { pause } from "../pause.ts";
 import { RetriableError } from "../retriable-error.ts";

@@ -1,6 +1,6 @@
 /** Consumes partitions of the source cluster, and records the offsets of the copies. */
 import type { Position, SourceContext, SourceRecord, SourceTask, WrittenRecord } from "@vitrine/connect/plugin";
-import type { KafkaEngine } from "@vitrine/engine-kafka";
+import type { KafkaEngine } from "@vitrine/kafka-client/network-engine";
 import { Consumer, type ConsumerBatch, KafkaError, type LogRecord } from "@vitrine/kafka-client";
 import { pause } from "../pause.ts";
 import { RetriableError } from "../retriable-error.ts";

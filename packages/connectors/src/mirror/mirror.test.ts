@@ -1,5 +1,5 @@
 import { parseSettings } from "@vitrine/connect";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { Consumer } from "@vitrine/kafka-client";
 import { expect, test } from "vitest";
 import { documented } from "../../test/documented.ts";

@@ -1,6 +1,6 @@
 /** Selects the topics to replicate, and assigns them to tasks. */
 import type { PlanContext, TaskConfig } from "@vitrine/connect/plugin";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { matcher } from "../name-patterns.ts";
 import { RetriableError } from "../retriable-error.ts";
 import { namesOf, openCluster } from "./clusters.ts";

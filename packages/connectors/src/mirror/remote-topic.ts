@@ -2,7 +2,7 @@
  * A replicated topic has the partitions and settings of its source topic, which preserves key partitioning and record
  * order.
  */
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { Admin } from "@vitrine/kafka-client";
 
 /** Creates the topic if it is missing, and adds partitions to match the source. */

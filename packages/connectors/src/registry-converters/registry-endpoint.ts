@@ -13,7 +13,7 @@ export interface RegistryEndpoint {
 export async function endpointOf(url: string, { headers, ssl }: RegistryAddress): Promise<RegistryEndpoint> {
   const own = ownRegistryAt(url);
   if (own === null && (ssl.size === 0 || !url.startsWith("https:"))) return { url, headers, fetch };
-  const { nodeAuthorization, nodeTlsOptions, tlsFetch } = await import("@vitrine/authentication");
+  const { nodeAuthorization, nodeTlsOptions, tlsFetch } = await import("@vitrine/security/authentication");
   if (own !== null)
     return {
       url: own.url,
@@ -21,7 +21,7 @@ export async function endpointOf(url: string, { headers, ssl }: RegistryAddress)
       headers: { Authorization: nodeAuthorization(own.secret), ...headers },
       fetch: own.ca === null ? fetch : tlsFetch(nodeTlsOptions({ ca: own.ca })),
     };
-  const { clientPropertiesOf } = await import("@vitrine/engine-kafka");
+  const { clientPropertiesOf } = await import("@vitrine/kafka-client/network-engine");
   const properties = clientPropertiesOf(
     new Map([["security.protocol", "SSL"], ["ssl.truststore.type", "PEM"], ...ssl]),
   );

@@ -1,6 +1,6 @@
 /** Derives what a caller may see of cached state from its permissions. */
 import { type AclOperation, type AclResourceType, CLUSTER_RESOURCE, principalKey } from "@vitrine/core";
-import type { ResourceType, Visibility, VisibilitySource } from "@vitrine/engine";
+import type { ResourceType, Visibility, VisibilitySource } from "@vitrine/kafka-client/engine";
 import type { Identity } from "@vitrine/http-server";
 import { type Permissions, UNRESTRICTED } from "@vitrine/security";
 

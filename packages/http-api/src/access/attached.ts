@@ -1,4 +1,4 @@
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { rejectAs, rejectRequest } from "@vitrine/operations";
 
 /** Rejects a Vitrine-only feature with 501 on an attached cluster. `what` starts the error message. */

@@ -1,6 +1,6 @@
 /** Gives each request the handles that are bound to its principal. Routes reach the cluster only through these. */
 import { NODE_PRINCIPAL, principalText } from "@vitrine/core";
-import type { Caller, Cluster, Engine } from "@vitrine/engine";
+import type { Caller, Cluster, Engine } from "@vitrine/kafka-client/engine";
 import { actorOf, type Identity } from "@vitrine/http-server";
 import { Admin } from "@vitrine/kafka-client";
 import type { FastifyInstance, FastifyRequest } from "fastify";

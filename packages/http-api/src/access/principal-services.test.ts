@@ -1,4 +1,4 @@
-import { sharedCluster } from "@vitrine/engine";
+import { sharedCluster } from "@vitrine/kafka-client/engine";
 import { expect, test } from "vitest";
 import { MemoryEngine } from "../../test/memory-engine.ts";
 import { memberLimit } from "../groups/member-sessions.ts";

@@ -1,6 +1,6 @@
 /** The stateful services that a principal's requests share. Different principals share none of them. */
 import { principalKey } from "@vitrine/core";
-import type { Caller, Cluster, Engine } from "@vitrine/engine";
+import type { Caller, Cluster, Engine } from "@vitrine/kafka-client/engine";
 import { Admin, BufferBudget, Producer } from "@vitrine/kafka-client";
 import { CommittedTimes, Reassignments } from "@vitrine/operations";
 import { Queues } from "@vitrine/queues";

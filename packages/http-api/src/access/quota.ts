@@ -3,7 +3,7 @@
  * a longer one is reported as 429. The headers and problem type follow draft-ietf-httpapi-ratelimit-headers.
  */
 import { kafkaProblem } from "@vitrine/api";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import type { FastifyReply } from "fastify";
 import { QUOTA_WAIT_MS_MAX } from "@vitrine/kafka-client";
 import { throwProblem } from "@vitrine/operations";

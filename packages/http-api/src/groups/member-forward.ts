@@ -3,7 +3,7 @@
  * forwarded at most once.
  */
 import { httpProblem, kafkaProblem } from "@vitrine/api";
-import type { BrokerInfo, Engine } from "@vitrine/engine";
+import type { BrokerInfo, Engine } from "@vitrine/kafka-client/engine";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { ProblemError } from "@vitrine/operations";
 import { NoResponseError, proxyRequest } from "../http/proxy.ts";

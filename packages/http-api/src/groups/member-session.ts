@@ -6,8 +6,8 @@
 import { setImmediate } from "node:timers/promises";
 import type { JoinGroupBody, MemberReply, OffsetsByTopic, Problem } from "@vitrine/api";
 import type { ErrorName, TopicPartition } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
-import { partitionId } from "@vitrine/group-member";
+import type { Engine } from "@vitrine/kafka-client/engine";
+import { partitionId } from "@vitrine/kafka-client/group-member";
 import { denialOf, type Identity } from "@vitrine/http-server";
 import {
   byTopic,

@@ -5,7 +5,7 @@
 import { randomBytes } from "node:crypto";
 import type { JoinGroupBody } from "@vitrine/api";
 import { ownValue, type TopicPartition } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, fail } from "@vitrine/kafka-client";
 import { waitAtMost } from "@vitrine/operations";
 import { SharedLimit } from "../access/shared-limit.ts";

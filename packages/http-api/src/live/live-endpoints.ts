@@ -1,8 +1,8 @@
 import type { Principal } from "@vitrine/core";
 import type { FastifyRequest } from "fastify";
 import { registerLiveRoutes } from "./live-sse.ts";
-import type { LiveSource } from "@vitrine/live";
-import { LiveViews, ViewHub } from "@vitrine/live";
+import type { LiveSource } from "@vitrine/http-api/live-state";
+import { LiveViews, ViewHub } from "@vitrine/http-api/live-state";
 import type { HttpExtension } from "../options.ts";
 import { type LiveEndpointsOptions, serveWebSocket } from "./ws.ts";
 import { PastViews } from "../past/past-views.ts";

@@ -5,14 +5,14 @@
  */
 import { describeEvent, parseView, type Problem, type ViewSpec } from "@vitrine/api";
 import { ownValue } from "@vitrine/core";
-import type { PastCluster } from "@vitrine/engine";
+import type { PastCluster } from "@vitrine/kafka-client/engine";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import { watchAccess } from "../access/access-watch.ts";
 import { SharedLimit } from "../access/shared-limit.ts";
 import { toProblem } from "../errors/to-problem.ts";
-import type { LiveViews, RingEntry } from "@vitrine/live";
-import { snapBody, type ViewMessage, type ViewSink, viewQuery } from "@vitrine/live";
+import type { LiveViews, RingEntry } from "@vitrine/http-api/live-state";
+import { snapBody, type ViewMessage, type ViewSink, viewQuery } from "@vitrine/http-api/live-state";
 import { ProblemError, throwProblem } from "@vitrine/operations";
 import { afterCatchingUp, needsMetadata } from "../access/catching-up.ts";
 import { negotiate } from "../http/negotiation.ts";

@@ -1,5 +1,5 @@
 /** Cluster, lag and queue metrics for a server without a Kafka user of its own: they are collected as the caller. */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { type OpenMetricsContentType, Registry } from "prom-client";
 import type { HttpContext } from "../options.ts";
 import { lagGauges } from "./lag-metrics.ts";

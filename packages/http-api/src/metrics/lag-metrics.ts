@@ -1,5 +1,5 @@
 /** Consumer lag gauges for /metrics. */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { CommittedTimes, surveyLag } from "@vitrine/operations";
 import type { HttpContext } from "../options.ts";
 import { surveyMetrics } from "./survey-metrics.ts";

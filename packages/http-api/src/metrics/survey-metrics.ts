@@ -1,5 +1,5 @@
 /** Metrics that need requests to the brokers. They are collected when a scrape arrives, and scrapes share the work. */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { LAG_SURVEY_LIMITS, type SurveyOptions } from "@vitrine/operations";
 import { Counter, Gauge } from "prom-client";
 import { isCatchingUp } from "../access/catching-up.ts";

@@ -1,6 +1,6 @@
 /** `?at=`: serves a past state of the cluster instead of the current one. */
 import { httpProblem } from "@vitrine/api";
-import type { ClusterHistory, HistoryPoint, Engine, PastCluster, TopicInfo } from "@vitrine/engine";
+import type { ClusterHistory, HistoryPoint, Engine, PastCluster, TopicInfo } from "@vitrine/kafka-client/engine";
 import Type from "typebox";
 import { checkName, findTopic } from "@vitrine/kafka-client";
 import { throwProblem, rejectAs, rejectRequest } from "@vitrine/operations";

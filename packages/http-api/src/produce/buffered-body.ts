@@ -3,7 +3,7 @@
  * response identifies the invalid records.
  */
 import type { Problem, ProducedRange } from "@vitrine/api";
-import type { TopicInfo } from "@vitrine/engine";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { partitionOfKey } from "@vitrine/protocol";
 import type { FastifyReply } from "fastify";
 import type { Envelope } from "../body/envelope.ts";

@@ -1,7 +1,7 @@
 /**
  * Produces one streamed body to a topic, tracking what has been read and what is in flight, and applying backpressure.
  */
-import type { TopicInfo } from "@vitrine/engine";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import type { FastifyRequest } from "fastify";
 import { httpProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";

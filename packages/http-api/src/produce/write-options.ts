@@ -1,5 +1,5 @@
 /** Query parameters of the produce routes, and partition selection. */
-import type { TopicInfo } from "@vitrine/engine";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { DELAY_HEADER, QUEUE_LIMITS } from "@vitrine/protocol/types";
 import Type from "typebox";
 import type { Static } from "typebox";

@@ -4,7 +4,7 @@
  */
 import { createHash } from "node:crypto";
 import type { FastifyInstance, FastifyReply } from "fastify";
-import type { TopicInfo } from "@vitrine/engine";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import type { DecodedRecord } from "../schemas/decoded-records.ts";
 import type { ReadOptions } from "./read-options.ts";
 import type { ReadResult } from "./read-records.ts";

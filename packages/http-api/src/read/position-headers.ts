@@ -5,7 +5,7 @@
  */
 import { formatCursor } from "@vitrine/api";
 import { objectOf } from "@vitrine/core";
-import type { TopicInfo } from "@vitrine/engine";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { encodeCompactCursor } from "./compact-cursor.ts";
 import type { ReadResult } from "./read-records.ts";
 

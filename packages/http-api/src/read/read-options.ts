@@ -1,7 +1,7 @@
 /** Query parameters of the read routes, and their interpretation. */
 import { isInTopic } from "@vitrine/core";
 import { parseCursor } from "@vitrine/api";
-import type { TopicInfo } from "@vitrine/engine";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { fail, noPartition } from "@vitrine/kafka-client";

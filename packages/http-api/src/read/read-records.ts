@@ -5,7 +5,7 @@
 import { offsetOutOfRange } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
 import type { ErrorName, Position } from "@vitrine/core";
-import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";
+import type { CallFailure, Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import {
   Admin,
   earlierPositions,

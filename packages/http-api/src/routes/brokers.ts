@@ -3,7 +3,7 @@ import type { FastifyInstance } from "fastify";
 import { BrokerList, BrokerSummary, ClusterReply } from "@vitrine/api";
 import type { ProcessRow } from "@vitrine/api";
 import { CLUSTER_COLOUR, CLUSTER_NAME } from "@vitrine/core";
-import type { BrokerInfo, Engine } from "@vitrine/engine";
+import type { BrokerInfo, Engine } from "@vitrine/kafka-client/engine";
 import { rejectAs } from "@vitrine/operations";
 import Type from "typebox";
 import { VISIBLE_TOPICS } from "../access/permissions.ts";

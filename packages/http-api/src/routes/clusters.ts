@@ -1,7 +1,7 @@
 /** GET /clusters: the clusters that this server serves, with their state and path. */
 import { type ServedCluster, ServedClusterList } from "@vitrine/api";
 import { CLUSTER_COLOUR, CLUSTER_NAME } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { rejectRequest } from "@vitrine/operations";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";

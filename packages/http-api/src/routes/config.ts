@@ -4,7 +4,7 @@
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { type ConfigEntry, ConfigList, PatchConfigBody, WouldChangeConfig } from "@vitrine/api";
-import type { TopicInfo } from "@vitrine/engine";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import Type from "typebox";
 import { Admin, findTopic } from "@vitrine/kafka-client";
 import { alterTopicConfig, configEntries, rejectRequest, withSideEffects, wouldDelete } from "@vitrine/operations";

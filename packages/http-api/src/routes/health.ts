@@ -1,6 +1,6 @@
 /** Liveness, readiness and metrics endpoints. They are cheap and never cached. */
 import { describeDiskFault } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import Type from "typebox";
 import { isCatchingUp } from "../access/catching-up.ts";

@@ -1,6 +1,6 @@
 /** Reads one record by offset, as an envelope or as its original value. */
 import { offsetOutOfRange, ReadReply } from "@vitrine/api";
-import type { TopicInfo } from "@vitrine/engine";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { findTopic, startPositions, type LogRecord } from "@vitrine/kafka-client";
 import type { FastifyInstance, FastifyReply } from "fastify";
 import Type from "typebox";

@@ -6,7 +6,7 @@ import { PROCESS_CONTROL } from "@vitrine/http-server";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { PROCESS_ACTIONS, ProcessReply, httpProblem, preflight } from "@vitrine/api";
 import type { PreflightNode, PreflightReport, PreflightTopic, ProcessRow, ProcessAction } from "@vitrine/api";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { afterCatchingUp } from "../access/catching-up.ts";

@@ -1,5 +1,5 @@
 /** Routes for partition reassignment and preferred leader election. */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import type { FastifyInstance } from "fastify";
 import {
   CancelledReassignments,

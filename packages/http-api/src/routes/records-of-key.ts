@@ -1,7 +1,7 @@
 /** GET .../records?key=K: the records of one key, paginated. The search route returns the same records as a stream. */
 import type { FastifyReply } from "fastify";
 import { formatCursor } from "@vitrine/api";
-import type { TopicInfo } from "@vitrine/engine";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { fail, unreadable } from "@vitrine/kafka-client";

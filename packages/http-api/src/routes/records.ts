@@ -1,7 +1,7 @@
 /** Read routes: GET .../records (envelopes) and .../values (bare values), as bounded reads, long polls and tails. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { formatCursor, ReadReply, strictObject } from "@vitrine/api";
-import type { TopicInfo } from "@vitrine/engine";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { throwProblem } from "@vitrine/operations";
 import Type from "typebox";
 import { keyFilterDenial } from "../access/key-limit.ts";

@@ -1,7 +1,7 @@
 /** GET /topics/{topic}/search: streams the records that match a filter as they are found, with progress lines. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { formatCursor, kafkaProblem, strictObject } from "@vitrine/api";
-import type { TopicInfo } from "@vitrine/engine";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { onTopic } from "../access/permissions.ts";

@@ -3,7 +3,7 @@ import type { FastifyInstance } from "fastify";
 import { CreateTopicBody, LeaderEpochsList, PatchTopicBody, TopicDetail, TopicList } from "@vitrine/api";
 import type { PartitionDetail, TopicSummary } from "@vitrine/api";
 import { isInternalTopic } from "@vitrine/core";
-import type { TopicInfo } from "@vitrine/engine";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import Type from "typebox";
 import { Admin, checkName, findTopic, unknownTopic } from "@vitrine/kafka-client";
 import { leaderEpochs, logBounds, putTopic, rejectAs, withSideEffects } from "@vitrine/operations";

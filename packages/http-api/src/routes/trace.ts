@@ -1,7 +1,7 @@
 /** GET /topics/{topic}/partitions/{partition}/trace: traces the next record through each stage. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { httpProblem } from "@vitrine/api";
-import type { PartitionInfo, TopicInfo } from "@vitrine/engine";
+import type { PartitionInfo, TopicInfo } from "@vitrine/kafka-client/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
 import { fail, unreadable, noPartition, findTopic } from "@vitrine/kafka-client";

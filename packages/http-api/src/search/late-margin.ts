@@ -1,6 +1,6 @@
 /** Producers set timestamps, so a record before `until` may follow a later one: a search reads a margin past it. */
 import type { Position } from "@vitrine/core";
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { fetchFromLeader } from "@vitrine/kafka-client";
 import type { OffsetRange } from "@vitrine/operations";
 

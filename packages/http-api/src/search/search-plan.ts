@@ -9,7 +9,7 @@ import {
   requiredKey,
   unquoteJson,
 } from "@vitrine/api";
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { hashOfKeyText } from "@vitrine/protocol";
 import { fail, startPositions, noPartition } from "@vitrine/kafka-client";
 import { durationMs } from "../http/parse-date.ts";

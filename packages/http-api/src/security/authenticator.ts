@@ -2,7 +2,12 @@
 import { hash } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
 import type { SignInMethod } from "@vitrine/api";
-import { admitsGroups, type JwtResult, type JwtValidator, principalOfNodeAuthorization } from "@vitrine/authentication";
+import {
+  admitsGroups,
+  type JwtResult,
+  type JwtValidator,
+  principalOfNodeAuthorization,
+} from "@vitrine/security/authentication";
 import {
   ANONYMOUS,
   canonicalAddress,

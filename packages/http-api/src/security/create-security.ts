@@ -1,6 +1,6 @@
 /** Assembles the `ApiSecurity` of a server. */
 import { httpProblem } from "@vitrine/api";
-import { nodeAuthorization, principalOfNodeAuthorization } from "@vitrine/authentication";
+import { nodeAuthorization, principalOfNodeAuthorization } from "@vitrine/security/authentication";
 import { ANONYMOUS, INTERNAL_SERVER_NAME, isNode, type Principal, principalText } from "@vitrine/core";
 import {
   type Authentication,

@@ -1,6 +1,6 @@
 /** Validates an identity provider's bearer tokens, with a cache and a limit on concurrent checks. */
 import { hash } from "node:crypto";
-import type { JwtResult, JwtValidator } from "@vitrine/authentication";
+import type { JwtResult, JwtValidator } from "@vitrine/security/authentication";
 
 /** Short, so that a withdrawn signing key takes effect. */
 const CACHE_MS = 60_000;

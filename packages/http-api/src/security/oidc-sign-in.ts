@@ -3,8 +3,8 @@
  * signed cookie, so anonymous callers use no memory.
  */
 import type { IncomingHttpHeaders } from "node:http";
-import { type Expiring, signClaims, verifyClaims } from "@vitrine/authentication";
-import { checkClaims, claimAt, type ClaimResult, type ClaimRules, type Claims } from "@vitrine/authentication";
+import { type Expiring, signClaims, verifyClaims } from "@vitrine/security/authentication";
+import { checkClaims, claimAt, type ClaimResult, type ClaimRules, type Claims } from "@vitrine/security/authentication";
 import type { ClientAuth, Configuration } from "openid-client";
 import { Cookie, type CookieSite } from "./cookies.ts";
 

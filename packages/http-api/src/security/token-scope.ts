@@ -1,6 +1,6 @@
 /** Works out the scope of a new token from the request and from its creator's permissions (HA11). */
 import type { CreatePageTokenBody } from "@vitrine/api";
-import { packScope } from "@vitrine/authentication";
+import { packScope } from "@vitrine/security/authentication";
 import type { AclOperation, AclResourceType, Grant } from "@vitrine/core";
 import { denialOf, type Identity } from "@vitrine/http-server";
 import { throwProblem, rejectRequest } from "@vitrine/operations";

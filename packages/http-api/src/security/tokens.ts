@@ -7,7 +7,7 @@ import {
   signClaims,
   unpackScope,
   verifyClaims,
-} from "@vitrine/authentication";
+} from "@vitrine/security/authentication";
 import type { ApiToken, Grant, SsoClaims } from "@vitrine/core";
 import type { KeyLimit } from "../access/key-limit.ts";
 import type { Accounts, Login } from "./accounts.ts";

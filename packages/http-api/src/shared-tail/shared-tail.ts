@@ -1,5 +1,5 @@
 /** The readers of one topic at one isolation level. It starts their feed, and admits them to it in rounds (TL4). */
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { KafkaError, startPositions, type TailStart } from "@vitrine/kafka-client";
 import { backfill } from "./backfill.ts";
 import type { CursorOptions, Positions, SharedCursor } from "./state/tail-state.ts";

@@ -1,6 +1,6 @@
 /** The consumer that fills a topic's shared buffers. It stops at anything that is not simply more records (TL8). */
 import type { Position } from "@vitrine/core";
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { Consumer, KafkaError, type TailOptions } from "@vitrine/kafka-client";
 import { Latch } from "../latch.ts";
 import type { PartitionBuffer } from "./state/partition-buffer.ts";

@@ -1,5 +1,5 @@
 /** One reader's access to a shared tail: the checks that a broker would make on its fetches, and its cursor. */
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import type { Identity } from "@vitrine/http-server";
 import { earlierPositions, startPositions, type TailEvent } from "@vitrine/kafka-client";
 import type { TailOptions, TailStart } from "@vitrine/kafka-client";

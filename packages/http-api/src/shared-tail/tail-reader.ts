@@ -3,7 +3,7 @@
  * consumer (TL6). With keys, a `records` event may be empty, and then only reports progress.
  */
 import type { Uuid } from "@vitrine/core";
-import type { TopicInfo } from "@vitrine/engine";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { findTailTopic, RecordTail, type TailEvent, type TailOptions, type TailStart } from "@vitrine/kafka-client";
 import type { LogBounds } from "./shared-tail.ts";
 import { type Positions, selected } from "./state/tail-state.ts";

@@ -1,6 +1,6 @@
 /** Checks the writes of a `produce` frame and assigns their records to partitions (WP1, WP6). */
 import type { Problem, ProducedRange, ProduceFrame } from "@vitrine/api";
-import type { TopicInfo } from "@vitrine/engine";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import type { Identity } from "@vitrine/http-server";
 import { fail, noPartition, type ProduceOutcome, recordCheck } from "@vitrine/kafka-client";
 import { throwProblem, rejectRequest } from "@vitrine/operations";

@@ -1,5 +1,5 @@
 /** Reads status topics on request. Nothing runs between requests. */
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { fail, fetchFromLeader, isBatchError, retry, startPositions, unreadable } from "@vitrine/kafka-client";
 import { type InstanceReports, ReportHistory } from "./report-history.ts";
 

@@ -3,7 +3,7 @@
  * resubscribe after a reconnect, but not after an error.
  */
 import { type ClientFrame, parseView, type SubId } from "@vitrine/api";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { isCatchingUp, needsMetadata } from "../access/catching-up.ts";
 
 export const DEFERRED_FRAMES_MAX = 1_000;

@@ -5,8 +5,8 @@
  */
 import type { TopicPartition } from "@vitrine/core";
 import { kafkaProblem, type Problem, type SubGroupFrame } from "@vitrine/api";
-import type { Engine } from "@vitrine/engine";
-import { partitionId } from "@vitrine/group-member";
+import type { Engine } from "@vitrine/kafka-client/engine";
+import { partitionId } from "@vitrine/kafka-client/group-member";
 import { Consumer, type Failure, KafkaError, type OffsetToCommit, type TopicPosition } from "@vitrine/kafka-client";
 import { toProblem } from "../errors/to-problem.ts";
 

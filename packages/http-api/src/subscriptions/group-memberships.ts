@@ -4,7 +4,7 @@
  */
 import type { SubGroupFrame } from "@vitrine/api";
 import { type Principal, principalText } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { waitAtMost } from "@vitrine/operations";
 import type { SharedLimit } from "../access/shared-limit.ts";
 import { GroupMembership } from "./group-membership.ts";

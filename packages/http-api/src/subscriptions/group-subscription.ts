@@ -4,7 +4,7 @@
  */
 import { type AckFrame, formatCursor, parseCursor, type Problem, type SubGroupFrame } from "@vitrine/api";
 import { objectOf, ownValue, type TopicPartition } from "@vitrine/core";
-import { partitionId } from "@vitrine/group-member";
+import { partitionId } from "@vitrine/kafka-client/group-member";
 import { groupFailure, byTopic } from "@vitrine/kafka-client";
 import type { OffsetToCommit, TopicPosition } from "@vitrine/kafka-client";
 import { problemOf, throwProblem } from "@vitrine/operations";

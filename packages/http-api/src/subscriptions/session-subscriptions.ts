@@ -15,11 +15,11 @@ import {
   type SubViewFrame,
   WS_LIMITS,
 } from "@vitrine/api";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import type { Identity } from "@vitrine/http-server";
 import { toProblem } from "../errors/to-problem.ts";
 import { readOnlyProblem } from "../access/read-only.ts";
-import type { LiveViews, ViewMessage, ViewSubscription } from "@vitrine/live";
+import type { LiveViews, ViewMessage, ViewSubscription } from "@vitrine/http-api/live-state";
 import type { RequestContext } from "../options.ts";
 import { frameDenial } from "./frame-permissions.ts";
 import type { GroupMemberships } from "./group-memberships.ts";

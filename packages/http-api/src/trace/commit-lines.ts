@@ -1,6 +1,6 @@
 /** Only a group's coordinator sees its commits, so the trace subscribes to commits on every other broker. */
 import type { ClientRequest, IncomingMessage, RequestOptions } from "node:http";
-import type { BrokerInfo, Engine } from "@vitrine/engine";
+import type { BrokerInfo, Engine } from "@vitrine/kafka-client/engine";
 import { RecordSplitter } from "@vitrine/formats/lines";
 import { HOP } from "../groups/member-forward.ts";
 import type { RecordMark } from "./record-follower.ts";

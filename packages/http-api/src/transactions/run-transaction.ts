@@ -3,7 +3,7 @@
  * rejected, the transaction is aborted and consumers with `isolation=committed` never see it.
  */
 import { httpProblem, type Problem } from "@vitrine/api";
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import type { AddressedEnvelope } from "../body/envelope.ts";
 import {
   Admin,

@@ -3,7 +3,7 @@
  * response immediately.
  */
 import type { RunTransactionReply } from "@vitrine/api";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, LATEST, pollUntil } from "@vitrine/kafka-client";
 
 /** Another producer's open transaction may hold back the last stable offset for much longer than this. */

@@ -1,6 +1,6 @@
 /** Lists, creates and deletes ACLs. */
 import { type Acl, aclCodes, type AclFilter, aclFilterCodes, aclOfCodes, aclText } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { ApiKey } from "@vitrine/protocol/types";
 import { anyBroker, brokerCall, check, controllerCall } from "../requests/admin-call.ts";
 

@@ -1,5 +1,5 @@
 import { errorCode } from "@vitrine/core";
-import type { CallResult, Engine } from "@vitrine/engine";
+import type { CallResult, Engine } from "@vitrine/kafka-client/engine";
 import { expect, test } from "vitest";
 import { Admin } from "./admin.ts";
 

@@ -3,7 +3,7 @@
  * then throw a `KafkaError`. Those marked "best effort" send one request per broker and omit what got no response.
  */
 import type { Acl, AclFilter, NodeId, TopicPartition, Uuid } from "@vitrine/core";
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { awaitMetadata, type ChangeOptions } from "../requests/admin-call.ts";
 import { fail } from "../failure.ts";
 import type { OffsetToCommit } from "../groups/commit-offsets.ts";

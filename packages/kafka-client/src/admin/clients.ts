@@ -1,5 +1,5 @@
 /** Lists and changes client quotas and SCRAM credentials. */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import {
   ApiKey,
   type DescribeClientQuotasResponse,

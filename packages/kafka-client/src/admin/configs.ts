@@ -1,6 +1,6 @@
 /** Describes and changes the configs of topics, brokers and other resources. */
 import { type ConfigDef, isCanonicalFormOf, type NodeId } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import {
   ApiKey,
   type DescribeConfigsResponse,

@@ -1,4 +1,4 @@
-import type { BrokerInfo, Engine, TopicInfo } from "@vitrine/engine";
+import type { BrokerInfo, Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { expect, test } from "vitest";
 import { listAtCoordinators, unavailableCoordinators } from "./coordinators.ts";
 

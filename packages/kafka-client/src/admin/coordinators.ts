@@ -1,6 +1,6 @@
 /** Requests that go to all coordinators: each broker lists and describes only what it coordinates. */
 import type { NodeId } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 
 export const LIST_MS = 3_000;
 /** Ids per describe request. */

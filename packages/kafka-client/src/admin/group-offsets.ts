@@ -1,6 +1,6 @@
 /** Changes a group's committed offsets from outside the group. */
 import { errorFromCode, ownValue } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { ApiKey, newOffsetCommitRequest, newOffsetDeleteRequest } from "@vitrine/protocol/types";
 import { Attempts } from "../requests/attempts.ts";
 import { fail } from "../failure.ts";

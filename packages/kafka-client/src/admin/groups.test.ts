@@ -1,5 +1,5 @@
 import { errorCode, type ErrorName } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { ApiKey } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import { findGroup } from "./groups.ts";

@@ -1,7 +1,7 @@
 /** Lists, describes and deletes groups of the classic protocol and of the consumer protocol (KIP-848). */
 import { errorFromCode, type NodeId, objectOf } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
-import { readAssignment, readSubscription } from "@vitrine/group-member";
+import type { Engine } from "@vitrine/kafka-client/engine";
+import { readAssignment, readSubscription } from "@vitrine/kafka-client/group-member";
 import {
   ApiKey,
   type ConsumerGroupDescribeResponseAssignment,

@@ -1,6 +1,6 @@
 /** Requests about partition logs: their start, epochs and size, and Vitrine's extensions of ListOffsets. */
 import { errorFromCode, type ErrorName, type NodeId, type TopicPartition } from "@vitrine/core";
-import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";
+import type { CallFailure, Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import {
   ACCEPT_LOSS_TAG,
   ApiKey,

@@ -1,6 +1,6 @@
 /** Controller requests about replicas: leader election (KIP-460), reassignment (KIP-455) and the quorum (KIP-595). */
 import { errorFromCode, type NodeId, partitionKey, type TopicPartition } from "@vitrine/core";
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import {
   ApiKey,
   type DescribeQuorumResponse,

@@ -1,6 +1,6 @@
 /** Describes share groups (KIP-932), and reads and sets their start offsets. */
 import { errorFromCode, type ErrorName, type NodeId, objectOf, type Uuid } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import {
   ApiKey,
   type DescribeShareGroupOffsetsResponse,

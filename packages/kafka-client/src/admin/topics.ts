@@ -1,6 +1,6 @@
 /** Creates, extends and deletes topics. Each change returns once this process's metadata shows it. */
 import { errorFromCode, errorInfo, type ErrorName, type Uuid, ZERO_UUID } from "@vitrine/core";
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import {
   ApiKey,
   newCreatePartitionsRequest,

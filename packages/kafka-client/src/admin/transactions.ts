@@ -1,6 +1,6 @@
 /** Inspects and aborts the transactions of other producers (KIP-664). */
 import { errorFromCode, type NodeId, partitionKey, type TopicPartition } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import {
   ApiKey,
   type DescribeProducersResponseProducerState,

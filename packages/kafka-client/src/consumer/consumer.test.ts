@@ -1,5 +1,5 @@
 /** Timing that a real cluster cannot reproduce on demand. Everything else is in `e2e/client-contract/`. */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { afterEach, expect, test, vi } from "vitest";
 import { Consumer } from "./consumer.ts";
 

@@ -8,7 +8,7 @@ import {
   type Position,
   type TopicPartition,
 } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import type { RecordBytes } from "@vitrine/protocol";
 import { alterOffsets } from "../admin/group-offsets.ts";
 import { sleep } from "../backoff.ts";

@@ -1,6 +1,6 @@
 /** Sends the Fetch and ListOffsets requests that a consumer's partitions need: at most one of each per leader. */
 import { type ErrorName, type NodeId, partitionKey, type Position, type TopicPartition } from "@vitrine/core";
-import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";
+import type { CallFailure, Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { fetchTopicsFromLeader, type PartitionChunk } from "../read/fetch-leader.ts";
 import { EARLIEST, LATEST } from "../read/list-offsets.ts";
 import { offsetsOfLeader } from "../read/offsets-of-leader.ts";

@@ -1,7 +1,7 @@
 /** Applies a group member's rebalances to the consumer's assignment, and runs the application's callbacks. */
 import type { ErrorName, TopicPartition } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
-import { ASSIGNOR_NAMES } from "@vitrine/group-member";
+import type { Engine } from "@vitrine/kafka-client/engine";
+import { ASSIGNOR_NAMES } from "@vitrine/kafka-client/group-member";
 import { MemberDriver } from "../groups/member-driver.ts";
 import type { ConsumerOptions, RebalanceListener } from "./options.ts";
 import type { ConsumerState } from "./state/consumer-state.ts";

@@ -1,6 +1,6 @@
 /** The settings and callbacks of a `Consumer`. */
 import type { ErrorName, TopicPartition } from "@vitrine/core";
-import type { AssignorName, CustomAssignor, GroupProtocol } from "@vitrine/group-member";
+import type { AssignorName, CustomAssignor, GroupProtocol } from "@vitrine/kafka-client/group-member";
 import type { Committed } from "../groups/fetch-offsets.ts";
 import type { ReadBatch } from "../read/decode.ts";
 import type { OffsetReset, TakeLimits } from "./state/types.ts";

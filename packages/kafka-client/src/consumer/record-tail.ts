@@ -4,7 +4,7 @@
  * stalled reader holds one response (`fetchBytes`) per leader.
  */
 import type { NodeId, Position, Uuid } from "@vitrine/core";
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { fail, type Failure, failureOf, KafkaError } from "../failure.ts";
 import { untilMetadata } from "../metadata/metadata-wait.ts";
 import type { LogRecord } from "../read/log-record.ts";

@@ -1,7 +1,7 @@
 /** Looks up where a group's consumer starts: at the committed offset, or else where the reset policy says. */
 import type { ErrorName, Position, TopicPartition } from "@vitrine/core";
-import type { Engine, TopicInfo } from "@vitrine/engine";
-import { FirstOffsets, partitionId, type TopicAtJoin } from "@vitrine/group-member";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
+import { FirstOffsets, partitionId, type TopicAtJoin } from "@vitrine/kafka-client/group-member";
 import { fail, KafkaError } from "../failure.ts";
 import { groupFailure } from "../requests/coordinator-call.ts";
 import { byTopic, stableOffsets } from "../groups/fetch-offsets.ts";

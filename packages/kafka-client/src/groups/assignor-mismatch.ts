@@ -2,8 +2,8 @@
  * Explains why a group rejects a member's assignors, and what to configure on either side. Kafka's
  * INCONSISTENT_GROUP_PROTOCOL error gives no details.
  */
-import type { Engine } from "@vitrine/engine";
-import { assignorOf, type AssignorName } from "@vitrine/group-member";
+import type { Engine } from "@vitrine/kafka-client/engine";
+import { assignorOf, type AssignorName } from "@vitrine/kafka-client/group-member";
 import type { GroupDescription } from "../admin/group-description.ts";
 import { findGroup } from "../admin/groups.ts";
 import { findShareGroup } from "../admin/share-groups.ts";

@@ -1,6 +1,6 @@
 /** Fetches a group's committed offsets. */
 import { errorFromCode, objectOf, type TopicPartition } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import {
   ApiKey,
   newOffsetFetchRequest,

@@ -4,7 +4,7 @@
  */
 import { randomUUID } from "node:crypto";
 import { errorFromCode, type ErrorName } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { ApiKey, type ConsumerGroupHeartbeatRequest, newConsumerGroupHeartbeatRequest } from "@vitrine/protocol/types";
 import { fail } from "../failure.ts";
 import { coordinatorCall, groupFailure } from "../requests/coordinator-call.ts";

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { errorCode, type ErrorName, type Uuid } from "@vitrine/core";
-import type { CallOptions, CallResult, Engine } from "@vitrine/engine";
-import { writeAssignment } from "@vitrine/group-member";
+import type { CallOptions, CallResult, Engine } from "@vitrine/kafka-client/engine";
+import { writeAssignment } from "@vitrine/kafka-client/group-member";
 import {
   ApiKey,
   type ConsumerGroupHeartbeatRequest,

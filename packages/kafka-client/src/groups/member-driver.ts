@@ -4,7 +4,7 @@
  */
 import { randomInt } from "node:crypto";
 import { errorFromCode, type ErrorName, type NodeId, type SideEffects, type TopicPartition } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import {
   GroupMember,
   type LeaveRequest,
@@ -14,7 +14,7 @@ import {
   type MemberSettings,
   partitionId,
   readSubscription,
-} from "@vitrine/group-member";
+} from "@vitrine/kafka-client/group-member";
 import { ApiKey, newOffsetCommitRequest } from "@vitrine/protocol/types";
 import { Attempts } from "../requests/attempts.ts";
 import { commitsAny, commitTopics, firstError, type OffsetToCommit, retriableErrorOf } from "./commit-offsets.ts";

@@ -1,6 +1,6 @@
 /** Authorization errors, which concern the caller or the Kafka user that an attached server is configured with. */
 import { errorFromCode, type ErrorName } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { ApiKey, newMetadataRequest, newMetadataRequestMetadataRequestTopic } from "@vitrine/protocol/types";
 import { type Failure, failureOf } from "../failure.ts";
 

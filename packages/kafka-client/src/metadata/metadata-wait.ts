@@ -1,7 +1,7 @@
 /**
  * Waits for a metadata change, and requests the refresh that reveals it. APIs use it to read their own writes.
  */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 
 /** How often a wait repeats its refresh request. The engine coalesces the requests and backs off. */
 const REFRESH_INTERVAL_MS = 50;

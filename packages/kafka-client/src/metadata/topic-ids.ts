@@ -1,6 +1,6 @@
 /** Topic ids as identities of stored positions. */
 import { type NodeId, ZERO_UUID } from "@vitrine/core";
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { ApiKey, type MetadataResponse, newMetadataRequest } from "@vitrine/protocol/types";
 
 const REQUEST_TIMEOUT_MS = 5_000;

@@ -1,6 +1,6 @@
 /** Looks up a topic by name in this process's metadata. Unknown and invalid names produce a `Failure`. */
 import { checkTopicName, closest } from "@vitrine/core";
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { fail, type Failure, failureOf } from "../failure.ts";
 import { untilMetadata } from "./metadata-wait.ts";
 import { hiddenTopic } from "./authorization.ts";

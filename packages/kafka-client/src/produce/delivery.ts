@@ -1,5 +1,5 @@
 /** The destination of a write and its outcome. */
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import type { Compression } from "@vitrine/protocol";
 import type { Failure } from "../failure.ts";
 

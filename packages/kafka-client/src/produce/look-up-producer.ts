@@ -1,5 +1,5 @@
 import { errorFromCode, type ErrorName } from "@vitrine/core";
-import type { CallFailure, Engine } from "@vitrine/engine";
+import type { CallFailure, Engine } from "@vitrine/kafka-client/engine";
 import { ApiKey, newDescribeProducersRequest } from "@vitrine/protocol/types";
 import { pollUntil } from "../retry.ts";
 import type { Delivery } from "./delivery.ts";

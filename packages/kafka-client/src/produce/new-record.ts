@@ -1,4 +1,4 @@
-import type { TopicInfo } from "@vitrine/engine";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { type RecordBytes, type RecordHeader, sizeOfBytes } from "@vitrine/protocol";
 
 /** A record that has no offset yet. */

@@ -1,5 +1,5 @@
 /** Assigns records to partitions as the Java client does. */
-import type { TopicInfo } from "@vitrine/engine";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { partitionOfKey, type RecordHeader } from "@vitrine/protocol";
 import type { Failure } from "../failure.ts";
 import { noPartition } from "../metadata/topic-lookup.ts";

@@ -1,4 +1,4 @@
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { brokerConfigs } from "../admin/configs.ts";
 import { LATEST, listOffsets } from "../read/list-offsets.ts";
 import type { Delivery } from "./delivery.ts";

@@ -5,7 +5,7 @@
  */
 import { randomInt, randomUUID } from "node:crypto";
 import { seededRandom } from "@vitrine/core";
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { type Compression, partitionOfKey } from "@vitrine/protocol";
 import { fail, type Failure, failureOf, KafkaError } from "../failure.ts";
 import { type GroupMetadata, type OffsetToSend, TransactionDriver } from "./transaction-driver.ts";

@@ -3,7 +3,7 @@
  * for one invalid record. Checks that depend on the leader's defaults or clock are left to the leader; `RecordQueue` then
  * resends the valid records.
  */
-import type { TopicInfo } from "@vitrine/engine";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { type Failure, failureOf } from "../failure.ts";
 import type { NewRecord } from "./new-record.ts";
 

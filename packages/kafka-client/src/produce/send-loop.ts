@@ -1,5 +1,5 @@
 /** Drives the `Sender`: supplies the time, sends its requests, and passes on responses, metadata and outcomes. */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { ApiKey } from "@vitrine/protocol/types";
 import type { TransactionDriver } from "./transaction-driver.ts";
 import type { BufferBudget } from "./buffer-budget.ts";

@@ -1,6 +1,6 @@
 /** Sends a transactional producer's requests to the coordinators. `TransactionState` makes the decisions. */
 import { errorFromCode, errorInfo } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import {
   type AddPartitionsToTxnResponse,
   ApiKey,

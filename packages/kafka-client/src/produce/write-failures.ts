@@ -1,6 +1,6 @@
 /** Builds the messages for failed writes: the leader, the ISR, unresponsive brokers and the state of the quorum. */
 import type { ErrorName } from "@vitrine/core";
-import type { PartitionInfo } from "@vitrine/engine";
+import type { PartitionInfo } from "@vitrine/kafka-client/engine";
 import { type Failure, type FailureDetails, type FailureContext, failureOf } from "../failure.ts";
 import { userOf } from "../metadata/authorization.ts";
 import type { ClusterMetadata, Delivery } from "./delivery.ts";

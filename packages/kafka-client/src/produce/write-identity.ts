@@ -9,7 +9,7 @@
  * partition. Sequence gaps and older epochs are rejected.
  */
 import { createHash } from "node:crypto";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import type { BatchIdentity, Delivery, ProduceOutcome } from "./delivery.ts";
 import type { NewRecord } from "./new-record.ts";
 

@@ -1,6 +1,6 @@
 /** Sends one Fetch request to a leader and decodes the response. */
 import { errorCode, errorFromCode, type ErrorName, type NodeId, partitionKey, type Position } from "@vitrine/core";
-import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";
+import type { CallFailure, Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { type Compression, ProtocolError } from "@vitrine/protocol";
 import {
   ApiKey,

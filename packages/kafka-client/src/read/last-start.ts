@@ -1,5 +1,5 @@
 /** Finds where the last N records of each partition start, by fetching the windows that `LastRecords` requests. */
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { fetchFromLeader } from "./fetch-leader.ts";
 import { LastRecords } from "./last-records.ts";
 

@@ -1,6 +1,6 @@
 /** Looks up offsets by name or timestamp, querying the leaders in parallel. */
 import { partitionKey } from "@vitrine/core";
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { type LeaderQuery, type ListedOffset, offsetsOfLeader } from "./offsets-of-leader.ts";
 
 /** Kafka's special timestamps. */

@@ -1,5 +1,5 @@
 import { errorFromCode, type ErrorName, type NodeId, partitionKey, type TopicPartition } from "@vitrine/core";
-import type { CallFailure, Engine } from "@vitrine/engine";
+import type { CallFailure, Engine } from "@vitrine/kafka-client/engine";
 import { ApiKey, newListOffsetsRequest } from "@vitrine/protocol/types";
 
 export interface ListedOffset {

@@ -1,6 +1,6 @@
 /** Classifies and describes the errors of Fetch and ListOffsets. */
 import { describeNoGoodCopy, errorInfo, type ErrorName } from "@vitrine/core";
-import type { CallFailure, Engine } from "@vitrine/engine";
+import type { CallFailure, Engine } from "@vitrine/kafka-client/engine";
 import { MAX_DECOMPRESSED_BYTES } from "@vitrine/protocol";
 import { type Failure, failureOf } from "../failure.ts";
 import { userOf } from "../metadata/authorization.ts";

@@ -2,7 +2,7 @@
  * Resolves "earliest", "the last ten", "since 15m" or a cursor to one offset per partition, querying leaders if needed.
  */
 import { type ErrorName, isInTopic, type Position } from "@vitrine/core";
-import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";
+import type { CallFailure, Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { sleep } from "../backoff.ts";
 import { fail } from "../failure.ts";
 import { lastStarts } from "./last-start.ts";

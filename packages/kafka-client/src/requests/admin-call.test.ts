@@ -1,5 +1,5 @@
 import { errorCode, type ErrorName } from "@vitrine/core";
-import type { CallResult, Engine } from "@vitrine/engine";
+import type { CallResult, Engine } from "@vitrine/kafka-client/engine";
 import {
   ApiKey,
   newAlterPartitionReassignmentsRequest,

@@ -4,7 +4,7 @@
  */
 import { errorFromCode } from "@vitrine/core";
 import type { ErrorName } from "@vitrine/core";
-import type { CallFailure, Engine, Target } from "@vitrine/engine";
+import type { CallFailure, Engine, Target } from "@vitrine/kafka-client/engine";
 import { apiName } from "@vitrine/protocol";
 import type { ApiKeyNumber, RequestOf, ResponseOf } from "@vitrine/protocol/types";
 import { Attempts } from "./attempts.ts";

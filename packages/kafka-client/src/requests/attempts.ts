@@ -3,7 +3,7 @@
  * applied, so once any attempt has an unknown outcome, every failure of the operation has an unknown outcome too.
  */
 import { errorFromCode, type ErrorName } from "@vitrine/core";
-import type { CallFailure } from "@vitrine/engine";
+import type { CallFailure } from "@vitrine/kafka-client/engine";
 import { fail, type Failure, failureOf } from "../failure.ts";
 
 /**

@@ -1,6 +1,6 @@
 /** The coordinators that served an engine's last requests, so that a request needs no FindCoordinator of its own. */
 import type { NodeId } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 
 const ENTRIES_MAX = 1_000;
 

@@ -1,6 +1,6 @@
 /** Responses that a real cluster cannot produce on demand. */
 import { errorCode, type ErrorName } from "@vitrine/core";
-import type { CallOptions, Engine } from "@vitrine/engine";
+import type { CallOptions, Engine } from "@vitrine/kafka-client/engine";
 import { ApiKey } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import { committedOffsets, stableOffsets } from "../groups/fetch-offsets.ts";

@@ -1,6 +1,6 @@
 /** Sends requests to the coordinator of a group or a transactional id. Errors become `Failure` values. */
 import { errorFromCode, errorInfo, type ErrorName, type NodeId } from "@vitrine/core";
-import type { CallFailure, Engine } from "@vitrine/engine";
+import type { CallFailure, Engine } from "@vitrine/kafka-client/engine";
 import {
   ApiKey,
   newFindCoordinatorRequest,

@@ -1,6 +1,6 @@
 /** Sends admin requests to partition leaders. */
 import { errorFromCode, type ErrorName, type NodeId, type TopicPartition } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import type { ApiKeyNumber, RequestOf, ResponseOf } from "@vitrine/protocol/types";
 import { adminBackoff } from "./admin-call.ts";
 import type { Attempts } from "./attempts.ts";

@@ -1,6 +1,6 @@
 /** The interface between the lab, which runs failure scenarios, and its routes. */
 import type { LabLine, LabScenarioName, ProcessAction } from "@vitrine/api";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 
 /** What a scenario would do, and what prevents it from running now, if anything. */
 export interface LabPreview {

@@ -1,4 +1,4 @@
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin } from "@vitrine/kafka-client";
 import { ApiKey } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";

@@ -5,7 +5,7 @@
  * follow the offset, so that no record is waiting.
  */
 import { LAG_PROBE_RACK_ID, type NodeId, type Ends, nextUnreadOffset, lagOf } from "@vitrine/core";
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { fetchFromLeader } from "@vitrine/kafka-client";
 
 export interface TimeQuery {

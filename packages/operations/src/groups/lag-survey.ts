@@ -1,6 +1,6 @@
 /** The lag of all consumer groups, within limits on the number of groups, partitions and time. */
 import type { PartitionLag } from "@vitrine/api";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, KafkaError } from "@vitrine/kafka-client";
 import type { CommittedTimes } from "./committed-times.ts";
 import { groupLag } from "./group-lag.ts";

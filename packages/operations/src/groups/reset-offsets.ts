@@ -4,7 +4,7 @@
  */
 import { httpProblem, type PartitionsByTopic, type ResetOffset, type ResetOffsetsBody } from "@vitrine/api";
 import type { ActionChange } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import {
   type Admin,
   type Committed,

@@ -1,7 +1,7 @@
 /** Reassignment progress: the bytes that new replicas still lack relative to their leader, and the copy rate. */
 import type { PartitionReassignment, OngoingReassignments } from "@vitrine/api";
 import { partitionKey } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { type Admin, leaderOf, type Reassignment } from "@vitrine/kafka-client";
 import type { CopyRates } from "./copy-rates.ts";
 import { replicaSizes, type BrokerSizes } from "./replica-sizes.ts";

@@ -4,7 +4,7 @@
  */
 import type { ReassignablePartition, ReassignBody } from "@vitrine/api";
 import { partitionKey } from "@vitrine/core";
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { fail, findTopic, noPartition, type Reassignment } from "@vitrine/kafka-client";
 import { rejectAs, rejectRequest } from "../problems/problem-error.ts";
 import { planReplicas, type PlanBroker, type PlanPartition } from "./plan-replicas.ts";

@@ -4,7 +4,7 @@
  * is in progress.
  */
 import { setTimeout } from "node:timers/promises";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import type { Admin, Reassignment } from "@vitrine/kafka-client";
 import { rejectAs } from "../problems/problem-error.ts";
 

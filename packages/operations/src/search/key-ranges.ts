@@ -1,6 +1,6 @@
 /** Queries the leaders for the offset ranges that may contain a key, so that a search reads only those. */
 import type { ErrorName } from "@vitrine/core";
-import type { CallFailure, Engine, TopicInfo } from "@vitrine/engine";
+import type { CallFailure, Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { Admin } from "@vitrine/kafka-client";
 import type { KeySearchResult } from "@vitrine/protocol/types";
 import type { SearchOrder, SearchWindow } from "./search-window.ts";

@@ -3,7 +3,7 @@
  */
 import { FilteredRecord, type RecordFilter, type RecordRanges } from "@vitrine/api";
 import type { ErrorName, Position } from "@vitrine/core";
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { Backoff, fetchFromLeader, isBatchError, type LogRecord, type PartitionChunk } from "@vitrine/kafka-client";
 import { DecodedMatches } from "./decoded-matches.ts";
 import { fetchKeyRanges, type PartitionFailure } from "./key-ranges.ts";

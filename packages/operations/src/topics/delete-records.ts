@@ -1,7 +1,7 @@
 /** Deletes records from the start of partitions, and records the new log start offsets in the audit log. */
 import { kafkaProblem } from "@vitrine/api";
 import type { ActionChange } from "@vitrine/core";
-import type { TopicInfo } from "@vitrine/engine";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { type Admin, EARLIEST, KafkaError } from "@vitrine/kafka-client";
 import { throwProblem, withSideEffects } from "../problems/problem-error.ts";
 import { knownOffsets } from "./log-bounds.ts";

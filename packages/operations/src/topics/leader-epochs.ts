@@ -3,7 +3,7 @@
  * leader (KIP-101), newest epoch first.
  */
 import type { LeaderEpochs } from "@vitrine/api";
-import type { PartitionInfo, TopicInfo } from "@vitrine/engine";
+import type { PartitionInfo, TopicInfo } from "@vitrine/kafka-client/engine";
 import type { Admin, EpochEnd } from "@vitrine/kafka-client";
 
 type LeaderEpoch = NonNullable<LeaderEpochs["epochs"]>[number];

@@ -1,4 +1,4 @@
-import type { TopicInfo } from "@vitrine/engine";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { type Admin, EARLIEST } from "@vitrine/kafka-client";
 import { expect, test } from "vitest";
 import { logBounds, PARTITIONS_PER_REQUEST } from "./log-bounds.ts";

@@ -1,6 +1,6 @@
 /** Fetches the log start offsets and high watermarks of partitions. */
 import type { Ends } from "@vitrine/core";
-import type { CallFailure, TopicInfo } from "@vitrine/engine";
+import type { CallFailure, TopicInfo } from "@vitrine/kafka-client/engine";
 import { type Admin, EARLIEST, LATEST } from "@vitrine/kafka-client";
 
 /** Offsets by partition. A partition whose leader does not respond in time is missing. */

@@ -2,7 +2,7 @@
 import type { CreateTopicBody } from "@vitrine/api";
 import { objectOf, parseConfigValue } from "@vitrine/core";
 import type { ConfigDef } from "@vitrine/core";
-import type { TopicInfo } from "@vitrine/engine";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import type { Admin } from "@vitrine/kafka-client";
 import { rejectAs } from "../problems/problem-error.ts";
 import { alterTopicConfig } from "./topic-config.ts";

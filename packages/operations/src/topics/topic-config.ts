@@ -1,7 +1,7 @@
 /** Describes and changes configs, and predicts what a retention change deletes. */
 import type { ConfigEntry, WouldDelete } from "@vitrine/api";
 import { closest } from "@vitrine/core";
-import type { TopicInfo } from "@vitrine/engine";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import {
   type Admin,
   type ConfigChanges,

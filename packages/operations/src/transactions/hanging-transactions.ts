@@ -5,7 +5,7 @@
  */
 import type { AbortHangingReply, PartitionProducer } from "@vitrine/api";
 import { ownValue, partitionKey } from "@vitrine/core";
-import type { TopicInfo } from "@vitrine/engine";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import {
   type Admin,
   fail,

@@ -1,7 +1,7 @@
 /** Creates and changes queues. Every step can be repeated, and a queue exists only after the last one (QU1). */
 import { type ChangeQueueBody, type CreateQueueBody, httpProblem } from "@vitrine/api";
 import { checkTopicName, isInternalTopic } from "@vitrine/core";
-import type { TopicInfo } from "@vitrine/engine";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import {
   type Admin,
   type ConfigChanges,

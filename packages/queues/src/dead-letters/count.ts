@@ -1,5 +1,5 @@
 /** Counts dead jobs. A dead-letter topic may hold other records too, so it is read once and the counts are cached. */
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { KafkaError } from "@vitrine/kafka-client";
 import { handledCount } from "./handled.ts";
 import {

@@ -1,5 +1,5 @@
 /** Lists the dead jobs that have not been redriven. */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { sizeOf } from "@vitrine/kafka-client";
 import { isHandled } from "./handled.ts";
 import { type DeadLetter, withoutDeadLetterHeaders } from "./headers.ts";

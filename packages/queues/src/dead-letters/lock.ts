@@ -1,5 +1,5 @@
 /** Changes to a queue's dead jobs exclude each other across processes (QD3). */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, GroupLock, pollUntil } from "@vitrine/kafka-client";
 import { throwProblem } from "@vitrine/operations";
 import { redriveInProgress } from "./problems.ts";

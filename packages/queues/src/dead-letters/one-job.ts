@@ -1,5 +1,5 @@
 /** Retries or discards one dead job (QD8). */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { throwProblem, withSideEffects } from "@vitrine/operations";
 import { advance, isHandled } from "./handled.ts";
 import type { DeadLetter } from "./headers.ts";

@@ -1,5 +1,5 @@
 /** Writes copies of jobs, to a dead-letter topic or back to their own. */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { type Failure, Producer, type ProducerRecord } from "@vitrine/kafka-client";
 
 /** Two deliveries must end within the session of a redrive's lock. */

@@ -1,5 +1,5 @@
 /** Reads dead letters, and the jobs that they stand for. */
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { fail, fetchFromLeader, isBatchError, leaderOf, retry, unreadable } from "@vitrine/kafka-client";
 import type { StoredRecord } from "@vitrine/protocol";
 import { type DeadLetter, parseDeadLetter, withoutDeadLetterHeaders } from "./headers.ts";

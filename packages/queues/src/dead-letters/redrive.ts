@@ -4,7 +4,7 @@
  * records reach queues that read uncommitted ones.
  */
 import type { Problem, RedriveReply } from "@vitrine/api";
-import type { TopicInfo } from "@vitrine/engine";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { throwProblem, withSideEffects } from "@vitrine/operations";
 import { unknownQueue } from "../problems.ts";
 import { countRanges } from "./count.ts";

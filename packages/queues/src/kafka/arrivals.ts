@@ -2,7 +2,7 @@
  * Reports new records with ordinary fetches at the log ends (QK5). A waiting ShareFetch would block its session's
  * acknowledgements, and several leaders would each acquire jobs for the same receive.
  */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, fetchFromLeader, LATEST, sleep } from "@vitrine/kafka-client";
 import type { SourcePartition } from "../native/leader-call.ts";
 

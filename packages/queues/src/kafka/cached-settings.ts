@@ -1,5 +1,5 @@
 /** The settings that a consumer applies itself. They are read when they are needed, at most once a second. */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin } from "@vitrine/kafka-client";
 import { type FailurePolicy, KafkaStore } from "./kafka-store.ts";
 

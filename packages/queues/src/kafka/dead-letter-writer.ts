@@ -1,5 +1,5 @@
 /** Writes dead letters as Vitrine's brokers do. Jobs are read again, so those in flight need not stay in memory. */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { fail, type Failure, findTopic, isBatchError, type ProducerRecord } from "@vitrine/kafka-client";
 import { deadLetter, type DeadLetterOmission, type StoredRecord } from "@vitrine/protocol";
 import { QUEUE_LIMITS } from "@vitrine/protocol/types";

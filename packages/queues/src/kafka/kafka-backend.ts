@@ -1,6 +1,6 @@
 /** The queue backend for Apache Kafka. The gateway is a share consumer, and holds the locks for its workers. */
 import type { Acknowledgement, AcknowledgementResult, OpenJob, Problem, QueuePartition } from "@vitrine/api";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, FRESHNESS_MS, untilMetadata } from "@vitrine/kafka-client";
 import { expectedProblem, throwProblem, waitAtMost } from "@vitrine/operations";
 import type { QueueBackend, QueueTarget, ReceivedJob, ReceiveOptions } from "../backend.ts";

@@ -1,7 +1,7 @@
 /** Acknowledges, renews and expires the jobs of one consumer (QK6 to QK8, QK12). */
 import type { Acknowledgement } from "@vitrine/api";
 import type { NodeId } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { Backoff, fail, retry } from "@vitrine/kafka-client";
 import { expectedProblem, throwProblem } from "@vitrine/operations";
 import { type LeaderError, permanentFailure, unavailable } from "../native/leader-call.ts";

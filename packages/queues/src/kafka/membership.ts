@@ -4,7 +4,7 @@
  */
 import { randomBytes } from "node:crypto";
 import { errorFromCode } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { coordinatorCall, fail, groupFailure } from "@vitrine/kafka-client";
 import { ApiKey, newShareGroupHeartbeatRequest } from "@vitrine/protocol/types";
 

@@ -1,5 +1,5 @@
 /** The receives of one consumer. They share its fetches, and are served in order of arrival (QK5). */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { fail, KafkaError, sleep } from "@vitrine/kafka-client";
 import { throwProblem } from "@vitrine/operations";
 import { QUEUE_LIMITS } from "@vitrine/protocol/types";

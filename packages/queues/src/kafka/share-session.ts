@@ -3,7 +3,7 @@
  * connection closes. Requests run one at a time, in the order of their epochs.
  */
 import type { NodeId, Uuid } from "@vitrine/core";
-import type { CallResult, Engine } from "@vitrine/engine";
+import type { CallResult, Engine } from "@vitrine/kafka-client/engine";
 import {
   ApiKey,
   newShareAcknowledgeRequest,

@@ -1,7 +1,7 @@
 /** Changes the state of single jobs without a receipt. Only Vitrine's brokers can do that (QD9). */
 import { httpProblem, type Problem } from "@vitrine/api";
 import { type Uuid, VERSION, ZERO_UUID } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { brokerCall, pollUntil } from "@vitrine/kafka-client";
 import { throwProblem } from "@vitrine/operations";
 import { ApiKey, JOB_CONTROL, jsonTag, newApiVersionsRequest, QUEUE_TAG, tagJson } from "@vitrine/protocol/types";

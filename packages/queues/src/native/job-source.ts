@@ -1,6 +1,6 @@
 /** The partitions of one queue, and the order in which receives visit them (QU7). */
 import type { NodeId } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { fail } from "@vitrine/kafka-client";
 import type { QueueTarget, ReceivedJob } from "../backend.ts";
 import {

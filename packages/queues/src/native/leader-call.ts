@@ -1,6 +1,6 @@
 /** Sends queue requests to partition leaders, and classifies their errors. */
 import { errorFromCode, type ErrorName, type NodeId, type Uuid } from "@vitrine/core";
-import type { CallFailure, CallResult, Engine } from "@vitrine/engine";
+import type { CallFailure, CallResult, Engine } from "@vitrine/kafka-client/engine";
 import { Admin, type Failure, failureOf } from "@vitrine/kafka-client";
 import type { ApiKeyNumber, RequestOf, ResponseOf } from "@vitrine/protocol/types";
 import type { QueueTarget } from "../backend.ts";

@@ -1,7 +1,7 @@
 /** The ShareFetch requests of one queue to one leader: acquiring jobs, and waiting for them. */
 import { randomUUID } from "node:crypto";
 import { type Uuid, uuidFromBytes } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { sizeOf } from "@vitrine/kafka-client";
 import { waitAtMost } from "@vitrine/operations";
 import {

@@ -1,6 +1,6 @@
 /** The receives that wait for jobs of one queue. They share one wait request per leader, and are served in order (QU9). */
 import type { NodeId } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { Backoff } from "@vitrine/kafka-client";
 import { ProblemError, throwProblem } from "@vitrine/operations";
 import type { ReceivedJob, ReceiveOptions } from "../backend.ts";

@@ -1,6 +1,6 @@
 /** The queue backend for Vitrine's brokers, which lock jobs without a share session (`protocol/src/queue-tags.ts`). */
 import type { Acknowledgement, AcknowledgementResult, OpenJob, QueuePartition, QueueWorker } from "@vitrine/api";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { throwProblem, waitAtMost } from "@vitrine/operations";
 import { QUEUE_LIMITS, type SettleAction } from "@vitrine/protocol/types";
 import type { QueueBackend, QueueTarget, ReceivedJob, ReceiveOptions } from "../backend.ts";

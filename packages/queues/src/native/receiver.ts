@@ -1,6 +1,6 @@
 /** The receives of one queue. Leaders are visited one after another, which makes the maximum exact (QU6, QU8). */
 import type { NodeId } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { Backoff, fail, FRESHNESS_MS, untilMetadata } from "@vitrine/kafka-client";
 import { throwProblem, waitAtMost } from "@vitrine/operations";
 import type { QueueTarget, ReceivedJob, ReceiveOptions } from "../backend.ts";

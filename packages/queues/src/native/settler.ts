@@ -1,7 +1,7 @@
 /** Sends settlements to partition leaders, in batches, and retries them through failovers (QU14, QU15). */
 import { httpProblem, type Problem } from "@vitrine/api";
 import type { NodeId } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { Backoff, FRESHNESS_MS, untilMetadata } from "@vitrine/kafka-client";
 import { problemOf, waitAtMost } from "@vitrine/operations";
 import {

@@ -1,7 +1,7 @@
 /** Reads the state of share partitions from their leaders. Concurrent reads share one request per leader (QU18). */
 import type { OpenJob, QueuePartition, QueueWorker } from "@vitrine/api";
 import { compareText, type NodeId, partitionKey } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { fail } from "@vitrine/kafka-client";
 import { CommittedTimes, waitAtMost } from "@vitrine/operations";
 import {

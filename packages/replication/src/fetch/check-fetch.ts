@@ -1,6 +1,6 @@
 /** Checks whether a log can serve a fetch. Used by leaders, and by followers that serve consumers. */
 import type { Offset } from "@vitrine/core";
-import type { PartitionLog } from "@vitrine/log";
+import type { PartitionLog } from "@vitrine/storage/log";
 import { endOfEpoch } from "../log-epochs.ts";
 import type { FetchCheck } from "../types.ts";
 

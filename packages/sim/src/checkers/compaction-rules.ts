@@ -1,6 +1,6 @@
 /** S48: checks the result of compaction on each disk, whenever compaction advances there and at the end of the run. */
 import { invariant, type NodeId } from "@vitrine/core";
-import type { LogKey } from "@vitrine/log";
+import type { LogKey } from "@vitrine/storage/log";
 import { readRecords } from "@vitrine/protocol";
 import type { SimNode } from "../cluster/sim-node.ts";
 import type { Ledger } from "./ledger.ts";

@@ -1,6 +1,6 @@
 /** Runs all checkers: after every turn, at every acknowledgement and at the end of the run. */
 import { invariant, isInternalTopic } from "@vitrine/core";
-import { METADATA_LOG } from "@vitrine/log";
+import { METADATA_LOG } from "@vitrine/storage/log";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { SimNode } from "../cluster/sim-node.ts";
 import { type Acknowledged, checkAcknowledged } from "./acknowledged.ts";

@@ -1,5 +1,5 @@
 import { Offset, ZERO_UUID } from "@vitrine/core";
-import { type Batch, type LogKey, QueuedStore } from "@vitrine/log";
+import { type Batch, type LogKey, QueuedStore } from "@vitrine/storage/log";
 import { expect, test } from "vitest";
 import { bareBatch } from "../../test/bare-batch.ts";
 import { SeededRandom } from "../seeded-random.ts";

@@ -2,7 +2,7 @@
  * The permanent record of everything committed to one log. Each replica is compared with it below its high watermark.
  */
 import { invariant, Offset } from "@vitrine/core";
-import type { Batch, LogKey, LogStore, PartitionLog } from "@vitrine/log";
+import type { Batch, LogKey, LogStore, PartitionLog } from "@vitrine/storage/log";
 import { readRecords, type StoredRecord } from "@vitrine/protocol";
 import type { SimDisk } from "../cluster/sim-disk.ts";
 

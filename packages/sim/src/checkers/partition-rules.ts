@@ -1,6 +1,6 @@
 /** Checks S21 to S35 after every turn, for the partitions that the turn changed. */
 import { invariant, type NodeId } from "@vitrine/core";
-import { METADATA_LOG, type LogKey, type PartitionLog } from "@vitrine/log";
+import { METADATA_LOG, type LogKey, type PartitionLog } from "@vitrine/storage/log";
 import type { SimNode } from "../cluster/sim-node.ts";
 import { batchesOf } from "./ledger.ts";
 import type { Image, PartitionImage, World } from "./world.ts";

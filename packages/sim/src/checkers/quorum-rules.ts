@@ -1,6 +1,6 @@
 /** Checks S11 to S19 after every turn. */
 import { invariant, type NodeId, type Uuid } from "@vitrine/core";
-import { METADATA_LOG } from "@vitrine/log";
+import { METADATA_LOG } from "@vitrine/storage/log";
 import type { SimNode } from "../cluster/sim-node.ts";
 import type { World } from "./world.ts";
 

@@ -1,7 +1,7 @@
 /** The state that all checkers share: the nodes, the newest committed metadata and the ledgers. */
 import type { Broker } from "@vitrine/broker";
 import type { NodeId } from "@vitrine/core";
-import { METADATA_LOG, type LogKey } from "@vitrine/log";
+import { METADATA_LOG, type LogKey } from "@vitrine/storage/log";
 import type { Cluster } from "../cluster/cluster.ts";
 import { Ledger } from "./ledger.ts";
 

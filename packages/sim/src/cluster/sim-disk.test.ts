@@ -1,5 +1,5 @@
 import { ZERO_UUID } from "@vitrine/core";
-import type { DiskReport, WriteBatch, LogKey, LogOp, Ticket } from "@vitrine/log";
+import type { DiskReport, WriteBatch, LogKey, LogOp, Ticket } from "@vitrine/storage/log";
 import { expect, test } from "vitest";
 import { bareBatch } from "../../test/bare-batch.ts";
 import { SeededRandom } from "../seeded-random.ts";

@@ -34,7 +34,7 @@ import {
   type SurveySpec,
   removesData,
   firstUnexpiredOffset,
-} from "@vitrine/log";
+} from "@vitrine/storage/log";
 import { recordFormat } from "@vitrine/protocol";
 import type { SeededRandom } from "../seeded-random.ts";
 import type { VirtualTime } from "./scheduler.ts";

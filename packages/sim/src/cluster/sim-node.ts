@@ -12,7 +12,7 @@ import {
   type Scheduler,
 } from "@vitrine/broker";
 import { ANONYMOUS, randomUuid, type NodeId } from "@vitrine/core";
-import { QueuedStore, type LogDisk, type LogStore, type QueuedStoreOptions } from "@vitrine/log";
+import { QueuedStore, type LogDisk, type LogStore, type QueuedStoreOptions } from "@vitrine/storage/log";
 import type { SeededRandom } from "../seeded-random.ts";
 import { delayOf, plantInRequest, plantInStore, type Bugs } from "../faults/planted-bugs.ts";
 import type { Timer, VirtualTime } from "./scheduler.ts";

@@ -3,7 +3,7 @@
  * every committed batch always remains, so any loss is a bug (S80).
  */
 import { Offset } from "@vitrine/core";
-import { type LogKey, type OffsetRange, rangesWithin, type StoredLog, withRange } from "@vitrine/log";
+import { type LogKey, type OffsetRange, rangesWithin, type StoredLog, withRange } from "@vitrine/storage/log";
 import type { World } from "../checkers/world.ts";
 import type { VirtualTime } from "../cluster/scheduler.ts";
 import type { SimNode } from "../cluster/sim-node.ts";

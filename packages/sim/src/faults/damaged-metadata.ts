@@ -1,7 +1,7 @@
 /** A metadata file that goes missing, is rolled back or has a corrupt batch (S85, S86). */
 import type { Broker } from "@vitrine/broker";
 import { invariant, Offset } from "@vitrine/core";
-import { METADATA_LOG, withRange } from "@vitrine/log";
+import { METADATA_LOG, withRange } from "@vitrine/storage/log";
 import type { World } from "../checkers/world.ts";
 import { Cluster } from "../cluster/cluster.ts";
 import { VirtualTime } from "../cluster/scheduler.ts";

@@ -4,7 +4,7 @@
  * simulation proves nothing (S7). The quorum's planted bugs are in packages/raft/test.
  */
 import type { ApiRequest } from "@vitrine/broker";
-import { METADATA_LOG, type LogKey, type LogStore, type PartitionLog, type Ticket } from "@vitrine/log";
+import { METADATA_LOG, type LogKey, type LogStore, type PartitionLog, type Ticket } from "@vitrine/storage/log";
 import { ApiKey, type FetchRequest, type ProduceRequest } from "@vitrine/protocol";
 import { ATTRIBUTE, BATCH_AT } from "@vitrine/protocol/batch";
 import type { Carrier } from "../cluster/transfer.ts";

@@ -1,6 +1,6 @@
 /** Planted consumer group bugs, injected into the log and into the client requests that a broker receives. */
 import type { ApiRequest } from "@vitrine/broker";
-import type { Batch, PartitionLog } from "@vitrine/log";
+import type { Batch, PartitionLog } from "@vitrine/storage/log";
 import { ApiKey, type ConsumerGroupHeartbeatRequest, type OffsetCommitRequest } from "@vitrine/protocol";
 
 export const PLANTED_GROUP_BUGS = [

@@ -4,7 +4,7 @@
  */
 import type { ApiRequest } from "@vitrine/broker";
 import { errorCode } from "@vitrine/core";
-import type { Batch, PartitionLog, ProducerCheck, ReadSpec } from "@vitrine/log";
+import type { Batch, PartitionLog, ProducerCheck, ReadSpec } from "@vitrine/storage/log";
 import {
   ApiKey,
   newFetchRequestFetchTopic,

@@ -6,7 +6,7 @@ import {
   type MemberEvent,
   type MemberResponse,
   type MemberSettings,
-} from "@vitrine/group-member";
+} from "@vitrine/kafka-client/group-member";
 import { ApiKey } from "@vitrine/protocol";
 import { memberRequest, type MemberIdentity } from "./group-requests.ts";
 import type { MemberOptions, SimulatedMember } from "./simulated-member.ts";

@@ -2,7 +2,7 @@
  * Tracks the current coordinator of a group. Only its responses are checked against earlier acknowledgements: as in
  * Kafka, a deposed coordinator may return stale data until it learns of the change.
  */
-import { groupPartition } from "@vitrine/group-coordinator";
+import { groupPartition } from "@vitrine/coordinators/group";
 import type { World } from "../checkers/world.ts";
 
 const OFFSETS_TOPIC = "__consumer_offsets";

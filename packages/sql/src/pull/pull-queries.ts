@@ -1,5 +1,5 @@
 /** Starts the queries that end: those without EMIT. See SPEC.md. */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import type { Catalog } from "../catalog/definitions.ts";
 import { awaitRegistryStart, type RegistryAccess } from "../formats/registry-access.ts";
 import type { Query } from "../language/statement.ts";

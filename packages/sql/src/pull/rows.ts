@@ -1,5 +1,5 @@
 /** What the operators of a pull query exchange. */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import type { SourceDefinition } from "../catalog/definitions.ts";
 import { compileExpression } from "../expressions/compile.ts";
 import type { RegistryAccess } from "../formats/registry-access.ts";

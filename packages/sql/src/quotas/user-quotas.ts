@@ -1,6 +1,6 @@
 /** Throttles SQL by its callers' quotas. The brokers cannot, because they see only the service's connections (XC21). */
 import { errorMessageOf, type Principal, principalText, type Uuid } from "@vitrine/core";
-import { type CallOptions, type CallResult, type Engine, sharedCluster } from "@vitrine/engine";
+import { type CallOptions, type CallResult, type Engine, sharedCluster } from "@vitrine/kafka-client/engine";
 import { Admin, sleep } from "@vitrine/kafka-client";
 import { ApiKey, type FetchRequest, type FetchResponse, type ProduceRequest } from "@vitrine/protocol/types";
 import { SqlError } from "../language/errors.ts";

@@ -1,6 +1,6 @@
 /** What the routes share. */
 import type { Principal } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import type { RegistryAccess } from "../formats/registry-access.ts";
 import type { SqlService } from "../server/service.ts";
 import type { Sessions } from "./sessions.ts";

@@ -2,7 +2,7 @@
 import type { IncomingMessage } from "node:http";
 import websocket from "@fastify/websocket";
 import type { Problem } from "@vitrine/api";
-import { actingFor } from "@vitrine/engine";
+import { actingFor } from "@vitrine/kafka-client/engine";
 import {
   type AccessOptions,
   allowedMethods,

@@ -1,7 +1,7 @@
 /** Validates a change against the current catalog, performs its side effects and appends its command (XC1, XC11). */
 import { randomUUID } from "node:crypto";
 import { type Actor, errorMessageOf } from "@vitrine/core";
-import { actingFor } from "@vitrine/engine";
+import { actingFor } from "@vitrine/kafka-client/engine";
 import { actorHeaders } from "@vitrine/http-server";
 import { Admin, Backoff, findTopic, startPositions } from "@vitrine/kafka-client";
 import type { CommandRecord } from "../catalog/catalog-state.ts";

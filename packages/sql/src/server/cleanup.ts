@@ -2,7 +2,7 @@
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { errorMessageOf } from "@vitrine/core";
-import { actingFor } from "@vitrine/engine";
+import { actingFor } from "@vitrine/kafka-client/engine";
 import { Admin, Backoff, KafkaError } from "@vitrine/kafka-client";
 import type { CatalogState } from "../catalog/catalog-state.ts";
 import type { CommandLog } from "./command-log.ts";

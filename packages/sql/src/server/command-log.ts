@@ -1,7 +1,7 @@
 /** Follows the command topic, and appends commands to it (XC1, XC2, XC10). */
 import { randomUUID } from "node:crypto";
 import { errorMessageOf, type Position, type Uuid } from "@vitrine/core";
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { Admin, Backoff, fetchFromLeader, KafkaError, LATEST, Producer, sleep } from "@vitrine/kafka-client";
 import { CatalogState, type CommandRecord } from "../catalog/catalog-state.ts";
 import { type Command, formatCommand, parseCommand } from "../catalog/command.ts";

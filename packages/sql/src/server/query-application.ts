@@ -1,5 +1,5 @@
 /** The Streams application of a persistent query. */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, maxMessageBytesOf } from "@vitrine/kafka-client";
 import { KafkaStreams, type LogLevel } from "@vitrine/streams";
 import { configOnEngine } from "@vitrine/streams/shared-engine";

@@ -1,6 +1,6 @@
 /** The SQL service as the HTTP routes see it. Methods reject with a `SqlError` for every expected failure. */
 import type { Principal } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import type { Permissions } from "@vitrine/security";
 import type { LogLevel } from "@vitrine/streams";
 import type { TopicLayout } from "../catalog/definitions.ts";

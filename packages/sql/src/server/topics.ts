@@ -1,6 +1,6 @@
 /** Compares the topic of a new stream or table with the cluster's topics. */
 import { checkTopicName, closest, CLUSTER_RESOURCE } from "@vitrine/core";
-import type { TopicInfo } from "@vitrine/engine";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { findTopic, type TopicSpec, untilMetadata } from "@vitrine/kafka-client";
 import { type Position, SqlError } from "../language/errors.ts";
 import type { TopicSettings } from "../planner/layout.ts";

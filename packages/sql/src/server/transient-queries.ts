@@ -1,7 +1,7 @@
 /** Starts push and pull queries, and ends them with their lease. */
 import { isDeepStrictEqual } from "node:util";
 import type { Principal } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import type { CatalogState } from "../catalog/catalog-state.ts";
 import type { SourceDefinition } from "../catalog/definitions.ts";
 import type { RegistryAccess } from "../formats/registry-access.ts";

@@ -1,6 +1,6 @@
 /** PRINT. Its result has one STRING column, and a row for each line of text. */
 import { setImmediate } from "node:timers/promises";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { PendingError } from "@vitrine/streams/shared-serdes";
 import { type PrintedRecord, RecordPrinter } from "../formats/print.ts";
 import { type RegistryAccess, withoutBlocking } from "../formats/registry-access.ts";

@@ -1,6 +1,6 @@
 /** Runs a push query in this process: without a group, and without internal topics. */
 import { setImmediate, setTimeout } from "node:timers/promises";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { StreamsError } from "@vitrine/streams";
 import { SingleTask, type Upstream } from "@vitrine/streams/embedding";
 import { awaitRegistryStart, type RegistryAccess } from "../formats/registry-access.ts";

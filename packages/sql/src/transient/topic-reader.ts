@@ -1,5 +1,5 @@
 /** Reads all partitions of some topics, without a group, from offsets that are fixed when it is opened. */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { Consumer, type ConsumerBatch, findTopic, KafkaError, startPositions } from "@vitrine/kafka-client";
 import { readBinaryStringRecords, type StoredRecord } from "@vitrine/protocol";
 import { SqlError } from "../language/errors.ts";

@@ -1,6 +1,6 @@
 /** One table's local copy, and how current it is (XV4). */
 import { errorMessageOf } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { KafkaError, sleep, startPositions } from "@vitrine/kafka-client";
 import type { SourceDefinition } from "../catalog/definitions.ts";
 import { SqlError } from "../language/errors.ts";

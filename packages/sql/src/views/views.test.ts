@@ -1,7 +1,7 @@
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, Producer } from "@vitrine/kafka-client";
 import { ApiKey } from "@vitrine/protocol/types";
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";

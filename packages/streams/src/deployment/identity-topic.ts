@@ -1,5 +1,5 @@
 /** Reads and writes `APPLICATION_ID-streams-topology` (SY1). */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, Producer } from "@vitrine/kafka-client";
 import { identityTopicOf, parseIdentity, type TopologyIdentity } from "./identity.ts";
 import { scanRecords } from "./scan-records.ts";

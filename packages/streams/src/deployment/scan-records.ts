@@ -1,5 +1,5 @@
 import type { TopicPartition } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { Consumer, type ConsumerBatch } from "@vitrine/kafka-client";
 import { RetriableError } from "../api/errors.ts";
 

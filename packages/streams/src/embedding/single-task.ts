@@ -14,7 +14,7 @@ import { merged } from "../testing/local-run.ts";
 import type { Topology } from "../topology.ts";
 import { WatermarkPoller } from "../runtime/watermark-poller.ts";
 import { FlowGraph, type Upstream } from "../watermarks/flow-graph.ts";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 
 const APPLICATION_ID = "local";
 

@@ -1,5 +1,5 @@
-import type { TopicInfo } from "@vitrine/engine";
-import type { CustomMember } from "@vitrine/group-member";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
+import type { CustomMember } from "@vitrine/kafka-client/group-member";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { TopologyPlan } from "../core/plan.ts";

@@ -1,5 +1,5 @@
 /** Creates and validates the topics of an application (SG5 to SG8). Several instances may do so at the same time. */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, isRetriable, KafkaError, retry, type TopicSpec, untilMetadata } from "@vitrine/kafka-client";
 import {
   type ExceptionHandler,

@@ -17,8 +17,8 @@
  */
 import { createHash } from "node:crypto";
 import type { ErrorName, TopicPartition } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
-import type { CustomAssignor } from "@vitrine/group-member";
+import type { Engine } from "@vitrine/kafka-client/engine";
+import type { CustomAssignor } from "@vitrine/kafka-client/group-member";
 import { Consumer, type ConsumerBatch, type ConsumerOptions, untilMetadata } from "@vitrine/kafka-client";
 import { readBinaryStringRecords } from "@vitrine/protocol";
 import { StreamsError } from "../api/errors.ts";

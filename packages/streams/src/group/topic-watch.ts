@@ -1,5 +1,5 @@
 /** Follows the topics of a running application: added partitions (SG9) and deleted topics. */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { StreamsError, TopologyError } from "../api/errors.ts";
 import type { TopologyPlan } from "../core/plan.ts";
 import { layoutOf, type TaskLayout } from "./assignment/task-layout.ts";

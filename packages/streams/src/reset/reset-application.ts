@@ -1,4 +1,4 @@
-import { openKafkaEngine } from "@vitrine/engine-kafka";
+import { openKafkaEngine } from "@vitrine/kafka-client/network-engine";
 import type { StreamsConfig } from "../api/config.ts";
 import { connectionOf, settingsOf } from "../runtime/settings.ts";
 import type { ResetOptions, ResetResult } from "./options.ts";

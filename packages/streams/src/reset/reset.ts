@@ -1,5 +1,5 @@
 /** Resets an application, so that it processes its input again with empty state (SG40 to SG42). */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import {
   Admin,
   type Committed,

@@ -1,4 +1,4 @@
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import type { StateRestoreListener } from "../api/config.ts";
 import type { TopologyPlan } from "../core/plan.ts";
 import type { CacheBudget } from "../core/state.ts";

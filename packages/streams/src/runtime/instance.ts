@@ -4,7 +4,7 @@
  */
 import { setImmediate } from "node:timers/promises";
 import { errorMessageOf } from "@vitrine/core";
-import type { TopicInfo } from "@vitrine/engine";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { KafkaError, sleep } from "@vitrine/kafka-client";
 import { RetriableError } from "../api/errors.ts";
 import { deadLetterTopic } from "../core/dead-letters.ts";

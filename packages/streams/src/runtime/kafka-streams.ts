@@ -1,5 +1,5 @@
 import { errorMessageOf } from "@vitrine/core";
-import { openKafkaEngine } from "@vitrine/engine-kafka";
+import { openKafkaEngine } from "@vitrine/kafka-client/network-engine";
 import { sleep } from "@vitrine/kafka-client";
 import type {
   CloseOptions,

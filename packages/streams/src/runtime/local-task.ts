@@ -1,5 +1,5 @@
 /** A task on this instance, in any role: its database, its positions in its logs, and its host. */
-import type { TopicInfo } from "@vitrine/engine";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { type Committed, type Consumer, type OffsetToCommit, storableTopicId } from "@vitrine/kafka-client";
 import { RetriableError } from "../api/errors.ts";
 import type { InputQueue } from "../core/input-queue.ts";

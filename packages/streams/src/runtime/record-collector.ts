@@ -1,6 +1,6 @@
 /** Collects the output of all tasks by partition, and rejects the records that a broker would (SU10, SU11). */
 import { errorMessageOf } from "@vitrine/core";
-import type { Engine, TopicInfo } from "@vitrine/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { Admin, checkName, type Failure, maxMessageBytesOf, untilMetadata } from "@vitrine/kafka-client";
 import { partitionOfBytes, sizeOfBytes } from "@vitrine/protocol";
 import { RetriableError, StreamsError } from "../api/errors.ts";

@@ -2,7 +2,7 @@
 import { resolve } from "node:path";
 import { inspect } from "node:util";
 import { closest } from "@vitrine/core";
-import { clientPropertiesOf, type KafkaEngineOptions, parseServers } from "@vitrine/engine-kafka";
+import { clientPropertiesOf, type KafkaEngineOptions, parseServers } from "@vitrine/kafka-client/network-engine";
 import type { StreamsConfig } from "../api/config.ts";
 import { TopologyError } from "../api/errors.ts";
 import { defaultStateDir } from "../state/state-directory.ts";

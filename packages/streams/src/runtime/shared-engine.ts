@@ -1,5 +1,5 @@
 /** Lets Vitrine's own servers run an application on their engine. It is not part of the published API. */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import type { StreamsConfig } from "../api/config.ts";
 import type { Upstream } from "../watermarks/flow-graph.ts";
 

@@ -1,6 +1,6 @@
 /** Reads the offsets from which watermarks are derived, for as long as a task holds something back (SM3). */
 import { errorMessageOf, partitionKey } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, findTopic, LATEST, sleep } from "@vitrine/kafka-client";
 import { RetriableError } from "../api/errors.ts";
 import type { Task } from "../core/task.ts";

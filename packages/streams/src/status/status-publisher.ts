@@ -1,5 +1,5 @@
 /** Publishes an instance's status reports. No failure here affects processing. */
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, KafkaError, Producer } from "@vitrine/kafka-client";
 import type { StreamsMetrics, TaskMetrics } from "./report.ts";
 

@@ -1,7 +1,7 @@
 /** `vitrine users list|add|set`. */
 import { readFileSync } from "node:fs";
 import type { PutUserBody, UserRow } from "@vitrine/api";
-import { generatePassword } from "@vitrine/authentication";
+import { generatePassword } from "@vitrine/security/authentication";
 import { errorMessageOf } from "@vitrine/core";
 import type { Role } from "@vitrine/security";
 import { type ClusterApi, pathSegment } from "@vitrine/app-server/cluster-api";

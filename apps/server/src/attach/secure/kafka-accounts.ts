@@ -1,7 +1,7 @@
 /** The users of an attached cluster, whose passwords and tokens only that cluster can verify. */
 import { createHmac, randomBytes } from "node:crypto";
 import type { Principal } from "@vitrine/core";
-import { unverifiedClaims } from "@vitrine/engine-kafka";
+import { unverifiedClaims } from "@vitrine/kafka-client/network-engine";
 import type { Accounts } from "@vitrine/http-api/security";
 import { SIGNED_OUT } from "@vitrine/http-server";
 import type { PasswordMechanism } from "@vitrine/kafka-connections";

@@ -1,7 +1,7 @@
 /** One set of credentials that Kafka has accepted: its connections, its permissions, and their revalidation. */
 import { randomUUID } from "node:crypto";
 import type { Principal } from "@vitrine/core";
-import type { KafkaEngine } from "@vitrine/engine-kafka";
+import type { KafkaEngine } from "@vitrine/kafka-client/network-engine";
 import type { SaslCredentials } from "@vitrine/kafka-connections";
 import { KafkaPermissions } from "./kafka-permissions.ts";
 import { KafkaAccessReader } from "./read-access.ts";

@@ -1,4 +1,4 @@
-import type { KafkaEngine } from "@vitrine/engine-kafka";
+import type { KafkaEngine } from "@vitrine/kafka-client/network-engine";
 import { LoginLimiter } from "@vitrine/security";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { UNREPORTED } from "./kafka-access.ts";

@@ -1,5 +1,9 @@
 /** Connects to an attached cluster with a user's own credentials, never with those of the configured user. */
-import { describeConnectionError, type KafkaEngineOptions, openKafkaEngine } from "@vitrine/engine-kafka";
+import {
+  describeConnectionError,
+  type KafkaEngineOptions,
+  openKafkaEngine,
+} from "@vitrine/kafka-client/network-engine";
 import { type TlsChoice, tryLogin } from "@vitrine/kafka-connections";
 import type { LoginTarget } from "./kafka-login.ts";
 

@@ -1,6 +1,6 @@
 /** Finds out what Kafka lets one user do, with requests that need no permission to describe ACLs. */
 import { ACL_OPERATION_CODES, errorCode, type ErrorName, type NodeId } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import {
   ApiKey,
   type ApiKeyNumber,

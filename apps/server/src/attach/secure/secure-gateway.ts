@@ -1,7 +1,7 @@
 /** Everything that `--secure` adds to `vitrine attach`. Loaded only with that flag. */
 import { randomBytes } from "node:crypto";
 import { type ContainedErrors, HTTP_LISTENER, PEER_LISTENER } from "@vitrine/core";
-import type { KafkaEngine, KafkaEngineOptions } from "@vitrine/engine-kafka";
+import type { KafkaEngine, KafkaEngineOptions } from "@vitrine/kafka-client/network-engine";
 import { LoginLimiter } from "@vitrine/security";
 import { openNodeSecurity } from "../../node/security/node-security.ts";
 import type { Progress } from "../../up/progress.ts";

@@ -1,10 +1,10 @@
 /** An attached cluster on which each caller acts as itself. The configured user, if any, only fills the caches. */
 import type { ContainedErrors, Principal } from "@vitrine/core";
-import { type Cluster, sharedCluster } from "@vitrine/engine";
-import { closedKafkaEngine, type KafkaEngine, type KafkaEngineOptions } from "@vitrine/engine-kafka";
-import type { SignInProperties } from "@vitrine/engine-kafka/client-properties";
+import { type Cluster, sharedCluster } from "@vitrine/kafka-client/engine";
+import { closedKafkaEngine, type KafkaEngine, type KafkaEngineOptions } from "@vitrine/kafka-client/network-engine";
+import type { SignInProperties } from "@vitrine/kafka-client/network-engine/client-properties";
 import type { HealthCheck } from "@vitrine/http-api";
-import type { LiveSource } from "@vitrine/live";
+import type { LiveSource } from "@vitrine/http-api/live-state";
 import { schemaValuesOnDemand } from "@vitrine/schema-registry/on-demand";
 import { type AttachedParts, openLive } from "../attached-cluster.ts";
 import { KafkaAccounts } from "./kafka-accounts.ts";

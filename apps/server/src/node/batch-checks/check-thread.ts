@@ -1,6 +1,6 @@
 /** Entry point of a batch validation thread. */
 import { parentPort } from "node:worker_threads";
-import { collectPeriodically } from "@vitrine/log-sqlite/shared-garbage";
+import { collectPeriodically } from "@vitrine/storage/sqlite/shared-garbage";
 import { buildDeadLetterBatch, type ProduceCheck, validateProduceBatch } from "@vitrine/protocol/produce-check";
 import {
   type CheckResponse,

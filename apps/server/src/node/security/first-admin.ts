@@ -5,7 +5,7 @@
 import { createHash } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import { saltPassword, SCRAM_MECHANISMS, verifyPassword } from "@vitrine/authentication";
+import { saltPassword, SCRAM_MECHANISMS, verifyPassword } from "@vitrine/security/authentication";
 import type { Broker } from "@vitrine/broker";
 import { errorMessageOf, type Logger, NODE_PRINCIPAL, principalText } from "@vitrine/core";
 import { hasScramCredential, isAdminFileApplied, scramKey } from "@vitrine/metadata";

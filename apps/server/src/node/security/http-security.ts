@@ -2,7 +2,7 @@
 import { readFile } from "node:fs/promises";
 import type { Broker } from "@vitrine/broker";
 import { HTTP_LISTENER, isLoopback, type Logger, PEER_LISTENER } from "@vitrine/core";
-import type { Cluster } from "@vitrine/engine";
+import type { Cluster } from "@vitrine/kafka-client/engine";
 import type { ApiSecurity } from "@vitrine/http-api";
 import type { NodeSecurity } from "./node-security.ts";
 import { ListenerSettingError, type Properties } from "./protocols.ts";

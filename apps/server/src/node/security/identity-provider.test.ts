@@ -5,7 +5,7 @@ import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { pathToFileURL } from "node:url";
-import { createAuthority, issueCertificate } from "@vitrine/certificates/issue";
+import { createAuthority, issueCertificate } from "@vitrine/security/certificates/issue";
 import { afterAll, afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { unknownVariables } from "../config.ts";
 import { IdentityProvider } from "./identity-provider.ts";

@@ -1,7 +1,7 @@
 /** One process's access to the identity provider, shared by console sign-in, HTTP and the Kafka listeners. */
 import type { Logger } from "@vitrine/core";
-import { type JwtValidator, jwtValidator, ProviderKeys, tlsFetch } from "@vitrine/authentication";
-import { TlsSettingError, type TlsSettings, trustedCertificates } from "@vitrine/certificates";
+import { type JwtValidator, jwtValidator, ProviderKeys, tlsFetch } from "@vitrine/security/authentication";
+import { TlsSettingError, type TlsSettings, trustedCertificates } from "@vitrine/security/certificates";
 import type { OidcSettings } from "@vitrine/http-api/security";
 import { jaasOptions } from "./jaas-options.ts";
 import { ListenerSettingError, type Properties } from "./protocols.ts";

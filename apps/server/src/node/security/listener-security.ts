@@ -1,5 +1,5 @@
 /** Builds the security of a node's Kafka listeners from its settings. */
-import type { StoredPassword } from "@vitrine/authentication";
+import type { StoredPassword } from "@vitrine/security/authentication";
 import { authorizerSettings, type NamedEndpoint } from "@vitrine/broker";
 import {
   INTERNAL_LISTENER,
@@ -9,8 +9,8 @@ import {
   PEER_LISTENER,
   type UserStates,
 } from "@vitrine/core";
-import { clientSecurity, clusterSecurity, userAuthenticator } from "@vitrine/kafka-listener";
-import type { ListenerSecurity, ListenerTls, SaslAuthenticator } from "@vitrine/kafka-listener";
+import { clientSecurity, clusterSecurity, userAuthenticator } from "@vitrine/broker/listener";
+import type { ListenerSecurity, ListenerTls, SaslAuthenticator } from "@vitrine/broker/listener";
 import { parsePrincipalMapping, SASL_SERVER_MECHANISMS, type SaslMechanismName } from "@vitrine/security";
 import type { NodeConfig } from "../config.ts";
 import { jaasOptions } from "./jaas-options.ts";

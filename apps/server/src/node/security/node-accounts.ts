@@ -1,8 +1,8 @@
 /** The users, API tokens and ACLs in a node's metadata image, for HTTP authentication. */
-import { saltPassword, SCRAM_MECHANISMS, verifyPassword } from "@vitrine/authentication";
+import { saltPassword, SCRAM_MECHANISMS, verifyPassword } from "@vitrine/security/authentication";
 import { apiTokenRequest, type Broker } from "@vitrine/broker";
 import { type Actor, isBlocked, NODE_PRINCIPAL } from "@vitrine/core";
-import type { Cluster } from "@vitrine/engine";
+import type { Cluster } from "@vitrine/kafka-client/engine";
 import type { Accounts } from "@vitrine/http-api/security";
 import { Admin, check, controllerCall, fail, failureOf } from "@vitrine/kafka-client";
 import { scramKey, userStateOf } from "@vitrine/metadata";

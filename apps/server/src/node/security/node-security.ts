@@ -2,8 +2,8 @@
  * The certificates, JWT validator and login limit of one process. Needs only the security settings, so the gateway and
  * the services use it too. Without such settings it reads no file and starts no timer.
  */
-import { commonNameOf, type LoadedTls, ReloadingTls, subjectOf } from "@vitrine/certificates";
-import { TlsSettingError, type TlsSource } from "@vitrine/certificates";
+import { commonNameOf, type LoadedTls, ReloadingTls, subjectOf } from "@vitrine/security/certificates";
+import { TlsSettingError, type TlsSource } from "@vitrine/security/certificates";
 import { INTERNAL_SERVER_NAME, isReservedListener, type Logger, PEER_LISTENER } from "@vitrine/core";
 import type { TlsChoice } from "@vitrine/kafka-connections";
 import { LoginLimiter } from "@vitrine/security";

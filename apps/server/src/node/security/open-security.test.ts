@@ -1,4 +1,4 @@
-import { createAuthority, issueCertificate } from "@vitrine/certificates/issue";
+import { createAuthority, issueCertificate } from "@vitrine/security/certificates/issue";
 import { ANONYMOUS, INTERNAL_SERVER_NAME, NODE_PRINCIPAL } from "@vitrine/core";
 import { emptyImage } from "@vitrine/metadata";
 import { expect, onTestFinished, test } from "vitest";

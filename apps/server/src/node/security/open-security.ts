@@ -1,5 +1,5 @@
 /** Connects a node's security settings to its metadata: users' credentials and dynamic settings. */
-import { SCRAM_MECHANISMS } from "@vitrine/authentication";
+import { SCRAM_MECHANISMS } from "@vitrine/security/authentication";
 import type { Broker } from "@vitrine/broker";
 import { HTTP_LISTENER, type Logger } from "@vitrine/core";
 import { configOf, type MetadataImage, scramKey, userStateOf } from "@vitrine/metadata";

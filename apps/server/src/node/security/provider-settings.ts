@@ -1,5 +1,5 @@
 /** Reads the identity provider's settings: `vitrine.oidc.*` and Kafka's `sasl.oauthbearer.*`. No I/O. */
-import type { ClaimRules, JwtSettings } from "@vitrine/authentication";
+import type { ClaimRules, JwtSettings } from "@vitrine/security/authentication";
 import { isLoopback } from "@vitrine/core";
 import type { OidcSettings } from "@vitrine/http-api/security";
 import { groupRolesIn, groupsIn, ROLE_GROUP_SETTINGS } from "@vitrine/security";

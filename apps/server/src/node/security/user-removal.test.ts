@@ -1,8 +1,8 @@
 /** Runs the controller, the authorizer and the HTTP and Kafka authenticators on one metadata image. */
-import type { JwtResult } from "@vitrine/authentication";
+import type { JwtResult } from "@vitrine/security/authentication";
 import type { Broker } from "@vitrine/broker";
 import { type Acl, aclCodes, type Grant, type Principal, randomBelow, seededRandom } from "@vitrine/core";
-import { clientSecurity, userAuthenticator } from "@vitrine/kafka-listener";
+import { clientSecurity, userAuthenticator } from "@vitrine/broker/listener";
 import { scramKey, userStateOf } from "@vitrine/metadata";
 import { newAlterUserScramCredentialsRequest } from "@vitrine/protocol/types";
 import { authorizerOfRules, LoginLimiter } from "@vitrine/security";

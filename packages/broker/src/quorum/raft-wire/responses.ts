@@ -1,6 +1,6 @@
 /** Converts between raft's compact responses and Kafka's, for the requests in `requests.ts`. */
 import { errorCode, errorFromCode, Offset } from "@vitrine/core";
-import type { Batch } from "@vitrine/log";
+import type { Batch } from "@vitrine/storage/log";
 import { verifyBatchCrc } from "@vitrine/protocol";
 import { splitBatches } from "@vitrine/protocol/batch";
 import {

@@ -1,7 +1,7 @@
 /** Reads the signal topic in the background, so that an outage of its cluster does not delay streaming. */
 import type { SourceContext } from "@vitrine/connect/plugin";
 import { objectOf } from "@vitrine/core";
-import type { KafkaEngine } from "@vitrine/engine-kafka";
+import type { KafkaEngine } from "@vitrine/kafka-client/network-engine";
 import { Consumer, findTopic, storableTopicId } from "@vitrine/kafka-client";
 import { openCluster } from "../../mirror/clusters.ts";
 import { positionAfter, sourceOffsetOf } from "../../mirror/source-offsets.ts";

@@ -18,7 +18,7 @@ import {
   type Principal,
   readPrincipal,
 } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import { rejectAs } from "@vitrine/operations";
 import { ApiKey, DENIALS_TAG, jsonTag, newDescribeAclsRequest, tagJson } from "@vitrine/protocol/types";
 import { type Decision, type Denial, mergeDenials } from "@vitrine/security";

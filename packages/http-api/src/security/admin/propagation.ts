@@ -1,7 +1,7 @@
 /** Makes a change of users or ACLs take effect on every port before its response is sent. */
 import { setTimeout as delay } from "node:timers/promises";
 import type { NodeId } from "@vitrine/core";
-import type { Engine } from "@vitrine/engine";
+import type { Engine } from "@vitrine/kafka-client/engine";
 import type { Admin } from "@vitrine/kafka-client";
 import { APPLIED_OFFSET_TAG, ApiKey, jsonTag, newDescribeAclsRequest, tagJson } from "@vitrine/protocol/types";
 

@@ -3,8 +3,8 @@
  * does no I/O. The rules are in `../SPEC.md`.
  */
 import type { ErrorName, Position, TopicPartition } from "@vitrine/core";
-import type { CallFailure } from "@vitrine/engine";
-import { partitionId } from "@vitrine/group-member";
+import type { CallFailure } from "@vitrine/kafka-client/engine";
+import { partitionId } from "@vitrine/kafka-client/group-member";
 import { type Failure, failureOf } from "../../failure.ts";
 import { type Fetched, PartitionState, type Step } from "./partition-state.ts";
 import type { ConsumerBatch, LogOffsets, OffsetReset, PositionReset, TakeLimits } from "./types.ts";

@@ -1,6 +1,6 @@
 /** One assigned partition: the position of the application, the position of the next fetch, and the records between. */
 import { type ErrorName, isInTopic, type Position, type TopicPartition } from "@vitrine/core";
-import type { CallFailure } from "@vitrine/engine";
+import type { CallFailure } from "@vitrine/kafka-client/engine";
 import { sizeOfBytes, type StoredRecord } from "@vitrine/protocol";
 import type { Failure } from "../../failure.ts";
 import type { ConsumerBatch, LogOffsets, PartitionStatus, PositionReset, SeekTarget } from "./types.ts";

@@ -1,6 +1,6 @@
 /** The values that a consumer reports about its partitions. */
 import type { ErrorName, NodeId, Position, TopicPartition } from "@vitrine/core";
-import type { CallFailure } from "@vitrine/engine";
+import type { CallFailure } from "@vitrine/kafka-client/engine";
 import type { Compression, StoredRecord } from "@vitrine/protocol";
 import type { Failure } from "../../failure.ts";
 

@@ -1,5 +1,5 @@
 /** One batch from its first attempt to its outcome: where it goes, and which results are retried (PR4 to PR8). */
-import type { PartitionInfo } from "@vitrine/engine";
+import type { PartitionInfo } from "@vitrine/kafka-client/engine";
 import { buildBatch } from "@vitrine/protocol";
 import type { Failure } from "../../failure.ts";
 import type { BatchIdentity, ClusterMetadata, Delivery, Failed, ProduceOutcome } from "../delivery.ts";

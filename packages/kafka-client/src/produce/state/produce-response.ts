@@ -1,6 +1,6 @@
 /** Interprets the result of a Produce request for one of its batches. */
 import { errorFromCode, type ErrorName } from "@vitrine/core";
-import type { CallFailure, PartitionInfo } from "@vitrine/engine";
+import type { CallFailure, PartitionInfo } from "@vitrine/kafka-client/engine";
 import { DUPLICATE_TAG, tagNumber } from "@vitrine/protocol/types";
 import type {
   ProduceResponse,

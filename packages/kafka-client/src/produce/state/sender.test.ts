@@ -1,5 +1,5 @@
 import { errorCode, type ErrorName, randomBelow, seededRandom, type Uuid } from "@vitrine/core";
-import type { BrokerInfo, CallResult, PartitionInfo, TopicInfo } from "@vitrine/engine";
+import type { BrokerInfo, CallResult, PartitionInfo, TopicInfo } from "@vitrine/kafka-client/engine";
 import { isBatchError, readBatchMetadata } from "@vitrine/protocol/batch";
 import {
   newProduceResponse,

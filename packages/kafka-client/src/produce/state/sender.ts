@@ -3,7 +3,7 @@
  * meanwhile form the next batch. It has no clock and does no I/O: `poll` returns the requests to send.
  */
 import type { Random } from "@vitrine/core";
-import type { CallResult, TopicInfo } from "@vitrine/engine";
+import type { CallResult, TopicInfo } from "@vitrine/kafka-client/engine";
 import type { ProduceResponse } from "@vitrine/protocol/types";
 import type { Failure } from "../../failure.ts";
 import { Batch, type BatchContext } from "./batch.ts";

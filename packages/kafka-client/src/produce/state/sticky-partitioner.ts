@@ -6,7 +6,7 @@
  */
 import type { Random } from "@vitrine/core";
 import { randomBelow } from "@vitrine/core";
-import type { PartitionInfo } from "@vitrine/engine";
+import type { PartitionInfo } from "@vitrine/kafka-client/engine";
 
 /** Beyond this many topics, all choices are discarded. */
 const TOPICS_MAX = 10_000;

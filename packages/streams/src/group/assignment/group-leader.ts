@@ -1,5 +1,5 @@
 /** The group leader's work: turns the members' subscriptions into the task assignor's input, and back (SG20 to SG22). */
-import { type CustomAssignment, type CustomMember, partitionId } from "@vitrine/group-member";
+import { type CustomAssignment, type CustomMember, partitionId } from "@vitrine/kafka-client/group-member";
 import { type AssignableTask, type AssignorSettings, assignTasks } from "./task-assignor.ts";
 import { changelogsOf, type TaskLayout, type TaskSpec } from "./task-layout.ts";
 import { readSubscriptionData, type SubscriptionData, writeUserData } from "./user-data.ts";

@@ -1,0 +1,290 @@
+/**
+ * The engine for a Vitrine node in this process. Metadata comes from the node's image. Requests for the node itself go
+ * through `submit`, and requests for other nodes through its peer network. In the gateway, whose node has no roles,
+ * anonymous requests go to the brokers' client listeners instead, unless there is an authorizer. The node that serves a
+ * request authorizes it for its caller.
+ */
+import {
+  HTTP_CLIENT_ID,
+  onBehalf,
+  type ApiRequest,
+  type Broker,
+  type ChannelResult,
+  type ConnectionKind,
+  type PeerEndpoint,
+  type PeerNetwork,
+  type PeerResult,
+  type RequestContext,
+} from "@vitrine/broker";
+import {
+  type Action,
+  type ActionChange,
+  type ActionType,
+  ANONYMOUS,
+  type Logger,
+  type NodeId,
+  principalText,
+  type Uuid,
+} from "@vitrine/core";
+import { configOf, internalEndpointOf } from "@vitrine/metadata";
+import { GATEWAY_VERSIONS, newestVersion } from "@vitrine/protocol/types";
+import { embeddedHistory } from "./embedded-history.ts";
+import type {
+  BrokerInfo,
+  CallOptions,
+  CallResult,
+  Caller,
+  SharedEngine,
+  MetadataPosition,
+  QuotaState,
+  TopicInfo,
+  ClusterHistory,
+} from "@vitrine/kafka-client/engine";
+import { ImageReader } from "./image-reader.ts";
+import { AuditReporter } from "./audit-reporter.ts";
+import { type QuotaKind, QuotaWaits } from "./quota-waits.ts";
+
+export interface EmbeddedEngineOptions {
+  readonly broker: Broker;
+  /** The network the broker itself uses. */
+  readonly peers: PeerNetwork;
+  /** Connections to the brokers' client listeners; absent on brokers, which use their peers. */
+  readonly clients?: PeerNetwork;
+  readonly nowMs: () => number;
+  /** Receives the audit log entries that no controller confirmed. */
+  readonly logger?: Logger;
+}
+
+const PRODUCE = 0;
+const FETCH = 1;
+const SHARE_FETCH = 78;
+/** The requests that byte-rate quotas apply to. */
+const QUOTA_KINDS: ReadonlyMap<number, QuotaKind> = new Map([
+  [PRODUCE, "produce"],
+  [FETCH, "fetch"],
+  [SHARE_FETCH, "fetch"],
+]);
+
+const LOCAL: RequestContext = { listener: "local", connectionId: "local", remote: "local", principal: ANONYMOUS };
+
+export function embeddedEngine(options: EmbeddedEngineOptions): SharedEngine {
+  return new EmbeddedEngine(options);
+}
+
+class EmbeddedEngine implements SharedEngine {
+  readonly selfId: NodeId | null;
+  readonly clusterId: string;
+  readonly history: ClusterHistory;
+  readonly #broker: Broker;
+  readonly #options: EmbeddedEngineOptions;
+  readonly #listeners = new Set<() => void>();
+  readonly #reader: ImageReader;
+  readonly #lastContactMs = new Map<NodeId, number>();
+  readonly #waits = new QuotaWaits();
+  readonly #audit: AuditReporter;
+  /** The caller of the server's own background work. */
+  readonly #internal: Caller;
+  #isNotifyScheduled = false;
+
+  constructor(options: EmbeddedEngineOptions) {
+    this.#options = options;
+    this.#broker = options.broker;
+    this.#internal = { principal: options.broker.access.ownPrincipal };
+    this.#audit = new AuditReporter(options.broker, options.logger);
+    this.selfId = options.broker.config.roles.broker ? options.broker.config.nodeId : null;
+    this.clusterId = options.broker.config.clusterId;
+    this.history = embeddedHistory(options.broker);
+    this.#reader = new ImageReader(() => options.broker.image, options.broker.config.properties);
+    options.broker.onDelta(() => {
+      options.clients?.setEndpoints(this.#clientEndpoints());
+      this.#notify();
+    });
+    options.broker.onQuorumChange(() => this.#notify());
+  }
+
+  topic(name: string): TopicInfo | undefined {
+    return this.#reader.topic(name);
+  }
+
+  topicById(id: Uuid): TopicInfo | undefined {
+    return this.#reader.topicById(id);
+  }
+
+  topics(): Iterable<TopicInfo> {
+    return this.#reader.topics();
+  }
+
+  broker(id: NodeId): BrokerInfo | undefined {
+    return this.#reader.broker(id);
+  }
+
+  brokers(): readonly BrokerInfo[] {
+    return this.#reader.brokers();
+  }
+
+  controllerId(): NodeId {
+    return this.#broker.controllerId;
+  }
+
+  hasQuorum(): boolean {
+    return this.#broker.hasQuorum();
+  }
+
+  hasCaughtUp(): boolean {
+    return this.#broker.hasCaughtUp;
+  }
+
+  metadataPosition(): MetadataPosition {
+    return this.#reader.metadataPosition();
+  }
+
+  onMetadata(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  ages(): ReadonlyMap<NodeId, number> {
+    const nowMs = this.#options.nowMs();
+    const ages = new Map<NodeId, number>();
+    for (const [id, lastContactMs] of this.#lastContactMs) ages.set(id, Math.max(0, nowMs - lastContactMs));
+    if (this.selfId !== null) ages.set(this.selfId, 0);
+    return ages;
+  }
+
+  recordContact(node: NodeId): void {
+    this.#lastContactMs.set(node, this.#options.nowMs());
+  }
+
+  call<Body>(apiKey: number, body: unknown, options: CallOptions, caller = this.#internal): Promise<CallResult<Body>> {
+    return new Promise((resolve) => {
+      let open = true;
+      const settle = (result: CallResult<Body>) => {
+        if (!open) return;
+        open = false;
+        options.signal?.removeEventListener("abort", onAbort);
+        if (result.ok) this.#onResponse(apiKey, result.servedBy, result.body, caller);
+        resolve(result);
+      };
+      const onAbort = () => settle({ ok: false, reason: "timeout" });
+      if (options.signal?.aborted) return onAbort();
+      options.signal?.addEventListener("abort", onAbort);
+      const waitMs = this.#waitMs(apiKey, options, caller);
+      if (waitMs === 0) this.#route(apiKey, body, options, caller, settle);
+      else if (waitMs >= options.timeoutMs) settle({ ok: false, reason: "not-sent" });
+      else
+        setTimeout(() => {
+          if (open) this.#route(apiKey, body, options, caller, settle);
+        }, waitMs);
+    });
+  }
+
+  actions(): readonly Action[] {
+    return this.#broker.image.actions;
+  }
+
+  noteAction(action: ActionType, changes: readonly ActionChange[], caller = this.#internal): void {
+    this.#audit.add(caller, { action, changes });
+  }
+
+  clusterSetting(name: string): string | null {
+    return configOf(this.#broker.image, "broker", "").get(name) ?? null;
+  }
+
+  quota(of: QuotaKind, { principal } = this.#internal): QuotaState | null {
+    const bytesPerSecond = this.#broker.clientQuota(
+      of === "produce" ? "producer_byte_rate" : "consumer_byte_rate",
+      HTTP_CLIENT_ID,
+      principal,
+    );
+    if (bytesPerSecond === null) return null;
+    return { bytesPerSecond, waitMs: this.#waits.longestMs(of, principalText(principal), this.#options.nowMs()) };
+  }
+
+  #onResponse(apiKey: number, node: NodeId, body: unknown, { principal }: Caller): void {
+    const nowMs = this.#options.nowMs();
+    this.#lastContactMs.set(node, nowMs);
+    const kind = QUOTA_KINDS.get(apiKey);
+    const { throttleTimeMs = 0 } = (body ?? {}) as { throttleTimeMs?: number };
+    if (kind !== undefined && throttleTimeMs > 0)
+      this.#waits.record(kind, principalText(principal), node, nowMs + throttleTimeMs, nowMs);
+  }
+
+  #waitMs(apiKey: number, { to }: CallOptions, caller: Caller): number {
+    const kind = QUOTA_KINDS.get(apiKey);
+    const node = to === "controller" ? null : to === "self" ? this.selfId : to.node;
+    // A removed quota throttles nothing.
+    if (kind === undefined || node === null || this.quota(kind, caller) === null) return 0;
+    return this.#waits.leftMs(kind, principalText(caller.principal), node, this.#options.nowMs());
+  }
+
+  #route<Body>(
+    apiKey: number,
+    body: unknown,
+    options: CallOptions,
+    caller: Caller,
+    settle: (result: CallResult<Body>) => void,
+  ): void {
+    const { to, timeoutMs } = options;
+    const { principal } = caller;
+    const request: ApiRequest = { apiKey, apiVersion: -1, clientId: HTTP_CLIENT_ID, body };
+    if (to === "controller") {
+      const controllerId = this.#broker.controllerId;
+      const onResult = (result: ChannelResult) => settle(callResult(result, controllerId));
+      this.#broker.callController(apiKey, body, timeoutMs, onResult, caller);
+      return;
+    }
+    const node = to === "self" ? this.selfId : to.node;
+    if (node === null) return settle({ ok: false, reason: "not-sent" });
+    if (node === this.selfId) {
+      this.#broker.submit(request, { ...LOCAL, principal }, (reply) =>
+        settle(
+          reply === "close"
+            ? { ok: false, reason: "disconnected" }
+            : { ok: true, body: (reply ?? undefined) as Body, servedBy: node },
+        ),
+      );
+      return;
+    }
+    const { isEnabled: hasAuthorizer } = this.#broker.access;
+    // A client listener does not trust a forwarded principal, so such requests go to the peer listener.
+    const isUnnamed = !hasAuthorizer && principalText(principal) === principalText(ANONYMOUS);
+    const clients = isUnnamed ? this.#clientNetworkFor(node) : undefined;
+    const network = clients ?? this.#options.peers;
+    // A broker stops reading a throttled connection, so requests without records use another one.
+    const isRecords = QUOTA_KINDS.has(apiKey) || clients === undefined;
+    const connectionKind: ConnectionKind = options.longPoll ? "poll" : isRecords ? "data" : "control";
+    // The peer listener's newest versions include some that only brokers may send.
+    const isGatewayAsPeer = this.selfId === null && clients === undefined;
+    const apiVersion = options.version ?? (isGatewayAsPeer ? (newestVersion(GATEWAY_VERSIONS, apiKey) ?? -1) : -1);
+    const forwarded = onBehalf({ ...request, apiVersion }, principal, hasAuthorizer);
+    network.request(node, connectionKind, forwarded, timeoutMs, (result) => settle(callResult(result, node)));
+  }
+
+  /** Listeners are notified once, after the turn that changed the metadata. */
+  #notify(): void {
+    if (this.#isNotifyScheduled) return;
+    this.#isNotifyScheduled = true;
+    queueMicrotask(() => {
+      this.#isNotifyScheduled = false;
+      for (const listener of this.#listeners) this.#broker.errors.run("news", "a metadata listener", listener);
+    });
+  }
+
+  /** undefined on brokers, and for a broker whose client listeners are only advertised at other addresses. */
+  #clientNetworkFor(node: NodeId): PeerNetwork | undefined {
+    const { clients } = this.#options;
+    const broker = clients && this.#broker.image.brokers.get(node);
+    return broker && internalEndpointOf(broker) === undefined ? undefined : clients;
+  }
+
+  #clientEndpoints(): PeerEndpoint[] {
+    return [...this.#broker.image.brokers.values()].flatMap((broker) => {
+      const at = internalEndpointOf(broker);
+      return at ? [{ nodeId: broker.id, host: at.host, port: at.port }] : [];
+    });
+  }
+}
+
+function callResult<Body>(result: PeerResult | ChannelResult, servedBy: NodeId): CallResult<Body> {
+  return result.ok ? { ok: true, body: result.body as Body, servedBy } : { ok: false, reason: result.reason };
+}

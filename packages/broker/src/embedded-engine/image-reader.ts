@@ -1,0 +1,121 @@
+/** Converts a metadata image to the engine's types. An unchanged item is returned as the same object. */
+import { isInternalTopic, type NodeId, type Uuid } from "@vitrine/core";
+import {
+  clientEndpointOf,
+  effectiveTopicValue,
+  endpointOf,
+  internalEndpointOf,
+  minIsrOf,
+  type BrokerRegistration,
+  type MetadataImage,
+  type TopicImage,
+} from "@vitrine/metadata";
+import type { BrokerInfo, MetadataPosition, PartitionInfo, TopicInfo } from "@vitrine/kafka-client/engine";
+
+export class ImageReader {
+  readonly #image: () => MetadataImage;
+  readonly #properties: ReadonlyMap<string, string>;
+  readonly #topics = new WeakMap<TopicImage, { image: MetadataImage; info: TopicInfo }>();
+  readonly #brokers = new WeakMap<BrokerRegistration, BrokerInfo>();
+
+  /** `properties` are the static configs, used where no dynamic config is set. */
+  constructor(image: () => MetadataImage, properties: ReadonlyMap<string, string>) {
+    this.#image = image;
+    this.#properties = properties;
+  }
+
+  topic(name: string): TopicInfo | undefined {
+    const topic = this.#image().topicsByName.get(name);
+    return topic && this.#topicInfo(topic);
+  }
+
+  topicById(id: Uuid): TopicInfo | undefined {
+    const topic = this.#image().topicsById.get(id);
+    return topic && this.#topicInfo(topic);
+  }
+
+  *topics(): Iterable<TopicInfo> {
+    for (const topic of this.#image().topicsByName.values()) yield this.#topicInfo(topic);
+  }
+
+  broker(id: NodeId): BrokerInfo | undefined {
+    const broker = this.#image().brokers.get(id);
+    return broker && this.#brokerInfo(broker);
+  }
+
+  brokers(): readonly BrokerInfo[] {
+    return [...this.#image().brokers.values()]
+      .map((broker) => this.#brokerInfo(broker))
+      .toSorted((a, b) => a.id - b.id);
+  }
+
+  metadataPosition(): MetadataPosition {
+    const { offset, epoch } = this.#image();
+    return { offset, epoch };
+  }
+
+  #topicInfo(topic: TopicImage): TopicInfo {
+    const image = this.#image();
+    const known = this.#topics.get(topic);
+    if (known?.image === image) return known.info;
+    const config = image.configs.get(`topic:${topic.name}`) ?? NO_CONFIG;
+    const node = { brokerId: null, staticConfigs: this.#properties };
+    const minInsyncReplicas = minIsrOf(image, topic.name, node);
+    const maxMessageBytes = Number(effectiveTopicValue(image, topic.name, "max.message.bytes", node));
+    if (
+      known?.info.config === config &&
+      known.info.minInsyncReplicas === minInsyncReplicas &&
+      known.info.maxMessageBytes === maxMessageBytes
+    ) {
+      this.#topics.set(topic, { image, info: known.info });
+      return known.info;
+    }
+    const partitions = [...topic.partitions].map(([partition, state]): PartitionInfo => ({
+      partition,
+      leader: state.leader,
+      leaderEpoch: state.leaderEpoch,
+      partitionEpoch: state.partitionEpoch,
+      replicas: state.replicas,
+      isr: state.isr,
+      elr: state.elr,
+    }));
+    const internal = isInternalTopic(topic.name);
+    const info = {
+      topicId: topic.id,
+      name: topic.name,
+      internal,
+      partitions,
+      config,
+      minInsyncReplicas,
+      maxMessageBytes,
+    };
+    this.#topics.set(topic, { image, info });
+    return info;
+  }
+
+  #brokerInfo(broker: BrokerRegistration): BrokerInfo {
+    const known = this.#brokers.get(broker);
+    if (known) return known;
+    const client = clientEndpointOf(broker);
+    const http = endpointOf(broker, "HTTP");
+    const internal = internalEndpointOf(broker);
+    const info: BrokerInfo = {
+      id: broker.id,
+      epoch: broker.epoch,
+      host: client?.host ?? "",
+      kafkaPort: client?.port ?? 0,
+      peerPort: endpointOf(broker, "PEER")?.port ?? 0,
+      httpPort: http?.port ?? 0,
+      ...(http && http.host !== client?.host ? { httpHost: http.host } : {}),
+      ...(internal && internal !== client ? { internal: { host: internal.host, port: internal.port } } : {}),
+      rack: broker.rack,
+      fenced: broker.fenced,
+      inControlledShutdown: broker.inControlledShutdown,
+      ...(broker.diskFault !== null && { diskFault: broker.diskFault }),
+    };
+    this.#brokers.set(broker, info);
+    return info;
+  }
+}
+
+const NO_CONFIG: ReadonlyMap<string, string> = new Map();

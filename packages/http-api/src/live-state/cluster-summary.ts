@@ -1,0 +1,138 @@
+import {
+  clusterColumns,
+  type ClusterHealth,
+  deadNodes,
+  type ClusterInfo,
+  type LiveTables,
+  METRICS_SAMPLES,
+  metricsColumns,
+  nodeColumns,
+  type Row,
+  type HealthStatus,
+  evaluateCluster,
+} from "@vitrine/api";
+import { CLUSTER_COLOUR, CLUSTER_NAME } from "@vitrine/core";
+import type { NodeId } from "@vitrine/core";
+import type { Engine } from "@vitrine/kafka-client/engine";
+import type { NodeTracker } from "./nodes/node-tracker.ts";
+import type { PartitionSums } from "./topics/partition-sums.ts";
+
+export interface SummaryParts {
+  readonly engine: Engine;
+  readonly version: string;
+  readonly tables: LiveTables;
+  readonly sums: PartitionSums;
+  readonly nodes: NodeTracker;
+  readonly voters: () => readonly NodeId[];
+  readonly hasQuorum: (nowMs: number) => boolean;
+  readonly isQuorumUnknown?: boolean;
+  readonly processControl?: boolean;
+}
+
+const UNKNOWN_PAST: HealthStatus = {
+  level: "warning",
+  text: "Cluster health at this time is unknown: it may have been stopped or without a quorum. This is the last recorded state",
+  causes: [],
+};
+
+/** Aggregates over all rows: node load, counts, the health status and the chart sample. */
+export class ClusterSummary {
+  readonly #parts: SummaryParts;
+  readonly #samples: string[] = [];
+
+  constructor(parts: SummaryParts) {
+    this.#parts = parts;
+  }
+
+  update(nowMs: number, topics: number): void {
+    const { tables, nodes, engine } = this.#parts;
+    // An attached cluster that has never responded has no id or rows.
+    if (engine.clusterId === "") return;
+    const all = this.#parts.sums.all();
+    for (const id of nodes.ids()) nodes.setLoad(id, all.loadOf(id), nowMs);
+    const health = this.#health();
+    const rows = tables.snapshot("nodes");
+    const voters = this.#parts.voters();
+    const quorum = { has: this.#parts.hasQuorum(nowMs), voters };
+    const status =
+      this.#parts.isQuorumUnknown === true ? UNKNOWN_PAST : evaluateCluster({ nodes: rows, health, quorum, nowMs });
+    const counts = countsOf(rows, health, topics);
+    const controller = engine.controllerId();
+    const info: ClusterInfo = {
+      cluster_id: engine.clusterId,
+      name: engine.clusterSetting(CLUSTER_NAME),
+      colour: engine.clusterSetting(CLUSTER_COLOUR),
+      version: this.#parts.version,
+      verdict: status,
+      controller,
+      quorum: { leader: quorum.has ? controller : -1, epoch: engine.metadataPosition().epoch, ...quorum },
+      counts,
+      ...(this.#parts.isQuorumUnknown === true && { health_unknown: true }),
+      process_control: this.#parts.processControl === true,
+    };
+    tables.setInfo("cluster", info);
+    tables.set("clusters", engine.clusterId, this.#clusterRow(status, counts));
+  }
+
+  /** Adds this second's sample to the `metrics` table, and removes those older than five minutes. */
+  sample(nowMs: number): void {
+    const { tables } = this.#parts;
+    const ts = Math.floor(nowMs / 1000) * 1000;
+    const key = String(ts);
+    const { sums } = this.#parts;
+    const { inMsgs, inBytes } = sums.all();
+    const health = this.#health();
+    let [outMsgs, outBytes] = [0, 0];
+    for (const row of tables.rows("nodes")) {
+      outMsgs += nodeColumns.get(row, "out_msgs") ?? 0;
+      outBytes += nodeColumns.get(row, "out_bytes") ?? 0;
+    }
+    const sample = metricsColumns.row({
+      ts,
+      in_msgs: inMsgs,
+      out_msgs: outMsgs,
+      in_bytes: inBytes,
+      out_bytes: outBytes,
+      worst_lag: sums.worstLag(),
+      urp: health.underReplicated,
+      offline: health.offline,
+      below_min_isr: health.belowMinIsr,
+    });
+    if (tables.get("metrics", key) === undefined) this.#samples.push(key);
+    tables.set("metrics", key, sample);
+    while (this.#samples.length > METRICS_SAMPLES) tables.remove("metrics", this.#samples.shift()!);
+  }
+
+  #health(): ClusterHealth {
+    return this.#parts.sums.health(deadNodes(this.#parts.tables.rows("nodes")));
+  }
+
+  #clusterRow(status: HealthStatus, counts: ClusterInfo["counts"]): Row {
+    const { engine, version } = this.#parts;
+    return clusterColumns.row({
+      id: engine.clusterId,
+      name: engine.clusterSetting(CLUSTER_NAME) ?? "local",
+      kind: "own",
+      level: status.level,
+      text: status.text,
+      version,
+      brokers: counts.brokers,
+      brokers_online: counts.brokers_online,
+      topics: counts.topics,
+      partitions: counts.partitions,
+    });
+  }
+}
+
+export function countsOf(nodes: readonly Row[], health: ClusterHealth, topics: number): ClusterInfo["counts"] {
+  const brokers = nodes.filter((row) => nodeColumns.get(row, "roles").includes("broker"));
+  return {
+    brokers: brokers.length,
+    brokers_online: brokers.filter((row) => nodeColumns.get(row, "state") === "online").length,
+    topics,
+    partitions: health.partitions,
+    urp: health.underReplicated,
+    offline: health.offline,
+    below_min_isr: health.belowMinIsr,
+  };
+}

@@ -1,0 +1,65 @@
+/**
+ * Fetches the log data that group rows need and the tables lack: end offsets of partitions led by other brokers, and
+ * the timestamps of the records at committed offsets. Leaders are queried at most once per second, with bounded
+ * concurrency, and only while a view is open or a small lag may consist of transaction markers.
+ */
+import { type Ends, partitionKey } from "@vitrine/core";
+import { partitionColumns, type LiveTables } from "@vitrine/api";
+import type { Engine } from "@vitrine/kafka-client/engine";
+import { CommittedTimes, type TimeQuery, endsOf } from "@vitrine/operations";
+import { Admin } from "@vitrine/kafka-client";
+
+/** The limit on timestamp lookups per round. The rest wait for a later one. */
+const TIMES_MAX = 500;
+const UNKNOWN_ENDS: Ends = { logStart: null, end: null };
+
+export class GroupEnds {
+  readonly #engine: Engine;
+  readonly #tables: LiveTables;
+  readonly #times: CommittedTimes;
+  #remote = new Map<string, Map<number, Ends>>();
+  #isPolling = false;
+
+  constructor(engine: Engine, tables: LiveTables) {
+    this.#engine = engine;
+    this.#tables = tables;
+    this.#times = new CommittedTimes(engine);
+  }
+
+  /** Uses the leader's report if there is one, and otherwise the last fetched offsets. */
+  endsOf(topic: string, partition: number): Ends {
+    const row = this.#tables.get("partitions", partitionKey(topic, partition));
+    if (row !== undefined && partitionColumns.get(row, "positions_epoch") >= 0)
+      return { logStart: partitionColumns.get(row, "log_start"), end: partitionColumns.get(row, "hw") };
+    return this.#remote.get(topic)?.get(partition) ?? UNKNOWN_ENDS;
+  }
+
+  /** The lag of a committed offset. It is 0 if only transaction markers follow. */
+  lagOf(at: Omit<TimeQuery, "offset">, committed: number | null, ends: Ends): number | null {
+    return this.#times.lagOf(at, committed, ends);
+  }
+
+  /** Fetches the timestamps that are not cached. Never rejects. */
+  readTimes(times: readonly TimeQuery[]): Promise<void> {
+    return this.#times.read(times.filter((query) => this.#times.known(query) === undefined).slice(0, TIMES_MAX));
+  }
+
+  /** A record's timestamp, or undefined if it has not been fetched. */
+  timeAt(query: TimeQuery): number | null | undefined {
+    return this.#times.known(query);
+  }
+
+  /** Fetches missing end offsets and timestamps. Returns immediately if a round is in progress. Never rejects. */
+  async fetchMissing(unknown: ReadonlyMap<string, ReadonlySet<number>>, times: readonly TimeQuery[]): Promise<void> {
+    if (this.#isPolling) return;
+    this.#isPolling = true;
+    try {
+      const [ends] = await Promise.all([endsOf(new Admin(this.#engine), unknown), this.readTimes(times)]);
+      this.#remote = ends;
+    } catch {
+      // A topic may have been deleted. The next round uses a new list.
+    } finally {
+      this.#isPolling = false;
+    }
+  }
+}

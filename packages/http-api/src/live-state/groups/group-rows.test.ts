@@ -1,0 +1,255 @@
+import {
+  commitColumns,
+  coordinatedColumns,
+  groupColumns,
+  groupPartitionColumns,
+  type GroupViewInfo,
+} from "@vitrine/api";
+import { expect, test } from "vitest";
+import { LiveCluster } from "../live-cluster.ts";
+import { ViewEngine } from "../../../test/live-state/view-engine.ts";
+
+/** A gateway's live state with a three-partition topic and a group that broker 1 coordinates. */
+function cluster() {
+  let nowMs = 1_000_000;
+  const engine = new ViewEngine();
+  engine.create("orders", 3);
+  const live = new LiveCluster({ engine, version: "t", run: "r", nowMs: () => nowMs });
+  const pass = (ms: number) => {
+    nowMs += ms;
+    live.second();
+  };
+  return { live, pass, now: () => nowMs };
+}
+
+function publish(
+  { live }: ReturnType<typeof cluster>,
+  offsets: readonly number[],
+  assigned: Record<string, number[]> = {},
+) {
+  const members = Object.keys(assigned).length === 0 ? [] : [{ member_id: "m1", client_id: "app", assigned }];
+  live.groups.take(
+    1,
+    "coordinated",
+    coordinatedColumns.row({
+      group: "billing",
+      coordinator_partition: 7,
+      coordinator_epoch: 3,
+      state: members.length > 0 ? "Stable" : "Empty",
+      state_since: null,
+      type: "classic",
+      protocol_type: "consumer",
+      protocol: members.length > 0 ? "range" : null,
+      generation: 4,
+      members: JSON.stringify(members),
+    }),
+  );
+  live.groups.take(
+    1,
+    "commits",
+    commitColumns.row({
+      group: "billing",
+      topic: "orders",
+      coordinator_epoch: 3,
+      partitions: offsets.map((_, partition) => partition),
+      offsets,
+      commit_ts: offsets.map(() => 999_000),
+      metadata: offsets.map(() => ""),
+    }),
+  );
+}
+
+function position(at: ReturnType<typeof cluster>, partition: number, logStart: number, end: number) {
+  at.live.partitions.setPositions("orders", partition, {
+    leaderEpoch: 0,
+    logStart,
+    highWatermark: end,
+    lastStableOffset: end,
+    replicas: [],
+    sizeBytes: 0,
+    inMsgs: 0,
+    inBytes: 0,
+  });
+}
+
+test("lag is the end minus the committed or start offset, and the worst partition is named", () => {
+  const at = cluster();
+  position(at, 0, 0, 10);
+  position(at, 1, 5, 30);
+  position(at, 2, 2, 9);
+  publish(at, [10, 12], { orders: [0, 1, 2] });
+  at.pass(1_000);
+  const row = groupColumns.fields(at.live.tables.get("groups", "billing")!);
+  expect(row).toMatchObject({
+    members: 1,
+    partitions: 3,
+    lag: 25,
+    worst_lag: 18,
+    worst: "orders/1",
+    topics: ["orders"],
+  });
+  // The times of the records cannot be read here, so the seconds are unknown and not zero.
+  expect(row.lag_s).toBeNull();
+});
+
+test("deleted records do not count towards lag, time lag or health", () => {
+  const at = cluster();
+  position(at, 0, 0, 10);
+  position(at, 1, 0, 10);
+  publish(at, [3, 3]);
+  at.pass(5_000);
+  expect(groupColumns.fields(at.live.tables.get("groups", "billing")!)).toMatchObject({ lag: 14, verdict: "stopped" });
+  position(at, 0, 10, 10);
+  position(at, 1, 8, 10);
+  at.pass(5_000);
+  const row = () => groupColumns.fields(at.live.tables.get("groups", "billing")!);
+  expect(row()).toMatchObject({ lag: 2, worst_lag: 2, worst: "orders/1" });
+  position(at, 1, 10, 10);
+  at.pass(5_000);
+  expect(row()).toMatchObject({ lag: 0, lag_s: 0, worst: null, verdict: "idle" });
+});
+
+test("a group that is caught up is zero seconds behind", () => {
+  const at = cluster();
+  position(at, 0, 0, 10);
+  publish(at, [10], { orders: [0] });
+  at.pass(1_000);
+  expect(groupColumns.fields(at.live.tables.get("groups", "billing")!)).toMatchObject({
+    lag: 0,
+    lag_s: 0,
+    verdict: "caught_up",
+  });
+});
+
+test("an unknown end offset makes the lag unknown, not zero", () => {
+  const at = cluster();
+  publish(at, [10]);
+  at.pass(1_000);
+  expect(groupColumns.fields(at.live.tables.get("groups", "billing")!)).toMatchObject({ lag: null, worst_lag: null });
+});
+
+test("a group's partition rows exist while it is watched, and name their owners", () => {
+  const at = cluster();
+  position(at, 0, 0, 10);
+  publish(at, [4], { orders: [0] });
+  at.pass(1_000);
+  expect(at.live.tables.size("group_partitions")).toBe(0);
+  const stop = at.live.watch({ kind: "group", group: "billing" });
+  const row = at.live.tables.get("group_partitions", "orders/0/billing")!;
+  expect(groupPartitionColumns.fields(row)).toMatchObject({
+    committed: 4,
+    end: 10,
+    lag: 6,
+    member: "m1",
+    client_id: "app",
+  });
+  const info = at.live.tables.info("group:billing").value as GroupViewInfo;
+  expect(info.summary).toMatchObject({ lag: 6 });
+  expect(info.members).toHaveLength(1);
+  stop();
+  expect(at.live.tables.size("group_partitions")).toBe(0);
+});
+
+test("a group with lag and no commits for a minute is stalled, or stopped if it has no members", () => {
+  const at = cluster();
+  position(at, 0, 0, 10);
+  publish(at, [4], { orders: [0] });
+  for (let i = 0; i < 65; i++) at.pass(1_000);
+  const verdict = () => groupColumns.get(at.live.tables.get("groups", "billing")!, "verdict");
+  expect(verdict()).toBe("stalled");
+  publish(at, [4]);
+  at.pass(1_000);
+  expect(verdict()).toBe("stopped");
+});
+
+test("an unassigned partition with any lag is never caught up", () => {
+  const at = cluster();
+  position(at, 0, 0, 10);
+  position(at, 1, 0, 10);
+  publish(at, [10, 10], { orders: [0, 1] });
+  const stop = at.live.watch({ kind: "group", group: "billing" });
+  at.pass(1_000);
+  const statusOf = (p: number) =>
+    groupPartitionColumns.get(at.live.tables.get("group_partitions", `orders/${p}/billing`)!, "verdict");
+  expect([statusOf(0), statusOf(1)]).toEqual(["caught_up", "caught_up"]);
+  publish(at, [10, 10], { orders: [0] });
+  position(at, 0, 0, 13);
+  position(at, 1, 0, 13);
+  at.pass(1_000);
+  expect([statusOf(0), statusOf(1)]).toEqual(["caught_up", "stopped"]);
+  expect(groupColumns.fields(at.live.tables.get("groups", "billing")!)).toMatchObject({
+    lag: 6,
+    verdict: "stopped",
+    level: "warning",
+  });
+  stop();
+});
+
+test("a commit that is ahead of the reported end offset waits for it", () => {
+  const at = cluster();
+  position(at, 0, 0, 10);
+  publish(at, [8], { orders: [0] });
+  const stop = at.live.watch({ kind: "group", group: "billing" });
+  at.pass(1_000);
+  const shown = () => {
+    const row = at.live.tables.get("group_partitions", "orders/0/billing")!;
+    const { committed, end, lag } = groupPartitionColumns.fields(row);
+    return { committed, end, lag };
+  };
+  publish(at, [25], { orders: [0] });
+  at.pass(1_000);
+  expect(shown()).toEqual({ committed: 8, end: 10, lag: 2 });
+  position(at, 0, 0, 30);
+  at.pass(1_000);
+  expect(shown()).toEqual({ committed: 25, end: 30, lag: 5 });
+  stop();
+});
+
+test("a first commit ahead of the end offset has unknown lag, and is shown if it stays ahead", () => {
+  const at = cluster();
+  position(at, 0, 0, 10);
+  publish(at, [25], { orders: [0] });
+  const stop = at.live.watch({ kind: "group", group: "billing" });
+  at.pass(1_000);
+  const shown = () => {
+    const row = at.live.tables.get("group_partitions", "orders/0/billing")!;
+    const { committed, end, lag } = groupPartitionColumns.fields(row);
+    return { committed, end, lag };
+  };
+  expect(shown()).toEqual({ committed: 25, end: -1, lag: null });
+  at.pass(3_000);
+  expect(shown()).toEqual({ committed: 25, end: 10, lag: 0 });
+  stop();
+});
+
+test("a topic's row counts its groups and the worst lag on one of its partitions", () => {
+  const at = cluster();
+  position(at, 0, 0, 10);
+  position(at, 1, 0, 4);
+  publish(at, [4, 3]);
+  at.pass(1_000);
+  expect(at.live.tables.get("topics", "orders")!.slice(-2)).toEqual([1, 6]);
+});
+
+test("a group whose coordinator is down has no coordinator", () => {
+  const at = cluster();
+  publish(at, [4]);
+  at.live.applyProcesses([
+    {
+      kind: "broker",
+      id: 1,
+      roles: ["broker"],
+      pid: null,
+      state: "exited",
+      since_ms: 1,
+      exit: null,
+      verbs: [],
+      unsupported: {},
+    },
+  ]);
+  at.pass(1_000);
+  expect(groupColumns.fields(at.live.tables.get("groups", "billing")!)).toMatchObject({
+    coordinator: -1,
+    level: "warning",
+  });
+});

@@ -1,0 +1,408 @@
+import {
+  type Compaction,
+  isUnavailable,
+  LiveTables,
+  type LiveEvent,
+  type ProcessRow,
+  type ReplicaDamage,
+  topicColumns,
+  type ViewSpec,
+} from "@vitrine/api";
+import { ContainedErrors, type NodeId } from "@vitrine/core";
+import type { Engine, PastCluster } from "@vitrine/kafka-client/engine";
+import type { MetricHistory } from "./charts/metric-history.ts";
+import { ClusterSummary } from "./cluster-summary.ts";
+import { topicCompaction } from "./topics/compaction-rows.ts";
+import { topicDamage } from "./topics/damage-rows.ts";
+import { EventRing } from "./events/event-ring.ts";
+import { GroupTracker } from "./groups/group-tracker.ts";
+import { GroupEnds } from "./groups/group-ends.ts";
+import { GroupRows } from "./groups/group-rows.ts";
+import { MetadataRows } from "./metadata-rows.ts";
+import { type KnownNode, NodeTracker } from "./nodes/node-tracker.ts";
+import { PartitionTracker } from "./topics/partition-tracker.ts";
+import { PartitionSums } from "./topics/partition-sums.ts";
+import { ProcessStates } from "./nodes/process-states.ts";
+import { QuorumTracker } from "./nodes/quorum-tracker.ts";
+import { QuorumWatch } from "./nodes/quorum-watch.ts";
+import type { LiveSource } from "./source.ts";
+import { TopicRows } from "./topics/topic-rows.ts";
+import { TransactionRows } from "./producers/transaction-rows.ts";
+
+export interface LiveClusterOptions {
+  readonly engine: Engine;
+  /** Version of Vitrine. */
+  readonly version: string;
+  /** Letters a-z and digits that differ at every start, for event cursors. */
+  readonly run: string;
+  /** The configured nodes. Dedicated controllers are not in the metadata. */
+  readonly nodes?: readonly KnownNode[];
+  /** Voters of the metadata quorum. Default: the nodes with the role controller, by configuration or by process control. */
+  readonly voters?: () => readonly NodeId[];
+  /** Stores a day of chart data. Without it, there is no chart history. */
+  readonly minutes?: MetricHistory | null;
+  /** The engine represents a past point in time. */
+  readonly isPast?: boolean;
+  /** It is unknown whether the cluster had a quorum at that time, or was running at all. */
+  readonly isQuorumUnknown?: boolean;
+  /**
+   * For a broker behind a gateway. Until a view other than `node` is watched, it maintains only the rows of partitions
+   * that it leads, and no totals.
+   */
+  readonly isLazy?: boolean;
+  /** Whether processes can be controlled through this node. */
+  readonly processControl?: boolean;
+  /** The process's handler for non-fatal errors. Without it, they are counted but not logged. */
+  readonly errors?: ContainedErrors;
+  /** Wall clock; tests pass their own. */
+  readonly nowMs?: () => number;
+}
+
+/**
+ * From this many partitions on, metadata changes are batched. The delay is ROUND_PAUSE_MS, or ROUNDS_PAUSED times the
+ * last round's duration if that is longer.
+ */
+const LARGE_PARTITIONS = 2_000;
+const ROUND_PAUSE_MS = 200;
+const ROUNDS_PAUSED = 4;
+/** Partition rows that change in one iteration of the event loop, which this process shares with writes. */
+export const ROWS_PER_SLICE = 250;
+/** The pause after a slice, as a multiple of its duration. It leaves CPU time for the brokers. */
+const SLICES_PAUSED = 4;
+const SLICE_PAUSE_MAX_MS = 50;
+/** Queued row changes beyond this number are applied immediately. */
+const PENDING_ROWS_MAX = 200_000;
+/** Changes of process states that are retained for views of the past. */
+const PROCESS_LOG_MAX = 1_000;
+
+/** A source of partition positions: the local broker, the brokers' `node` views, or polling. */
+export interface PositionFeed {
+  /** Applies pending changes. Called before rows are read. */
+  refresh(nowMs: number): void;
+  /** Once a second: rates, node reports. */
+  second(nowMs: number): void;
+  ages?(): ReadonlyMap<NodeId, number>;
+}
+
+/**
+ * The cluster's live state in this process: the trackers that assemble rows, the event ring and the aggregates.
+ * Metadata and events come directly from this process's engine, positions from a feed, and process states from the
+ * supervisor.
+ */
+export class LiveCluster implements LiveSource {
+  readonly tables = new LiveTables();
+  readonly events: EventRing;
+  readonly partitions = new PartitionTracker(this.tables);
+  readonly nodes: NodeTracker;
+  readonly quorum = new QuorumTracker(this.tables);
+  readonly groups = new GroupTracker();
+  readonly errors: ContainedErrors;
+  readonly selfId: NodeId | null;
+  readonly minutes: MetricHistory | null;
+  readonly #options: LiveClusterOptions;
+  readonly #engine: Engine;
+  readonly #metadata: MetadataRows;
+  readonly #sums = new PartitionSums(this.tables);
+  readonly #topicRows: TopicRows;
+  readonly #groupRows: GroupRows;
+  readonly #transactionRows: TransactionRows;
+  readonly #summary: ClusterSummary;
+  readonly #processes = new ProcessStates();
+  readonly #processLog: { readonly atMs: number; readonly rows: readonly ProcessRow[] }[] = [];
+  readonly #quorumWatch = new QuorumWatch();
+  readonly #nowMs: () => number;
+  readonly #listeners = new Set<() => void>();
+  #feed: PositionFeed | null = null;
+  #summaryDirty = true;
+  #caughtUp = false;
+  #isResting: boolean;
+  #stop: (() => void) | null = null;
+  #nextRound: NodeJS.Timeout | null = null;
+  #nextSlice: NodeJS.Timeout | null = null;
+  #pauseMs = ROUND_PAUSE_MS;
+
+  constructor(options: LiveClusterOptions) {
+    const { engine } = options;
+    this.#options = options;
+    this.#engine = engine;
+    this.#isResting = options.isLazy === true;
+    this.nodes = new NodeTracker(this.tables, { knowsSince: options.isPast !== true });
+    this.#nowMs = options.nowMs ?? Date.now;
+    this.errors = options.errors ?? new ContainedErrors({ nowMs: () => performance.now() });
+    this.selfId = engine.selfId;
+    this.minutes = options.minutes ?? null;
+    this.events = new EventRing({ run: options.run, position: engine.metadataPosition() });
+    const { partitions, nodes, tables } = this;
+    const voters = options.voters ?? (() => nodes.controllers());
+    const hasQuorum = (nowMs: number) =>
+      this.#quorumWatch.evaluate(
+        nowMs,
+        engine.hasQuorum(),
+        voters().map((id) => nodes.stateOf(id)),
+      );
+    const onlyLedBy = this.#isResting ? engine.selfId : null;
+    this.#metadata = new MetadataRows({ engine, partitions, nodes, hasQuorum, onlyLedBy });
+    this.#groupRows = new GroupRows({
+      tables,
+      tracker: this.groups,
+      errors: this.errors,
+      ends: new GroupEnds(engine, tables),
+      coordinatorOf: (partition, reporter) => this.#coordinatorOf(partition, reporter),
+      leaderOf: (topic, partition) => engine.topic(topic)?.partitions[partition]?.leader ?? -1,
+    });
+    this.#transactionRows = new TransactionRows({ engine, tables, errors: this.errors });
+    const sums = this.#sums;
+    this.#topicRows = new TopicRows(tables, sums, (topic) => this.#groupRows.topicGroups(topic));
+    this.#summary = new ClusterSummary({ ...options, tables, sums, nodes, voters, hasQuorum });
+    for (const node of options.nodes ?? []) this.nodes.setKnown(node, this.#nowMs());
+    this.applyMetadata();
+  }
+
+  get clusterId(): string {
+    return this.#engine.clusterId;
+  }
+
+  past({ engine, timestampMs, hasQuorum }: PastCluster): LiveSource {
+    const past = new LiveCluster({
+      ...this.#options,
+      minutes: null,
+      isLazy: false,
+      engine,
+      isPast: true,
+      isQuorumUnknown: hasQuorum === null,
+      processControl: false,
+      nowMs: () => timestampMs,
+    });
+    // Without a quorum no broker is fenced, so the metadata shows dead ones as online.
+    if (hasQuorum === false)
+      past.applyProcesses(this.#processLog.findLast(({ atMs }) => atMs <= timestampMs)?.rows ?? []);
+    return past;
+  }
+
+  /** A topic's compaction progress, from the leaders that are reporting. */
+  compactionOf(topic: string): Compaction | null {
+    return topicCompaction(this.tables, topic);
+  }
+
+  damageOf(topic: string): ReplicaDamage[] {
+    return topicDamage(this.tables, topic);
+  }
+
+  /** Records per second for each non-internal topic that is being written to. */
+  topicRates(): ReadonlyMap<string, number> {
+    const rates = new Map<string, number>();
+    for (const row of this.tables.rows("topics")) {
+      const rate = topicColumns.get(row, "in_msgs");
+      if (rate > 0 && !topicColumns.get(row, "internal")) rates.set(topicColumns.get(row, "name"), rate);
+    }
+    return rates;
+  }
+
+  /** Includes partitions whose rows are still queued. */
+  hasPartition(topic: string, partition: number): boolean {
+    return this.#metadata.hasPartition(topic, partition);
+  }
+
+  setFeed(feed: PositionFeed): void {
+    this.#feed = feed;
+  }
+
+  /** Follows the engine and the clock until `stop`. With `ticks: false`, the caller runs `second` itself. */
+  start({ ticks = true } = {}): void {
+    if (this.#stop !== null) return;
+    const stopEngine = this.#engine.onMetadata(() => this.#applySoon());
+    const timer = ticks ? setInterval(() => this.second(), 1_000).unref() : undefined;
+    this.#stop = () => {
+      stopEngine();
+      clearInterval(timer);
+      clearTimeout(this.#nextRound ?? undefined);
+      this.#nextRound = null;
+      clearTimeout(this.#nextSlice ?? undefined);
+      this.#nextSlice = null;
+    };
+  }
+
+  stop(): void {
+    if (this.#stop !== null) this.#part("the charts", () => this.minutes?.close());
+    this.#stop?.();
+    this.#stop = null;
+  }
+
+  /**
+   * A round visits all partitions of the changed topics. Large clusters batch changes, so that during start-up or a
+   * failover the views do not take CPU time from the brokers.
+   */
+  #applySoon(): void {
+    if (this.#nextRound !== null) return;
+    if (this.#metadata.partitionCount < LARGE_PARTITIONS) this.applyMetadata();
+    else this.#nextRound = setTimeout(() => this.#part("metadata", () => this.applyMetadata()), this.#pauseMs).unref();
+  }
+
+  /** Applies the engine's current metadata, and publishes the resulting events immediately. */
+  applyMetadata(): void {
+    clearTimeout(this.#nextRound ?? undefined);
+    this.#nextRound = null;
+    const beganAtMs = performance.now();
+    const nowMs = this.#nowMs();
+    const wasCaughtUp = this.#caughtUp;
+    const { events, topics } = this.#metadata.sync(nowMs);
+    this.#showRows();
+    // Metadata replayed at start-up is old, so it produces rows but no events.
+    this.#caughtUp ||= this.#engine.hasCaughtUp?.() ?? this.#engine.controllerId() >= 0;
+    this.nodes.setController(this.#engine.controllerId(), nowMs);
+    this.#updateTopics(topics);
+    this.#summaryDirty = true;
+    if (!wasCaughtUp) this.events.restartAt(this.#engine.metadataPosition());
+    else {
+      this.events.advance(this.#engine.metadataPosition());
+      this.#push(events, nowMs);
+    }
+    this.#pauseMs = Math.max(ROUND_PAUSE_MS, ROUNDS_PAUSED * (performance.now() - beganAtMs));
+  }
+
+  /** Applies one slice of the queued row changes and schedules the next; all of them until `start`. */
+  #showRows(): void {
+    const { pendingCount } = this.#metadata;
+    if (pendingCount === 0) return;
+    const startMs = performance.now();
+    this.#metadata.showPending(
+      this.#stop === null ? Infinity : Math.max(ROWS_PER_SLICE, pendingCount - PENDING_ROWS_MAX),
+    );
+    // Updated with each slice, so that the next reader does not add up all rows at once.
+    if (!this.#isResting) this.#sums.refresh();
+    this.#summaryDirty = true;
+    if (this.#metadata.pendingCount === 0) return;
+    const pauseMs = Math.min(SLICES_PAUSED * (performance.now() - startMs), SLICE_PAUSE_MAX_MS);
+    this.#nextSlice ??= setTimeout(() => {
+      this.#nextSlice = null;
+      this.#part("metadata", () => this.#showRows());
+    }, pauseMs).unref();
+  }
+
+  /** Applies the supervisor's process rows, and publishes state changes as events. */
+  applyProcesses(rows: readonly ProcessRow[]): void {
+    const nowMs = this.#nowMs();
+    if (this.#processLog.push({ atMs: nowMs, rows: structuredClone(rows) }) > PROCESS_LOG_MAX) this.#processLog.shift();
+    const events: LiveEvent[] = [];
+    for (const row of rows) {
+      const from = this.nodes.stateOf(row.id);
+      this.nodes.setProcess(row, nowMs);
+      const event = this.#processes.take(row, { from, state: this.nodes.stateOf(row.id) });
+      if (event !== null) events.push(event);
+    }
+    this.#push(events, nowMs);
+    // The change may have cost the quorum.
+    if (events.length > 0) this.applyMetadata();
+  }
+
+  refresh(): void {
+    const nowMs = this.#nowMs();
+    this.#part("positions", () => this.#feed?.refresh(nowMs));
+    this.#part("groups", () => this.#groupRows.refresh(nowMs));
+    if (this.#summaryDirty && !this.#isResting) this.#part("the summary", () => this.#summarize(nowMs));
+  }
+
+  watch(view: ViewSpec): () => void {
+    if (view.kind !== "node") this.#wake();
+    const stops = [this.#groupRows.watch(view, this.#nowMs()), this.#transactionRows.watch(view)];
+    return () => {
+      for (const stop of stops) stop();
+    };
+  }
+
+  async gathered(view: ViewSpec): Promise<void> {
+    if (view.kind === "transactions") await this.#transactionRows.gathered();
+    if (view.kind !== "group" && view.kind !== "groups") return;
+    await this.#groupRows
+      .gathered(view.kind === "group" ? view.group : null, this.#nowMs)
+      .catch((error: unknown) => this.errors.take("view", "the live views: groups", error));
+  }
+
+  /** Publishes events that are not derived from metadata: those of groups and repairs. */
+  publish(events: readonly LiveEvent[]): void {
+    this.#push(events, this.#nowMs());
+  }
+
+  /** Updates rates, totals, chart samples and the health status, whose message includes elapsed times. */
+  second(): void {
+    const nowMs = this.#nowMs();
+    // A lost quorum causes no metadata change, so it must be polled for.
+    this.#part("metadata", () => this.#applySoon());
+    this.#part("positions", () => this.#feed?.refresh(nowMs));
+    this.#part("nodes", () => this.#feed?.second(nowMs));
+    if (!this.#isResting) this.#part("topics", () => this.#topicRows.refresh(this.#metadata.topics));
+    this.#part("groups", () => this.#updateTopics(this.#groupRows.second(nowMs)));
+    this.#transactionRows.second();
+    if (!this.#isResting) {
+      this.#part("the summary", () => {
+        this.#summarize(nowMs);
+        this.#summary.sample(nowMs);
+      });
+    }
+    this.#part("the charts", () => this.minutes?.take(this.tables, nowMs));
+  }
+
+  ages(): ReadonlyMap<NodeId, number> {
+    return this.#feed?.ages?.() ?? this.#engine.ages();
+  }
+
+  onEvents(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  /** Reports each event from now on, regardless of visibility. */
+  followEvents(listener: (event: LiveEvent) => void): () => void {
+    let next = this.events.end;
+    return this.onEvents(() => {
+      const entries = [...this.events.from(next)];
+      next = this.events.end;
+      for (const { e } of entries) listener(e);
+    });
+  }
+
+  /** Marks the cluster summary for recomputation at the next read. */
+  markSummary(): void {
+    this.#summaryDirty = true;
+  }
+
+  /**
+   * Returns the partition's leader, or the reporting broker if the metadata lacks the partition. Returns -1 if that
+   * broker cannot serve clients.
+   */
+  #coordinatorOf(partition: number, reporter: NodeId): NodeId {
+    const leader = this.#engine.topic(OFFSETS_TOPIC)?.partitions[partition]?.leader ?? reporter;
+    const state = leader < 0 ? "down" : this.nodes.stateOf(leader);
+    return state !== null && isUnavailable(state) ? -1 : leader;
+  }
+
+  /** Contains errors, so that one failing part does not stop the others from updating. */
+  #part(name: string, update: () => void): void {
+    this.errors.run("view", `the live views: ${name}`, update);
+  }
+
+  #wake(): void {
+    if (!this.#isResting) return;
+    this.#isResting = false;
+    this.#metadata.showAll();
+    this.#updateTopics(this.#metadata.topics.keys());
+    this.#summaryDirty = true;
+  }
+
+  #updateTopics(names: Iterable<string>): void {
+    if (!this.#isResting) this.#topicRows.update(names, this.#metadata.topics);
+  }
+
+  #summarize(nowMs: number): void {
+    this.#summaryDirty = false;
+    this.#summary.update(nowMs, this.#metadata.topics.size);
+  }
+
+  #push(events: readonly LiveEvent[], nowMs: number): void {
+    for (const event of events) this.events.push(event, nowMs);
+    if (events.length > 0)
+      for (const listener of this.#listeners) this.errors.run("news", "an event listener", listener);
+  }
+}
+
+const OFFSETS_TOPIC = "__consumer_offsets";

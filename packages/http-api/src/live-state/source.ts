@@ -1,0 +1,175 @@
+/**
+ * The interfaces between the live endpoints (WebSocket, SSE) and their data source, and what a broker must report.
+ * `LiveCluster` implements `LiveSource` on brokers and on the gateway. A broker fills it from `NodePositions`, and the
+ * gateway from all brokers' `node` views.
+ */
+import type { GroupState, LiveTables, RepairEvent, ReplicaDamage, ViewSpec } from "@vitrine/api";
+import type {
+  NodeId,
+  PartitionPositions,
+  ProducerReport,
+  QuorumReport,
+  CompactionReport,
+  ConnectedClient,
+  PushingClient,
+} from "@vitrine/core";
+import type { PastCluster } from "@vitrine/kafka-client/engine";
+import type { MetricHistory } from "./charts/metric-history.ts";
+import type { EventRing } from "./events/event-ring.ts";
+import type { StageSums } from "./nodes/recent-writes.ts";
+
+export interface LiveSource {
+  readonly tables: LiveTables;
+  readonly events: EventRing;
+  /** Milliseconds since the last contact with each node, which the console shows as the age of its data. */
+  ages(): ReadonlyMap<NodeId, number>;
+  /** Applies pending changes to the tables. Called before rows are read, at most 20 times per second. */
+  refresh(): void;
+  /** Registers a viewer, because some rows are computed only on demand. Returns a function that removes it. */
+  watch?(view: ViewSpec): () => void;
+  /** Resolves when a watched view's requests to other brokers have completed or failed. Never rejects. */
+  gathered?(view: ViewSpec): Promise<void>;
+  /** Calls the listener after events are added to the ring. */
+  onEvents(listener: () => void): () => void;
+  /** The local broker, whose rows the `node` view has. Null in the gateway. */
+  readonly selfId: NodeId | null;
+  readonly clusterId: string;
+  /** The data for hourly and daily charts. */
+  readonly minutes?: MetricHistory | null;
+  /** Returns a static source for a past point in time. */
+  past?(past: PastCluster): LiveSource;
+}
+
+/** Process metrics. Counters are totals since its start, and null means unknown. */
+export interface NodeMetrics {
+  readonly pid: number;
+  /** The wall-clock start time. */
+  readonly upSinceMs: number;
+  readonly rss: number;
+  /** Percent of one core over the last second. */
+  readonly cpuPercent: number;
+  readonly connections: number;
+  readonly diskUsed: number | null;
+  readonly diskFree: number | null;
+  /** Bytes appended and not yet committed to disk. */
+  readonly uncommittedBytes: number;
+  /** The durability mode, such as "fsync". */
+  readonly durability: string;
+  readonly commitMs: number | null;
+  /** Stage timings of the sampled writes (W1 to W3 in packages/broker). */
+  readonly writeStages: StageSums;
+  /** Records and bytes served to consumers, excluding replication. */
+  readonly recordsOut: number;
+  readonly bytesOut: number;
+}
+
+export type ClientReport = Omit<ConnectedClient, "lastApiVersion" | "refusals">;
+
+/** A group that this node coordinates. */
+export interface CoordinatedGroup {
+  readonly groupId: string;
+  /** The group's `__consumer_offsets` partition, and its leader epoch. */
+  readonly coordinatorPartition: number;
+  readonly coordinatorEpoch: number;
+  readonly type: "classic" | "consumer";
+  readonly protocolType: string;
+  readonly protocolName: string | null;
+  readonly state: GroupState;
+  /** Wall clock. */
+  readonly stateSinceMs: number | null;
+  readonly generation: number;
+  readonly leaderId: string | null;
+  readonly members: readonly {
+    readonly memberId: string;
+    readonly groupInstanceId: string | null;
+    readonly clientId: string;
+    readonly clientHost: string;
+    readonly sessionTimeoutMs: number;
+    readonly rebalanceTimeoutMs: number;
+    readonly protocols: readonly string[];
+    /** Bytes of the embedded consumer protocol. */
+    readonly subscription: Uint8Array;
+    readonly assignment: Uint8Array;
+    readonly target: Uint8Array;
+  }[];
+  readonly offsets: readonly {
+    readonly topic: string;
+    readonly partition: number;
+    readonly offset: number;
+    readonly metadata: string;
+    readonly commitTimestampMs: number;
+  }[];
+}
+
+/** A change to a group that this node coordinates. */
+export type GroupNotice =
+  | {
+      readonly type: "stateChanged";
+      readonly groupId: string;
+      readonly from: GroupState;
+      readonly to: GroupState;
+      readonly generation: number;
+      readonly memberCount: number;
+      readonly reason: string;
+    }
+  | {
+      readonly type: "memberJoined";
+      readonly groupId: string;
+      readonly memberId: string;
+      readonly clientId: string;
+      readonly reason: string;
+    }
+  | { readonly type: "memberLeft"; readonly groupId: string; readonly memberId: string; readonly reason: string }
+  | { readonly type: "groupDeleted"; readonly groupId: string; readonly reason: string }
+  | { readonly type: "loaded" | "unloaded"; readonly groupIds: readonly string[] };
+
+/** The groups that a node coordinates. `broker.groups` implements it. */
+export interface NodeGroups {
+  /** Ids of the groups changed or removed since the last call. */
+  takeChanged(): ReadonlySet<string>;
+  /** Returns null if the group does not exist on this coordinator. */
+  describe(groupId: string): CoordinatedGroup | null;
+  ids(): Iterable<string>;
+  /** Partitions of `__consumer_offsets` that it coordinates and has loaded. */
+  loaded(): Iterable<{ readonly partition: number; readonly epoch: number }>;
+  onEvent(listener: (event: GroupNotice) => void): () => void;
+}
+
+export interface DamagedOffsets {
+  readonly topic: string;
+  readonly partition: number;
+  readonly ranges: readonly { readonly from: number; readonly upTo: number }[];
+}
+
+/** A broker's damaged replicas; `broker.repairs` implements it. */
+export interface NodeRepairs {
+  status(): readonly (DamagedOffsets & {
+    readonly state: ReplicaDamage["state"];
+    readonly unavailable: readonly NodeId[];
+  })[];
+  readonly events: {
+    listen(listener: (event: DamagedOffsets & { readonly type: RepairEvent["change"] }) => void): unknown;
+  };
+}
+
+/** A broker's local state. The methods are called on every tick, so they must not block. */
+export interface NodePositions {
+  /** Every partition that this node leads. */
+  partitions(): Iterable<PartitionPositions>;
+  /** The led partitions whose positions changed since the last call. */
+  drainDirty(): Iterable<PartitionPositions>;
+  node(): NodeMetrics;
+  /** Null if this process does not take part in the quorum. */
+  quorum(): QuorumReport | null;
+  /** Connected Kafka clients, and recently rejected ones. */
+  clients(): readonly ClientReport[];
+  /** Clients that push their own metrics (KIP-714). */
+  clientMetrics?(): readonly PushingClient[];
+  /** Compacted topics with a partition that this node leads. */
+  compactions?(): readonly CompactionReport[];
+  /** A partition's most recent producers, newest first. Null if this node is not its leader. */
+  producers(topic: string, partition: number, limit: number): readonly ProducerReport[] | null;
+  /** Absent on a dedicated controller. */
+  readonly groups?: NodeGroups;
+  readonly repairs?: NodeRepairs;
+}

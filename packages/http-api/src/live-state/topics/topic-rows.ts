@@ -1,0 +1,120 @@
+import {
+  deadNodes,
+  type LiveTables,
+  partitionColumns,
+  type Row,
+  type TableChanges,
+  topicColumns,
+  topicOfCompaction,
+  type TopicViewInfo,
+} from "@vitrine/api";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
+import { topicCompaction } from "./compaction-rows.ts";
+import { topicDamage } from "./damage-rows.ts";
+import type { TopicGroups } from "../groups/group-rows.ts";
+import type { PartitionSums } from "./partition-sums.ts";
+
+/** Rows of the `topics` table and the `info` of `topic:NAME`: sums over the partition rows. */
+export class TopicRows {
+  readonly #tables: LiveTables;
+  readonly #sums: PartitionSums;
+  #version = 0;
+  #dead: ReadonlySet<number> = new Set();
+
+  readonly #groupsOf: (topic: string) => TopicGroups;
+
+  constructor(tables: LiveTables, sums: PartitionSums, groupsOf: (topic: string) => TopicGroups = () => NO_GROUPS) {
+    this.#tables = tables;
+    this.#sums = sums;
+    this.#groupsOf = groupsOf;
+  }
+
+  /** Rebuilds the rows of these topics, and removes those of deleted ones. */
+  update(names: Iterable<string>, topics: ReadonlyMap<string, TopicInfo>): void {
+    for (const name of names) {
+      const topic = topics.get(name);
+      if (topic === undefined) {
+        this.#tables.remove("topics", name);
+        this.#tables.removeInfo(`topic:${name}`);
+      } else {
+        this.#tables.set("topics", name, this.#row(topic));
+        this.#tables.setInfo(`topic:${name}`, this.#info(topic));
+      }
+    }
+  }
+
+  /** Rebuilds the rows of topics with changed partitions, or all rows if the set of dead nodes changed. */
+  refresh(topics: ReadonlyMap<string, TopicInfo>): void {
+    const changes = this.#tables.changesSince("partitions", this.#version);
+    const compactions = this.#tables.changesSince("compactions", this.#version);
+    const damage = this.#tables.changesSince("damage", this.#version);
+    this.#version = this.#tables.version;
+    const dead = deadNodes(this.#tables.rows("nodes"));
+    const isSame = dead.symmetricDifference(this.#dead).size === 0;
+    this.#dead = dead;
+    if (!isSame) return this.update(topics.keys(), topics);
+    const rows = changes === "lost" ? this.#tables.snapshot("partitions") : changes.rows;
+    for (const name of new Set(rows.map((row) => partitionColumns.get(row, "topic")))) {
+      const topic = topics.get(name);
+      if (topic !== undefined) this.#tables.set("topics", name, this.#row(topic));
+    }
+    this.#updateInfos(compactions, topics);
+    this.#updateInfos(damage, topics);
+  }
+
+  /** For tables whose key, in the first column, is `broker/topic`. */
+  #updateInfos(changes: TableChanges, topics: ReadonlyMap<string, TopicInfo>): void {
+    if (changes === "lost") return this.update(topics.keys(), topics);
+    const changed = changes.rows.map((row) => String(row[0]));
+    for (const name of new Set([...changed, ...changes.gone].map(topicOfCompaction))) {
+      const topic = topics.get(name);
+      if (topic !== undefined) this.#tables.setInfo(`topic:${name}`, this.#info(topic));
+    }
+  }
+
+  #row(topic: TopicInfo): Row {
+    const sums = this.#sums.of(topic.name);
+    const groups = this.#groupsOf(topic.name);
+    return topicColumns.row({
+      name: topic.name,
+      topic_id: topic.topicId,
+      partitions: topic.partitions.length,
+      rf: topic.partitions[0]?.replicas.length ?? 0,
+      urp: sums.underReplicated,
+      offline: sums.offline(this.#dead),
+      below_min_isr: sums.belowMinIsr(NONE_DEAD),
+      min_isr: topic.minInsyncReplicas,
+      in_msgs: sums.inMsgs,
+      in_bytes: sums.inBytes,
+      size: sums.sizeBytes,
+      records: sums.records,
+      retention_ms: numberOf(topic, "retention.ms"),
+      retention_bytes: numberOf(topic, "retention.bytes"),
+      cleanup: topic.config.get("cleanup.policy") ?? "delete",
+      internal: topic.internal,
+      groups: groups.groups,
+      group_lag: groups.lag,
+    });
+  }
+
+  #info(topic: TopicInfo): TopicViewInfo {
+    const damage = topicDamage(this.#tables, topic.name);
+    return {
+      topic: topic.name,
+      topic_id: topic.topicId,
+      internal: topic.internal,
+      min_isr: topic.minInsyncReplicas,
+      replicas: Object.fromEntries(topic.partitions.map((partition) => [partition.partition, partition.replicas])),
+      compaction: topicCompaction(this.#tables, topic.name),
+      ...(damage.length > 0 && { damage }),
+    };
+  }
+}
+
+const NONE_DEAD: ReadonlySet<number> = new Set();
+const NO_GROUPS: TopicGroups = { groups: 0, lag: null };
+
+function numberOf(topic: TopicInfo, key: string): number | null {
+  const text = topic.config.get(key);
+  return text === undefined ? null : Number(text);
+}

@@ -1,0 +1,79 @@
+/** Cluster totals and health for a restricted viewer. Unless it sees the cluster, they count only its own topics. */
+import {
+  clusterColumns,
+  type ClusterHealth,
+  clusterHealth,
+  type ClusterInfo,
+  type LiveTables,
+  nodeColumns,
+  partitionColumns,
+  type Row,
+  topicColumns,
+  evaluateCluster,
+} from "@vitrine/api";
+import type { Visibility } from "@vitrine/kafka-client/engine";
+import { countsOf } from "../cluster-summary.ts";
+import { NO_REPORT } from "../nodes/node-tracker.ts";
+import { PartitionTally } from "../topics/partition-sums.ts";
+
+interface Totals {
+  readonly tables: LiveTables;
+  readonly version: number;
+  readonly topics: number;
+  readonly tally: PartitionTally;
+  readonly health: ClusterHealth;
+}
+
+/** The rows and the info of one frame share a pass over the partitions. */
+const latestTotals = new WeakMap<Visibility, Totals>();
+
+export function visibleNodeRow(visibility: Visibility, tables: LiveTables, row: Row): Row {
+  if (visibility.seesCluster) return row;
+  const load = totalsOf(visibility, tables).tally.loadOf(nodeColumns.get(row, "id"));
+  return nodeColumns.patch(row, { ...NO_REPORT, ...load });
+}
+
+export function visibleClusterRow(visibility: Visibility, tables: LiveTables, row: Row): Row {
+  if (visibility.seesCluster) return row;
+  // The row and the info are always written together.
+  const info = visibleClusterInfo(visibility, tables, tables.info("cluster").value as ClusterInfo);
+  const { topics, partitions } = info.counts;
+  return clusterColumns.patch(row, { level: info.verdict.level, text: info.verdict.text, topics, partitions });
+}
+
+export function visibleClusterInfo(visibility: Visibility, tables: LiveTables, info: ClusterInfo): ClusterInfo {
+  if (!visibility.seesCluster) {
+    const { health, topics } = totalsOf(visibility, tables);
+    const nodes = tables.snapshot("nodes");
+    const status = info.health_unknown
+      ? info.verdict
+      : evaluateCluster({ nodes, health, quorum: info.quorum, nowMs: Date.now() });
+    return { ...info, verdict: status, counts: countsOf(nodes, health, topics) };
+  }
+  // A cause that affects a single partition links to its topic.
+  const causes = info.verdict.causes.map((cause) => {
+    const topic = /^\/topics\/(.+)$/.exec(cause.link)?.[1];
+    return topic === undefined || visibility.canSee("topic", topic) ? cause : { ...cause, link: "/topics" };
+  });
+  return { ...info, verdict: { ...info.verdict, causes } };
+}
+
+function totalsOf(visibility: Visibility, tables: LiveTables): Totals {
+  const { version } = tables;
+  const known = latestTotals.get(visibility);
+  if (known?.tables === tables && known.version === version) return known;
+  const rows = tables.snapshot("topics", (_row, name) => visibility.canSee("topic", name));
+  const names = new Set(rows.map((row) => topicColumns.get(row, "name")));
+  const partitions = tables.snapshot("partitions", (row) => names.has(partitionColumns.get(row, "topic")));
+  const tally = new PartitionTally();
+  for (const row of partitions) tally.put(row, 1);
+  const totals = {
+    tables,
+    version,
+    topics: names.size,
+    tally,
+    health: clusterHealth(partitions, tables.rows("nodes")),
+  };
+  latestTotals.set(visibility, totals);
+  return totals;
+}

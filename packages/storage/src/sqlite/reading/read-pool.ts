@@ -1,0 +1,491 @@
+/**
+ * Plans disk reads and dispatches them to the reader threads. It knows which files hold each log's batches, and retries
+ * a read if the batches moved to another file in the meantime.
+ */
+import { Worker } from "node:worker_threads";
+import { invariant, type MemoryHolds, Offset } from "@vitrine/core";
+import type {
+  CleanRequest,
+  CleanStep,
+  DiskReport,
+  KeySearch,
+  LogKey,
+  OffsetRange,
+  ReadSpec,
+  SurveySpec,
+} from "@vitrine/storage/log";
+import { batchOf } from "../writing/batch-header.ts";
+import type {
+  CheckRequest,
+  CleanMessage,
+  Damage,
+  FindRequest,
+  FromReader,
+  IndexStep,
+  SizeRetentionRequest,
+  KeyMessage,
+  LogLayout,
+  Extent,
+  ReadRequest,
+  SurveyMessage,
+  ToReader,
+  TimeRetentionRequest,
+} from "../transfer/messages.ts";
+import { fromSharedMemory } from "../transfer/shared-batches.ts";
+import { ShortLivedGarbage } from "../transfer/shared-garbage.ts";
+import { fromTransferred } from "../transfer/transferred-batches.ts";
+import { damageReport } from "../damage/damage-report.ts";
+import { missingFileName } from "../files/file-names.ts";
+
+/**
+ * Threads that exit are replaced up to this many times. Beyond that, the cause is one that a new thread will not fix
+ * immediately, such as low memory.
+ */
+const EXITS_MAX = 10;
+/** The exit count is reset after this long without an exit. */
+const COOLDOWN_MS = 30_000;
+/** A query whose log keeps moving between files fails with a retriable error after this many attempts. */
+const ATTEMPTS_MAX = 20;
+
+const ENTRIES = {
+  reader: new URL("./reader-thread.ts", import.meta.url),
+  cleaner: new URL("./cleaner-thread.ts", import.meta.url),
+};
+
+type Request =
+  | CheckRequest
+  | ReadRequest
+  | FindRequest
+  | SizeRetentionRequest
+  | TimeRetentionRequest
+  | SurveyMessage
+  | CleanMessage
+  | KeyMessage;
+
+interface Reader {
+  readonly worker: Worker;
+  waiting: number;
+  isStopping?: boolean;
+}
+
+interface Pending {
+  readonly request: Request;
+  readonly reader: Reader;
+  readonly plan: () => Request | DiskReport;
+  /** The layout that the request was planned with. A failed request is retried if the layout has changed since. */
+  readonly layout: LogLayout | undefined;
+  readonly holds: MemoryHolds | undefined;
+  readonly attempt: number;
+}
+
+type Checked = Extract<FromReader, { readonly type: "checked" }>;
+
+/** The storage thread's part in reporting damage (DF4). */
+export interface DamagePort {
+  /** Calls back once the pool has the log's current layout, with the log's end; null if that is unknown. */
+  refreshLayout(key: string, fileNo: number, then: (logEnd: number | null) => void): void;
+  record(key: string, damage: Damage): void;
+}
+
+export class ReadPool {
+  readonly #readers: Reader[] = [];
+  readonly #layouts = new Map<string, LogLayout>();
+  readonly #paths = new Map<number, string>();
+  readonly #pending = new Map<number, Pending>();
+  #listener: (report: DiskReport) => void = () => {};
+  readonly #garbage = new ShortLivedGarbage();
+  #damagePort: DamagePort | null = null;
+  #onChecked: ((result: Checked | string) => void) | null = null;
+  #closing = false;
+  #exits = 0;
+  #lastExitMs = 0;
+
+  readonly #wanted: number;
+  /** The memory of `FileAccess`. */
+  readonly #fileAccess: SharedArrayBuffer;
+  readonly #kind: "reader" | "cleaner";
+  readonly #entry: URL;
+  #onIndexed: ((step: IndexStep | null) => void) | null = null;
+  /** The compaction run whose plan the thread already has. */
+  #plannedRun = -1;
+
+  /** Threads start on first use, which speeds up startup. Many nodes never need a cold read. */
+  constructor(
+    readers: number,
+    fileAccess: SharedArrayBuffer,
+    kind: "reader" | "cleaner" = "reader",
+    entry: URL = ENTRIES[kind],
+  ) {
+    this.#fileAccess = fileAccess;
+    this.#wanted = Math.max(1, readers);
+    this.#kind = kind;
+    this.#entry = entry;
+  }
+
+  onReport(listener: (report: DiskReport) => void): void {
+    this.#listener = listener;
+  }
+
+  onDamage(port: DamagePort): void {
+    this.#damagePort = port;
+  }
+
+  get logKeys(): string[] {
+    return [...this.#layouts.keys()];
+  }
+
+  /**
+   * Runs one scrub step, and returns its result or an error message. Steps must not overlap other queries of this pool.
+   */
+  check(key: string, range: Pick<CheckRequest, "from" | "upTo" | "maxBytes">): Promise<Checked | string> {
+    return new Promise((resolve) => {
+      this.#onChecked = resolve;
+      this.#dispatch(0, key, () => {
+        const layout = this.#layouts.get(key);
+        if (!layout) return removed(0, key);
+        const extents = this.#extents(layout, range.from, range.upTo);
+        return { type: "check", id: 0, key, partitionId: layout.partitionId, extents, ...range };
+      });
+    });
+  }
+
+  update(layouts: readonly LogLayout[], files: readonly { readonly fileNo: number; readonly path: string }[]): void {
+    for (const { fileNo, path } of files) this.#paths.set(fileNo, path);
+    for (const layout of layouts) this.#layouts.set(layout.key, layout);
+  }
+
+  forgetLogs(keys: readonly string[]): void {
+    for (const key of keys) this.#layouts.delete(key);
+  }
+
+  forgetFiles(fileNos: readonly number[]): void {
+    for (const fileNo of fileNos) {
+      const path = this.#paths.get(fileNo);
+      if (path === undefined) continue;
+      this.#paths.delete(fileNo);
+      for (const { worker } of this.#readers) worker.postMessage({ type: "forget", path } satisfies ToReader);
+    }
+  }
+
+  read(id: number, key: LogKey, spec: ReadSpec): void {
+    const { from, upTo, maxBytes, includesAborted = false, isForRepair = false, holds } = spec;
+    const transfers = holds !== undefined;
+    const plan = (): Request | DiskReport => {
+      const layout = this.#layouts.get(key);
+      if (!layout) return removed(id, key);
+      if (from < layout.logStart)
+        return {
+          type: "read-failed",
+          id,
+          error: "OFFSET_OUT_OF_RANGE",
+          reason: `offset ${from} of ${key} was deleted`,
+        };
+      const extents = this.#extents(layout, from, upTo, includesAborted && !isForRepair);
+      const { partitionId } = layout;
+      return {
+        type: "read",
+        id,
+        key,
+        partitionId,
+        extents,
+        from,
+        upTo,
+        maxBytes,
+        includesAborted,
+        isForRepair,
+        transfers,
+      };
+    };
+    this.#dispatch(id, key, plan, holds);
+  }
+
+  findTimestamp(id: number, key: LogKey, timestampMs: number, range: OffsetRange): void {
+    this.#dispatch(id, key, () => {
+      const layout = this.#layouts.get(key);
+      if (!layout) return { type: "found", id, batch: null };
+      const from = Math.max(range.from, layout.logStart);
+      const extents = this.#extents(layout, from, range.upTo);
+      return {
+        type: "find",
+        id,
+        key,
+        partitionId: layout.partitionId,
+        extents,
+        from,
+        upTo: range.upTo,
+        timestampMs,
+      };
+    });
+  }
+
+  findSizeRetentionOffset(id: number, key: LogKey, bytes: number): void {
+    this.#dispatch(id, key, () => {
+      const layout = this.#layouts.get(key);
+      if (!layout) return { type: "kept", id, offset: null };
+      const extents = this.#extents(layout, layout.logStart, Infinity);
+      return {
+        type: "kept",
+        id,
+        key,
+        partitionId: layout.partitionId,
+        extents,
+        from: layout.logStart,
+        bytes,
+      } satisfies SizeRetentionRequest;
+    });
+  }
+
+  findTimeRetentionOffset(id: number, key: LogKey, sinceMs: number): void {
+    this.#dispatch(id, key, () => {
+      const layout = this.#layouts.get(key);
+      if (!layout) return { type: "kept", id, offset: null };
+      const { partitionId, logStart: from } = layout;
+      const extents = this.#extents(layout, from, Infinity);
+      return { type: "young", id, key, partitionId, extents, from, sinceMs };
+    });
+  }
+
+  survey(id: number, key: LogKey, spec: SurveySpec): void {
+    this.#dispatch(id, key, () => {
+      const layout = this.#layouts.get(key);
+      if (!layout) return { type: "surveyed", id, survey: { segments: [], upTo: spec.upTo } };
+      const extents = this.#extents(layout, spec.from, spec.upTo);
+      return { type: "survey", id, key, partitionId: layout.partitionId, extents, spec };
+    });
+  }
+
+  clean(id: number, key: LogKey, { run, plan, from }: CleanRequest): void {
+    const isFirst = run !== this.#plannedRun;
+    this.#plannedRun = run;
+    this.#dispatch(id, key, () => {
+      const layout = this.#layouts.get(key);
+      if (!layout) return removed(id, key);
+      const extents = this.#extents(layout, from, plan.upTo, true);
+      const { partitionId } = layout;
+      return { type: "clean", id, key, partitionId, extents, run, plan: isFirst ? plan : null, from };
+    });
+  }
+
+  findKey(id: number, key: LogKey, search: KeySearch): void {
+    this.#dispatch(id, key, () => {
+      const layout = this.#layouts.get(key);
+      if (!layout) return removed(id, key);
+      const extents = this.#extents(layout, search.from, search.upTo);
+      return { type: "find-key", id, key, partitionId: layout.partitionId, extents, search };
+    });
+  }
+
+  /**
+   * Runs the next step of a file's key index, omitting the logs in `without`. Steps must not overlap. `onStep` gets
+   * null if the thread has exited.
+   */
+  indexKeys(path: string, without: Iterable<string>, onStep: (step: IndexStep | null) => void): void {
+    const reader = this.#reader();
+    if (!reader) return onStep(null);
+    this.#onIndexed = onStep;
+    const omitted = Array.from(without, (key) => this.#layouts.get(key)?.partitionId ?? -1);
+    reader.worker.postMessage({ type: "index-keys", path, omitted } satisfies ToReader);
+  }
+
+  /** Fails a query without running it. */
+  reject(id: number, reason: string): void {
+    setImmediate(() => this.#report(storageError(id, reason)));
+  }
+
+  close(): Promise<void> {
+    this.#closing = true;
+    return this.stopThreads();
+  }
+
+  /** Frees the memory of an idle pool. The next query starts a thread again. */
+  async stopThreads(): Promise<void> {
+    for (const reader of this.#readers) reader.isStopping = true;
+    await Promise.all(
+      this.#readers.map(
+        ({ worker }) =>
+          new Promise<void>((resolve) => {
+            worker.once("exit", () => resolve());
+            worker.postMessage({ type: "close" } satisfies ToReader);
+          }),
+      ),
+    );
+  }
+
+  #dispatch(id: number, key: string, plan: () => Request | DiskReport, holds?: MemoryHolds, attempt = 1): void {
+    const planned = plan();
+    if (!isRequest(planned)) {
+      // Report asynchronously, so that callers always get results the same way.
+      setImmediate(() => this.#report(planned));
+      return;
+    }
+    const reader = this.#reader();
+    if (!reader) {
+      const detail = `${EXITS_MAX} ${this.#kind} threads exited in a row; another will be started after a delay`;
+      return this.reject(id, detail);
+    }
+    reader.waiting++;
+    this.#pending.set(id, { request: planned, reader, plan, layout: this.#layouts.get(key), holds, attempt });
+    reader.worker.postMessage(planned satisfies ToReader);
+  }
+
+  /** Returns the least busy thread, starting one if necessary. */
+  #reader(): Reader | undefined {
+    if (this.#exits > 0 && performance.now() - this.#lastExitMs >= COOLDOWN_MS) this.#exits = 0;
+    if (this.#readers.length < this.#wanted && this.#exits < EXITS_MAX && !this.#closing) this.#start();
+    let reader = this.#readers[0];
+    for (const other of this.#readers) if (reader && other.waiting < reader.waiting) reader = other;
+    return reader;
+  }
+
+  #notifyIndexed(step: IndexStep | null): void {
+    const callback = this.#onIndexed;
+    this.#onIndexed = null;
+    callback?.(step);
+  }
+
+  /** `withMarkers` adds later extents that hold abort markers of transactions which began before `upTo`. */
+  #extents(layout: LogLayout, from: number, upTo: number, withMarkers = false): (Extent & { path: string })[] {
+    const extents: (Extent & { path: string })[] = [];
+    for (const extent of layout.extents) {
+      const path = this.#paths.get(extent.fileNo) ?? missingFileName(extent.fileNo);
+      const isWanted = extent.fromOffset < upTo || (withMarkers && extent.abortedFrom < upTo);
+      if (extent.untilOffset > from && isWanted) extents.push({ ...extent, path });
+    }
+    return extents;
+  }
+
+  #onResponse(message: FromReader): void {
+    if (message.type === "closed") return;
+    if (message.type === "keys-indexed") return this.#notifyIndexed(message);
+    const pending = this.#pending.get(message.id);
+    if (!pending) return;
+    const { id } = message;
+    this.#pending.delete(id);
+    pending.reader.waiting--;
+    if (message.type === "corrupt") this.#onDamage(pending, message.damage, null);
+    else if ("damage" in message && message.damage)
+      this.#onDamage(pending, message.damage, () => this.#deliver(pending, message));
+    else this.#deliver(pending, message);
+  }
+
+  /** `deliver` is null if the damage made the query fail. */
+  #onDamage(pending: Pending, damage: Damage, deliver: (() => void) | null): void {
+    const { id, key } = pending.request;
+    const port = this.#damagePort;
+    invariant(port, "onDamage must be called before the first query");
+    port.refreshLayout(key, damage.fileNo, (logEnd) => {
+      if (logEnd === null || this.#layouts.get(key) !== pending.layout) return this.#retry(pending, damage.cause);
+      const report = damageReport(key, damage, logEnd);
+      const hasRecords = report.range.from < report.range.upTo;
+      port.record(key, { ...damage, range: report.range });
+      if (hasRecords) this.#listener(report);
+      if (deliver) deliver();
+      else if (hasRecords)
+        this.#report({ type: "read-failed", id, error: "CORRUPT_MESSAGE", range: report.range, reason: report.reason });
+      else this.#retry(pending, damage.cause);
+    });
+  }
+
+  /** Repeats a query if its log has moved, and fails it otherwise. */
+  #retry({ request: { id, key }, layout, plan, holds, attempt }: Pending, reason: string): void {
+    if (this.#layouts.get(key) !== layout && attempt < ATTEMPTS_MAX) this.#dispatch(id, key, plan, holds, attempt + 1);
+    else this.#report(storageError(id, `${key} could not be read: ${reason}`));
+  }
+
+  #deliver(
+    pending: Pending,
+    message: Exclude<FromReader, { readonly type: "closed" | "keys-indexed" | "corrupt" }>,
+  ): void {
+    const { id } = message;
+    switch (message.type) {
+      case "batches": {
+        if ("memory" in message) this.#garbage.record(message.memory.byteLength);
+        const views = "memory" in message ? fromSharedMemory(message) : fromTransferred(message, pending.holds);
+        const batches = views.map(batchOf);
+        const { aborted } = message;
+        if (pending.request.type === "read") this.#listener({ type: "read", id, batches, ...(aborted && { aborted }) });
+        else this.#listener({ type: "found", id, batch: batches[0] ?? null });
+        return;
+      }
+      case "kept":
+        this.#listener({ type: "kept", id, offset: message.offset === null ? null : Offset(message.offset) });
+        return;
+      case "key-found":
+        this.#listener({ type: "key-found", id, matches: message.matches });
+        return;
+      case "surveyed":
+        this.#listener({ type: "surveyed", id, survey: message.survey });
+        return;
+      case "cleaned":
+        this.#listener({ type: "cleaned", id, step: this.#withSurvivors(message) });
+        return;
+      case "checked":
+        this.#onChecked?.(message);
+        return;
+      case "undecodable":
+        this.#listener({ type: "clean-failed", id, error: "INVALID_RECORD", reason: message.reason });
+        return;
+      case "unreadable":
+        this.#retry(pending, message.reason);
+        return;
+    }
+  }
+
+  #report(report: DiskReport): void {
+    if (this.#onChecked && report.type === "read-failed") this.#onChecked(report.reason);
+    else this.#listener(this.#kind === "cleaner" ? asCleaner(report) : report);
+  }
+
+  #withSurvivors({ step, survivors }: FromReader & { readonly type: "cleaned" }): CleanStep {
+    if (step.kind === "noted" || survivors === null) return step;
+    this.#garbage.record(survivors.memory.byteLength);
+    const batches = fromSharedMemory(survivors).map((bytes, at) => {
+      const batch = batchOf(bytes);
+      return { ...batch, meta: { ...batch.meta, maxTimestampMs: survivors.timesMs[at]! } };
+    });
+    return { ...step, batches };
+  }
+
+  #start(): void {
+    const worker = new Worker(this.#entry, { name: `vitrine ${this.#kind}`, workerData: this.#fileAccess });
+    const reader: Reader = { worker, waiting: 0 };
+    this.#readers.push(reader);
+    worker.on("message", (message: FromReader) => this.#onResponse(message));
+    const onExit = (detail: string) => {
+      this.#readers.splice(this.#readers.indexOf(reader), 1);
+      if (reader.isStopping) return;
+      this.#exits++;
+      this.#lastExitMs = performance.now();
+      this.#notifyIndexed(null);
+      for (const [id, pending] of this.#pending) {
+        if (pending.reader !== reader) continue;
+        this.#pending.delete(id);
+        this.#report(storageError(id, `a ${this.#kind} thread exited: ${detail}`));
+      }
+    };
+    let detail = "no reason given";
+    worker.on("error", (error) => {
+      detail = error instanceof Error ? error.message : String(error);
+    });
+    worker.on("exit", () => onExit(detail));
+  }
+}
+
+function removed(id: number, key: string): DiskReport {
+  return storageError(id, `the log ${key} was removed`);
+}
+
+function storageError(id: number, reason: string): DiskReport {
+  return { type: "read-failed", id, error: "KAFKA_STORAGE_ERROR", reason };
+}
+
+/** Converts a read failure to the cleaner's failure report. */
+function asCleaner(report: DiskReport): DiskReport {
+  if (report.type !== "read-failed") return report;
+  const error = report.error === "CORRUPT_MESSAGE" ? "CORRUPT_MESSAGE" : "KAFKA_STORAGE_ERROR";
+  return { type: "clean-failed", id: report.id, error, reason: report.reason };
+}
+
+function isRequest(planned: Request | DiskReport): planned is Request {
+  return "extents" in planned;
+}

@@ -1,0 +1,140 @@
+/**
+ * Reads the state needed at start-up from the side tables of the active files. It reads no batches, whatever the size
+ * of the log.
+ */
+import { Offset, Uuid } from "@vitrine/core";
+import type { EpochEntry, LogKey, ProducerEntry, QuorumStateRecord, SnapshotFile } from "@vitrine/storage/log";
+import type { LogState, Segment, SideTables } from "../writing/log-state.ts";
+import { producerOf } from "../writing/producer-rows.ts";
+import type { ShardFile } from "../files/shard-file.ts";
+import type { Shards } from "../files/shards.ts";
+import type { PartitionRow, ProducerRow, SegmentRow } from "../files/statements.ts";
+import type { Database } from "better-sqlite3";
+import { type CheckedTable, verifiedRow } from "../damage/row-checksums.ts";
+
+interface StateSource {
+  readonly db: Database;
+  readonly onCorrected?: (table: CheckedTable) => void;
+}
+
+export interface LoadedStates {
+  readonly logs: Map<string, LogState>;
+  /** Superseded rows left by an interrupted move between shards. They must be deleted. */
+  readonly stale: readonly { readonly file: ShardFile; readonly id: number }[];
+  readonly nextPartitionId: number;
+}
+
+/** Loads every log's state from the active files. */
+export function loadStates(shards: Shards): LoadedStates {
+  const logs = new Map<string, LogState>();
+  const stale: { file: ShardFile; id: number }[] = [];
+  let nextPartitionId = 1;
+  for (const file of shards.active) {
+    nextPartitionId = Math.max(nextPartitionId, file.nextPartitionId);
+    for (const state of statesIn(file, file.fileNo)) {
+      nextPartitionId = Math.max(nextPartitionId, state.id + 1);
+      const other = logs.get(state.descriptor.key);
+      // A log that was removed and created again has a higher id.
+      if (other && (other.id - state.id || other.generation - state.generation) > 0) stale.push({ file, id: state.id });
+      else {
+        if (other) stale.push({ file: shards.activeFile(other.fileNo), id: other.id });
+        logs.set(state.descriptor.key, state);
+      }
+    }
+  }
+  return { logs, stale, nextPartitionId };
+}
+
+/** Reads and verifies the rows of a table, or of one partition in it. */
+export function rowsOf<Row extends object>({ db, onCorrected }: StateSource, table: CheckedTable, id?: number): Row[] {
+  const rows =
+    id === undefined
+      ? db.prepare<[], Row>(`SELECT * FROM ${table}`).all()
+      : db.prepare<[number], Row>(`SELECT * FROM ${table} WHERE partition_id = ?`).all(id);
+  return rows.map((row) => {
+    const verified = verifiedRow(table, row);
+    if (verified !== row) onCorrected?.(table);
+    return verified;
+  });
+}
+
+/** The logs as one file describes them. */
+export function statesIn(file: StateSource, fileNo: number): LogState[] {
+  const rows = rowsOf<SegmentRow>(file, "segments").toSorted((a, b) => a.from_offset - b.from_offset);
+  const segments = Map.groupBy(rows, (row) => row.partition_id);
+  return rowsOf<PartitionRow>(file, "partitions").map((row) =>
+    stateOf(row, fileNo, segments.get(row.id)?.map(segmentOf) ?? []),
+  );
+}
+
+/** Epochs and producers by partition id: of every partition in a file, or of one. */
+export function loadSideTables(file: StateSource, only?: number): Map<number, SideTables> {
+  const tables = new Map<number, { epochs: EpochEntry[]; producers: ProducerEntry[] }>();
+  const of = (id: number) => {
+    let table = tables.get(id);
+    if (!table) tables.set(id, (table = { epochs: [], producers: [] }));
+    return table;
+  };
+  const epochs = rowsOf<{ partition_id: number; epoch: number; start_offset: number }>(file, "leader_epochs", only);
+  for (const row of epochs.toSorted((a, b) => a.epoch - b.epoch))
+    of(row.partition_id).epochs.push({ epoch: row.epoch, startOffset: Offset(row.start_offset) });
+  for (const row of rowsOf<ProducerRow>(file, "producers", only)) of(row.partition_id).producers.push(producerOf(row));
+  return tables;
+}
+
+export function quorumStateOf(file: StateSource): QuorumStateRecord | null {
+  const [row] = rowsOf<{ leader_epoch: number; leader_id: number; voted_id: number; voted_directory_id: string }>(
+    file,
+    "quorum_state",
+  );
+  if (!row) return null;
+  return {
+    leaderEpoch: row.leader_epoch,
+    leaderId: row.leader_id,
+    votedId: row.voted_id,
+    votedDirectoryId: Uuid(row.voted_directory_id),
+  };
+}
+
+export function snapshotOf(file: StateSource): SnapshotFile | null {
+  const row = rowsOf<{ end_offset: number; epoch: number; bytes: Buffer }>(file, "snapshots").at(-1);
+  return row ? { endOffset: Offset(row.end_offset), epoch: row.epoch, bytes: new Uint8Array(row.bytes) } : null;
+}
+
+/** Earlier formats lack some columns. */
+function segmentOf(row: SegmentRow): Segment {
+  return {
+    fromOffset: row.from_offset,
+    untilOffset: row.until_offset,
+    fileNo: row.file_no,
+    sizeBytes: row.size_bytes,
+    maxTimestampMs: row.max_timestamp_ms,
+    abortedFrom: row.aborted_from ?? null,
+    fileCommits: row.file_commits ?? 0,
+  };
+}
+
+function stateOf(row: PartitionRow, fileNo: number, segments: Segment[]): LogState {
+  return {
+    id: row.id,
+    descriptor: {
+      key: row.log_key as LogKey,
+      topicId: Uuid(row.topic_id),
+      partition: row.partition,
+      topicName: row.topic_name,
+      retentionClass: row.retention_class,
+    },
+    generation: row.generation,
+    logStart: row.log_start,
+    logEnd: row.log_end,
+    highWatermark: row.high_watermark,
+    maxTimestampMs: row.max_timestamp_ms,
+    fileNo,
+    segments,
+    tailFrom: row.tail_from,
+    tailBytes: row.tail_bytes,
+    tailMaxTimestampMs: row.tail_max_timestamp_ms,
+    cleanedTo: row.cleaned_to ?? 0,
+    cleanings: row.cleanings ?? 0,
+  };
+}

@@ -1,0 +1,115 @@
+/** Verifies a stopped log directory with the checks of the start-up and the scrub, and repairs nothing. */
+import { readdirSync, rmSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { Offset } from "@vitrine/core";
+import type { LogDescriptor, OffsetRange } from "@vitrine/storage/log";
+import { checkRange } from "../damage/check-range.ts";
+import { tryLockDirectory } from "../directory-lock.ts";
+import { DIRECTORY_FILE, MARKER_FILE, METADATA_FILE, missingFileName, parseDataFileName } from "../files/file-names.ts";
+import { listDataFiles } from "../files/shards.ts";
+import { ReadFiles } from "../reading/read-files.ts";
+import { inspectDirectory } from "../recovery/inspect-directory.ts";
+import type { Damage } from "../transfer/messages.ts";
+import { layoutOf, type LogState } from "../writing/log-state.ts";
+import { identityProblems, stagingProblems } from "./verify-small-files.ts";
+
+export { acceptDirectoryLoss } from "../recovery/accept-loss.ts";
+
+const STEP_BYTES = 4 * 1024 * 1024;
+
+export interface VerifiedLog {
+  readonly descriptor: LogDescriptor;
+  readonly range: OffsetRange;
+  readonly damage: readonly Damage[];
+}
+
+export function isLogDirectory(dir: string): boolean {
+  return readdirSync(dir).some(
+    (name) => [DIRECTORY_FILE, METADATA_FILE, MARKER_FILE].includes(name) || parseDataFileName(name) !== null,
+  );
+}
+
+/** Holds the directory's lock until it is closed, so that no node starts meanwhile. */
+export class DirectoryVerifier {
+  /** Damage that cannot be attributed to offsets. */
+  readonly problems: readonly string[];
+  /** A node without peers would fail to start. */
+  readonly needsDecision: boolean;
+  readonly #dir: string;
+  readonly #names: ReadonlySet<string>;
+  readonly #lock: { close(): void };
+  readonly #files = new ReadFiles();
+  readonly #logs: readonly LogState[];
+
+  /** Throws if the directory is in use, inaccessible or from a newer version. */
+  constructor(dir: string) {
+    this.#dir = dir;
+    this.#names = new Set(readdirSync(dir));
+    const lock = tryLockDirectory(dir);
+    if (lock === null) throw new Error(`${dir} is in use; stop its node, or verify a backup`);
+    this.#lock = lock;
+    try {
+      const identity = identityProblems(dir);
+      const { losses, heads, metadata, marker } = inspectDirectory(dir, { hasPeers: false });
+      const recoverable = [metadata, ...heads]
+        .filter((file) => file.problem !== null && !losses.some(({ fileNo }) => fileNo === file.fileNo))
+        .map(({ path, problem }) => `${path} is damaged (${problem}).`);
+      this.problems = [
+        ...losses.map(({ message }) => message),
+        ...recoverable,
+        ...identity,
+        ...stagingProblems(dir, marker.sequences),
+      ];
+      this.needsDecision = losses.some((loss) => loss.needsDecision);
+      // A log that has moved between shards is in two files, and the later row applies.
+      const logs = heads
+        .flatMap((head) => head.logs ?? [])
+        .toSorted((a, b) => a.id - b.id || a.generation - b.generation);
+      this.#logs = [...new Map(logs.map((log) => [log.descriptor.key, log])).values()];
+    } catch (error) {
+      this.close();
+      throw error;
+    }
+  }
+
+  get sizeBytes(): number {
+    return this.#logs.reduce((sum, log) => sum + sizeBytesOf(log), 0);
+  }
+
+  /** Reads every batch. The values passed to `onBytes` add up to `sizeBytes`. */
+  verifyLogs(onBytes: (bytes: number) => void): VerifiedLog[] {
+    const paths = new Map(listDataFiles(this.#dir).map(({ fileNo, path }) => [fileNo, path]));
+    const pathOf = (fileNo: number) => paths.get(fileNo) ?? join(this.#dir, missingFileName(fileNo));
+    return this.#logs.map((log) => {
+      const { id: partitionId, descriptor, logStart, logEnd: upTo } = log;
+      const extents = layoutOf(log).extents.map((extent) => ({ ...extent, path: pathOf(extent.fileNo) }));
+      const damage: Damage[] = [];
+      let leftBytes = sizeBytesOf(log);
+      for (let from = logStart; from < upTo;) {
+        const step = checkRange(this.#files, { partitionId, extents, from, upTo, maxBytes: STEP_BYTES });
+        from = step.next >= step.upTo ? upTo : step.next;
+        if (step.damage) damage.push({ ...step.damage, range: { from: step.damage.range.from, upTo: Offset(from) } });
+        const bytes = Math.min(step.bytes, leftBytes);
+        leftBytes -= bytes;
+        onBytes(bytes);
+      }
+      onBytes(leftBytes);
+      return { descriptor, range: { from: Offset(logStart), upTo: Offset(upTo) }, damage };
+    });
+  }
+
+  /** Also removes the empty files that reading has created. */
+  close(): void {
+    this.#files.forgetAll();
+    for (const name of readdirSync(this.#dir)) {
+      const path = join(this.#dir, name);
+      if (this.#names.has(name)) continue;
+      if (name.endsWith("-shm") || (name.endsWith("-wal") && statSync(path).size === 0)) rmSync(path);
+    }
+    this.#lock.close();
+  }
+}
+
+function sizeBytesOf({ segments, tailBytes }: LogState): number {
+  return segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, tailBytes);
+}

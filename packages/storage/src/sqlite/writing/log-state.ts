@@ -1,0 +1,142 @@
+import type { EpochEntry, LogDescriptor, ProducerEntry } from "@vitrine/storage/log";
+import type { LogLayout, Extent } from "../transfer/messages.ts";
+import type { AbortedRow } from "../files/statements.ts";
+import { isIntact } from "../damage/row-checksums.ts";
+import { unlessDamaged } from "../disk/disk-errors.ts";
+import type { ShardFile } from "../files/shard-file.ts";
+
+/** A log's live batches in one file, below its tail: those with last offset in [fromOffset, untilOffset). */
+export interface Segment {
+  readonly fromOffset: number;
+  readonly untilOffset: number;
+  readonly fileNo: number;
+  readonly sizeBytes: number;
+  /** Upper bound. */
+  readonly maxTimestampMs: number;
+  /** A lower bound on the first offsets of the transactions aborted in this segment; null if there are none. */
+  readonly abortedFrom: number | null;
+  /** A copy of the file with fewer commits is outdated. 0 = unknown, or the log is still written there. */
+  readonly fileCommits: number;
+}
+
+/**
+ * A log's `partitions` row and segments. The storage thread updates them in memory and writes them once per
+ * transaction.
+ */
+export interface LogState {
+  /**
+   * The row id, unique in the directory and never reused. A full truncation assigns a new one, making the old rows
+   * dead.
+   */
+  id: number;
+  descriptor: LogDescriptor;
+  generation: number;
+  logStart: number;
+  logEnd: number;
+  highWatermark: number;
+  maxTimestampMs: number;
+  /** The exclusive offset up to which the log is compacted. */
+  cleanedTo: number;
+  /** The number of compactions that changed the log. */
+  cleanings: number;
+  /** The active file, which holds the log's tail and its authoritative state. */
+  fileNo: number;
+  tailFrom: number;
+  tailBytes: number;
+  tailMaxTimestampMs: number;
+  /** In offset order, all below tailFrom. */
+  segments: Segment[];
+}
+
+/** Side tables that the storage thread does not keep in memory. */
+export interface SideTables {
+  readonly epochs: readonly EpochEntry[];
+  readonly producers: readonly ProducerEntry[];
+}
+
+export const NO_SIDE_TABLES: SideTables = { epochs: [], producers: [] };
+
+export function newLogState(id: number, descriptor: LogDescriptor, fileNo: number, generation: number): LogState {
+  const offsets = { logStart: 0, logEnd: 0, highWatermark: 0, maxTimestampMs: -1 };
+  return {
+    id,
+    descriptor,
+    fileNo,
+    generation,
+    ...offsets,
+    cleanedTo: 0,
+    cleanings: 0,
+    tailFrom: 0,
+    tailBytes: 0,
+    tailMaxTimestampMs: -1,
+    segments: [],
+  };
+}
+
+/** Stored bytes in [logStart, logEnd). */
+export function sizeOf(log: LogState): number {
+  let size = log.tailBytes;
+  for (const segment of log.segments) size += segment.sizeBytes;
+  return size;
+}
+
+/** Converts the tail to a segment when the log moves to another active file. An empty tail yields none. */
+export function tailAsSegment(log: LogState, file: Pick<ShardFile, "abortedIn">): Segment[] {
+  if (log.tailBytes === 0) return [];
+  const aborted = unlessDamaged(() => file.abortedIn(log.id, log.tailFrom, log.logEnd));
+  // If they are damaged, any earlier record may be aborted.
+  const abortedFrom = aborted?.every((row) => isIntact("aborted_transactions", row)) ? lowestFirst(aborted) : 0;
+  return [
+    {
+      fromOffset: log.tailFrom,
+      untilOffset: log.logEnd,
+      fileNo: log.fileNo,
+      sizeBytes: log.tailBytes,
+      maxTimestampMs: log.tailMaxTimestampMs,
+      abortedFrom,
+      fileCommits: 0,
+    },
+  ];
+}
+
+/** The lowest first offset of these transactions; null if there are none. */
+export function lowestFirst(aborted: readonly AbortedRow[]): number | null {
+  let lowest: number | null = null;
+  for (const row of aborted) lowest = lower(lowest, row.first_offset);
+  return lowest;
+}
+
+function lower(a: number | null, b: number | null): number | null {
+  return a === null || (b !== null && b < a) ? b : a;
+}
+
+/** Merges adjacent segments in the same file. */
+export function mergeSegments(segments: readonly Segment[]): Segment[] {
+  const merged: Segment[] = [];
+  for (const segment of segments) {
+    const last = merged.at(-1);
+    if (last && last.fileNo === segment.fileNo && last.untilOffset === segment.fromOffset) {
+      merged[merged.length - 1] = {
+        ...last,
+        untilOffset: segment.untilOffset,
+        sizeBytes: last.sizeBytes + segment.sizeBytes,
+        maxTimestampMs: Math.max(last.maxTimestampMs, segment.maxTimestampMs),
+        abortedFrom: lower(last.abortedFrom, segment.abortedFrom),
+        fileCommits: Math.max(last.fileCommits, segment.fileCommits),
+      };
+    } else merged.push(segment);
+  }
+  return merged;
+}
+
+/** Layout of a log for readers. */
+export function layoutOf(log: LogState): LogLayout {
+  const extents = log.segments.map(extentOf);
+  const tail = { fromOffset: log.tailFrom, untilOffset: Infinity, maxTimestampMs: Infinity, abortedFrom: -Infinity };
+  extents.push({ fileNo: log.fileNo, sizeBytes: 0, ...tail });
+  return { key: log.descriptor.key, partitionId: log.id, logStart: log.logStart, extents };
+}
+
+export function extentOf(segment: Segment): Extent {
+  return { ...segment, abortedFrom: segment.abortedFrom ?? Infinity };
+}

@@ -1,0 +1,377 @@
+/**
+ * Turns operations into rows. State changes in memory first, and `flush` writes each log's row once per transaction.
+ */
+import { invariant, Offset, unreachable } from "@vitrine/core";
+import type { LogDescriptor, OffsetRange } from "@vitrine/storage/log";
+import { METADATA_FILE_NO } from "../files/file-names.ts";
+import { truncateStart, truncateEnd } from "./truncate-log.ts";
+import { layoutOf, type LogState, newLogState, type SideTables } from "./log-state.ts";
+import {
+  IS_HIGH_WATERMARK,
+  type LogLayout,
+  type PostedWrites,
+  type PostedOp,
+  ROW,
+  ROW_COLUMNS,
+  type SharedBytes,
+} from "../transfer/messages.ts";
+import { saveProducer } from "./producer-rows.ts";
+import { addSurvivors, putAborted, type Survivor, abortedOf, removeRange } from "./replace-batches.ts";
+import type { ShardFile } from "../files/shard-file.ts";
+import type { Shards } from "../files/shards.ts";
+import { checksumOf, type Value } from "../damage/row-checksums.ts";
+
+export class OpWriter {
+  logs: Map<string, LogState>;
+  nextPartitionId: number;
+  /** Files with an open transaction. */
+  readonly open = new Set<ShardFile>();
+  /** Logs whose layout or start offset changed, which must be reported to the readers. */
+  readonly relocated = new Set<string>();
+  readonly removed = new Set<string>();
+  /** Files that have already committed their part of the current group. A retry skips them. */
+  readonly done = new Set<number>();
+  /** Compacted ranges that were not installed because their aborted transactions are damaged. */
+  readonly unreplaced: { readonly key: string; readonly range: OffsetRange }[] = [];
+  readonly #dirty = new Set<LogState>();
+  readonly #dirtySegments = new Set<LogState>();
+  readonly #shards: Shards;
+
+  constructor(shards: Shards, logs: Map<string, LogState>, nextPartitionId: number) {
+    this.#shards = shards;
+    this.logs = logs;
+    this.nextPartitionId = nextPartitionId;
+  }
+
+  /** Applies one operation of a write batch. `slabs` are those of its message. */
+  apply(op: PostedOp, { keys, rows }: Pick<PostedWrites, "keys" | "rows">, slabs: readonly Buffer[]): void {
+    switch (op.type) {
+      case "rows":
+        for (let row = op.from; row < op.until; row++) this.#row(keys, rows, row * ROW_COLUMNS, slabs);
+        return;
+      case "create":
+        this.#create(op.descriptor);
+        return;
+      case "remove":
+        this.#remove(op.key);
+        return;
+      case "quorum-state": {
+        const file = this.#touch(this.#shards.metadata);
+        const { leaderEpoch, leaderId, votedId, votedDirectoryId } = op.state;
+        if (file) file.statements.saveQuorumState.run(1, leaderEpoch, leaderId, votedId, votedDirectoryId);
+        return;
+      }
+      case "snapshot": {
+        const file = this.#touch(this.#shards.metadata);
+        if (!file) return;
+        file.statements.removeSnapshots.run();
+        file.statements.saveSnapshot.run(op.endOffset, op.epoch, bytesOf(op.bytes, slabs));
+        return;
+      }
+      case "aborted":
+        this.#with(op.key, (log, { statements }) => {
+          const { lastOffset, firstOffset, producerId, lastStableOffset } = op.transaction;
+          statements.saveAborted.run(log.id, lastOffset, firstOffset, producerId, lastStableOffset);
+        });
+        return;
+      case "truncate":
+        this.#with(op.key, (log, file) => {
+          truncateEnd(this.#shards, file, log, op.offset);
+          this.#segmentsChanged(log);
+          log.logStart = op.logStartOffset;
+        });
+        return;
+      case "restart":
+        this.#with(op.key, (log, file) => this.#restart(log, file, op.offset));
+        return;
+      case "log-start":
+        this.#with(op.key, (log, file) => {
+          if (truncateStart(this.#shards, file, log, op.offset)) this.#segmentsChanged(log);
+          this.relocated.add(log.descriptor.key);
+        });
+        return;
+      case "replace":
+        this.#with(op.key, (log, file) => {
+          const aborted = abortedOf(this.#shards, file, log, op);
+          if (!aborted) {
+            // Installing the batches without them would turn aborted records into committed ones.
+            this.unreplaced.push({ key: op.key, range: { from: Offset(op.from), upTo: Offset(op.upTo) } });
+            return;
+          }
+          removeRange(this.#shards, file, log, op);
+          const survivors: Survivor[] = [];
+          for (let row = op.fromRow; row < op.untilRow; row++)
+            survivors.push(insertBatch(file, log, rows, row * ROW_COLUMNS, slabs));
+          addSurvivors(file, log, op, survivors, putAborted(file, log, aborted, survivors));
+          this.#segmentsChanged(log);
+        });
+        return;
+      case "cleaned-to":
+        this.#with(op.key, (log) => {
+          log.cleanedTo = op.offset;
+          log.cleanings = op.cleanings;
+        });
+        return;
+      case "epochs":
+        this.#with(op.key, (log, { statements }) => {
+          statements.removeEpochs.run(log.id);
+          for (const entry of op.entries) statements.insertEpoch.run(log.id, entry.epoch, entry.startOffset);
+        });
+        return;
+      case "producers":
+        this.#with(op.key, (log, { statements }) => {
+          for (const producerId of op.removed) statements.removeProducer.run(log.id, producerId);
+          for (const entry of op.changed) saveProducer(statements, log.id, entry);
+        });
+        return;
+      default:
+        unreachable(op);
+    }
+  }
+
+  /** Writes the state rows of the changed logs. Call it before the commit. */
+  flush(): void {
+    for (const log of this.#dirtySegments) {
+      const { statements } = this.#shards.activeFile(log.fileNo);
+      statements.removeSegments.run(log.id);
+      insertSegments(statements, log);
+    }
+    this.#dirtySegments.clear();
+    for (const log of this.#dirty) {
+      this.#shards
+        .activeFile(log.fileNo)
+        .statements.updatePartition.run(
+          log.logStart,
+          log.logEnd,
+          log.highWatermark,
+          log.maxTimestampMs,
+          log.tailFrom,
+          log.tailBytes,
+          log.tailMaxTimestampMs,
+          log.cleanedTo,
+          log.cleanings,
+          checksumOf(partitionValues(log)),
+          log.id,
+        );
+    }
+    this.#dirty.clear();
+  }
+
+  /** Discards unflushed changes. The caller must reload the logs' state. */
+  forgetChanges(): void {
+    this.#dirty.clear();
+    this.#dirtySegments.clear();
+    this.open.clear();
+  }
+
+  /** Marks a log that maintenance has changed, so that `flush` writes its state. */
+  markChanged(log: LogState): void {
+    this.#touch(this.#shards.activeFile(log.fileNo));
+    this.#dirty.add(log);
+    this.#segmentsChanged(log);
+  }
+
+  /** Removes state rows that another file supersedes. */
+  removeStale(file: ShardFile, id: number): void {
+    if (this.#touch(file)) removeRows(file, id);
+  }
+
+  #row(keys: readonly string[], rows: Float64Array, at: number, slabs: readonly Buffer[]): void {
+    const key = keys[rows[at + ROW.key]!]!;
+    const log = this.logs.get(key);
+    // Operations may still be queued for a log that was removed in the same turn.
+    if (!log) return;
+    const file = this.#touch(this.#shards.activeFile(log.fileNo));
+    if (!file) return;
+    this.#dirty.add(log);
+    const offset = rows[at + ROW.offset]!;
+    const length = rows[at + ROW.length]!;
+    if (length === IS_HIGH_WATERMARK) {
+      log.highWatermark = offset;
+      return;
+    }
+    invariant(offset >= log.logEnd, `a batch of ${key} at offset ${offset} is below the log end offset ${log.logEnd}`);
+    const { lastOffset, maxTimestampMs } = insertBatch(file, log, rows, at, slabs);
+    log.logEnd = lastOffset + 1;
+    log.tailBytes += length;
+    if (maxTimestampMs > log.tailMaxTimestampMs) log.tailMaxTimestampMs = maxTimestampMs;
+    if (maxTimestampMs > log.maxTimestampMs) log.maxTimestampMs = maxTimestampMs;
+  }
+
+  /** The layouts that have changed since the last call. */
+  takeLayouts(): LogLayout[] {
+    const layouts = [...this.relocated].flatMap((key) => {
+      const log = this.logs.get(key);
+      return log ? [layoutOf(log)] : [];
+    });
+    this.relocated.clear();
+    return layouts;
+  }
+
+  takeRemoved(): string[] {
+    const removed = [...this.removed];
+    this.removed.clear();
+    return removed;
+  }
+
+  #create(descriptor: LogDescriptor): void {
+    const known = this.logs.get(descriptor.key);
+    if (known) {
+      // Any move between shards happened before this group, so only the descriptor changes here.
+      const file = this.#touch(this.#shards.activeFile(known.fileNo));
+      known.descriptor = descriptor;
+      if (file) savePartition(file, known);
+      return;
+    }
+    const shard = this.#shards.shardFor(descriptor.key, descriptor.retentionClass);
+    const file = this.#touch(this.#shards.writable(shard, this.nextPartitionId));
+    if (!file) return;
+    const log = newLogState(this.nextPartitionId++, descriptor, file.fileNo, 1);
+    this.logs.set(descriptor.key, log);
+    this.removed.delete(descriptor.key);
+    this.relocated.add(descriptor.key);
+    savePartition(file, log);
+  }
+
+  #remove(key: string): void {
+    const log = this.logs.get(key);
+    if (!log) return;
+    const file = this.#touch(this.#shards.activeFile(log.fileNo));
+    if (!file) return;
+    removeRows(file, log.id);
+    if (file.fileNo === METADATA_FILE_NO)
+      file.statements.removeBatchesBelow.run(log.id, Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
+    this.logs.delete(key);
+    this.#dirty.delete(log);
+    this.#dirtySegments.delete(log);
+    this.relocated.delete(key);
+    this.removed.add(key);
+  }
+
+  #restart(log: LogState, file: ShardFile, offset: number): void {
+    removeRows(file, log.id);
+    if (file.fileNo === METADATA_FILE_NO)
+      file.statements.removeBatchesBelow.run(log.id, Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
+    const fresh = newLogState(this.nextPartitionId++, log.descriptor, log.fileNo, log.generation);
+    const cleaned = { cleanedTo: Math.min(log.cleanedTo, offset), cleanings: log.cleanings };
+    const offsets = { logStart: offset, logEnd: offset, highWatermark: offset, tailFrom: offset };
+    Object.assign(log, fresh, offsets, cleaned);
+    this.#dirtySegments.delete(log);
+    savePartition(file, log);
+    this.relocated.add(log.descriptor.key);
+  }
+
+  #segmentsChanged(log: LogState): void {
+    this.#dirtySegments.add(log);
+    this.relocated.add(log.descriptor.key);
+  }
+
+  #with(key: string, change: (log: LogState, file: ShardFile) => void): void {
+    const log = this.logs.get(key);
+    if (!log) return;
+    const file = this.#touch(this.#shards.activeFile(log.fileNo));
+    if (!file) return;
+    this.#dirty.add(log);
+    change(log, file);
+  }
+
+  /** Begins a transaction on the file if necessary. Returns null if it has already committed its part of this group. */
+  #touch(file: ShardFile): ShardFile | null {
+    if (this.open.has(file)) return file;
+    if (this.done.has(file.fileNo)) return null;
+    file.begin();
+    this.open.add(file);
+    return file;
+  }
+}
+
+/** Inserts or replaces a log's `partitions` row. */
+export function savePartition(file: Pick<ShardFile, "statements">, log: LogState): void {
+  file.statements.savePartition.run(...partitionValues(log));
+}
+
+function partitionValues(log: LogState): Value[] {
+  const { key, topicName, topicId, partition, retentionClass } = log.descriptor;
+  return [
+    log.id,
+    key,
+    topicName,
+    topicId,
+    partition,
+    retentionClass,
+    log.generation,
+    log.logStart,
+    log.logEnd,
+    log.highWatermark,
+    log.maxTimestampMs,
+    log.tailFrom,
+    log.tailBytes,
+    log.tailMaxTimestampMs,
+    log.cleanedTo,
+    log.cleanings,
+  ];
+}
+
+/** Writes all of a log's state, but no batches. */
+export function saveWholeLog(file: Pick<ShardFile, "statements">, log: LogState, side: SideTables): void {
+  savePartition(file, log);
+  insertSegments(file.statements, log);
+  for (const entry of side.epochs) file.statements.insertEpoch.run(log.id, entry.epoch, entry.startOffset);
+  for (const entry of side.producers) saveProducer(file.statements, log.id, entry);
+}
+
+/** Removes all of a log's state. Its batches remain as dead rows. */
+export function removeRows({ statements }: Pick<ShardFile, "statements">, id: number): void {
+  statements.removePartition.run(id);
+  statements.removeSegments.run(id);
+  statements.removeEpochs.run(id);
+  statements.removeProducers.run(id);
+}
+
+function insertSegments(statements: ShardFile["statements"], log: LogState): void {
+  for (const segment of log.segments) {
+    const { fromOffset, untilOffset, fileNo, sizeBytes, maxTimestampMs, abortedFrom, fileCommits } = segment;
+    statements.insertSegment.run(
+      log.id,
+      fromOffset,
+      untilOffset,
+      fileNo,
+      sizeBytes,
+      maxTimestampMs,
+      abortedFrom,
+      fileCommits,
+    );
+  }
+}
+
+/** Inserts the batch that a posted row describes into the active file. */
+function insertBatch(
+  file: ShardFile,
+  log: LogState,
+  rows: Float64Array,
+  at: number,
+  slabs: readonly Buffer[],
+): Survivor {
+  const sizeBytes = rows[at + ROW.length]!;
+  const lastOffset = rows[at + ROW.lastOffset]!;
+  const maxTimestampMs = rows[at + ROW.maxTimestampMs]!;
+  file.statements.insertBatch.run(
+    log.id,
+    rows[at + ROW.offset]!,
+    lastOffset,
+    rows[at + ROW.leaderEpoch]!,
+    maxTimestampMs,
+    rows[at + ROW.recordCount]!,
+    sizeBytes,
+    rows[at + ROW.crc]!,
+    bytesOf({ slab: rows[at + ROW.slab]!, at: rows[at + ROW.at]!, length: sizeBytes }, slabs),
+  );
+  file.recordBatch(sizeBytes);
+  return { lastOffset, sizeBytes, maxTimestampMs, isEmpty: rows[at + ROW.recordCount] === 0 };
+}
+
+function bytesOf(range: SharedBytes, slabs: readonly Buffer[]): Buffer {
+  const slab = slabs[range.slab];
+  invariant(slab, "the message must include the slab that it refers to");
+  return slab.subarray(range.at, range.at + range.length);
+}

@@ -1,0 +1,484 @@
+/**
+ * The core of the storage thread. It writes all pending write batches in one transaction per file and returns their
+ * tickets.
+ */
+import { performance } from "node:perf_hooks";
+import { type LogDescriptor, type LogKey, type SizeReport, removesData, type Ticket } from "@vitrine/storage/log";
+import { releaseBallast } from "../disk/ballast.ts";
+import { Checkpointer } from "../files/checkpointer.ts";
+import { describeError, directoryFailure, isBusy, isDamage, isFull } from "../disk/disk-errors.ts";
+import type { FileAccess } from "../files/file-access.ts";
+import {
+  copyForwardStep,
+  deadActiveFiles,
+  shouldRotate,
+  liveBytesByFile,
+  moveLogs,
+  rotate,
+} from "../files/file-maintenance.ts";
+import { METADATA_SHARD } from "../files/file-names.ts";
+import { SpaceReclaimer } from "../files/space-reclaimer.ts";
+import { loadStates } from "../recovery/load-logs.ts";
+import { type LogState, sizeOf } from "./log-state.ts";
+import type { Damage, FromStorage, PostedWrites } from "../transfer/messages.ts";
+import { TimestampRepair } from "../recovery/timestamp-repair.ts";
+import type { Baseline } from "../staging/entry-format.ts";
+import type { StagedEntries } from "../staging/entry-reader.ts";
+import { OpWriter } from "./op-writer.ts";
+import type { ShardFile } from "../files/shard-file.ts";
+import type { Shards } from "../files/shards.ts";
+import { ShortLivedGarbage } from "../transfer/shared-garbage.ts";
+import { pause, sharedNowMs } from "../transfer/thread-clock.ts";
+import { damageReport } from "../damage/damage-report.ts";
+import { KnownDamage } from "../damage/known-damage.ts";
+import { requestMetadataRebuild } from "../recovery/metadata-file.ts";
+
+const FULL_RETRY_PAUSE_MS = 100;
+const BUSY_PAUSE_MS = 2;
+const BUSY_TRIES = 500;
+/** File sizes are checked after this many batch bytes, and during maintenance. A check per small commit costs 1%. */
+const SIZE_CHECK_BYTES = 1024 * 1024;
+/** The time budgets for timestamp repair at startup and in each maintenance step. */
+const STARTUP_REPAIR_MS = 250;
+const REPAIR_STEP_MS = 10;
+
+interface StorageStart {
+  readonly logs: Map<string, LogState>;
+  readonly nextPartitionId: number;
+  readonly fileAccess: FileAccess;
+}
+
+export class Storage {
+  readonly shards: Shards;
+  readonly writer: OpWriter;
+  readonly knownDamage: KnownDamage;
+  readonly #post: (message: FromStorage) => void;
+  readonly #checkpointer: Checkpointer;
+  readonly #fileAccess: FileAccess;
+  readonly #reclaimer: SpaceReclaimer;
+  /** A major collection takes 3 ms here. */
+  readonly #garbage = new ShortLivedGarbage(64 * 1024 * 1024);
+  #failed = false;
+  /** Records were deleted, so a file may have no live batches left. */
+  #maintenanceDue = true;
+  #wrote = false;
+  /** Maintenance met damage and has not succeeded since. */
+  #hasMetDamage = false;
+  /** Set while files of an earlier version are being repaired. */
+  #timestampRepair: TimestampRepair | null = null;
+  /** Batch bytes written since the last file size check. */
+  #uncheckedBytes = 0;
+
+  constructor(
+    shards: Shards,
+    { logs, nextPartitionId, fileAccess }: StorageStart,
+    post: (message: FromStorage) => void,
+  ) {
+    this.shards = shards;
+    this.#fileAccess = fileAccess;
+    this.#reclaimer = new SpaceReclaimer(shards);
+    this.writer = new OpWriter(shards, logs, nextPartitionId);
+    this.#post = post;
+    this.knownDamage = new KnownDamage(shards, (message) => post({ type: "log", level: "warn", message, fields: {} }));
+    this.#checkpointer = new Checkpointer(shards.options, (reason) => this.#fail(new Error(reason)));
+    shards.whenSealed((path) => this.#checkpointer.release(path));
+    shards.whenRemovalFails((error) => this.#fail(error));
+  }
+
+  get failed(): boolean {
+    return this.#failed;
+  }
+
+  /** The state of the data files on which new staged entries depend. */
+  get baseline(): Baseline {
+    const files = this.shards.active.filter(({ shard }) => shard !== METADATA_SHARD);
+    return {
+      sequence: this.shards.stagedSequence,
+      files: files.map(({ shard, fileNo, commits }) => ({ shard, fileNo, commits })),
+    };
+  }
+
+  /**
+   * Commits staged entries and then a group of write batches, and reports it. A failure is reported once, and nothing is
+   * committed after it (T10).
+   */
+  commit(group: readonly PostedWrites[], staged?: StagedEntries): void {
+    if (this.#failed) return;
+    const all = staged ? [staged.writeBatch, ...group] : group;
+    try {
+      const beganMs = sharedNowMs();
+      const sizes = this.#commitWithRetry(all, staged?.sequence ?? this.shards.stagedSequence);
+      if (staged) this.shards.marker.recordIndexed(staged.sequence);
+      let bytes = 0;
+      for (const writeBatch of group) bytes += writeBatch.bytes;
+      for (const { newSlabBytes = 0 } of group) this.#garbage.record(newSlabBytes);
+      this.#wrote = true;
+      if (sizes.length > 0) this.#onDeletion();
+      this.#post({
+        type: "committed",
+        ticket: all.at(-1)!.ticket,
+        baseline: this.baseline,
+        sizes,
+        layouts: this.writer.takeLayouts(),
+        removed: this.writer.takeRemoved(),
+        stats: { beganMs, endedMs: sharedNowMs(), bytes },
+      });
+    } catch (error) {
+      this.#fail(error);
+      return;
+    }
+    for (const { key, range } of this.writer.unreplaced.splice(0)) {
+      const cause = "its aborted transactions cannot be read";
+      this.knownDamage.add(key, range);
+      this.#post(damageReport(key, { path: this.shards.dir, range, cause }, range.upTo));
+    }
+    for (const writeBatch of all) this.#uncheckedBytes += writeBatch.bytes;
+    if (this.#uncheckedBytes < Math.min(SIZE_CHECK_BYTES, this.shards.options.segmentBytes / 16)) return;
+    try {
+      this.#rotateDueFiles();
+    } catch (error) {
+      this.#failUnlessTransient(error);
+    }
+  }
+
+  /** Commits the entries that recovery found in staging.db. Throws if that fails. */
+  replay({ writeBatch, sequence }: StagedEntries): void {
+    this.#commitWithRetry([writeBatch], sequence);
+    this.#wrote = true;
+  }
+
+  /**
+   * Posts the layout changes that readers have not seen, because one may explain a failed read (DF4). Returns the
+   * log's end, or null if the log is removed or the directory has failed.
+   */
+  refreshLayout(key: string, fileNo: number): number | null {
+    const log = this.writer.logs.get(key);
+    if (this.#failed || !log) return null;
+    if (log.segments.some((segment) => segment.fileNo === fileNo) && this.shards.findAgain(fileNo))
+      for (const other of this.writer.logs.keys()) this.writer.relocated.add(other);
+    this.#postMoved([]);
+    return log.logEnd;
+  }
+
+  /** Records damage. An active file is sealed, so that the repair is written to an intact one (DF6). */
+  recordDamage(key: string, { fileNo, range, cause }: Damage): void {
+    if (this.#failed) return;
+    this.knownDamage.add(key, range);
+    this.shards.markDamaged(fileNo, cause);
+    if (this.shards.isActive(fileNo)) this.sealDamaged();
+  }
+
+  sealDamaged(): void {
+    try {
+      this.#seal(this.shards.active.filter(({ fileNo }) => this.shards.isDamaged(fileNo)));
+    } catch (error) {
+      this.#failUnlessTransient(error);
+    }
+  }
+
+  /** Called periodically, so that the marker is synced even if the store is never idle. */
+  syncMarker(): void {
+    if (this.#failed) return;
+    try {
+      this.shards.marker.sync();
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  /** Runs one bounded step of background maintenance. Returns true if more work remains. */
+  maintain(): boolean {
+    if (this.#failed) return false;
+    this.knownDamage.flush();
+    try {
+      this.#rotateDueFiles();
+      const nowMs = performance.now();
+      const isCheckDue = this.#reclaimer.isDue(nowMs);
+      if (!this.#maintenanceDue && !this.#timestampRepair && !isCheckDue) return false;
+      const live = liveBytesByFile(this.writer.logs);
+      if (isCheckDue) this.#reclaimer.check(live, nowMs);
+      this.#sealDeadFiles(live);
+      this.#unlinkDead(live);
+      // Finish the repair first, so that wrong timestamps are not copied forward.
+      if (this.#repairFor(REPAIR_STEP_MS)) return true;
+      const copied = copyForwardStep(this.shards, this.writer, live, this.#reclaimer.emptied, {
+        commit: () => this.commitOpen(),
+        onDamage: (key, damage) => {
+          this.recordDamage(key, damage);
+          this.#post(damageReport(key, damage, damage.range.upTo));
+        },
+      });
+      this.#hasMetDamage = false;
+      this.#maintenanceDue = copied;
+      if (copied) this.#postMoved([]);
+      return copied;
+    } catch (error) {
+      // After a transient error, a later pass retries.
+      this.#failUnlessTransient(error);
+      return false;
+    }
+  }
+
+  /**
+   * Starts repairing the indexed timestamps of earlier versions. `maintain` finishes what exceeds the startup budget.
+   */
+  repairTimestamps(newestTimestamp: (batch: Uint8Array) => number): void {
+    this.#timestampRepair = new TimestampRepair(this.shards, this.writer, newestTimestamp);
+    try {
+      this.#repairFor(STARTUP_REPAIR_MS);
+    } catch (error) {
+      this.#failUnlessTransient(error);
+    }
+  }
+
+  /** True while there are more timestamps to repair. */
+  #repairFor(budgetMs: number): boolean {
+    if (!this.#timestampRepair) return false;
+    if (!this.#timestampRepair.step(budgetMs, () => this.commitOpen())) this.#timestampRepair = null;
+    this.#postMoved([]);
+    return this.#timestampRepair !== null;
+  }
+
+  /** Checkpoints while there is nothing to write, so that the WALs are small when writes resume. */
+  idle(): void {
+    if (this.#failed || !this.#wrote) return;
+    this.#wrote = false;
+    try {
+      for (const file of this.shards.active) file.checkpoint("PASSIVE");
+      this.shards.marker.sync();
+    } catch (error) {
+      if (isBusy(error)) return;
+      // A full disk is not fatal. The checkpoint is retried later.
+      this.#wrote = true;
+      this.#failUnlessTransient(error);
+    }
+  }
+
+  /**
+   * Switches the open files, and their successors, to a write-ahead log. With a rollback journal, continuous commits on
+   * a slow disk lock a backup out, and its read transaction blocks commits.
+   */
+  prepareForReaders(): void {
+    if (this.#failed) return;
+    try {
+      for (const file of this.shards.active) {
+        file.preferWal();
+        file.beginWal();
+      }
+    } catch (error) {
+      this.#failUnlessTransient(error);
+    }
+  }
+
+  /** Stops the checkpoint thread. Nothing may be committed afterwards. */
+  closeCheckpointer(): Promise<void> {
+    return this.#checkpointer.close();
+  }
+
+  #commitWithRetry(group: readonly PostedWrites[], stagedSequence: number): SizeReport[] {
+    const { writer } = this;
+    writer.done.clear();
+    const giveUpMs = performance.now() + this.shards.options.fullRetryMs;
+    /** Rollback-journal files that a reader may have locked. */
+    let held: ShardFile[] = [];
+    let hasSealed = false;
+    for (let tries = 1; ; tries++) {
+      try {
+        for (const file of held.splice(0)) this.#rotateLockedFile(file);
+        this.#moveShards(group);
+        const sizes = this.#apply(group);
+        this.commitOpen(stagedSequence);
+        this.shards.stagedSequence = stagedSequence;
+        return sizes;
+      } catch (error) {
+        if (isBusy(error)) held = [...writer.open].filter(({ journal }) => journal === "rollback");
+        this.#rollback();
+        if (isBusy(error) && tries < BUSY_TRIES) pause(BUSY_PAUSE_MS);
+        else if (isFull(error) && performance.now() < giveUpMs) {
+          this.#makeRoom();
+          if (tries > 1) pause(FULL_RETRY_PAUSE_MS);
+        } else if (isDamage(error) && !hasSealed) {
+          hasSealed = true;
+          this.#sealSuspects(
+            error,
+            this.shards.active.filter(({ fileNo }) => !writer.done.has(fileNo)),
+          );
+        } else throw error;
+      }
+    }
+  }
+
+  /** Frees space without losing data, by deleting the ballast and truncating the WALs. */
+  #makeRoom(): void {
+    releaseBallast(this.shards.dir);
+    this.shards.liftPageLimit();
+    for (const file of this.shards.active) {
+      try {
+        file.checkpoint("TRUNCATE");
+      } catch (error) {
+        if (!isFull(error)) throw error;
+      }
+    }
+    this.#post({ type: "full" });
+  }
+
+  /**
+   * Handles a maintenance error. After a full disk, a lock conflict or a first damaged page, the work is rolled back
+   * and retried later. Any other error fails the directory.
+   */
+  #failUnlessTransient(error: unknown): void {
+    if (!isFull(error) && !isBusy(error) && (!isDamage(error) || this.#hasMetDamage)) {
+      this.#fail(error);
+      return;
+    }
+    try {
+      this.#rollback();
+      if (isFull(error)) this.#makeRoom();
+      if (isDamage(error)) {
+        this.#hasMetDamage = true;
+        this.#sealSuspects(error, this.shards.active);
+      }
+    } catch (rollbackError) {
+      this.#fail(rollbackError);
+    }
+  }
+
+  /** Seals all candidates, because SQLite's error does not name the damaged file. */
+  #sealSuspects(error: Error, files: readonly ShardFile[]): void {
+    const message = `A write in ${this.shards.dir} met a damaged page (${error.message}); retrying in new data files.`;
+    this.#post({ type: "log", level: "error", message, fields: {} });
+    this.#seal(files);
+  }
+
+  /** metadata.db is never sealed. The next start rebuilds it if it is damaged. */
+  #seal(files: readonly ShardFile[]): void {
+    for (const file of files) {
+      if (file.shard === METADATA_SHARD) continue;
+      rotate(this.shards, this.writer, file);
+      this.#onDeletion();
+      this.#postMoved([]);
+    }
+  }
+
+  #apply(group: readonly PostedWrites[]): SizeReport[] {
+    const cut = new Set<LogKey>();
+    for (const writeBatch of group) {
+      const buffers = writeBatch.slabs.map((slab) => Buffer.from(slab));
+      for (const op of writeBatch.ops) {
+        this.writer.apply(op, writeBatch, buffers);
+        if (op.type !== "rows" && removesData(op)) cut.add(op.key);
+        else if (op.type === "remove") this.#onDeletion();
+      }
+    }
+    const ticket = group.at(-1)!.ticket as Ticket;
+    const sizes: SizeReport[] = [];
+    for (const key of cut) {
+      const log = this.writer.logs.get(key);
+      if (log) sizes.push({ key, ticket, sizeBytes: sizeOf(log), maxTimestampMs: log.maxTimestampMs });
+    }
+    this.writer.flush();
+    return sizes;
+  }
+
+  /** Commits the open transactions. metadata.db goes first, so that a node's votes and metadata precede its data. */
+  commitOpen(stagedSequence = this.shards.stagedSequence): void {
+    const { writer } = this;
+    for (const file of [...writer.open].toSorted((a, b) => a.fileNo - b.fileNo)) {
+      const commit = () => file.commit(writer.nextPartitionId, stagedSequence);
+      if (file.journal === "rollback") this.#fileAccess.commit(commit);
+      else this.#checkpointer.recordCommit(file, commit());
+      writer.open.delete(file);
+      writer.done.add(file.fileNo);
+      this.shards.marker.record(file);
+    }
+  }
+
+  /** A long-running reader blocks commits to this file, so writing continues in a new file with a write-ahead log. */
+  #rotateLockedFile(file: ShardFile): void {
+    file.preferWal();
+    rotate(this.shards, this.writer, file);
+    this.#maintenanceDue = true;
+  }
+
+  /** Rolls back the open transactions and reloads the logs' state from the files. */
+  #rollback(): void {
+    const { writer } = this;
+    for (const file of writer.open) file.rollback();
+    writer.forgetChanges();
+    const loaded = loadStates(this.shards);
+    writer.logs = loaded.logs;
+    writer.nextPartitionId = Math.max(writer.nextPartitionId, loaded.nextPartitionId);
+    for (const key of loaded.logs.keys()) writer.relocated.add(key);
+  }
+
+  /** Moves logs whose retention class the group changes to their new shards, in separate transactions before it. */
+  #moveShards(group: readonly PostedWrites[]): void {
+    const moves = new Map<ShardFile, Map<LogState, LogDescriptor>>();
+    for (const { ops } of group) {
+      for (const op of ops) {
+        if (op.type !== "create") continue;
+        const { descriptor } = op;
+        const log = this.writer.logs.get(descriptor.key);
+        if (!log) continue;
+        // If a log changes class several times, the last change wins.
+        for (const logs of moves.values()) logs.delete(log);
+        const shard = this.shards.shardFor(descriptor.key, descriptor.retentionClass);
+        if (shard === this.shards.activeFile(log.fileNo).shard) continue;
+        const target = this.shards.writable(shard, this.writer.nextPartitionId);
+        moves.set(target, (moves.get(target) ?? new Map<LogState, LogDescriptor>()).set(log, descriptor));
+      }
+    }
+    for (const [target, logs] of moves) if (logs.size > 0) moveLogs(this.shards, this.writer, logs, target);
+    if (moves.size > 0) this.#maintenanceDue = true;
+  }
+
+  #rotateDueFiles(): void {
+    this.#uncheckedBytes = 0;
+    for (const file of this.shards.active) {
+      if (file.shard === METADATA_SHARD) continue;
+      if (file.journal === "rollback" && file.wantedJournal === "wal") file.beginWal();
+      if (this.shards.isDamaged(file.fileNo) || (shouldRotate(file, this.shards.options) && file.hasBatches))
+        this.#seal([file]);
+    }
+  }
+
+  /** Schedules maintenance, because a file may now be partly or entirely dead. */
+  #onDeletion(): void {
+    this.#maintenanceDue = true;
+    this.#reclaimer.onDeletion();
+  }
+
+  #sealDeadFiles(live: ReadonlyMap<number, number>): void {
+    for (const file of deadActiveFiles(this.shards, live, this.#reclaimer)) {
+      rotate(this.shards, this.writer, file);
+      this.#reclaimer.onDeletion();
+      this.#postMoved([]);
+    }
+  }
+
+  #unlinkDead(live: ReadonlyMap<number, number>): void {
+    const dead = this.shards.sealedFiles.filter(({ fileNo }) => (live.get(fileNo) ?? 0) === 0);
+    if (dead.length === 0) return;
+    // Sync the commits that made these files dead first. Losing them would leave references to deleted files.
+    if (this.shards.options.durability === "os" && !this.shards.options.ephemeral)
+      for (const file of this.shards.active) file.sync();
+    for (const { fileNo } of dead) this.shards.unlink(fileNo);
+    this.#postMoved(dead.map(({ fileNo }) => fileNo));
+  }
+
+  #postMoved(unlinked: readonly number[]): void {
+    this.#post({ type: "moved", layouts: this.writer.takeLayouts(), added: [], unlinked });
+  }
+
+  #fail(error: unknown): void {
+    if (this.#failed) return;
+    this.#failed = true;
+    try {
+      for (const file of this.writer.open) file.rollback();
+      if (isDamage(error)) requestMetadataRebuild(this.shards.dir);
+    } catch {
+      // The directory has failed, so further errors do not matter.
+    }
+    this.#post({ type: "failed", reason: directoryFailure(this.shards.dir, describeError(error)) });
+  }
+}
