@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
 import { checkoutBuild } from "./apps/vitrine/src/checkout-build.ts";
-import { GO_RUNTIME_ENV } from "./e2e/fixtures/go-env.ts";
+import { GO_RUNTIME_ENV } from "./e2e/fixtures/system/go-env.ts";
 
 // Shared by the test workers and by the threads and processes that tests start, which all load the same sources.
 process.env["NODE_COMPILE_CACHE"] ??= join(import.meta.dirname, "node_modules/.cache/test-compile");
@@ -37,7 +37,11 @@ export default defineConfig({
       { name: "transformed", include: TRANSFORMED_FILES },
     ].map((test) => ({ extends: true, test })),
     exclude: ["**/node_modules/**", "**/dist/**"],
-    setupFiles: ["e2e/runner/no-source-maps.ts", "e2e/runner/property-seed.ts", "e2e/runner/unit-setup.ts"],
+    setupFiles: [
+      "e2e/tools/runner/no-source-maps.ts",
+      "e2e/tools/runner/property-seed.ts",
+      "e2e/tools/runner/unit-setup.ts",
+    ],
     provide: { buildDir: await checkoutBuild() },
     pool: "threads",
     // Reloading the modules for each file takes longer than the tests. `unit-setup.ts` cleans up between files.

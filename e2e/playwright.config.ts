@@ -1,5 +1,5 @@
 import { defineConfig } from "@playwright/test";
-import { findChromiumForTests } from "./chromium.ts";
+import { findChromiumForTests } from "./tools/chromium.ts";
 
 const browser = await findChromiumForTests();
 if (process.env["TEST_WORKER_INDEX"] === undefined) console.log(`browser tests use ${browser.origin} Chromium`);
@@ -10,7 +10,7 @@ const WITHOUT_RECORD_CHECKS = /\/(?:accessibility|clients|clusters|gateway|limit
 /** Runs two files at a time, each with its own cluster, because the tests spend most of their time waiting. */
 export default defineConfig({
   testDir: ".",
-  globalSetup: "./runner/build-console.ts",
+  globalSetup: "./tools/runner/build-console.ts",
   // Node loads the product's sources itself, which is cheaper than Playwright's Babel.
   build: { external: ["**/packages/*/src/**", "**/apps/*/src/**"] },
   workers: 2,

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
-import { SlowFilesFirst } from "./runner/slow-files-first.ts";
+import { SlowFilesFirst } from "./tools/runner/slow-files-first.ts";
 
 // The tests start the same Node clients many times.
 process.env["NODE_COMPILE_CACHE"] ??= join(import.meta.dirname, "../node_modules/.cache/test-compile");
@@ -10,12 +10,12 @@ export default defineConfig({
   test: {
     root: join(import.meta.dirname, ".."),
     include: ["e2e/{processes,long,native}/**/*.test.ts"],
-    globalSetup: ["e2e/runner/build-console.ts"],
+    globalSetup: ["e2e/tools/runner/build-console.ts"],
     setupFiles: [
-      "e2e/runner/no-source-maps.ts",
-      "e2e/runner/property-seed.ts",
-      "e2e/runner/fetch-connect-timeout.ts",
-      "e2e/runner/end-child-processes.ts",
+      "e2e/tools/runner/no-source-maps.ts",
+      "e2e/tools/runner/property-seed.ts",
+      "e2e/tools/runner/fetch-connect-timeout.ts",
+      "e2e/tools/runner/end-child-processes.ts",
     ],
     // As in the unit tests, Node loads the sources itself, from the same compile cache.
     experimental: { viteModuleRunner: false, nodeLoader: false },

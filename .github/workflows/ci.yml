@@ -75,7 +75,7 @@ jobs:
           for source in "$tarball" "$url"; do
             project=$(mktemp -d)
             (cd "$project" && echo '{}' > package.json && npm install --allow-git=root "$source")
-            node e2e/platforms/main.ts "$project"
+            node e2e/tests/package/platforms/main.ts "$project"
           done
       # Many of these tests use POSIX signals, file modes and shells.
       - name: Run the default suites

@@ -1,5 +1,5 @@
 /** Storage throughput: rows of 16 KB, 64 KB and 1 MB into one partition, with fsync. The loop is in log-sqlite. */
-import { runCommand } from "../run-command.ts";
+import { runCommand } from "../tools/run-command.ts";
 import { median } from "./percentiles.ts";
 import { type Bench, type BenchRow, rounded } from "./result.ts";
 

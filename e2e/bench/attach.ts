@@ -1,11 +1,11 @@
 /** HTTP throughput and latency over an attached Apache Kafka, compared with a C client that connects directly. */
 import { Readable } from "node:stream";
 import { request } from "undici";
-import { attachTo } from "../fixtures/attached.ts";
-import { kafkaJars } from "../fixtures/kafka-jars.ts";
-import { startKafka } from "../fixtures/kafka-peer.ts";
-import { createTopic } from "../fixtures/topics.ts";
-import { performanceTool } from "../native/performance-tool.ts";
+import { attachTo } from "../fixtures/cluster/attached.ts";
+import { kafkaJars } from "../fixtures/kafka/kafka-jars.ts";
+import { startKafka } from "../fixtures/kafka/kafka-peer.ts";
+import { createTopic } from "../fixtures/cluster/topics.ts";
+import { performanceTool } from "../references/native/performance-tool.ts";
 import { cpuSecondsOf } from "./cpu-seconds.ts";
 import { consume, pacing, produce } from "./kafka-client.ts";
 import { RECORD_BYTES, type Shape } from "./kafka-shapes.ts";

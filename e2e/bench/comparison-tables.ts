@@ -1,5 +1,5 @@
 /** The tables that put Vitrine and Apache Kafka side by side. */
-import { markdownTable } from "../docs/marked-section.ts";
+import { markdownTable } from "../tools/docs/marked-section.ts";
 import type { BenchRow } from "./result.ts";
 
 type Figures = BenchRow["figures"];

@@ -3,9 +3,9 @@ import { join } from "node:path";
 import { documentedConfigurations } from "@vitrine/connectors/documented";
 import SqliteFile from "better-sqlite3";
 import pg from "pg";
-import { waitFor } from "../fixtures/cluster.ts";
-import { startPostgres } from "../fixtures/other-servers.ts";
-import { createTopic } from "../fixtures/topics.ts";
+import { waitFor } from "../fixtures/cluster/cluster.ts";
+import { startPostgres } from "../fixtures/connect/other-servers.ts";
+import { createTopic } from "../fixtures/cluster/topics.ts";
 import type { PipelineResult, PipelineContext } from "./connect-pipeline.ts";
 
 const WARM = 30_000;

@@ -1,8 +1,8 @@
 /** The Datagen pipeline: generated orders, through a topic, into a file, at full speed. */
 import { createReadStream, statSync } from "node:fs";
 import { join } from "node:path";
-import { waitFor } from "../fixtures/cluster.ts";
-import { createTopic } from "../fixtures/topics.ts";
+import { waitFor } from "../fixtures/cluster/cluster.ts";
+import { createTopic } from "../fixtures/cluster/topics.ts";
 import type { PipelineResult, PipelineContext } from "./connect-pipeline.ts";
 
 const WARM = 200_000;

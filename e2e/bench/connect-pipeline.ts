@@ -1,6 +1,6 @@
 /** The interface between the Connect benchmark and its pipelines. */
-import type { RunningCluster } from "../fixtures/cluster.ts";
-import { ConnectClient } from "../fixtures/connect.ts";
+import type { RunningCluster } from "../fixtures/cluster/cluster.ts";
+import { ConnectClient } from "../fixtures/connect/connect.ts";
 
 export interface PipelineContext {
   readonly cluster: RunningCluster;

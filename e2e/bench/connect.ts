@@ -2,10 +2,10 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { startCluster } from "../fixtures/cluster.ts";
-import { ConnectClient } from "../fixtures/connect.ts";
-import { findProgram } from "../fixtures/other-servers.ts";
-import { childrenOf } from "../fixtures/process-memory.ts";
+import { startCluster } from "../fixtures/cluster/cluster.ts";
+import { ConnectClient } from "../fixtures/connect/connect.ts";
+import { findProgram } from "../fixtures/connect/other-servers.ts";
+import { childrenOf } from "../fixtures/system/process-memory.ts";
 import { changesToSqlite } from "./connect-changes.ts";
 import { datagenToFile } from "./connect-datagen.ts";
 import type { PipelineResult, PipelineContext } from "./connect-pipeline.ts";

@@ -1,8 +1,8 @@
 /** The cost of Kafka connections: idle ones, and consumers that wait for records at the end of a partition. */
 import { ApiKey, encodeRequest, newApiVersionsRequest, newFetchRequest } from "@vitrine/protocol";
 import { newFetchRequestFetchPartition, newFetchRequestFetchTopic } from "@vitrine/protocol";
-import { startCluster } from "../fixtures/cluster.ts";
-import { createTopic, describeTopic } from "../fixtures/topics.ts";
+import { startCluster } from "../fixtures/cluster/cluster.ts";
+import { createTopic, describeTopic } from "../fixtures/cluster/topics.ts";
 import { CURVE_METHOD, measureCurve } from "./curve.ts";
 import { RepeatedRequest } from "./repeated-request.ts";
 import { addCpu } from "./cpu-seconds.ts";

@@ -1,10 +1,10 @@
 /** The console's cost in a browser: main-thread time, frame times, and the delay until a change is visible. */
 import type { Page } from "@playwright/test";
-import { launchChromium } from "../chromium.ts";
-import { startCluster, type RunningCluster, waitFor } from "../fixtures/cluster.ts";
-import { firstLoadBytes, PageCost } from "../fixtures/page-cost.ts";
-import { createTopic, produce } from "../fixtures/topics.ts";
-import { writeWideTopic } from "../fixtures/wide-topic.ts";
+import { launchChromium } from "../tools/chromium.ts";
+import { startCluster, type RunningCluster, waitFor } from "../fixtures/cluster/cluster.ts";
+import { firstLoadBytes, PageCost } from "../fixtures/browser/page-cost.ts";
+import { createTopic, produce } from "../fixtures/cluster/topics.ts";
+import { writeWideTopic } from "../fixtures/cluster/wide-topic.ts";
 import { addCpu, type CpuSeconds, watchCpu } from "./cpu-seconds.ts";
 import { quantile } from "./percentiles.ts";
 import { type Bench, type BenchRow, rounded } from "./result.ts";

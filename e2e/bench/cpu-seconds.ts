@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
-import type { RunningCluster } from "../fixtures/cluster.ts";
-import { gatewayPid } from "../fixtures/process-memory.ts";
+import type { RunningCluster } from "../fixtures/cluster/cluster.ts";
+import { gatewayPid } from "../fixtures/system/process-memory.ts";
 
 /** User and system time of processes. null with a reason where it cannot be read. */
 export interface CpuSeconds {

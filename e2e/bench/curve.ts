@@ -1,7 +1,7 @@
 /** Measures the cost of each additional client, and its effect on other writers, at several client counts. */
-import type { RunningCluster } from "../fixtures/cluster.ts";
-import { gatewayPid, anonymousMemoryBytes } from "../fixtures/process-memory.ts";
-import { createTopic } from "../fixtures/topics.ts";
+import type { RunningCluster } from "../fixtures/cluster/cluster.ts";
+import { gatewayPid, anonymousMemoryBytes } from "../fixtures/system/process-memory.ts";
+import { createTopic } from "../fixtures/cluster/topics.ts";
 import { addCpu, type CpuSeconds, watchCpu } from "./cpu-seconds.ts";
 import { OpenLoop } from "./open-loop.ts";
 import { type BenchOptions, type BenchRow, type Measured, rounded } from "./result.ts";

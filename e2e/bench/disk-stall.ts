@@ -2,9 +2,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { startCluster, waitFor } from "../fixtures/cluster.ts";
-import { createTopic, describeTopic } from "../fixtures/topics.ts";
-import { findAnomalies, type LoadReport, readAll } from "../fixtures/write-load.ts";
+import { startCluster, waitFor } from "../fixtures/cluster/cluster.ts";
+import { createTopic, describeTopic } from "../fixtures/cluster/topics.ts";
+import { findAnomalies, type LoadReport, readAll } from "../fixtures/workloads/write-load.ts";
 import { addCpu, type CpuSeconds, watchCpu } from "./cpu-seconds.ts";
 import { OpenLoop } from "./open-loop.ts";
 import { median } from "./percentiles.ts";

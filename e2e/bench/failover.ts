@@ -2,9 +2,9 @@
  * Kills a partition's leader (SIGKILL) while an open loop writes with acks=all. Every second victim is also the active
  * controller. Unavailability is the longest gap between acknowledgements; acknowledged records are read back.
  */
-import { startCluster, waitFor, type RunningCluster } from "../fixtures/cluster.ts";
-import { createTopic, describeTopic } from "../fixtures/topics.ts";
-import { findAnomalies, type LoadReport, readAll } from "../fixtures/write-load.ts";
+import { startCluster, waitFor, type RunningCluster } from "../fixtures/cluster/cluster.ts";
+import { createTopic, describeTopic } from "../fixtures/cluster/topics.ts";
+import { findAnomalies, type LoadReport, readAll } from "../fixtures/workloads/write-load.ts";
 import { addCpu, type ClusterCpu, type CpuSeconds, watchCpu } from "./cpu-seconds.ts";
 import { OpenLoop } from "./open-loop.ts";
 import { median, quantile } from "./percentiles.ts";

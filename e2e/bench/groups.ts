@@ -8,9 +8,9 @@ import {
   newOffsetCommitRequestOffsetCommitRequestPartition as newOffsetPartition,
   newOffsetCommitRequestOffsetCommitRequestTopic as newOffsetTopic,
 } from "@vitrine/protocol";
-import { sendRequest, coordinatorOf } from "../clients/kafka-requests.ts";
-import { type RunningCluster, startCluster } from "../fixtures/cluster.ts";
-import { createTopic } from "../fixtures/topics.ts";
+import { sendRequest, coordinatorOf } from "../references/clients/kafka-requests.ts";
+import { type RunningCluster, startCluster } from "../fixtures/cluster/cluster.ts";
+import { createTopic } from "../fixtures/cluster/topics.ts";
 import { CURVE_METHOD, measureCurve } from "./curve.ts";
 import { RepeatedRequest } from "./repeated-request.ts";
 import type { Bench } from "./result.ts";

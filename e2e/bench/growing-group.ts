@@ -4,8 +4,8 @@
  */
 import { spawn } from "node:child_process";
 import { createInterface } from "node:readline";
-import { JAVA_FLAGS, javaProgram } from "../clients/available.ts";
-import { KAFKA_VERSION } from "../fixtures/kafka-jars.ts";
+import { JAVA_FLAGS, javaProgram } from "../references/clients/available.ts";
+import { KAFKA_VERSION } from "../fixtures/kafka/kafka-jars.ts";
 import { CpuMeter } from "./cpu-seconds.ts";
 import { startKafkaPeer, startVitrine, type Target } from "./kafka-targets.ts";
 import { median } from "./percentiles.ts";

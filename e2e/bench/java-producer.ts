@@ -2,8 +2,8 @@
 import { mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { kafkaJars } from "../fixtures/kafka-jars.ts";
-import { runCommand } from "../run-command.ts";
+import { kafkaJars } from "../fixtures/kafka/kafka-jars.ts";
+import { runCommand } from "../tools/run-command.ts";
 import type { ClientRun, Load } from "./kafka-client.ts";
 import { RECORD_BYTES } from "./kafka-shapes.ts";
 

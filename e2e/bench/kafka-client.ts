@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { build, type Histogram } from "hdr-histogram-js";
-import { runCommand } from "../run-command.ts";
+import { runCommand } from "../tools/run-command.ts";
 import { RECORD_BYTES, type Shape } from "./kafka-shapes.ts";
 
 const RUN_TIMEOUT_MS = 120_000;

@@ -1,9 +1,9 @@
 /** The cluster under test: Vitrine or Apache Kafka. */
 import { Kafka, logLevel } from "kafkajs";
-import { untilKnown } from "../clients/kafka-requests.ts";
-import { startCluster } from "../fixtures/cluster.ts";
-import { KAFKA_VERSION, kafkaJars } from "../fixtures/kafka-jars.ts";
-import { startKafka } from "../fixtures/kafka-peer.ts";
+import { untilKnown } from "../references/clients/kafka-requests.ts";
+import { startCluster } from "../fixtures/cluster/cluster.ts";
+import { KAFKA_VERSION, kafkaJars } from "../fixtures/kafka/kafka-jars.ts";
+import { startKafka } from "../fixtures/kafka/kafka-peer.ts";
 import type { BenchOptions, Peer } from "./result.ts";
 import { readStages, type StageCounts } from "./write-stages.ts";
 

@@ -3,8 +3,8 @@
  * the same machine. Also measures the client against its built-in mock broker, which shows the client's own limit.
  * Open loops use the paced producer instead, and also run against Kafka with fsync.
  */
-import { proportionalMemoryBytes } from "../fixtures/process-memory.ts";
-import { performanceTool } from "../native/performance-tool.ts";
+import { proportionalMemoryBytes } from "../fixtures/system/process-memory.ts";
+import { performanceTool } from "../references/native/performance-tool.ts";
 import { cell } from "./comparison-tables.ts";
 import { type CpuSeconds, CpuMeter, untilIdle } from "./cpu-seconds.ts";
 import { type ClientRun, consume, type Load, produce, produceToMock } from "./kafka-client.ts";

@@ -1,5 +1,5 @@
 /** The points that `pnpm bench latency` measures, as rows of results.ndjson and as a table. */
-import { markdownTable } from "../docs/marked-section.ts";
+import { markdownTable } from "../tools/docs/marked-section.ts";
 import { cell } from "./comparison-tables.ts";
 import type { BenchRow } from "./result.ts";
 

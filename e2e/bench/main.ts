@@ -6,7 +6,7 @@
  * limits how long a benchmark waits for its rates to level off.
  */
 import { parseArgs } from "node:util";
-import buildConsole from "../runner/build-console.ts";
+import buildConsole from "../tools/runner/build-console.ts";
 import { append } from "./append.ts";
 import { attach } from "./attach.ts";
 import { connect } from "./connect.ts";

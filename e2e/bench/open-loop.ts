@@ -1,6 +1,6 @@
 import { build, type Histogram } from "hdr-histogram-js";
 import { Pool } from "undici";
-import type { Acknowledged, LoadReport, FailedWrite } from "../fixtures/write-load.ts";
+import type { Acknowledged, LoadReport, FailedWrite } from "../fixtures/workloads/write-load.ts";
 
 /**
  * Produces over HTTP at a fixed rate, regardless of responses. Latency is measured from each request's scheduled time,

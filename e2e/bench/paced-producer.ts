@@ -7,9 +7,9 @@
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import { build, type Histogram } from "hdr-histogram-js";
-import { javaProgram } from "../clients/available.ts";
-import { KAFKA_VERSION } from "../fixtures/kafka-jars.ts";
-import { pacedProducerTool } from "../native/performance-tool.ts";
+import { javaProgram } from "../references/clients/available.ts";
+import { KAFKA_VERSION } from "../fixtures/kafka/kafka-jars.ts";
+import { pacedProducerTool } from "../references/native/performance-tool.ts";
 import type { ClientRun } from "./kafka-client.ts";
 import { RECORD_BYTES } from "./kafka-shapes.ts";
 

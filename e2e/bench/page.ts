@@ -1,8 +1,8 @@
 /** Generates the benchmark tables of the manual, the README and components.md, and the plot, from results.ndjson. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { hasSection, markdownTable, replaceSection } from "../docs/marked-section.ts";
-import { ROOT } from "../run-command.ts";
+import { hasSection, markdownTable, replaceSection } from "../tools/docs/marked-section.ts";
+import { ROOT } from "../tools/run-command.ts";
 import { cell, comparedWorkloads, comparisonTable } from "./comparison-tables.ts";
 import { latencyPlot, PLOT_DESCRIPTION } from "./latency-plot.ts";
 import { latencyTable, pointOfRow } from "./latency-points.ts";

@@ -2,9 +2,9 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type RunningCluster, startCluster, waitFor } from "../fixtures/cluster.ts";
-import { clusterMemoryMib } from "../fixtures/process-memory.ts";
-import { createTopic, describeTopic, produce } from "../fixtures/topics.ts";
+import { type RunningCluster, startCluster, waitFor } from "../fixtures/cluster/cluster.ts";
+import { clusterMemoryMib } from "../fixtures/system/process-memory.ts";
+import { createTopic, describeTopic, produce } from "../fixtures/cluster/topics.ts";
 import { addCpu, cpuSecondsOf, type CpuSeconds, watchCpu } from "./cpu-seconds.ts";
 import { quantile } from "./percentiles.ts";
 import { type Bench, type BenchOptions, type BenchRow, rounded } from "./result.ts";

@@ -5,8 +5,8 @@
 import { Readable } from "node:stream";
 import { Pool } from "undici";
 import { build } from "hdr-histogram-js";
-import { startCluster, type RunningCluster } from "../fixtures/cluster.ts";
-import { createTopic } from "../fixtures/topics.ts";
+import { startCluster, type RunningCluster } from "../fixtures/cluster/cluster.ts";
+import { createTopic } from "../fixtures/cluster/topics.ts";
 import { addCpu, type CpuSeconds, watchCpu } from "./cpu-seconds.ts";
 import { HttpWriter } from "./http-writer.ts";
 import { OpenLoop } from "./open-loop.ts";

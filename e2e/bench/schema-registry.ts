@@ -1,9 +1,9 @@
 /** Schema Registry start-up time and lookup latency with many schemas. */
 import { Kafka } from "kafkajs";
 import { Pool } from "undici";
-import { type Attached, attachTo } from "../fixtures/attached.ts";
-import { type RunningCluster, startCluster } from "../fixtures/cluster.ts";
-import { createTopic } from "../fixtures/topics.ts";
+import { type Attached, attachTo } from "../fixtures/cluster/attached.ts";
+import { type RunningCluster, startCluster } from "../fixtures/cluster/cluster.ts";
+import { createTopic } from "../fixtures/cluster/topics.ts";
 import { watchCpu } from "./cpu-seconds.ts";
 import { median, quantile } from "./percentiles.ts";
 import { type Bench, type BenchOptions, type BenchRow, rounded } from "./result.ts";

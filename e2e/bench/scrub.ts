@@ -1,6 +1,6 @@
 /** Produce throughput with the background scrub at its default rate, and with the scrub disabled. */
-import { type RunningCluster, startCluster } from "../fixtures/cluster.ts";
-import { createTopic } from "../fixtures/topics.ts";
+import { type RunningCluster, startCluster } from "../fixtures/cluster/cluster.ts";
+import { createTopic } from "../fixtures/cluster/topics.ts";
 import { addCpu, type CpuSeconds, watchCpu } from "./cpu-seconds.ts";
 import { HttpWriter } from "./http-writer.ts";
 import { median } from "./percentiles.ts";

@@ -1,4 +1,4 @@
-import { runCommand } from "../run-command.ts";
+import { runCommand } from "../tools/run-command.ts";
 import { untilIdle } from "./cpu-seconds.ts";
 
 const IDLE_WAIT_MAX_MS = 500;

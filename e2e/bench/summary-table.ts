@@ -1,5 +1,5 @@
 /** The headline figures of the README and benchmarks.md. */
-import { markdownTable } from "../docs/marked-section.ts";
+import { markdownTable } from "../tools/docs/marked-section.ts";
 import { cell, comparedWorkloads } from "./comparison-tables.ts";
 import { REPLICATED, REPLICATED_BENCH } from "./kafka-shapes.ts";
 import type { BenchResult, BenchRow } from "./result.ts";

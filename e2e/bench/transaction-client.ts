@@ -1,7 +1,7 @@
 /** Produces transactions with the Java client (clients/TransactionLoad.java), because `rdkafka_performance` cannot. */
 import { build } from "hdr-histogram-js";
-import { JAVA_FLAGS, javaProgram } from "../clients/available.ts";
-import { runCommand } from "../run-command.ts";
+import { JAVA_FLAGS, javaProgram } from "../references/clients/available.ts";
+import { runCommand } from "../tools/run-command.ts";
 import type { ClientRun, Load } from "./kafka-client.ts";
 import { RECORD_BYTES } from "./kafka-shapes.ts";
 

@@ -2,10 +2,10 @@
 import { mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { javaProgram } from "../../clients/available.ts";
-import { type RunningCluster, startCluster } from "../../fixtures/cluster.ts";
-import { KAFKA_VERSION } from "../../fixtures/kafka-jars.ts";
-import { proportionalMemoryBytes } from "../../fixtures/process-memory.ts";
+import { javaProgram } from "../../references/clients/available.ts";
+import { type RunningCluster, startCluster } from "../../fixtures/cluster/cluster.ts";
+import { KAFKA_VERSION } from "../../fixtures/kafka/kafka-jars.ts";
+import { proportionalMemoryBytes } from "../../fixtures/system/process-memory.ts";
 import { cell } from "../comparison-tables.ts";
 import { RECORD_BYTES } from "../kafka-shapes.ts";
 import { createTopic, startTargets } from "../kafka-targets.ts";

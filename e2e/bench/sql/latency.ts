@@ -2,9 +2,9 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { randomBelow, seededRandom } from "@vitrine/core";
 import { Client } from "undici";
-import { launchChromium } from "../../chromium.ts";
-import { waitFor } from "../../fixtures/cluster.ts";
-import { produce } from "../../fixtures/topics.ts";
+import { launchChromium } from "../../tools/chromium.ts";
+import { waitFor } from "../../fixtures/cluster/cluster.ts";
+import { produce } from "../../fixtures/cluster/topics.ts";
 import { quantile } from "../percentiles.ts";
 import { type BenchRow, rounded } from "../result.ts";
 import type { Stage } from "../streams/set-up.ts";

@@ -1,5 +1,5 @@
 /** Statements for the cluster's own SQL service. */
-import type { RunningCluster } from "../../fixtures/cluster.ts";
+import type { RunningCluster } from "../../fixtures/cluster/cluster.ts";
 
 /** Returns the lines of the NDJSON response. */
 export async function runSql(server: RunningCluster, script: string): Promise<unknown[]> {

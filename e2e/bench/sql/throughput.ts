@@ -1,5 +1,5 @@
 /** Persistent queries beside the equivalent topologies of application.ts. */
-import { childrenOf } from "../../fixtures/process-memory.ts";
+import { childrenOf } from "../../fixtures/system/process-memory.ts";
 import { cpuSecondsOf } from "../cpu-seconds.ts";
 import { median } from "../percentiles.ts";
 import { type BenchOptions, type BenchRow, rounded } from "../result.ts";

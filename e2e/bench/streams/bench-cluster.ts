@@ -2,7 +2,7 @@
 import { crc32 } from "node:zlib";
 import { type KafkaEngine, openKafkaEngine } from "@vitrine/kafka-client/network-engine";
 import { Admin, Consumer, Producer, type ProducerRecord } from "@vitrine/kafka-client";
-import { type RunningCluster, waitFor } from "../../fixtures/cluster.ts";
+import { type RunningCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import type { Instance } from "./instance.ts";
 
 export const PARTITIONS = 4;

@@ -3,7 +3,7 @@ import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
-import { waitFor } from "../../fixtures/cluster.ts";
+import { waitFor } from "../../fixtures/cluster/cluster.ts";
 import { cpuSecondsOf } from "../cpu-seconds.ts";
 
 const OUTPUT_CHARS_KEPT = 4_000;

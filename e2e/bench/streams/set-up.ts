@@ -5,8 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { buildStreams } from "@vitrine/app-vitrine/build-streams";
-import { startCluster } from "../../fixtures/cluster.ts";
-import { ROOT } from "../../run-command.ts";
+import { startCluster } from "../../fixtures/cluster/cluster.ts";
+import { ROOT } from "../../tools/run-command.ts";
 import { BenchCluster } from "./bench-cluster.ts";
 import type { Workload } from "./workloads.ts";
 

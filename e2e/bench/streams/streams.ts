@@ -1,6 +1,6 @@
 /** `vitrine/streams` beside Java's Kafka Streams, on one broker and the same inputs; and recovery with large state. */
 import { execFileSync } from "node:child_process";
-import { KAFKA_VERSION, streamsJars } from "../../fixtures/kafka-jars.ts";
+import { KAFKA_VERSION, streamsJars } from "../../fixtures/kafka/kafka-jars.ts";
 import { median } from "../percentiles.ts";
 import { type Bench, type BenchOptions, type BenchRow, type Measured, rounded } from "../result.ts";
 import { PARTITIONS } from "./bench-cluster.ts";

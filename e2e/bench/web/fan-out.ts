@@ -1,5 +1,5 @@
 /** The CPU time and latency of a delivery to WebSocket subscribers, beside NATS and a bare `ws` server. */
-import { startCluster } from "../../fixtures/cluster.ts";
+import { startCluster } from "../../fixtures/cluster/cluster.ts";
 import { type Bench, type BenchRow, skipped } from "../result.ts";
 import { RECORD_BYTES } from "./deliveries.ts";
 import { findNats, natsFeed, relayFeed, vitrineFeed } from "./feeds.ts";

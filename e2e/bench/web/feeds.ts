@@ -6,12 +6,12 @@ import { join } from "node:path";
 import { WS_SUBPROTOCOL } from "@vitrine/api";
 import { connect } from "@vitrine/live-client/browser";
 import { WebSocket } from "ws";
-import { type RunningCluster, waitFor } from "../../fixtures/cluster.ts";
-import { freePorts } from "../../fixtures/free-ports.ts";
-import { installed } from "../../fixtures/installed.ts";
-import { dataDirectory, startServer } from "../../fixtures/other-servers.ts";
-import { childrenOf, gatewayPid } from "../../fixtures/process-memory.ts";
-import { createTopic } from "../../fixtures/topics.ts";
+import { type RunningCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
+import { freePorts } from "../../fixtures/system/free-ports.ts";
+import { installed } from "../../fixtures/manual/installed.ts";
+import { dataDirectory, startServer } from "../../fixtures/connect/other-servers.ts";
+import { childrenOf, gatewayPid } from "../../fixtures/system/process-memory.ts";
+import { createTopic } from "../../fixtures/cluster/topics.ts";
 import { type System, SYSTEMS } from "./shapes.ts";
 
 type OnText = (text: string) => void;

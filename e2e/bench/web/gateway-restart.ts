@@ -1,8 +1,8 @@
 /** Kills the gateway under many subscribers of the real client, while records are written through a broker. */
 import { connect } from "@vitrine/live-client/browser";
-import { type RunningCluster, waitFor } from "../../fixtures/cluster.ts";
-import { gatewayPid } from "../../fixtures/process-memory.ts";
-import { createTopic } from "../../fixtures/topics.ts";
+import { type RunningCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
+import { gatewayPid } from "../../fixtures/system/process-memory.ts";
+import { createTopic } from "../../fixtures/cluster/topics.ts";
 import { cpuSecondsOf } from "../cpu-seconds.ts";
 import { type BenchOptions, type BenchRow, rounded } from "../result.ts";
 import { Deliveries, recordText } from "./deliveries.ts";

@@ -1,7 +1,7 @@
 /** Vitrine's and BullMQ's queue clients behind one interface. */
 import { openQueue, worker } from "@vitrine/live-client/queues";
-import type { RunningCluster } from "../../fixtures/cluster.ts";
-import type { OtherServer } from "../../fixtures/other-servers.ts";
+import type { RunningCluster } from "../../fixtures/cluster/cluster.ts";
+import type { OtherServer } from "../../fixtures/connect/other-servers.ts";
 import { clusterPids } from "./feeds.ts";
 
 interface Job {

@@ -1,8 +1,8 @@
 /** Jobs added and processed per second with the JavaScript client, beside BullMQ on a Redis that fsyncs. */
 import { randomUUID } from "node:crypto";
-import { startCluster, waitFor } from "../../fixtures/cluster.ts";
-import { installed } from "../../fixtures/installed.ts";
-import { startRedis } from "../../fixtures/other-servers.ts";
+import { startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
+import { installed } from "../../fixtures/manual/installed.ts";
+import { startRedis } from "../../fixtures/connect/other-servers.ts";
 import { CpuMeter } from "../cpu-seconds.ts";
 import { median } from "../percentiles.ts";
 import { type Bench, type BenchRow, rounded, skipped } from "../result.ts";

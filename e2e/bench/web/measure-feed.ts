@@ -1,7 +1,7 @@
 /** Runs one fan-out workload against one system. */
 import { execFileSync } from "node:child_process";
 import { setTimeout as delay } from "node:timers/promises";
-import { anonymousMemoryBytes } from "../../fixtures/process-memory.ts";
+import { anonymousMemoryBytes } from "../../fixtures/system/process-memory.ts";
 import { CpuMeter, type CpuSeconds } from "../cpu-seconds.ts";
 import { type BenchRow, rounded } from "../result.ts";
 import { settle } from "../settle.ts";

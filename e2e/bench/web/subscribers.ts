@@ -1,5 +1,5 @@
 /** Ten thousand subscribers on one gateway: latency and memory beside NATS, and a restart of the gateway. */
-import { type RunningCluster, startCluster } from "../../fixtures/cluster.ts";
+import { type RunningCluster, startCluster } from "../../fixtures/cluster/cluster.ts";
 import { type Bench, type BenchRow, rounded, skipped } from "../result.ts";
 import { type Feed, findNats, natsFeed, sseFeed, vitrineFeed } from "./feeds.ts";
 import { measureRestart } from "./gateway-restart.ts";

@@ -1,7 +1,7 @@
 /** A server on the memory engine. Finite requests are injected; streams use a real socket. */
 import { sharedCluster } from "@vitrine/kafka-client/engine";
 import type { FastifyInstance, InjectOptions } from "fastify";
-import { afterFile } from "../../../e2e/runner/file-cleanup.ts";
+import { afterFile } from "../../../e2e/tools/runner/file-cleanup.ts";
 import { createHttpServer } from "../src/index.ts";
 import type { HttpApiOptions } from "../src/index.ts";
 import { Description, type OpenApi } from "./description.ts";

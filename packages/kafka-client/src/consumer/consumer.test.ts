@@ -1,4 +1,4 @@
-/** Timing that a real cluster cannot reproduce on demand. Everything else is in `e2e/client-contract/`. */
+/** Timing that a real cluster cannot reproduce on demand. Everything else is in `e2e/tests/clients/contract/`. */
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { afterEach, expect, test, vi } from "vitest";
 import { Consumer } from "./consumer.ts";

@@ -1,4 +1,4 @@
-/** What the comparison with Java (`e2e/long/compare-streams.test.ts`) does not cover. */
+/** What the comparison with Java (`e2e/tests/streams/compare-streams.long.test.ts`) does not cover. */
 import { describe, expect, test } from "vitest";
 import {
   RecordError,

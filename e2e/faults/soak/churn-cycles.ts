@@ -1,0 +1,79 @@
+/** The cycles of `pnpm churn`. Each one removes what it creates, so it should leave nothing in any process. */
+import { once } from "node:events";
+import { get, type IncomingMessage } from "node:http";
+import { Kafka, logLevel } from "kafkajs";
+import { type RunningCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
+import { LiveClient } from "../../fixtures/http/live-client.ts";
+import { createTopic, json } from "../../fixtures/cluster/topics.ts";
+
+export const TOPIC = "churn";
+const REQUESTS_PER_CYCLE = 10;
+
+/** `name` is unique to the cycle. */
+type Cycle = (cluster: RunningCluster, name: string) => Promise<void>;
+
+export const CYCLES = new Map<string, Cycle>([
+  ["requests", requests],
+  ["connections", connections],
+  ["groups", groups],
+  ["topics", topics],
+]);
+
+async function requests(cluster: RunningCluster): Promise<void> {
+  for (let count = 0; count < REQUESTS_PER_CYCLE; count++) {
+    await call(cluster, `/topics/${TOPIC}/values`, json("POST", count));
+    await call(cluster, `/topics/${TOPIC}/records?offset=-3`);
+  }
+}
+
+async function connections(cluster: RunningCluster, name: string): Promise<void> {
+  const request = get(`${cluster.url}/topics/${TOPIC}/records`, { headers: { accept: "text/event-stream" } });
+  const [response] = (await once(request, "response")) as [IncomingMessage];
+  response.on("error", () => {}).resume();
+  const client = await subscribe(cluster, TOPIC);
+  const brokers = cluster.bootstrapServers.split(",");
+  const producer = new Kafka({ clientId: name, brokers, logLevel: logLevel.NOTHING }).producer();
+  await producer.connect();
+  await producer.send({ topic: TOPIC, messages: [{ key: name, value: name }] });
+  await producer.disconnect();
+  await client.next("records");
+  client.terminate();
+  request.destroy();
+}
+
+async function groups(cluster: RunningCluster, name: string): Promise<void> {
+  const member = `/groups/${name}/members/m`;
+  await call(cluster, `/groups/${name}/members`, json("POST", { topics: [TOPIC], member: "m" }));
+  await call(cluster, `${member}/records?limit=1&wait=200ms`);
+  await call(cluster, `${member}/commit`, json("POST", {}));
+  await call(cluster, member, { method: "DELETE" });
+  const isGone = async () => {
+    const response = await cluster.fetch(`/groups/${name}`, { method: "DELETE" });
+    await response.text();
+    return response.ok || response.status === 404;
+  };
+  await waitFor(isGone, { what: `the group ${name} to be deleted` });
+}
+
+async function topics(cluster: RunningCluster, name: string): Promise<void> {
+  await createTopic(cluster, name);
+  const client = await subscribe(cluster, name);
+  await call(cluster, `/topics/${name}/values`, json("POST", 1));
+  await client.next("records");
+  await call(cluster, `/topics/${name}`, { method: "DELETE" });
+  client.terminate();
+}
+
+async function subscribe(cluster: RunningCluster, topic: string): Promise<LiveClient> {
+  const client = await LiveClient.open(cluster.url);
+  client.send({ t: "sub", id: "view", view: `topic:${topic}` });
+  client.send({ t: "sub", id: "records", topics: [topic], credit: "auto" });
+  await client.next("subbed", "records");
+  return client;
+}
+
+async function call(cluster: RunningCluster, path: string, init?: RequestInit): Promise<void> {
+  const response = await cluster.fetch(path, init);
+  const text = await response.text();
+  if (!response.ok) throw new Error(`${init?.method ?? "GET"} ${path} returned ${response.status}: ${text}`);
+}

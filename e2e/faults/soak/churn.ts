@@ -1,0 +1,105 @@
+/** `pnpm churn`: creates and removes connections, groups and topics at full speed, and shows what processes retain. */
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { readFile, readlink } from "node:fs/promises";
+import { stripTypeScriptTypes } from "node:module";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { pathToFileURL } from "node:url";
+import { parseArgs } from "node:util";
+import { startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
+import { anonymousMemoryBytes } from "../../fixtures/system/process-memory.ts";
+import { createTopic } from "../../fixtures/cluster/topics.ts";
+import { CYCLES, TOPIC } from "./churn-cycles.ts";
+import type { Retained } from "./churn-probe.ts";
+import { grownOwners, type HeapSnapshot, ownersOf } from "./heap-owners.ts";
+import { processesOf, type Watched } from "./processes.ts";
+
+const CONCURRENCY = 8;
+const OWNERS_SHOWN = 25;
+const USAGE = `pnpm churn [--rounds N] [--cycles N] [--only KIND]... [--snapshots DIR]
+--rounds     number of measurements, at least 2 (default: 5). The first round is warm-up
+--cycles     cycles of each kind per round (default: 200)
+--only       ${[...CYCLES.keys()].join(", ")}
+--snapshots  write heap snapshots of the gateway and broker 1 after the first and last round, and list what grew.
+             A snapshot itself raises the figure "other"
+Requires Linux. Sizes are in KiB after garbage collection. "other" is anonymous memory outside the main thread's heap and
+buffers: worker threads, SQLite and the C library.`;
+
+const { values } = parseArgs({
+  options: {
+    rounds: { type: "string", default: "5" },
+    cycles: { type: "string", default: "200" },
+    only: { type: "string", multiple: true, default: [...CYCLES.keys()] },
+    snapshots: { type: "string" },
+    help: { type: "boolean", short: "h", default: false },
+  },
+});
+const [rounds, cycles] = [Math.floor(Number(values.rounds)), Number(values.cycles)];
+const isValid = rounds >= 2 && cycles > 0 && values.only.every((kind) => CYCLES.has(kind));
+if (values.help || !isValid || process.platform !== "linux") {
+  console.error(USAGE);
+  process.exit(values.help ? 0 : 2);
+}
+
+const dir = resolve(values.snapshots ?? mkdtempSync(join(tmpdir(), "vitrine-churn-")));
+mkdirSync(dir, { recursive: true });
+// As TypeScript, the probe would load Node's type stripper into every measured thread.
+const probe = pathToFileURL(join(dir, "probe.mjs"));
+writeFileSync(probe, stripTypeScriptTypes(readFileSync(join(import.meta.dirname, "churn-probe.ts"), "utf8")));
+const cluster = await startCluster({
+  env: { CHURN_DIR: dir, NODE_OPTIONS: `--import=${probe.href}`, VITRINE_SET_LOG_RETENTION_CHECK_INTERVAL_MS: "1000" },
+});
+const watched = processesOf(cluster);
+const withSnapshots = values.snapshots === undefined ? [] : [watched.at(-1)!, watched[0]!];
+try {
+  await createTopic(cluster, TOPIC, { partitions: 3, config: { "retention.ms": "10000", "segment.ms": "1000" } });
+  printRow(["round", "process", "objects", "code", "buffers", "heap", "other", "timers", "sockets", "files"]);
+  for (let round = 1; round <= rounds; round++) {
+    for (const kind of values.only) await runCycles(kind, round);
+    for (const one of watched) await measure(one, round);
+  }
+} finally {
+  await cluster.stop();
+  if (values.snapshots === undefined) rmSync(dir, { recursive: true });
+}
+for (const one of withSnapshots) {
+  const ownersAfter = (round: number) =>
+    ownersOf(JSON.parse(readFileSync(snapshotPath(one, round), "utf8")) as HeapSnapshot);
+  console.log(`\n${one.name}: bytes and objects added in ${(rounds - 1) * cycles} cycles, by owner`);
+  for (const { owner, objects, bytes } of grownOwners(ownersAfter(1), ownersAfter(rounds)).slice(0, OWNERS_SHOWN))
+    printRow([bytes, objects, `  ${owner}`]);
+}
+
+async function runCycles(kind: string, round: number): Promise<void> {
+  let started = 0;
+  const run = async () => {
+    while (started < cycles) await CYCLES.get(kind)!(cluster, `churn-${kind}-${round}-${started++}`);
+  };
+  await Promise.all(Array.from({ length: CONCURRENCY }, run));
+}
+
+async function measure(one: Watched, round: number): Promise<void> {
+  const { name, pid } = one;
+  const path = join(dir, String(pid));
+  const takesSnapshot = withSnapshots.includes(one) && (round === 1 || round === rounds);
+  if (takesSnapshot) writeFileSync(`${path}.heapsnapshot`, "");
+  process.kill(pid, "SIGUSR2");
+  const text = await waitFor(() => readFile(`${path}.json`, "utf8"), { what: `${name} to report`, timeoutMs: 120_000 });
+  rmSync(`${path}.json`);
+  if (takesSnapshot) renameSync(`${path}.heapsnapshot`, snapshotPath(one, round));
+  const { objectBytes, codeBytes, bufferBytes, heapBytes, timers } = JSON.parse(text) as Retained;
+  const sizes = [objectBytes, codeBytes, bufferBytes, heapBytes, anonymousMemoryBytes(pid) - heapBytes - bufferBytes];
+  // A descriptor may close before its link is read.
+  const links = await Promise.allSettled(readdirSync(`/proc/${pid}/fd`).map((fd) => readlink(`/proc/${pid}/fd/${fd}`)));
+  const open = links.flatMap((link) => (link.status === "fulfilled" ? link.value : []));
+  const sockets = open.filter((target) => target.startsWith("socket:")).length;
+  printRow([round, name, ...sizes.map((bytes) => Math.round(bytes / 1024)), timers, sockets, open.length - sockets]);
+}
+
+function snapshotPath({ name }: Watched, round: number): string {
+  return join(dir, `${name.replace(" ", "-")}-round-${round}.heapsnapshot`);
+}
+
+function printRow(cells: readonly (string | number)[]): void {
+  console.log(cells.map((cell) => String(cell).padStart(10)).join(""));
+}

@@ -1,0 +1,211 @@
+/**
+ * A light mixed workload like that of a long-running cluster: Kafka and HTTP writes, reads, short-lived groups and
+ * reconnecting tails.
+ */
+import { Kafka, logLevel } from "kafkajs";
+import { Pool, request } from "undici";
+import { type RunningCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
+import { LiveClient } from "../../fixtures/http/live-client.ts";
+import { createTopic, json } from "../../fixtures/cluster/topics.ts";
+
+const PARTITIONS = 6;
+const VALUE_BYTES = 100;
+const KAFKA_RECORDS_PER_SECOND = 250;
+const KAFKA_RECORDS_PER_REQUEST = 5;
+const HTTP_PER_SECOND = 40;
+const GROUPS_AT_ONCE = 3;
+const GROUP_LIFE_MS = 45_000;
+const GONE_AFTER_MS = 90_000;
+const TAILS_AT_ONCE = 6;
+const TAIL_LIFE_MS = 20_000;
+/** Requests beyond this limit are dropped, so that a slow cluster builds no backlog. */
+const OUTSTANDING_MAX = 64;
+const WORDS = "soak";
+
+export interface LoadOptions {
+  readonly cluster: RunningCluster;
+  /** Multiplies the rate at which groups and tails are replaced. */
+  readonly pace: number;
+}
+
+export interface LoadCounts {
+  written: number;
+  read: number;
+  groups: number;
+  tails: number;
+  failed: number;
+  lastFailure: string | null;
+}
+
+export class MixedLoad {
+  readonly counts: LoadCounts = { written: 0, read: 0, groups: 0, tails: 0, failed: 0, lastFailure: null };
+  readonly #cluster: RunningCluster;
+  readonly #pace: number;
+  readonly #kafka: Kafka;
+  readonly #http: Pool;
+  readonly #timers: NodeJS.Timeout[] = [];
+  readonly #running: Promise<void>[] = [];
+  readonly #stop = new AbortController();
+  #outstanding = 0;
+
+  private constructor({ cluster, pace }: LoadOptions) {
+    this.#cluster = cluster;
+    this.#pace = pace;
+    const brokers = cluster.bootstrapServers.split(",");
+    this.#kafka = new Kafka({ clientId: WORDS, brokers, logLevel: logLevel.NOTHING });
+    this.#http = new Pool(cluster.url, { connections: 8 });
+  }
+
+  static async start(options: LoadOptions): Promise<MixedLoad> {
+    const config = { "retention.ms": "300000", "segment.ms": "60000" };
+    for (const topic of [`${WORDS}-kafka`, `${WORDS}-http`])
+      await createTopic(options.cluster, topic, { partitions: PARTITIONS, replication: 3, config });
+    const load = new MixedLoad(options);
+    await load.#begin();
+    return load;
+  }
+
+  async stop(): Promise<void> {
+    for (const timer of this.#timers) clearInterval(timer);
+    this.#stop.abort();
+    await Promise.all(this.#running);
+    await this.#http.destroy();
+  }
+
+  async #begin(): Promise<void> {
+    const producer = this.#kafka.producer();
+    await producer.connect();
+    const value = "k".repeat(VALUE_BYTES);
+    const messages = Array.from({ length: KAFKA_RECORDS_PER_REQUEST }, () => ({ value }));
+    this.#repeat(KAFKA_RECORDS_PER_SECOND / KAFKA_RECORDS_PER_REQUEST, async () => {
+      await producer.send({ topic: `${WORDS}-kafka`, messages });
+      this.counts.written += messages.length;
+    });
+    this.#repeat(HTTP_PER_SECOND, async () => {
+      await this.#call("POST", `/topics/${WORDS}-http/values`, "h".repeat(VALUE_BYTES));
+      this.counts.written++;
+    });
+    this.#repeat(HTTP_PER_SECOND, async () => {
+      await this.#call("GET", `/topics/${WORDS}-http/records?offset=-3`);
+      this.counts.read++;
+    });
+    const lives = [
+      { atOnce: GROUPS_AT_ONCE, lifeMs: GROUP_LIFE_MS, live: (number: number) => this.#group(number) },
+      { atOnce: TAILS_AT_ONCE, lifeMs: TAIL_LIFE_MS, live: (number: number) => this.#tail(number) },
+    ];
+    for (const { atOnce, lifeMs, live } of lives)
+      for (let slot = 0; slot < atOnce; slot++)
+        this.#running.push(this.#churn(slot, atOnce, lifeMs / this.#pace, live));
+    this.#running.push(this.#untilStopped().then(() => producer.disconnect()));
+  }
+
+  #repeat(perSecond: number, once: () => Promise<void>): void {
+    const tick = async () => {
+      if (this.#outstanding >= OUTSTANDING_MAX) return;
+      this.#outstanding++;
+      await once().catch((error: unknown) => this.#failed(error));
+      this.#outstanding--;
+    };
+    this.#timers.push(setInterval(() => void tick(), 1000 / perSecond));
+  }
+
+  async #call(method: "GET" | "POST", path: string, body?: string): Promise<void> {
+    const reply = await this.#http.request({ method, path, ...(body === undefined ? {} : { body }) });
+    const text = await reply.body.text();
+    if (reply.statusCode >= 300) throw new Error(`${method} ${path} returned ${reply.statusCode}: ${text}`);
+  }
+
+  /** Runs short-lived clients sequentially in one slot. The slots start at staggered times. */
+  async #churn(
+    slot: number,
+    slots: number,
+    lifeMs: number,
+    live: (number: number) => Promise<() => Promise<void>>,
+  ): Promise<void> {
+    await this.#rest((lifeMs * slot) / slots);
+    for (let number = slot; !this.#stop.signal.aborted; number += slots)
+      try {
+        const end = await live(number);
+        await this.#rest(lifeMs);
+        await end();
+      } catch (error) {
+        this.#failed(error);
+        await this.#rest(1_000);
+      }
+  }
+
+  /** Rotates through the kinds of member. Deletes the group afterwards, or its offsets would stay for a week. */
+  async #group(number: number): Promise<() => Promise<void>> {
+    const group = `${WORDS}-group-${number}`;
+    this.counts.groups++;
+    const leave = number % 2 === 0 ? await this.#kafkaMember(group) : await this.#httpMember(group);
+    return async () => {
+      await leave();
+      const isGone = async () => {
+        const { status } = await this.#cluster.fetch(`/groups/${group}`, { method: "DELETE" });
+        return status < 300 || status === 404 || this.#stop.signal.aborted;
+      };
+      // A member that left while joining is removed only when its session expires.
+      await waitFor(isGone, { what: `${group} to be deleted`, everyMs: 1_000, timeoutMs: GONE_AFTER_MS });
+    };
+  }
+
+  async #kafkaMember(groupId: string): Promise<() => Promise<void>> {
+    const consumer = this.#kafka.consumer({ groupId });
+    await consumer.connect();
+    await consumer.subscribe({ topic: `${WORDS}-kafka` });
+    await consumer.run({ autoCommitInterval: 1_000, eachMessage: async () => void this.counts.read++ });
+    return () => consumer.disconnect();
+  }
+
+  async #httpMember(group: string): Promise<() => Promise<void>> {
+    const member = `/groups/${group}/members/m`;
+    const joined = await this.#cluster.fetch(
+      `/groups/${group}/members`,
+      json("POST", { topics: [`${WORDS}-http`], member: "m" }),
+    );
+    if (!joined.ok) throw new Error(`cannot join ${group}: ${joined.status} ${await joined.text()}`);
+    await this.#cluster.fetch(`${member}/records?wait=1s`).then((reply) => reply.text());
+    await this.#cluster.fetch(`${member}/commit`, json("POST", {})).then((reply) => reply.text());
+    return async () => void (await this.#cluster.fetch(member, { method: "DELETE" }).then((reply) => reply.text()));
+  }
+
+  async #tail(number: number): Promise<() => Promise<void>> {
+    this.counts.tails++;
+    if (number % 2 === 0) {
+      const end = new AbortController();
+      const headers = { accept: "text/event-stream" };
+      const url = new URL(`/topics/${WORDS}-kafka/records`, this.#cluster.url);
+      const { body } = await request(url, { headers, signal: end.signal });
+      body.on("error", () => {}).resume();
+      return async () => end.abort();
+    }
+    const client = await LiveClient.open(this.#cluster.url);
+    client.send({ t: "sub", id: "records", topics: [`${WORDS}-http`], credit: "auto" });
+    client.send({ t: "sub", id: "cluster", view: "cluster" });
+    return async () => client.terminate();
+  }
+
+  #rest(ms: number): Promise<void> {
+    return new Promise((resolve) => {
+      if (this.#stop.signal.aborted) return resolve();
+      const done = () => {
+        clearTimeout(timer);
+        this.#stop.signal.removeEventListener("abort", done);
+        resolve();
+      };
+      const timer = setTimeout(done, ms);
+      this.#stop.signal.addEventListener("abort", done);
+    });
+  }
+
+  #untilStopped(): Promise<void> {
+    return new Promise((resolve) => this.#stop.signal.addEventListener("abort", () => resolve()));
+  }
+
+  #failed(error: unknown): void {
+    if (this.#stop.signal.aborted) return;
+    this.counts.failed++;
+    this.counts.lastFailure = error instanceof Error ? error.message : String(error);
+  }
+}

@@ -1,0 +1,122 @@
+/**
+ * `pnpm soak`: runs a cluster under a light mixed workload, and reports how each process's memory, open files and
+ * timers grow in the second half of the run. A run that ends early still reports its samples.
+ */
+import { writeFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { parseArgs } from "node:util";
+import { startCluster } from "../../fixtures/cluster/cluster.ts";
+import { MixedLoad } from "./load.ts";
+import { figuresOf, processesOf, type Sample, sample } from "./processes.ts";
+import { reportOf, type Round, textOf } from "./report.ts";
+
+const MINUTE_MS = 60_000;
+const SAMPLE_INTERVAL_MS = 5_000;
+/** Each collection pauses a process for tens of milliseconds. */
+const KEPT_SAMPLE_INTERVAL_MS = 30_000;
+/** Sampling that fails for this long means that a process has exited or hangs. */
+const SAMPLE_GAP_MAX_MS = 2 * MINUTE_MS;
+const LOAD_STOP_TIMEOUT_MS = 30_000;
+const EXIT_CODES = { "levels off": 0, grows: 1, inconclusive: 3 };
+const USAGE = `pnpm soak [--minutes N] [--pace N] [--kept] [--json] [--out FILE]
+--minutes  duration (default: 60). The first half is warm-up
+--pace     multiplies the turnover of groups and tails (default: 1), so that their leaks show sooner
+--kept     collect garbage twice a minute and check retained instead of total memory; finds leaks four times faster
+--json     print only one JSON object on standard output
+--out      also write that object to FILE, once a minute and at the end
+Exit codes: 0 everything levels off, 1 something grows or a process failed, 3 inconclusive, 130 interrupted`;
+
+const { values } = parseArgs({
+  options: {
+    minutes: { type: "string", default: "60" },
+    pace: { type: "string", default: "1" },
+    kept: { type: "boolean", default: false },
+    json: { type: "boolean", default: false },
+    out: { type: "string" },
+    help: { type: "boolean", short: "h", default: false },
+  },
+});
+const [minutes, pace] = [Number(values.minutes), Number(values.pace)];
+if (values.help || !(minutes > 0) || !(pace > 0)) {
+  console.error(USAGE);
+  process.exit(values.help ? 0 : 2);
+}
+if (process.platform !== "linux") {
+  console.error("pnpm soak requires Linux, because it reads process memory from /proc");
+  process.exit(2);
+}
+
+const interrupt = new AbortController();
+for (const signal of ["SIGINT", "SIGTERM"] as const)
+  process.on(signal, () => (interrupt.signal.aborted ? process.exit(130) : interrupt.abort()));
+
+const cluster = await startCluster();
+const watched = processesOf(cluster);
+const figures = figuresOf(values.kept);
+const rounds: Round[] = [];
+const load = await MixedLoad.start({ cluster, pace });
+let failure: string | null = null;
+console.error(`running for ${minutes} minutes; the first half is warm-up`);
+try {
+  await sampleUntilEnd();
+} catch (error) {
+  failure = error instanceof Error ? error.message : String(error);
+} finally {
+  await Promise.race([load.stop(), sleep(LOAD_STOP_TIMEOUT_MS)]);
+  await cluster.stop();
+}
+
+const result = saveResult();
+console.log(values.json ? JSON.stringify(result) : textOf(result));
+console.error(`${failure === null ? result.verdict : `failed: ${failure}`}. ${loadSummary()}`);
+process.exit(interrupt.signal.aborted ? 130 : failure === null ? EXIT_CODES[result.verdict] : 1);
+
+async function sampleUntilEnd(): Promise<void> {
+  const startedAtMs = performance.now();
+  const elapsedMs = () => performance.now() - startedAtMs;
+  const intervalMs = values.kept ? KEPT_SAMPLE_INTERVAL_MS : SAMPLE_INTERVAL_MS;
+  for (let printedMinute = -1; !interrupt.signal.aborted;) {
+    const atMs = elapsedMs();
+    try {
+      rounds.push({ atMs, written: load.counts.written, samples: await sampleAll() });
+    } catch (error) {
+      if (atMs - (rounds.at(-1)?.atMs ?? 0) >= SAMPLE_GAP_MAX_MS || atMs >= minutes * MINUTE_MS) throw error;
+      console.error(`skipped a sample: ${String(error)}`);
+    }
+    if (atMs >= minutes * MINUTE_MS) return;
+    if (Math.floor(atMs / MINUTE_MS) > printedMinute) {
+      printedMinute = Math.floor(atMs / MINUTE_MS);
+      printProgress(printedMinute);
+      saveResult();
+    }
+    const pauseMs = Math.max(1, Math.min(intervalMs, minutes * MINUTE_MS - elapsedMs()));
+    await sleep(pauseMs, undefined, { signal: interrupt.signal }).catch(() => {});
+  }
+}
+
+async function sampleAll(): Promise<Record<string, Sample>> {
+  const samples: Record<string, Sample> = {};
+  for (const one of watched)
+    samples[one.name] = await sample(one, values.kept).catch((cause: unknown) => {
+      throw new Error(`${one.name} (pid ${one.pid}) could not be sampled: ${String(cause)}`, { cause });
+    });
+  return samples;
+}
+
+function saveResult() {
+  const saved = { ...reportOf(rounds, figures), pace, failure, counts: load.counts };
+  if (values.out !== undefined) writeFileSync(values.out, `${JSON.stringify(saved)}\n`);
+  return saved;
+}
+
+function printProgress(minute: number): void {
+  const samples = Object.entries(rounds.at(-1)?.samples ?? {});
+  const sizes = samples.map(([name, { memory }]) => `${name} ${memory.toFixed(0)}`);
+  console.error(`${minute} min, MiB: ${sizes.join(", ")}. ${loadSummary()}`);
+}
+
+function loadSummary(): string {
+  const { written, read, groups, tails, failed, lastFailure } = load.counts;
+  const failures = failed === 0 ? "" : `; ${failed} calls failed, last: ${lastFailure}`;
+  return `${written} records written, ${read} reads, ${groups} groups, ${tails} tails${failures}`;
+}

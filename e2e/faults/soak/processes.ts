@@ -1,0 +1,69 @@
+/** Samples the resource usage of each cluster process: memory from /proc, and the rest from its metrics. */
+import { readdirSync } from "node:fs";
+import type { RunningCluster } from "../../fixtures/cluster/cluster.ts";
+import { gatewayPid, anonymousMemoryBytes, residentBytes } from "../../fixtures/system/process-memory.ts";
+import { retainedBytes } from "./retained-memory.ts";
+
+export interface Watched {
+  readonly name: string;
+  readonly pid: number;
+  readonly metrics: string;
+}
+
+const MIB = 2 ** 20;
+const METRICS_TIMEOUT_MS = 20_000;
+
+/**
+ * The figures, in output order. `perHourMax` is the permitted growth, or null if the figure is only reported. `memory`
+ * is anonymous resident memory, including uncollected garbage. `resident` adds file pages, such as Node's code, which
+ * the kernel loads and evicts at will. `kept`, `heap` and `buffers` cover the main thread only.
+ */
+const FIGURES = [
+  { name: "kept", unit: "MiB", perHourMax: 1 },
+  { name: "memory", unit: "MiB", perHourMax: 1 },
+  { name: "resident", unit: "MiB", perHourMax: null },
+  { name: "heap", unit: "MiB", perHourMax: null },
+  { name: "buffers", unit: "MiB", perHourMax: null },
+  { name: "threads", unit: "", perHourMax: null },
+  { name: "files", unit: "", perHourMax: 1 },
+  { name: "timers", unit: "", perHourMax: 1 },
+] as const;
+export interface FigureSpec {
+  readonly name: Figure;
+  readonly unit: string;
+  readonly perHourMax: number | null;
+}
+export type Figure = (typeof FIGURES)[number]["name"];
+export type Sample = Readonly<Record<Figure, number>>;
+
+export function processesOf(cluster: RunningCluster): Watched[] {
+  const brokers = cluster.ready.brokers.map(({ id, pid, http }) => ({ name: `broker ${id}`, pid, metrics: http }));
+  return [...brokers, { name: "gateway", pid: gatewayPid(cluster), metrics: cluster.url }];
+}
+
+/** With `--kept`, the limit applies to retained memory instead of total memory. */
+export function figuresOf(measuresKept: boolean): readonly FigureSpec[] {
+  if (!measuresKept) return FIGURES.filter(({ name }) => name !== "kept");
+  return FIGURES.map((figure) => (figure.name === "memory" ? { ...figure, perHourMax: null } : figure));
+}
+
+/** Rejects if the process has exited or does not respond. */
+export async function sample({ pid, metrics }: Watched, measuresKept: boolean): Promise<Sample> {
+  const signal = AbortSignal.timeout(METRICS_TIMEOUT_MS);
+  const text = await (await fetch(new URL("/metrics", metrics), { signal })).text();
+  const metric = (name: string) => {
+    const line = text.split("\n").find((each) => each.startsWith(`${name} `));
+    if (line === undefined) throw new Error(`${metrics}/metrics does not include ${name}`);
+    return Number(line.slice(name.length));
+  };
+  return {
+    kept: measuresKept ? (await retainedBytes(pid)) / MIB : Number.NaN,
+    memory: anonymousMemoryBytes(pid) / MIB,
+    resident: residentBytes(pid) / MIB,
+    heap: metric("nodejs_heap_size_used_bytes") / MIB,
+    buffers: metric("nodejs_external_memory_bytes") / MIB,
+    threads: readdirSync(`/proc/${pid}/task`).length,
+    files: readdirSync(`/proc/${pid}/fd`).length,
+    timers: metric('nodejs_active_resources{type="Timeout"}'),
+  };
+}

@@ -1,0 +1,36 @@
+/** One virtual environment with every Python client and reference, at the versions in requirements.txt. */
+import { spawnSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { cachedDirectory } from "../../tools/runner/user-cache.ts";
+
+const REQUIREMENTS = join(import.meta.dirname, "requirements.txt");
+const STEP_TIMEOUT_MS = 10 * 60_000;
+
+export type Python = { readonly ok: true; readonly program: string } | { readonly ok: false; readonly reason: string };
+
+let found: Python | undefined;
+
+/** The environment is moved after installation, so run its tools as modules (`-m pytest`), not as scripts. */
+export function findPython(): Python {
+  return (found ??= install());
+}
+
+function install(): Python {
+  const system = spawnSync("python3", ["-c", "import sys; print(sys.executable, sys.version)"], { encoding: "utf8" });
+  if (system.status !== 0) return { ok: false, reason: "python3 is not installed" };
+  // With --no-deps, a package that is missing from the list fails its test instead of being installed unpinned.
+  const pip = ["-m", "pip", "install", "--quiet", "--no-compile", "--no-deps", "--requirement", REQUIREMENTS];
+  const environment = cachedDirectory(
+    "python",
+    [system.stdout, readFileSync(REQUIREMENTS, "utf8")],
+    (dir) => failureOf("python3", ["-m", "venv", dir]) ?? failureOf(join(dir, "bin/python3"), pip),
+  );
+  return environment.ok ? { ok: true, program: join(environment.dir, "bin/python3") } : environment;
+}
+
+function failureOf(program: string, args: readonly string[]): string | null {
+  const { status, error, stdout, stderr } = spawnSync(program, args, { encoding: "utf8", timeout: STEP_TIMEOUT_MS });
+  if (status === 0) return null;
+  return `python3 ${args.join(" ")} failed: ${error?.message ?? (stdout + stderr).trim().slice(-500)}`;
+}

@@ -1,0 +1,314 @@
+/** The commands for topics, records and groups, checked against kafkajs and Kafka's own tools. */
+import { randomBytes } from "node:crypto";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Kafka, type KafkaMessage, logLevel, Partitioners } from "kafkajs";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { javaProgram } from "../../references/clients/available.ts";
+import { KafkaTools } from "../../references/clients/kafka-tools.ts";
+import { attachTo } from "../../fixtures/cluster/attached.ts";
+import { type RunningCluster, startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
+import { codeBlocks, commandLine } from "../../fixtures/cluster/command-line.ts";
+import { installed } from "../../fixtures/manual/installed.ts";
+import { describeWith } from "../../fixtures/system/prerequisite.ts";
+import { startReverseProxy } from "../../fixtures/http/reverse-proxy.ts";
+
+const dir = mkdtempSync(join(tmpdir(), "vitrine-cli-"));
+let cluster: RunningCluster;
+let kafka: Kafka;
+const { run, start, shell } = await commandLine(() => ({ cwd: dir, env: { VITRINE_URL: cluster.url } }));
+
+beforeAll(async () => {
+  const env = { VITRINE_SET_GROUP_INITIAL_REBALANCE_DELAY_MS: "0" };
+  cluster = await startCluster({ args: ["--brokers", "1", "--path-prefix", "/kafka"], env });
+  kafka = new Kafka({ brokers: [cluster.bootstrapServers], logLevel: logLevel.NOTHING });
+});
+afterAll(async () => {
+  await cluster?.stop();
+  rmSync(dir, { recursive: true, force: true });
+});
+
+async function createTopic(name: string, body: object): Promise<void> {
+  const init = { method: "PUT", headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
+  expect((await cluster.fetch(`/topics/${name}`, init)).status).toBe(201);
+}
+
+async function fill(topic: string, text: string): Promise<void> {
+  const response = await cluster.fetch(`/topics/${topic}/values?split=lines`, { method: "POST", body: text });
+  expect(await response.text()).not.toContain("error");
+}
+
+const stored = async (topic: string) => (await cluster.fetch(`/topics/${topic}/values`)).text();
+const numbered = (count: number, width = 0) =>
+  Array.from({ length: count }, (_, n) => `${String(n).padEnd(width)}\n`).join("");
+const groupOf = (group: string) => cluster.json<{ state: string; members: unknown[] }>(`/groups/${group}`);
+const committed = async (group: string, topic: string) =>
+  (await cluster.json<{ offsets: Record<string, Record<string, number>> }>(`/groups/${group}/offsets`)).offsets[topic];
+
+/** In the order of partition and offset. */
+async function readWithKafkajs(topic: string, count: number) {
+  const consumer = kafka.consumer({ groupId: `kafkajs-${topic}`, maxWaitTimeInMs: 50 });
+  const read: (KafkaMessage & { partition: number })[] = [];
+  await consumer.subscribe({ topic, fromBeginning: true });
+  await consumer.run({ eachMessage: async ({ partition, message }) => void read.push({ ...message, partition }) });
+  await waitFor(() => read.length >= count, { what: `${count} records of ${topic}` });
+  await consumer.disconnect();
+  return read
+    .toSorted((a, b) => a.partition - b.partition)
+    .map(({ partition, key, value, headers, timestamp }) => ({ partition, key, value, headers, timestamp }));
+}
+
+test("the examples of cli.md run as printed", async () => {
+  const cwd = mkdtempSync(join(dir, "page-"));
+  const script = `unset VITRINE_URL\ntrap 'npx vitrine down >&2' EXIT\n${codeBlocks("cli.md", "sh").join("")}`;
+  const { code, stdout, stderr } = await shell(script, cwd);
+  expect(code, stderr).toBe(0);
+  for (const expected of [
+    "Created topic orders (3 partitions, replication factor 1).",
+    /^retention\.ms +86400000 +topic$/m,
+    "Deleted topic scratch.",
+    /key=alice header\.region=EU value=\{"id":1,"total":250\}$/m,
+    "Produced 3 records to orders-copy.",
+    '\n{"cents":9007199254740993}\n',
+    /^billing +Empty +classic +0 /m,
+    /^ID \| TOTAL\n-+\+-+\n +[13] \| +(?:250|120)$/m,
+    "Stopped the cluster",
+  ])
+    expect(stdout).toMatch(expected);
+});
+
+describe("produce", () => {
+  test("keys, headers and partitions are those of kafkajs's Java-compatible producer", async () => {
+    await Promise.all(["ours", "theirs"].map((name) => createTopic(name, { partitions: 7 })));
+    const keys = [...Array.from({ length: 30 }, (_, n) => `key-${n}`), "Zoë", "顧客"];
+    const input = keys.map((key, n) => `${key}\t${n % 5 === 0 ? "" : `a\tb${n}`}\n`).join("");
+    expect(await run(["produce", "ours", "-K", "\\t", "-Z", "-H", "a=1=2", "-H", "b:x"], input)).toMatchObject({
+      code: 0,
+      stdout: "Produced 32 records to ours.\n",
+    });
+    const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
+    await producer.connect();
+    const headers = { a: "1=2", b: "x" };
+    const messages = keys.map((key, n) => ({ key, value: n % 5 === 0 ? null : `a\tb${n}`, headers }));
+    await producer.send({ topic: "theirs", messages });
+    await producer.disconnect();
+    const [ours, theirs] = await Promise.all([readWithKafkajs("ours", 32), readWithKafkajs("theirs", 32)]);
+    const untimed = (records: typeof ours) => records.map((record) => ({ ...record, timestamp: "" }));
+    expect(untimed(ours)).toEqual(untimed(theirs));
+  });
+
+  test("lines keep a byte-order mark, CR and invalid UTF-8, and the last one needs no newline", async () => {
+    const input = Buffer.concat([Buffer.from("\ufeffa\r\n\n"), Buffer.from([0xff, 0, 0x0a]), Buffer.from("last")]);
+    const { stderr } = await run(["produce", "bytes"], input);
+    expect(stderr).toMatch(/byte-order mark.*\n.*--crlf/);
+    expect((await run(["consume", "bytes", "-e"])).bytes).toEqual(Buffer.concat([input, Buffer.from("\n")]));
+  });
+
+  test("a file larger than one batch is one record with --format whole", async () => {
+    await createTopic("blobs", { config: { "max.message.bytes": 4_000_000 } });
+    const blob = randomBytes(2_000_000);
+    writeFileSync(join(dir, "blob"), blob);
+    expect((await run(["produce", "blobs", "--format", "whole", "--file", "blob"])).code).toBe(0);
+    expect((await run(["consume", "blobs", "-e", "--raw"])).bytes.equals(blob)).toBe(true);
+  });
+
+  test("a line is written while the input stays open, and a tail prints it; Ctrl-C reports the count", async () => {
+    await fill("slow", "old\n");
+    const [producer, consumer] = [start(["produce", "slow"]), start(["consume", "slow", "--offset", "-1"])];
+    await expect.poll(consumer.stdout).toBe("old\n");
+    producer.child.stdin.write("new\nunfinished");
+    await expect.poll(consumer.stdout).toBe("old\nnew\n");
+    for (const { child } of [producer, consumer]) child.kill("SIGINT");
+    expect(await consumer.finished).toMatchObject({ code: 130, stderr: "" });
+    expect(await producer.finished).toMatchObject({ code: 130, stderr: expect.stringContaining("Produced 1 record") });
+  });
+
+  test("a failure reports the line and the number of records written", async () => {
+    const invalid = await run(["produce", "invalid", "-K", ":"], "a:1\nb:2\nc\nd:4\n");
+    expect(invalid).toMatchObject({ code: 1, stdout: "" });
+    expect(invalid.stderr).toMatch(
+      /line 3: the key separator.*\n.*Produced 2 records to invalid\. Nothing after line 2/,
+    );
+    expect(await stored("invalid")).toBe("1\n2\n");
+
+    await createTopic("small", { config: { "max.message.bytes": 200 } });
+    const rejected = await run(["produce", "small", "--json"], `a\n${"x".repeat(300)}\nc\n`);
+    expect(rejected.code).toBe(1);
+    const totals = { complete: false, written: 2, rejected: 1, unconfirmed: 0, errors: [{ line: 2 }] };
+    expect(JSON.parse(rejected.stdout)).toMatchObject(totals);
+    expect(await stored("small")).toBe("a\nc\n");
+  });
+});
+
+// Concurrent, because the test with a blocked reader waits several seconds for a commit.
+describe.concurrent("consume", () => {
+  test("--json and produce copy every kind of record exactly", async () => {
+    await Promise.all(["source", "target"].map((name) => createTopic(name, { partitions: 2 })));
+    const binary = Buffer.from([0xff, 0x00, 0x0a]);
+    const values = [null, "", "null", '"a"', "9007199254740993", '{"n": 1.10}', '{\n"a":1}', " 1", "\ufeff{}", binary];
+    const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
+    await producer.connect();
+    const headers = { twice: ["1", "2"], binary, empty: "" };
+    const messages = values.map((value, n) => ({ value, key: values.at(-n) ?? null, headers, partition: n % 2 }));
+    await producer.send({ topic: "source", messages });
+    await producer.disconnect();
+    const { stdout } = await run(["consume", "source", "-e", "--json"]);
+    expect(stdout).toContain('"value":9007199254740993}');
+    expect((await run(["produce", "target", "--format", "envelopes", "--keep-partition"], stdout)).code).toBe(0);
+    const [source, target] = await Promise.all([readWithKafkajs("source", 10), readWithKafkajs("target", 10)]);
+    expect(target).toEqual(source);
+  });
+
+  test("large input keeps its order, and a closed pipe ends the output quietly", async () => {
+    const input = numbered(30_000, 100);
+    expect((await run(["produce", "large"], input)).stdout).toBe("Produced 30000 records to large.\n");
+    expect((await run(["consume", "large", "-e"])).stdout === input).toBe(true);
+    const head = await shell("npx vitrine consume large --from-beginning | head -n 1", dir);
+    expect(head).toMatchObject({ code: 0, stdout: numbered(1, 100), stderr: "" });
+  });
+
+  test("--exit-at-end passes an aborted transaction and stops before an open one", async () => {
+    await fill("transactional", "first\n");
+    const producer = kafka.producer({ transactionalId: "cli", createPartitioner: Partitioners.DefaultPartitioner });
+    await producer.connect();
+    const begin = async () => {
+      const transaction = await producer.transaction();
+      await transaction.send({ topic: "transactional", messages: [{ value: "hidden" }] });
+      return transaction;
+    };
+    await (await begin()).abort();
+    const open = await begin();
+    const reads = [[], ["-g", "transactional"]].map((args) => run(["consume", "transactional", "-e", ...args]));
+    for (const read of await Promise.all(reads)) expect(read).toMatchObject({ code: 0, stdout: "first\n" });
+    await open.abort();
+    await producer.disconnect();
+  });
+
+  test("--offset reads the partitions that are long enough, and names the others", async () => {
+    await createTopic("uneven", { partitions: 2 });
+    const body = JSON.stringify([0, 1, 2].map((value) => ({ value, key: "k", partition: 1 })));
+    expect((await cluster.fetch("/topics/uneven/records", { method: "POST", body })).status).toBe(200);
+    expect(await run(["consume", "uneven", "-e", "--offset", "2", "-K", "\\x1f"])).toMatchObject({
+      code: 0,
+      stdout: "k\u001f2\n",
+      stderr: "vitrine: Offset 2 is outside the log of partition 0.\n",
+    });
+  });
+
+  test("a group resumes after the last printed record", async () => {
+    await fill("resumed", numbered(10));
+    const filter = ["--filter", "value != 1"];
+    expect((await run(["consume", "resumed", "-g", "r", "--from-beginning", "-n", "2", ...filter])).stdout).toBe(
+      "0\n2\n",
+    );
+    expect(await committed("r", "resumed")).toEqual({ 0: 3 });
+    expect((await run(["consume", "resumed", "-g", "r", "-e"])).stdout).toBe("3\n4\n5\n6\n7\n8\n9\n");
+    expect(await committed("r", "resumed")).toEqual({ 0: 10 });
+  });
+
+  test("with a blocked reader, Ctrl-C commits only what was written out and leaves the group", async () => {
+    // One batch arrives in one poll, and is more than the pipe holds.
+    const batch = JSON.stringify(Array.from({ length: 900 }, () => ({ value_text: "x".repeat(999) })));
+    expect((await cluster.fetch("/topics/blocked/records", { method: "POST", body: batch })).status).toBe(200);
+    const consumer = start(["consume", "blocked", "-g", "b", "--from-beginning"]);
+    consumer.child.stdout.once("data", () => consumer.child.stdout.pause());
+    // The first commit of a blocked member is the one that keeps it in the group.
+    await waitFor(async () => (await committed("b", "blocked"))?.["0"], { what: "a commit", everyMs: 200 });
+    expect((await groupOf("b")).members).toHaveLength(1);
+    consumer.child.kill("SIGINT");
+    const { code, stdout } = await consumer.finished;
+    const received = stdout.split("\n").length - 1;
+    expect(code).toBe(130);
+    expect(received).toBeLessThan(900);
+    const offset = (await committed("b", "blocked"))!["0"]!;
+    expect(offset).toBeLessThanOrEqual(received);
+    expect(offset).toBeGreaterThan(received - 20);
+    expect(await groupOf("b")).toMatchObject({ state: "Empty", members: [] });
+  });
+});
+
+describeWith(installed("script"), "on a terminal", () => {
+  test("control characters are escaped, and open starts the browser", async () => {
+    await fill("escapes", '\u001b[2Jred\u009b\n"\u009b"\n');
+    writeFileSync(join(dir, "browser"), '#!/bin/sh\necho "$1" > opened.new && mv opened.new opened\n', { mode: 0o755 });
+    const commands = "npx vitrine consume escapes -e && npx vitrine consume escapes -e --json";
+    const open = `BROWSER=./browser npx vitrine open --data-dir ${cluster.dataDir}`;
+    const { stdout } = await shell(`script -qec '${commands} && ${open}' /dev/null`, dir);
+    expect(stdout).toContain("\\u001b[2Jred\\u009b\r\n");
+    expect(stdout).toContain('"value":"\\u009b"');
+    expect(stdout.replaceAll("\r\n", "")).not.toMatch(/\p{Cc}/u);
+    await waitFor(() => existsSync(join(dir, "opened")), { what: "the browser" });
+    expect(stdout).toContain(readFileSync(join(dir, "opened"), "utf8").trim());
+  });
+});
+
+describeWith(javaProgram("KafkaTools.java"), "beside kafka-consumer-groups", ({ classPath }) => {
+  test("describe and a dry run of reset show the same offsets", async () => {
+    await createTopic("lagging", { partitions: 3 });
+    await run(["produce", "lagging", "-K", " "], numbered(20, 3));
+    await run(["consume", "lagging", "-g", "lag", "-e"]);
+    const reset = ["groups", "reset", "lag", "--shift-by", "-2"];
+    expect((await run([...reset, "--topic", "lagging:0,2"])).code).toBe(0);
+    const rows = (text: string, pick: (cells: string[]) => string[]) =>
+      Array.from(text.matchAll(/lagging +\d.*/g), ([row]) => pick(row.trim().split(/ +/)).join(" ")).toSorted();
+    const tools = new KafkaTools(classPath, cluster.bootstrapServers);
+    try {
+      const theirs = (...args: string[]) => tools.run("kafka-consumer-groups", ["--group", "lag", ...args]);
+      const planned = rows((await run([...reset, "--dry-run"])).stdout, (cells) => cells.toSpliced(2, 1));
+      const dryRun = await theirs("--reset-offsets", "--shift-by", "-2", "--all-topics", "--dry-run");
+      expect(planned).toEqual(rows(dryRun, (cells) => cells));
+      const described = rows((await run(["groups", "describe", "lag"])).stdout, (cells) => cells.slice(0, 5));
+      expect(described).toEqual(rows(await theirs("--describe"), (cells) => cells.slice(0, 5)));
+      expect(described.map((row) => row.split(" ")[4])).toEqual(["2", "0", "2"]);
+    } finally {
+      tools.stop();
+    }
+  });
+});
+
+test("exit codes distinguish a conflict, a missing resource and an unreachable cluster", async () => {
+  await createTopic("exists", { partitions: 2 });
+  await using proxy = await startReverseProxy({ target: cluster.url, prefix: "/kafka", strips: true });
+  const cases = [
+    [0, ["topics", "create", "exists", "-p", "2"]],
+    [1, ["topics", "create", "exists", "-p", "3"]],
+    [1, ["consume", "exists", "--filter", "value.a ="]],
+    [2, ["consume", "missing"]],
+    [2, ["groups", "describe", "missing"]],
+    [3, ["topics", "list", "--data-dir", "nowhere"]],
+    [3, ["topics", "delete", "exists", "--if-exists", "--url", `http://127.0.0.1:${proxy.port}/other`]],
+    [3, ["topics", "delete", "exists", "--if-exists", "--url", `${cluster.url}/other`]],
+  ] as const;
+  const results = await Promise.all(cases.map(([, args]) => run(args)));
+  expect(results.map(({ code }) => code)).toEqual(cases.map(([code]) => code));
+  for (const { stderr } of results.slice(1)) expect(stderr).toMatch(/^vitrine: .+\n$/);
+});
+
+test("behind a path prefix, open prints a link that signs in", async () => {
+  await using proxy = await startReverseProxy({ target: cluster.url, prefix: "/kafka", strips: true });
+  const url = `http://127.0.0.1:${proxy.port}/kafka`;
+  const env = { VITRINE_URL: `${url}/`, VITRINE_TOKEN: cluster.ready.token };
+  await run(["produce", "prefixed"], "a\n", { env });
+  expect((await run(["consume", "prefixed", "-g", "a/b c", "-e"], "", { env })).stdout).toBe("a\n");
+  const link = (await run(["open"], "", { env })).stdout.trim();
+  expect(link).toContain(`${url}/?ticket=`);
+  expect((await fetch(link, { redirect: "manual" })).headers.get("set-cookie")).toContain("vitrine_");
+});
+
+test("the commands work through vitrine attach", async () => {
+  const attached = await attachTo(cluster.bootstrapServers);
+  try {
+    const script = `export VITRINE_URL=${attached.url}
+      npx vitrine topics create attached -p 2
+      echo a | npx vitrine produce attached -p 1
+      npx vitrine consume attached -g attached -e
+      npx vitrine groups reset attached --to earliest
+      npx vitrine open`;
+    const { code, stdout, stderr } = await shell(script, dir);
+    expect(code, stderr).toBe(0);
+    expect(stdout).toMatch(/^a\n[^]*^attached +1 +1 +0\nhttp:[^?]+\/\n$/m);
+  } finally {
+    await attached.stop();
+  }
+});

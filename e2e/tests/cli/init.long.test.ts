@@ -1,0 +1,161 @@
+/** `--topic`, `--init` and `VITRINE_INIT` on real clusters: first start, later starts, crashes and resets. */
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { afterAll, expect, test } from "vitest";
+import type * as Library from "../../../apps/vitrine/src/index.ts";
+import { startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
+import { codeBlocks, commandLine } from "../../fixtures/cluster/command-line.ts";
+import { vitrineEntry } from "../../fixtures/cluster/vitrine-entry.ts";
+
+const dir = mkdtempSync(join(tmpdir(), "vitrine-init-"));
+afterAll(() => rmSync(dir, { recursive: true, force: true }));
+const { run, start, shell } = await commandLine(() => ({ cwd: dir }));
+const library = pathToFileURL(join(dirname(await vitrineEntry()), "index.js")).href;
+const { startVitrine } = (await import(library)) as typeof Library;
+
+function initFile(name: string, content: string | object): string {
+  writeFileSync(join(dir, name), typeof content === "string" ? content : JSON.stringify(content, null, 1));
+  return join(dir, name);
+}
+
+const text = async (url: string, init?: RequestInit) => (await fetch(url, init)).text();
+const values = (url: string, topic: string) => text(`${url}/topics/${topic}/values?limit=10000`);
+
+test("the examples of init.md run as printed", async () => {
+  const [example = ""] = codeBlocks("init.md", "yaml");
+  initFile("init.yaml", example);
+  const { code, stdout, stderr } = await shell(codeBlocks("init.md", "sh").join(""), dir);
+  expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
+  expect(stdout).toMatch(/^orders +6 .*\npayments +1 .*\n\{"id":1,"total":250\}\nNAME +orders\n.*\nPARTITIONS +6\n/m);
+
+  initFile("init.yaml", example.replace("partitions: 6", "partitions: six"));
+  const invalid = await run(["up", "--detach", "--port", "0", "--init", "init.yaml"]);
+  expect(invalid.code).toBe(1);
+  expect(invalid.stderr).toContain(codeBlocks("init.md", "text")[0]);
+  expect(existsSync(join(dir, "data"))).toBe(false);
+});
+
+test("with three brokers and --detach, a second start only warns of differences", async () => {
+  const records = Array.from({ length: 9 }, (_, n) => ({ key: `k${n}`, value: n }));
+  const connector = { "connector.class": "FileStreamSink", topics: "kept", file: join(dir, "kept.txt") };
+  const declare = (orders: object, config: object) => ({
+    topics: [
+      { name: "kept", records, ...orders },
+      { name: "emptied", records },
+    ],
+    schemas: [{ subject: "other", schema: '"string"' }],
+    connectors: [{ name: "sink", config }],
+  });
+  const up = async (content: object) => {
+    const args = [
+      "--port",
+      "0",
+      "--data-dir",
+      "three",
+      "--topic",
+      "flag:2:3",
+      "--init",
+      initFile("three.json", content),
+    ];
+    const started = await run(["up", "--detach", ...args]);
+    expect(started.code, started.stderr).toBe(0);
+    return { ...started, url: /(http:\S+)\/\?ticket/.exec(started.stdout)![1]! };
+  };
+  const down = () => run(["down", "--data-dir", "three"]);
+  const snapshot = (url: string) =>
+    Promise.all(
+      ["kept/records", "kept/config", "_schemas/records"].map(async (path) =>
+        (await text(`${url}/topics/${path}`)).replace(/"next":"[^"]*"/, ""),
+      ),
+    );
+  try {
+    const first = await up(declare({ partitions: 3 }, connector));
+    expect(first.stdout).toContain("Wrote 9 seed records to kept");
+    expect(JSON.parse(await text(`${first.url}/topics/flag`))).toMatchObject({ replication: 3, partitions: [{}, {}] });
+    await text(`${first.url}/topics/emptied/records`, { method: "DELETE" });
+    const before = await snapshot(first.url);
+    await down();
+
+    const changed = { partitions: 1, config: { "retention.ms": 1 }, records: [...records, { value: "new" }] };
+    const second = await up(declare(changed, { ...connector, topics: "emptied" }));
+    expect(second.stdout).not.toMatch(/Created|Wrote|Registered/);
+    expect(second.stderr).toMatch(/three\.json:3:3: topics\[0\]: .*retention\.ms.*left unchanged/);
+    expect(second.stderr).toContain("connector sink exists and differs in topics.");
+    expect(await snapshot(second.url)).toEqual(before);
+    expect(await values(second.url, "emptied")).toBe("");
+  } finally {
+    await down();
+  }
+});
+
+test("seeding continues without duplicates after a failed start and after a kill", async () => {
+  const dataDir = join(dir, "resumed");
+  const seeds = Array.from({ length: 200 }, (_, n) => ({ value: `seed ${n}`, partition: n < 100 ? 0 : 1 }));
+  // With this limit every record is a batch of its own.
+  const topic = { name: "seeded", partitions: 2, config: { "max.message.bytes": 150 } };
+  const args = (records: readonly object[]) => [
+    "--brokers",
+    "1",
+    "--init",
+    initFile("seeds.json", { topics: [{ ...topic, records }] }),
+  ];
+  const up = ["up", "--port", "0", "--data-dir", dataDir];
+  const failed = await run([...up, ...args(seeds.with(20, { value: "x".repeat(200), partition: 0 }))]);
+  expect(failed.code).toBe(1);
+  expect(failed.stderr).toMatch(/seeds\.json:\d+:\d+: topics\[0\]\.records\[20\]: /);
+
+  const progressFile = () => readdirSync(dataDir).find((name) => /^seeding-\w+\.json$/.test(name));
+  const file = join(dataDir, progressFile()!);
+  const atFailure = readFileSync(file, "utf8");
+  const killed = start([...up, ...args(seeds)]);
+  const hasAdvanced = () => !existsSync(file) || !readFileSync(file, "utf8").includes('"written": 20,');
+  expect(atFailure).toContain('"written": 20,');
+  await waitFor(hasAdvanced, { what: "seeding to continue", everyMs: 2 });
+  killed.child.kill("SIGKILL");
+  await killed.finished;
+
+  await using cluster = await startCluster({ dataDir, args: args(seeds) });
+  expect(await values(cluster.url, "seeded")).toBe(seeds.map(({ value }) => `${value}\n`).join(""));
+  expect(progressFile()).toBeUndefined();
+});
+
+test.each([1, 3])("reset() restores the declared state with %i broker(s)", async (brokers) => {
+  const source = initFile(`source-${brokers}.txt`, "line\n");
+  await using vitrine = await startVitrine({
+    brokers,
+    topics: ["lines:2"],
+    init: {
+      schemas: [{ subject: "counts-value", schema: '"long"' }],
+      topics: [{ name: "counts", records: [{ value: 7 }] }],
+      connectors: [{ name: "source", config: { "connector.class": "FileStreamSource", file: source, topic: "lines" } }],
+    },
+  });
+  const expectDeclared = async () => {
+    expect(await text(`${vitrine.url}/topics/counts/values?value_format=schema`)).toBe("7\n");
+    expect(JSON.parse(await text(`${vitrine.url}/topics/lines`))).toMatchObject({ partitions: [{}, {}] });
+    await expect.poll(() => values(vitrine.url, "lines")).toBe('"line"\n');
+  };
+  await expectDeclared();
+  for (const topic of ["counts", "extra"])
+    await text(`${vitrine.url}/topics/${topic}/values`, { method: "POST", body: "x" });
+  await vitrine.reset();
+  await expectDeclared();
+  expect((await fetch(`${vitrine.url}/topics/extra`)).status).toBe(404);
+});
+
+test("startVitrine() fails with the declaration that the cluster rejected", async () => {
+  const schemas = [{ subject: "t-value", schema: '"long"' }];
+  await expect(startVitrine({ init: { schemas, topics: [{ name: "t", records: [{ value: "a" }] }] } })).rejects.toThrow(
+    "init: topics[0].records[0]: the value does not match its schema",
+  );
+});
+
+test.each([Number.NaN, Buffer.from("a")])(
+  "startVitrine() rejects the seed value %o, which JSON would change",
+  async (value) => {
+    const init = { topics: [{ name: "t", records: [{ value: value as number }] }] };
+    await expect(startVitrine({ init })).rejects.toThrow('"value" in init is not a JSON value');
+  },
+);

@@ -1,0 +1,55 @@
+/** Suites that need only a plain Apache Kafka broker share this one. Each uses topics and groups of its own. */
+import { openKafkaEngine, parseServers } from "@vitrine/kafka-client/network-engine";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { ABORT_RESULTS, playAbortSequences } from "../../fixtures/workloads/abort-sequences.ts";
+import { startCluster } from "../../fixtures/cluster/cluster.ts";
+import { type FaultyGateway, startFaultyGateway } from "../../fixtures/cluster/faulty-gateway.ts";
+import { kafkaJars } from "../../fixtures/kafka/kafka-jars.ts";
+import { type RunningKafka, startKafka } from "../../fixtures/kafka/kafka-peer.ts";
+import { describeWith } from "../../fixtures/system/prerequisite.ts";
+import { testRepeatedWrites } from "../../fixtures/workloads/repeated-writes.ts";
+import { testUnknownOutcomes } from "../../fixtures/workloads/unknown-outcomes.ts";
+import { testRuntime } from "../streams/runtime/runtime-tests.ts";
+import type { Target } from "../streams/runtime/scenario.ts";
+
+const SETTINGS = {
+  "group.initial.rebalance.delay.ms": "0",
+  "offsets.topic.num.partitions": "1",
+  "transaction.state.log.num.partitions": "1",
+};
+
+test("Vitrine rejects an abort without a partition, unless the last transaction was aborted too", async () => {
+  await using cluster = await startCluster({ args: ["--brokers", "1"] });
+  expect(await playAbortSequences(cluster.bootstrapServers)).toEqual(ABORT_RESULTS);
+});
+
+describeWith(kafkaJars(), "Apache Kafka", ({ classPath }) => {
+  let kafka: RunningKafka;
+  beforeAll(async () => void (kafka = await startKafka(classPath, { brokers: 1, settings: SETTINGS })));
+  afterAll(() => kafka?.stop());
+
+  test("responds to aborts without a partition as Vitrine does", async () => {
+    expect(await playAbortSequences(kafka.bootstrapServers)).toEqual(ABORT_RESULTS);
+  });
+
+  describe("the attached HTTP API", () => {
+    let gateway: FaultyGateway;
+    beforeAll(async () => void (gateway = await startFaultyGateway(kafka.bootstrapServers)));
+    afterAll(() => gateway?.stop());
+
+    describe("repeated writes", () => testRepeatedWrites(() => gateway));
+    describe("unknown outcomes", () => testUnknownOutcomes(() => gateway));
+  });
+
+  describe("KafkaStreams", () => {
+    let target: Target;
+    beforeAll(async () => {
+      const { bootstrapServers } = kafka;
+      const engine = await openKafkaEngine({ bootstrap: parseServers(bootstrapServers)! });
+      target = { engine, config: { bootstrapServers } };
+    });
+    afterAll(() => target?.engine.close());
+
+    testRuntime(() => target);
+  });
+});

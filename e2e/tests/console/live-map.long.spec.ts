@@ -1,0 +1,40 @@
+import { expect, test, untilIsr } from "../../fixtures/browser/browser-cluster.ts";
+import { createTopic, describeTopic, produce } from "../../fixtures/cluster/topics.ts";
+
+test("the live map shows leader changes after a kill, with their count, duration and high watermark check", async ({
+  ui,
+}) => {
+  const { page, cluster } = ui;
+  await createTopic(cluster, "mapped", { partitions: 12 });
+  await untilIsr(cluster, "mapped", 3);
+  for (let partition = 0; partition < 12; partition++)
+    await produce(cluster, "mapped", "kept", `partition=${partition}`);
+  const leaders = async () => (await describeTopic(cluster, "mapped")).partitions.map(({ leader }) => leader);
+  const ledBy = (all: readonly number[], broker: number) => String(all.filter((leader) => leader === broker).length);
+
+  await ui.open("/live?q=mapped");
+  const before = await leaders();
+  const victim = before[0]!;
+  for (const broker of [1, 2, 3])
+    await expect(page.getByTestId(`map-broker-${broker}-leads`)).toHaveText(ledBy(before, broker));
+  const { data } = await cluster.json<{ data: { name: string }[] }>("/topics?limit=1000&internal=1");
+  let moved = 0;
+  for (const { name } of data)
+    moved += (await describeTopic(cluster, name)).partitions.filter(({ leader }) => leader === victim).length;
+
+  await ui.runProcessAction(`broker-${victim}`, "kill");
+  await expect(page.getByTestId(`map-broker-${victim}-leads`)).toHaveText("0");
+  const summary = new RegExp(`: ${moved} leaders? moved (in [\\d,.]+ m?s|immediately), high watermarks held; acks=1`);
+  await expect(page.getByTestId("live-map-departure")).toHaveText(summary);
+  const after = await leaders();
+  for (const broker of [1, 2, 3])
+    await expect(page.getByTestId(`map-broker-${broker}-leads`)).toHaveText(ledBy(after, broker));
+  for (const { partition, high_watermark: end } of (await describeTopic(cluster, "mapped")).partitions)
+    expect([partition, end]).toEqual([partition, 1]);
+
+  // The table matches the diagram.
+  await page.getByTestId("live-map-as-table").click();
+  await expect(page.getByTestId("partition-mapped-0-leader")).toHaveText(String(after[0]));
+  await ui.runProcessAction(`broker-${victim}`, "restart");
+  await untilIsr(cluster, "mapped", 3);
+});

@@ -1,0 +1,87 @@
+/** Tests pages served from another origin: the manual's examples and a React page. */
+import { execFileSync } from "node:child_process";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { expect, test } from "@playwright/test";
+import { rolldown } from "rolldown";
+import { type RunningCluster, startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
+import { type FileServer, startFileServer } from "../../fixtures/connect/file-server.ts";
+import { unlessInstalled } from "../../fixtures/manual/installed.ts";
+import { produce } from "../../fixtures/cluster/topics.ts";
+import { ROOT } from "../../tools/run-command.ts";
+
+const example = (name: string) => readFileSync(join(ROOT, "apps/examples", name), "utf8");
+
+let site: FileServer;
+let cluster: RunningCluster;
+/** Files that the tests generate. */
+const generated = new Map<string, string>();
+
+test.beforeAll(async () => {
+  site = await startFileServer(
+    (name) => generated.get(name) ?? example(name).replaceAll("http://127.0.0.1:8080", cluster.url),
+  );
+  cluster = await startCluster({ args: ["--brokers", "1", "--allow-origin", `http://localhost:${site.port}`] });
+});
+test.afterAll(async () => {
+  await cluster?.stop();
+  await site?.[Symbol.asyncDispose]();
+});
+
+test("order updates and van positions from one page appear on every page", async ({ context }) => {
+  const [here, there] = [await context.newPage(), await context.newPage()];
+  for (const page of [here, there]) await page.goto(`http://localhost:${site.port}/orders.html`);
+  await here.getByRole("button", { name: "New order" }).click();
+  const columns = there.locator("section");
+  await columns.nth(0).getByRole("button").click();
+  await expect(here.locator("section").nth(1).getByRole("button")).toHaveCount(1);
+  await there.reload();
+  await expect(columns.nth(1).getByRole("button")).toHaveCount(1);
+
+  for (const page of [here, there]) await page.goto(`http://localhost:${site.port}/map.html`);
+  await here.getByRole("button", { name: "Send a van" }).click();
+  await expect(there.getByRole("status")).toHaveText("1 on the road");
+  await expect(there.locator("main div")).toHaveCount(1);
+});
+
+test("visitor activity is archived to a file", async ({ page }) => {
+  test.skip(...unlessInstalled("curl"));
+  const archive = join(mkdtempSync(join(tmpdir(), "vitrine-activity-")), "activity.ndjson");
+  const sees = (text: string) => existsSync(archive) && readFileSync(archive, "utf8").includes(text);
+  await page.goto(`http://localhost:${site.port}/activity.html`);
+  await page.getByRole("button", { name: "Lamp" }).click();
+  await expect(page.getByRole("status")).toHaveText("Product views since you arrived: 1");
+  const env = { ...process.env, B: cluster.url };
+  execFileSync("sh", [join(ROOT, "apps/examples/activity.sh"), archive], { env, stdio: "ignore" });
+  await waitFor(() => sees('"about":"Lamp"'), { what: "the visit in the file", timeoutMs: 40_000 });
+  expect(sees('"at":')).toBe(true);
+  rmSync(dirname(archive), { recursive: true });
+});
+
+test("React hooks show records, topics and groups, and a disallowed origin gets instructions", async ({ page }) => {
+  const bundle = await rolldown({
+    input: join(ROOT, "e2e/fixtures/browser/react-page.jsx"),
+    platform: "browser",
+    transform: { define: { "process.env.NODE_ENV": '"development"' } },
+  });
+  generated.set("react.js", (await bundle.generate({ format: "esm" })).output[0].code);
+  generated.set("react.html", '<!doctype html><main></main><script type="module" src="react.js"></script>');
+  for (const value of ["one", "two", "three"]) await produce(cluster, "greetings", value);
+  await page.goto(`http://localhost:${site.port}/react.html?cluster=${cluster.url}`);
+  await expect(page.getByRole("status")).toHaveText("live");
+  await expect(page.getByRole("listitem")).toHaveText(["two", "three"]);
+  await expect(page.getByTitle("topics")).toContainText("greetings");
+  await expect(page.getByTitle("groups")).toContainText("greeters 1");
+  await expect(page.getByTitle("error")).toHaveText("422");
+
+  const warning = page.waitForEvent("console", (message) => message.type() === "warning");
+  await page.goto(`http://127.0.0.1:${site.port}/react.html?cluster=${cluster.url}`);
+  expect((await warning).text()).toContain(`--allow-origin http://127.0.0.1:${site.port}`);
+});
+
+test("the manual matches the example files", () => {
+  const manual = readFileSync(join(ROOT, "apps/docs/http/your-own-page.md"), "utf8");
+  for (const name of ["orders.html", "map.html", "style.css"])
+    expect(manual, name).toContain(`\n${example(name)}\`\`\`\n`);
+});

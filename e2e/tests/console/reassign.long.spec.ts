@@ -1,0 +1,41 @@
+import { expect, test, untilIsr } from "../../fixtures/browser/browser-cluster.ts";
+import { createTopic, describeTopic, produce } from "../../fixtures/cluster/topics.ts";
+
+test("draining a broker reports too few brokers, then plans and reassigns; preferred leaders are then elected", async ({
+  ui,
+}) => {
+  const { page, cluster } = ui;
+  await createTopic(cluster, "placed", { assignments: { 0: [1, 2], 1: [2, 3] } });
+  await createTopic(cluster, "everywhere", { assignments: { 0: [1, 2, 3] } });
+  await produce(cluster, "placed", "stays readable");
+  await ui.open("/brokers");
+  await page.getByTestId("broker-2-empty").click();
+  await expect(page.getByTestId("reassign-refused")).toContainText("Too few brokers");
+  await page.getByTestId("reassign-fewer").click();
+  await expect(page.getByTestId("share-2")).toContainText("0");
+  await page.getByTestId("reassign-topic").selectOption("placed");
+  await expect(page.getByTestId("reassign-placed-0")).toBeVisible();
+  await expect(page.getByTestId("reassign-everywhere-0")).toHaveCount(0);
+  await expect(page.getByTestId("reassign-curl")).toContainText(
+    `'{"topics":["placed"],"empty":[2],"fewer_replicas":true}'`,
+  );
+  await page.getByTestId("reassign-start").click();
+  await expect(page.getByTestId("reassign-text")).toContainText("Nothing moves");
+  // A running reassignment leaves nothing to plan. Old replicas are removed once the new ones are in sync.
+  const replicasNow = async () =>
+    (await describeTopic(cluster, "placed")).partitions.map((row) => row.replicas.toSorted((a, b) => a - b).join());
+  await expect.poll(replicasNow).toEqual(["1,3", "1,3"]);
+  await untilIsr(cluster, "placed", 2);
+
+  // The first replica is the preferred leader.
+  const leader = (await describeTopic(cluster, "placed")).partitions[0]!.leader;
+  const replicas = leader === 1 ? [3, 1] : [1, 3];
+  const body = JSON.stringify({ partitions: [{ topic: "placed", partition: 0, replicas }] });
+  expect((await cluster.fetch("/reassignments", { method: "POST", body })).status).toBe(202);
+  await ui.open("/topics/placed");
+  await page.getByTestId("elect-leaders").click();
+  await expect(page.getByTestId("elect-placed-0")).toContainText(`${leader}`);
+  await page.getByTestId("elect-confirm").click();
+  await expect(page.getByTestId("leaders-away")).toHaveCount(0);
+  expect((await describeTopic(cluster, "placed")).partitions[0]!.leader).toBe(replicas[0]);
+});

@@ -1,0 +1,58 @@
+/** Runs the commands and the page of the manual's SQL tutorial as printed, and checks the reference's examples. */
+import { execFile, spawn } from "node:child_process";
+import { promisify } from "node:util";
+import { expect, test } from "@playwright/test";
+import { startCluster } from "../../fixtures/cluster/cluster.ts";
+import { startFileServer } from "../../fixtures/connect/file-server.ts";
+import { codeBlocks } from "../../fixtures/manual/manual-blocks.ts";
+
+const [start, ...blocks] = codeBlocks("sql.md");
+const PRINTED_URL = "http://127.0.0.1:8080";
+const WAIT = { timeout: 60_000, intervals: [100] };
+
+/** The rows of an output, without a byte order mark and notices, and with timestamps masked. */
+const rowsOf = (output: string) =>
+  output
+    .trim()
+    .replaceAll(/\b\d{13}\b/g, "TIME")
+    .split(/\r?\n/)
+    .filter((line) => line !== "" && !line.startsWith('{"@notice"'));
+
+test("the SQL tutorial runs as printed", async ({ page }) => {
+  test.setTimeout(180_000);
+  expect(start!.code).toMatch(/^npx vitrine up --detach --allow-origin \S+\nB=\S+\n$/);
+  const html = blocks.find(({ language }) => language === "html")!.code;
+  await using site = await startFileServer(() => html.replace(PRINTED_URL, cluster.url));
+  const origin = `http://localhost:${site.port}`;
+  await using cluster = await startCluster({ args: ["--brokers", "1", "--allow-origin", origin] });
+  const env = { ...process.env, B: cluster.url };
+  const run = async (code: string) => {
+    const script = `curl() { command curl -sS -w '%{http_code}' "$@"; }\n${code}`;
+    const { stdout } = await promisify(execFile)("bash", ["-c", script], { env, timeout: WAIT.timeout });
+    expect(stdout, code).toMatch(/20[01]$/);
+    return stdout.slice(0, -3);
+  };
+
+  using stack = new DisposableStack();
+  /** Returns the output of the last query. A query that has ended runs again, as the tutorial advises. */
+  let queryOutput = async () => "";
+  for (const { language, code } of blocks) {
+    if (language === "text") await expect.poll(async () => rowsOf(await queryOutput()), WAIT).toEqual(rowsOf(code));
+    else if (language === "html") await page.goto(`${origin}/index.html`);
+    else if (code.includes("# keeps running")) {
+      const child = spawn("bash", ["-c", `exec ${code}`], { env, stdio: ["ignore", "pipe", "ignore"] });
+      stack.defer(() => child.kill());
+      let output = "";
+      child.stdout.on("data", (chunk: Buffer) => (output += chunk.toString()));
+      queryOutput = async () => output;
+    } else if (/-d ['"]SELECT/.test(code)) queryOutput = () => run(code);
+    else await run(code);
+
+    if (code.includes("piano"))
+      await expect(page.getByRole("listitem")).toHaveText(["ada: 4235", "linus: 899.9", "grace: 250"], WAIT);
+  }
+
+  const examples = ["sql-reference.md", "sql-operations.md"].flatMap(codeBlocks).filter((b) => b.language === "sql");
+  const checked = await cluster.fetch("/sql/check", { method: "POST", body: examples.map((b) => b.code).join("") });
+  expect(await checked.json()).toEqual({ errors: [] });
+});

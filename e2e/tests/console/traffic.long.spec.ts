@@ -1,0 +1,41 @@
+import { expect, test } from "../../fixtures/browser/browser-cluster.ts";
+
+// An empty cluster of its own.
+test.use({ clusterArgs: ["--brokers", "1"] });
+
+test("one button generates traffic on an empty cluster, with a fast group and a lagging one, until stopped", async ({
+  ui,
+}) => {
+  const { page, cluster } = ui;
+  await ui.open();
+  await page.getByTestId("traffic-start").click();
+  await expect(page.getByTestId("traffic")).toBeVisible();
+  await page.getByTestId("nav-groups").click();
+  const lagOf = async (group: string) => {
+    const { lag } = await cluster.json<{ lag: number | null }>(`/groups/${group}/lag`);
+    return lag ?? 0;
+  };
+  await expect(page.getByText("demo-fast")).toBeVisible();
+  // The fast group also has some lag between commits.
+  await expect.poll(() => lagOf("demo-slow"), { timeout: 45_000 }).toBeGreaterThan(900);
+  expect(await lagOf("demo-fast")).toBeLessThan(await lagOf("demo-slow"));
+  await page.getByTestId("traffic-stop").click();
+  await expect(page.getByTestId("traffic")).toBeHidden();
+  // The members leave, and their groups are deleted.
+  await expect.poll(async () => (await cluster.json<{ data: object[] }>("/groups")).data).toEqual([]);
+  const { records } = await cluster.json<{ records: object[] }>("/topics/demo-orders/records?limit=100");
+  expect(records).toHaveLength(100);
+
+  // A closed page leaves its demo groups behind. They must not hide other groups, despite their greater time lag.
+  for (const [group, offset] of [
+    ["demo-slow", 0],
+    ["billing", 20],
+  ] as const) {
+    const body = JSON.stringify({ "demo-orders": { 0: offset } });
+    const headers = { "content-type": "application/json" };
+    expect((await cluster.fetch(`/groups/${group}/offsets`, { method: "PUT", headers, body })).ok).toBe(true);
+  }
+  await page.getByTestId("nav-overview").click();
+  await expect(page.getByTestId("worst-group")).toContainText("2 need attention");
+  await expect(page.getByTestId("worst-group-link")).toHaveText("billing");
+});

@@ -1,0 +1,130 @@
+/** The container image's entry point and health check, with real Compose environments and kcat as the client. */
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { waitFor } from "../../fixtures/cluster/cluster.ts";
+import { COMPOSE_ENVIRONMENTS } from "../../fixtures/cluster/compose-environments.ts";
+import { CONTAINER_IP, ContainerHost, namespaces } from "../../fixtures/cluster/container.ts";
+import { describeWith } from "../../fixtures/system/prerequisite.ts";
+import { vitrineEntry } from "../../fixtures/cluster/vitrine-entry.ts";
+import { ROOT } from "../../tools/run-command.ts";
+
+const HEALTHY = { exitCode: 0, output: "healthy\n" };
+const produce = (server: string) => ["kcat", "-P", "-b", server, "-t", "orders", "-p", "0"];
+const consume = (server: string) => ["kcat", "-C", "-b", server, "-t", "orders", "-p", "0", "-c", "2", "-q"];
+const consumeInGroup = (server: string) => [
+  "kcat",
+  "-b",
+  server,
+  "-G",
+  "g",
+  "-X",
+  "auto.offset.reset=earliest",
+  "-eq",
+  "orders",
+];
+
+const EXAMPLE = readFileSync(join(ROOT, "apps/vitrine/compose.yaml"), "utf8");
+const EXAMPLE_ENV = Object.fromEntries(
+  [...EXAMPLE.matchAll(/^ +(KAFKA_\w+): (.*)$/gm)].map(([, name, value]) => [name!, value!]),
+);
+const EXAMPLE_COMMAND = JSON.parse(/# command: (.*)/.exec(EXAMPLE)![1]!) as string[];
+
+describeWith(namespaces(), "the container entry point", () => {
+  let host: ContainerHost;
+  beforeAll(() => (host = new ContainerHost()).open());
+  afterAll(() => host.close());
+
+  /** The ports that the container's network can connect to, from the kernel's socket tables. */
+  const openPorts = (tables: string) =>
+    [...tables.matchAll(/^ *\d+: (\w+):(\w+) \w+:0000 0A /gm)]
+      .filter(([, address]) => address !== "0100007F")
+      .map(([, , port]) => Number.parseInt(port!, 16))
+      .toSorted((a, b) => a - b);
+
+  test.each(COMPOSE_ENVIRONMENTS)("runs $title", async ({ env, inside, nodeId, ignored }) => {
+    await using container = host.start(env, host.newVolume());
+    await container.ready();
+    expect(await container.healthCheck()).toEqual(HEALTHY);
+    expect(/no effect in Vitrine: (.*)\.$/m.exec(container.output())?.[1]?.split(", ") ?? []).toEqual(ignored);
+
+    for (const server of ["localhost:9092", ...(inside === null ? [] : [inside])])
+      expect((await host.run(["kcat", "-L", "-b", server])).output).toContain(`broker ${nodeId} at ${server}`);
+    expect(await host.run(produce("localhost:9092"), "from the host\n")).toMatchObject({ exitCode: 0 });
+    expect(await container.exec(produce(inside ?? "localhost:9092"), "from inside\n")).toMatchObject({ exitCode: 0 });
+    expect((await host.run(consume(inside ?? "localhost:9092"))).output).toBe("from the host\nfrom inside\n");
+
+    const { output: cluster } = await container.exec(["curl", "-s", "localhost:8080/v1/cluster"]);
+    expect(cluster).toContain(env["CLUSTER_ID"] ?? '"brokers"');
+    const { output: tables } = await container.exec(["cat", "/proc/net/tcp", "/proc/net/tcp6"]);
+    expect(openPorts(tables)).toEqual(inside === null ? [9092] : [9092, Number(inside.split(":")[1])]);
+  });
+
+  test("locks its volume, keeps its data across a kill, reports a stalled broker, and stops cleanly on SIGTERM", async () => {
+    const volume = host.newVolume();
+    const lock = join(volume, "cluster.lock");
+    await using first = host.start(EXAMPLE_ENV, volume);
+    await first.ready();
+    expect(await host.run(produce("kafka:19092"), "kept\n")).toMatchObject({ exitCode: 0 });
+
+    const firstLock = readFileSync(lock, "utf8");
+    const inUse = { exitCode: 1, output: expect.stringContaining("in use by another cluster, in another container") };
+    await using rival = host.start(EXAMPLE_ENV, volume);
+    expect(await rival.exited).toEqual(inUse);
+    const upOnHost = [process.execPath, await vitrineEntry(), "up", "--port", "0", "--data-dir", volume];
+    expect(await host.run(upOnHost)).toEqual(inUse);
+    expect(readFileSync(lock, "utf8")).toBe(firstLock);
+
+    await first.stop("SIGKILL");
+    expect(JSON.parse(readFileSync(lock, "utf8"))).toMatchObject({ pid: 1 });
+
+    const init = { VITRINE_INIT: "{topics: [{name: declared, partitions: 2}]}" };
+    await using second = host.start({ ...EXAMPLE_ENV, ...init }, volume, EXAMPLE_COMMAND);
+    await second.ready();
+    expect((await second.exec(["vitrine", "topics", "list"])).output).toContain("declared");
+    expect((await host.run(consumeInGroup("localhost:9092"))).output).toBe("kept\n");
+    expect((await host.run(["curl", "-s", "kafka:8080/topics/orders/values"])).output).toContain("kept");
+    expect((await host.run(["curl", "-s", "kafka:8081/subjects"])).output.trim()).toBe("[]");
+    expect((await host.run(["curl", "-s", `${CONTAINER_IP}:8080/topics`])).output).toContain("wrong-host");
+
+    // Without --url or --data-dir, commands find the cluster from the image's working directory.
+    expect(await second.exec(["vitrine", "produce", "declared"], "typed\n")).toMatchObject({ exitCode: 0 });
+    expect((await host.run(["curl", "-s", "kafka:8080/topics/declared/values"])).output).toContain("typed");
+    const status = await second.exec(["vitrine", "status", "--json"]);
+    const { pid } = (JSON.parse(status.output) as { brokers: { pid: number }[] }).brokers[0]!;
+    await second.exec(["kill", "-STOP", String(pid)]);
+    expect(await second.healthCheck()).toEqual({ exitCode: 1, output: expect.stringContaining("unhealthy: broker 1") });
+    await second.exec(["kill", "-KILL", String(pid)]);
+    await waitFor(async () => (await second.healthCheck()).exitCode === 0, { what: second.output, everyMs: 500 });
+
+    expect(await second.stop("SIGTERM")).toEqual({ exitCode: 0, output: expect.stringMatching(/Stopped\.\n$/) });
+    expect(existsSync(lock)).toBe(false);
+  });
+
+  test("VITRINE_SECURE secures the published listener, and the health check uses TLS", async () => {
+    const volume = host.newVolume();
+    await using container = host.start({ ...EXAMPLE_ENV, VITRINE_SECURE: "true" }, volume, ["--host", "0.0.0.0"]);
+    await container.ready();
+    expect(await container.healthCheck()).toEqual(HEALTHY);
+    const security = join(volume, "security");
+    const login = ["-F", join(security, "librdkafka.properties"), "-X", `ssl.ca.location=${security}/ca.pem`];
+    for (const server of ["localhost:9092", "kafka:19092"])
+      expect(await host.run([...produce(server), ...login], "secured\n")).toMatchObject({ exitCode: 0 });
+    const anonymous = await host.run(["curl", "-s", "--cacert", `${security}/ca.pem`, "https://kafka:8080/topics"]);
+    expect(anonymous.output).toContain('"status":401');
+    expect((await container.exec(["vitrine", "consume", "orders", "--exit-at-end"])).output).toBe("secured\nsecured\n");
+  });
+
+  test("rejects a TLS listener without a certificate, and a volume with Apache Kafka's data", async () => {
+    const volume = host.newVolume();
+    expect(await host.start({ KAFKA_LISTENERS: "SSL://:9093" }, volume).exited).toEqual({
+      exitCode: 1,
+      output: expect.stringMatching(/listener SSL: .*ssl\.keystore/),
+    });
+    writeFileSync(join(volume, "meta.properties"), "node.id=1\n");
+    expect(await host.start({}, volume).exited).toEqual({
+      exitCode: 1,
+      output: expect.stringContaining("/var/lib/kafka/data contains Apache Kafka data"),
+    });
+  });
+});

@@ -1,0 +1,358 @@
+/** The package `vitrine` as users install it, in empty folders outside the checkout, following the manual. */
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import kafkajs from "kafkajs";
+import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { waitFor } from "../../fixtures/cluster/cluster.ts";
+import { followPage } from "../../fixtures/browser/follow-page.ts";
+import { codeBlocks, printedCommands } from "../../fixtures/manual/manual-blocks.ts";
+import { writeExample } from "../../fixtures/manual/testing-example.ts";
+import { snapshotRepository, UserProject } from "../../fixtures/manual/user-project.ts";
+import { nodeDirectory } from "./platforms/downloads.ts";
+import { testPlatforms } from "./platforms/package-tests.ts";
+import { ROOT, runCommand } from "../../tools/run-command.ts";
+import { testStreamsPackage } from "./streams-tests.ts";
+
+const { Kafka, logLevel } = kafkajs;
+/** Excluding better-sqlite3, which contains SQLite for every platform. */
+const INSTALLED_BYTES_MAX = 25e6;
+/** A cold npm cache downloads the build tools and Node. */
+const INSTALL_TIMEOUT_MS = 900_000;
+const NODE_20_VERSION = "20.20.2";
+const NPM_10_VERSION = "10.9.11";
+const PRINTED_URL = "git+file:///path/to/vitrine";
+const TARBALL = "the tarball, on the current Node";
+const GIT_URL = "the git URL, on Node 20 with npm 10";
+const PNPM = "dist/vitrine.git, with pnpm";
+/** Without npx, so that signals go to the command itself. */
+const VITRINE = "node_modules/.bin/vitrine";
+const NOTICE = /^vitrine: Node 20\S+ is too old; using Node 24\S+ from npm \(opt out: VITRINE_NODE=off\)\.\n$/;
+/** Prints the cluster's addresses and keeps running, as a test runner would. */
+const PROGRAM = `
+import { startVitrine } from "vitrine";
+const kafka = await startVitrine();
+await fetch(kafka.url + "/topics/before/values", { method: "POST", body: "gone soon" });
+await kafka.reset();
+console.log(JSON.stringify(kafka));
+setInterval(() => {}, 1000);
+`;
+
+const projects = new Map<string, UserProject>();
+let dir: string;
+let firstRunOnNode20: string;
+
+beforeAll(async () => {
+  dir = mkdtempSync(join(tmpdir(), "vitrine-package-"));
+  await installFromGitUrl();
+  await installBuiltPackages();
+}, INSTALL_TIMEOUT_MS);
+afterEach(async () => {
+  for (const project of projects.values()) {
+    await project.stopAll();
+    rmSync(join(project.dir, "data"), { recursive: true, force: true });
+  }
+});
+afterAll(() => rmSync(dir, { recursive: true, force: true, maxRetries: 20, retryDelay: 100 }));
+
+async function install(source: string, nodeDir: string, script: string): Promise<UserProject> {
+  const project = new UserProject(join(dir, `project-${projects.size}`), nodeDir);
+  projects.set(source, project);
+  await project.run(script);
+  project.env["XDG_CACHE_HOME"] = join(project.dir, ".cache");
+  return project;
+}
+
+async function installFromGitUrl(): Promise<void> {
+  const script = printedCommands("getting-started.md", PRINTED_URL);
+  const url = snapshotRepository(join(dir, "repository.git"));
+  const nodeDir = await nodeDirectory(NODE_20_VERSION, { npm: NPM_10_VERSION });
+  // The default of Git for Windows.
+  const crlf = "export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=core.autocrlf GIT_CONFIG_VALUE_0=true";
+  const project = await install(GIT_URL, nodeDir, `${crlf}\n${script.replace(PRINTED_URL, url)}`);
+  firstRunOnNode20 = (await project.run("npx vitrine --version")).stderr;
+}
+
+async function installBuiltPackages(): Promise<void> {
+  const packed = await runCommand("node", ["apps/vitrine/src/package.ts"]);
+  expect(packed.exitCode, packed.output).toBe(0);
+  const tarball = /^(.+\.tgz) \(/m.exec(packed.output)![1]!;
+  const gitUrl = /^git\+.+/m.exec(packed.output)![0];
+  const nodeDir = dirname(process.execPath);
+  const fromTarball = printedCommands("install.md", ".tgz").replace(/\S+\.tgz/, tarball);
+  await install(TARBALL, nodeDir, `npm init -y\n${fromTarball}`);
+  await install(PNPM, nodeDir, `npm init -y\nnpx -y pnpm@12 add ${gitUrl}`);
+}
+
+function bytesOf(path: string): number {
+  if (!statSync(path).isDirectory()) return statSync(path).size;
+  return readdirSync(path).reduce((sum, name) => sum + bytesOf(join(path, name)), 0);
+}
+
+const isListening = (url: string) =>
+  fetch(url).then(
+    () => true,
+    () => false,
+  );
+const untilStopped = (url: string) => waitFor(async () => !(await isListening(url)), { what: `${url} to close` });
+
+test.each([TARBALL, GIT_URL, PNPM])(
+  "from %s, startVitrine() serves clients and stops with its parent",
+  async (source) => {
+    const project = projects.get(source)!;
+    project.write("program.mjs", PROGRAM);
+    const program = project.start("exec node program.mjs");
+    await program.prints("}\n");
+    const { bootstrapServers, url } = JSON.parse(program.stdout()) as { bootstrapServers: string; url: string };
+    const producer = new Kafka({ brokers: bootstrapServers.split(","), logLevel: logLevel.NOTHING }).producer();
+    await producer.connect();
+    await producer.send({ topic: "orders", messages: [{ key: "7", value: "seven" }] });
+    await producer.disconnect();
+    const read = await fetch(`${url}/topics/orders/records?offset=earliest`);
+    expect(await read.json()).toMatchObject({ records: [{ key: "7", value: "seven" }] });
+    expect((await fetch(`${url}/topics/before`)).status).toBe(404);
+    expect(await (await fetch(url, { headers: { accept: "text/html" } })).text()).toContain("<title>Vitrine");
+    expect(await (await fetch(`${url}/docs/getting-started`)).text()).toContain("Kill a broker");
+    program.child.kill("SIGKILL");
+    await Promise.all([untilStopped(url), program.closed]);
+    expect(program.stderr()).toMatch(source === GIT_URL ? NOTICE : /^$/);
+    expect(existsSync(join(project.dir, ".cache/vitrine"))).toBe(source === GIT_URL);
+  },
+);
+
+describe.each([TARBALL, GIT_URL])("installed from %s", (source) => {
+  const user = () => projects.get(source)!;
+
+  test("the installation is small", () => {
+    const modules = join(user().dir, "node_modules");
+    expect(bytesOf(modules) - bytesOf(join(modules, "better-sqlite3"))).toBeLessThan(INSTALLED_BYTES_MAX);
+  });
+
+  test("Getting started works as printed", async () => {
+    const page = await followPage(user(), codeBlocks("getting-started.md").slice(1));
+    expect(page.outputOf("from curl")).toMatch(/"value":"from curl"/);
+    expect(page.outputOf("groups describe")).toContain("billing");
+    expect(page.outputOf("vitrine open")).toContain(`${page.gateway}/?ticket=`);
+    const partitions = page.outputOf("/kill").matchAll(/^\d +(\S+) +\d+ +\S+ +(\S+) +\d+ +\d+$/gm);
+    const leadersAndIsr = Array.from(partitions, ([, leader, isr]) => `${leader} ${isr}`);
+    expect(leadersAndIsr).toEqual(Array(3).fill(expect.stringMatching(/^[23] (2,3|3,2)$/)));
+    expect(await isListening(page.gateway)).toBe(false);
+  });
+
+  test("Your own page and Examples start as printed", async () => {
+    const [installation, start, ...rest] = codeBlocks("your-own-page.md");
+    expect(installation).toEqual(codeBlocks("getting-started.md")[0]);
+    const { gateway } = await followPage(user(), [start!, ...rest.filter(({ code }) => code.startsWith("curl"))]);
+    const origin = "http://localhost:5173";
+    for (const [path, text] of [
+      ["/client.js", "connect"],
+      ["/queues.js", "openQueue"],
+      ["/topics/orders/records", "Calzone"],
+    ] as const) {
+      const response = await fetch(gateway + path, { headers: { origin } });
+      expect(response.headers.get("access-control-allow-origin")).toMatch(/^(\*|http:\/\/localhost:5173)$/);
+      expect(await response.text()).toContain(text);
+    }
+    const examples = printedCommands("examples.md", "cp -R");
+    expect(examples.startsWith(start!.code)).toBe(true);
+    const publish = `B=${gateway} sh pub-sub.sh publish '{"total":12}'`;
+    await user().run(examples.slice(start!.code.length) + publish);
+    expect(await (await fetch(`${gateway}/topics/orders/records`)).text()).toContain("total");
+  });
+
+  test("the init file and the vitest example of Kafka in your tests work as printed", async () => {
+    const blocks = codeBlocks("testing.md");
+    const initFile = blocks.findIndex(({ language }) => language === "yaml");
+    await followPage(user(), blocks.slice(initFile, initFile + 3));
+    // The workspace's vitest and KafkaJS stand in for the user's.
+    const project = join(user().dir, "tests");
+    mkdirSync(join(project, "node_modules"), { recursive: true });
+    writeExample("orders.test.ts", project);
+    symlinkSync(join(ROOT, "node_modules/vitest"), join(project, "node_modules/vitest"));
+    symlinkSync(join(ROOT, "e2e/node_modules/kafkajs"), join(project, "node_modules/kafkajs"));
+    const run = await runCommand("vitest", ["run", "--root", project], { cwd: project });
+    expect(run.exitCode, run.output).toBe(0);
+  });
+
+  test("every library entry loads with import and with require", async () => {
+    symlinkSync(join(ROOT, "e2e/node_modules/react"), join(user().dir, "node_modules/react"));
+    const entries = JSON.stringify([
+      "vitrine",
+      "vitrine/browser",
+      "vitrine/queues",
+      "vitrine/react",
+      "vitrine/connect",
+    ]);
+    user().write(
+      "entries.cjs",
+      `for (const name of ${entries})
+         import(name).then((esm) => console.log(Object.keys(esm).join() === Object.keys(require(name)).sort().join()));`,
+    );
+    expect((await user().run("node --no-experimental-require-module entries.cjs")).stdout).toBe("true\n".repeat(5));
+  });
+
+  test("a custom connector is typed and can be tested without a cluster, as the manual shows", async () => {
+    const project = join(user().dir, "connector");
+    mkdirSync(project);
+    const manual = readFileSync(join(ROOT, "apps/docs/connect/connect.md"), "utf8");
+    const block = (beginning: string) => new RegExp(`${beginning}[\\s\\S]*?(?=\`\`\`)`).exec(manual)![0];
+    writeFileSync(join(project, "package.json"), '{ "type": "module" }');
+    writeFileSync(join(project, "tick.js"), block('export default \\{\\n  name: "Tick"'));
+    writeFileSync(
+      join(project, "try.mjs"),
+      `${block('import \\{ startSource \\} from "vitrine/connect"')}\nconsole.log("came:", records.length);`,
+    );
+    expect((await user().run("node connector/try.mjs")).stdout).toContain("came: 3");
+    writeFileSync(
+      join(project, "typed.mts"),
+      `import { defineSource } from "vitrine/connect";
+     import { startVitrine } from "vitrine";
+     import { connect } from "vitrine/browser";
+     import { useStatus } from "vitrine/react";
+     import { worker } from "vitrine/queues";
+     export const done: Promise<void> = worker<{ to: string }>("mail", (job) => job.value.to, { url: "/" }).done;
+     export const state: string = useStatus(connect("http://127.0.0.1")).state;
+     export default defineSource({
+       name: "Typed", version: "1", type: "source", doc: "", config: { every: { type: "int", doc: "" } },
+       task: ({ every }) => ({ poll: async () => { const ms: number = every; return ms > 0 ? [] : undefined; } }),
+     });
+     export const url: Promise<string> = startVitrine().then(({ connectUrl }) => connectUrl);
+     export { connect };`,
+    );
+    const flags = "--ignoreConfig --noEmit --strict --module nodenext --target esnext --lib esnext,dom --types node";
+    const roots = ["--typeRoots", join(ROOT, "node_modules/@types")];
+    const run = await runCommand("tsc", [...flags.split(" "), ...roots, "typed.mts"], { cwd: project });
+    expect(run.exitCode, run.output).toBe(0);
+  });
+
+  test("CommonJS programs such as Jest can require it, with types", async () => {
+    const project = user().dir;
+    writeFileSync(
+      join(project, "old.cts"),
+      `import { startVitrine } from "vitrine";
+     import { startSource } from "vitrine/connect";
+     import { connect } from "vitrine/browser";
+     void startVitrine().then(async (kafka) => {
+       console.log(typeof startSource, typeof connect, (await fetch(kafka.url + "/topics")).status);
+       await kafka.stop();
+     });`,
+    );
+    const flags =
+      "--ignoreConfig --strict --module node16 --target es2022 --lib es2022,esnext.disposable,dom --types node";
+    const roots = ["--typeRoots", join(ROOT, "node_modules/@types")];
+    const compiled = await runCommand("tsc", [...flags.split(" "), ...roots, "old.cts"], { cwd: project });
+    expect(compiled.exitCode, compiled.output).toBe(0);
+    const run = await user().run("node --no-experimental-require-module old.cjs");
+    expect(run.stdout).toContain("function function 200");
+  });
+});
+
+test("the build has LF line endings although git is set to convert them, and lists the bundled packages", () => {
+  const read = (file: string) =>
+    readFileSync(join(projects.get(GIT_URL)!.dir, "node_modules/vitrine/dist", file), "utf8");
+  expect(read("examples/pub-sub.sh")).not.toContain("\r");
+  expect(read("THIRD-PARTY-NOTICES.txt")).toMatch(/^fastify \d/m);
+});
+
+describe("platforms", { timeout: INSTALL_TIMEOUT_MS }, () => {
+  testPlatforms({ current: () => projects.get(TARBALL)!, node20: () => projects.get(GIT_URL)! });
+});
+
+describe("vitrine/streams", () => {
+  testStreamsPackage({ current: () => projects.get(TARBALL)!, node20: () => projects.get(GIT_URL)! });
+});
+
+describe("the command on Node 20", () => {
+  const user = () => projects.get(GIT_URL)!;
+
+  async function startCluster(command: string) {
+    const shell = user().start(`exec ${command} up --ephemeral --brokers 1 --port 0`);
+    await shell.prints("Kafka  ");
+    return { shell, url: /http:\/\/[\d.:]+/.exec(shell.stdout())![0] };
+  }
+
+  test("downloads Node 24 once, and prints one line", async () => {
+    expect(firstRunOnNode20).toMatch(/^vitrine: Node 20\S+ is too old; using Node 24.* downloading it once to .*\n$/);
+    const offline = await user().run(`npm_config_offline=true npm_config_cache=.cache/empty ${VITRINE} --version`);
+    const { version } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")) as { version: string };
+    expect(offline).toEqual({ stdout: `${version}\n`, stderr: expect.stringMatching(NOTICE) });
+  });
+
+  test.each([
+    ["VITRINE_NODE=off", 1, /VITRINE_NODE disables the download.*Install Node 22/],
+    ["VITRINE_NODE=./missing", 1, /VITRINE_NODE=\.\/missing cannot be run/],
+    ["VITRINE_NODE=node", 1, /VITRINE_NODE=node reports version 20/],
+    [`VITRINE_NODE=${process.execPath}`, 0, /using Node \S+ from VITRINE_NODE/],
+    ["npm_config_offline=true npm_config_cache=$PWD/.cache/empty", 1, /downloading Node \S+ failed.*set VITRINE_NODE/s],
+  ])("with %s and no cached Node", async (variables, exitCode, message) => {
+    const script = `XDG_CACHE_HOME=$PWD/.cache/other ${variables} ${VITRINE} --version`;
+    expect((await user().run(script, exitCode)).stderr).toMatch(message);
+  });
+
+  test.each([
+    ["offline", 'npm_config_offline=true npm_config_cache="$PWD/.cache/empty" "$OLD"'],
+    ["named by VITRINE_NODE", 'VITRINE_NODE="$OLD"'],
+  ])("a Node that only lacks HTTP upgrade handling runs the cluster with one warning: %s", async (_title, prefix) => {
+    const variables = `OLD='${await nodeDirectory("22.15.0")}/node'; XDG_CACHE_HOME=$PWD/.cache/other`;
+    const { stdout, stderr } = await user().run(`${variables} ${prefix} ${VITRINE} exec -- echo started`);
+    expect(stdout).toBe("started\n");
+    expect(stderr.match(/continuing on Node 22\.15\.0/g)).toHaveLength(1);
+  });
+
+  test("exec passes on standard input and the exit code, and its command keeps Node 20", async () => {
+    const { stdout, stderr } = await user().run(`echo piped | ${VITRINE} exec -- sh -c 'cat; node -v; exit 7'`, 7);
+    expect(stdout).toBe(`piped\nv${NODE_20_VERSION}\n`);
+    expect(stderr).toMatch(NOTICE);
+  });
+
+  test.each(["SIGINT", "SIGTERM"] as const)("%s stops the cluster cleanly", async (signal) => {
+    const { shell, url } = await startCluster(VITRINE);
+    shell.child.kill(signal);
+    expect(await shell.closed).toEqual({ code: 0, signal: null });
+    expect(await isListening(url)).toBe(false);
+  });
+
+  test("Ctrl-C reaches the command once", async () => {
+    // exec forwards every SIGINT that it receives. The command exits with their number when its input ends.
+    user().write(
+      "count.cjs",
+      `let count = 0;
+       process.on("SIGINT", () => console.log("interrupt", ++count));
+       process.stdin.on("end", () => process.exit(count)).resume();
+       console.log("parent", process.ppid);`,
+    );
+    const shell = user().start(`exec ${VITRINE} exec -- node count.cjs`);
+    await shell.prints("\n");
+    // A terminal signals both the launcher and the process that it started.
+    for (const pid of [Number(/parent (\d+)/.exec(shell.stdout())![1]), shell.child.pid!]) process.kill(pid, "SIGINT");
+    await shell.prints("interrupt 1");
+    // A duplicate would arrive while another command makes the same round trip.
+    await user().run(`${VITRINE} --version`);
+    shell.child.stdin.end();
+    expect(await shell.closed).toEqual({ code: 1, signal: null });
+  });
+
+  test.each([VITRINE, "npx vitrine"])("the cluster stops when %s is killed", async (command) => {
+    const { shell, url } = await startCluster(command);
+    shell.child.kill("SIGKILL");
+    await shell.closed;
+    expect(await isListening(url)).toBe(false);
+  });
+
+  test("explains an installation whose build script did not run", async () => {
+    const unbuilt = "unbuilt/apps/vitrine";
+    await user().run(`mkdir -p ${unbuilt}; cp node_modules/vitrine/package.json unbuilt`);
+    await user().run(`cp -R node_modules/vitrine/apps/vitrine/scripts ${unbuilt}`);
+    expect((await user().run(`node ${unbuilt}/scripts/vitrine.js`, 1)).stderr).toContain("--ignore-scripts=false");
+  });
+});

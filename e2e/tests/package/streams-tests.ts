@@ -1,0 +1,93 @@
+/** `vitrine/streams` as users install it, and the examples of its manual. */
+import { readFileSync } from "node:fs";
+import { join, relative } from "node:path";
+import { buildStreams } from "@vitrine/app-vitrine/build-streams";
+import { expect, test } from "vitest";
+import { followPage } from "../../fixtures/browser/follow-page.ts";
+import { freePorts } from "../../fixtures/system/free-ports.ts";
+import { codeBlocks } from "../../fixtures/manual/manual-blocks.ts";
+import type { UserProject } from "../../fixtures/manual/user-project.ts";
+import { nodeDirectory } from "./platforms/downloads.ts";
+import { ROOT, runCommand } from "../../tools/run-command.ts";
+
+const SERVER_PACKAGE =
+  /^(?:broker|engine-embedded|kafka-listener|log|log-sqlite|raft|metadata|replication|[a-z]+-coordinator|http-[a-z]+)$/;
+const OLDEST_NODE = "22.15.0";
+const TSC_FLAGS = "--ignoreConfig --noEmit --strict --module nodenext --target es2022 --lib esnext --types node";
+
+interface Installations {
+  readonly current: () => UserProject;
+  readonly node20: () => UserProject;
+}
+
+const examplesOf = (page: string) => codeBlocks(page).flatMap(({ language, code }) => (language === "ts" ? code : []));
+
+/** The first example has the imports. Each other one gets its own scope. */
+function programOf(page: string): string {
+  const [preamble, ...examples] = examplesOf(page);
+  return [preamble, ...examples.map((code) => `{\n${code}}`)].join("\n");
+}
+
+export function testStreamsPackage({ current, node20 }: Installations): void {
+  test("the streams tutorial works as printed", async () => {
+    const ports = await freePorts(2);
+    const blocks = codeBlocks("streams.md").map(({ language, code }) => ({
+      language,
+      code: code.replaceAll(/\b300([12])\b/g, (_port, instance: string) => String(ports[Number(instance) - 1])),
+    }));
+    const page = await followPage(current(), blocks);
+    expect(page.outputOf("node --test")).toMatch(/pass 1\n/);
+  });
+
+  test("the examples of the streams operators pass their assertions, also on the oldest Node", async () => {
+    expect(examplesOf("streams-operators.md").length).toBeGreaterThan(10);
+    current().write("operators.mts", programOf("streams-operators.md"));
+    await current().run("node operators.mts");
+    await current().run(`"${await nodeDirectory(OLDEST_NODE)}/node" --experimental-strip-types operators.mts`);
+  });
+
+  test("all streams examples have valid types, and so does a CommonJS program", async () => {
+    const files = new Map(examplesOf("streams.md").map((code) => [/^\/\/ (\S+)/.exec(code)![1]!, code]));
+    files.set("operators.mts", programOf("streams-operators.md"));
+    files.set("operations.mts", programOf("streams-operations.md"));
+    files.set("word-count.cts", files.get("word-count.mts")!.replace("await ", "void "));
+    for (const [name, code] of files) current().write(name, code);
+    const flags = [...TSC_FLAGS.split(" "), "--allowImportingTsExtensions"];
+    const roots = ["--typeRoots", join(ROOT, "node_modules/@types")];
+    const run = await runCommand("tsc", [...flags, ...roots, ...files.keys()], { cwd: current().dir });
+    expect(run.exitCode, run.output).toBe(0);
+  });
+
+  test("the streams settings table lists exactly the accepted settings", async () => {
+    const script = `new (require("vitrine/streams").KafkaStreams)(null, { "?": 1 })`;
+    const { stderr } = await current().run(`node -e '${script}'`, 1);
+    const accepted = /^TopologyError: unknown setting \?; the settings are (.*)$/m.exec(stderr)![1]!.split(", ");
+    const page = readFileSync(join(ROOT, "apps/docs/streams/streams-operations.md"), "utf8");
+    const table = page.split(/^## /m).find((section) => section.startsWith("Settings\n"))!;
+    const listed = table.match(/^\| `[^|]+/gm)!.flatMap((cell) => cell.match(/\w+/g)!);
+    expect(listed.toSorted()).toEqual(accepted.toSorted());
+  });
+
+  test("streams has the same exports with import and with require", async () => {
+    const script = `import("vitrine/streams").then((esm) =>
+      console.log(JSON.stringify([esm, require("vitrine/streams")].map((entry) => Object.keys(entry).sort()))))`;
+    const { stdout, stderr } = await current().run(`node --no-experimental-require-module -e '${script}'`);
+    const [imported, required] = JSON.parse(stdout) as string[][];
+    expect(imported).toContain("KafkaStreams");
+    expect(required).toEqual(imported);
+    expect(stderr).toBe("");
+  });
+
+  test.each(["import", "require"])("on Node 20, %s of streams names the required version", async (load) => {
+    const { stderr } = await node20().run(`node -e '${load}("vitrine/streams")'`, 1);
+    expect(stderr).toMatch(/^Error: vitrine\/streams needs Node 22\.15\+ or 24\+; this is Node 20\./m);
+  });
+
+  test("the streams bundle has no broker or HTTP server code", async () => {
+    const modules = (await buildStreams(join(current().dir, "bundle"))).map((id) => relative(ROOT, id));
+    const packages = new Set(modules.flatMap((path) => /^packages\/([^/]+)/.exec(path)?.[1] ?? []));
+    expect([...packages]).toContain("kafka-client");
+    expect([...packages].filter((name) => SERVER_PACKAGE.test(name))).toEqual([]);
+    expect(modules.filter((path) => path.startsWith("apps/") || path.includes("fastify"))).toEqual([]);
+  });
+}

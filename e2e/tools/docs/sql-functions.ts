@@ -1,0 +1,52 @@
+/** Generates the manual's list of SQL functions from their declarations: `node e2e/tools/docs/sql-functions.ts`. */
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { allFunctions, type RegisteredFunction } from "../../../packages/sql/src/functions/registry.ts";
+import { ROOT } from "../run-command.ts";
+import { markdownTable, replaceSection } from "./marked-section.ts";
+
+export const PAGE_FILE = join(ROOT, "apps/docs/reference/sql-functions.md");
+
+const KIND_HEADINGS = { aggregate: "Aggregate functions", table: "Table functions" };
+
+export function sqlFunctionsPage(page: string): string {
+  const groups = Map.groupBy(allFunctions(), (f) => (f.kind === "scalar" ? f.category : KIND_HEADINGS[f.kind]));
+  const sections = [...groups.keys()].toSorted().map((heading) => {
+    const rows = groups.get(heading)!.map(rowOf);
+    return `## ${heading}\n\n${markdownTable(["Function", "Description", "Example"], rows)}`;
+  });
+  return replaceSection(page, "functions", sections.join("\n\n"));
+}
+
+function rowOf(definition: RegisteredFunction): string[] {
+  const [sql, result] = definition.example;
+  const cells = [
+    signaturesOf(definition).map(code).join(", "),
+    definition.description.replaceAll(/`[^`]*`|[*<]/g, (text) => (text.length === 1 ? `\\${text}` : text)),
+    `${code(sql)} is ${code(result)}`,
+  ];
+  return cells.map((cell) => cell.replaceAll("|", "\\|"));
+}
+
+/** An overload that only appends parameters to the previous one shows them in brackets. */
+function signaturesOf({ name, overloads }: RegisteredFunction): string[] {
+  const merged: { parameters: string; shown: string; returns: string }[] = [];
+  for (const overload of overloads) {
+    const { parameters } = overload;
+    const returns = typeof overload.returns === "string" ? overload.returns : overload.returns.text;
+    const last = merged.at(-1);
+    if (last?.returns === returns && (last.parameters === "" || parameters.startsWith(`${last.parameters}, `))) {
+      last.shown += ` [${parameters.slice(last.parameters.length)}]`;
+      last.parameters = parameters;
+    } else merged.push({ parameters, shown: parameters, returns });
+  }
+  return merged.map(({ shown, returns }) => `${name}(${shown.trim()}): ${returns}`);
+}
+
+function code(text: string): string {
+  return text.includes("`") ? `\`\` ${text} \`\`` : `\`${text}\``;
+}
+
+if (import.meta.url === pathToFileURL(process.argv[1] ?? "").href)
+  writeFileSync(PAGE_FILE, sqlFunctionsPage(readFileSync(PAGE_FILE, "utf8")));

@@ -1,0 +1,49 @@
+import type { Browser, Page } from "@playwright/test";
+import { type RunningCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
+
+const SIZE = { width: 1360, height: 850 } as const;
+/** Time for a page's requests to finish and its rates to settle. */
+const SETTLE_MS = 2_500;
+
+/** A browser page that is signed in through the link printed at startup. */
+export class Camera {
+  readonly page: Page;
+  /** The console's base URL for this cluster. */
+  readonly #root: string;
+
+  private constructor(page: Page, root: string) {
+    this.page = page;
+    this.#root = root;
+  }
+
+  static async enter(from: Browser, cluster: RunningCluster): Promise<Camera> {
+    // A checkout builds the console when its sources have changed.
+    const fetchConsole = () => cluster.fetch("/", { headers: { accept: "text/html" } });
+    await waitFor(async () => (await fetchConsole()).ok, { what: "the console to be built", timeoutMs: 120_000 });
+    const printed = /https?:\/\/\S+\?ticket=[\w-]+/.exec(cluster.output)?.[0];
+    if (printed === undefined) throw new Error(`the start printed no address with a ticket:\n${cluster.output}`);
+    const page = await from.newPage({ locale: "en-US", viewport: SIZE });
+    await page.goto(printed);
+    await page.waitForURL(/\/c\/[^/?]+/, { waitUntil: "commit" });
+    return new Camera(page, /^.*?\/c\/[^/?]+/.exec(page.url())![0]);
+  }
+
+  async open(path: string): Promise<void> {
+    await this.page.goto(`${this.#root}${path}`);
+    await this.page.locator("[data-testid=data-age][data-state=live]").waitFor();
+    await this.page.waitForTimeout(SETTLE_MS);
+  }
+
+  async take(file: string, colorScheme: "light" | "dark"): Promise<void> {
+    await this.page.emulateMedia({ colorScheme });
+    // Charts resize asynchronously after the window.
+    await waitFor(() => this.page.evaluate<boolean>(chartsFitTheirBoxes), { what: "the charts to fit their boxes" });
+    await this.page.screenshot({ path: file, animations: "disabled" });
+    console.log(file);
+  }
+}
+
+const chartsFitTheirBoxes = `[...document.querySelectorAll(".recharts-responsive-container")].every((box) => {
+  const chart = box.querySelector("svg.recharts-surface");
+  return chart === null || Math.abs(chart.clientWidth - box.clientWidth) <= 1;
+})`;

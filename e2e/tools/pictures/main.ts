@@ -1,0 +1,153 @@
+/**
+ * `pnpm pictures` retakes the manual's screenshots of the console, on a cluster with traffic. `--all DIR` instead takes
+ * every page for review: in both themes, at three widths, and with and without a failed broker.
+ */
+import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { chromium } from "@playwright/test";
+import { findChromium } from "../chromium.ts";
+import { type RunningCluster, startCluster } from "../../fixtures/cluster/cluster.ts";
+import { ROOT } from "../run-command.ts";
+import { Camera } from "./camera.ts";
+import { withSystemFonts } from "./fonts.ts";
+import { Scene } from "./scene.ts";
+
+const IMAGES = join(ROOT, "apps/docs/images");
+const WIDTHS = [1280, 390, 320] as const;
+const THEMES = ["light", "dark"] as const;
+const PAGES: readonly (readonly [name: string, path: string])[] = [
+  ["overview", ""],
+  ["live-map", "/live"],
+  ["topics", "/topics"],
+  ["topic", "/topics/orders"],
+  ["topic-map", "/topics/orders?tab=map"],
+  ["messages", "/topics/orders?tab=messages"],
+  ["columns", "/topics/orders?tab=messages&cols=value.item,value.amount,value.city"],
+  ["import", "/topics/orders?import=1"],
+  ["produce", "/topics/orders?tab=produce"],
+  ["topic-groups", "/topics/payments?tab=groups"],
+  ["traffic", "/topics/orders?tab=traffic"],
+  ["config", "/topics/orders?tab=config"],
+  ["partition", "/topics/orders/p/0"],
+  ["groups", "/groups"],
+  ["group", "/groups/billing"],
+  ["queues", "/queues"],
+  ["queue-create", "/queues?create=1"],
+  ["queue", "/queues/labels"],
+  ["queue-dead", "/queues/labels?tab=dead"],
+  ["transactions", "/transactions"],
+  ["connectors", "/connectors"],
+  ["connector", "/connectors?connector=orders-to-file"],
+  ["streams", "/streams"],
+  ["streams-application", "/streams/sales-by-city"],
+  ["sql", "/sql"],
+  ["sql-queries", "/sql?tab=queries"],
+  ["schemas", "/schemas"],
+  ["schema", "/schemas/orders-value"],
+  ["brokers", "/brokers"],
+  ["reassign", "/reassignments?goal=empty&broker=1&fewer=1"],
+  ["quorum", "/quorum"],
+  ["clients", "/clients"],
+  ["events", "/events"],
+  ["actions", "/actions"],
+  ["lab", "/lab"],
+  ["settings", "/settings"],
+];
+/** Time for the charts to fill. */
+const RUN_IN_MS = 90_000;
+/** Time for the killed broker's replicas to fall visibly behind. */
+const FALL_BEHIND_MS = 15_000;
+
+const USAGE = `Usage: pnpm pictures [--all DIR [--only PAGE,PAGE]]
+
+Retakes the manual's screenshots of the console, on a temporary cluster with traffic.
+
+  --all DIR           save every page to DIR instead: both themes, ${WIDTHS.join(", ")} px wide, healthy and with a failed broker
+  --only PAGE,PAGE    only these pages: ${PAGES.map(([name]) => name).join(", ")}
+`;
+
+const { values } = parseArgs({
+  options: { all: { type: "string" }, only: { type: "string" }, help: { type: "boolean", short: "h" } },
+});
+if (values.help) {
+  console.log(USAGE);
+  process.exit(0);
+}
+const scratch = mkdtempSync(join(tmpdir(), "vitrine-pictures-"));
+const { executablePath, args } = await findChromium();
+const browser = await chromium.launch({
+  executablePath,
+  args: [...args],
+  env: { ...(process.env as Record<string, string>), ...withSystemFonts(scratch) },
+});
+try {
+  await using cluster = await startCluster();
+  const scene = new Scene(cluster);
+  try {
+    await scene.play();
+    const camera = await Camera.enter(browser, cluster);
+    if (values.all === undefined) await takeForManual(cluster, scene, camera);
+    else {
+      await scene.useServices();
+      await scene.runQueueWorkers();
+      await scene.runStreamsApplication(scratch);
+      await takeAll(cluster, camera, values.all);
+    }
+  } finally {
+    await scene.stop();
+  }
+} finally {
+  await browser.close();
+  rmSync(scratch, { recursive: true, force: true });
+}
+
+async function takeForManual(cluster: RunningCluster, scene: Scene, camera: Camera): Promise<void> {
+  const { page } = camera;
+  await camera.open("");
+  await page.waitForTimeout(RUN_IN_MS);
+  for (const theme of THEMES) await camera.take(join(IMAGES, `console-${theme}.png`), theme);
+  await camera.open("/topics/payments");
+  await camera.take(join(IMAGES, "topic-dark.png"), "dark");
+
+  await camera.open("/groups/billing");
+  await scene.join({ group: "billing", topic: "payments", clientId: "billing-c" });
+  await page.locator("[data-testid=ownership-lane][data-member='3'] [data-slides]").first().waitFor();
+  await camera.take(join(IMAGES, "group-light.png"), "light");
+
+  await camera.open("/brokers");
+  await page.getByTestId("broker-2-kill").click();
+  await page.getByTestId("preflight").waitFor();
+  await camera.take(join(IMAGES, "preflight-light.png"), "light");
+
+  // The map measures lost records only if it is open during the kill.
+  await camera.open("/live");
+  await killBroker(cluster);
+  await page.locator("[data-testid=live-map-departure] [data-lost='0']").waitFor();
+  await page.waitForTimeout(FALL_BEHIND_MS);
+  for (const theme of THEMES) await camera.take(join(IMAGES, `live-map-kill-${theme}.png`), theme);
+  await camera.open("/topics/payments");
+  await camera.take(join(IMAGES, "broken-light.png"), "light");
+}
+
+async function takeAll(cluster: RunningCluster, camera: Camera, dir: string): Promise<void> {
+  mkdirSync(dir, { recursive: true });
+  const only = values.only?.split(",");
+  for (const state of ["whole", "broken"]) {
+    if (state === "broken") await killBroker(cluster);
+    for (const [name, path] of PAGES.filter(([page]) => only?.includes(page) ?? true)) {
+      await camera.open(path);
+      for (const width of WIDTHS)
+        for (const theme of THEMES) {
+          await camera.page.setViewportSize({ width, height: 800 });
+          await camera.take(join(dir, `${name}-${state}-${width}-${theme}.png`), theme);
+        }
+    }
+  }
+}
+
+async function killBroker(cluster: RunningCluster): Promise<void> {
+  const { status } = await cluster.control("/brokers/2/kill");
+  if (status !== 200) throw new Error(`broker 2 was not killed: ${status}`);
+}
