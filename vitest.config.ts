@@ -8,11 +8,7 @@ process.env["NODE_COMPILE_CACHE"] ??= join(import.meta.dirname, "node_modules/.c
 // For the tests that start the TypeScript compiler.
 Object.assign(process.env, GO_RUNTIME_ENV);
 
-const TEST_FILES = [
-  "packages/**/*.test.ts",
-  "apps/**/*.test.ts",
-  "e2e/{bench,conformance,exactly-once,queue-defaults,queue-failures,runner,soak}/*.test.ts",
-];
+const TEST_FILES = ["packages/**/*.test.ts", "apps/**/*.test.ts", "e2e/{bench,faults,references,tools}/**/*.test.ts"];
 /** Only Vite's module runner supports JSX and `vi.mock`. */
 const TRANSFORMED_FILES = ["apps/console/**/*.test.ts", "packages/storage/src/sqlite/recovery/open-directory.test.ts"];
 /** In a shared thread, `vi.getTimerCount()` also counts a timer that is set when an earlier file's socket closes. */

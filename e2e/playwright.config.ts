@@ -5,11 +5,12 @@ const browser = await findChromiumForTests();
 if (process.env["TEST_WORKER_INDEX"] === undefined) console.log(`browser tests use ${browser.origin} Chromium`);
 
 /** Only these get one retry, which the summary reports. A test that can notice a lost or duplicated record gets none. */
-const WITHOUT_RECORD_CHECKS = /\/(?:accessibility|clients|clusters|gateway|limits|past|silence|traffic)\.spec\.ts$/;
+const WITHOUT_RECORD_CHECKS =
+  /\/(?:accessibility|clients|clusters|gateway|limits|past|silence|traffic)\.long\.spec\.ts$/;
 
 /** Runs two files at a time, each with its own cluster, because the tests spend most of their time waiting. */
 export default defineConfig({
-  testDir: ".",
+  testDir: "./tests/console",
   globalSetup: "./tools/runner/build-console.ts",
   // Node loads the product's sources itself, which is cheaper than Playwright's Babel.
   build: { external: ["**/packages/*/src/**", "**/apps/*/src/**"] },

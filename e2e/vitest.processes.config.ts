@@ -9,7 +9,7 @@ process.env["NODE_COMPILE_CACHE"] ??= join(import.meta.dirname, "../node_modules
 export default defineConfig({
   test: {
     root: join(import.meta.dirname, ".."),
-    include: ["e2e/{processes,long,native}/**/*.test.ts"],
+    include: ["e2e/tests/**/*.test.ts"],
     globalSetup: ["e2e/tools/runner/build-console.ts"],
     setupFiles: [
       "e2e/tools/runner/no-source-maps.ts",

@@ -9,235 +9,82 @@ import { describe, expect, test } from "vitest";
 
 const ROOT = fileURLToPath(new URL("..", import.meta.url));
 
-/** What each package may import of ours. `types` and `batch` are the pure entries of protocol. */
-const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
-  "packages/core": [],
-  "packages/api": ["@vitrine/core", "@vitrine/formats/decimal", "@vitrine/formats/json"],
-  "packages/security": ["@vitrine/core"],
-  "packages/security/src/authentication": ["@vitrine/core"],
-  "packages/security/src/certificates": ["@vitrine/core"],
-  "packages/formats": ["@vitrine/core"],
-  "packages/storage/src/log": ["@vitrine/core"],
-  "packages/protocol": ["@vitrine/core"],
-  // Its cleaner thread looks into records.
-  "packages/storage/src/sqlite": ["core", "log", "protocol", "protocol/copy-into", "protocol/crc32c"].map(
-    (name) => `@vitrine/${name}`,
-  ),
-  "packages/raft": ["@vitrine/core", "@vitrine/storage/log", "@vitrine/protocol/types", "@vitrine/protocol/batch"],
-  "packages/metadata": ["@vitrine/core", "@vitrine/security", "@vitrine/protocol/types"],
-  "packages/replication": [
-    "@vitrine/core",
-    "@vitrine/storage/log",
-    "@vitrine/protocol/types",
-    "@vitrine/protocol/batch",
-  ],
-  "packages/coordinators/src/group": ["@vitrine/core", "@vitrine/protocol/types"],
-  "packages/coordinators/src/transaction": ["@vitrine/core", "@vitrine/protocol/types"],
-  "packages/coordinators/src/share-partition": ["@vitrine/core", "@vitrine/protocol/types"],
-  "packages/broker": [
-    "core",
-    "share-partition",
-    "group-coordinator",
-    "transaction-coordinator",
-    "log",
-    "raft",
-    "metadata",
-    "replication",
-    "protocol",
-    "protocol/types",
-    "protocol/batch",
-    "protocol/copy-into",
-    "security",
-    "api",
-  ].map((name) => `@vitrine/${name}`),
-  "packages/kafka-client/src/group-member": ["@vitrine/core", "@vitrine/protocol", "@vitrine/protocol/types"],
-  "packages/kafka-client/src/engine": ["@vitrine/core", "@vitrine/protocol/types"],
-  "packages/broker/src/embedded-engine": ["core", "broker", "engine", "metadata", "protocol/types"].map(
-    (name) => `@vitrine/${name}`,
-  ),
-  "packages/operations": ["core", "api", "engine", "group-member", "kafka-client", "protocol/types"].map(
-    (name) => `@vitrine/${name}`,
-  ),
-  "packages/queues": ["core", "api", "engine", "kafka-client", "operations", "protocol", "protocol/types"].map(
-    (name) => `@vitrine/${name}`,
-  ),
-  "packages/operations/src/move": ["core", "engine", "engine-kafka", "kafka-client"].map((name) => `@vitrine/${name}`),
-  "packages/kafka-client/src/network-engine": [
-    "certificates",
-    "core",
-    "engine",
-    "kafka-connections",
-    "protocol",
-    "protocol/types",
-  ].map((name) => `@vitrine/${name}`),
-  "packages/kafka-client": ["core", "engine", "group-member", "protocol", "protocol/types"].map(
-    (name) => `@vitrine/${name}`,
-  ),
-  "packages/streams": [
-    "core",
-    "api",
-    "engine",
-    "engine-kafka",
-    "group-member",
-    "kafka-client",
-    "protocol",
-    "formats/registry-client",
-    "formats/codecs",
-    "formats/json",
-  ].map((name) => `@vitrine/${name}`),
-  "packages/sql": [
-    "core",
-    "api",
-    "engine",
-    "http-server",
-    "http-server/http2",
-    "kafka-client",
-    "protocol",
-    "protocol/types",
-    "formats/registry-client",
-    "formats/codecs",
-    "security",
-    "streams",
-    "streams/calendar",
-    "streams/embedding",
-    "streams/shared-engine",
-    "streams/shared-serdes",
-    "formats/json",
-    "formats/lines",
-    "formats/decimal-bytes",
-  ].map((name) => `@vitrine/${name}`),
-  "packages/connect": [
-    "core",
-    "http-server",
-    "engine",
-    "group-member",
-    "kafka-client",
-    "kafka-client/backoff",
-    "protocol",
-    "protocol/types",
-    "formats/json",
-    "formats/decimal",
-    "formats/decimal-bytes",
-  ].map((name) => `@vitrine/${name}`),
-  "packages/schema-registry": [
-    "core",
-    "security",
-    "http-server",
-    "engine",
-    "kafka-client",
-    "protocol/types",
-    "formats/budget",
-    "formats/cells",
-    "formats/codecs",
-    "formats/frame",
-    "formats/json",
-    "formats/schema",
-  ].map((name) => `@vitrine/${name}`),
-  "packages/http-api/src/live-state": [
-    "core",
-    "api",
-    "engine",
-    "group-member",
-    "kafka-client",
-    "operations",
-    "protocol/types",
-  ].map((name) => `@vitrine/${name}`),
-  "packages/http-server": ["core", "api", "security", "authentication", "certificates"].map(
-    (name) => `@vitrine/${name}`,
-  ),
-  "packages/http-api": [
-    "core",
-    "api",
-    "security",
-    "authentication",
-    "http-server",
-    "engine",
-    "live-client",
-    "group-member",
-    "kafka-client",
-    "live",
-    "operations",
-    "protocol",
-    "protocol/types",
-    "protocol/batch",
-    "queues",
-    "formats/lines",
-    "formats/csv",
-  ].map((name) => `@vitrine/${name}`),
-  // The client is for the mirror, which reads another cluster.
-  "packages/connectors": [
-    "core",
-    "authentication",
-    "connect/plugin",
-    "engine",
-    "engine-kafka",
-    "kafka-client",
-    "protocol/types",
-    "formats/registry-client",
-    "formats/codecs",
-    "formats/json",
-    "formats/decimal",
-    "formats/decimal-bytes",
-    "formats/lines",
-    "formats/csv",
-  ].map((name) => `@vitrine/${name}`),
-  "packages/broker/src/listener": [
-    "core",
-    "broker",
-    "security",
-    "authentication",
-    "certificates",
-    "kafka-connections",
-    "protocol",
-    "protocol/types",
-    "protocol/copy-into",
-  ].map((name) => `@vitrine/${name}`),
-  "packages/kafka-connections": ["core", "protocol", "protocol/types", "protocol/copy-into"].map(
-    (name) => `@vitrine/${name}`,
-  ),
+/**
+ * The `@vitrine/` entries that each module may import. A module is a package, or a folder of one that is listed here.
+ * `protocol/types` and `protocol/batch` need no Node API.
+ */
+const MAY_IMPORT: Readonly<Record<string, string>> = {
+  "apps/console": "api core formats/csv live-client security/acl sql/language",
+  "packages/api": "core formats/decimal formats/json",
+  "packages/broker": `api coordinators/group coordinators/share-partition coordinators/transaction core metadata
+    protocol protocol/batch protocol/copy-into protocol/types raft replication security storage/log`,
+  "packages/broker/src/embedded-engine": "broker core kafka-client/engine metadata protocol/types",
+  "packages/broker/src/listener": `broker core kafka-connections protocol protocol/copy-into protocol/types security
+    security/authentication security/certificates`,
+  "packages/connect": `core formats/decimal formats/decimal-bytes formats/json http-server kafka-client
+    kafka-client/backoff kafka-client/engine kafka-client/group-member protocol protocol/types`,
+  // The mirror connector reads another cluster with the client.
+  "packages/connectors": `connect/plugin core formats/codecs formats/csv formats/decimal formats/decimal-bytes
+    formats/json formats/lines formats/registry-client kafka-client kafka-client/engine kafka-client/network-engine
+    protocol/types security/authentication`,
+  "packages/coordinators/src/group": "core protocol/types",
+  "packages/coordinators/src/share-partition": "core protocol/types",
+  "packages/coordinators/src/transaction": "core protocol/types",
+  "packages/core": "",
+  "packages/formats": "core",
+  "packages/http-api": `api core formats/csv formats/lines http-api/live-state http-server kafka-client
+    kafka-client/engine kafka-client/group-member live-client operations protocol protocol/batch protocol/types queues
+    security security/authentication`,
+  "packages/http-api/src/live-state": `api core kafka-client kafka-client/engine kafka-client/group-member operations
+    protocol/types`,
+  "packages/http-server": "api core security security/authentication security/certificates",
+  "packages/kafka-client": "core kafka-client/engine kafka-client/group-member protocol protocol/types",
+  "packages/kafka-client/src/engine": "core protocol/types",
+  "packages/kafka-client/src/group-member": "core protocol protocol/types",
+  "packages/kafka-client/src/network-engine": `core kafka-client/engine kafka-connections protocol protocol/types
+    security/certificates`,
+  "packages/kafka-connections": "core protocol protocol/copy-into protocol/types",
+  "packages/live-client": "api core",
+  "packages/metadata": "core protocol/types security",
+  "packages/operations": "api core kafka-client kafka-client/engine kafka-client/group-member protocol/types",
   // Some scenarios need their own connections to the Kafka ports.
-  "packages/operations/src/lab": [
-    "core",
-    "api",
-    "engine",
-    "kafka-client",
-    "kafka-connections",
-    "operations",
-    "protocol",
-    "protocol/types",
-  ].map((name) => `@vitrine/${name}`),
-  "packages/live-client": ["@vitrine/core", "@vitrine/api"],
-  "packages/sim": [
-    "core",
-    "log",
-    "broker",
-    "raft",
-    "metadata",
-    "group-coordinator",
-    "group-member",
-    "replication",
-    "protocol",
-    "protocol/types",
-    "protocol/batch",
-  ].map((name) => `@vitrine/${name}`),
-  "apps/console": [
-    "@vitrine/core",
-    "@vitrine/api",
-    "@vitrine/security/acl",
-    "@vitrine/live-client",
-    "@vitrine/sql/language",
-    "@vitrine/formats/csv",
-  ],
+  "packages/operations/src/lab": `api core kafka-client kafka-client/engine kafka-connections operations protocol
+    protocol/types`,
+  "packages/operations/src/move": "core kafka-client kafka-client/engine kafka-client/network-engine",
+  "packages/protocol": "core",
+  "packages/queues": "api core kafka-client kafka-client/engine operations protocol protocol/types",
+  "packages/raft": "core protocol/batch protocol/types storage/log",
+  "packages/replication": "core protocol/batch protocol/types storage/log",
+  "packages/schema-registry": `core formats/budget formats/cells formats/codecs formats/frame formats/json
+    formats/schema http-server kafka-client kafka-client/engine protocol/types security`,
+  "packages/security": "core",
+  "packages/security/src/authentication": "core",
+  "packages/security/src/certificates": "core",
+  "packages/sim": `broker coordinators/group core kafka-client/group-member metadata protocol protocol/batch
+    protocol/types raft replication storage/log`,
+  "packages/sql": `api core formats/codecs formats/decimal-bytes formats/json formats/lines formats/registry-client
+    http-server http-server/http2 kafka-client kafka-client/engine protocol protocol/types security streams
+    streams/calendar streams/embedding streams/shared-engine streams/shared-serdes`,
+  "packages/storage/src/log": "core",
+  // The cleaner thread reads records.
+  "packages/storage/src/sqlite": "core protocol protocol/copy-into protocol/crc32c storage/log",
+  "packages/streams": `api core formats/codecs formats/json formats/registry-client kafka-client kafka-client/engine
+    kafka-client/group-member kafka-client/network-engine protocol`,
 };
 
+const allowedIn = (module: string) => (MAY_IMPORT[module]!.match(/\S+/g) ?? []).map((name) => `@vitrine/${name}`);
+/** The innermost module that contains a file or folder. */
+const moduleOf = (path: string) =>
+  [4, 2].map((depth) => path.split("/", depth).join("/")).find((folder) => Object.hasOwn(MAY_IMPORT, folder));
+
 /**
- * Deterministic machines: no Node, no clock, no timer, no promise, no random of their own. `tsconfig.pure.json` lists them, and compiles them
- * without Node's types; the last two read messages with protocol, whose codecs need those.
+ * Deterministic code: it uses no Node API, clock, timer, promise or unseeded randomness. The folders in
+ * `tsconfig.pure.json` also compile without Node's types. A nested module, such as the broker's listener, is not included.
  */
 const MACHINES = [
-  ...(JSON.parse(readFileSync(join(ROOT, "tsconfig.pure.json"), "utf8")) as { include: string[] }).include.map(dirname),
+  ...(JSON.parse(readFileSync(join(ROOT, "tsconfig.pure.json"), "utf8")) as { include: string[] }).include,
   "packages/kafka-client/src/group-member",
-  "packages/broker",
+  "packages/broker/src",
   "packages/connect/src/cluster",
   "packages/kafka-client/src/consumer/state",
   "packages/kafka-client/src/produce/state",
@@ -255,9 +102,9 @@ const MACHINES = [
   "packages/streams/src/group/assignment",
 ];
 
-const CLIENT_STACK = ["engine", "engine-kafka", "kafka-connections", "group-member", "kafka-client"];
+const CLIENT_STACK = Object.keys(MAY_IMPORT).filter((module) => /^packages\/kafka-(?:client|connections)/.test(module));
 
-const POISONED = [
+const NONDETERMINISTIC = [
   /\bfrom "(?:node:|fastify|better-sqlite3)/,
   /\bDate\.(?:now|parse|UTC)\b/,
   /\bnew Date\b/,
@@ -294,11 +141,20 @@ const text = (path: string) => readFileSync(join(ROOT, path), "utf8");
 const withoutComments = (source: string) =>
   source.replaceAll(/\/\*[\s\S]*?\*\//g, "").replaceAll(/(^|\s)\/\/.*$/gm, "$1");
 const commentsOf = (source: string) => (source.match(/\/\*[\s\S]*?\*\/|(?:^|\s)\/\/.*$/gm) ?? []).join("\n");
-/** The rules that titles of tests and messages of checks begin with: "R21 R22 who knows no leader ...". */
+/** The rule ids at the start of test titles and assertion messages. */
 const titlesOf = (source: string) =>
   (source.match(/(?<=["`])(?:[A-Z]{1,2}\d{1,2}:? )+(?=[a-zA-Z%$])/g) ?? []).join("\n");
 const importsOf = (source: string) =>
   [...source.matchAll(/\bfrom\s+"([^"]+)"|\bimport\("([^"]+)"\)/g)].map((match) => match[1] ?? match[2]!);
+
+/** The non-test sources in a folder, without those of nested modules. */
+function sourcesOf(folder: string): string[] {
+  const found = sources.filter(
+    (path) => path.startsWith(`${folder}/`) && moduleOf(path) === moduleOf(folder) && !isTest(path),
+  );
+  if (found.length === 0) throw new Error(`${folder} has no sources; update the rule that names it`);
+  return found;
+}
 
 /** Each cycle in the relative imports, as `a -> b -> a`. Type imports and dynamic imports count. */
 function importCycles(): string[] {
@@ -326,40 +182,61 @@ describe("tidy", () => {
     expect(imports.filter((name) => /^commander$|^@vitrine\/app-cli|\/cli\/src\//.test(name))).toEqual([]);
   });
 
-  test.each(Object.entries(MAY_IMPORT))("%s imports only what it may", (home, allowed) => {
-    const wrong = sources
-      .filter((path) => path.startsWith(`${home}/`) && !isTest(path))
+  test.each(Object.keys(MAY_IMPORT))("%s imports only what it may", (home) => {
+    const allowed = allowedIn(home);
+    const wrong = sourcesOf(home).flatMap((path) =>
+      importsOf(text(path))
+        .filter((name) => name.startsWith("@vitrine/") && !allowed.includes(name))
+        .map((name) => `${path} imports ${name}`),
+    );
+    expect(wrong).toEqual([]);
+  });
+
+  test("every source file of a package belongs to a module", () => {
+    expect(sources.filter((path) => path.startsWith("packages/") && !isTest(path) && !moduleOf(path))).toEqual([]);
+  });
+
+  test("no relative import leaves its module, which would evade the import rules", () => {
+    const wrong = Object.keys(MAY_IMPORT)
+      .flatMap(sourcesOf)
       .flatMap((path) =>
         importsOf(text(path))
-          .filter((name) => name.startsWith("@vitrine/") && !allowed.includes(name))
+          .filter((name) => name.startsWith(".") && moduleOf(join(dirname(path), name)) !== moduleOf(path))
           .map((name) => `${path} imports ${name}`),
       );
     expect(wrong).toEqual([]);
   });
 
-  test.each(CLIENT_STACK)("%s depends only on the client stack, protocol and core", (name) => {
-    const allowed = [...CLIENT_STACK, "protocol", "core"].map((one) => `@vitrine/${one}`);
-    const { dependencies } = JSON.parse(text(`packages/${name}/package.json`)) as { dependencies: object };
-    const used = [...Object.keys(dependencies), ...MAY_IMPORT[`packages/${name}`]!];
+  test.each(CLIENT_STACK)("%s depends only on the client stack, protocol and core", (home) => {
+    const allowed = ["kafka-client", "kafka-connections", "protocol", "core"].map((one) => `@vitrine/${one}`);
+    const { dependencies } = JSON.parse(text(`${home.split("/", 2).join("/")}/package.json`)) as {
+      dependencies: object;
+    };
     // Client properties name key stores, which the listeners' loader reads.
-    if (name === "engine-kafka") allowed.push("@vitrine/security/certificates");
+    const used = [
+      ...Object.keys(dependencies).filter((one) => !(home.includes("kafka-client") && one === "@vitrine/security")),
+      ...allowedIn(home).filter(
+        (one) => !(home.endsWith("network-engine") && one === "@vitrine/security/certificates"),
+      ),
+    ];
     const ours = used.filter((one) => one.startsWith("@vitrine/"));
     expect(ours.filter((one) => !allowed.includes(one.split("/", 2).join("/")))).toEqual([]);
   });
 
   test.each(MACHINES)("%s is deterministic", (home) => {
-    const wrong = sources
-      .filter((path) => path.startsWith(home.includes("/src/") ? `${home}/` : `${home}/src/`) && !isTest(path))
+    const wrong = sourcesOf(home)
       .flatMap((path) => {
         const source = withoutComments(text(path));
-        return POISONED.filter((pattern) => pattern.test(source)).map((pattern) => `${path} matches ${pattern}`);
+        return NONDETERMINISTIC.filter((pattern) => pattern.test(source)).map(
+          (pattern) => `${path} matches ${pattern}`,
+        );
       })
-      // The port of the log waits for the disk when it closes; that is the edge calling, not a machine.
-      .filter((finding) => !/packages\/log\/src\/.*(?:async |await |new Promise)/.test(finding));
+      // Closing the log waits for the disk. Only adapters close it.
+      .filter((finding) => !/packages\/storage\/src\/log\/.*(?:async |await |new Promise)/.test(finding));
     expect(wrong).toEqual([]);
   });
 
-  test("better-sqlite3 is imported only by log-sqlite, the JDBC connector, stream state, SQL queries and tests", () => {
+  test("better-sqlite3 is imported only by storage, the JDBC connector, stream state, SQL queries and tests", () => {
     const wrong = sources.filter(
       (path) =>
         importsOf(text(path)).includes("better-sqlite3") &&
@@ -397,7 +274,7 @@ describe("tidy", () => {
         .split("/")
         .slice(0, path.startsWith("e2e/") ? 1 : 2)
         .join("/");
-      // Tests of the whole house stand beside the packages.
+      // The tests in `packages/` itself have no package.json.
       if (isTest(home)) return [];
       const manifest = JSON.parse(text(`${home}/package.json`)) as Record<
         "name" | "dependencies" | "devDependencies",
@@ -414,11 +291,11 @@ describe("tidy", () => {
   });
 
   test("no file is called manager, utils or helpers", () => {
-    // A package manager is a thing of its own: npm, pnpm.
+    // "Package manager" is the usual term for npm and pnpm.
     expect(sources.filter((path) => /(?:(?<!package-)manager|utils?|helpers?|misc)\.tsx?$/.test(path))).toEqual([]);
   });
 
-  test("no file is longer than 500 lines, generated ones apart", () => {
+  test("no handwritten file is longer than 500 lines", () => {
     const long = sources.filter((path) => !isGenerated(path) && text(path).split("\n").length > 500);
     expect(long).toEqual([]);
   });
@@ -456,7 +333,7 @@ describe("tidy", () => {
     expect(wrong).toEqual([]);
   });
 
-  test("what is private begins with #, so that it is so at run time too", () => {
+  test("private members use #, which is enforced at run time", () => {
     const ours = sources.filter((path) => !isGenerated(path));
     expect(ours.filter((path) => /^ +(?:private|protected) (?!constructor\b)/m.test(text(path)))).toEqual([]);
   });
@@ -467,7 +344,7 @@ describe("tidy", () => {
     ).toEqual([]);
   });
 
-  test("every package says in its README what it is", () => {
+  test("every package has a README", () => {
     const homes = ["packages", "apps"].flatMap((top) =>
       readdirSync(join(ROOT, top))
         .filter((name) => statSync(join(ROOT, top, name)).isDirectory())

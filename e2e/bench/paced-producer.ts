@@ -57,7 +57,7 @@ export async function findPacedClient(
     const tool = await pacedProducerTool(log);
     return tool.ok ? { ok: true, title: `librdkafka ${tool.version}`, command: [tool.path] } : tool;
   }
-  const program = javaProgram("../bench/PacedProducer.java");
+  const program = javaProgram("../../bench/PacedProducer.java");
   if (!program.ok) return program;
   const command = ["java", ...JVM_FLAGS, "-cp", program.classPath, "PacedProducer"] as const;
   return { ok: true, title: `Java producer ${KAFKA_VERSION}`, command };

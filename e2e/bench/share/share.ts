@@ -57,7 +57,7 @@ async function run(options: BenchOptions): Promise<Measured> {
   const [hasConsumers, hasHttp] = share.shapes!.map((name) => options.only?.includes(name) ?? true);
   if (!hasConsumers && !hasHttp) return skipped("--only names none of its workloads", options);
   if (process.platform !== "linux") return skipped("CPU time and memory come from Linux's /proc", options);
-  const program = javaProgram("../bench/share/ShareBench.java");
+  const program = javaProgram("../../bench/share/ShareBench.java");
   if (!program.ok) return skipped(program.reason, options);
   await using client = new JavaShareClient(program.classPath);
   const consumers = hasConsumers ? await measureConsumers(client, options) : [];

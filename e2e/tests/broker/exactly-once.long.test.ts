@@ -9,7 +9,7 @@ reportMissingClients();
 let harness: ClientHarness;
 let target: Target;
 beforeAll(async () => {
-  harness = await ClientHarness.start("exactly-once.test.ts");
+  harness = await ClientHarness.start("exactly-once.long.test.ts");
   ({ target } = harness);
 });
 afterAll(() => harness?.stop());

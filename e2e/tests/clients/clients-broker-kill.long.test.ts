@@ -35,7 +35,7 @@ const sentBy = (agent: ClientAgent) => {
 };
 
 beforeAll(async () => {
-  harness = await ClientHarness.start("clients-broker-kill.test.ts");
+  harness = await ClientHarness.start("clients-broker-kill.long.test.ts");
   const { brokerIds } = harness.target;
   const [first, second, third] = brokerIds as [number, number, number];
   victim = second;

@@ -17,7 +17,7 @@ reportMissingClients();
 
 let harness: ClientHarness;
 beforeAll(async () => {
-  harness = await ClientHarness.start("clients-groups.test.ts");
+  harness = await ClientHarness.start("clients-groups.long.test.ts");
 });
 afterAll(async () => {
   await harness?.stop();

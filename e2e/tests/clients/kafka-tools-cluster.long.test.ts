@@ -16,7 +16,7 @@ let session: ToolsSession;
 let tools: KafkaTools;
 beforeAll(async () => {
   if (!program.ok) return;
-  session = await ToolsSession.start("kafka-tools-cluster.test.ts", program.classPath);
+  session = await ToolsSession.start("kafka-tools-cluster.long.test.ts", program.classPath);
   ({ tools } = session);
 });
 afterAll(() => session?.stop());

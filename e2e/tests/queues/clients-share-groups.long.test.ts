@@ -86,7 +86,7 @@ const consoleLines = (delivery: number) =>
 
 describeWith(javaProgram("KafkaTools.java"), "share groups", ({ classPath }) => {
   beforeAll(async () => {
-    session = await ToolsSession.start("clients-share-groups.test.ts", classPath);
+    session = await ToolsSession.start("clients-share-groups.long.test.ts", classPath);
   });
   afterAll(() => session?.stop());
 

@@ -1,5 +1,5 @@
 /**
- * Confluent's Python serializers, unmodified. Those for JavaScript are in processes/schema-registry.test.ts; those for
+ * Confluent's Python serializers, unmodified. Those for JavaScript are in tests/schemas/schema-registry.test.ts; those for
  * Java are not in Maven Central.
  */
 import { spawnSync } from "node:child_process";

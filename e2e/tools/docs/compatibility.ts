@@ -34,7 +34,7 @@ function clientVersionTable(): string {
       .map(({ testFile }) => `\`${testFile}\``)
       .join(", "),
   ]);
-  return markdownTable(["Client", "Tests in `e2e/long`"], rows);
+  return markdownTable(["Client", "Tests in `e2e/tests`"], rows);
 }
 
 function clientTable(): string {
@@ -102,7 +102,7 @@ function folderOf(path: string): string {
 /** The source of every test file and test helper, by path. */
 function testSources(): ReadonlyMap<string, string> {
   const isTest = (path: string) =>
-    /\.(?:test|contract)\.ts$/.test(path) || /\/(?:test|processes|fixtures|client-contract)\/[^/]+\.ts$/.test(path);
+    /\.(?:test|contract)\.ts$/.test(path) || /\/(?:test|fixtures|contract)\//.test(relative(ROOT, path));
   const files = [...filesUnder(join(ROOT, "packages")), ...filesUnder(join(ROOT, "e2e"))];
   return new Map(files.filter(isTest).map((path) => [relative(ROOT, path), readFileSync(path, "utf8")]));
 }

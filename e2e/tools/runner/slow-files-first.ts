@@ -26,6 +26,6 @@ export class SlowFilesFirst extends BaseSequencer {
 }
 
 function rankOf({ moduleId }: TestSpecification): number {
-  const index = SLOW_FILES.indexOf(basename(moduleId, ".test.ts"));
+  const index = SLOW_FILES.indexOf(basename(moduleId, ".long.test.ts"));
   return index === -1 ? SLOW_FILES.length : index;
 }

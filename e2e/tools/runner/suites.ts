@@ -18,13 +18,16 @@ export interface Suite {
 const LAST_QUICK_SEED = 56;
 const LAST_LONG_SEED = 196;
 
+const LONG_SPECS = "[.]long[.]spec[.]ts";
+const QUICK_SPECS = "(?<![.]long)[.]spec[.]ts";
+
 const vitest = (args: readonly string[], echo: boolean) =>
   runWithResults("vitest", ["run", "--allowOnly=false", "--reporter=./e2e/runner/vitest-reporter.ts", ...args], echo);
 
 const processTests = (args: readonly string[], echo: boolean) =>
   vitest(["--config", "e2e/vitest.processes.config.ts", ...args], echo);
 
-const browserTests = (directory: string, echo: boolean) =>
+const browserTests = (filePattern: string, echo: boolean) =>
   runWithResults(
     "playwright",
     [
@@ -33,7 +36,7 @@ const browserTests = (directory: string, echo: boolean) =>
       "e2e/playwright.config.ts",
       "--forbid-only",
       "--reporter=./e2e/runner/playwright-reporter.ts",
-      directory,
+      filePattern,
     ],
     echo,
   );
@@ -51,15 +54,14 @@ async function prepareLongTests(echo: boolean): Promise<readonly TestResult[]> {
 async function longTests(echo: boolean): Promise<readonly TestResult[]> {
   const simulated = simulate(LAST_QUICK_SEED + 1, LAST_LONG_SEED);
   // The browser tests need none of the prerequisites.
-  const [ofBrowser, failures] = await Promise.all([browserTests("e2e/long/", echo), prepareLongTests(echo)]);
-  const ofProcesses =
-    failures.length > 0 ? failures : await processTests(["e2e/long/", "e2e/references/native/"], echo);
+  const [ofBrowser, failures] = await Promise.all([browserTests(LONG_SPECS, echo), prepareLongTests(echo)]);
+  const ofProcesses = failures.length > 0 ? failures : await processTests([".long.test.ts"], echo);
   return [...ofBrowser, ...ofProcesses, ...(await simulated)];
 }
 
 async function nativeTests(echo: boolean): Promise<readonly TestResult[]> {
   const failures = await prepareLongTests(echo);
-  return failures.length > 0 ? failures : processTests(["e2e/references/native/"], echo);
+  return failures.length > 0 ? failures : processTests(["librdkafka-suite"], echo);
 }
 
 export const SUITES: ReadonlyMap<string, Suite> = new Map(
@@ -79,12 +81,12 @@ export const SUITES: ReadonlyMap<string, Suite> = new Map(
     processes: {
       description: "real clusters with JavaScript clients",
       isDefault: true,
-      run: (echo) => processTests(["e2e/processes/"], echo),
+      run: (echo) => processTests(["--exclude", "**/*.long.test.ts"], echo),
     },
     browser: {
       description: "the console in Chromium",
       isDefault: true,
-      run: (echo) => browserTests("e2e/browser/", echo),
+      run: (echo) => browserTests(QUICK_SPECS, echo),
     },
     long: {
       description: "Apache Kafka, clients in other languages, connector servers, longer fault runs; includes native",
