@@ -4,7 +4,9 @@ import { findChromiumForTests } from "./tools/chromium.ts";
 const browser = await findChromiumForTests();
 if (process.env["TEST_WORKER_INDEX"] === undefined) console.log(`browser tests use ${browser.origin} Chromium`);
 
-/** Only these get one retry, which the summary reports. A test that can notice a lost or duplicated record gets none. */
+/**
+ * Only these get one retry, which the summary reports. A test that can notice a lost or duplicated record gets none.
+ */
 const WITHOUT_RECORD_CHECKS =
   /\/(?:accessibility|clients|clusters|gateway|limits|past|silence|traffic)\.long\.spec\.ts$/;
 

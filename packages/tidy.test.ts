@@ -79,7 +79,8 @@ const moduleOf = (path: string) =>
 
 /**
  * Deterministic code: it uses no Node API, clock, timer, promise or unseeded randomness. The folders in
- * `tsconfig.pure.json` also compile without Node's types. A nested module, such as the broker's listener, is not included.
+ * `tsconfig.pure.json` also compile without Node's types. A nested module, such as the broker's listener, is not
+ * included.
  */
 const MACHINES = [
   ...(JSON.parse(readFileSync(join(ROOT, "tsconfig.pure.json"), "utf8")) as { include: string[] }).include,
@@ -298,6 +299,19 @@ describe("tidy", () => {
   test("no handwritten file is longer than 500 lines", () => {
     const long = sources.filter((path) => !isGenerated(path) && text(path).split("\n").length > 500);
     expect(long).toEqual([]);
+  });
+
+  // The formatter wraps code, except literals, but it never wraps a comment.
+  test("comments end within 120 columns", () => {
+    const isWideComment = (line: string) => line.length > 120 && /^\s*(?:\/\/|\{?\/\*|\* )|[;,{)] \/\/ /.test(line);
+    const wide = sources
+      .filter((path) => !isGenerated(path))
+      .flatMap((path) =>
+        text(path)
+          .split("\n")
+          .flatMap((line, index) => (isWideComment(line) ? [`${path}:${index + 1}`] : [])),
+      );
+    expect(wide).toEqual([]);
   });
 
   test("no notes to self are left", () => {

@@ -11,7 +11,9 @@ const PAIRS = 3;
 /** Per cluster. It builds the backlog, and both together outlast the delay before the scrub's first pass. */
 const WARM_UP_SECONDS = 6;
 const MEASURED_SECONDS = 15;
-/** A machine's speed varies from second to second by far more than the scrub costs, so the clusters take short turns. */
+/**
+ * A machine's speed varies from second to second by far more than the scrub costs, so the clusters take short turns.
+ */
 const TURN_SECONDS = 0.4;
 const WRITERS = 8;
 const PARTITIONS = 6;

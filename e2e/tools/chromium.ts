@@ -32,7 +32,10 @@ const ARGS = [
 const UNWANTED =
   /^--(?:single-process|no-zygote|in-process-gpu|disable-web-security|disable-site-isolation|allow-running-insecure|headless)/;
 
-/** Playwright's own Chromium if it is installed, else the system's, else the one inside the npm package @sparticuz/chromium. */
+/**
+ * Playwright's own Chromium if it is installed, else the system's, else the one inside the npm package
+ * @sparticuz/chromium.
+ */
 export async function findChromium(): Promise<ChromiumLaunch> {
   const own = chromium.executablePath();
   if (existsSync(own)) return { executablePath: own, args: ARGS, origin: "Playwright's own" };

@@ -1,4 +1,6 @@
-/** The output of commands that work through files: one updated line on a terminal, and otherwise lines of text or JSON. */
+/**
+ * The output of commands that work through files: one updated line on a terminal, and otherwise lines of text or JSON.
+ */
 import { failCommand } from "./outcome.ts";
 
 const TERMINAL_PROGRESS_MS = 100;

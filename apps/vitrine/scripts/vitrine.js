@@ -1,5 +1,7 @@
 #!/usr/bin/env node
-/** The `vitrine` command of an installation from the git URL. It is committed so that it can explain a missing build. */
+/**
+ * The `vitrine` command of an installation from the git URL. It is committed so that it can explain a missing build.
+ */
 import { existsSync } from "node:fs";
 
 const NOT_BUILT =

@@ -1,4 +1,6 @@
-/** Builds the `dist` directory of the package `vitrine`: programs, library entries, types, console, manual, examples. */
+/**
+ * Builds the `dist` directory of the package `vitrine`: programs, library entries, types, console, manual, examples.
+ */
 import { execFileSync } from "node:child_process";
 import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,6 +1,7 @@
 /**
  * A queue worker process: `node http-worker.ts URLS SETTINGS`. Each request goes to the next URL, so a receipt is used
- * at another process than the one that issued it. It prints the events of `history.ts`, and exits when its input closes.
+ * at another process than the one that issued it. It prints the events of `history.ts`, and exits when its input
+ * closes.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Acknowledgement, AcknowledgeReply, Job, ReceiveReply } from "@vitrine/api";

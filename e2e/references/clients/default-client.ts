@@ -1,8 +1,10 @@
 /**
- * A producer and a group consumer with their library's default settings, in one process: `PROGRAM BOOTSTRAP_SERVERS TOPIC`.
+ * A producer and a group consumer with their library's default settings, in one process: `PROGRAM BOOTSTRAP_SERVERS
+ * TOPIC`.
  *
- * It produces 0, 1, 2, ... until a line arrives on its input, and exits when its input ends. It prints `acknowledged N`, `read N`,
- * `failed REASON` for an error that reaches the application, and `sent COUNT` once the producer has flushed.
+ * It produces 0, 1, 2, ... until a line arrives on its input, and exits when its input ends. It prints `acknowledged
+ * N`, `read N`, `failed REASON` for an error that reaches the application, and `sent COUNT` once the producer has
+ * flushed.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { createInterface } from "node:readline";

@@ -76,7 +76,10 @@ export interface SuiteSource {
   readonly parts: ReadonlyMap<string, readonly string[]>;
 }
 
-/** Everything that needs a broker, in the order of the suite, grouped by scenario. `only`: numbers or names; empty is all. */
+/**
+ * Everything that needs a broker, in the order of the suite, grouped by scenario. `only`: numbers or names; empty is
+ * all.
+ */
 export function planRuns(suite: SuiteSource, only: readonly string[]): readonly SuiteRun[] {
   const isWanted = (number: string, name: string) =>
     only.length === 0 || only.includes(number) || only.includes(name) || only.includes(name.split("/")[0]!);

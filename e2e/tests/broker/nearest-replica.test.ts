@@ -1,4 +1,7 @@
-/** B39: consumers read from the replica in their rack (KIP-392), over real sockets, and go back to the leader when that replica dies. */
+/**
+ * B39: consumers read from the replica in their rack (KIP-392), over real sockets, and go back to the leader when that
+ * replica dies.
+ */
 import { errorFromCode, ZERO_UUID } from "@vitrine/core";
 import { ClientConnection } from "@vitrine/kafka-connections";
 import { ApiKey, newFetchRequest, newFetchRequestFetchPartition, readRecords } from "@vitrine/protocol";

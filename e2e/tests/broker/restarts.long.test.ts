@@ -1,4 +1,7 @@
-/** Producers and consumers with default settings run through restarts of one broker and of the whole cluster: no error, no loss, no hang. */
+/**
+ * Producers and consumers with default settings run through restarts of one broker and of the whole cluster: no error,
+ * no loss, no hang.
+ */
 import { join } from "node:path";
 import { ApiKey, newMetadataRequest } from "@vitrine/protocol";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";

@@ -244,7 +244,8 @@ describeWith(program, "transactions", () => {
     expect(await listed("--transactional-id-pattern", "others.*")).toEqual([]);
     expect(await listed("--duration-filter", "3600000")).toEqual([]);
 
-    // CoordinatorId TransactionalId ProducerId ProducerEpoch TransactionState TransactionTimeoutMs CurrentTransactionStartTimeMs TransactionDurationMs TopicPartitions
+    // CoordinatorId TransactionalId ProducerId ProducerEpoch TransactionState TransactionTimeoutMs
+    // CurrentTransactionStartTimeMs TransactionDurationMs TopicPartitions
     const described = async () => {
       const output = await tools.run("kafka-transactions", ["describe", "--transactional-id", "tools-open"]);
       // The last column is empty once the transaction has no partitions.

@@ -1,7 +1,7 @@
 /**
  * Runs a subset of librdkafka's test suite against three brokers, with one test here for each of its tests. For the
- * full suite and Apache Kafka's results, see `pnpm conformance` and apps/docs/reference/conformance.md. Skipped without a C
- * compiler.
+ * full suite and Apache Kafka's results, see `pnpm conformance` and apps/docs/reference/conformance.md. Skipped without
+ * a C compiler.
  */
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";

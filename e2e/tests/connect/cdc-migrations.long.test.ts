@@ -1,6 +1,6 @@
 /**
- * A table is migrated while it is copied with each converter and `errors.tolerance=all`. The test applies only the fixes
- * that the tasks name, and every copy must then equal the table.
+ * A table is migrated while it is copied with each converter and `errors.tolerance=all`. The test applies only the
+ * fixes that the tasks name, and every copy must then equal the table.
  */
 import { isDeepStrictEqual } from "node:util";
 import { seededRandom } from "@vitrine/core";

@@ -1,4 +1,6 @@
-/** Every connector configuration in the manual runs as printed against real servers. Only addresses and paths change. */
+/**
+ * Every connector configuration in the manual runs as printed against real servers. Only addresses and paths change.
+ */
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { GetObjectCommand, ListObjectsV2Command } from "@aws-sdk/client-s3";
 import { createClient } from "@redis/client";

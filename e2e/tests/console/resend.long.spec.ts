@@ -1,4 +1,7 @@
-/** Records are written and read back by kafkajs and decoded by Confluent's deserializers; only the edit is the console's. */
+/**
+ * Records are written and read back by kafkajs and decoded by Confluent's deserializers; only the edit is the
+ * console's.
+ */
 import { SchemaRegistryClient } from "@confluentinc/schemaregistry/dist/schemaregistry-client.js";
 import { AvroDeserializer } from "@confluentinc/schemaregistry/dist/serde/avro.js";
 import { JsonDeserializer } from "@confluentinc/schemaregistry/dist/serde/json.js";

@@ -1,6 +1,6 @@
 /**
- * Runs the example scripts as the manual describes. Examples with a page are tested in `tests/console/own-page.spec.ts`, and
- * the PostgreSQL example in `tests/package/example-search-table.long.test.ts`.
+ * Runs the example scripts as the manual describes. Examples with a page are tested in
+ * `tests/console/own-page.spec.ts`, and the PostgreSQL example in `tests/package/example-search-table.long.test.ts`.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";

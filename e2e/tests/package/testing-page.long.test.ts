@@ -1,4 +1,7 @@
-/** The examples of "Kafka in your tests" for other languages, as printed, each with its own toolchain and a cluster of its own. */
+/**
+ * The examples of "Kafka in your tests" for other languages, as printed, each with its own toolchain and a cluster of
+ * its own.
+ */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

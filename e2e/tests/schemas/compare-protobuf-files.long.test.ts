@@ -1,4 +1,6 @@
-/** The registry's Protobuf compiler against protoc: the same files are accepted, with the same descriptors (SR50, SR53). */
+/**
+ * The registry's Protobuf compiler against protoc: the same files are accepted, with the same descriptors (SR50, SR53).
+ */
 import { expect, test } from "vitest";
 import { findPython } from "../../references/clients/python.ts";
 import { compareFiles } from "../../references/comparisons/protobuf/compare-files.ts";

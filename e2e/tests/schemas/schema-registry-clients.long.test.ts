@@ -1,6 +1,6 @@
 /**
- * Confluent's Python serializers, unmodified. Those for JavaScript are in tests/schemas/schema-registry.test.ts; those for
- * Java are not in Maven Central.
+ * Confluent's Python serializers, unmodified. Those for JavaScript are in tests/schemas/schema-registry.test.ts; those
+ * for Java are not in Maven Central.
  */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";

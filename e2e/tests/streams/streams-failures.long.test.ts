@@ -1,4 +1,7 @@
-/** Three instances of vitrine/streams, while instances and brokers are killed and frozen. `pnpm streams-failures` runs longer. */
+/**
+ * Three instances of vitrine/streams, while instances and brokers are killed and frozen. `pnpm streams-failures` runs
+ * longer.
+ */
 import { afterAll, beforeAll, expect, onTestFailed, test } from "vitest";
 import { startTarget, type Target } from "../../references/clients/target.ts";
 import { installed } from "../../fixtures/manual/installed.ts";

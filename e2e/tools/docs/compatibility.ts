@@ -1,7 +1,7 @@
 /**
- * Generates the tables of apps/docs/reference/compatibility.md from the advertised versions (protocol), the handlers (broker),
- * the requests that real clients sent (sent-requests.json, recorded by the client tests) and the test sources. `node
- * e2e/tools/docs/compatibility.ts` updates the page, and a test checks that it is current.
+ * Generates the tables of apps/docs/reference/compatibility.md from the advertised versions (protocol), the handlers
+ * (broker), the requests that real clients sent (sent-requests.json, recorded by the client tests) and the test
+ * sources. `node e2e/tools/docs/compatibility.ts` updates the page, and a test checks that it is current.
  */
 import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";

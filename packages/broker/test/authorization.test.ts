@@ -1,4 +1,7 @@
-/** What a principal may do with topics and records. `e2e/tests/security/compare-authorization.long.test.ts` covers the rest. */
+/**
+ * What a principal may do with topics and records. `e2e/tests/security/compare-authorization.long.test.ts` covers the
+ * rest.
+ */
 import { errorFromCode, ZERO_UUID } from "@vitrine/core";
 import {
   ApiKey,

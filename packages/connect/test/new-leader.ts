@@ -3,8 +3,8 @@ import type { Engine } from "@vitrine/kafka-client/engine";
 import { ApiKey, type FetchResponse, type ListOffsetsRequest, type ListOffsetsResponse } from "@vitrine/protocol/types";
 
 /**
- * The same engine behind a leader that was just elected. For its first `responseCount` reads the high watermark is still 0: Fetch shows an empty
- * log without an error, and the latest offset is OFFSET_NOT_AVAILABLE (KIP-207).
+ * The same engine behind a leader that was just elected. For its first `responseCount` reads the high watermark is
+ * still 0: Fetch shows an empty log without an error, and the latest offset is OFFSET_NOT_AVAILABLE (KIP-207).
  */
 export function withNewLeader(engine: Engine, responseCount: number): Engine {
   let left = responseCount;

@@ -18,7 +18,9 @@ export function documentedConfigurations(): Configuration[] {
 const OF_CONNECT =
   /^(?:connector\.class|tasks\.max|topics|topics\.regex|(?:key|value|header)\.converter.*|errors\..*|transforms.*)$/;
 
-/** The connector's own settings of the first configuration in the manual with this class, with others in their place. */
+/**
+ * The connector's own settings of the first configuration in the manual with this class, with others in their place.
+ */
 export function documented(connectorClass: string, others: Configuration = {}): Configuration {
   const found = documentedConfigurations().find((configuration) => configuration["connector.class"] === connectorClass);
   if (found === undefined) throw new Error(`the manual has no configuration for ${connectorClass}`);

@@ -12,7 +12,10 @@ export interface TopicPartition {
   readonly partition: PartitionIndex;
 }
 
-/** A UUID in Kafka's text form: 22 characters of URL-safe base64 without padding. Topic ids, directory ids, incarnation ids. */
+/**
+ * A UUID in Kafka's text form: 22 characters of URL-safe base64 without padding. Topic ids, directory ids, incarnation
+ * ids.
+ */
 export type Uuid = Brand<string, "Uuid">;
 
 /** The UUID of sixteen zero bytes: "none" wherever Kafka sends a UUID. */

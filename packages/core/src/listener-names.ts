@@ -12,7 +12,9 @@ export function isReservedListener(name: string): boolean {
   return name === PEER_LISTENER || name === HTTP_LISTENER || name === INTERNAL_LISTENER;
 }
 
-/** A name in every node certificate. The cluster's own processes send it (SNI) to get that certificate on HTTP ports. */
+/**
+ * A name in every node certificate. The cluster's own processes send it (SNI) to get that certificate on HTTP ports.
+ */
 export const INTERNAL_SERVER_NAME = "node.vitrine.internal";
 
 /** The id under which the gateway observes the metadata log. No node has it. */

@@ -1,4 +1,7 @@
-/** A process that has not caught up with the metadata waits or returns 503; health checks and process control keep working. */
+/**
+ * A process that has not caught up with the metadata waits or returns 503; health checks and process control keep
+ * working.
+ */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { DEFERRED_FRAMES_MAX } from "../src/subscriptions/deferred-frames.ts";
 import { TestSocket, liveServer, type LiveServer, until } from "./live-server.ts";

@@ -1,4 +1,6 @@
-/** The `produce` frame, and the clients that use it. `e2e/fixtures/workloads/resent-frame.ts` resends to real brokers. */
+/**
+ * The `produce` frame, and the clients that use it. `e2e/fixtures/workloads/resent-frame.ts` resends to real brokers.
+ */
 import { PRODUCE_LIMITS } from "@vitrine/api";
 import { connect } from "@vitrine/live-client/browser";
 import { openQueue } from "@vitrine/live-client/queues";

@@ -32,7 +32,9 @@ export function guardTlsPort(server: Server): void {
   });
 }
 
-/** Only browsers are redirected. A program that followed the redirect would keep sending its credentials unencrypted. */
+/**
+ * Only browsers are redirected. A program that followed the redirect would keep sending its credentials unencrypted.
+ */
 function plainResponse(request: string): string {
   const path = /^GET (\/[!-~]*) /.exec(request)?.[1];
   const host = /\r\nhost: *([\w.:[\]-]+)\r\n/i.exec(request)?.[1];

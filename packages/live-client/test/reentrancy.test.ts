@@ -1,4 +1,6 @@
-/** Handlers and status listeners that call back into the client: each subscription is sent once, and `stop` is final. */
+/**
+ * Handlers and status listeners that call back into the client: each subscription is sent once, and `stop` is final.
+ */
 import type { ClientFrame } from "@vitrine/api";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { LiveSocket, type LiveStatus, type OpenTransport, type TransportEvents } from "../src/index.ts";

@@ -44,7 +44,10 @@ export interface ControllerSettings {
 export interface At {
   /** Monotonic milliseconds. */
   readonly nowMs: number;
-  /** The offset the first record of this decision will get: the log end of the metadata log. Becomes the epoch of a broker that registers. */
+  /**
+   * The offset the first record of this decision will get: the log end of the metadata log. Becomes the epoch of a
+   * broker that registers.
+   */
   readonly nextOffset: Offset;
 }
 

@@ -70,7 +70,10 @@ export class Controller {
     return this.#image;
   }
 
-  /** Decides one command. Its records count as applied: they must be appended at `at.nextOffset`, or this controller must be dropped. */
+  /**
+   * Decides one command. Its records count as applied: they must be appended at `at.nextOffset`, or this controller
+   * must be dropped.
+   */
   decide<T extends CommandType>(command: { readonly type: T } & Command<T>, at: At): Decision<ReplyOf<T>> {
     invariant(
       at.nextOffset >= this.#image.offset,

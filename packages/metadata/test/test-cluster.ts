@@ -1,4 +1,7 @@
-/** A controller with a log and a follower, for tests: every decision is also replayed record by record, and both images must be equal. */
+/**
+ * A controller with a log and a follower, for tests: every decision is also replayed record by record, and both images
+ * must be equal.
+ */
 import type { NodeId, Uuid } from "@vitrine/core";
 import { Offset, invariant, randomUuid, seededRandom } from "@vitrine/core";
 import {

@@ -105,8 +105,8 @@ export interface QueueDescribe {
 }
 
 /**
- * On an AlterShareGroupOffsets request: if the group already has offsets for an existing topic, the request succeeds and
- * changes nothing. Concurrent creations of a queue therefore cannot reset it.
+ * On an AlterShareGroupOffsets request: if the group already has offsets for an existing topic, the request succeeds
+ * and changes nothing. Concurrent creations of a queue therefore cannot reset it.
  */
 export interface QueueCreate {
   readonly type: "create";

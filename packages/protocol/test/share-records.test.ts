@@ -1,6 +1,6 @@
 /**
- * The stored and the transmitted form of share groups' records. The vectors were built with Python's struct, from Kafka's
- * schemas and from GC120. The stored format is permanent, so they must never change.
+ * The stored and the transmitted form of share groups' records. The vectors were built with Python's struct, from
+ * Kafka's schemas and from GC120. The stored format is permanent, so they must never change.
  */
 import { uuidFromBytes } from "@vitrine/core";
 import { expect, test } from "vitest";

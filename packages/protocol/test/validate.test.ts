@@ -243,7 +243,10 @@ describe.each(COMPRESSIONS)("a batch in %s", (codec) => {
   });
 });
 
-/** Six records as the Java client 4.3.0 writes them: lz4 in blocks of 64 KiB, snappy in xerial's framing, gzip and zstd as streams. */
+/**
+ * Six records as the Java client 4.3.0 writes them: lz4 in blocks of 64 KiB, snappy in xerial's framing, gzip and zstd
+ * as streams.
+ */
 const FROM_JAVA: readonly (readonly [codec: Compression, base64: string])[] = [
   [
     "gzip",

@@ -1,4 +1,6 @@
-/** Partition leaders of one topic that serve queue requests from memory, with faults that a real cluster cannot time. */
+/**
+ * Partition leaders of one topic that serve queue requests from memory, with faults that a real cluster cannot time.
+ */
 import { errorCode, type ErrorName, Uuid } from "@vitrine/core";
 import type { CallOptions, CallResult, Engine } from "@vitrine/kafka-client/engine";
 import { buildBatch, type Compression, encodeRequest } from "@vitrine/protocol";

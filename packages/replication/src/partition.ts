@@ -266,7 +266,9 @@ export class Partition {
     return endOfEpoch(this.log, epoch);
   }
 
-  /** DeleteRecords at the leader; -1 means the high watermark. Replicas follow with their next fetch (`lowWatermark`). */
+  /**
+   * DeleteRecords at the leader; -1 means the high watermark. Replicas follow with their next fetch (`lowWatermark`).
+   */
   deleteRecordsBefore(offset: number): OffsetResult {
     if (!this.isLeader) return { ok: false, error: "NOT_LEADER_OR_FOLLOWER" };
     const target = offset === -1 ? this.log.highWatermark : offset;

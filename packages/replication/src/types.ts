@@ -87,7 +87,10 @@ export type AppendResult =
       /** acks=all is satisfied once the high watermark is at or above this. */
       readonly requiredOffset: Offset;
       readonly leaderEpoch: number;
-      /** The batch was in the log already (idempotent producer); nothing was appended, the offsets are the original ones. */
+      /**
+       * The batch was in the log already (idempotent producer); nothing was appended, the offsets are the original
+       * ones.
+       */
       readonly duplicate: boolean;
       /** The batch's max timestamp as stored in the log. For a duplicate, that of the original write. */
       readonly maxTimestampMs: number;

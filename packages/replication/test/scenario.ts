@@ -76,7 +76,8 @@ export class Scenario {
     const number = (argument: string, fallback: number) => Number(args.get(argument) ?? fallback);
     const partition = this.#partition;
     switch (name) {
-      // leader=1 epoch=3 version=5 isr=1,2 replicas=1,2,3 min=2 fenced=3 stopping=2 registered=2:205 recovering=1 mine=101
+      // leader=1 epoch=3 version=5 isr=1,2 replicas=1,2,3 min=2 fenced=3 stopping=2 registered=2:205 recovering=1
+      // mine=101
       case "metadata":
         this.#metadata(args);
         return null;
@@ -332,7 +333,10 @@ function checkText(check: FetchCheck): string {
   }
 }
 
-/** `5@3:71,6@3:72`: batches of one record, offset, epoch and value. `corrupt` names the offset of the one that is damaged. */
+/**
+ * `5@3:71,6@3:72`: batches of one record, offset, epoch and value. `corrupt` names the offset of the one that is
+ * damaged.
+ */
 function recordsOf(text: string, corrupt: string | undefined): Uint8Array {
   const batches = text.split(",").map((item) => {
     const [baseOffset, leaderEpoch, value] = item.split(/[@:]/).map(Number);

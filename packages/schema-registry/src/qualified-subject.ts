@@ -1,4 +1,6 @@
-/** Subjects in contexts: `orders-value` is in the default context, `:.staging:orders-value` in the context `.staging`. */
+/**
+ * Subjects in contexts: `orders-value` is in the default context, `:.staging:orders-value` in the context `.staging`.
+ */
 
 export const DEFAULT_CONTEXT = ".";
 /** Settings and modes in this context apply to all contexts. */

@@ -131,7 +131,8 @@ export class SchemaLog {
     const { leader = -1, leaderEpoch = -1 } = topic.partitions[0] ?? {};
     if (leader === -1) return { message: "it has no leader" };
     if (this.#settledEpoch !== leaderEpoch) {
-      // A new leader's high watermark can lag behind what was committed. Only ListOffsets reports that (KIP-207); Fetch shows a shorter log.
+      // A new leader's high watermark can lag behind what was committed. Only ListOffsets reports that (KIP-207); Fetch
+      // shows a shorter log.
       const { error } = await this.#listOffset(topic, LATEST);
       if (error !== "NONE") return { message: error };
       this.#settledEpoch = leaderEpoch;

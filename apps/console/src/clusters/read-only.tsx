@@ -1,4 +1,6 @@
-/** Shows that the cluster is attached with `--read-only`. The server enforces the mode; the console only reflects it. */
+/**
+ * Shows that the cluster is attached with `--read-only`. The server enforces the mode; the console only reflects it.
+ */
 import { Lock } from "lucide-react";
 import { useEffect } from "react";
 import { useStore } from "zustand";

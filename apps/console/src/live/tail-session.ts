@@ -14,7 +14,10 @@ export interface TailRequest {
   readonly from: string;
   /** Longer values are truncated. */
   readonly previewBytes: number;
-  /** History is read by a search, which merges partitions by timestamp. A subscription sends one partition after the other. */
+  /**
+   * History is read by a search, which merges partitions by timestamp. A subscription sends one partition after the
+   * other.
+   */
   readonly isMerged: boolean;
 }
 

@@ -2,7 +2,10 @@ import { parseRecordsFrame } from "@vitrine/live-client";
 import type { TailRecord } from "../live/tail-record.ts";
 import { http } from "./http.ts";
 
-/** Reads records of one partition as NDJSON. Values stay text: the lines are put into a `records` frame and parsed as one. */
+/**
+ * Reads records of one partition as NDJSON. Values stay text: the lines are put into a `records` frame and parsed as
+ * one.
+ */
 export async function readRecords({
   topic,
   partition,

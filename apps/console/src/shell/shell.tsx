@@ -38,7 +38,10 @@ const liveOnlyPages: ReadonlyMap<string, string> = new Map([
   ["security", "users and ACLs"],
 ]);
 
-/** The frame around every page. It holds the subscriptions that the whole console needs: cluster, topics, groups and events. */
+/**
+ * The frame around every page. It holds the subscriptions that the whole console needs: cluster, topics, groups and
+ * events.
+ */
 export function Shell() {
   const isHistorical = useUrlPointInTime() !== null;
   useLiveView("cluster");

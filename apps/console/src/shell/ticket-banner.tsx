@@ -6,7 +6,9 @@ import { Button } from "../ui/button.tsx";
 import { CommandLine } from "../ui/command-line.tsx";
 import { address } from "../url/root.ts";
 
-/** The gateway redirects a ticket that it rejects to this fragment. Read at load, before the router replaces the URL. */
+/**
+ * The gateway redirects a ticket that it rejects to this fragment. Read at load, before the router replaces the URL.
+ */
 const wasRejected = globalThis.location?.hash === "#link-rejected";
 
 /** Explains why the link that was opened did not sign this browser in, and how to get another. */

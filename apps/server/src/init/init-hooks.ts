@@ -18,8 +18,8 @@ export async function createDeclared(state: DeclaredState | null, target: InitTa
 }
 
 /**
- * IN8: the HTTP server's `aroundReset` option. `url` is that server's own address. Resets run one after another.
- * A Connect worker or SQL server does not recover from the loss of its topics, so both are stopped until their next use.
+ * IN8: the HTTP server's `aroundReset` option. `url` is that server's own address. Resets run one after another. A
+ * Connect worker or SQL server does not recover from the loss of its topics, so both are stopped until their next use.
  */
 export function resetHook(
   state: DeclaredState | null,

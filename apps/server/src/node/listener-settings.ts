@@ -18,7 +18,9 @@ export interface ListenerSettings {
   readonly controllerNames: readonly string[];
   /** `inter.broker.listener.name`. */
   readonly interBrokerName: string | null;
-  /** Only Vitrine's own names (CLIENT, PEER, HTTP) are used. That form predates Kafka's rules and is exempt from them. */
+  /**
+   * Only Vitrine's own names (CLIENT, PEER, HTTP) are used. That form predates Kafka's rules and is exempt from them.
+   */
   readonly usesOwnNamesOnly: boolean;
 }
 

@@ -10,7 +10,9 @@ const GATEWAY_PATHS = String.raw`^/(?!$|\?|c/|settings|about|favicon|src/|node_m
 export interface ConsoleServer {
   readonly url: string;
   useCluster(ready: ReadyEvent): void;
-  /** Reports changed files through Vite's watcher. On Linux, `fs.watch` loses a file that an editor saves by renaming. */
+  /**
+   * Reports changed files through Vite's watcher. On Linux, `fs.watch` loses a file that an editor saves by renaming.
+   */
   watch(dirs: readonly string[], onChange: (path: string) => void): void;
   close(): Promise<void>;
 }

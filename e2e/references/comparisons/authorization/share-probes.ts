@@ -14,8 +14,8 @@ function sessionOf(version: number, shareSessionEpoch: number) {
 }
 
 /**
- * The group starts at the latest offset, and no probe writes to partition 1, so nothing is acquired. There is no unknown
- * topic id, because Kafka with an authorizer then fails the whole request with UNKNOWN_SERVER_ERROR.
+ * The group starts at the latest offset, and no probe writes to partition 1, so nothing is acquired. There is no
+ * unknown topic id, because Kafka with an authorizer then fails the whole request with UNKNOWN_SERVER_ERROR.
  */
 function partitionsOf<Partition>({ ids }: ProbeContext, partition: Partition) {
   return TOPICS.map((name) => ({ topicId: ids.get(name)!, partitions: [partition] }));

@@ -1,4 +1,6 @@
-/** Seeded .proto files. Most choices are valid for the file's syntax, a few are not, and some files are then mutated. */
+/**
+ * Seeded .proto files. Most choices are valid for the file's syntax, a few are not, and some files are then mutated.
+ */
 import { type Random, randomBelow, seededRandom } from "@vitrine/core";
 
 const words = (text: string) => text.split(" ");

@@ -19,7 +19,9 @@ function follows({ inputs }: Operator, program: Program, test: Test): boolean {
     .some((id) => test(program.operators[id]!, program));
 }
 
-/** If an operator differs, removes the stores, the internal topics, and what is shown after one whose output differs. */
+/**
+ * If an operator differs, removes the stores, the internal topics, and what is shown after one whose output differs.
+ */
 function eraser(differs: Test, outputDiffers: Test = () => true) {
   return (result: Result, { program }: { readonly program: Program }): Result => {
     if (!program.operators.some((operator) => differs(operator, program))) return result;

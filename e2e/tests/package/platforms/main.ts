@@ -1,4 +1,6 @@
-/** `node e2e/tests/package/platforms/main.ts DIR`: runs the smoke test in a new project that has installed the package. */
+/**
+ * `node e2e/tests/package/platforms/main.ts DIR`: runs the smoke test in a new project that has installed the package.
+ */
 import { resolve } from "node:path";
 import { runCommand } from "../../../tools/run-command.ts";
 import { smokeTest } from "./smoke-test.ts";

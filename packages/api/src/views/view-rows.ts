@@ -203,7 +203,9 @@ function fromMask(mask: number, replicas: readonly number[]): number[] {
   return replicas.filter((_, index) => inMask(mask, index));
 }
 
-/** Whether the replica at `index` is in the mask. Division, because a mask of more than 31 replicas does not fit `>>`. */
+/**
+ * Whether the replica at `index` is in the mask. Division, because a mask of more than 31 replicas does not fit `>>`.
+ */
 export function inMask(mask: number, index: number): boolean {
   return Math.floor(mask / 2 ** index) % 2 === 1;
 }

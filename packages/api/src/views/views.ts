@@ -214,7 +214,9 @@ export interface PartitionFields {
   readonly partition_epoch: number;
   /** The effective min.insync.replicas. */
   readonly min_isr: number;
-  /** Leader epoch that the positions (`log_start` ... `size`) were reported in; behind `epoch` right after an election. */
+  /**
+   * Leader epoch that the positions (`log_start` ... `size`) were reported in; behind `epoch` right after an election.
+   */
   readonly positions_epoch: number;
   readonly topic: string;
 }

@@ -1,4 +1,6 @@
-/** Frames of job queues. Each `receive` and `acknowledge` gets exactly one response with its id, possibly an `error`. */
+/**
+ * Frames of job queues. Each `receive` and `acknowledge` gets exactly one response with its id, possibly an `error`.
+ */
 import Type from "typebox";
 import type { Static } from "typebox";
 import { literals } from "../rest/common.ts";

@@ -2,9 +2,13 @@ import type { NodeId } from "@vitrine/core";
 
 export type QuotaKind = "produce" | "fetch";
 
-/** Tracks how long each broker has throttled each HTTP user. A broker responds at once and the client waits (KIP-219). */
+/**
+ * Tracks how long each broker has throttled each HTTP user. A broker responds at once and the client waits (KIP-219).
+ */
 export class QuotaWaits {
-  /** The end of the throttle time, by quota kind and user, then by broker. Holds only users that were just throttled. */
+  /**
+   * The end of the throttle time, by quota kind and user, then by broker. Holds only users that were just throttled.
+   */
   readonly #untilMs = new Map<string, Map<NodeId, number>>();
 
   record(kind: QuotaKind, user: string, node: NodeId, untilMs: number, nowMs: number): void {

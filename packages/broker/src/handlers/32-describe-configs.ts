@@ -1,4 +1,7 @@
-/** DescribeConfigs, versions 1 to 4: every setting of topics and brokers with value, source and synonyms, from this node's image. */
+/**
+ * DescribeConfigs, versions 1 to 4: every setting of topics and brokers with value, source and synonyms, from this
+ * node's image.
+ */
 import { describeConfigs as describe } from "@vitrine/metadata";
 import type { DescribeConfigsRequest } from "@vitrine/protocol/types";
 import type { Handler } from "../requests/request.ts";

@@ -1,4 +1,6 @@
-/** DescribeClientQuotas, versions 0 and 1: quotas of users and client ids that match a filter, from this node's image. */
+/**
+ * DescribeClientQuotas, versions 0 and 1: quotas of users and client ids that match a filter, from this node's image.
+ */
 import { describeClientQuotas } from "@vitrine/metadata";
 import type { DescribeClientQuotasRequest } from "@vitrine/protocol/types";
 import type { Handler } from "../requests/request.ts";

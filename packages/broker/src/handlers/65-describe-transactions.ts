@@ -1,4 +1,7 @@
-/** DescribeTransactions, version 0: state, producer and partitions of transactional ids, from their coordinators (KIP-664); each has its own error. */
+/**
+ * DescribeTransactions, version 0: state, producer and partitions of transactional ids, from their coordinators
+ * (KIP-664); each has its own error.
+ */
 import { errorCode } from "@vitrine/core";
 import {
   newDescribeTransactionsResponse,

@@ -43,7 +43,8 @@ interface Waiting {
 /** The total size of queued batches at which the listeners stop reading produce requests. */
 const WAITING_BYTES_MAX = 64 * 1024 * 1024;
 /**
- * A small batch can decompress to a large one, so validation within the turn stops at this multiple of `inlineBytesMax`.
+ * A small batch can decompress to a large one, so validation within the turn stops at this multiple of
+ * `inlineBytesMax`.
  */
 const QUICK_RATIO_MAX = 8;
 

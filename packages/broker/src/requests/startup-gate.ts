@@ -14,7 +14,9 @@ import { unwrapForwarded } from "./forwarding.ts";
 import type { BrokerParts } from "./request.ts";
 import { serveRequest } from "./serve-request.ts";
 
-/** Covers a normal start. If the quorum is lost meanwhile, clients should try another broker well before they time out. */
+/**
+ * Covers a normal start. If the quorum is lost meanwhile, clients should try another broker well before they time out.
+ */
 const HOLD_MS = 1_000;
 const HELD_MAX = 10_000;
 
@@ -95,7 +97,8 @@ export class StartupGate implements BrokerPart {
     const { lifecycle, quorum, runtime } = this.#parts;
     const image = this.#parts.image();
     if (lifecycle) {
-      // The heartbeat response can arrive before the record that unfences this broker, and an earlier process may still be listed as unfenced.
+      // The heartbeat response can arrive before the record that unfences this broker, and an earlier process may still
+      // be listed as unfenced.
       const registration = image.brokers.get(runtime.config.nodeId);
       return registration?.epoch === lifecycle.brokerEpoch && !registration.fenced;
     }

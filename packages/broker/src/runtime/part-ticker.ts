@@ -38,7 +38,9 @@ export class PartTicker {
     return Math.min(this.#controlDeadlineMs, earliestDeadlineMs(this.#dataPlane));
   }
 
-  /** A write can reach the control plane only through the quorum: as a commit, or as an ISR change on the controller. */
+  /**
+   * A write can reach the control plane only through the quorum: as a commit, or as an ISR change on the controller.
+   */
   #cachedDeadlineMs(): number | null {
     return this.#tickedRevision === this.#quorum.revision ? this.#controlDeadlineMs : null;
   }

@@ -80,7 +80,8 @@ function resolve(image: MetadataImage, groupId: string, node: NodeConfigs): Shar
   const bounded = (name: string) => {
     if (own.has(`vitrine.${name}`)) return Number(text(`vitrine.${name}`));
     const { effective, source } = layer(name)!;
-    // Start-up settings are not checked against their ranges, and the bounds may have changed since a group set its value.
+    // Start-up settings are not checked against their ranges, and the bounds may have changed since a group set its
+    // value.
     const { min, max } =
       source === "DYNAMIC_GROUP" ? brokerBounds(image, name, node) : brokerConfigDef(`group.${name}`)!;
     return Math.max(groupConfigDef(name)!.min ?? 0, min ?? 0, Math.min(max ?? Infinity, Math.trunc(Number(effective))));

@@ -1,4 +1,6 @@
-/** One share partition at its leader, for one leader epoch: its state machine and the state of its I/O (SH10 to SH19). */
+/**
+ * One share partition at its leader, for one leader epoch: its state machine and the state of its I/O (SH10 to SH19).
+ */
 import type { ErrorName } from "@vitrine/core";
 import type { ShareState, ShareStateUpdate } from "@vitrine/protocol/types";
 import type { Partition } from "@vitrine/replication";

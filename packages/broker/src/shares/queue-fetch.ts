@@ -29,7 +29,9 @@ import { emptyRow, WaitingFetch } from "./waiting-fetch.ts";
 
 /** A wait outlives its connection, so its duration is bounded. */
 const WAIT_MAX_MS = 60_000;
-/** With the wait for the state, this stays below the caller's timeout, so that it learns which records it has locked. */
+/**
+ * With the wait for the state, this stays below the caller's timeout, so that it learns which records it has locked.
+ */
 const LOCK_WRITE_WAIT_MS = 2_000;
 
 export function queueFetch(shareRequest: ShareRequest, reply: Reply): void {

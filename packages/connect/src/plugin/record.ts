@@ -60,8 +60,8 @@ export interface ClosedPartition extends TopicPartition {
 export interface TopicOffset extends TopicPartition {
   readonly offset: number;
   /**
-   * In a record's `original`: the id of the topic. A topic that is deleted and recreated starts again at offset 0 with a new
-   * id. Absent where the cluster has no topic ids (Kafka before 2.8).
+   * In a record's `original`: the id of the topic. A topic that is deleted and recreated starts again at offset 0 with
+   * a new id. Absent where the cluster has no topic ids (Kafka before 2.8).
    */
   readonly topicId?: string;
 }

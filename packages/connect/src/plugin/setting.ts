@@ -62,8 +62,8 @@ export type ConfigOf<Defs extends SettingDefs> = {
 
 /**
  * Defines a setting of the original plugin that selects, hides or routes data and is not implemented. Ignoring it would
- * deliver the wrong data, so a configuration that sets it is rejected with `fix`. An empty value is accepted, and so are
- * the `accepted` values, which describe what the plugin does anyway.
+ * deliver the wrong data, so a configuration that sets it is rejected with `fix`. An empty value is accepted, and so
+ * are the `accepted` values, which describe what the plugin does anyway.
  */
 export function unsupportedSetting(fix: string, ...accepted: readonly string[]) {
   const isAccepted = (value: string) => ["", ...accepted].some((one) => one.toLowerCase() === value.toLowerCase());

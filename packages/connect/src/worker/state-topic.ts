@@ -148,7 +148,10 @@ export class StateTopic {
     );
   }
 
-  /** null: not yet. A new leader's high watermark can lag behind what was committed, and a reader would take it for the end (KIP-207). */
+  /**
+   * null: not yet. A new leader's high watermark can lag behind what was committed, and a reader would take it for the
+   * end (KIP-207).
+   */
   async #hasSettledLeaders(): Promise<true | null> {
     const { info } = this;
     if (info === undefined) return true;

@@ -1,6 +1,7 @@
 /**
  * Some forms of the original connectors alter a value: an interval in microseconds, a `timetz` in UTC, a timestamp in
- * milliseconds. The database sources keep these forms and add the exact text in a header, which the sink writes (IO144).
+ * milliseconds. The database sources keep these forms and add the exact text in a header, which the sink writes
+ * (IO144).
  */
 import { crc32 } from "node:zlib";
 import type { ConnectHeader, ConnectRecord, ConnectValue } from "@vitrine/connect/plugin";

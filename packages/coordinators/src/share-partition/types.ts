@@ -111,7 +111,9 @@ export interface SharePartitionMachine {
   acquire(acquisition: Acquisition, now: Now): readonly AcquiredRange[];
   /** A session's acknowledgements, which succeed or fail together. The caller has validated their order and types. */
   acknowledge(memberId: string, batches: readonly AcknowledgementBatch[], now: Now): AcknowledgeError | null;
-  /** `endOffset`: the exclusive end of the deliverable records, because an earlier leader may have granted the lease. */
+  /**
+   * `endOffset`: the exclusive end of the deliverable records, because an earlier leader may have granted the lease.
+   */
   settle(settlement: Settlement, endOffset: number, now: Now): SettleResult;
   /** The member's session has ended. */
   releaseMember(memberId: string, now: Now): void;

@@ -47,7 +47,9 @@ class Encoder {
   readonly #path: (string | number)[] = [];
   readonly #form: InputForm;
   #chooser: BranchChooser | null = null;
-  /** A default is being written: bytes, decimals too, are Latin-1 text, and a union takes the first branch that fits. */
+  /**
+   * A default is being written: bytes, decimals too, are Latin-1 text, and a union takes the first branch that fits.
+   */
   #isDefault = false;
 
   constructor(form: InputForm) {

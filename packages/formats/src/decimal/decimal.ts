@@ -27,7 +27,9 @@ export function parseDecimal(text: string): Decimal | null {
   return { unscaled: BigInt(sign + integer + fraction), scale };
 }
 
-/** Null if the text is not a number, apart from white space around it. It takes linear time, so it needs no size limit. */
+/**
+ * Null if the text is not a number, apart from white space around it. It takes linear time, so it needs no size limit.
+ */
 export function normalizeDecimal(text: string): NormalizedDecimal | null {
   const [, sign, integer = "", fraction = "", power = "0"] = NUMBER.exec(text.trim()) ?? [];
   const all = integer + fraction;

@@ -1,4 +1,7 @@
-/** A process that has not caught up with the cluster metadata waits or returns a retriable error: it never reports that something does not exist. */
+/**
+ * A process that has not caught up with the cluster metadata waits or returns a retriable error: it never reports that
+ * something does not exist.
+ */
 import { kafkaProblem, type ViewSpec } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { untilMetadata } from "@vitrine/kafka-client";

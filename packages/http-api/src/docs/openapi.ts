@@ -64,7 +64,10 @@ function withOptionalBody(value: unknown): unknown {
   return { ...operation, requestBody: { ...(value.requestBody as object), required: false } };
 }
 
-/** OpenAPI 3.1 is JSON Schema 2020-12, where the members of a tuple are `prefixItems`; TypeBox writes them as `items`, as before 2019. */
+/**
+ * OpenAPI 3.1 is JSON Schema 2020-12, where the members of a tuple are `prefixItems`; TypeBox writes them as `items`,
+ * as before 2019.
+ */
 function withoutTupleItems(value: unknown): unknown {
   if (typeof value !== "object" || value === null || !("items" in value) || !Array.isArray(value.items)) return value;
   const { items, additionalItems: _none, ...rest } = { additionalItems: false, ...value };

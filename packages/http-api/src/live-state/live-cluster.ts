@@ -37,7 +37,9 @@ export interface LiveClusterOptions {
   readonly run: string;
   /** The configured nodes. Dedicated controllers are not in the metadata. */
   readonly nodes?: readonly KnownNode[];
-  /** Voters of the metadata quorum. Default: the nodes with the role controller, by configuration or by process control. */
+  /**
+   * Voters of the metadata quorum. Default: the nodes with the role controller, by configuration or by process control.
+   */
   readonly voters?: () => readonly NodeId[];
   /** Stores a day of chart data. Without it, there is no chart history. */
   readonly minutes?: MetricHistory | null;

@@ -1,7 +1,9 @@
 import type { FastifyReply } from "fastify";
 import { revocationOf } from "../access/revocation.ts";
 
-/** Ends HTTP receives early. Unlike a tail's signal, it does not fire after the response, which would cost every job. */
+/**
+ * Ends HTTP receives early. Unlike a tail's signal, it does not fire after the response, which would cost every job.
+ */
 export class ReceiveSignals {
   readonly #closing: AbortSignal;
   readonly #aborts = new Set<() => void>();

@@ -106,7 +106,9 @@ const UNREADABLE = "\ufffd";
 // oxlint-disable-next-line no-control-regex -- that is what it looks for
 const BINARY = /[\0-\x08]/;
 
-/** A filter sees decoded keys and values. The key index knows only the stored bytes, so it cannot find a decoded key. */
+/**
+ * A filter sees decoded keys and values. The key index knows only the stored bytes, so it cannot find a decoded key.
+ */
 async function decodingOf(
   { schemas }: RequestContext,
   topic: string,

@@ -78,8 +78,8 @@ function nodeCallsOf({ secret, tls, nodeTls }: ApiSecurityOptions): NodeCalls {
 }
 
 /**
- * Protects a cluster that is attached beside a secured one. The gateway reaches it with one set of credentials, to which
- * the callers' ACLs do not apply, so only administrators are admitted (HA15).
+ * Protects a cluster that is attached beside a secured one. The gateway reaches it with one set of credentials, to
+ * which the callers' ACLs do not apply, so only administrators are admitted (HA15).
  */
 export function administratorsOnly(own: ApiSecurity): ApiSecurity {
   const admit = (result: Authentication): Authentication => {

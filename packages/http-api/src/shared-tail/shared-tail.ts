@@ -30,7 +30,9 @@ interface Waiting {
 
 /** For each step of a round. After that, its readers use their own consumers. */
 const STEP_TIMEOUT_MS = 2_000;
-/** A process that is busy with many readers would only get busier if they all started consumers, so they wait longer. */
+/**
+ * A process that is busy with many readers would only get busier if they all started consumers, so they wait longer.
+ */
 const STEP_MS_PER_READER = 20;
 const STEP_TIMEOUT_MS_MAX = 15_000;
 

@@ -11,7 +11,9 @@ const TIMEOUT_MS = 2_000;
 const CACHE_TOPICS_MAX = 1_000;
 const CACHE_BYTES_MAX = 32 << 20;
 
-/** All callers share the parsed reports, but each read fetches with the caller's engine, so the broker authorizes it. */
+/**
+ * All callers share the parsed reports, but each read fetches with the caller's engine, so the broker authorizes it.
+ */
 export class StatusReader {
   /** Least recently used first. */
   readonly #histories = new Map<string, ReportHistory>();

@@ -1,6 +1,6 @@
 /**
- * Subscriptions that need metadata, held with their later frames until this process has caught up. An error would end them: clients
- * resubscribe after a reconnect, but not after an error.
+ * Subscriptions that need metadata, held with their later frames until this process has caught up. An error would end
+ * them: clients resubscribe after a reconnect, but not after an error.
  */
 import { type ClientFrame, parseView, type SubId } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";

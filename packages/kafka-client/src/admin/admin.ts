@@ -33,7 +33,9 @@ export class Admin {
     this.engine = engine;
   }
 
-  /** Waits up to five seconds until the metadata, or that of the named topics, shows a change. Returns whether it does. */
+  /**
+   * Waits up to five seconds until the metadata, or that of the named topics, shows a change. Returns whether it does.
+   */
   awaitMetadata(isVisible: () => boolean, names: readonly string[] | null = null) {
     return awaitMetadata(this.engine, isVisible, names);
   }
@@ -134,7 +136,10 @@ export class Admin {
     return logs.deleteRecords(this.engine, partition, offset, options);
   }
 
-  /** Vitrine only. Gives up damaged offsets that have no good copy; with `force`, even if a stopped replica may have one. */
+  /**
+   * Vitrine only. Gives up damaged offsets that have no good copy; with `force`, even if a stopped replica may have
+   * one.
+   */
   acceptLoss(partition: TopicPartition, { force }: { readonly force: boolean }) {
     return logs.acceptLoss(this.engine, partition, force);
   }

@@ -23,7 +23,9 @@ export async function listAtCoordinators<Entry>(
   return { entries: lists.flatMap((part) => part ?? []), unavailable: unavailableCoordinators(engine, topic, failed) };
 }
 
-/** Adds the brokers that are down and have no successor as coordinator: not yet, or because there is no other replica. */
+/**
+ * Adds the brokers that are down and have no successor as coordinator: not yet, or because there is no other replica.
+ */
 export function unavailableCoordinators(
   engine: Pick<Engine, "topic" | "broker">,
   topic: string,

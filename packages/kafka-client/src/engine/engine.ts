@@ -1,6 +1,7 @@
 /**
  * A handle on a cluster, bound to one caller: cached metadata, and one call that sends a Kafka request to a node. It is
- * implemented by `broker/embedded-engine` for a Vitrine node, and by `kafka-client/network-engine` for an attached Apache Kafka cluster.
+ * implemented by `broker/embedded-engine` for a Vitrine node, and by `kafka-client/network-engine` for an attached
+ * Apache Kafka cluster.
  */
 import type { Action, ActionChange, ActionType, NodeId, Offset, Uuid } from "@vitrine/core";
 import type { ApiKeyNumber, RequestOf, ResponseOf } from "@vitrine/protocol/types";

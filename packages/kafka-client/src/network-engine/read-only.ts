@@ -64,9 +64,9 @@ export function isRead(apiKey: number, apiVersion: number, body: unknown): boole
 }
 
 /**
- * FindCoordinator makes a broker create `__consumer_offsets` or `__transaction_state`. Returns null if the topic exists,
- * so that the request is safe to send. Otherwise returns the response to use instead: without the topic, no group or
- * transaction exists.
+ * FindCoordinator makes a broker create `__consumer_offsets` or `__transaction_state`. Returns null if the topic
+ * exists, so that the request is safe to send. Otherwise returns the response to use instead: without the topic, no
+ * group or transaction exists.
  */
 export async function missingCoordinators(
   engine: Engine,

@@ -19,7 +19,9 @@ export interface IssuedToken {
   readonly lifetimeMs: number;
 }
 
-/** Kafka's `sasl.login.refresh.window.factor`. It is below the share of a session after which connections are replaced. */
+/**
+ * Kafka's `sasl.login.refresh.window.factor`. It is below the share of a session after which connections are replaced.
+ */
 const REFRESH_SHARE = 0.8;
 /** Reconnecting clients must not flood the endpoint. */
 const REQUEST_INTERVAL_MS = 1_000;

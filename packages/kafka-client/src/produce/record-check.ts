@@ -1,7 +1,7 @@
 /**
  * Validates each record against the topic's configuration before it is sent, because a leader rejects the whole batch
- * for one invalid record. Checks that depend on the leader's defaults or clock are left to the leader; `RecordQueue` then
- * resends the valid records.
+ * for one invalid record. Checks that depend on the leader's defaults or clock are left to the leader; `RecordQueue`
+ * then resends the valid records.
  */
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { type Failure, failureOf } from "../failure.ts";

@@ -1,4 +1,6 @@
-/** Drives the `WriteQueue`: chooses between a WebSocket and HTTP, and opens a connection if it has none (WB5 to WB7). */
+/**
+ * Drives the `WriteQueue`: chooses between a WebSocket and HTTP, and opens a connection if it has none (WB5 to WB7).
+ */
 import { httpProblem, type ProduceReply } from "@vitrine/api";
 import type { ProducedRange } from "../browser-types.ts";
 import { LiveConnection, type SubscriptionFrame } from "../live-connection.ts";

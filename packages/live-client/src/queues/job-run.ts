@@ -1,4 +1,6 @@
-/** One delivery in a worker: runs the handler, extends the lock meanwhile, and acknowledges the outcome (WK2 to WK5). */
+/**
+ * One delivery in a worker: runs the handler, extends the lock meanwhile, and acknowledges the outcome (WK2 to WK5).
+ */
 import { type Acknowledgement, type AcknowledgementResult, httpProblem, type Problem } from "@vitrine/api";
 import { Backoff } from "../backoff.ts";
 import { definedFields } from "../defined-fields.ts";

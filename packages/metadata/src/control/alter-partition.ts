@@ -1,4 +1,7 @@
-/** AlterPartition: a leader proposes its new ISR (KIP-497, KIP-841, KIP-903). The order of the checks is part of the protocol. */
+/**
+ * AlterPartition: a leader proposes its new ISR (KIP-497, KIP-841, KIP-903). The order of the checks is part of the
+ * protocol.
+ */
 import type { ErrorName, NodeId } from "@vitrine/core";
 import { errorCode } from "@vitrine/core";
 import { changedPartition } from "../image/apply.ts";

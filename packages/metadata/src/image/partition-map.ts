@@ -98,6 +98,8 @@ export interface PartitionImage {
   readonly leaderRecoveryState: LeaderRecoveryState;
   readonly addingReplicas: readonly NodeId[];
   readonly removingReplicas: readonly NodeId[];
-  /** Brokers that a reassignment has removed, each with its last leader epoch as a replica. Absent if there are none. */
+  /**
+   * Brokers that a reassignment has removed, each with its last leader epoch as a replica. Absent if there are none.
+   */
   readonly formerReplicas?: ReadonlyMap<NodeId, number>;
 }

@@ -15,7 +15,9 @@ export interface CopyCheckpoint {
   readonly pairs: readonly OffsetPair[];
   /** How many records were about to be written after the last pair. */
   readonly pending: number;
-  /** Identifies the pending records, which are one batch. Checkpoints of version 0.1 lack it, and span several batches. */
+  /**
+   * Identifies the pending records, which are one batch. Checkpoints of version 0.1 lack it, and span several batches.
+   */
   readonly batch?: { readonly sourceEnd: number; readonly lastFingerprint: string };
 }
 

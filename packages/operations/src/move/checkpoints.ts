@@ -63,8 +63,8 @@ export class Checkpoints {
   }
 
   /**
-   * If the target rejects the very first checkpoint, the move continues without checkpoints and later runs compare from the first
-   * record. Once a checkpoint exists it must stay accurate, so a failure stops the move.
+   * If the target rejects the very first checkpoint, the move continues without checkpoints and later runs compare from
+   * the first record. Once a checkpoint exists it must stay accurate, so a failure stops the move.
    */
   async write(kind: CheckpointKind, checkpoints: readonly Checkpoint[]): Promise<void> {
     if (this.problem !== null || checkpoints.length === 0) return;

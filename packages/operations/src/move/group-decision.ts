@@ -4,7 +4,9 @@ import type { GroupCheckpoint } from "./checkpoint-format.ts";
 export type GroupDecision =
   /** `checkpoint.offset` is the offset that the group must have. */
   | { readonly kind: "set"; readonly checkpoint: GroupCheckpoint }
-  /** Consumers at the target have reached or passed the source's position. `checkpoint` lets a later run detect a reset. */
+  /**
+   * Consumers at the target have reached or passed the source's position. `checkpoint` lets a later run detect a reset.
+   */
   | { readonly kind: "keep"; readonly checkpoint: GroupCheckpoint | null }
   /** The offset was moved back at the target. Moving it forward again would skip records that were to be replayed. */
   | { readonly kind: "rewound" };

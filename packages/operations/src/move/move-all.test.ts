@@ -278,7 +278,9 @@ describe("checkpoints", () => {
 });
 
 describe("a copy made by version 0.1", () => {
-  /** `checkpoint` is in that version's format: topic IDs, records in flight, and distances between pairs, in base 36. */
+  /**
+   * `checkpoint` is in that version's format: topic IDs, records in flight, and distances between pairs, in base 36.
+   */
   async function earlierCopy(settings: ModelSettings, copied: number, checkpoint: string, copySettings = settings) {
     const both = await setUp(settings, 20);
     const { source, target } = both;

@@ -46,8 +46,8 @@ const HORIZON_MAX_MS = 2 ** 51;
 const writer = new Writer();
 
 /**
- * The record format that `packages/storage/src/log` needs for compaction. Throws ProtocolError (CORRUPT_MESSAGE) if the bytes are
- * not valid records.
+ * The record format that `packages/storage/src/log` needs for compaction. Throws ProtocolError (CORRUPT_MESSAGE) if the
+ * bytes are not valid records.
  */
 export const recordFormat = { open, withoutRecords, meta, digest };
 

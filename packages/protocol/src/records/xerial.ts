@@ -1,6 +1,9 @@
 import { ProtocolError } from "../protocol-error.ts";
 
-/** Framing of snappy blocks by the Java library (xerial): 8 bytes of magic, two versions, then length and block, repeated. */
+/**
+ * Framing of snappy blocks by the Java library (xerial): 8 bytes of magic, two versions, then length and block,
+ * repeated.
+ */
 const MAGIC = Uint8Array.of(0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0x00);
 const HEADER_BYTES = 16;
 const BLOCK_BYTES = 32 * 1024;

@@ -1,7 +1,7 @@
 /**
- * Returns dead jobs to their queue. Progress is stored after the jobs have returned, so a crash repeats at most one batch
- * and loses nothing. A lock keeps concurrent calls from returning the same jobs. A transaction would not: its aborted
- * records reach queues that read uncommitted ones.
+ * Returns dead jobs to their queue. Progress is stored after the jobs have returned, so a crash repeats at most one
+ * batch and loses nothing. A lock keeps concurrent calls from returning the same jobs. A transaction would not: its
+ * aborted records reach queues that read uncommitted ones.
  */
 import type { Problem, RedriveReply } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";

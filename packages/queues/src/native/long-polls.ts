@@ -1,4 +1,6 @@
-/** The receives that wait for jobs of one queue. They share one wait request per leader, and are served in order (QU9). */
+/**
+ * The receives that wait for jobs of one queue. They share one wait request per leader, and are served in order (QU9).
+ */
 import type { NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { Backoff } from "@vitrine/kafka-client";

@@ -1,4 +1,6 @@
-/** Describes a request's changes for the audit log. Schemas, metadata and rules may contain secrets, and are omitted. */
+/**
+ * Describes a request's changes for the audit log. Schemas, metadata and rules may contain secrets, and are omitted.
+ */
 import { type ActionChange, objectOf, ownValue } from "@vitrine/core";
 import { RegistryError } from "../registry-error.ts";
 import type { RegistryRecord } from "../state/decision.ts";

@@ -11,7 +11,9 @@ export function aclError({ resourceType, resourceName, principal }: Acl): string
   return null;
 }
 
-/** Like `aclError`, but also finds ACLs that Kafka would store although they do not do what their author means (AC15). */
+/**
+ * Like `aclError`, but also finds ACLs that Kafka would store although they do not do what their author means (AC15).
+ */
 export function aclMistake(acl: Acl): string | null {
   const { resourceType, resourceName, patternType, principal, operation, host } = acl;
   const error = aclError(acl);

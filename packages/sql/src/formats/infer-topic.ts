@@ -115,7 +115,9 @@ function guessValue(samples: readonly Sample[]): Guess {
   return single("JSON", inferJsonType(values), false);
 }
 
-/** `records` are in the order of their offsets. Throws a `SqlError` if it needs the registry and that is unavailable. */
+/**
+ * `records` are in the order of their offsets. Throws a `SqlError` if it needs the registry and that is unavailable.
+ */
 export async function inferLayout(
   topic: string,
   records: readonly SampleRecord[],

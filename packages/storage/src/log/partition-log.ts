@@ -17,7 +17,10 @@ import type { AbortedTransaction, Batch, OffsetRange } from "./types.ts";
 /** The sequence number of a write batch; 0 = none has been submitted yet. */
 export type Ticket = Brand<number, "Ticket">;
 
-/** Names a log on this node: `<topicId>-<partition>`, or METADATA_LOG. Files and rows are keyed by it, never by topic name. */
+/**
+ * Names a log on this node: `<topicId>-<partition>`, or METADATA_LOG. Files and rows are keyed by it, never by topic
+ * name.
+ */
 export type LogKey = Brand<string, "LogKey">;
 
 /** The key of the metadata log, which raft owns; it lives in a file of its own and is committed before data. */
@@ -51,7 +54,9 @@ export type TailRead =
   | { readonly kind: "out-of-range"; readonly logStartOffset: Offset; readonly logEndOffset: Offset };
 
 export interface ReadSpec {
-  /** The first batch returned is the one that contains this offset (or the next one after it, where offsets have holes). */
+  /**
+   * The first batch returned is the one that contains this offset (or the next one after it, where offsets have holes).
+   */
   readonly from: Offset;
   /** Exclusive: a batch is returned only if its lastOffset is below this. */
   readonly upTo: Offset;
@@ -77,7 +82,10 @@ export interface PartitionLog {
   readonly logStartOffset: Offset;
   /** Exclusive: the offset of the next record. */
   readonly logEndOffset: Offset;
-  /** Everything in [logStartOffset, durableEndOffset) is on this node's disk. Moved by `committed` events only, matched by ticket (T7). */
+  /**
+   * Everything in [logStartOffset, durableEndOffset) is on this node's disk. Moved by `committed` events only, matched
+   * by ticket (T7).
+   */
   readonly durableEndOffset: Offset;
   readonly highWatermark: Offset;
   /**

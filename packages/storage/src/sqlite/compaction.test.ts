@@ -1,6 +1,6 @@
 /**
- * Compaction on real files: the cleaner thread reads and the storage thread installs the result. packages/storage/src/log tests
- * which records survive.
+ * Compaction on real files: the cleaner thread reads and the storage thread installs the result.
+ * packages/storage/src/log tests which records survive.
  */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";

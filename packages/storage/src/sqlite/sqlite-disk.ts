@@ -1,4 +1,7 @@
-/** The broker-thread side of the SQLite LogDisk (packages/storage/src/log). It posts write batches, plans reads and never blocks. */
+/**
+ * The broker-thread side of the SQLite LogDisk (packages/storage/src/log). It posts write batches, plans reads and
+ * never blocks.
+ */
 import { mkdirSync } from "node:fs";
 import { Worker } from "node:worker_threads";
 import { type Logger, type Uuid } from "@vitrine/core";

@@ -1,6 +1,6 @@
 /**
- * Entry point of the storage thread. It writes the data files: the staged entries in the ring, and the write batches that
- * it receives directly.
+ * Entry point of the storage thread. It writes the data files: the staged entries in the ring, and the write batches
+ * that it receives directly.
  */
 import { parentPort, workerData } from "node:worker_threads";
 import { BackupPause } from "./backup/backup-pause.ts";

@@ -41,8 +41,8 @@ export function removeDir(dir: string): void {
 }
 
 /**
- * Maintenance, key indexing and idle checkpoints change the files at unpredictable times. A test enables them by setting
- * `maintenanceIntervalMs`.
+ * Maintenance, key indexing and idle checkpoints change the files at unpredictable times. A test enables them by
+ * setting `maintenanceIntervalMs`.
  */
 const NO_TIMED_WORK = { maintenanceIntervalMs: 3_600_000, idleMs: 3_600_000 };
 

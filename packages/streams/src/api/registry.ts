@@ -1,6 +1,8 @@
 /** The options of `serdes.avro`, `serdes.protobuf` and `serdes.jsonSchema`. */
 
-/** A schema that another one uses: a version in the registry, or a text to register under `subject` (default: `name`). */
+/**
+ * A schema that another one uses: a version in the registry, or a text to register under `subject` (default: `name`).
+ */
 export type SchemaReference =
   | { readonly name: string; readonly subject: string; readonly version: number }
   | {

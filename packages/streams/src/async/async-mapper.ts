@@ -4,7 +4,9 @@ import type { AsyncOptions } from "../api/options.ts";
 import type { StreamRecord } from "../api/record.ts";
 import type { BuiltInProcessor, Operator } from "../core/operator.ts";
 
-/** Calls may run this many times `concurrency` ahead of the oldest one, so that one slow call does not idle the rest. */
+/**
+ * Calls may run this many times `concurrency` ahead of the oldest one, so that one slow call does not idle the rest.
+ */
 const WINDOW_FACTOR = 4;
 /** A synchronous burst from upstream cannot be paused, so it is queued, up to this many records. */
 const MAX_BACKLOG = 1_000_000;

@@ -30,7 +30,9 @@ export function deadLetterOf(
   return { key: rawKey, value: rawValue, timestampMs, headers: [...cursor.headers, ...headers] };
 }
 
-/** Has the record as the operator received it, in JSON. Its timestamp is the present, so retention does not delete it. */
+/**
+ * Has the record as the operator received it, in JSON. Its timestamp is the present, so retention does not delete it.
+ */
 export function lateRecordOf(
   { key, value, timestampMs, headers }: StreamRecord<unknown, unknown>,
   operator: string,

@@ -11,7 +11,9 @@ export interface ByteTable {
   get(key: BinaryString): BinaryString | null;
   /** Null deletes the key. `isUpdate` promises that the key has a row, which makes the write cheaper. */
   put(key: BinaryString, value: BinaryString | null, isUpdate?: boolean): void;
-  /** Up to `limit` rows with `from <= key < to`; null is no upper bound. With `isReverse`, the last ones, descending. */
+  /**
+   * Up to `limit` rows with `from <= key < to`; null is no upper bound. With `isReverse`, the last ones, descending.
+   */
   scan(from: BinaryString, to: BinaryString | null, limit: number, isReverse?: boolean): Row[];
   /** Deletes the rows with `from <= key < to`. */
   deleteRange(from: BinaryString, to: BinaryString): void;

@@ -166,7 +166,9 @@ export class Task {
     return resumed + count;
   }
 
-  /** Runs the wall-clock punctuators that are due, and the idle timeout. Returns whether there is anything to commit. */
+  /**
+   * Runs the wall-clock punctuators that are due, and the idle timeout. Returns whether there is anything to commit.
+   */
   tick(): boolean {
     if (this.#state.deferred.isDeferring) return false;
     const nowMs = this.#state.host.nowMs();

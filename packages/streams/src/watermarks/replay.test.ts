@@ -116,7 +116,9 @@ const TOPOLOGIES: [string, (builder: StreamsBuilder) => { to(topic: string): voi
   ],
 ];
 
-/** In time order. Values are unique, `left` has skewed partitions, and every key ends with records that close windows. */
+/**
+ * In time order. Values are unique, `left` has skewed partitions, and every key ends with records that close windows.
+ */
 function inputsOf(seed: number) {
   const random = seededRandom(seed);
   const below = (end: number) => randomBelow(random, end);

@@ -23,7 +23,9 @@ const KEYWORDS = words(`ADVANCE BEGINNING CASCADE CHANGES CONNECTOR DAYS DELETE 
 const BEFORE_SOURCE = new Set(words("FROM JOIN INTO STREAM TABLE VIEW"));
 const BEFORE_QUERY_ID = new Set(words("TERMINATE PAUSE RESUME"));
 
-/** `text` is the input up to the cursor. Returns the completions and the text that they replace, as readline expects. */
+/**
+ * `text` is the input up to the cursor. Returns the completions and the text that they replace, as readline expects.
+ */
 export function complete(text: string, catalog: Catalog): [string[], string] {
   const last = tokenize(text).at(-2);
   const isAtCursor = last !== undefined && last.at.offset + last.text.length === text.length;

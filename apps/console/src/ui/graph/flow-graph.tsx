@@ -6,8 +6,8 @@ export type FlowNode = GraphShape["nodes"][number] & { readonly content: ReactNo
 export type FlowEdge = GraphShape["edges"][number] & { readonly label: string | null; readonly isActive: boolean };
 
 /**
- * A directed graph that scrolls sideways if it is too wide. Only a change of ids or sizes moves anything. Screen readers
- * get the nodes as a list in the given order, so a node's content must describe its edges.
+ * A directed graph that scrolls sideways if it is too wide. Only a change of ids or sizes moves anything. Screen
+ * readers get the nodes as a list in the given order, so a node's content must describe its edges.
  */
 export function FlowGraph({
   label,

@@ -84,7 +84,8 @@ export function kafkaAuthentication({ logins, ...options }: KafkaAuthenticationO
       return login ? bind(request, result, login, rejections.INVALID_TOKEN) : rejections.INVALID_TOKEN;
     }
     const rejection = result.method === "session" ? rejections.SESSION_ENDED : rejections.WRONG_PASSWORD;
-    // Nothing may be awaited between this check and `loginOf`: another password for the name could replace the caller's.
+    // Nothing may be awaited between this check and `loginOf`: another password for the name could replace the
+    // caller's.
     return result.isValid()
       ? bind(request, result, await accounts.loginOf(result.principal.name), rejection)
       : rejection;

@@ -119,7 +119,9 @@ function haveSameStatement(one: RowStep, other: RowStep): boolean {
   );
 }
 
-/** One PostgreSQL statement cannot upsert a row twice. Earlier versions are dropped only if nothing can observe them. */
+/**
+ * One PostgreSQL statement cannot upsert a row twice. Earlier versions are dropped only if nothing can observe them.
+ */
 function withDistinctKeys(steps: readonly RowStep[]): SqlRow[][] {
   const groups = [new Map<string, SqlRow>()];
   for (const step of steps) {

@@ -1,4 +1,6 @@
-/** What a subject's versions fix for the next one: field numbers, messages, and the forms of earlier releases (IO104). */
+/**
+ * What a subject's versions fix for the next one: field numbers, messages, and the forms of earlier releases (IO104).
+ */
 import { type DescField, type ProtobufSchema, ScalarType } from "@vitrine/formats/codecs";
 import { LOGICAL_NAME, WRAPPER } from "./names.ts";
 

@@ -12,7 +12,9 @@ import type {
 } from "@vitrine/protocol/types";
 import { PageIndex } from "./page-index.ts";
 
-/** A page takes at most this many of an update's ranges, and is reused while its live ranges weigh at most this much. */
+/**
+ * A page takes at most this many of an update's ranges, and is reused while its live ranges weigh at most this much.
+ */
 const PAGE_RANGES = 16;
 /** A range weighs 1, plus 1 for this many characters of its reason. */
 const REASON_LENGTH_PER_RANGE = 32;

@@ -3,7 +3,8 @@ import type { ErrorName } from "@vitrine/core";
 
 /**
  * - `ignore`: the next heartbeat retries.
- * - `join`: immediately. `reset and join`: the member's partitions are lost. `join later`, `find later`: after a backoff.
+ * - `join`: immediately. `reset and join`: the member's partitions are lost. `join later`, `find later`: after a
+ *   backoff.
  * - `rebalance`: revokes what the assignor requires, then joins.
  * - `rediscover`: finds the coordinator while the membership continues.
  * - `end`: the error is not retriable.

@@ -98,7 +98,9 @@ export class HeartbeatProtocol implements MemberProtocol {
     this.#member.send(null, { kind: "consumerLeave", request }, REQUEST_TIMEOUT_MS);
   }
 
-  /** Skips the rest of the heartbeat interval, but not a backoff. If one is in flight, its response sends any changes. */
+  /**
+   * Skips the rest of the heartbeat interval, but not a backoff. If one is in flight, its response sends any changes.
+   */
   #heartbeatEarly(): void {
     if (this.#sent !== null && !this.#member.inFlight.has("state")) this.#sendNext();
   }

@@ -25,7 +25,9 @@ export interface RegistryAddress {
   /** Added to the requests of a statement. */
   readonly headers?: Readonly<Record<string, string>>;
   readonly tls?: { readonly ca: string; readonly servername?: string } | undefined;
-  /** The same as `authorization`, for acting as another principal. Absent if the registry has no ACLs of the cluster. */
+  /**
+   * The same as `authorization`, for acting as another principal. Absent if the registry has no ACLs of the cluster.
+   */
   readonly authorizationFor?: ((principal: Principal) => string) | undefined;
   /** The principals that fetch the records' schemas, in order, and their key in the cache (XF18). */
   readonly readers?: { readonly principals: readonly Principal[]; readonly key: string };
@@ -78,7 +80,10 @@ function sendBlocking(registry: RegistryAddress, request: RegistryRequest): Sche
   }
 }
 
-/** A failed request throws inside the exchange: a `RegistryRejection`, or a `StreamsError` if the registry is unavailable. */
+/**
+ * A failed request throws inside the exchange: a `RegistryRejection`, or a `StreamsError` if the registry is
+ * unavailable.
+ */
 export function runBlocking<Result>(registry: RegistryAddress, exchange: Exchange<Result>): Result {
   return runExchangeSync(exchange, (request) => sendBlocking(registry, request));
 }

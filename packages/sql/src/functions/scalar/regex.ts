@@ -1,4 +1,6 @@
-/** Java's regular expressions on RE2, which matches in linear time and therefore has no lookaround or backreferences. */
+/**
+ * Java's regular expressions on RE2, which matches in linear time and therefore has no lookaround or backreferences.
+ */
 import { errorMessageOf, portableSyntax } from "@vitrine/core";
 import { type Matcher, RE2JS } from "re2js";
 import { ValueError } from "../../language/errors.ts";

@@ -18,8 +18,8 @@ export function isUnexpired(indexedMs: number, sinceMs: number): boolean {
 }
 
 /**
- * The result of `findTimeRetentionOffset` for batches in log order: the offset of the first unexpired batch, or null if that is the first
- * batch.
+ * The result of `findTimeRetentionOffset` for batches in log order: the offset of the first unexpired batch, or null if
+ * that is the first batch.
  */
 export function firstUnexpiredOffset(batches: readonly Batch[], sinceMs: number): Batch["meta"]["baseOffset"] | null {
   const at = batches.findIndex(({ meta }) => isUnexpired(meta.maxTimestampMs, sinceMs));

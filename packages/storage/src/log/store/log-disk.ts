@@ -1,7 +1,7 @@
 /**
- * The storage backend of a node's logs. It accepts write batches in order, reports their commits, and reads batches that
- * are no longer in memory. There are in-memory and SQLite implementations. QueuedStore (store/queued-store.ts) builds a
- * LogStore on either, so the broker runs the same code on both.
+ * The storage backend of a node's logs. It accepts write batches in order, reports their commits, and reads batches
+ * that are no longer in memory. There are in-memory and SQLite implementations. QueuedStore (store/queued-store.ts)
+ * builds a LogStore on either, so the broker runs the same code on both.
  */
 import type { Uuid } from "@vitrine/core";
 import type { CleanRequest } from "../compaction/cleaning-run.ts";

@@ -61,8 +61,8 @@ export class DirectorySnapshot {
   }
 
   /**
-   * Captures the directory, replacing an earlier capture. The result is consistent only if `isCurrent` is true afterwards.
-   * The durable marker is part of the snapshot, so that the copy detects missing files and lost commits.
+   * Captures the directory, replacing an earlier capture. The result is consistent only if `isCurrent` is true
+   * afterwards. The durable marker is part of the snapshot, so that the copy detects missing files and lost commits.
    */
   capture({ isRunning }: { readonly isRunning: boolean }): void {
     this.#releaseOthers();

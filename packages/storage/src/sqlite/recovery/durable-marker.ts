@@ -1,8 +1,8 @@
 /**
- * Records the commit count of each data file and of staging.db outside its WAL, because SQLite silently drops commits if a WAL is truncated,
- * corrupted or deleted. The marker has one fixed-width line per file. It is written to the page cache after every
- * commit and synced with the checkpoint. It can only lag behind the database, so it never reports a false loss. After a
- * power failure it cannot detect the loss of commits made since its last sync.
+ * Records the commit count of each data file and of staging.db outside its WAL, because SQLite silently drops commits
+ * if a WAL is truncated, corrupted or deleted. The marker has one fixed-width line per file. It is written to the page
+ * cache after every commit and synced with the checkpoint. It can only lag behind the database, so it never reports a
+ * false loss. After a power failure it cannot detect the loss of commits made since its last sync.
  */
 import { closeSync, fdatasyncSync, openSync, readFileSync, renameSync, writeSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,6 @@
-/** The broker thread's side of staging: puts write batches into the ring, runs the commit thread and reports commits. */
+/**
+ * The broker thread's side of staging: puts write batches into the ring, runs the commit thread and reports commits.
+ */
 import { Worker } from "node:worker_threads";
 import type { Logger } from "@vitrine/core";
 import type { WriteBatch, LogKey, Ticket } from "@vitrine/storage/log";

@@ -76,7 +76,9 @@ export interface PostedWrites {
   readonly ticket: number;
   readonly bytes: number;
   readonly slabs: readonly SharedArrayBuffer[];
-  /** Slabs allocated since the previous message. Reused slabs create no garbage, so only these call for a collection. */
+  /**
+   * Slabs allocated since the previous message. Reused slabs create no garbage, so only these call for a collection.
+   */
   readonly newSlabBytes?: number;
   /** The log keys that the rows refer to. */
   readonly keys: readonly string[];

@@ -99,8 +99,8 @@ export class Storage {
   }
 
   /**
-   * Commits staged entries and then a group of write batches, and reports it. A failure is reported once, and nothing is
-   * committed after it (T10).
+   * Commits staged entries and then a group of write batches, and reports it. A failure is reported once, and nothing
+   * is committed after it (T10).
    */
   commit(group: readonly PostedWrites[], staged?: StagedEntries): void {
     if (this.#failed) return;

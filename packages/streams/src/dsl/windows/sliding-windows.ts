@@ -1,7 +1,7 @@
 /**
- * Aggregates sliding windows (SW4). A record is added to the windows that contain it, and can create three more: the one
- * that ends at it, the one that starts after it, and the one that starts after the key's previous record. Updates are
- * emitted in Java's order.
+ * Aggregates sliding windows (SW4). A record is added to the windows that contain it, and can create three more: the
+ * one that ends at it, the one that starts after it, and the one that starts after the key's previous record. Updates
+ * are emitted in Java's order.
  */
 import type { SlidingWindows } from "../../api/windows.ts";
 import { type BinaryString, int64At } from "../../serdes/binary-string.ts";

@@ -1,4 +1,6 @@
-/** The group leader's work: turns the members' subscriptions into the task assignor's input, and back (SG20 to SG22). */
+/**
+ * The group leader's work: turns the members' subscriptions into the task assignor's input, and back (SG20 to SG22).
+ */
 import { type CustomAssignment, type CustomMember, partitionId } from "@vitrine/kafka-client/group-member";
 import { type AssignableTask, type AssignorSettings, assignTasks } from "./task-assignor.ts";
 import { changelogsOf, type TaskLayout, type TaskSpec } from "./task-layout.ts";

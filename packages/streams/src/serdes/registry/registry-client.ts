@@ -1,4 +1,6 @@
-/** The serdes' blocking transport for the Schema Registry client. It throws a `RegistryRejection` or a `StreamsError`. */
+/**
+ * The serdes' blocking transport for the Schema Registry client. It throws a `RegistryRejection` or a `StreamsError`.
+ */
 import {
   type Exchange,
   readResponse,

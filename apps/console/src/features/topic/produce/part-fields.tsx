@@ -36,7 +36,10 @@ export function FormatSelect({
   );
 }
 
-/** One line, unless `rows` is given or the text has line breaks, which an input would drop. Typing into a null part makes it text. */
+/**
+ * One line, unless `rows` is given or the text has line breaks, which an input would drop. Typing into a null part
+ * makes it text.
+ */
 export function PartText({
   part,
   onChange,

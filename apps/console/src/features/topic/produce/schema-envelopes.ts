@@ -14,7 +14,10 @@ const parts = [
   { name: "value", asText: "value_text", asBase64: "value_b64" },
 ] as const;
 
-/** Decodes only what encodes to the same bytes, so a line that is not edited is sent unchanged. Other binary data is base64. */
+/**
+ * Decodes only what encodes to the same bytes, so a line that is not edited is sent unchanged. Other binary data is
+ * base64.
+ */
 export async function decodeEnvelopes(topic: string, lines: readonly string[], signal: AbortSignal): Promise<string[]> {
   const envelopes = lines.map((line) => memberSlices(line, 0));
   for (const { name, asText, asBase64 } of parts) {
