@@ -242,6 +242,7 @@ describe("tidy", () => {
       (path) =>
         importsOf(text(path)).includes("better-sqlite3") &&
         !path.startsWith("packages/storage/src/sqlite/") &&
+        !/^packages\/storage\/(?:test|bench)\/sqlite\//.test(path) &&
         !path.startsWith("packages/connectors/src/jdbc/") &&
         !path.startsWith("packages/streams/src/state/") &&
         !path.startsWith("packages/sql/src/views/") &&
@@ -252,10 +253,8 @@ describe("tidy", () => {
   });
 
   test("only the wiring files of http-api name the unscoped cluster and live source", () => {
-    const home = "packages/http-api/src/";
     const naming = (names: RegExp) =>
-      sources
-        .filter((path) => path.startsWith(home) && !isTest(path))
+      sourcesOf("packages/http-api/src")
         .filter((path) =>
           text(path)
             .match(/^import [^;]+;/gm)

@@ -42,6 +42,6 @@ export function describeUserScramCredentials(
   return { throttleTimeMs: 0, errorCode: 0, errorMessage: "", results };
 }
 
-function errorResult(error: ErrorName, message: string): { errorCode: number; errorMessage: string } {
+function errorResult(error: ErrorName, message: string): { errorCode: number; errorMessage: string | null } {
   return { errorCode: errorCode(error), errorMessage: reject(error, message).message };
 }

@@ -1,4 +1,4 @@
-/** Records through the default converters and a chain of transforms. Kafka's own results are compared in e2e/long. */
+/** Records through the default converters and a chain of transforms. Kafka's own results are compared in e2e/tests. */
 import { expect, test } from "vitest";
 import { jsonConverter } from "../converters/json.ts";
 import { type ConnectRecord, DATE, DECIMAL, type SchemaAndValue } from "../plugin/index.ts";

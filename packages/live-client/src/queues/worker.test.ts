@@ -1,4 +1,4 @@
-/** The worker on a virtual clock. The test responds to each request; `e2e/long/queue-worker*` uses real clusters. */
+/** The worker on a virtual clock. The test responds to each request; `e2e/tests/queues` uses real clusters. */
 import { type Acknowledgement, type AcknowledgementResult, httpProblem } from "@vitrine/api";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { noResponse, ProblemError } from "../problem-error.ts";

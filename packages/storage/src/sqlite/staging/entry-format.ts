@@ -1,5 +1,5 @@
 /**
- * The encoding of a staged write batch, an *entry*. The same bytes pass through the ring and are stored in staging.db, so
+ * Encodes a staged write batch, an *entry*. The same bytes pass through the ring and are stored in staging.db, so
  * this is a storage format: existing codes and layouts must not change.
  *
  *   entry:   u32 length, f64 sequence, f64 indexed sequence, operations, END; zero-padded to a multiple of 4 bytes
