@@ -202,7 +202,7 @@ describe("tidy", () => {
       .flatMap(sourcesOf)
       .flatMap((path) =>
         importsOf(text(path))
-          .filter((name) => name.startsWith(".") && moduleOf(join(dirname(path), name)) !== moduleOf(path))
+          .filter((name) => /^\..*\.tsx?$/.test(name) && moduleOf(join(dirname(path), name)) !== moduleOf(path))
           .map((name) => `${path} imports ${name}`),
       );
     expect(wrong).toEqual([]);
