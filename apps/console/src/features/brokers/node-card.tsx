@@ -34,6 +34,8 @@ export const NodeCard = memo(function NodeCard({
 }) {
   const id = useClusterId();
   const row = useRow("cluster", nodeKey);
+  const seesCluster = useDenial(DESCRIBE_CLUSTER) === null;
+  const isHistorical = usePointInTime() !== null;
   const ref = useRef<HTMLElement>(null);
   useEffect(() => {
     if (focused) ref.current?.scrollIntoView({ block: "center" });
@@ -43,8 +45,6 @@ export const NodeCard = memo(function NodeCard({
   const isBroker = node.roles.includes("broker");
   const name = `${isBroker ? "broker" : "controller"}-${node.id}`;
   const gone = node.state === "down" || node.state === "stopped";
-  const seesCluster = useDenial(DESCRIBE_CLUSTER) === null;
-  const isHistorical = usePointInTime() !== null;
   return (
     <article
       ref={ref}
