@@ -8,7 +8,7 @@ export function matcher(patterns: readonly string[]): (name: string) => boolean 
 }
 
 /** The error of the first invalid pattern in a comma-separated list, or null. */
-export function patternsFault(list: string): string | null {
+export function patternsError(list: string): string | null {
   const errors = list.split(",").map((pattern) => javaPatternError(pattern.trim()));
   return errors.find((error) => error !== null) ?? null;
 }

@@ -297,9 +297,9 @@ function agreed<Read extends { readonly schema: SchemaOfValue }>(
   attempts: readonly Attempt<Read>[],
 ): Read | Unreadable | null {
   const reads = attempts.filter((one): one is Read => !("fault" in one));
-  const faults = attempts.filter((one) => "fault" in one) as readonly Attempt<never>[];
-  const fault = faults.find(({ isUnchecked }) => isUnchecked) ?? (reads.length === 0 ? faults[0] : undefined);
-  if (fault !== undefined) return { fault: fault.fault, ...(fault.isUnfinished && { isUnfinished: true }) };
+  const failures = attempts.filter((one) => "fault" in one) as readonly Attempt<never>[];
+  const failure = failures.find(({ isUnchecked }) => isUnchecked) ?? (reads.length === 0 ? failures[0] : undefined);
+  if (failure !== undefined) return { fault: failure.fault, ...(failure.isUnfinished && { isUnfinished: true }) };
   const [first = null, second] = reads;
   if (first === null || second === undefined) return first;
   const contentOf = (read: Read) => JSON.stringify({ ...read, schema: read.schema.name });

@@ -29,8 +29,8 @@ export interface Configure {
 }
 
 export function configure(table: ConnectorTable, { name, config, mustBeNew, initialState }: Configure): Decision {
-  const fault = nameError(name);
-  if (fault !== null) return commandFailure("invalid", fault);
+  const error = nameError(name);
+  if (error !== null) return commandFailure("invalid", error);
   if (mustBeNew && table.row(name) !== undefined) return commandFailure("exists", `connector ${name} already exists`);
   const named = config.get("name");
   if (named !== undefined && named !== name)

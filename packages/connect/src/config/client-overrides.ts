@@ -62,7 +62,7 @@ const RULES: readonly Rule[] = [
   },
 ];
 
-export function overrideFaults(settings: Settings, brokers: readonly BrokerAddress[]): SettingFault[] {
+export function overrideErrors(settings: Settings, brokers: readonly BrokerAddress[]): SettingFault[] {
   return [...settings].flatMap(([setting, text]) => {
     const value = text.trim();
     const rule = RULES.find(({ name }) => name.test(setting));

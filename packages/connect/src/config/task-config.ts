@@ -124,7 +124,7 @@ export function sinkGroup(connector: string, settings: Settings): string {
 }
 
 /** A `negate` that would be ignored applies the transform to the wrong records. Running connectors continue. */
-export function negateFaults({ common }: FrameworkConfig, settings: Settings): readonly SettingFault[] {
+export function negateErrors({ common }: FrameworkConfig, settings: Settings): readonly SettingFault[] {
   return common.transforms.flatMap((name) => {
     const setting = `transforms.${name}.negate`;
     const value = settings.get(setting)?.trim().toLowerCase() || "false";
@@ -136,7 +136,7 @@ export function negateFaults({ common }: FrameworkConfig, settings: Settings): r
 }
 
 /** Rejects a sink that consumes its own dead letter queue. Running connectors are not affected. */
-export function deadLetterLoopFaults({ sink, faults }: FrameworkConfig): readonly SettingFault[] {
+export function deadLetterLoopErrors({ sink, faults }: FrameworkConfig): readonly SettingFault[] {
   if (faults.length > 0) return [];
   const setting = "errors.deadletterqueue.topic.name";
   const { topics, "topics.regex": pattern, [setting]: deadLetters } = sink;

@@ -30,10 +30,10 @@ export function validatedSettings(
   faults: readonly SettingFault[],
   unused: readonly SettingFault[],
 ): readonly ValidatedSetting[] {
-  const errors = Map.groupBy(faults, ({ setting }) => setting);
+  const bySetting = Map.groupBy(faults, ({ setting }) => setting);
   const rows = defined.map((definition): ValidatedSetting => {
-    const found = errors.get(definition.name) ?? [];
-    errors.delete(definition.name);
+    const found = bySetting.get(definition.name) ?? [];
+    bySetting.delete(definition.name);
     return {
       definition,
       value: settings.get(definition.name) ?? definition.defaultText,
@@ -41,10 +41,10 @@ export function validatedSettings(
     };
   });
   const reasons = new Map(unused.map(({ setting, message }) => [setting, message]));
-  const others = Array.from(new Set([...errors.keys(), ...reasons.keys()]), (name): ValidatedSetting => ({
+  const others = Array.from(new Set([...bySetting.keys(), ...reasons.keys()]), (name): ValidatedSetting => ({
     definition: { name, type: "string", doc: reasons.get(name) ?? "", required: false, defaultText: null },
     value: settings.get(name) ?? null,
-    errors: (errors.get(name) ?? []).map(({ message }) => message),
+    errors: (bySetting.get(name) ?? []).map(({ message }) => message),
   }));
   return [...rows, ...others];
 }

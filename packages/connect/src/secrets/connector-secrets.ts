@@ -8,7 +8,7 @@ import { HIDDEN, maskValue, redact, secretsIn } from "./find-secrets.ts";
 export interface ConnectorSecrets {
   /** For a response. `config` is the connector's configuration, if `settings` are a task's. */
   mask(settings: Settings, config?: Settings): Settings;
-  /** Replaces masked values by the stored ones. A value that cannot be restored is a fault. */
+  /** Replaces masked values by the stored ones. A value that cannot be restored is an error. */
   restore(given: Settings, stored: Settings | undefined): ResolvedSettings;
   /** Call before a connector or task runs with these settings. */
   remember(connector: string, given: Settings, resolved: Settings): void;

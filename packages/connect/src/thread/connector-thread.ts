@@ -59,8 +59,8 @@ function taskThread({ pipeline }: TaskStart): TaskThread {
 async function plan(name: string, { plugin, settings }: PluginUse, maxTasks: number): Promise<PlannedTasks> {
   const connector = await findPlugin(plugin, "source", "sink");
   const { config, faults } = parseSettings(connector.config, settings);
-  const [fault] = [...faults.values()].flat();
-  if (fault !== undefined) throw new Error(fault);
+  const [error] = [...faults.values()].flat();
+  if (error !== undefined) throw new Error(error);
   let againAfterMs: number | null = null;
   const count = connector.type === "sink" ? maxTasks : 1;
   const tasks: readonly TaskConfig[] =

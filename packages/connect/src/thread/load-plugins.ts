@@ -13,13 +13,13 @@ export async function pluginsOf(module: string | null): Promise<readonly Plugin[
   const { default: exported } = (await import(module)) as { readonly default?: unknown };
   const plugins: readonly unknown[] = Array.isArray(exported) ? exported : [exported];
   for (const plugin of plugins) {
-    const fault = faultOf(plugin);
-    if (fault !== null) throw new Error(`the default export of ${module} is not a plugin: ${fault}`);
+    const error = pluginError(plugin);
+    if (error !== null) throw new Error(`the default export of ${module} is not a plugin: ${error}`);
   }
   return plugins as readonly Plugin[];
 }
 
-function faultOf(plugin: unknown): string | null {
+function pluginError(plugin: unknown): string | null {
   if (typeof plugin !== "object" || plugin === null) return `it is ${plugin === undefined ? "missing" : typeof plugin}`;
   const { type, name, version, config, task, create } = plugin as Partial<Record<string, unknown>>;
   if (!TYPES.has(type)) return `its type is ${JSON.stringify(type)}, not one of ${[...TYPES].join(", ")}`;

@@ -30,7 +30,7 @@ export async function openTransforms(uses: readonly TransformUse[]): Promise<Tra
 
 function checkedConfig(defs: SettingDefs, settings: Settings, of: string) {
   const { config, faults } = parseSettings(defs, settings);
-  const [fault] = [...faults.values()].flat();
-  if (fault !== undefined) throw new Error(`${of}: ${fault}`);
+  const [error] = [...faults.values()].flat();
+  if (error !== undefined) throw new Error(`${of}: ${error}`);
   return config;
 }

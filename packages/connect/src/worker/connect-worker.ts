@@ -245,8 +245,8 @@ export class ConnectWorker {
       (name, kind) => this.catalog.ref(name, kind),
       this.catalog.loadFailures,
     );
-    const [fault] = framework.faults;
-    if (fault !== undefined) throw new Error(fault.message);
+    const [error] = framework.faults;
+    if (error !== undefined) throw new Error(error.message);
     const { version } = plugin;
     const ref = { name: plugin.name, module: plugin.module };
     const spec = { connector, task, type, plugin: ref, version, settings, own, framework } as const;

@@ -17,9 +17,9 @@ import {
 } from "../cluster/commands.ts";
 import type { ConnectorRow, Settings, TargetState } from "../cluster/connector-table.ts";
 import type { UnitStatus } from "../cluster/status-table.ts";
-import { overrideFaults } from "../config/client-overrides.ts";
+import { overrideErrors } from "../config/client-overrides.ts";
 import { resolveSettings } from "../config/config-providers.ts";
-import { defaultsFor, deadLetterLoopFaults, negateFaults, readFramework } from "../config/task-config.ts";
+import { defaultsFor, deadLetterLoopErrors, negateErrors, readFramework } from "../config/task-config.ts";
 import { settingsOf, validatedSettings, type ValidatedSetting } from "../config/validate-config.ts";
 import { unusedSettings } from "../config/unused-settings.ts";
 import type { SettingFault } from "../plugin/connector.ts";
@@ -104,12 +104,12 @@ export class Connectors {
     const validated = await this.validate(config.get("connector.class") ?? "", new Map(config).set("name", name));
     if (!validated.ok) return commandFailure("invalid", validated.message);
     const { settings, warnings } = validated.value;
-    const faults = settings.flatMap(({ errors }) => errors);
+    const messages = settings.flatMap(({ errors }) => errors);
     // Warnings are included because a missing setting may just be misspelt.
-    if (faults.length > 0)
+    if (messages.length > 0)
       return commandFailure(
         "invalid",
-        `the configuration of ${name} is invalid: ${[...faults, ...warnings].join("; ")}`,
+        `the configuration of ${name} is invalid: ${[...messages, ...warnings].join("; ")}`,
       );
     const created = connectors.row(name) === undefined;
     // Another request may have created the connector during validation.
@@ -215,11 +215,11 @@ export class Connectors {
       (name, kind) => catalog.ref(name, kind),
       catalog.loadFailures,
     );
-    const unsupported = overrideFaults(settings, engine.brokers());
-    const faults = [
+    const unsupported = overrideErrors(settings, engine.brokers());
+    const frameworkErrors = [
       ...framework.faults,
-      ...deadLetterLoopFaults(framework),
-      ...negateFaults(framework, settings),
+      ...deadLetterLoopErrors(framework),
+      ...negateErrors(framework, settings),
       ...unsupported,
     ];
     if (settings.get("exactly.once.support") === "required" && config["exactly.once.source.support"] !== "enabled")
@@ -257,7 +257,7 @@ export class Connectors {
     // The path may name the class that the body omits.
     const named = new Map([["connector.class", plugin.name], ...given]);
     const redact = secrets.redactorOf(named, settings);
-    const errors = [...missing, ...faults, ...own].map(({ setting, message }) => ({
+    const errors = [...missing, ...frameworkErrors, ...own].map(({ setting, message }) => ({
       setting,
       message: redact(message),
     }));

@@ -60,7 +60,7 @@ export class SinkConsumer {
   readonly #gone = new Set<string>();
   #interrupt = new AbortController();
   #ended: string | null = null;
-  #fault: string | null = null;
+  #lastError: string | null = null;
 
   constructor(options: SinkConsumerOptions) {
     this.#options = options;
@@ -97,8 +97,8 @@ export class SinkConsumer {
   }
 
   /** Why a partition could not be read at the last attempt, or null. */
-  get fault(): string | null {
-    return this.#fault;
+  get lastError(): string | null {
+    return this.#lastError;
   }
 
   /** Partitions that are being revoked: commit and close them, then call `completeRevocation`. */
@@ -124,7 +124,7 @@ export class SinkConsumer {
   async read(waitMs: number): Promise<ReadRecords | null> {
     const consumer = this.#consumer;
     this.#gone.clear();
-    this.#fault = await this.#start().then(
+    this.#lastError = await this.#start().then(
       () => null,
       (error: unknown) => {
         if (!isTransient(error)) throw error;
@@ -138,7 +138,7 @@ export class SinkConsumer {
       throw error;
     });
     const failure = consumer.assignment().find((status) => status.failure !== null)?.failure;
-    this.#fault = failure?.message ?? this.#fault;
+    this.#lastError = failure?.message ?? this.#lastError;
     if (batches.length === 0 && (failure || signal.aborted)) return null;
     const records: ReadRecord[] = [];
     const topicIds = new Map<string, string>();

@@ -51,7 +51,7 @@ class SinkLoop {
   /** A prefetch that runs while the task processes the last waiting records. */
   #ahead: Promise<ReadRecords | null> | null = null;
   /** Why a partition could not be read, as the status shows it. */
-  #fault: string | null = null;
+  #consumerError: string | null = null;
   #woken = Promise.withResolvers<void>();
 
   constructor(runtime: TaskRuntime) {
@@ -104,11 +104,11 @@ class SinkLoop {
     if (this.#ahead === null) await sleep(this.#readMs + LINGER_MS - performance.now(), this.#runtime.stopping);
     const read = await (this.#ahead ?? this.#read(READ_MS));
     this.#ahead = null;
-    const { fault } = this.#consumer;
+    const { lastError } = this.#consumer;
     const { counters } = this.#runtime;
-    if (fault !== null) counters.lastError = counters.connectionError = fault;
-    else if (counters.connectionError === this.#fault) counters.connectionError = null;
-    this.#fault = fault;
+    if (lastError !== null) counters.lastError = counters.connectionError = lastError;
+    else if (counters.connectionError === this.#consumerError) counters.connectionError = null;
+    this.#consumerError = lastError;
     if (read === null) return false;
     this.#unread = read.lag;
     this.#waiting = read.records;

@@ -35,8 +35,8 @@ class DatagenTask implements SourceTask {
     this.#keySchema = schema.fields!.find(({ field }) => field === keyField)?.schema ?? this.#keySchema;
     this.#task = task;
     this.#partition = { "task.id": task };
-    const [kept] = await offsets([this.#partition]);
-    this.#iteration = Number(kept?.["current.iteration"] ?? 0);
+    const [stored] = await offsets([this.#partition]);
+    this.#iteration = Number(stored?.["current.iteration"] ?? 0);
     this.#nextMs = performance.now();
   }
 

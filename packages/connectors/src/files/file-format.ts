@@ -34,7 +34,7 @@ export class FileFormat {
   readonly #format: FileSourceConfig["format"];
   readonly #csv: CsvSettings;
   readonly #decode: (bytes: Buffer) => FileText;
-  readonly #isBeginning: ((line: string) => boolean) | null;
+  readonly #startsRecord: ((line: string) => boolean) | null;
   readonly #keySchema: Schema | null;
   readonly #valueSchema: Schema | null;
   #generated: { readonly names: string; readonly schema: Schema } | null = null;
@@ -49,14 +49,14 @@ export class FileFormat {
       quote: characterOf(config["csv.quote.char"])!,
     };
     this.#decode = textReader(config["csv.file.charset"] ?? config["file.charset"]);
-    this.#isBeginning = startsRecord;
+    this.#startsRecord = startsRecord;
     const generatedKey = keyFields.length > 0 ? stringSchema(config["schema.generation.key.name"], keyFields) : null;
     this.#keySchema = key ? parseRowSchema(key) : generatedKey;
     this.#valueSchema = value ? parseRowSchema(value) : null;
   }
 
   splitter(position: number, header: Buffer | null): FileSplitter {
-    const startsRecord = this.#isBeginning;
+    const startsRecord = this.#startsRecord;
     if (this.#format !== "csv") {
       const lines = lineSplitter(position);
       return startsRecord ? joinedLines(lines, { startsRecord, bytesMax: this.#config["record.max.bytes"] }) : lines;

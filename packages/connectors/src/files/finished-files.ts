@@ -1,4 +1,4 @@
-/** Moves or deletes a file whose records are all written, as Spool Dir's `cleanup.policy` does (IO19). */
+/** Moves a file whose records are all written, as Spool Dir's `cleanup.policy=MOVE` does (IO19). */
 import { constants, copyFile, link, mkdir, open, unlink } from "node:fs/promises";
 import { basename, join } from "node:path";
 

@@ -99,18 +99,18 @@ const NEEDS = {
   oauth2: ["oauth2.access.token.url", "oauth2.client.id", "oauth2.client.secret"],
 } as const;
 
-export function httpSinkFaults(config: HttpSinkConfig): SettingFault[] {
+export function validateHttpSink(config: HttpSinkConfig): SettingFault[] {
   const type = config["http.authorization.type"] ?? "none";
-  const faults: SettingFault[] = NEEDS[type]
+  const errors: SettingFault[] = NEEDS[type]
     .filter((setting) => config[setting] === null)
     .map((setting) => ({ setting, message: `http.authorization.type=${type} needs ${setting}` }));
-  if (!config["batching.enabled"]) return faults;
+  if (!config["batching.enabled"]) return errors;
   if (config["http.url"].includes("${key}"))
-    faults.push({ setting: "http.url", message: "a batch has several keys: remove ${key} or batching.enabled" });
+    errors.push({ setting: "http.url", message: "a batch has several keys: remove ${key} or batching.enabled" });
   if (config["behavior.on.null.values"] === "delete")
-    faults.push({
+    errors.push({
       setting: "behavior.on.null.values",
       message: "a batch cannot delete a key: remove behavior.on.null.values=delete or batching.enabled",
     });
-  return faults;
+  return errors;
 }

@@ -6,7 +6,7 @@ import { exactBytes, exactValue } from "../exact-bytes.ts";
 import { jsonWithDecimals } from "../numeric-decimals.ts";
 import { fillAddress } from "./address-template.ts";
 import { type HttpResponse, headersOf, httpCall, outcome } from "./http-call.ts";
-import { HTTP_SINK_SETTINGS, type HttpSinkConfig, httpSinkFaults } from "./http-sink-settings.ts";
+import { HTTP_SINK_SETTINGS, type HttpSinkConfig, validateHttpSink } from "./http-sink-settings.ts";
 import { AccessTokens } from "./oauth2.ts";
 import { signedHeaders } from "./webhook-signature.ts";
 
@@ -179,6 +179,6 @@ export const httpSink = defineSink({
   type: "sink",
   doc: "Sends records over HTTP to a webhook or an API.",
   config: HTTP_SINK_SETTINGS,
-  validate: httpSinkFaults,
+  validate: validateHttpSink,
   task: (config) => new HttpSinkTask(config),
 });

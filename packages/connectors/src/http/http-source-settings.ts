@@ -86,7 +86,7 @@ export const HTTP_SOURCE_SETTINGS = {
     type: "string",
     doc: "JSON pointer to an id or a time that increases; without it, all items are written whenever the list changes.",
     default: null,
-    check: (value) => [...namedValues(value).values()].map(checkPointer).find((fault) => fault !== null) ?? null,
+    check: (value) => [...namedValues(value).values()].map(checkPointer).find((error) => error !== null) ?? null,
     importance: "high",
   },
   "http.response.record.timestamp.pointer": {
@@ -196,15 +196,15 @@ function templatesOf(config: HttpSourceConfig): string {
 
 export function validateHttpSource(config: HttpSourceConfig): SettingFault[] {
   const { pointers, initial } = offsetFieldsOf(config);
-  const faults = [...templatesOf(config).matchAll(PLACEHOLDER)].flatMap(([placeholder, name]) => {
+  const errors = [...templatesOf(config).matchAll(PLACEHOLDER)].flatMap(([placeholder, name]) => {
     if (name === undefined || pointers.has(name) || initial.has(name)) return [];
     const message = `${placeholder} has no value; name its field, as in ${name}=/updated_at`;
     return [{ setting: "http.response.record.offset.pointer", message }];
   });
   if (config["http.request.cursor.parameter"] !== null && !config["http.response.next.page.pointer"]?.startsWith("/"))
-    faults.push({
+    errors.push({
       setting: "http.response.next.page.pointer",
       message: "http.request.cursor.parameter requires a JSON pointer to the cursor",
     });
-  return faults;
+  return errors;
 }

@@ -45,7 +45,7 @@ export function isTime({ kind, text }: SortKey): boolean {
 }
 
 /** Why sorting by such a mark would skip items, or null. */
-export function markFault({ kind, text }: SortKey): string | null {
+export function markError({ kind, text }: SortKey): string | null {
   if (kind !== "text") return null;
   if (/^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/i.test(text)) return "a random UUID";
   const isDate =

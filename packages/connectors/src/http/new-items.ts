@@ -4,7 +4,7 @@ import { crc32 } from "node:zlib";
 import type { ConnectValue } from "@vitrine/connect/plugin";
 import { jsonOf } from "@vitrine/connect/plugin";
 import { valueAt } from "./json-pointer.ts";
-import { compareKeys, isTime, type Mark, markFault, type SortKey, sortKeyOf } from "./marks.ts";
+import { compareKeys, isTime, type Mark, markError, type SortKey, sortKeyOf } from "./marks.ts";
 
 /** How far the list was read. */
 export interface ListPosition {
@@ -39,10 +39,10 @@ export function marked(item: ConnectValue, pointer: string): MarkedItem {
       `an item has no string or number at ${pointer} (http.response.record.offset.pointer): ${jsonOf(item).slice(0, 200)}`,
     );
   const key = sortKeyOf(mark);
-  const fault = markFault(key);
-  if (fault === null) return { item, mark, key };
+  const error = markError(key);
+  if (error === null) return { item, mark, key };
   throw new Error(
-    `${JSON.stringify(key.text.slice(0, 100))} at ${pointer} is ${fault}, so new items cannot be told from old ones; set http.response.record.offset.pointer to a field that increases`,
+    `${JSON.stringify(key.text.slice(0, 100))} at ${pointer} is ${error}, so new items cannot be told from old ones; set http.response.record.offset.pointer to a field that increases`,
   );
 }
 

@@ -45,7 +45,7 @@ export class AccessTokens {
     }));
   }
 
-  /** The server has rejected this one. */
+  /** Replaces a token that the server has rejected, unless another partition has already replaced it. */
   renew(rejected: Promise<string>): Promise<string> {
     if (this.#current === rejected) this.#current = null;
     return this.current();

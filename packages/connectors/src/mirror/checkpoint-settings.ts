@@ -1,6 +1,6 @@
 /** The settings of MirrorCheckpointConnector. */
 import type { ConfigOf, SettingDefs } from "@vitrine/connect/plugin";
-import { patternsFault } from "../name-patterns.ts";
+import { patternsError } from "../name-patterns.ts";
 import { CLIENT_SERVERS, clusterSettings, MIRROR_SETTINGS } from "./clusters.ts";
 import { defaultFilter, OLDER_EXCLUDE, TOPIC_FILTER } from "./selection-settings.ts";
 
@@ -14,14 +14,14 @@ export const MIRROR_CHECKPOINT_CONFIG = {
     type: "list",
     doc: "Regular expressions of the consumer groups to replicate.",
     default: [".*"],
-    check: patternsFault,
+    check: patternsError,
     importance: "high",
   },
   "groups.exclude": {
     type: "list",
     doc: "Regular expressions of groups to leave out.",
     default: ["console-consumer-.*", "connect-.*", "__.*"],
-    check: patternsFault,
+    check: patternsError,
   },
   "groups.blacklist": OLDER_EXCLUDE,
   "group.filter.class": defaultFilter("Group"),

@@ -195,21 +195,21 @@ export const CLIENT_SERVERS = {
   },
 } as const satisfies SettingDefs;
 
-export function mirrorFaults(
+export function validateMirror(
   config: MirrorConfig & ConfigOf<typeof CLIENT_SERVERS & ClusterSettings<"source"> & ClusterSettings<"target">>,
 ) {
-  const faults = [...config["CLIENT.bootstrap.servers"]].flatMap(([setting, servers]) => {
+  const errors = [...config["CLIENT.bootstrap.servers"]].flatMap(([setting, servers]) => {
     const own = `${setting.startsWith("source") ? "source" : "target"}.cluster.bootstrap.servers` as const;
     const isSame = servers.some((server) => config[own].includes(server));
     return isSame ? [] : [{ setting, message: `${setting} is not supported; all clients use ${own}` }];
   });
   if (config["replication.policy.separator"] === "" && !namesOf(config).keepsNames)
-    faults.push({
+    errors.push({
       setting: "replication.policy.separator",
       message:
         "replication.policy.separator is empty; to keep the topics' names, set replication.policy.class=IdentityReplicationPolicy",
     });
-  return faults;
+  return errors;
 }
 
 export const BYTES_CONVERTER = "org.apache.kafka.connect.converters.ByteArrayConverter";

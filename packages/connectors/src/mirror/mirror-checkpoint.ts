@@ -4,7 +4,7 @@
  */
 import { defineSource } from "@vitrine/connect/plugin";
 import { MIRROR_CHECKPOINT_CONFIG } from "./checkpoint-settings.ts";
-import { BYTES_CONVERTER, mirrorFaults } from "./clusters.ts";
+import { BYTES_CONVERTER, validateMirror } from "./clusters.ts";
 import { lateSource } from "./late-source.ts";
 
 export const mirrorCheckpoint = defineSource({
@@ -15,7 +15,7 @@ export const mirrorCheckpoint = defineSource({
   doc: "Replicates consumer group offsets from another Kafka cluster, as MirrorMaker does.",
   config: MIRROR_CHECKPOINT_CONFIG,
   converter: BYTES_CONVERTER,
-  validate: (config) => mirrorFaults(config),
+  validate: (config) => validateMirror(config),
   plan: (config) => (config["emit.checkpoints.enabled"] ? [{}] : []),
   task: (config) =>
     lateSource(async () => {

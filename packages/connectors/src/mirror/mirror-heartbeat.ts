@@ -1,5 +1,5 @@
 /**
- * Writes a heartbeat record every second. It is replicated like any other record, so it shows in other clusters that
+ * Writes a heartbeat record periodically. It is replicated like any other record, so it shows in other clusters that
  * replication works, and its latency.
  */
 import { defineSource } from "@vitrine/connect/plugin";

@@ -45,9 +45,9 @@ export class MirrorSourceTask implements SourceTask {
   async start(context: SourceContext): Promise<void> {
     this.#context = context;
     const share = readShare(this.#share);
-    const kept = await context.offsets(share.map((part) => this.#place(part)));
+    const stored = await context.offsets(share.map((part) => this.#sourcePartition(part)));
     for (const [i, { topic, partition }] of share.entries())
-      this.#parts.set(`${topic}:${partition}`, { topic, partition, given: kept[i] ?? null, synced: null });
+      this.#parts.set(`${topic}:${partition}`, { topic, partition, given: stored[i] ?? null, synced: null });
   }
 
   async poll(signal: AbortSignal): Promise<readonly SourceRecord[]> {
@@ -93,7 +93,7 @@ export class MirrorSourceTask implements SourceTask {
     this.#engine?.close();
   }
 
-  #place({ topic, partition }: Pick<SourcePartition, "topic" | "partition">) {
+  #sourcePartition({ topic, partition }: Pick<SourcePartition, "topic" | "partition">) {
     return { cluster: this.#config["source.cluster.alias"], topic, partition };
   }
 
@@ -162,7 +162,7 @@ export class MirrorSourceTask implements SourceTask {
       value: { schema: BYTES, value },
       headers: headers.map((header) => ({ key: header.key, schema: BYTES, value: header.value })),
       timestampMs,
-      sourcePartition: this.#place(part),
+      sourcePartition: this.#sourcePartition(part),
       sourceOffset,
     };
   }
@@ -176,7 +176,7 @@ export class MirrorSourceTask implements SourceTask {
       partition: 0,
       key: { schema: BYTES, value: key },
       value: { schema: BYTES, value },
-      sourcePartition: this.#place(part),
+      sourcePartition: this.#sourcePartition(part),
       // An offset sync does not advance the source offset.
       sourceOffset: part.given!,
     };

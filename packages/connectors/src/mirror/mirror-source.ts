@@ -1,6 +1,6 @@
 /** Replicates topics from another cluster. Each record keeps its partition. */
 import { defineSource } from "@vitrine/connect/plugin";
-import { BYTES_CONVERTER, mirrorFaults } from "./clusters.ts";
+import { BYTES_CONVERTER, validateMirror } from "./clusters.ts";
 import { lateSource } from "./late-source.ts";
 import { MIRROR_SOURCE_CONFIG } from "./source-settings.ts";
 
@@ -12,7 +12,7 @@ export const mirrorSource = defineSource({
   doc: "Copies topics from another Kafka cluster, as MirrorMaker does.",
   config: MIRROR_SOURCE_CONFIG,
   converter: BYTES_CONVERTER,
-  validate: (config) => mirrorFaults(config),
+  validate: (config) => validateMirror(config),
   async plan(config, maxTasks, context) {
     const { planMirror } = await import("./plan-mirror.ts");
     return planMirror(config, maxTasks, context);

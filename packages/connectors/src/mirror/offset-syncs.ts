@@ -4,7 +4,7 @@
  */
 import type { OffsetSync } from "./mirror-records.ts";
 
-/** Pairs of a partition; older ones are thinned out. */
+/** The maximum number of offset syncs retained per partition. Older ones are thinned out. */
 const PAIRS_MAX = 64;
 
 interface Pair {

@@ -8,7 +8,7 @@ import { ensureRemoteTopic } from "./remote-topic.ts";
 import type { MirrorSourceConfig } from "./source-settings.ts";
 import { remoteTopic, topicChooser } from "./topic-names.ts";
 
-/** `orders:0,orders:1`; topics have neither colon nor comma in their names. */
+/** A partition assigned to a task. The task configuration lists them as `orders:0,orders:1`. */
 export interface SharePart {
   readonly topic: string;
   readonly partition: number;

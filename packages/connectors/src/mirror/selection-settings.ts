@@ -1,13 +1,13 @@
 /** The settings that select topics, for the source and the checkpoint connector. */
 import { type ConfigOf, type SettingDefs, unsupportedSetting } from "@vitrine/connect/plugin";
-import { patternsFault } from "../name-patterns.ts";
+import { patternsError } from "../name-patterns.ts";
 
 /** MirrorMaker's older name of an exclude list. If it is given, it replaces the newer one. */
 export const OLDER_EXCLUDE = {
   type: "list",
   doc: "The older name of the exclude list.",
   default: null,
-  check: patternsFault,
+  check: patternsError,
   hidden: true,
 } as const;
 
@@ -19,14 +19,14 @@ export const TOPIC_FILTER = {
     type: "list",
     doc: "Regular expressions of the topics to copy.",
     default: [".*"],
-    check: patternsFault,
+    check: patternsError,
     importance: "high",
   },
   "topics.exclude": {
     type: "list",
     doc: "Regular expressions of topics to leave out.",
     default: [".*[\\-\\.]internal", ".*\\.replica", "__.*"],
-    check: patternsFault,
+    check: patternsError,
   },
   "topics.blacklist": OLDER_EXCLUDE,
   "heartbeats.replication.enabled": {

@@ -1,6 +1,6 @@
 /** The settings of MirrorSourceConnector. */
 import { type ConfigOf, type SettingDefs, unsupportedSetting } from "@vitrine/connect/plugin";
-import { patternsFault } from "../name-patterns.ts";
+import { patternsError } from "../name-patterns.ts";
 import { CLIENT_SERVERS, clusterSettings, CONSUMER_SETTINGS, MIRROR_SETTINGS } from "./clusters.ts";
 import { defaultFilter, OLDER_EXCLUDE, TOPIC_FILTER } from "./selection-settings.ts";
 
@@ -60,7 +60,7 @@ export const MIRROR_SOURCE_CONFIG = {
       "min\\.insync\\.replicas",
       "unclean\\.leader\\.election\\.enable",
     ],
-    check: patternsFault,
+    check: patternsError,
     importance: "low",
   },
   "config.properties.blacklist": OLDER_EXCLUDE,

@@ -9,7 +9,7 @@ export interface MirrorNames {
   readonly keepsNames: boolean;
   /** Between the alias and the name; by default a dot. */
   readonly separator?: string;
-  /** The same in the names of internal topics. */
+  /** The separator in the names of internal topics. */
   readonly internalSeparator?: string;
 }
 

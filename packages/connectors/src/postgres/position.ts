@@ -5,7 +5,7 @@ import { lsnNumber, lsnText } from "./database/lsn.ts";
 export interface LogPosition {
   /** Transactions that committed before it are done. */
   readonly lsn: bigint;
-  /** So are this many changes of the transaction that commits at `lsn`. */
+  /** The number of processed changes of the transaction that commits at `lsn`. */
   readonly change: number;
   /** The system identifier of the database cluster. Offsets of earlier releases have none. */
   readonly system: string | null;

@@ -35,7 +35,7 @@ export class PartitionBuffer {
   #scanned = { count: 0, bytes: 0 };
   /** The last offset of the first batch, where an earlier run has decided it. */
   #lastOffset: number | null = null;
-  /** The offset after the last record that was taken. A retried call brings earlier ones again. */
+  /** The offset after the last accepted record. A retried `put` repeats earlier records. */
   next = 0;
 
   constructor(limits: BatchLimits) {
@@ -55,7 +55,7 @@ export class PartitionBuffer {
     this.#sizeBytes += record.sizeBytes + OVERHEAD_BYTES;
   }
 
-  /** The first batch, or null while it is incomplete. With `early`, it ends with the records that are there. */
+  /** The first batch, or null while it is incomplete. With `early`, an incomplete batch is returned too. */
   batch(early: boolean): readonly Buffered[] | null {
     const records = this.#records;
     const [first] = records;
@@ -83,7 +83,7 @@ export class PartitionBuffer {
     return true;
   }
 
-  /** The first batch is in the store. */
+  /** Removes the first batch once it is stored. */
   remove(count: number): void {
     for (const { sizeBytes } of this.#records.splice(0, count)) this.#sizeBytes -= sizeBytes + OVERHEAD_BYTES;
     this.#scanned = { count: 0, bytes: 0 };

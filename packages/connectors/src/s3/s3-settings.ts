@@ -231,10 +231,10 @@ export type S3Config = ConfigOf<typeof S3_SETTINGS>;
 
 export const projects = (config: S3Config): boolean => /^(?:BACKWARD|FULL)$/i.test(config["schema.compatibility"]);
 
-export function s3Faults(config: S3Config): SettingFault[] {
-  const faults: SettingFault[] = [];
+export function validateS3Sink(config: S3Config): SettingFault[] {
+  const errors: SettingFault[] = [];
   const need = (holds: boolean, setting: keyof S3Config, message: string) => {
-    if (!holds) faults.push({ setting, message });
+    if (!holds) errors.push({ setting, message });
   };
   const { "aws.access.key.id": key, "aws.secret.access.key": secret, "path.format": pattern, locale } = config;
   const missing = key === null ? "aws.access.key.id" : "aws.secret.access.key";
@@ -263,5 +263,5 @@ export function s3Faults(config: S3Config): SettingFault[] {
     const message = `path.format has month or day names, which are not available for the locale ${locale}; use numbers or en`;
     need(!hasNames || /^(?:en|us|$)/i.test(locale), "locale", message);
   }
-  return faults;
+  return errors;
 }

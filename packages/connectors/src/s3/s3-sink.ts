@@ -14,7 +14,7 @@ import { checkPrefix, prefixOf } from "./object-names.ts";
 import { openStore } from "./object-store.ts";
 import { type Buffered, PartitionBuffer } from "./partition-buffer.ts";
 import { type Partitioner, partitionerOf } from "./partitioner.ts";
-import { formatName, S3_SETTINGS, type S3Config, s3Faults } from "./s3-settings.ts";
+import { formatName, S3_SETTINGS, type S3Config, validateS3Sink } from "./s3-settings.ts";
 
 const BATCH_BYTES_MAX = 64 * 1024 * 1024;
 /** The limit across a task's partitions. Beyond it, the largest batch is written early. */
@@ -56,7 +56,10 @@ class S3SinkTask implements SinkTask {
     for (const partition of partitions) this.#buffers.delete(idOf(partition));
   }
 
-  /** The next task of a partition reads again what is not written yet. No task can if the topic was deleted. */
+  /**
+   * Unwritten records are dropped, because the partition's next task rereads them. Those of a deleted topic are written
+   * now.
+   */
   async close(partitions: readonly ClosedPartition[]): Promise<void> {
     for (const partition of partitions) {
       const buffer = this.#buffers.get(idOf(partition));
@@ -119,7 +122,7 @@ class S3SinkTask implements SinkTask {
     return { encoder, row, sizeBytes, original, origin, topic, prefix: this.#prefix, timeMs, period, arrivedMs };
   }
 
-  /** Complete batches, those that have waited long enough, and those that memory has no room for. */
+  /** Writes complete batches, overdue ones, and the largest ones while the memory limit is exceeded. */
   async #write(): Promise<void> {
     const target = this.#target!;
     const waitMs = this.#config["rotate.schedule.interval.ms"];
@@ -146,6 +149,6 @@ export const s3Sink = defineSink({
   type: "sink",
   doc: "Writes records to S3 objects, as lines of JSON, Avro, Parquet or raw bytes.",
   config: S3_SETTINGS,
-  validate: s3Faults,
+  validate: validateS3Sink,
   task: (config) => new S3SinkTask(config),
 });

@@ -238,12 +238,12 @@ test.each(["store.kafka.keys=true", "schema.compatibility=FORWARD", "behavior.on
 );
 
 test("IO4 schema.compatibility=BACKWARD is rejected except with AvroFormat", async () => {
-  const faultsOf = (format: string) => {
+  const errorsOf = (format: string) => {
     const settings = documented("S3Sink", { "format.class": format, "schema.compatibility": "BACKWARD" });
     return s3Sink.validate!(parseSettings(s3Sink.config, new Map(Object.entries(settings))).config);
   };
-  expect(await faultsOf("ParquetFormat")).toMatchObject([{ setting: "schema.compatibility" }]);
-  expect(await faultsOf("AvroFormat")).toEqual([]);
+  expect(await errorsOf("ParquetFormat")).toMatchObject([{ setting: "schema.compatibility" }]);
+  expect(await errorsOf("AvroFormat")).toEqual([]);
 });
 
 test("IO85 an Avro block is a zstandard frame, or raw snappy followed by a CRC-32", async () => {

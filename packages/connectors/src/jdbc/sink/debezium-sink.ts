@@ -2,7 +2,7 @@
 import { defineSink, unsupportedSetting } from "@vitrine/connect/plugin";
 import { parseConnectionUrl } from "../connection-url.ts";
 import { CONNECTION_PASSWORD, CONNECTION_URL, CONNECTION_USER } from "../open-database.ts";
-import { SHARED_SETTINGS, type SinkOptions, UTC_ONLY, keyModeFaults, tableFormatProblem } from "./sink-options.ts";
+import { SHARED_SETTINGS, type SinkOptions, UTC_ONLY, keyModeErrors, tableFormatProblem } from "./sink-options.ts";
 import { JdbcSinkTask, planTasks } from "./sink-task.ts";
 import { placeholderTest } from "./unavailable.ts";
 
@@ -96,10 +96,10 @@ export const debeziumJdbcSink = defineSink({
     "fields.whitelist": confluentSetting("field.include.list"),
   },
   validate(config) {
-    const faults = keyModeFaults(config, config["primary.key.mode"], config["primary.key.fields"], NAMES);
+    const errors = keyModeErrors(config, config["primary.key.mode"], config["primary.key.fields"], NAMES);
     if (config["field.include.list"].length > 0 && config["field.exclude.list"].length > 0)
-      faults.push({ setting: "field.exclude.list", message: "set field.include.list or field.exclude.list, not both" });
-    return faults;
+      errors.push({ setting: "field.exclude.list", message: "set field.include.list or field.exclude.list, not both" });
+    return errors;
   },
   plan: planTasks,
   task(config, own) {

@@ -3,7 +3,7 @@ import type { SettingFault } from "@vitrine/connect/plugin";
 import { defineSink, unsupportedSetting } from "@vitrine/connect/plugin";
 import { parseConnectionUrl } from "../connection-url.ts";
 import { CONNECTION_PASSWORD, CONNECTION_URL, CONNECTION_USER } from "../open-database.ts";
-import { SHARED_SETTINGS, type SinkOptions, UTC_ONLY, keyModeFaults, tableFormatProblem } from "./sink-options.ts";
+import { SHARED_SETTINGS, type SinkOptions, UTC_ONLY, keyModeErrors, tableFormatProblem } from "./sink-options.ts";
 import { JdbcSinkTask, planTasks } from "./sink-task.ts";
 import { placeholderTest } from "./unavailable.ts";
 
@@ -68,10 +68,10 @@ export const jdbcSink = defineSink({
   },
   validate(config) {
     const { "pk.mode": keyMode, "pk.fields": fields } = config;
-    const faults: SettingFault[] = keyModeFaults(config, keyMode, fields, NAMES);
+    const errors: SettingFault[] = keyModeErrors(config, keyMode, fields, NAMES);
     if (keyMode === "record_value" && fields.length === 0)
-      faults.push({ setting: "pk.fields", message: "pk.mode=record_value needs the key's fields in pk.fields" });
-    return faults;
+      errors.push({ setting: "pk.fields", message: "pk.mode=record_value needs the key's fields in pk.fields" });
+    return errors;
   },
   plan: planTasks,
   task(config, own) {

@@ -64,25 +64,25 @@ export function tableFormatProblem(format: string): string | null {
   return unknown === undefined ? null : `${unknown} is not a placeholder; use \${topic} or \${source.table}`;
 }
 
-export function keyModeFaults(
+export function keyModeErrors(
   config: ConfigOf<typeof SHARED_SETTINGS>,
   keyMode: SinkOptions["keyMode"],
   keyFields: readonly string[],
   names: SinkOptions["names"],
 ): SettingFault[] {
-  const faults: SettingFault[] = [];
+  const errors: SettingFault[] = [];
   const { "insert.mode": insertMode, "delete.enabled": deletes } = config;
   if (insertMode !== "insert" && keyMode === "none")
-    faults.push({
+    errors.push({
       setting: names.keyMode,
       message: `insert.mode=${insertMode} needs a key; set ${names.keyMode} to record_key, record_value or kafka`,
     });
   if (deletes && keyMode !== "record_key")
-    faults.push({ setting: "delete.enabled", message: `delete.enabled=true needs ${names.keyMode}=record_key` });
+    errors.push({ setting: "delete.enabled", message: `delete.enabled=true needs ${names.keyMode}=record_key` });
   if (keyMode === "kafka" && keyFields.length !== 0 && keyFields.length !== 3)
-    faults.push({
+    errors.push({
       setting: names.keyFields,
       message: `${names.keyMode}=kafka needs no or three columns, for the topic, partition and offset`,
     });
-  return faults;
+  return errors;
 }

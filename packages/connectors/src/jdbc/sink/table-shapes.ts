@@ -113,7 +113,7 @@ export class TableShapes {
   /** Earlier releases stored a text key whole. In another form, changes would not find their rows (IO44a). */
   async #hasJsonKeys({ sqlName }: Table, columnOf: TargetTable["column"]): Promise<boolean> {
     const { keyMode, keyFields, insertMode, deletes } = this.#options;
-    // A sink that only inserts finds no rows, and may lack the privilege to read them.
+    // A sink that only inserts never looks up rows, and may lack the privilege to read them.
     if (keyMode !== "record_key" || keyFields.length !== 1 || (insertMode === "insert" && deletes !== "apply"))
       return false;
     const column = columnOf(keyFields[0]!);

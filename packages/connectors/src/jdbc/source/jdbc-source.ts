@@ -9,7 +9,7 @@ import { withoutStaleExactValues } from "../exact-values.ts";
 import { type Connection, databaseError, openDatabase } from "../open-database.ts";
 import { typeHeader } from "../type-headers.ts";
 import { type PolledTable, queryTable, selectTables } from "./select-tables.ts";
-import { SOURCE_SETTINGS, type SourceConfig, sourceFaults } from "./source-settings.ts";
+import { SOURCE_SETTINGS, type SourceConfig, validateJdbcSource } from "./source-settings.ts";
 import { type TableState, pollTable } from "./table-poll.ts";
 
 interface Scheduled {
@@ -128,7 +128,7 @@ export const jdbcSource = defineSource({
   type: "source",
   doc: "Polls SQLite or PostgreSQL tables, or a query, for new and changed rows.",
   config: SOURCE_SETTINGS,
-  validate: sourceFaults,
+  validate: validateJdbcSource,
   schemaHeader: typeHeader,
   afterTransforms: withoutStaleExactValues,
   plan(config, maxTasks) {

@@ -1,7 +1,7 @@
 /** The settings of Confluent's JDBC source. */
 import type { ConfigOf, SettingDefs, SettingFault } from "@vitrine/connect/plugin";
 import { unsupportedSetting } from "@vitrine/connect/plugin";
-import { patternsFault } from "../../name-patterns.ts";
+import { patternsError } from "../../name-patterns.ts";
 import { CONNECTION_PASSWORD, CONNECTION_URL, CONNECTION_USER } from "../open-database.ts";
 import { timeZoneProblem } from "../time-zone.ts";
 
@@ -14,7 +14,7 @@ export function mappingEntry(entry: string): { readonly pattern: string; readonl
 
 function mappingProblem(list: string): string | null {
   const patterns = list === "" ? [] : list.split(",").map((entry) => mappingEntry(entry).pattern);
-  return patterns.includes("") ? "each entry must be TABLE_PATTERN:COLUMN" : patternsFault(patterns.join(","));
+  return patterns.includes("") ? "each entry must be TABLE_PATTERN:COLUMN" : patternsError(patterns.join(","));
 }
 
 export const SOURCE_SETTINGS = {
@@ -52,13 +52,13 @@ export const SOURCE_SETTINGS = {
     type: "list",
     doc: "Regular expressions for the tables to read.",
     default: [],
-    check: patternsFault,
+    check: patternsError,
   },
   "table.exclude.list": {
     type: "list",
     doc: "Regular expressions for the tables to leave out.",
     default: [],
-    check: patternsFault,
+    check: patternsError,
   },
   "schema.pattern": { type: "string", doc: "A LIKE pattern for the PostgreSQL schemas to read.", default: null },
   "table.types": {
@@ -157,20 +157,20 @@ export const SOURCE_SETTINGS = {
 
 export type SourceConfig = ConfigOf<typeof SOURCE_SETTINGS>;
 
-export function sourceFaults(config: SourceConfig): SettingFault[] {
-  const faults: SettingFault[] = [];
+export function validateJdbcSource(config: SourceConfig): SettingFault[] {
+  const errors: SettingFault[] = [];
   const hasQuery = config.query !== "";
   const lists = ["table.whitelist", "table.blacklist", "table.include.list", "table.exclude.list"] as const;
   const mappings = ["incrementing.column.mapping", "timestamp.columns.mapping"] as const;
   for (const setting of [...lists, ...mappings])
     if (hasQuery && config[setting].length > 0)
-      faults.push({ setting, message: `${setting} has no effect with query; remove one of them` });
+      errors.push({ setting, message: `${setting} has no effect with query; remove one of them` });
   if (hasQuery && config["topic.prefix"] === "")
-    faults.push({ setting: "topic.prefix", message: "with query, topic.prefix must name the topic" });
+    errors.push({ setting: "topic.prefix", message: "with query, topic.prefix must name the topic" });
   if (hasQuery && config.mode.endsWith("incrementing") && config["incrementing.column.name"] === "")
-    faults.push({ setting: "incrementing.column.name", message: `with query, mode=${config.mode} needs this column` });
+    errors.push({ setting: "incrementing.column.name", message: `with query, mode=${config.mode} needs this column` });
   const timestampColumns = config["timestamp.column.name"].length + config["timestamp.columns.mapping"].length;
   if (config.mode.startsWith("timestamp") && timestampColumns === 0)
-    faults.push({ setting: "timestamp.column.name", message: `mode=${config.mode} needs a timestamp column` });
-  return faults;
+    errors.push({ setting: "timestamp.column.name", message: `mode=${config.mode} needs a timestamp column` });
+  return errors;
 }

@@ -55,7 +55,7 @@ export class RowFormat {
     };
   }
 
-  /** Both rows have the one schema. */
+  /** Converts both rows with the same schema. */
   convert(before: Tuple | null, after: Tuple | null): { schema: Schema; before: Row | null; after: Row | null } {
     try {
       return { schema: this.#schema, before: this.#row(before), after: this.#row(after) };
