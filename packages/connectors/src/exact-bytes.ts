@@ -40,7 +40,7 @@ export function memberOf({ schema, value }: SchemaAndValue, name: string): Schem
 /** Records of a topic share a few schemas. */
 const FIELD_SCHEMAS = new WeakMap<Schema, ReadonlyMap<string, Schema>>();
 
-function fieldSchemas(struct: Schema): ReadonlyMap<string, Schema> {
+export function fieldSchemas(struct: Schema): ReadonlyMap<string, Schema> {
   let schemas = FIELD_SCHEMAS.get(struct);
   if (schemas !== undefined) return schemas;
   schemas = new Map(struct.fields?.map(({ field, schema }) => [field, schema]));

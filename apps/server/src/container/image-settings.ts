@@ -1,7 +1,7 @@
 /** Collects broker settings as the `apache/kafka` image does: a mounted file, overridden by `KAFKA_*` variables. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { parseProperties } from "@vitrine/core";
+import { parseProperties, compareText } from "@vitrine/core";
 import { errorCodeOf, type Outcome, failure } from "../outcome.ts";
 
 export interface ImageSetting {
@@ -62,7 +62,7 @@ export function imageSettings(env: Environment, mountedFile: string): ImageSetti
     if (value.trim() !== "") settings.set(name, { value: value.trim(), source });
   };
   for (const [name, value] of parseProperties(mountedFile)) set(name, `${name} (server.properties)`, value);
-  for (const [variable, value] of Object.entries(env).toSorted(([a], [b]) => (a < b ? -1 : 1))) {
+  for (const [variable, value] of Object.entries(env).toSorted(([a], [b]) => compareText(a, b))) {
     if (!variable.startsWith("KAFKA_")) continue;
     const name = variable.slice("KAFKA_".length).toLowerCase();
     set(

@@ -57,10 +57,6 @@ export class NewItems {
     this.#seen = new Set(seen);
   }
 
-  get count(): number {
-    return this.#found.size;
-  }
-
   /** Whether the item precedes the position. */
   isOld({ key }: MarkedItem): boolean {
     return this.#from !== null && compareKeys(key, this.#from) < 0;

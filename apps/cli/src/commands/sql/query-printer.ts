@@ -1,8 +1,8 @@
 /** Prints the rows of one query to standard output, and its notices to standard error. */
 import { itemSlices, memberSlices } from "@vitrine/live-client";
 import { escapeText } from "@vitrine/app-server/terminal-text";
+import { counted } from "@vitrine/core";
 import { warn, write } from "../run-command.ts";
-import { countOf } from "./statement-results.ts";
 import { type TableColumn, TextTable } from "./text-table.ts";
 
 /** The data of the event `columns`. */
@@ -82,7 +82,7 @@ export class QueryPrinter {
     const needsHeader = isComplete && this.#rowCount === 0 && this.#format === "table";
     if (!this.#signal.aborted && (this.#held.length > 0 || needsHeader)) await this.#flush();
     if (isComplete && this.#format === "table" && process.stdout.isTTY)
-      await write(`(${countOf(this.#rowCount, "row")})\n`, this.#signal);
+      await write(`(${counted(this.#rowCount, "row")})\n`, this.#signal);
     for (const [reason, message] of this.#notices) this.#showNotice(reason, message);
   }
 

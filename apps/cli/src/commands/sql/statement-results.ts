@@ -1,6 +1,7 @@
 /** The results of statements other than queries, as text. They have the shapes of ksqlDB's REST API. Pure. */
 import { formatName } from "@vitrine/sql/language";
 import { escapeText } from "@vitrine/app-server/terminal-text";
+import { counted } from "@vitrine/core";
 import { LINE_BREAK } from "./script-source.ts";
 import { type TableColumn, TextTable } from "./text-table.ts";
 import { printable } from "./text-width.ts";
@@ -102,8 +103,6 @@ export type StatementResult = {
 /** A paragraph of escaped lines, or a table. */
 type Block = string | { readonly names: readonly string[]; readonly rows: readonly (readonly Cell[])[] };
 
-export const countOf = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? "" : "s"}`;
-
 export function resultText(result: StatementResult, terminalWidth: number | null): string {
   const texts = blocksOf(result).map((block) => {
     if (typeof block === "string") return block;
@@ -122,7 +121,7 @@ function blocksOf(result: StatementResult): Block[] {
     case "warning_entity":
       return [line(result.message)];
     case "inserted":
-      return [line(`Inserted ${countOf(result.rows, "row")}.`)];
+      return [line(`Inserted ${counted(result.rows, "row")}.`)];
     case "streams":
       return [sourceList("Stream", result.streams)];
     case "tables":

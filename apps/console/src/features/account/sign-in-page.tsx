@@ -2,6 +2,7 @@ import { useMutation } from "@tanstack/react-query";
 import { ProblemError } from "@vitrine/live-client";
 import { Tooltip } from "radix-ui";
 import { type FormEvent, useEffect } from "react";
+import { upperFirst } from "@vitrine/core";
 import { SESSION_ENDED_HASH, signIn } from "../../access/session.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { clusterIcon } from "../../shell/cluster-label.ts";
@@ -106,6 +107,6 @@ function signInError(error: unknown): string {
   const status = error instanceof ProblemError ? error.problem.status : 0;
   if (status === 401) return "Incorrect username or password.";
   const { text } = explain(error);
-  if (status >= 400 && status < 500) return `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
+  if (status >= 400 && status < 500) return upperFirst(text);
   return `The cluster is unavailable, so your password was not checked: ${text}`;
 }

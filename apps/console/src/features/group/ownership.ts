@@ -1,4 +1,4 @@
-import { partitionKey } from "@vitrine/core";
+import { partitionKey, compareText } from "@vitrine/core";
 import { groupPartitionColumns } from "@vitrine/api";
 import type { GroupMemberInfo, Row } from "@vitrine/api";
 import { formatPartitions } from "../../format/partition-numbers.ts";
@@ -71,7 +71,7 @@ export function ownershipOf(
 export function partitionsText(byTopic: readonly (readonly [topic: string, partitions: readonly number[]])[]): string {
   const parts = byTopic
     .filter(([, partitions]) => partitions.length > 0)
-    .toSorted(([a], [b]) => (a < b ? -1 : 1))
+    .toSorted(([a], [b]) => compareText(a, b))
     .map(([topic, partitions]) => `${topic} ${formatPartitions(partitions)}`);
   return parts.length === 0 ? "none" : parts.join("; ");
 }

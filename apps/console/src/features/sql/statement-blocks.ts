@@ -1,5 +1,5 @@
 /** Turns the results of statements, which have the shapes of ksqlDB's REST API, into things to display. */
-import { ownValue } from "@vitrine/core";
+import { ownValue, upperFirst } from "@vitrine/core";
 import { plural } from "../../format/numbers.ts";
 
 export interface Entity {
@@ -152,7 +152,7 @@ function typeText({ type, fields, memberSchema, parameters }: Schema): string {
 
 function labelOf(name: string): string {
   const label = name.replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
-  return LABELS.get(name) ?? label.charAt(0).toUpperCase() + label.slice(1);
+  return LABELS.get(name) ?? upperFirst(label);
 }
 
 function textOf(value: unknown): string {

@@ -8,6 +8,7 @@ import {
 } from "@tanstack/react-table";
 import type { ColumnDef } from "@tanstack/react-table";
 import { useMemo, useRef } from "react";
+import { sameItems } from "@vitrine/core";
 import type { Sorting } from "../../url/search.ts";
 import { parseSorting, stringifySorting } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
@@ -73,7 +74,6 @@ export function useSortedRows<T>(
 /** Returns the previous array while its items are equal, to avoid re-rendering rows. */
 function useStableList(list: readonly string[]): readonly string[] {
   const held = useRef(list);
-  const same = held.current.length === list.length && held.current.every((item, at) => item === list[at]);
-  if (!same) held.current = list;
+  if (!sameItems(held.current, list)) held.current = list;
   return held.current;
 }

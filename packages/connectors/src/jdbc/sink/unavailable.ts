@@ -1,7 +1,7 @@
 /** Recognizes Debezium's placeholder for an unchanged TOAST value, in the form that it has for each column type. */
 import type { ConnectValue } from "@vitrine/connect/plugin";
 import { isMembers } from "@vitrine/connect/plugin";
-import { ownValue } from "@vitrine/core";
+import { ownValue, sameItems } from "@vitrine/core";
 import { unavailableValue } from "../../unavailable-value.ts";
 
 export function placeholderTest(placeholder: string): (value: ConnectValue) => boolean {
@@ -19,7 +19,7 @@ export function placeholderTest(placeholder: string): (value: ConnectValue) => b
       return isDecimal ? isUnavailable(value["value"] ?? null) : ownValue(value, placeholder) === placeholder;
     }
     if (value.length === 1) return isUnavailable(value[0]!);
-    return value.length === bytes.length && value.every((item, index) => item === bytes[index]);
+    return sameItems(value, bytes);
   };
   return isUnavailable;
 }

@@ -10,6 +10,7 @@ import type { PostgresSourceConfig } from "../settings.ts";
 /** Streaming waits for the queries between its batches, so they must not wait for a migration. */
 export const LOCK_WAIT_MS = 100;
 export const LOCK_NOT_AVAILABLE = "55P03";
+export const UNDEFINED_TABLE = "42P01";
 
 export const APPLICATION_NAME = "vitrine-connect";
 const CONNECT_MS = 10_000;

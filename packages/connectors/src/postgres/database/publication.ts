@@ -6,7 +6,7 @@ import type { Client } from "pg";
 import { RetriableError } from "../../retriable-error.ts";
 import { type CaptureRules, qualifiedName } from "../records/capture-rules.ts";
 import { listTables } from "./catalog.ts";
-import { codeOf, quoted } from "./connection.ts";
+import { codeOf, quoted, UNDEFINED_TABLE } from "./connection.ts";
 import type { TableName } from "./pgoutput.ts";
 import { type PostgresSourceConfig, tableLists } from "../settings.ts";
 
@@ -40,7 +40,6 @@ interface PublicationRow {
 
 const COMMENT_PREFIX = "Read by Vitrine Connect: ";
 const INSUFFICIENT_PRIVILEGE = "42501";
-const UNDEFINED_TABLE = "42P01";
 const NAMES_SHOWN_MAX = 20;
 
 /** null: the comment is a user's own. */

@@ -5,7 +5,7 @@ import { RetriableError } from "../../retriable-error.ts";
 import { type CaptureRules, qualifiedName } from "../records/capture-rules.ts";
 import { Catalog, listTables } from "./catalog.ts";
 import { ChangeRecords, type RecordContext } from "../records/change-records.ts";
-import { codeOf, quoted } from "./connection.ts";
+import { codeOf, quoted, UNDEFINED_TABLE } from "./connection.ts";
 import type { SnapshotMark } from "../records/envelope.ts";
 import type { TableName, Tuple } from "./pgoutput.ts";
 import { type LogPosition, offsetOf } from "../position.ts";
@@ -23,8 +23,6 @@ interface Piece {
   readonly records: ChangeRecords;
   readonly rows: readonly Tuple[];
 }
-
-const UNDEFINED_TABLE = "42P01";
 
 const sqlName = ({ schema, name }: TableName) => `${quoted(schema)}.${quoted(name)}`;
 

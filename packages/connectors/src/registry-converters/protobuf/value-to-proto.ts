@@ -14,6 +14,7 @@ import { formatDecimal } from "@vitrine/formats/decimal";
 import { unscaledOf } from "@vitrine/formats/decimal-bytes";
 import { parseExact } from "@vitrine/formats/json";
 import { type DescField, type DescMessage, ScalarType } from "@vitrine/formats/codecs";
+import { fieldSchemas } from "../../exact-bytes.ts";
 import { scrubbed } from "../avro/names.ts";
 import {
   DATE_MESSAGE,
@@ -33,7 +34,6 @@ type Target = Partial<Pick<DescField, "message" | "enum" | "scalar">>;
 export class ValueWriter {
   readonly #scrubsNames: boolean;
   readonly #targets = new WeakMap<DescMessage, ReadonlyMap<string, DescField>>();
-  readonly #members = new WeakMap<Schema, ReadonlyMap<string, Schema>>();
 
   constructor({ scrubsNames }: ProtobufOptions) {
     this.#scrubsNames = scrubsNames;
@@ -55,7 +55,7 @@ export class ValueWriter {
       return (value as readonly ConnectValue[]).map((item, at) => child(target, schema?.items, value, `${at}`, item));
     const isMessage = target.message !== undefined && !isJsonText(target.message.typeName);
     const fields = isMessage ? this.#fields(target.message) : null;
-    const schemas = schema === undefined ? undefined : this.#schemas(schema);
+    const schemas = schema === undefined ? undefined : fieldSchemas(schema);
     const members: (readonly [string, unknown])[] = [];
     for (const [name, member] of Object.entries(value)) {
       const fieldName = this.#scrubsNames && isMessage ? scrubbed(name) : name;
@@ -81,13 +81,6 @@ export class ValueWriter {
       this.#targets.set(message, fields);
     }
     return fields;
-  }
-
-  #schemas(struct: Schema): ReadonlyMap<string, Schema> {
-    let schemas = this.#members.get(struct);
-    if (schemas === undefined)
-      this.#members.set(struct, (schemas = new Map(struct.fields?.map(({ field, schema }) => [field, schema]))));
-    return schemas;
   }
 }
 
