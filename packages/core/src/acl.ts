@@ -73,7 +73,7 @@ export interface AclCodes<Text = string> {
 
 /** What an identity provider stated about a user, besides its name. */
 export interface SsoClaims {
-  /** Only those that the cluster's settings name. */
+  /** Only the groups that the cluster's settings refer to. */
   readonly groups: readonly string[];
   /** The name that earlier releases gave to the user's JWTs. Its ACLs still apply. */
   readonly formerName?: string;

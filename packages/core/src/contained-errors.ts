@@ -52,8 +52,8 @@ export class ContainedErrors {
   }
 
   /**
-   * Counts an error that was caught elsewhere, and logs it with the extra fields unless it was logged within the last
-   * minute.
+   * Counts an error that was caught elsewhere, and logs it with the extra fields, subject to the rate limit
+   * (LINES_MAX).
    */
   take(kind: ContainedKind, context: string, error: unknown, more: Readonly<Record<string, unknown>> = {}): void {
     this.#counts.set(kind, (this.#counts.get(kind) ?? 0) + 1);

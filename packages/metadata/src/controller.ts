@@ -1,9 +1,9 @@
 /**
  * The active controller of the metadata quorum.
  *
- * It owns the working image, which includes decisions that are not yet committed. Its only other state is the brokers'
- * last heartbeat times, which are not persisted. A controller that loses leadership is discarded, and the next one
- * starts from the replayed image.
+ * It owns the working image, which includes decisions that are not yet committed. Its other state (broker sessions,
+ * disk reports and reported log ends) is not persisted. A controller that loses leadership is discarded, and the next
+ * one starts from the replayed image.
  *
  * It is created once this node is the leader and has replayed the log up to the start of its epoch (KAFKA-15345). The
  * first command is `becameActive`.

@@ -46,10 +46,10 @@ export interface RaftLimits {
   readonly proposalMaxBytes: number;
   /** Maximum size of a downloaded snapshot, which bounds memory. */
   readonly snapshotMaxBytes: number;
-  /** Maximum number of fetches parked at a leader. Further fetches get an immediate empty response. */
+  /** Maximum number of fetches parked at a leader. Further fetches are served without waiting for new data. */
   readonly parkedFetchesMax: number;
   /** Number of records retained below a snapshot, so that a slightly lagging follower need not download it. */
-  readonly recordsKeptBelowSnapshot: number;
+  readonly recordsRetainedBelowSnapshot: number;
   /** Maximum number of tracked observers. The least recently seen is evicted first. */
   readonly observersMax: number;
 }
@@ -60,7 +60,7 @@ export const DEFAULT_RAFT_LIMITS: RaftLimits = {
   proposalMaxBytes: 8 * 1024 * 1024,
   snapshotMaxBytes: 1024 * 1024 * 1024,
   parkedFetchesMax: 1000,
-  recordsKeptBelowSnapshot: 10_000,
+  recordsRetainedBelowSnapshot: 10_000,
   observersMax: 1000,
 };
 

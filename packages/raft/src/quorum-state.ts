@@ -20,7 +20,7 @@
  *   Resigned    -> Prospective   election timeout
  *   Follower    -> Prospective   fetch timeout, or the leader refused a connection or resigned
  *               -> Candidate     the leader resigned and named this node as its first successor
- *               -> Unattached    (observer) as above
+ *               -> Unattached    (observer) it lost the leader
  *   any         -> Unattached    a higher epoch without a leader
  *   any         -> Follower      a higher epoch with a leader
  *

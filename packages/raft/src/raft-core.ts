@@ -16,7 +16,7 @@ const NO_TICKET = 0 as Ticket;
 interface Recovery {
   /** The other voters that have not reported their epoch since the loss. */
   readonly pendingVoters: Set<NodeId>;
-  /** Whether the leader counts the latest fetch. */
+  /** Whether the latest fetch carried this voter's id, so that the leader counts it as an acknowledgement. */
   isCounted: boolean;
 }
 

@@ -102,6 +102,6 @@ function install(core: RaftCore, state: Follower, nowMs: number): void {
 
 /** Deletes the records covered by a snapshot, except for a margin that lets slow followers avoid the download. */
 export function moveLogStart(core: RaftCore, endOffset: Offset): void {
-  const start = Math.min(endOffset, core.log.highWatermark) - core.config.limits.recordsKeptBelowSnapshot;
+  const start = Math.min(endOffset, core.log.highWatermark) - core.config.limits.recordsRetainedBelowSnapshot;
   if (start > core.log.logStartOffset) core.log.setLogStartOffset(Offset(start));
 }

@@ -158,7 +158,7 @@ export class Scenario implements Wire {
     const bugs = new Set((options.get("bugs") ?? "").split(",").filter(Boolean) as RaftBug[]);
     for (const id of [...voters, ...ids("observers")]) {
       const limits = {
-        recordsKeptBelowSnapshot: retained,
+        recordsRetainedBelowSnapshot: retained,
         snapshotChunkBytes: Number(options.get("chunk") ?? 1000),
         fetchMaxBytes: Number(options.get("fetch") ?? 1000),
       };

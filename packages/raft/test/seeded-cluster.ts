@@ -72,7 +72,7 @@ class SeededCluster implements Wire {
     this.#slowDisk = this.#below(2) === 0 ? this.#voters[this.#below(voterCount)]! : -1;
     this.#ledger = new Ledger(this.#voters);
     const limits: Partial<RaftLimits> = {
-      recordsKeptBelowSnapshot: this.#below(8),
+      recordsRetainedBelowSnapshot: this.#below(8),
       snapshotChunkBytes: 1 + this.#below(20),
       fetchMaxBytes: 1 + this.#below(60),
     };

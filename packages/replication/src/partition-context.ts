@@ -1,4 +1,4 @@
-/** The interface through which a role (leader or follower) uses its partition. Only Partition implements it. */
+/** The state and services that a partition shares with its current role (leader or follower). */
 import type { NodeId, PartitionIndex, Uuid } from "@vitrine/core";
 import type { PartitionLog } from "@vitrine/storage/log";
 import type { EffectSink, PartitionEffect } from "./effects.ts";

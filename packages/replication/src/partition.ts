@@ -6,7 +6,7 @@
  *   offline  : there is no leader, this node is no longer a replica, or the leader is its previous incarnation
  *
  * A new leader epoch replaces the role object and all state from the old epoch. Metadata with an older leader epoch or
- * an already known partition epoch is ignored.
+ * an older partition epoch is ignored.
  */
 import { type ErrorName, type NodeId, Offset, type PartitionIndex, type Uuid } from "@vitrine/core";
 import type { PartitionLog } from "@vitrine/storage/log";

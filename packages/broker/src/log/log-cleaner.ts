@@ -282,7 +282,7 @@ export class LogCleaner {
     if (!this.#isStillWanted(run)) return this.#end();
     if (!result.ok) return this.#failed(run, result);
     const { step } = result;
-    if (step.kind === "noted") return this.#resume(run, step.readBytes);
+    if (step.kind === "mapped") return this.#resume(run, step.readBytes);
     run.readBytes += step.readBytes;
     run.keptBytes += step.keptBytes;
     run.from = step.upTo;

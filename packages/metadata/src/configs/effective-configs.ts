@@ -21,7 +21,7 @@ export type ConfigSource =
 
 /** The node whose settings apply. Settings can differ between brokers. */
 export interface NodeConfigs {
-  /** null for a node without the broker role. */
+  /** null ignores per-broker overrides: for the controller, and for a node without the broker role. */
   readonly brokerId: NodeId | null;
   /** The start-up settings, by Kafka's names. */
   readonly staticConfigs: ReadonlyMap<string, string>;

@@ -119,7 +119,7 @@ export const DEAD_LETTER_TOPIC = "errors.deadletterqueue.topic.name";
 export const DEAD_LETTER_COPY = "errors.deadletterqueue.copy.record.enable";
 export const DEAD_LETTER_PRINCIPAL = "vitrine.share.dead.letter.principal";
 
-/** Job queues need values that Kafka's setting must reject. */
+/** Defines a `vitrine.` override, because job queues need values outside the range of Kafka's setting. */
 function overrideOf(name: string, value: number, min: number, max: number): ConfigDef {
   return int(`vitrine.${name}`, value, `If set, replaces ${name}, regardless of the broker's bounds.`, { min, max });
 }

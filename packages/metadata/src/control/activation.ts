@@ -1,4 +1,4 @@
-/** The controller's activation and its periodic tasks. */
+/** The controller's activation, and the bootstrap records of a new cluster. */
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { type MetadataRecord, BROKER_RESOURCE, configRecord, featureLevelRecord } from "../image/records.ts";
 import { METADATA_VERSION, SUPPORTED_FEATURES, UNWRITTEN_METADATA_VERSION } from "../features.ts";

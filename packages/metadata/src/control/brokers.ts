@@ -1,7 +1,6 @@
 /**
  * Broker registration, fencing, unfencing and unregistration. A registration starts fenced, unless it resumes an
- * incarnation that was never fenced (M97). The broker epoch is the offset of the registration record. A fenced broker
- * is in no ISR and leads no partition.
+ * incarnation that was never fenced (M97). The broker epoch is the offset of the registration record.
  */
 import type { NodeId, Rejection } from "@vitrine/core";
 import { errorCode } from "@vitrine/core";

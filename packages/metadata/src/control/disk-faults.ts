@@ -17,7 +17,8 @@ export function applyDiskReport(
   const { fault } = report;
   const needsProbe = control.disks.report(broker.id, report, draft.at.nowMs);
   const witnesses = control.disks.takeReview(broker.id, draft.image.offset, draft.at.nowMs);
-  // If all nodes share a disk that cannot commit a record, the quorum would lose its leader over it.
+  // Writing the record needs a working disk. If all nodes share the faulty one, the attempt would cost the quorum its
+  // leader.
   const isConfirmed = fault === null || (fault === "full" && !report.isExhausted) || witnesses !== null;
   if (isConfirmed && fault !== broker.diskFault) {
     draft.add([brokerRegistrationChangeRecord(broker, { diskFault: fault })]);
@@ -41,7 +42,8 @@ function movePartitions(
       const { leader, isr, replicas } = partition;
       if (leader !== id && !(fault === "stalled" && isr.includes(id))) continue;
       const minIsr = Math.min(minIsrOf(image, topic.name, clusterConfigs(control.settings)), replicas.length);
-      // A new leader would accept writes, and so fill the disk of a replica that the partition cannot do without.
+      // A full disk needs min.insync.replicas healthy replicas. With fewer, a new leader's writes would keep filling
+      // it.
       if (isr.filter(isWitness).length < (fault === "full" ? minIsr : 1)) continue;
       const wanted = {
         mayLead: (other: NodeId) => other !== id && (other === leader || isWitness(other)),

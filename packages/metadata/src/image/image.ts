@@ -28,7 +28,7 @@ export interface BrokerRegistration {
   readonly endpoints: readonly Endpoint[];
   readonly features: ReadonlyMap<string, FeatureRange>;
   readonly rack: string | null;
-  /** A fenced broker is in no ISR and leads nothing. */
+  /** A fenced broker leads no partition. It leaves every ISR, unless it is the last member and ELR is disabled. */
   readonly fenced: boolean;
   readonly inControlledShutdown: boolean;
   /** A broker with a disk fault leads a partition only if no healthy replica can (DH8). */
@@ -99,7 +99,7 @@ export interface MetadataImage {
   readonly apiTokens: ReadonlyMap<string, ApiToken>;
   /** The first unallocated producer id. */
   readonly nextProducerId: number;
-  /** The audit log: the last ACTIONS_MAX entries, oldest first. */
+  /** The audit log: at most ACTIONS_MAX entries, oldest first. */
   readonly actions: readonly Action[];
 }
 

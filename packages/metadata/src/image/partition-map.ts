@@ -80,14 +80,16 @@ export interface PartitionImage {
   readonly replicas: readonly NodeId[];
   /** Log directory of each replica, in the order of `replicas`; the zero UUID where not known. */
   readonly directories: readonly Uuid[];
-  /** Invariant: a subset of `replicas` without fenced brokers. Empty only with eligible leader replicas on. */
+  /**
+   * A subset of `replicas`. It can be empty only if ELR is enabled; otherwise the last member stays, even when fenced.
+   */
   readonly isr: readonly NodeId[];
   /**
    * Eligible leader replicas (KIP-966), which are outside the ISR but have all committed records. Empty while the ISR
    * has min.insync.replicas members.
    */
   readonly elr: readonly NodeId[];
-  /** The last leader, kept while ISR and ELR are both empty. */
+  /** The last leader, from when the ISR becomes empty until the next election. */
   readonly lastKnownElr: readonly NodeId[];
   /** -1: none. */
   readonly leader: NodeId;

@@ -155,7 +155,7 @@ function lastLeader(change: PartitionChange, target: Target): NodeId | null {
   const [last, ...others] = change.partition.lastKnownElr;
   if (!change.elr || last === undefined || others.length > 0) return null;
   if (target.isr.length > 0 || target.elr.length > 0) return null;
-  // It may have lost records that the others still have, and they would truncate them (M32).
+  // The last leader may have lost records that the other replicas still have, and they would truncate them (M32).
   if (target.replicas.length > 1 && change.election !== "unclean") return null;
   return target.replicas.includes(last) && change.mayLead(last) ? last : null;
 }

@@ -40,7 +40,7 @@ export function placeReplicas(
   );
   const start = randomBelow(random, live.length);
   const assignments: NodeId[][] = [];
-  // The pattern repeats once the leaders, the followers' shift and the fenced brokers have all come full circle.
+  // Assignments repeat with this period.
   const period = live.length * Math.max(1, live.length - 1) * Math.max(1, fenced.length);
   for (let partition = 0; partition < partitions; partition++)
     assignments.push(

@@ -79,9 +79,7 @@ export function toPlannedResponse(response: FetchResponse): PlannedFetchResponse
   return { error: errorFromCode(response.errorCode).name, sessionId: response.sessionId, partitions };
 }
 
-/**
- * On the leader, converts a decoded Fetch request of any version for the session cache. Below v7, `session` is "none".
- */
+/** On the leader, converts a decoded Fetch request of any version for the session cache. Sessions exist from v7. */
 export function toSessionRequest(request: FetchRequest): SessionRequest {
   const partitions: FetchSpec[] = [];
   for (const { topicId, topic, partitions: requested } of request.topics)

@@ -133,14 +133,14 @@ export class TransactionalProducer {
   /** Fetches the group's committed offset, once it is stable. */
   offset(onOffset: (offset: number) => void): void {
     const { cluster, time, rng } = this.#ports;
-    const again = () => void time.after(30, () => this.offset(onOffset));
+    const retry = () => void time.after(30, () => this.offset(onOffset));
     cluster.call(rng.pick(cluster.brokers).id, findCoordinator(this.#groupId), REQUEST_TIMEOUT_MS, (found) => {
       const coordinator = found.ok ? coordinatorOutcome(found.body) : -1;
-      if (coordinator < 0) return again();
+      if (coordinator < 0) return retry();
       cluster.call(coordinator, committedOffset(this.#groupId, TOPIC, true), REQUEST_TIMEOUT_MS, (result) => {
         const { error, offset } = result.ok ? committedOutcome(result.body) : { error: "timeout", offset: -1 };
         if (error === "NONE") onOffset(offset);
-        else again();
+        else retry();
       });
     });
   }
@@ -275,13 +275,13 @@ export class TransactionalProducer {
   ): void {
     const { cluster, time, rng } = this.#ports;
     const to = find();
-    const again = () => void time.after(rng.between(5, 60), () => this.#sendWithRetry(request, errorOf, onFinal, find));
-    if (to < 0) return this.#lookUp(again);
+    const retry = () => void time.after(rng.between(5, 60), () => this.#sendWithRetry(request, errorOf, onFinal, find));
+    if (to < 0) return this.#lookUp(retry);
     cluster.call(to, request, REQUEST_TIMEOUT_MS, (result) => {
       const error = result.ok ? errorOf(result.body) : result.reason;
       if (!RETRIABLE.has(error)) return onFinal(error, result.ok ? result.body : null);
       this.#coordinator = -1;
-      again();
+      retry();
     });
   }
 

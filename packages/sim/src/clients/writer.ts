@@ -83,7 +83,7 @@ export class Writer {
       const { error } = failed;
       // With several batches, one of the others may have been written.
       if (error === "refused" || WITHOUT_EFFECT.has(error))
-        return this.#again(values, mayBeWritten || batches.length > 1);
+        return this.#retry(values, mayBeWritten || batches.length > 1);
       const isOutOfOrder = error === "OUT_OF_ORDER_SEQUENCE_NUMBER" || error === "INVALID_PRODUCER_EPOCH";
       // A deposed leader may lack this producer's latest batches, but the current leader must have them.
       if (isOutOfOrder && this.#ports.isTrueLeader(this.#target, leader))
@@ -93,7 +93,7 @@ export class Writer {
           ),
         );
       // The leader may have appended the batch. An idempotent producer can retry; otherwise the outcome is unknown.
-      if (this.#isIdempotent) this.#again(values, true);
+      if (this.#isIdempotent) this.#retry(values, true);
       else this.#end(values, "info", null);
     });
   }
@@ -107,7 +107,7 @@ export class Writer {
     return pipelines ? [values.slice(0, 1), values.slice(1)] : [values];
   }
 
-  #again(values: readonly string[], mayBeWritten: boolean): void {
+  #retry(values: readonly string[], mayBeWritten: boolean): void {
     const { time, rng } = this.#ports;
     time.after(rng.between(5, 60), () => {
       if (this.#ports.isWriting()) this.#attempt(values, mayBeWritten);

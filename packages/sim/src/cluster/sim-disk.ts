@@ -64,7 +64,7 @@ export class SimDisk {
   readonly logs = new Map<LogKey, StoredLog>();
   /** Reported at each start, until the node acknowledges them. */
   readonly losses = new Set<LossKind>();
-  /** Their damage is found at the start, without a read. */
+  /** Logs whose damage is reported at start-up, without a read. */
   readonly logsWithMissingFile = new Set<LogKey>();
   readonly #time: VirtualTime;
   readonly #rng: SeededRandom;

@@ -37,7 +37,7 @@ export interface Listener {
 }
 
 /** As in TCP, a connection attempt is retransmitted every second, until the connect timeout of 2 s. */
-const CONNECT_AGAIN_MS = 1000;
+const CONNECT_RETRY_MS = 1000;
 const CONNECT_TRIES = 2;
 
 interface Call {
@@ -246,7 +246,7 @@ export class SimNetwork {
     if (connection.state !== "opening") return;
     const { from, to } = connection;
     if (!this.#isOpen(from, to) || !this.#isOpen(to, from)) {
-      if (tries < CONNECT_TRIES) this.#time.after(CONNECT_AGAIN_MS, () => this.#connect(connection, tries + 1));
+      if (tries < CONNECT_TRIES) this.#time.after(CONNECT_RETRY_MS, () => this.#connect(connection, tries + 1));
       else this.break(connection, false);
       return;
     }

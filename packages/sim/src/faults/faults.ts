@@ -88,12 +88,12 @@ export class Faults {
     const { everyMs, faults } = this.#plan;
     this.#time.after(this.#rng.between(everyMs[0], everyMs[1]), () => {
       if (this.#healed) return;
-      this.#do(this.#rng.pick(faults));
+      this.#inject(this.#rng.pick(faults));
       this.#next();
     });
   }
 
-  #do(kind: FaultKind): void {
+  #inject(kind: FaultKind): void {
     const rng = this.#rng;
     const { nodes } = this.#cluster;
     const node = rng.pick(nodes);

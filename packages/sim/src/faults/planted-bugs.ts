@@ -138,9 +138,9 @@ export function plantInStore(store: LogStore, bugs: Bugs): LogStore {
     const { key } = log.descriptor;
     const before = logs.get(key);
     if (before) return before;
-    const lying = plantInLog(log, bugs);
-    logs.set(key, lying);
-    return lying;
+    const faulty = plantInLog(log, bugs);
+    logs.set(key, faulty);
+    return faulty;
   };
   for (const log of store.logs.values()) {
     if (bugs.has("restart-truncates-to-high-watermark") && log.descriptor.key !== METADATA_LOG)

@@ -100,10 +100,10 @@ export function transactionOverrides(log: PartitionLog, bugs: Bugs): Partial<Rec
         return typeof value === "function" ? value.bind(producers) : value;
       },
     });
-  const forgets = forgotten(log, bugs);
-  if (forgets)
+  const isDropped = dropPredicate(log, bugs);
+  if (isDropped)
     overrides.append = (batch: Batch) => {
-      if (!forgets(batch)) log.append(batch);
+      if (!isDropped(batch)) log.append(batch);
     };
   return overrides;
 }
@@ -113,7 +113,7 @@ function unfenced(check: ProducerCheck): ProducerCheck {
 }
 
 /** Returns a predicate for the batches that the log drops, or null. */
-function forgotten({ descriptor }: PartitionLog, bugs: Bugs): ((batch: Batch) => boolean) | null {
+function dropPredicate({ descriptor }: PartitionLog, bugs: Bugs): ((batch: Batch) => boolean) | null {
   if (bugs.has("one-partition-gets-no-marker") && descriptor.partition === 1) return ({ meta }) => meta.isControl;
   if (!bugs.has("decision-is-not-written") || descriptor.topicName !== "__transaction_state") return null;
   let decisions = 0;

@@ -1,4 +1,4 @@
-/** Chooses a run's faults from its seed. A profile sets the theme; swarm picks two or three fault kinds within it. */
+/** Chooses a run's faults from its seed. A profile lists fault kinds, and each run uses a random subset of them. */
 import type { SeededRandom } from "../seeded-random.ts";
 import type { DiskFaults } from "../cluster/sim-disk.ts";
 import type { NetFaults } from "../cluster/sim-net.ts";

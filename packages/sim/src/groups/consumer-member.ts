@@ -91,7 +91,7 @@ export class ConsumerMember implements SimulatedMember {
       const request = findCoordinator(this.#options.groupId);
       return cluster.call(rng.pick(cluster.brokers).id, request, REQUEST_TIMEOUT_MS, (found) => {
         this.#coordinator = found.ok ? coordinatorOutcome(found.body) : -1;
-        this.#again(this.#coordinator < 0 ? 50 : 1);
+        this.#scheduleHeartbeat(this.#coordinator < 0 ? 50 : 1);
       });
     }
     const owned = this.#listOwned();
@@ -122,14 +122,14 @@ export class ConsumerMember implements SimulatedMember {
     } else if (RETRIABLE.has(error)) this.#coordinator = -1;
     else return this.#ports.fail(new Error(`S62 a member of ${this.#options.groupId} received ${error}`));
     this.#sendsFullRequest = true;
-    this.#again(this.#ports.rng.between(5, 80));
+    this.#scheduleHeartbeat(this.#ports.rng.between(5, 80));
   }
 
   #applyResponse({ memberEpoch, assignment, heartbeatIntervalMs }: ReturnType<typeof heartbeatOutcome>): void {
     this.#epoch = memberEpoch;
     this.#sendsFullRequest = false;
     this.#hasAssignmentChanged = false;
-    if (!assignment) return this.#again(heartbeatIntervalMs);
+    if (!assignment) return this.#scheduleHeartbeat(heartbeatIntervalMs);
     const [ofTopic] = assignment.topicPartitions;
     this.#topicId = ofTopic?.topicId ?? this.#topicId;
     const partitions = [...(ofTopic?.partitions ?? [])];
@@ -140,7 +140,7 @@ export class ConsumerMember implements SimulatedMember {
       this.work.assign(partitions, added);
       this.#options.onAdded(added);
       this.#hasAssignmentChanged = true;
-      this.#again(1);
+      this.#scheduleHeartbeat(1);
     });
   }
 
@@ -149,7 +149,7 @@ export class ConsumerMember implements SimulatedMember {
     return this.#topicId === null || partitions.length === 0 ? [] : [{ topicId: this.#topicId, partitions }];
   }
 
-  #again(ms: number): void {
+  #scheduleHeartbeat(ms: number): void {
     this.#ports.time.after(ms, () => this.#heartbeat());
   }
 }

@@ -237,16 +237,16 @@ class SimulatedGroup {
   /** S64: the stored offset is at least the last acknowledged one. */
   #check(partition: number, onDone: () => void): void {
     const { cluster, time, rng, world } = this.#ports;
-    const again = () => void time.after(30, () => this.#check(partition, onDone));
+    const retry = () => void time.after(30, () => this.#check(partition, onDone));
     cluster.call(rng.pick(cluster.brokers).id, findCoordinator(this.#groupId), REQUEST_TIMEOUT_MS, (found) => {
       const coordinator = found.ok ? coordinatorOutcome(found.body) : -1;
       const coordinatorEpoch = coordinatorEpochOf(world, this.#groupId, coordinator);
-      if (coordinatorEpoch === null) return again();
+      if (coordinatorEpoch === null) return retry();
       const request = fetchAsMember(this.#groupId, null, { topic: TOPIC, partition });
       cluster.call(coordinator, request, REQUEST_TIMEOUT_MS, (result) => {
         const { error, offset } = result.ok ? committedOutcome(result.body) : { error: "timeout", offset: -1 };
         if (error !== "NONE" || coordinatorEpochOf(world, this.#groupId, coordinator) !== coordinatorEpoch)
-          return again();
+          return retry();
         const newest = this.numbers.newest(partition);
         try {
           invariant(

@@ -302,8 +302,8 @@ export interface LogStore {
   /** As loaded at open, then as last saved. */
   readonly quorumState: QuorumStateRecord | null;
   /**
-   * False if the durable marker shows that the disk lost acknowledged data, or if the last shutdown was not clean. The
-   * broker then registers without its previous epoch.
+   * False if the disk has lost acknowledged data, or may have because it crashed with unsynced commits. The broker then
+   * registers without its previous epoch.
    */
   readonly cleanShutdown: boolean;
   /** Determined at startup: this node may have lost its vote, or metadata records that it acknowledged. */

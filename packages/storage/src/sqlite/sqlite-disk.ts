@@ -66,7 +66,7 @@ export async function openSqliteDisk(options: SqliteDiskOptions): Promise<Sqlite
     // Do not await between `whenOpened` and the constructor, because a message without a listener would be lost.
     const disk = new SqliteDisk(
       resolved,
-      { logger, idleShare: options.idleShare ?? idleShareOfMachine() },
+      { logger, idleShare: options.idleShare ?? hostIdleShare() },
       { worker, ring },
       { reads, cleaner, scrub: new ReadPool(1, fileAccess) },
       free,
@@ -83,7 +83,7 @@ export async function openSqliteDisk(options: SqliteDiskOptions): Promise<Sqlite
   }
 }
 
-function idleShareOfMachine(): () => number {
+function hostIdleShare(): () => number {
   const processors = new IdleCpu();
   return () => processors.idleShare();
 }

@@ -1,7 +1,7 @@
 /**
- * Every later version must open a directory of the first release without loss. `test/format-1.json` is such a
- * directory, written by that release: it maps each file name to its gzipped contents in base64. `test/format-2.json` is
- * the same for the first release with staging, and `test/format-3.json` for the first with checksums.
+ * Every later version must open a directory of the first release without loss. `format-1.json` is such a
+ * directory, written by that release: it maps each file name to its gzipped contents in base64. `format-2.json` is
+ * the same for the first release with staging, and `format-3.json` for the first with checksums.
  */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

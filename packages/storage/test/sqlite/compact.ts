@@ -17,7 +17,7 @@ export async function compact(store: TestStore, log: PartitionLog, upTo: number,
     const result = await store.query((id) => log.clean(id, { run, plan, from }));
     if (result.type !== "cleaned") throw new Error(JSON.stringify(result));
     const { step } = result;
-    if (step.kind === "noted") continue;
+    if (step.kind === "mapped") continue;
     if (step.batches) log.replace(step.from, step.upTo, step.batches);
     if (step.upTo >= step.end) log.setCleanedTo(step.end, true);
     await store.commit();

@@ -37,8 +37,9 @@ export interface Cleanable {
 export function cleanableOf(state: CleanableState, rules: CleanableRules): Cleanable | null {
   const { segments, nowMs } = state;
   const closed = segments.slice(0, -1);
-  const young = rules.minLagMs > 0 ? closed.findIndex((it) => it.largestTimestampMs > nowMs - rules.minLagMs) : -1;
-  const cleanable = young === -1 ? closed : closed.slice(0, young);
+  const firstRecent =
+    rules.minLagMs > 0 ? closed.findIndex((it) => it.largestTimestampMs > nowMs - rules.minLagMs) : -1;
+  const cleanable = firstRecent === -1 ? closed : closed.slice(0, firstRecent);
   const last = cleanable.at(-1);
   if (!last) return null;
   const bytes = sum(cleanable);

@@ -44,7 +44,7 @@ export type CleanError = "CORRUPT_MESSAGE" | "INVALID_RECORD" | "KAFKA_STORAGE_E
 
 export type CleanStep =
   /** Keys were added to the map; nothing changes yet. */
-  | { readonly kind: "noted"; readonly readBytes: number }
+  | { readonly kind: "mapped"; readonly readBytes: number }
   | {
       readonly kind: "filtered";
       /** The batches whose last offset is in [from, upTo) were filtered. */
@@ -86,7 +86,7 @@ export class CleaningRun {
     const aborted = abortedAround(batches, source);
     this.#mapFrom = null;
     for (const batch of batches) {
-      if (!this.#compaction.mapKeys(batch, aborted)) return { kind: "noted", readBytes };
+      if (!this.#compaction.mapKeys(batch, aborted)) return { kind: "mapped", readBytes };
       readBytes += batch.bytes.byteLength;
       this.#mapFrom = Offset(batch.meta.lastOffset + 1);
     }
@@ -94,7 +94,7 @@ export class CleaningRun {
       this.#mapFrom = null;
       this.#compaction.finishMapping();
     }
-    return { kind: "noted", readBytes };
+    return { kind: "mapped", readBytes };
   }
 
   #filter(from: Offset, source: CleaningSource, rewritesAll: boolean): CleanStep {
@@ -117,8 +117,8 @@ export class CleaningRun {
     }
     const upTo = last ? Offset(last.meta.lastOffset + 1) : end;
     const counts = this.#compaction.counts;
-    const batchesNow = isChanged ? survivors : null;
-    return { kind: "filtered", from, upTo, batches: batchesNow, readBytes, keptBytes, end, counts };
+    const replacement = isChanged ? survivors : null;
+    return { kind: "filtered", from, upTo, batches: replacement, readBytes, keptBytes, end, counts };
   }
 
   /** A rebuilt batch without a timestamp keeps its indexed timestamp. */

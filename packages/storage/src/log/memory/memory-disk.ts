@@ -1,6 +1,6 @@
 /**
  * A passive in-memory disk. Its driver decides when a write batch commits, when reads complete, when the disk fails,
- * and what survives a crash. The simulator uses it, and so does the gateway, in `auto` mode.
+ * and what survives a crash. In `auto` mode it needs no driver.
  */
 import type { Uuid } from "@vitrine/core";
 import type { CleanRequest } from "../compaction/cleaning-run.ts";

@@ -3,8 +3,8 @@ import { emptyDisk, MemoryDisk, type DurableState, type MemoryDiskOptions } from
 import { QueuedStore, type QueuedStoreOptions } from "../store/queued-store.ts";
 
 /**
- * An in-memory LogStore that exposes its disk. It serves tests, the simulator and, in `auto` mode, nodes that persist
- * nothing (the gateway).
+ * An in-memory LogStore that exposes its disk. It serves tests and, in `auto` mode, nodes that persist nothing (the
+ * gateway).
  */
 export class MemoryLogStore extends QueuedStore {
   readonly disk: MemoryDisk;

@@ -3,7 +3,7 @@ import { type EndedTransaction, OpenTransactions } from "./open-transactions.ts"
 import type { TransactionMarker } from "./transaction-marker.ts";
 
 /** Batches remembered per producer: as many as a client may have in flight. */
-export const PRODUCER_BATCHES_KEPT = 5;
+export const PRODUCER_BATCHES_RETAINED = 5;
 /** Maximum batches stored per producer, so that a stalled high watermark cannot grow the state indefinitely. */
 const PRODUCER_BATCHES_MAX = 100;
 /**
@@ -38,7 +38,8 @@ export interface ProducerEntry {
   /** The epoch of the newest batch or marker. */
   readonly producerEpoch: number;
   /**
-   * Oldest first: the last five, plus all above the high watermark, so that a truncation can restore the earlier state.
+   * Oldest first: the last five below the high watermark and those above it, so that a truncation can restore the
+   * earlier state.
    */
   readonly batches: readonly ProducerBatch[];
   /** Retained as far back as the batches. */
@@ -147,7 +148,7 @@ export class ProducerState {
     if (meta.producerEpoch > entry.producerEpoch) return meta.baseSequence === 0 ? accepted : outOfOrder();
     const lastSequence = lastSequenceOf(meta);
     const known = entry.batches
-      .slice(-PRODUCER_BATCHES_KEPT)
+      .slice(-PRODUCER_BATCHES_RETAINED)
       .find(
         (batch) =>
           batch.producerEpoch === meta.producerEpoch &&
@@ -236,8 +237,8 @@ export class ProducerState {
       const markers = entry.markers.filter((marker) => marker.offset < offset);
       if (batches.length === entry.batches.length && markers.length === entry.markers.length) continue;
       isChanged = true;
-      const firstGone = entry.markers[markers.length];
-      const open = firstGone ? firstGone.transactionFirstOffset : entry.transactionFirstOffset;
+      const firstRemoved = entry.markers[markers.length];
+      const open = firstRemoved ? firstRemoved.transactionFirstOffset : entry.transactionFirstOffset;
       const transactionFirstOffset = open !== null && open < offset ? open : null;
       const batch = batches.at(-1);
       const marker = markers.at(-1);
@@ -340,10 +341,10 @@ function toProducerBatch(meta: BatchMetadata): ProducerBatch {
 }
 
 function prune<Item>(items: Item[], highWatermark: Offset, offsetOf: (item: Item) => Offset): Item[] {
-  const keep = items.length - PRODUCER_BATCHES_KEPT;
+  const keep = items.length - PRODUCER_BATCHES_RETAINED;
   if (keep <= 0) return items;
   // Retain everything above the high watermark and the five entries before it, which a truncation would restore.
-  let from = items.findLastIndex((item) => offsetOf(item) < highWatermark) - PRODUCER_BATCHES_KEPT + 1;
+  let from = items.findLastIndex((item) => offsetOf(item) < highWatermark) - PRODUCER_BATCHES_RETAINED + 1;
   from = Math.max(0, Math.min(from, keep), items.length - PRODUCER_BATCHES_MAX);
   return from === 0 ? items : items.slice(from);
 }

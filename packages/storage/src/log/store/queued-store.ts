@@ -360,8 +360,8 @@ export class QueuedStore implements LogStore {
     }
     // Drop batches that an unclean truncation removed during the read.
     const end = pending?.log.logEndOffset ?? Infinity;
-    const isWhole = batches.every((batch) => batch.meta.lastOffset < end);
-    const left = isWhole ? batches : batches.filter((batch) => batch.meta.lastOffset < end);
+    const isComplete = batches.every((batch) => batch.meta.lastOffset < end);
+    const left = isComplete ? batches : batches.filter((batch) => batch.meta.lastOffset < end);
     if (!pending?.aborted) return this.#listener({ type: "read", id, batches: left });
     const all = joined(aborted, pending.aborted).filter(({ lastOffset }) => lastOffset < end);
     const known = abortedAmong(all, pending.spec.from, left);

@@ -1,4 +1,4 @@
-/** Schedules the background scrub (DF12). A reader thread does the checking, and exists only during a pass. */
+/** Schedules the background scrub (DF12). The checks run on a reader thread that exists only during a pass. */
 import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";

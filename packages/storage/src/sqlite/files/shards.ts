@@ -1,7 +1,4 @@
-/**
- * The database files of a log directory: each shard's active file, the sealed files, and the logs that may still need
- * them.
- */
+/** The database files of a log directory: each shard's active file, and the sealed files. */
 import { existsSync, readdirSync, rm, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { invariant } from "@vitrine/core";

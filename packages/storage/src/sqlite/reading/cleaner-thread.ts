@@ -119,7 +119,7 @@ function clean({ partitionId, extents, run, plan, from }: CleanMessage): CleanSt
 
 /** Batches are sent as bytes in shared memory, together with their indexed timestamps. */
 function stepResponse(id: number, step: CleanStep): FromReader {
-  if (step.kind === "noted" || step.batches === null) return { type: "cleaned", id, step, survivors: null };
+  if (step.kind === "mapped" || step.batches === null) return { type: "cleaned", id, step, survivors: null };
   const { memory, ends } = inSharedMemory(step.batches.map(({ bytes }) => bytes));
   garbage.record(memory.byteLength);
   const timesMs = step.batches.map(({ meta }) => meta.maxTimestampMs);

@@ -224,7 +224,7 @@ export class ReadPool {
       if (!layout) return { type: "kept", id, offset: null };
       const extents = this.#extents(layout, layout.logStart, Infinity);
       return {
-        type: "kept",
+        type: "size-retention",
         id,
         key,
         partitionId: layout.partitionId,
@@ -241,7 +241,7 @@ export class ReadPool {
       if (!layout) return { type: "kept", id, offset: null };
       const { partitionId, logStart: from } = layout;
       const extents = this.#extents(layout, from, Infinity);
-      return { type: "young", id, key, partitionId, extents, from, sinceMs };
+      return { type: "time-retention", id, key, partitionId, extents, from, sinceMs };
     });
   }
 
@@ -437,7 +437,7 @@ export class ReadPool {
   }
 
   #withSurvivors({ step, survivors }: FromReader & { readonly type: "cleaned" }): CleanStep {
-    if (step.kind === "noted" || survivors === null) return step;
+    if (step.kind === "mapped" || survivors === null) return step;
     this.#garbage.record(survivors.memory.byteLength);
     const batches = fromSharedMemory(survivors).map((bytes, at) => {
       const batch = batchOf(bytes);

@@ -13,7 +13,7 @@ import { inSharedMemory } from "../transfer/shared-batches.ts";
 import { ShortLivedGarbage } from "../transfer/shared-garbage.ts";
 import { toTransferred } from "../transfer/transferred-batches.ts";
 
-/** Loading a smaller batch in vain costs less than looking up its size first. */
+/** Below this size, reading a batch that does not fit costs less than looking up its size first. */
 const SIZE_LOOKUP_MIN_BYTES = 32 * 1024;
 /** A read continues past its byte limit through at most this many leading empty batches (L9). */
 const EMPTY_BATCHES_MAX = 1_000;
@@ -28,9 +28,9 @@ serveRequests(parentPort!, files, (request) => {
   const { id } = request;
   if (request.type === "read") return files.inTransaction(() => readResponse(request));
   if (request.type === "find") return batchesResponse(id, findTimestamp(request));
-  if (request.type === "young") return { type: "kept", id, ...findTimeRetentionOffset(files, request) };
+  if (request.type === "time-retention") return { type: "kept", id, ...findTimeRetentionOffset(files, request) };
   if (request.type === "check") return check(request);
-  return request.type === "kept" ? { type: "kept", id, ...findSizeRetentionOffset(files, request) } : null;
+  return request.type === "size-retention" ? { type: "kept", id, ...findSizeRetentionOffset(files, request) } : null;
 });
 
 function readResponse(request: ReadRequest): FromReader {

@@ -83,9 +83,9 @@ export function inspectDirectory(dir: string, { hasPeers }: { readonly hasPeers:
       unfinished.push(file);
       continue;
     }
-    const isWhole = file.meta !== null && file.logs !== null && file.side !== null;
-    if (!isWhole) lose(file.fileNo, unreadableMessage(file));
-    if (isWhole || (file.logs && !hasPeers)) usable.set(file.shard, file);
+    const isComplete = file.meta !== null && file.logs !== null && file.side !== null;
+    if (!isComplete) lose(file.fileNo, unreadableMessage(file));
+    if (isComplete || (file.logs && !hasPeers)) usable.set(file.shard, file);
     else unreadable.push(file);
     checkCommits(file);
   }

@@ -18,7 +18,7 @@ import { TIMES_VERSION, timesVersionOf } from "./times-version.ts";
 const WINDOW_BYTES = 4 * 1024 * 1024;
 const WINDOW_ROWS = 500;
 
-interface TimelessRow {
+interface RowWithoutTimestamp {
   readonly id: number;
   readonly partition_id: number;
   readonly last_offset: number;
@@ -72,7 +72,7 @@ export class TimestampRepair {
       return true;
     }
     const rows = file.db
-      .prepare<[number, number], TimelessRow>(
+      .prepare<[number, number], RowWithoutTimestamp>(
         `SELECT id, partition_id, last_offset, bytes FROM batches
          WHERE id > ? AND id <= ? AND max_timestamp_ms >= ${NO_TIME_MS} AND substr(bytes, 36, 8) = x'ffffffffffffffff'`,
       )
@@ -100,7 +100,7 @@ export class TimestampRepair {
     return end;
   }
 
-  #repair(entry: FileEntry, rows: readonly TimelessRow[], commit: () => void): void {
+  #repair(entry: FileEntry, rows: readonly RowWithoutTimestamp[], commit: () => void): void {
     const writer = this.#writer;
     const logs = new Map([...writer.logs.values()].map((log) => [log.id, log]));
     const lastWrittenMs = this.#lastWrittenMs(entry);

@@ -76,7 +76,7 @@ export class Stager {
     if (staging === "never" || this.#isStopped || this.#ring.isSuspended || !ops.every(isStagedOp)) return false;
     const isSustained = staging === "always" || this.#policy.isSustained;
     if (!this.#isReady) {
-      // A successor must not leave a gap in staging.db that the data files do not cover.
+      // A new commit thread starts only once all entries are indexed, so that it leaves no gap in staging.db.
       const isCaughtUp = this.#sequence === this.#baseline.sequence;
       if (isSustained && !this.#worker && isCaughtUp && performance.now() >= this.#startAfterMs) void this.start();
       return false;

@@ -243,7 +243,7 @@ export interface FindRequest {
 
 /** Finds the new log start offset for size-based retention. */
 export interface SizeRetentionRequest {
-  readonly type: "kept";
+  readonly type: "size-retention";
   readonly id: number;
   readonly key: string;
   readonly partitionId: number;
@@ -254,7 +254,7 @@ export interface SizeRetentionRequest {
 
 /** Finds the new log start offset for time-based retention, without reading batch contents. */
 export interface TimeRetentionRequest {
-  readonly type: "young";
+  readonly type: "time-retention";
   readonly id: number;
   readonly key: string;
   readonly partitionId: number;

@@ -44,7 +44,7 @@ export class Slabs {
   #cut(sizeBytes: number): Uint8Array {
     if (!this.#slab || this.#used + sizeBytes > this.#slab.byteLength) {
       if (this.#slab) releaseMemory(this.#slab);
-      // Not a larger one, or `adopt` would copy the small batches in it.
+      // Request exactly SLAB_BYTES, because `adopt` would copy small batches out of a larger slab.
       this.#slab = this.#pool.take(SLAB_BYTES, SLAB_BYTES);
       retainMemory(this.#slab);
       this.#used = 0;

@@ -1,4 +1,7 @@
-/** Checks directory.json and staging.db, which the start-up checks only while it changes them. */
+/**
+ * Read-only checks of directory.json and staging.db. The start-up checks cannot be reused, because they modify these
+ * files.
+ */
 import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

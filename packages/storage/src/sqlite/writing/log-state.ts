@@ -84,7 +84,7 @@ export function sizeOf(log: LogState): number {
 export function tailAsSegment(log: LogState, file: Pick<ShardFile, "abortedIn">): Segment[] {
   if (log.tailBytes === 0) return [];
   const aborted = unlessDamaged(() => file.abortedIn(log.id, log.tailFrom, log.logEnd));
-  // If they are damaged, any earlier record may be aborted.
+  // If the aborted transactions are unreadable, any earlier record may be aborted.
   const abortedFrom = aborted?.every((row) => isIntact("aborted_transactions", row)) ? lowestFirst(aborted) : 0;
   return [
     {

@@ -94,7 +94,7 @@ export class OpWriter {
         this.#with(op.key, (log, file) => {
           const aborted = abortedOf(this.#shards, file, log, op);
           if (!aborted) {
-            // Installing the batches without them would turn aborted records into committed ones.
+            // Installing the batches without their aborted transactions would turn aborted records into committed ones.
             this.unreplaced.push({ key: op.key, range: { from: Offset(op.from), upTo: Offset(op.upTo) } });
             return;
           }

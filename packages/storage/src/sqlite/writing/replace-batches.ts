@@ -92,16 +92,16 @@ export function removeRange(shards: Shards, file: ShardFile, log: LogState, { fr
     return parts ?? segmentWithout(shards, log, segment, from, upTo);
   });
   file.statements.removeAborted.run(log.id, from, upTo);
-  let newestGone = -1;
+  let newestRemoved = -1;
   for (const row of file.statements.replaceBatches.all(log.id, floorOf(file, log.id, from), from, upTo, upTo)) {
     if (row.last_offset < log.tailFrom) continue;
     log.tailBytes = remainder(log.tailBytes, row.size_bytes);
-    newestGone = Math.max(newestGone, row.max_timestamp_ms);
+    newestRemoved = Math.max(newestRemoved, row.max_timestamp_ms);
   }
   log.segments = segments;
   if (log.tailBytes === 0) log.tailMaxTimestampMs = -1;
-  else if (newestGone >= log.tailMaxTimestampMs)
-    log.tailMaxTimestampMs = newestIn(file, log, log.tailFrom, log.logEnd, newestGone);
+  else if (newestRemoved >= log.tailMaxTimestampMs)
+    log.tailMaxTimestampMs = newestIn(file, log, log.tailFrom, log.logEnd, newestRemoved);
 }
 
 /** Adds the inserted batches to the log's state. Those below the tail form a segment in the active file. */

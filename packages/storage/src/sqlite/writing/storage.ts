@@ -1,6 +1,6 @@
 /**
- * The core of the storage thread. It writes all pending write batches in one transaction per file and returns their
- * tickets.
+ * The core of the storage thread. It writes all pending write batches in one transaction per file and reports the last
+ * ticket.
  */
 import { performance } from "node:perf_hooks";
 import { type LogDescriptor, type LogKey, type SizeReport, removesData, type Ticket } from "@vitrine/storage/log";
@@ -361,18 +361,18 @@ export class Storage {
   }
 
   #apply(group: readonly PostedWrites[]): SizeReport[] {
-    const cut = new Set<LogKey>();
+    const resized = new Set<LogKey>();
     for (const writeBatch of group) {
       const buffers = writeBatch.slabs.map((slab) => Buffer.from(slab));
       for (const op of writeBatch.ops) {
         this.writer.apply(op, writeBatch, buffers);
-        if (op.type !== "rows" && removesData(op)) cut.add(op.key);
+        if (op.type !== "rows" && removesData(op)) resized.add(op.key);
         else if (op.type === "remove") this.#onDeletion();
       }
     }
     const ticket = group.at(-1)!.ticket as Ticket;
     const sizes: SizeReport[] = [];
-    for (const key of cut) {
+    for (const key of resized) {
       const log = this.writer.logs.get(key);
       if (log) sizes.push({ key, ticket, sizeBytes: sizeOf(log), maxTimestampMs: log.maxTimestampMs });
     }
