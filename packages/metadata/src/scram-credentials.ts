@@ -1,11 +1,10 @@
 /** DescribeUserScramCredentials (KIP-554). Salts and keys are never returned. */
-import { errorCode, type ErrorName } from "@vitrine/core";
 import type {
   DescribeUserScramCredentialsRequest,
   DescribeUserScramCredentialsResponse,
   DescribeUserScramCredentialsResponseCredentialInfo,
 } from "@vitrine/protocol/types";
-import { reject } from "./control/draft.ts";
+import { errorFields, reject } from "./control/draft.ts";
 import type { MetadataImage } from "./image/image.ts";
 import { repeated } from "./repeated.ts";
 
@@ -21,27 +20,16 @@ export function describeUserScramCredentials(
   const duplicates = repeated(requested);
   const users = requested.length === 0 ? [...known.keys()] : [...new Set(requested)];
   const results = users.map((user) => {
-    const credentialInfos = duplicates.has(user) ? [] : (known.get(user) ?? []);
-    if (duplicates.has(user))
-      return {
-        user,
-        ...errorResult(
-          "DUPLICATE_RESOURCE",
-          `Cannot describe SCRAM credentials for the same user twice in a single request: ${user}`,
-        ),
-        credentialInfos,
-      };
-    if (credentialInfos.length === 0)
-      return {
-        user,
-        ...errorResult("RESOURCE_NOT_FOUND", `Attempt to describe a user credential that does not exist: ${user}`),
-        credentialInfos,
-      };
+    if (duplicates.has(user)) {
+      const message = `Cannot describe SCRAM credentials for the same user twice in a single request: ${user}`;
+      return { user, ...errorFields(reject("DUPLICATE_RESOURCE", message)), credentialInfos: [] };
+    }
+    const credentialInfos = known.get(user);
+    if (!credentialInfos) {
+      const message = `Attempt to describe a user credential that does not exist: ${user}`;
+      return { user, ...errorFields(reject("RESOURCE_NOT_FOUND", message)), credentialInfos: [] };
+    }
     return { user, errorCode: 0, errorMessage: "", credentialInfos };
   });
   return { throttleTimeMs: 0, errorCode: 0, errorMessage: "", results };
-}
-
-function errorResult(error: ErrorName, message: string): { errorCode: number; errorMessage: string | null } {
-  return { errorCode: errorCode(error), errorMessage: reject(error, message).message };
 }

@@ -168,8 +168,7 @@ export function handleVoteRequest(core: RaftCore, replyTo: unknown, request: Vot
 
 function checkVoteRequest(core: RaftCore, request: VoteRequest): VoteResponse["error"] {
   const { config } = core;
-  if (request.clusterId !== null && config.clusterId !== null && request.clusterId !== config.clusterId)
-    return "INCONSISTENT_CLUSTER_ID";
+  if (core.isOtherCluster(request)) return "INCONSISTENT_CLUSTER_ID";
   if (request.voterId !== -1 && request.voterId !== core.selfId) return "INVALID_VOTER_KEY";
   if (request.voterDirectoryId !== ZERO_UUID && request.voterDirectoryId !== config.directoryId)
     return "INVALID_VOTER_KEY";

@@ -198,12 +198,11 @@ export function handleBeginQuorumEpoch(
   nowMs: number,
 ): void {
   const { config } = core;
-  const isOtherCluster =
-    request.clusterId !== null && config.clusterId !== null && request.clusterId !== config.clusterId;
   const isMisdirected =
     (request.voterId !== -1 && request.voterId !== core.selfId) ||
     (request.voterDirectoryId !== ZERO_UUID && request.voterDirectoryId !== config.directoryId);
-  if (isOtherCluster) return respondWithLeader(core, replyTo, "beginQuorumEpoch", "INCONSISTENT_CLUSTER_ID");
+  if (core.isOtherCluster(request))
+    return respondWithLeader(core, replyTo, "beginQuorumEpoch", "INCONSISTENT_CLUSTER_ID");
   if (isMisdirected) return respondWithLeader(core, replyTo, "beginQuorumEpoch", "INVALID_VOTER_KEY");
   if (request.leaderEpoch < core.epoch)
     return respondWithLeader(core, replyTo, "beginQuorumEpoch", "FENCED_LEADER_EPOCH");
@@ -218,9 +217,8 @@ export function handleEndQuorumEpoch(
   nowMs: number,
 ): void {
   const { config } = core;
-  const isOtherCluster =
-    request.clusterId !== null && config.clusterId !== null && request.clusterId !== config.clusterId;
-  if (isOtherCluster) return respondWithLeader(core, replyTo, "endQuorumEpoch", "INCONSISTENT_CLUSTER_ID");
+  if (core.isOtherCluster(request))
+    return respondWithLeader(core, replyTo, "endQuorumEpoch", "INCONSISTENT_CLUSTER_ID");
   if (request.leaderEpoch < core.epoch)
     return respondWithLeader(core, replyTo, "endQuorumEpoch", "FENCED_LEADER_EPOCH");
   observeEpoch(core, { epoch: request.leaderEpoch, leaderId: request.leaderId }, nowMs);

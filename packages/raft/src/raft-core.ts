@@ -86,6 +86,10 @@ export class RaftCore {
     this.recovery = null;
   }
 
+  isOtherCluster({ clusterId }: RaftRequest): boolean {
+    return clusterId !== null && this.config.clusterId !== null && clusterId !== this.config.clusterId;
+  }
+
   get selfId(): NodeId {
     return this.config.nodeId;
   }

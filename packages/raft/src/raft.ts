@@ -327,9 +327,7 @@ export class Raft {
   /** Validates the cluster id, epoch and leadership for Fetch and FetchSnapshot. Returns null if they are valid. */
   #checkFetch(request: FetchRequest | FetchSnapshotRequest, nowMs: number): ErrorName | null {
     const core = this.#core;
-    const { clusterId } = core.config;
-    if (request.clusterId !== null && clusterId !== null && request.clusterId !== clusterId)
-      return "INCONSISTENT_CLUSTER_ID";
+    if (core.isOtherCluster(request)) return "INCONSISTENT_CLUSTER_ID";
     if (request.currentLeaderEpoch > core.epoch) {
       observeEpoch(core, { epoch: request.currentLeaderEpoch, leaderId: -1 }, nowMs);
       return "UNKNOWN_LEADER_EPOCH";

@@ -3,11 +3,7 @@
  * form and the manual read this table.
  */
 import type { ConfigDef } from "@vitrine/core";
-import { checkGzipLevel } from "./broker/notation.ts";
-
-const INT_MAX = 2_147_483_647;
-/** Kafka's Long.MAX_VALUE: "no limit". */
-const LONG_MAX = "9223372036854775807";
+import { checkGzipLevel, INT_MAX, LONG_MAX } from "./broker/notation.ts";
 
 function checkThrottledReplicas(value: string): string | null {
   const items = value.split(",").map((item) => item.trim());

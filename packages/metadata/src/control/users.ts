@@ -2,11 +2,17 @@
  * Disables, enables and deletes users, each in one batch (US1 to US4 in http-api/src/security/admin/SPEC.md). The node
  * that sends the command has already authorized the caller.
  */
-import { type Acl, aclCodes, isBlocked, userNames } from "@vitrine/core";
+import { type Acl, isBlocked, userNames } from "@vitrine/core";
 import { DEAD_LETTER_PRINCIPAL } from "../configs/group-configs.ts";
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { configOf } from "../image/image.ts";
-import { configRecord, GROUP_RESOURCE, removeUserScramCredentialRecord } from "../image/records.ts";
+import {
+  aclRecord,
+  configRecord,
+  GROUP_RESOURCE,
+  removeAclRecord,
+  removeUserScramCredentialRecord,
+} from "../image/records.ts";
 import { storedUserStates, userStateOf, userStateRecord } from "../user-states.ts";
 import { removeApiTokens } from "./api-tokens.ts";
 import { type Control, type Draft, errorFields, reject } from "./draft.ts";
@@ -50,18 +56,11 @@ export function enableUser(draft: Draft, name: string): void {
 /** US4: with `allowIfNoAcl`, removing the last ACL of a resource would open it to everyone. */
 function removeAcls(draft: Draft, name: string, allowIfNoAcl: boolean): void {
   const removed = [...draft.image.acls].filter(([, acl]) => acl.principal === `User:${name}`);
-  draft.add(removed.map(([id]) => ({ type: "RemoveAccessControlEntryRecord", version: 0, id })));
+  draft.add(removed.map(([id]) => removeAclRecord(id)));
   if (!allowIfNoAcl) return;
   const patternOf = (acl: Acl) => `${acl.resourceType} ${acl.patternType} ${acl.resourceName}`;
   const opened = new Map(removed.map(([id, acl]) => [patternOf(acl), { id, acl }]));
   for (const acl of draft.image.acls.values()) opened.delete(patternOf(acl));
   const placeholder = { principal: `DeletedUser:${name}`, host: "*", operation: "ALL", permission: "DENY" } as const;
-  draft.add(
-    Array.from(opened.values(), ({ id, acl }) => ({
-      type: "AccessControlEntryRecord",
-      version: 0,
-      id,
-      ...aclCodes({ ...acl, ...placeholder }),
-    })),
-  );
+  draft.add(Array.from(opened.values(), ({ id, acl }) => aclRecord(id, { ...acl, ...placeholder })));
 }

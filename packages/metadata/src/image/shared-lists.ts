@@ -2,7 +2,7 @@
  * Interns the lists of a partition (replicas, ISR, directories), which are equal across thousands of partitions.
  * Separate arrays would account for most of an idle partition's memory. The shared arrays must never be mutated.
  */
-import type { NodeId, Uuid } from "@vitrine/core";
+import { type NodeId, sameItems, type Uuid } from "@vitrine/core";
 
 /** The table is cleared at this size, because a large cluster has too many distinct lists to retain. */
 const LISTS_MAX = 10_000;
@@ -16,7 +16,7 @@ class SharedLists<Item extends NodeId | Uuid> {
   #next = 0;
 
   of(list: readonly Item[]): readonly Item[] {
-    for (const known of this.#recent) if (isSame(known, list)) return known;
+    for (const known of this.#recent) if (sameItems(known, list)) return known;
     const key = list.join();
     const known = this.#lists.get(key) ?? this.#add(key, list);
     this.#recent[this.#next] = known;
@@ -31,12 +31,6 @@ class SharedLists<Item extends NodeId | Uuid> {
     this.#lists.set(key, own);
     return own;
   }
-}
-
-function isSame<Item>(a: readonly Item[], b: readonly Item[]): boolean {
-  if (a.length !== b.length) return false;
-  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;
-  return true;
 }
 
 const NODES = new SharedLists<NodeId>();

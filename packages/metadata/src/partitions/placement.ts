@@ -78,15 +78,8 @@ function placeOne(
 
 /** Interleaves the racks' brokers, with racks and brokers in random order. */
 function interleaveRacks(brokers: readonly PlacementBroker[], random: Random): PlacementBroker[] {
-  const racks = new Map<string | null, PlacementBroker[]>();
-  for (const broker of shuffled(
-    [...brokers].sort((a, b) => a.id - b.id),
-    random,
-  )) {
-    const rack = racks.get(broker.rack);
-    if (rack) rack.push(broker);
-    else racks.set(broker.rack, [broker]);
-  }
+  const sorted = brokers.toSorted((a, b) => a.id - b.id);
+  const racks = Map.groupBy(shuffled(sorted, random), (broker) => broker.rack);
   const inTurn: PlacementBroker[] = [];
   for (let row = 0; inTurn.length < brokers.length; row++)
     for (const rack of racks.values()) {

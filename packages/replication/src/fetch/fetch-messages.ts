@@ -121,11 +121,5 @@ function byTopic<Item extends { readonly topicId: Uuid }>(items: readonly Item[]
   const first = items[0];
   if (first === undefined) return [];
   if (items.every(({ topicId }) => topicId === first.topicId)) return [[first.topicId, items]];
-  const topics = new Map<Uuid, Item[]>();
-  for (const item of items) {
-    const topicItems = topics.get(item.topicId);
-    if (topicItems) topicItems.push(item);
-    else topics.set(item.topicId, [item]);
-  }
-  return [...topics];
+  return [...Map.groupBy(items, (item) => item.topicId)];
 }

@@ -1,5 +1,5 @@
 /** Converts between the `alterPartition` effects of many partitions and one Kafka AlterPartition message. */
-import { errorFromCode, type NodeId, type Uuid } from "@vitrine/core";
+import { errorFromCode, type NodeId } from "@vitrine/core";
 import {
   type AlterPartitionRequest,
   type AlterPartitionResponse,
@@ -15,12 +15,7 @@ export function toAlterPartitionRequest(
   broker: { readonly brokerId: NodeId; readonly brokerEpoch: number },
   items: readonly AlterPartitionItem[],
 ): AlterPartitionRequest {
-  const topics = new Map<Uuid, AlterPartitionItem[]>();
-  for (const item of items) {
-    const topicItems = topics.get(item.topicId);
-    if (topicItems) topicItems.push(item);
-    else topics.set(item.topicId, [item]);
-  }
+  const topics = Map.groupBy(items, (item) => item.topicId);
   return newAlterPartitionRequest({
     ...broker,
     topics: [...topics].map(([topicId, topicItems]) =>

@@ -68,10 +68,6 @@ export class World {
     return ledger;
   }
 
-  get ledgers(): ReadonlyMap<LogKey, Ledger> {
-    return this.#ledgers;
-  }
-
   /** The partition's name in messages, such as `topic-0`. */
   nameOf(key: LogKey): string {
     for (const entry of this.partitions()) if (entry.key === key) return `${entry.name}-${entry.index}`;

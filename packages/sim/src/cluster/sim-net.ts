@@ -125,10 +125,6 @@ export class SimNetwork {
     this.#resetAfterDrops();
   }
 
-  isCut(from: NodeId, to: NodeId): boolean {
-    return this.#cuts.has(`${from}>${to}`);
-  }
-
   delayMs(): number {
     const { delayMs, tailPercent, tailMs } = this.faults;
     if (tailPercent > 0 && this.#rng.percent(tailPercent)) return this.#rng.between(delayMs[1], tailMs);

@@ -13,7 +13,7 @@ export type FileDamageKind = "bit-flips" | "old-file-missing" | "newest-file-mis
 
 const SCRUB_INTERVAL_MS = [50, 700] as const;
 
-interface DamagePorts {
+export interface DamagePorts {
   readonly world: World;
   readonly time: VirtualTime;
   readonly rng: SeededRandom;

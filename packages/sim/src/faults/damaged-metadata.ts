@@ -7,23 +7,14 @@ import { Cluster } from "../cluster/cluster.ts";
 import { VirtualTime } from "../cluster/scheduler.ts";
 import type { MetadataFile } from "../cluster/sim-disk.ts";
 import type { SimNode } from "../cluster/sim-node.ts";
-import type { SeededRandom } from "../seeded-random.ts";
+import type { DamagePorts } from "./damaged-files.ts";
 
 export type MetadataDamageKind = "metadata-missing" | "metadata-stale" | "metadata-corrupt";
-
-interface Ports {
-  readonly world: World;
-  readonly time: VirtualTime;
-  readonly rng: SeededRandom;
-  readonly trace: (line: string) => void;
-  readonly crash: (node: SimNode, downMs: number) => void;
-  readonly isHealed: () => boolean;
-}
 
 const NO_FILE: MetadataFile = { log: undefined, quorumState: null, snapshot: null };
 const START_MS_MAX = 20_000;
 
-export function damageMetadata(kind: MetadataDamageKind, node: SimNode, ports: Ports): void {
+export function damageMetadata(kind: MetadataDamageKind, node: SimNode, ports: DamagePorts): void {
   if (kind === "metadata-corrupt") return corrupt(node, ports);
   if (kind === "metadata-missing") {
     startAloneWithoutMetadata(node, ports);
@@ -49,7 +40,7 @@ function hasGoodCopy(node: SimNode, { cluster }: World): boolean {
   });
 }
 
-function replaceFile(node: SimNode, file: MetadataFile, ports: Ports): void {
+function replaceFile(node: SimNode, file: MetadataFile, ports: DamagePorts): void {
   const { world, rng, crash, trace } = ports;
   crash(node, rng.between(20, 400));
   if (!hasGoodCopy(node, world)) return;
@@ -58,7 +49,7 @@ function replaceFile(node: SimNode, file: MetadataFile, ports: Ports): void {
   scrubLater(node, ports);
 }
 
-function corrupt(node: SimNode, ports: Ports): void {
+function corrupt(node: SimNode, ports: DamagePorts): void {
   const log = node.options.disk.logs.get(METADATA_LOG);
   const committed = log?.batches.filter(({ meta }) => meta.lastOffset < log.highWatermark) ?? [];
   if (!log || committed.length === 0 || !hasGoodCopy(node, ports.world)) return;
@@ -68,7 +59,7 @@ function corrupt(node: SimNode, ports: Ports): void {
   scrubLater(node, ports);
 }
 
-function scrubLater(node: SimNode, ports: Ports): void {
+function scrubLater(node: SimNode, ports: DamagePorts): void {
   const { disk } = node.options;
   if (!disk.logs.get(METADATA_LOG)?.damaged.length) return;
   ports.time.after(ports.rng.between(100, 1_500), () => {
@@ -78,7 +69,7 @@ function scrubLater(node: SimNode, ports: Ports): void {
 }
 
 /** Runs a sole broker on a copy of the node's partitions. It starts a new history, so it needs its own cluster. */
-function startAloneWithoutMetadata(node: SimNode, { world, rng }: Ports): void {
+function startAloneWithoutMetadata(node: SimNode, { world, rng }: DamagePorts): void {
   const time = new VirtualTime();
   const { options } = world.cluster;
   const hooks = { onTurn() {}, onFatal() {}, trace() {} };

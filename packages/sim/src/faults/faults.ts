@@ -6,7 +6,7 @@ import { reassign } from "../clients/client-requests.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { DamagedFiles } from "./damaged-files.ts";
 import { damageMetadata } from "./damaged-metadata.ts";
-import type { FaultKind, RunPlan } from "./profiles.ts";
+import { CALM_DISK, CALM_NET, type FaultKind, type RunPlan } from "./profiles.ts";
 import type { VirtualTime } from "../cluster/scheduler.ts";
 import type { SimNode } from "../cluster/sim-node.ts";
 import { setSick, SICK_MS } from "./sick-disks.ts";
@@ -53,9 +53,9 @@ export class Faults {
     this.#trace("healed");
     const { net, nodes } = this.#cluster;
     net.healAll();
-    net.faults = { delayMs: [0.1, 1], tailPercent: 0, tailMs: 1, resetPercent: 0 };
+    net.faults = CALM_NET;
     for (const node of nodes) {
-      node.options.disk.faults = { commitMs: [0.2, 3], slowPercent: 0, slowMs: 3, failPercent: 0 };
+      node.options.disk.faults = CALM_DISK;
       node.options.disk.nearlyFull = false;
       node.options.disk.hangsUntilMs = 0;
       node.wallErrorMs = 0;

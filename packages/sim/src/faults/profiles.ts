@@ -68,8 +68,8 @@ export interface RunPlan {
   readonly workload: WorkloadOptions;
 }
 
-const CALM_NET: NetFaults = { delayMs: [0.1, 1], tailPercent: 0, tailMs: 1, resetPercent: 0 };
-const CALM_DISK: DiskFaults = { commitMs: [0.2, 3], slowPercent: 0, slowMs: 3, failPercent: 0 };
+export const CALM_NET: NetFaults = { delayMs: [0.1, 1], tailPercent: 0, tailMs: 1, resetPercent: 0 };
+export const CALM_DISK: DiskFaults = { commitMs: [0.2, 3], slowPercent: 0, slowMs: 3, failPercent: 0 };
 const ROUGH_NET: NetFaults = { delayMs: [0.1, 2], tailPercent: 3, tailMs: 150, resetPercent: 0.5 };
 const SLOW_DISK: DiskFaults = { commitMs: [0.5, 8], slowPercent: 10, slowMs: 200, failPercent: 0 };
 const BAD_DISK: DiskFaults = { commitMs: [0.5, 8], slowPercent: 5, slowMs: 150, failPercent: 0.05 };

@@ -4,12 +4,18 @@
  */
 import { type MessagePort, workerData } from "node:worker_threads";
 import { FileAccess } from "../files/file-access.ts";
-import type { DecodeFailure, FromReader, IndexMessage, IndexStep, Extent, ToReader } from "../transfer/messages.ts";
+import type {
+  DecodeFailure,
+  FileRequest,
+  FromReader,
+  IndexMessage,
+  IndexStep,
+  Extent,
+  ToReader,
+} from "../transfer/messages.ts";
 import { collectPeriodically } from "../transfer/shared-garbage.ts";
 import type { ReadFiles } from "./read-files.ts";
 import { DamagedRange } from "./extent-reader.ts";
-
-type FileRequest = Exclude<ToReader, { readonly type: "forget" | "close" | "index-keys" }>;
 
 /**
  * `handle` and `indexKeys` return null for requests that this thread does not serve. `decodeFailureOf` recognizes

@@ -17,19 +17,13 @@ import type {
 import { batchOf } from "../writing/batch-header.ts";
 import type {
   CheckRequest,
-  CleanMessage,
   Damage,
-  FindRequest,
+  FileRequest,
   FromReader,
   IndexStep,
-  SizeRetentionRequest,
-  KeyMessage,
   LogLayout,
   Extent,
-  ReadRequest,
-  SurveyMessage,
   ToReader,
-  TimeRetentionRequest,
 } from "../transfer/messages.ts";
 import { fromSharedMemory } from "../transfer/shared-batches.ts";
 import { ShortLivedGarbage } from "../transfer/shared-garbage.ts";
@@ -52,16 +46,6 @@ const ENTRIES = {
   cleaner: new URL("./cleaner-thread.ts", import.meta.url),
 };
 
-type Request =
-  | CheckRequest
-  | ReadRequest
-  | FindRequest
-  | SizeRetentionRequest
-  | TimeRetentionRequest
-  | SurveyMessage
-  | CleanMessage
-  | KeyMessage;
-
 interface Reader {
   readonly worker: Worker;
   waiting: number;
@@ -69,9 +53,9 @@ interface Reader {
 }
 
 interface Pending {
-  readonly request: Request;
+  readonly request: FileRequest;
   readonly reader: Reader;
-  readonly plan: () => Request | DiskReport;
+  readonly plan: () => FileRequest | DiskReport;
   /** The layout that the request was planned with. A failed request is retried if the layout has changed since. */
   readonly layout: LogLayout | undefined;
   readonly holds: MemoryHolds | undefined;
@@ -170,7 +154,7 @@ export class ReadPool {
   read(id: number, key: LogKey, spec: ReadSpec): void {
     const { from, upTo, maxBytes, includesAborted = false, isForRepair = false, holds } = spec;
     const transfers = holds !== undefined;
-    const plan = (): Request | DiskReport => {
+    const plan = (): FileRequest | DiskReport => {
       const layout = this.#layouts.get(key);
       if (!layout) return removed(id, key);
       if (from < layout.logStart)
@@ -222,16 +206,9 @@ export class ReadPool {
     this.#dispatch(id, key, () => {
       const layout = this.#layouts.get(key);
       if (!layout) return { type: "kept", id, offset: null };
-      const extents = this.#extents(layout, layout.logStart, Infinity);
-      return {
-        type: "size-retention",
-        id,
-        key,
-        partitionId: layout.partitionId,
-        extents,
-        from: layout.logStart,
-        bytes,
-      } satisfies SizeRetentionRequest;
+      const { partitionId, logStart: from } = layout;
+      const extents = this.#extents(layout, from, Infinity);
+      return { type: "size-retention", id, key, partitionId, extents, from, bytes };
     });
   }
 
@@ -311,7 +288,7 @@ export class ReadPool {
     );
   }
 
-  #dispatch(id: number, key: string, plan: () => Request | DiskReport, holds?: MemoryHolds, attempt = 1): void {
+  #dispatch(id: number, key: string, plan: () => FileRequest | DiskReport, holds?: MemoryHolds, attempt = 1): void {
     const planned = plan();
     if (!isRequest(planned)) {
       // Report asynchronously, so that callers always get results the same way.
@@ -486,6 +463,6 @@ function asCleaner(report: DiskReport): DiskReport {
   return { type: "clean-failed", id: report.id, error, reason: report.reason };
 }
 
-function isRequest(planned: Request | DiskReport): planned is Request {
+function isRequest(planned: FileRequest | DiskReport): planned is FileRequest {
   return "extents" in planned;
 }

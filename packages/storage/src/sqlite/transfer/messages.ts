@@ -198,13 +198,17 @@ export type FromCheckpoint =
   | { readonly type: "done"; readonly path: string }
   | { readonly type: "failed"; readonly path: string; readonly reason: string };
 
-/** A cold read of the batches with from <= lastOffset < upTo. */
-export interface ReadRequest {
-  readonly type: "read";
+/** The fields that all queries of one log share. */
+interface LogQuery {
   readonly id: number;
   readonly key: string;
   readonly partitionId: number;
   readonly extents: readonly (Extent & { readonly path: string })[];
+}
+
+/** A cold read of the batches with from <= lastOffset < upTo. */
+export interface ReadRequest extends LogQuery {
+  readonly type: "read";
   readonly from: number;
   readonly upTo: number;
   readonly maxBytes: number;
@@ -230,68 +234,44 @@ export interface CheckStep {
   readonly damage?: Damage;
 }
 
-export interface FindRequest {
+export interface FindRequest extends LogQuery {
   readonly type: "find";
-  readonly id: number;
-  readonly key: string;
-  readonly partitionId: number;
-  readonly extents: readonly (Extent & { readonly path: string })[];
   readonly from: number;
   readonly upTo: number;
   readonly timestampMs: number;
 }
 
 /** Finds the new log start offset for size-based retention. */
-export interface SizeRetentionRequest {
+export interface SizeRetentionRequest extends LogQuery {
   readonly type: "size-retention";
-  readonly id: number;
-  readonly key: string;
-  readonly partitionId: number;
-  readonly extents: readonly (Extent & { readonly path: string })[];
   readonly from: number;
   readonly bytes: number;
 }
 
 /** Finds the new log start offset for time-based retention, without reading batch contents. */
-export interface TimeRetentionRequest {
+export interface TimeRetentionRequest extends LogQuery {
   readonly type: "time-retention";
-  readonly id: number;
-  readonly key: string;
-  readonly partitionId: number;
-  readonly extents: readonly (Extent & { readonly path: string })[];
   readonly from: number;
   readonly sinceMs: number;
 }
 
 /** Computes a log's virtual segments, without reading batch contents. */
-export interface SurveyMessage {
+export interface SurveyMessage extends LogQuery {
   readonly type: "survey";
-  readonly id: number;
-  readonly key: string;
-  readonly partitionId: number;
-  readonly extents: readonly (Extent & { readonly path: string })[];
   readonly spec: SurveySpec;
 }
 
 /** The next step of a compaction. Only the first step carries the plan, which may list many producers. */
-export interface CleanMessage {
+export interface CleanMessage extends LogQuery {
   readonly type: "clean";
-  readonly id: number;
-  readonly key: string;
-  readonly partitionId: number;
-  readonly extents: readonly (Extent & { readonly path: string })[];
   readonly run: number;
   readonly plan: CompactionPlan | null;
   readonly from: number;
 }
 
 /** Finds the offset ranges that may contain a key. */
-export interface KeyMessage {
+export interface KeyMessage extends LogQuery {
   readonly type: "find-key";
-  readonly id: number;
-  readonly key: string;
-  readonly partitionId: number;
-  readonly extents: readonly (Extent & { readonly path: string })[];
   readonly search: KeySearch;
 }
 
@@ -303,7 +283,7 @@ export interface IndexMessage {
   readonly omitted: readonly number[];
 }
 
-export type ToReader =
+export type FileRequest =
   | ReadRequest
   | CheckRequest
   | FindRequest
@@ -311,7 +291,10 @@ export type ToReader =
   | TimeRetentionRequest
   | SurveyMessage
   | CleanMessage
-  | KeyMessage
+  | KeyMessage;
+
+export type ToReader =
+  | FileRequest
   | IndexMessage
   | { readonly type: "forget"; readonly path: string }
   | { readonly type: "close" };

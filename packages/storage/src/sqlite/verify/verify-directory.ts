@@ -10,7 +10,7 @@ import { listDataFiles } from "../files/shards.ts";
 import { ReadFiles } from "../reading/read-files.ts";
 import { inspectDirectory } from "../recovery/inspect-directory.ts";
 import type { Damage } from "../transfer/messages.ts";
-import { layoutOf, type LogState } from "../writing/log-state.ts";
+import { layoutOf, type LogState, sizeOf } from "../writing/log-state.ts";
 import { identityProblems, stagingProblems } from "./verify-small-files.ts";
 
 export { acceptDirectoryLoss } from "../recovery/accept-loss.ts";
@@ -73,7 +73,7 @@ export class DirectoryVerifier {
   }
 
   get sizeBytes(): number {
-    return this.#logs.reduce((sum, log) => sum + sizeBytesOf(log), 0);
+    return this.#logs.reduce((sum, log) => sum + sizeOf(log), 0);
   }
 
   /** Reads every batch. The values passed to `onBytes` add up to `sizeBytes`. */
@@ -84,7 +84,7 @@ export class DirectoryVerifier {
       const { id: partitionId, descriptor, logStart, logEnd: upTo } = log;
       const extents = layoutOf(log).extents.map((extent) => ({ ...extent, path: pathOf(extent.fileNo) }));
       const damage: Damage[] = [];
-      let leftBytes = sizeBytesOf(log);
+      let leftBytes = sizeOf(log);
       for (let from = logStart; from < upTo;) {
         const step = checkRange(this.#files, { partitionId, extents, from, upTo, maxBytes: STEP_BYTES });
         from = step.next >= step.upTo ? upTo : step.next;
@@ -108,8 +108,4 @@ export class DirectoryVerifier {
     }
     this.#lock.close();
   }
-}
-
-function sizeBytesOf({ segments, tailBytes }: LogState): number {
-  return segments.reduce((sum, { sizeBytes }) => sum + sizeBytes, tailBytes);
 }
