@@ -93,6 +93,21 @@ test("the history survives a restart, a torn line is skipped, and the file stays
   expect(retained).toEqual([...first.since(0)]);
 });
 
+test("a minute stored after a torn line survives the next restart", () => {
+  const file = join(directory, "torn.ndjson");
+  const runForMinute = (ts: number) => {
+    const minutes = new MetricHistory({ file });
+    const tables = new LiveTables();
+    second(tables, ts, 1);
+    minutes.take(tables, ts);
+    minutes.close();
+  };
+  runForMinute(NOON);
+  appendFileSync(file, '{"ts":17357');
+  runForMinute(NOON + 60_000);
+  expect([...new MetricHistory({ file }).since(0)].map(({ ts }) => ts)).toEqual([NOON, NOON + 60_000]);
+});
+
 test("an unwritable file does not affect the history in memory", () => {
   const errors: unknown[] = [];
   const minutes = new MetricHistory({

@@ -29,6 +29,8 @@ export class MetricHistory {
   #chars = 0;
   /** The file's line count. The file is rewritten when half of its lines have expired. */
   #written = 0;
+  /** The file may end in a partial line, after a crash or a failed append. The next line must not continue it. */
+  #mayBeTorn = false;
 
   constructor(options: MetricHistoryOptions) {
     this.#options = options;
@@ -59,7 +61,10 @@ export class MetricHistory {
     if (file === null) return;
     this.#attempt(() => {
       if (this.#written >= 2 * MINUTES_RETAINED) return this.#rewrite(file);
-      appendFileSync(file, `${line.text}\n`, { mode: 0o600 });
+      const separator = this.#mayBeTorn ? "\n" : "";
+      this.#mayBeTorn = true;
+      appendFileSync(file, `${separator}${line.text}\n`, { mode: 0o600 });
+      this.#mayBeTorn = false;
       this.#written += 1;
     });
   }
@@ -91,6 +96,7 @@ export class MetricHistory {
       for (const text of textOf(file).split("\n")) {
         const ts = startOf(text);
         if (ts !== null) this.#add({ ts, text });
+        this.#mayBeTorn = text !== "";
         this.#written += 1;
       }
     });
