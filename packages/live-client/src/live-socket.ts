@@ -123,7 +123,7 @@ export class LiveSocket {
       credit: (records, bytes) => subscription.credit(records, bytes),
       seek: (from) => {
         subscription.seek(from);
-        // That cleared the queue, where the subscription may have been waiting to resume.
+        // The seek cleared the work queue, which may have held a pending resubscription.
         if (this.#readers.has(subscription) && !this.#byId.has(subscription.id)) this.#subscribe(subscription);
       },
       pause: () => subscription.pause(),
@@ -163,7 +163,7 @@ export class LiveSocket {
     this.#connection.send({ t: "pause" });
   }
 
-  /** Each view gets one snap. */
+  /** Resumes all views. Each gets a new snapshot. */
   resume(): void {
     if (!this.status.paused) return;
     this.#connection.setPaused(false);

@@ -1,7 +1,7 @@
 /**
  * A transport that emulates the WebSocket with SSE over fetch, for proxies that block WebSockets. It opens streams for
  * the client's frames and returns their events as frames. All views share one stream, and each record subscription has
- * its own. There are no credits; only TCP backpressure limits the record rate.
+ * its own. There is no flow control: streams are read regardless of how fast their records are processed.
  */
 import {
   type ClientFrame,
@@ -77,7 +77,8 @@ class SseTransport implements Transport {
         return;
       case "pause":
       case "resume":
-        // SSE has no pause, so the stream is closed, and reopened with a snapshot.
+        // Pausing all views closes their stream, and resuming reopens it with a snapshot. Pausing one subscription has
+        // no effect.
         if (frame.id === undefined) this.#changeViews(() => (this.#paused = frame.t === "pause"));
         return;
       case "seek":

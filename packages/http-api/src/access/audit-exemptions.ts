@@ -1,7 +1,10 @@
 /** The routes that do not get the default audit log entry (HS4). */
 import { PAGE_TOKEN_ROUTES } from "@vitrine/http-server";
 
-/** They use records, jobs or sessions. Page tokens are not stored, and a backend creates one for each visitor. */
+/**
+ * These routes handle records, jobs or sessions. Page tokens are not stored, and a backend creates one for each
+ * visitor.
+ */
 const NOT_ADMINISTRATIVE = [
   ...PAGE_TOKEN_ROUTES.api,
   "POST /transactions::run",

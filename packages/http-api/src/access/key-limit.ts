@@ -59,7 +59,7 @@ export function keyProblem({ keys, prefixes }: KeyLimit, action: string): Proble
   });
 }
 
-/** HA22: the same for a renewed token. */
+/** Identifies a page's visitor by its key limit, so a renewed token has the same id (HA22). */
 export function visitorIdOf({ keys, prefixes }: KeyLimit): string {
   return hash("sha256", JSON.stringify([keys, prefixes]), "base64url");
 }

@@ -34,7 +34,7 @@ const IDLE_MS = 10 * 60_000;
 export class PrincipalServices {
   /** One limit for the producers of all principals. */
   readonly produceBudget: BufferBudget;
-  /** Without the check of subjects; routes use `request.context.schemas`. */
+  /** Does not check subject permissions; routes use `request.context.schemas`, which does. */
   readonly schemas: HttpApiOptions["schemas"];
   /** Least recently used first. */
   readonly #entries = new Map<string, { readonly services: Services; readonly usedMs: number }>();

@@ -231,8 +231,8 @@ export class LiveCluster implements LiveSource {
   }
 
   /**
-   * A round visits all partitions of the changed topics. Large clusters batch changes, so that during start-up or a
-   * failover the views do not take CPU time from the brokers.
+   * `applyMetadata` visits all partitions of the changed topics. Large clusters batch changes, so that during start-up
+   * or a failover the views do not take CPU time from the brokers.
    */
   #applySoon(): void {
     if (this.#nextRound !== null) return;
@@ -262,7 +262,7 @@ export class LiveCluster implements LiveSource {
     this.#pauseMs = Math.max(ROUND_PAUSE_MS, ROUNDS_PAUSED * (performance.now() - beganAtMs));
   }
 
-  /** Applies one slice of the queued row changes and schedules the next; all of them until `start`. */
+  /** Applies one slice of the queued row changes and schedules the next. Before `start`, it applies all of them. */
   #showRows(): void {
     const { pendingCount } = this.#metadata;
     if (pendingCount === 0) return;

@@ -3,7 +3,7 @@
  */
 import { randomInt } from "node:crypto";
 import { httpProblem, type Problem, WS_LIMITS, WS_SUBPROTOCOL } from "@vitrine/api";
-// For `hide`, which it adds to a route's schema.
+// Imported for the `hide` field that it adds to a route's schema.
 import type {} from "@fastify/swagger";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { actorOf } from "../access/caller.ts";

@@ -1,7 +1,7 @@
 /**
  * Sends receipts to the client, one line per record as long as the client reads, however slowly. Most HTTP clients read
  * only after sending the whole body, so waiting for them would deadlock. Once `unreadBytes` are buffered and nothing
- * has been read for RETRY_TIMEOUT_MS, further receipts are summarized until the client drains the buffer.
+ * has been read for STALL_TIMEOUT_MS, further receipts are summarized until the client drains the buffer.
  */
 import type { Problem } from "@vitrine/api";
 import { Latch } from "../latch.ts";
@@ -10,7 +10,7 @@ import { ReceiptSummary } from "./receipt-summary.ts";
 import type { RecordMetadata, ReceiptSink } from "./receipts.ts";
 
 /** Below the shortest write timeout of common clients (5 s). */
-const RETRY_TIMEOUT_MS = 2_000;
+const STALL_TIMEOUT_MS = 2_000;
 /** The size of one socket write. Each completed write shows that the client is reading. */
 const PIECE_CHARACTERS = 64 * 1024;
 
@@ -56,7 +56,7 @@ export class ReceiptLines implements ReceiptSink {
   async room(): Promise<void> {
     while (this.#sums === null && this.#unread > this.#unreadBytes && !this.#out.ended) {
       const before = this.#completedWrites;
-      await this.#writeCompleted.wait(RETRY_TIMEOUT_MS);
+      await this.#writeCompleted.wait(STALL_TIMEOUT_MS);
       if (this.#completedWrites === before) this.#sums = new ReceiptSummary();
     }
   }

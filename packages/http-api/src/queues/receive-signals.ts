@@ -2,7 +2,8 @@ import type { FastifyReply } from "fastify";
 import { revocationOf } from "../access/revocation.ts";
 
 /**
- * Ends HTTP receives early. Unlike a tail's signal, it does not fire after the response, which would cost every job.
+ * Ends HTTP receives early. Unlike a tail's signal, this one does not fire after the response, which would slow every
+ * receive.
  */
 export class ReceiveSignals {
   readonly #closing: AbortSignal;

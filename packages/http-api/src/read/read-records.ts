@@ -31,7 +31,7 @@ const START_RETRY_TIMEOUT_MS = 5_000;
 /** How long to retry fetches. With several partitions, an unavailable one is reported sooner. */
 const RETRY_TIMEOUT_ONE_MS = 5_000;
 const RETRY_TIMEOUT_MANY_MS = 1_000;
-/** A read with keys may find nothing in a long log. After this long, it returns its cursor. */
+/** A read with a key filter may find nothing in a long log. After this long, it returns its cursor. */
 const SCAN_MS = 5_000;
 const FETCH_BYTES_MIN = 64 * 1024;
 
@@ -63,7 +63,10 @@ export interface ReadResult {
   readonly unavailable: readonly { readonly partition: number; readonly problem: Problem }[];
 }
 
-/** Reads the caller's keys. A long poll waits at the topic's shared tail if it can. */
+/**
+ * Reads the records that the caller's key limit and filter allow. A long poll waits at the topic's shared tail if it
+ * can.
+ */
 export async function readForCaller(
   context: TailContext,
   topic: TopicInfo,

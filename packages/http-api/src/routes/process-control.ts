@@ -145,7 +145,7 @@ function actionProblem(result: ProcessResult & { ok: false }, kind: string, id: 
 export function preflightOf(
   engine: Engine,
   control: ProcessControl,
-  runAction: { verb: ProcessAction; node: number },
+  action: { verb: ProcessAction; node: number },
   defaults: TopicDefaults,
 ): PreflightReport {
   const rows = control.rows();
@@ -163,7 +163,7 @@ export function preflightOf(
     partitions: topic.partitions,
   }));
   const voters = rows.filter((row) => row.roles.includes("controller")).map((row) => row.id);
-  return preflight({ ...runAction, topics, nodes, voters, controllerId: engine.controllerId() });
+  return preflight({ ...action, topics, nodes, voters, controllerId: engine.controllerId() });
 }
 
 function isAlive(row: ProcessRow): boolean {

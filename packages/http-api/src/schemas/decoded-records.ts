@@ -84,7 +84,7 @@ export class RecordDecoder implements ValueDecoder {
   #mayNameSchema({ key, value, headers }: LogRecord, part: RecordPart): boolean {
     const bytes = part === "key" ? key : value;
     if (bytes === null) return false;
-    // Without a registry, only a value with an id is worth an error.
+    // Without a registry, an error is reported only for a value that has a schema id.
     if (this.#schemas === null) return part === "value" && bytes[0] === 0;
     return bytes[0] === 0 || bytes[0] === 1 || schemaIdHeader(headers, part) !== null;
   }

@@ -1,4 +1,7 @@
-/** The consumer that fills a topic's shared buffers. It stops at anything that is not simply more records (TL8). */
+/**
+ * The consumer that fills a topic's shared buffers. It handles only appended records, and stops on any other change
+ * (TL8).
+ */
 import type { Position } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { Consumer, KafkaError, type TailOptions } from "@vitrine/kafka-client";
@@ -138,7 +141,7 @@ export class TailFeed {
         await (isAhead ? this.#demand.wait() : this.#poll());
       }
     } catch (error) {
-      // Each reader meets a Kafka error again with its own consumer, and reports it.
+      // After a Kafka error, each reader falls back to its own consumer, which reports the error.
       if (!(error instanceof KafkaError)) this.host.onError(error);
       this.stop();
     }
@@ -148,7 +151,7 @@ export class TailFeed {
     const batches = await this.#consumer.poll(POLL);
     if (this.#isStopped || batches.some(({ reset }) => reset !== null)) return this.stop();
     const { state, host } = this;
-    // Evicting first gives readers a turn at every record, even at one that exceeds the limit.
+    // Evicting before appending lets readers see every record, even one that exceeds the limit.
     for (const { partition, records } of batches) {
       const buffer = state.buffers.get(partition)!;
       if (buffer.sizeBytes > host.partitionBytes) buffer.shrinkTo(host.partitionBytes * 0.75);

@@ -43,7 +43,10 @@ const REASON_BYTES_MAX = 123;
 /** The socket is terminated if the close handshake takes longer than this. */
 const CLOSE_WAIT_MS = 2_000;
 
-/** Their rate follows the throughput. Produce and queue requests are limited by the number in progress instead. */
+/**
+ * Exempt from the rate limit, because their rate follows the throughput. Produce and queue requests are limited by the
+ * number in progress instead.
+ */
 const UNCOUNTED_FRAMES: ReadonlySet<unknown> = new Set([
   "credit",
   "pong",

@@ -61,7 +61,8 @@ export async function runTransaction(
     let written: readonly WrittenRange[];
     try {
       const writes = parts.map((part) => writePart(producer, part, timeoutMs));
-      // Also after a failure: on older brokers, a batch that arrives after the abort leaves a hanging transaction.
+      // Waits for all writes even if one fails: on older brokers, a batch that arrives after the abort leaves a hanging
+      // transaction.
       await Promise.allSettled(writes);
       written = (await Promise.all(writes)).flat();
       for (const [group, of] of Map.groupBy(offsets, (offset) => offset.group))

@@ -9,9 +9,12 @@ import { ProblemError } from "../problem-error.ts";
 import { producedRanges } from "../produce-json.ts";
 import { WriteQueue } from "./write-queue.ts";
 
-/** Node cannot exit while a WebSocket is open, so an own connection closes after one interval without calls. */
+/**
+ * Node cannot exit while a WebSocket is open, so a connection that the producer opened closes after one interval
+ * without calls.
+ */
 const CHECK_MS = 100;
-/** This many calls without such a pause are worth a connection, even if they are not concurrent. */
+/** This many calls without an idle interval open a connection, even if they are not concurrent. */
 const BURST_CALLS = 10;
 const CONNECT_MS = 2_000;
 /** Above the server's ping interval, and early enough to resend the calls of a half-open connection. */

@@ -2,7 +2,7 @@
 import { type ErrorFrame, type Problem, PRODUCE_LIMITS, type ProducedFrame, type ProduceFrame } from "@vitrine/api";
 import { noResponse } from "../problem-error.ts";
 
-/** Even if each takes three bytes, the frame is below the server's limit. */
+/** Even if each character takes three bytes, the frame is below the server's limit. */
 const FRAME_CHARS_MAX = 250_000;
 /** Per topic. Calls that arrive while this many frames are in flight form the next one. */
 const IN_FLIGHT_MAX = 4;

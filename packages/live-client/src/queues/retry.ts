@@ -9,7 +9,7 @@ export function isTransient(error: unknown): error is ProblemError {
   return retriable || status >= 500 || status === 408 || status === 429 || type === "/problems/unknown-queue";
 }
 
-/** How an earlier release, or a gateway for Apache Kafka, rejects what it does not have. */
+/** Whether an earlier release, or a gateway for Apache Kafka, may have rejected the request as unsupported. */
 export function isUnsupported(error: unknown): error is ProblemError {
   return error instanceof ProblemError && [400, 422, 501].includes(error.problem.status);
 }

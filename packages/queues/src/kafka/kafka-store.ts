@@ -91,7 +91,10 @@ export class KafkaStore implements QueueStore {
     for (const consumer of openConsumers.of(this.admin.engine, queue)) consumer.forgetSettings();
   }
 
-  /** Kafka itself only logs this, and delivers nothing (QK2). */
+  /**
+   * Fails if there are too few brokers for the share state topic. Kafka itself only logs that, and delivers nothing
+   * (QK2).
+   */
   async checkStateTopic(queue: string): Promise<void> {
     const { engine } = this.admin;
     if (engine.topic(STATE_TOPIC) !== undefined) return;

@@ -43,7 +43,7 @@ export class Membership {
     return this.#send(this.#epoch, []);
   }
 
-  /** Never rejects: otherwise the membership ends with its session timeout. */
+  /** Never rejects. If the request fails, the membership ends with its session timeout. */
   async leave(): Promise<void> {
     if (this.#epoch !== JOIN_EPOCH) await this.#send(LEAVE_EPOCH, null).catch(() => {});
   }

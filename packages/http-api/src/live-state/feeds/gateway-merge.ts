@@ -1,8 +1,8 @@
 /**
- * The gateway's merge. A connection to each broker delivers that broker's local state: its node row, the partitions it
- * leads and its quorum state. Leaders, ISR and epochs come directly from the gateway's own engine instead. Positions
- * are ordered by leader epoch, never by arrival time. A dead broker's last report is retained without its rates, and
- * its age is reported.
+ * Merges the brokers' live state in the gateway. A connection to each broker delivers its node row, the partitions it
+ * leads and its quorum state. Leaders, ISR and epochs come from the gateway's own engine instead. Positions are ordered
+ * by leader epoch, never by arrival time. A dead broker's last report is retained without its rates, and its age is
+ * reported.
  */
 import {
   type DeltaFrame,

@@ -13,9 +13,9 @@ interface Entry {
 }
 
 /**
- * The gateway's tables of per-broker reports: connections, pushed client metrics, and compaction progress of the
- * partitions each broker leads. Brokers send only changes, so the gateway removes a silent broker's rows and restores
- * them when it reports again.
+ * The gateway's tables of per-broker reports: connections, pushed client metrics, compaction progress and damaged
+ * replicas. Brokers send only changes, so the gateway removes a silent broker's rows and restores them when it reports
+ * again.
  */
 export class BrokerRows {
   readonly #tables: LiveTables;

@@ -47,7 +47,9 @@ export function encodeOnce(record: LogRecord, variant: string, encode: (record: 
   return record instanceof SharedRecord ? record.encoded(variant, encode) : encode(record);
 }
 
-/** Whether `encodeOnce` pays. Records that one reader fetched for itself are faster to write as bytes. */
+/**
+ * Whether the records come from a shared tail, so that `encodeOnce` helps. Other records are faster to write as bytes.
+ */
 export function isShared(records: readonly LogRecord[]): boolean {
   return records.length === 0 || records[0] instanceof SharedRecord;
 }
