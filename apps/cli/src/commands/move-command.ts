@@ -1,9 +1,9 @@
 /** The `vitrine move` command: options, connections, signals, output and exit code. */
-import { VERSION, errorMessageOf } from "@vitrine/core";
+import { counted, errorMessageOf, VERSION } from "@vitrine/core";
 import { type KafkaEngine, openKafkaEngine } from "@vitrine/kafka-client/network-engine";
 import { parseServers } from "@vitrine/kafka-client/network-engine/client-properties";
 import { readProperties } from "@vitrine/app-server/attached-specs";
-import { KafkaCluster, moveAll, counted, type Report } from "@vitrine/operations/move";
+import { KafkaCluster, moveAll, type Report } from "@vitrine/operations/move";
 
 export interface RawMoveOptions {
   readonly from: string;

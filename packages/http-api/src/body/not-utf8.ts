@@ -47,12 +47,9 @@ export function readAsWindows1252(bytes: Uint8Array, at: number): string {
 export function textLine(line: Uint8Array): Uint8Array {
   const at = firstNotUtf8(line);
   if (at === -1) return line;
-  return rejectRequest({
-    status: 400,
-    slug: "not-utf-8",
-    title: "Not UTF-8",
-    detail: `the line is not UTF-8 at byte ${at}; ${readAsWindows1252(line, at)}`,
-    hint: ENCODING_HINT,
-    extra: { byte: at },
-  });
+  return rejectNotUtf8(`the line is not UTF-8 at byte ${at}; ${readAsWindows1252(line, at)}`, { byte: at });
+}
+
+export function rejectNotUtf8(detail: string, extra: { line: number } | { byte: number }): never {
+  rejectRequest({ status: 400, slug: "not-utf-8", title: "Not UTF-8", detail, hint: ENCODING_HINT, extra });
 }

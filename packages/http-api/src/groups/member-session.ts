@@ -5,7 +5,7 @@
  */
 import { setImmediate } from "node:timers/promises";
 import type { JoinGroupBody, MemberReply, OffsetsByTopic, Problem } from "@vitrine/api";
-import type { ErrorName, TopicPartition } from "@vitrine/core";
+import { compareText, type ErrorName, type TopicPartition } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { partitionId } from "@vitrine/kafka-client/group-member";
 import { denialOf, type Identity } from "@vitrine/http-server";
@@ -332,7 +332,7 @@ export class MemberSession {
   #reportChange(): boolean {
     this.#report();
     const before = this.#reportedAssignment;
-    const assigned = Object.entries(this.assigned).toSorted(([a], [b]) => (a < b ? -1 : 1));
+    const assigned = Object.entries(this.assigned).toSorted(([a], [b]) => compareText(a, b));
     this.#reportedAssignment = `${this.#consumer.groupMetadata().generation} ${JSON.stringify(assigned)}`;
     return this.#reportedAssignment !== before;
   }

@@ -79,8 +79,8 @@ const PROCESS_LOG_MAX = 1_000;
 
 /** A source of partition positions: the local broker, the brokers' `node` views, or polling. */
 export interface PositionFeed {
-  /** Applies pending changes. Called before rows are read. */
-  refresh(nowMs: number): void;
+  /** Applies pending changes. Called before rows are read. Absent if changes apply as they arrive. */
+  refresh?(): void;
   /** Once a second: rates, node reports. */
   second(nowMs: number): void;
   ages?(): ReadonlyMap<NodeId, number>;
@@ -299,7 +299,7 @@ export class LiveCluster implements LiveSource {
 
   refresh(): void {
     const nowMs = this.#nowMs();
-    this.#part("positions", () => this.#feed?.refresh(nowMs));
+    this.#part("positions", () => this.#feed?.refresh?.());
     this.#part("groups", () => this.#groupRows.refresh(nowMs));
     if (this.#summaryDirty && !this.#isResting) this.#part("the summary", () => this.#summarize(nowMs));
   }
@@ -330,7 +330,7 @@ export class LiveCluster implements LiveSource {
     const nowMs = this.#nowMs();
     // A lost quorum causes no metadata change, so it must be polled for.
     this.#part("metadata", () => this.#applySoon());
-    this.#part("positions", () => this.#feed?.refresh(nowMs));
+    this.#part("positions", () => this.#feed?.refresh?.());
     this.#part("nodes", () => this.#feed?.second(nowMs));
     if (!this.#isResting) this.#part("topics", () => this.#topicRows.refresh(this.#metadata.topics));
     this.#part("groups", () => this.#updateTopics(this.#groupRows.second(nowMs)));

@@ -2,6 +2,7 @@
  * Topic configuration: lists all settings with their source, and applies changes immediately (IncrementalAlterConfigs,
  * KIP-339).
  */
+import { compareText } from "@vitrine/core";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { type ConfigEntry, ConfigList, PatchConfigBody, WouldChangeConfig } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
@@ -116,5 +117,5 @@ function sendConfigs(
 
 /** The entity tag of a topic's config overrides. It changes when the topic is recreated. */
 function configTag({ topicId, config }: TopicInfo): string {
-  return tagOf([topicId, ...[...config].toSorted(([a], [b]) => (a < b ? -1 : 1))]);
+  return tagOf([topicId, ...[...config].toSorted(([a], [b]) => compareText(a, b))]);
 }

@@ -1,4 +1,5 @@
 /** Groups: list, describe, lag, offsets (read, set, reset, delete), deletion. Members are in group-members.ts. */
+import { compareText } from "@vitrine/core";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import {
   CommitOffsetsBody,
@@ -283,7 +284,7 @@ async function commitOffsets(
 /** The ETag of a group's committed offsets. */
 function offsetsTag(committed: readonly Committed[]): string {
   const rows = committed.map((row) => [row.topic, row.partition, row.offset, row.leaderEpoch, row.metadata] as const);
-  return tagOf(rows.toSorted((a, b) => (a[0] < b[0] ? -1 : a[0] > b[0] ? 1 : a[1] - b[1])));
+  return tagOf(rows.toSorted((a, b) => compareText(a[0], b[0]) || a[1] - b[1]));
 }
 
 /** Fails with 412 unless If-Match has the tag of these offsets; null stands for a group that does not exist. */

@@ -3,6 +3,7 @@ import { Compile, type Validator } from "typebox/compile";
 import { closest } from "@vitrine/core";
 import { nameChoices } from "../errors/schema-violations.ts";
 import { subSchemaName } from "./frame-permissions.ts";
+import { invalidFrame } from "./subscription-problems.ts";
 
 /** A validated frame, or its validation problem. */
 export type ReadFrame =
@@ -46,25 +47,17 @@ export function readFrame(value: Record<string, unknown>): ReadFrame {
   if (undecided) return { ok: false, problem: undecidedSub("view" in value) };
   if (validator.Check(value)) return { ok: true, frame: value as ClientFrame };
   const what =
-    name === "sub" ? subWords(value) : `${/^[aeiou]/.test(name as string) ? "an" : "a"} ${name as string} frame`;
+    name === "sub"
+      ? subscriptionLabel(value)
+      : `${/^[aeiou]/.test(name as string) ? "an" : "a"} ${name as string} frame`;
   const errors = fieldErrors(validator, value, what);
   const first = errors[0];
   const detail = first === undefined ? "does not match its schema" : `${first.pointer} ${first.detail}`;
-  const strange = unknownMembers(value, validator);
-  return {
-    ok: false,
-    problem: httpProblem({
-      status: 422,
-      slug: "invalid-frame",
-      title: "Invalid frame",
-      detail: `${String(name)}: ${detail}`,
-      hint: strange ?? undefined,
-      errors,
-    }),
-  };
+  const hint = unknownMembers(value, validator) ?? undefined;
+  return { ok: false, problem: invalidFrame(`${String(name)}: ${detail}`, { hint, errors }) };
 }
 
-function subWords(value: Record<string, unknown>): string {
+function subscriptionLabel(value: Record<string, unknown>): string {
   if ("view" in value) return "a view subscription";
   return "group" in value ? "a group subscription" : "a record subscription";
 }
@@ -84,17 +77,13 @@ function fieldErrors(validator: Validator, value: unknown, what: string): FieldE
 }
 
 function undecidedSub(both: boolean): Problem {
-  return httpProblem({
-    status: 422,
-    slug: "invalid-frame",
-    title: "Invalid frame",
-    detail: both
-      ? "a sub frame must have either topics or a view, not both"
-      : "a sub frame must have either topics (for records) or a view",
-    hint: both
-      ? "send two sub frames with different ids"
-      : 'for example {"t":"sub","id":1,"topics":["orders"]} or {"t":"sub","id":1,"view":"cluster"}',
-  });
+  return both
+    ? invalidFrame("a sub frame must have either topics or a view, not both", {
+        hint: "send two sub frames with different ids",
+      })
+    : invalidFrame("a sub frame must have either topics (for records) or a view", {
+        hint: 'for example {"t":"sub","id":1,"topics":["orders"]} or {"t":"sub","id":1,"view":"cluster"}',
+      });
 }
 
 function schemaName(name: string, value: Record<string, unknown>): string {

@@ -1,7 +1,7 @@
-import { httpProblem, type Problem, WS_LIMITS } from "@vitrine/api";
+import { httpProblem, type HttpProblemOptions, type Problem, WS_LIMITS } from "@vitrine/api";
 
-export function invalidFrame(detail: string): Problem {
-  return httpProblem({ status: 422, slug: "invalid-frame", title: "Invalid frame", detail });
+export function invalidFrame(detail: string, more?: Pick<HttpProblemOptions, "hint" | "errors">): Problem {
+  return httpProblem({ status: 422, slug: "invalid-frame", title: "Invalid frame", detail, ...more });
 }
 
 export function tooManySubs(): Problem {

@@ -1,5 +1,5 @@
 /** Computes consumer lag in records, and in seconds from the timestamp of the record at the committed offset. */
-import { type Ends, nextUnreadOffset } from "@vitrine/core";
+import { compareText, type Ends, nextUnreadOffset } from "@vitrine/core";
 import type { GroupLagReply, PartitionLag } from "@vitrine/api";
 import type { Admin, GroupDescription } from "@vitrine/kafka-client";
 import type { CommittedTimes } from "./committed-times.ts";
@@ -78,7 +78,7 @@ export async function groupLag(
       ...(row.metadata === "" ? {} : { metadata: row.metadata }),
     };
   });
-  partitions.sort((a, b) => (a.topic < b.topic ? -1 : a.topic > b.topic ? 1 : a.partition - b.partition));
+  partitions.sort((a, b) => compareText(a.topic, b.topic) || a.partition - b.partition);
   return { group: group.group, state: group.state, ...totals(partitions), partitions };
 }
 

@@ -3,7 +3,7 @@
  * does.
  */
 import { httpProblem, type PartitionsByTopic, type ResetOffset, type ResetOffsetsBody } from "@vitrine/api";
-import type { ActionChange } from "@vitrine/core";
+import { type ActionChange, compareText } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import {
   type Admin,
@@ -140,7 +140,7 @@ async function planReset(
   const [ends, times] = await Promise.all([endsOf(admin, scope), offsetsByTime(admin, scope, target)]);
   const before = new Map(committed.map((row) => [`${row.topic}/${row.partition}`, row.offset]));
   const plan: ResetOffset[] = [];
-  for (const [topic, partitions] of [...scope].toSorted(([a], [b]) => (a < b ? -1 : 1))) {
+  for (const [topic, partitions] of [...scope].toSorted(([a], [b]) => compareText(a, b))) {
     for (const partition of [...partitions].toSorted((a, b) => a - b)) {
       const { logStart, end } = ends.get(topic)?.get(partition) ?? { logStart: null, end: null };
       if (logStart === null || end === null)

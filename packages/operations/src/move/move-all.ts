@@ -1,10 +1,10 @@
 /** One run of a move: topics, then groups, then a check that neither side has changed meanwhile. */
-import { errorMessageOf } from "@vitrine/core";
+import { counted, errorMessageOf } from "@vitrine/core";
 import { boundsOf, type Cluster, type Topic } from "./cluster.ts";
 import { GroupMover } from "./move-groups.ts";
 import { type CopiedPartition, mapConcurrently, type MoveContext, moveTopic } from "./move-topic.ts";
 import { Checkpoints } from "./checkpoints.ts";
-import { counted, type Report } from "./report.ts";
+import type { Report } from "./report.ts";
 import { foreignRecords } from "./resume.ts";
 
 /** A target that has these starts the source's connectors, which then run twice. */

@@ -1,12 +1,11 @@
 /** Copies the offsets of consumer groups without undoing what consumers have committed at the target. */
-import { errorMessageOf } from "@vitrine/core";
+import { counted, errorMessageOf } from "@vitrine/core";
 import { type GroupOffset, type Log, nameOf } from "./cluster.ts";
 import { decideGroupOffset, isFromMove } from "./group-decision.ts";
 import { type CopiedPartition, mapConcurrently, type MoveContext } from "./move-topic.ts";
 import { formatGroupCheckpoints, groupKey, type GroupCheckpoint, parseGroupCheckpoints } from "./checkpoint-format.ts";
 import { isCheckpointsGroup } from "./checkpoints.ts";
 import { isExpiredAt } from "./reconcile.ts";
-import { counted } from "./report.ts";
 import { translateOffset } from "./translate-offset.ts";
 
 export class GroupMover {

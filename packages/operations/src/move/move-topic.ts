@@ -1,10 +1,11 @@
 /** Brings the copy of one topic up to date. A topic with records from another producer is left unchanged. */
+import { counted } from "@vitrine/core";
 import { boundsOf, type Cluster, type Log, type Topic } from "./cluster.ts";
 import { copyRecords, type PartitionCopy } from "./copy-partition.ts";
 import type { Checkpoints } from "./checkpoints.ts";
 import { isExpiredAt, reconcileKeys, reconcileStart } from "./reconcile.ts";
 import { RelaxedSettings } from "./relaxed-settings.ts";
-import { counted, type Report, TopicProgress } from "./report.ts";
+import { type Report, TopicProgress } from "./report.ts";
 import { resume, RECOPY_HINT } from "./resume.ts";
 import { isCompacted, mayDeleteRecords, portableOverrides, settingsToSync } from "./topic-settings.ts";
 

@@ -1,10 +1,10 @@
 /** Applies to a copy what the source has deleted since it was copied, and detects records that the copy has lost. */
 import { hash } from "node:crypto";
+import { counted } from "@vitrine/core";
 import { type LogRecord, sizeOf } from "@vitrine/kafka-client";
 import { boundsOf, firstRecords, nameOf, scan } from "./cluster.ts";
 import { type CopyWriter, type PartitionCopy, writeTombstones } from "./copy-partition.ts";
 import { fingerprintOf } from "./record-identity.ts";
-import { counted } from "./report.ts";
 import { RECOPY_HINT } from "./resume.ts";
 import { deletesOldRecords, isCompacted, isExpired, sizeLimitBytes } from "./topic-settings.ts";
 import { translateOffset } from "./translate-offset.ts";

@@ -4,8 +4,6 @@ const PROGRESS_MS = 1_000;
 /** Prints an event, either as its text or as one JSON object with its fields. */
 export type Report = (event: string, text: string, fields: Readonly<Record<string, unknown>>) => void;
 
-export const counted = (count: number, noun: string) => `${count} ${noun}${count === 1 ? "" : "s"}`;
-
 /** Counts the records copied for one topic, and reports them once a second. */
 export class TopicProgress {
   readonly #topic: string;

@@ -3,7 +3,7 @@
  * rejected with a reason.
  */
 import type { ReassignablePartition, ReassignBody } from "@vitrine/api";
-import { partitionKey } from "@vitrine/core";
+import { counted, partitionKey } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { fail, findTopic, noPartition, type Reassignment } from "@vitrine/kafka-client";
 import { rejectAs, rejectRequest } from "../problems/problem-error.ts";
@@ -156,7 +156,7 @@ function plannedReplicas(
         : `only ${available.length === 1 ? "broker" : "brokers"} ${available.join(", ")} can host it`;
     rejectAs(
       "INVALID_REPLICATION_FACTOR",
-      `${partition.topic}-${partition.partition} needs ${wanted === 1 ? "1 replica" : `${wanted} replicas`}, but ${left}`,
+      `${partition.topic}-${partition.partition} needs ${counted(wanted, "replica")}, but ${left}`,
       {
         topic: partition.topic,
         partition: partition.partition,

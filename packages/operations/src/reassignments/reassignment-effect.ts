@@ -3,7 +3,7 @@
  * replica sizes.
  */
 import type { BrokerShare, PlannedPartition, ReassignmentEffect, ReassignmentRisk } from "@vitrine/api";
-import { partitionKey } from "@vitrine/core";
+import { counted, partitionKey } from "@vitrine/core";
 import type { PlanBroker, PlanPartition } from "./plan-replicas.ts";
 import { BrokerLoad, type PlacedPartition } from "./broker-load.ts";
 import type { BrokerSizes } from "./replica-sizes.ts";
@@ -133,7 +133,7 @@ function risksOf(
   const inactive = new Set(brokers.filter(({ active }) => !active).map(({ id }) => id));
   const count = (kind: ReassignmentRisk["kind"], text: string, holds: (change: Change) => boolean) => {
     const found = changes.filter(holds).length;
-    if (found > 0) risks.push({ kind, text: `${found === 1 ? "1 partition" : `${found} partitions`} ${text}` });
+    if (found > 0) risks.push({ kind, text: `${counted(found, "partition")} ${text}` });
   };
   count(
     "fewer-replicas",

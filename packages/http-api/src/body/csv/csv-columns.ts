@@ -4,9 +4,9 @@
  */
 import { isUtf8 } from "node:buffer";
 import { httpProblem } from "@vitrine/api";
-import { closest } from "@vitrine/core";
+import { closest, counted } from "@vitrine/core";
 import { throwProblem, rejectRequest } from "@vitrine/operations";
-import { ENCODING_HINT, readAsWindows1252 } from "../not-utf8.ts";
+import { readAsWindows1252, rejectNotUtf8 } from "../not-utf8.ts";
 
 export interface CsvRow {
   /** Decoded as latin1, one character per byte, so that invalid UTF-8 can be detected later. */
@@ -69,7 +69,7 @@ export class CsvColumns {
       status: 422,
       slug: "wrong-cell-count",
       title: "Wrong number of CSV cells",
-      detail: `line ${line} has ${found} ${found === 1 ? "cell" : "cells"}, but line ${this.#firstLine} has ${this.#count} ${this.#count === 1 ? "column" : "columns"}`,
+      detail: `line ${line} has ${counted(found, "cell")}, but line ${this.#firstLine} has ${counted(this.#count, "column")}`,
       hint: `quote cells that contain the separator or a quote, and double the quotes inside them${few}`,
       extra: { line },
     });
@@ -141,14 +141,7 @@ function cellText(cell: string, line: number): string {
   if (!/[^\0-\x7f]/.test(cell)) return cell;
   const bytes = Buffer.from(cell, "latin1");
   if (isUtf8(bytes)) return bytes.toString("utf8");
-  return rejectRequest({
-    status: 400,
-    slug: "not-utf-8",
-    title: "Not UTF-8",
-    detail: `line ${line} is not UTF-8; ${readAsWindows1252(bytes, 0)}`,
-    hint: ENCODING_HINT,
-    extra: { line },
-  });
+  return rejectNotUtf8(`line ${line} is not UTF-8; ${readAsWindows1252(bytes, 0)}`, { line });
 }
 
 /**

@@ -17,7 +17,7 @@ import {
   type Row,
   type SnapFrame,
 } from "@vitrine/api";
-import type { NodeId } from "@vitrine/core";
+import { type NodeId, partitionKey } from "@vitrine/core";
 import type { BrokerInfo, Engine } from "@vitrine/kafka-client/engine";
 import { BrokerRows, isBrokerTable } from "../nodes/broker-rows.ts";
 import type { LiveCluster, PositionFeed } from "../live-cluster.ts";
@@ -86,10 +86,6 @@ export class GatewayMerge implements PositionFeed {
     this.#stopEngine?.();
     for (const connection of this.#connections.values()) connection.close();
     this.#connections.clear();
-  }
-
-  refresh(): void {
-    // Frames are applied as they arrive.
   }
 
   second(nowMs: number): void {
@@ -196,17 +192,9 @@ export class GatewayMerge implements PositionFeed {
   /** Removals of partitions and nodes are ignored, because the metadata is authoritative for those. */
   #onRemoved(id: NodeId, connection: BrokerConnection, key: string): void {
     const { table, key: rest } = splitKey(key);
-    if (isBrokerTable(table)) return this.#brokerRows.remove(id, table, rest);
-    switch (table) {
-      case "quorum":
-        connection.quorum.delete(Number(rest));
-        return;
-      case "producers":
-        this.#producers.remove(id, rest);
-        return;
-      default:
-        return;
-    }
+    if (isBrokerTable(table)) this.#brokerRows.remove(id, table, rest);
+    else if (table === "quorum") connection.quorum.delete(Number(rest));
+    else if (table === "producers") this.#producers.remove(id, rest);
   }
 
   #onRepair({ repairEvents }: BrokerConnection, event: RepairEvent): void {
@@ -245,7 +233,7 @@ export class GatewayMerge implements PositionFeed {
     const partition = partitionColumns.get(row, "p");
     const positions = positionsOfRow(row);
     if (positions === null) return;
-    connection.partitions.set(`${topic}/${partition}`, { topic, partition });
+    connection.partitions.set(partitionKey(topic, partition), { topic, partition });
     this.#cluster.partitions.setPositions(topic, partition, positions);
   }
 
@@ -267,7 +255,7 @@ export class GatewayMerge implements PositionFeed {
   /** Whether the partition's current leader has reported it. */
   #hasLeaderReport(topic: string, partition: number): boolean {
     const leader = this.#engine.topic(topic)?.partitions[partition]?.leader ?? -1;
-    return this.#connections.get(leader)?.partitions.has(`${topic}/${partition}`) === true;
+    return this.#connections.get(leader)?.partitions.has(partitionKey(topic, partition)) === true;
   }
 }
 

@@ -51,10 +51,6 @@ export class PolledFeed implements PositionFeed {
     this.second();
   }
 
-  refresh(): void {
-    // Responses are applied as they arrive.
-  }
-
   second(): void {
     if (this.#isPolling || performance.now() < this.#restUntilMs) return;
     this.#isPolling = true;

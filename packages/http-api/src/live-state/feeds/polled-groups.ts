@@ -8,7 +8,7 @@ import {
   type GroupMemberInfo,
   type GroupState,
 } from "@vitrine/api";
-import { groupPartition, type NodeId } from "@vitrine/core";
+import { groupPartition, type NodeId, partitionKey } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin, type Committed, type ListedGroup } from "@vitrine/kafka-client";
 import { groupDetail } from "@vitrine/operations";
@@ -114,9 +114,9 @@ export class PolledGroups {
     const topics = Map.groupBy(committed, ({ topic }) => topic);
     for (const [topic, rows] of topics) {
       const seen = rows.map(({ partition: p, offset }) => {
-        const held = before?.commits.get(`${topic}/${p}`);
+        const held = before?.commits.get(partitionKey(topic, p));
         const commit = held?.offset === offset ? held : { offset, seenMs: nowMs };
-        commits.set(`${topic}/${p}`, commit);
+        commits.set(partitionKey(topic, p), commit);
         return commit.seenMs;
       });
       groups.take(

@@ -66,7 +66,7 @@ export class BrokerPositionFeed implements PositionFeed {
     cluster.setFeed(this);
   }
 
-  refresh(_nowMs: number): void {
+  refresh(): void {
     for (const positions of this.#node.drainDirty()) this.#take(positions);
     const quorum = this.#node.quorum();
     if (quorum !== null) this.#cluster.quorum.setReport(this.#selfId, quorumFieldsOf(quorum));

@@ -66,7 +66,7 @@ export class GroupTracker {
   take(node: NodeId, table: string, row: Row): void {
     if (table === "coordinators") this.#takeCoordinator(node, row);
     else if (table === "coordinated") this.#takeGroup(node, row);
-    else if (table === "commits") this.#takeCommits(node, row);
+    else if (table === "commits") this.#takeCommits(row);
   }
 
   /** Applies a row removal, but only if the broker is still the coordinator. Otherwise the group has just moved. */
@@ -121,7 +121,7 @@ export class GroupTracker {
     this.#changed.add(fields.group);
   }
 
-  #takeCommits(_node: NodeId, row: Row): void {
+  #takeCommits(row: Row): void {
     const fields = commitColumns.fields(row);
     const group = this.#groups.get(fields.group);
     if (group === undefined || group.fields.coordinator_epoch > fields.coordinator_epoch) return;
