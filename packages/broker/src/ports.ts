@@ -1,6 +1,6 @@
 /**
  * The interfaces through which a broker reaches the outside world. Production supplies sockets, threads and the real
- * clock; the simulator supplies virtual ones. No code in this package reads a clock, sets a timer or opens a socket
+ * clock; the simulator supplies virtual ones. Only `listener/` and `embedded-engine/` use clocks, timers or sockets
  * directly.
  */
 import type { Actor, Principal } from "@vitrine/core";

@@ -102,7 +102,7 @@ describe("request versions", () => {
     ]);
   });
 
-  test("OffsetFetch supports one group before v8, null for all topics, several groups, and topic ids", () => {
+  test("OffsetFetch supports one group before v8, null for all topics, several groups, and topic ids from peers", () => {
     createTopic(cluster, "t");
     group.commit("t", 5);
     const at = group.coordinator();

@@ -145,7 +145,7 @@ test("B77 DeleteRecords errors and low watermarks", () => {
     expect(remove(to, name, partition, offset), `${name}-${partition} before ${offset}`).toEqual(response);
 });
 
-test("B78 requests that a broker cannot serve get Kafka's errors", () => {
+test("B78 DescribeCluster rejects other endpoint types, and DescribeProducers invalid or unknown topics", () => {
   const endpoints = (endpointType: number) => {
     const response = client.call(1, ApiKey.DescribeCluster, 2, newDescribeClusterRequest({ endpointType }));
     return [nameOf(response.errorCode), response.endpointType, response.brokers.length];

@@ -45,7 +45,10 @@ export class Backoff {
     this.#delayMs = this.#options.backoffMs ?? BACKOFF_MS;
   }
 
-  /** Waits before the next attempt, for at least `minMs`. Returns false at once if the caller should give up. */
+  /**
+   * Waits before the next attempt. `minMs` lengthens the delay, but the deadline, the signal and `wakeOn` still end it.
+   * Returns false at once if the caller should give up.
+   */
   async wait(minMs = 0): Promise<boolean> {
     if (this.isExpired) return false;
     const { backoffMs = 0, backoffMaxMs = Math.max(backoffMs, BACKOFF_MAX_MS), signal, wakeOn } = this.#options;

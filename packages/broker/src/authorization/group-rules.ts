@@ -97,11 +97,11 @@ export function subscriptionError(
 export const describeGroups: Rule<"DescribeGroups"> = (request, { access, version }) => {
   const [groups, denied] = split(request.groups, (groupId) => access.check("DESCRIBE", "GROUP", groupId));
   const errors = denied.map((groupId) => newClassicGroup({ groupId, errorCode: GROUP_DENIED }));
-  const shown = (group: Response<"DescribeGroups">["groups"][number]) =>
+  const visiblePart = (group: Response<"DescribeGroups">["groups"][number]) =>
     version >= 3 && request.includeAuthorizedOperations ? withOperations(access, group) : group;
   return {
     permitted: { ...request, groups },
-    amend: (response) => ({ ...response, groups: [...errors, ...response.groups.map(shown)] }),
+    amend: (response) => ({ ...response, groups: [...errors, ...response.groups.map(visiblePart)] }),
   };
 };
 
@@ -110,7 +110,7 @@ export const consumerGroupDescribe: Rule<"ConsumerGroupDescribe"> = (request, { 
   const errors = denied.map((groupId) =>
     newConsumerGroup({ groupId, errorCode: GROUP_DENIED, errorMessage: access.message("DESCRIBE", "GROUP") }),
   );
-  const shown = (group: Response<"ConsumerGroupDescribe">["groups"][number]) => {
+  const visiblePart = (group: Response<"ConsumerGroupDescribe">["groups"][number]) => {
     const assigned = group.members.flatMap(({ assignment, targetAssignment }) => [
       ...assignment.topicPartitions,
       ...targetAssignment.topicPartitions,
@@ -122,7 +122,7 @@ export const consumerGroupDescribe: Rule<"ConsumerGroupDescribe"> = (request, { 
   };
   return {
     permitted: { ...request, groupIds },
-    amend: (response) => ({ ...response, groups: [...errors, ...response.groups.map(shown)] }),
+    amend: (response) => ({ ...response, groups: [...errors, ...response.groups.map(visiblePart)] }),
   };
 };
 

@@ -63,7 +63,7 @@ type FetchedTopics = NonNullable<Request<"OffsetFetch">["groups"][number]["topic
 
 export const offsetFetch: Rule<"OffsetFetch"> = (request, context) => {
   const { access, version } = context;
-  if (version < 8) return fetchOfOneGroup(request, context);
+  if (version < 8) return singleGroupFetch(request, context);
   const [allowed, denied] = split(request.groups, ({ groupId }) => access.check("DESCRIBE", "GROUP", groupId));
   const checked = allowed.map(({ topics }) => checkFetchedTopics(context, topics));
   const errors = denied.map(({ groupId }) => newGroup({ groupId, errorCode: GROUP_DENIED }));
@@ -77,7 +77,7 @@ export const offsetFetch: Rule<"OffsetFetch"> = (request, context) => {
   };
 };
 
-const fetchOfOneGroup: Rule<"OffsetFetch"> = (request, context) => {
+const singleGroupFetch: Rule<"OffsetFetch"> = (request, context) => {
   const requested = request.topics?.map((topic) => ({ ...topic, topicId: ZERO_UUID })) ?? null;
   if (!context.access.check("DESCRIBE", "GROUP", request.groupId)) {
     const fields =

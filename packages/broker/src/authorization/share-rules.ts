@@ -36,7 +36,7 @@ export const shareGroupHeartbeat: Rule<"ShareGroupHeartbeat"> = (request, { acce
 export const shareGroupDescribe: Rule<"ShareGroupDescribe"> = (request, { access }) => {
   const [groupIds, denied] = split(request.groupIds, (groupId) => access.check("DESCRIBE", "GROUP", groupId));
   const errors = denied.map((groupId) => newShareGroup({ groupId, ...groupDenial(access, "DESCRIBE") }));
-  const shown = (group: Response<"ShareGroupDescribe">["groups"][number]) => {
+  const visiblePart = (group: Response<"ShareGroupDescribe">["groups"][number]) => {
     const assigned = group.members.flatMap(({ assignment }) => assignment.topicPartitions);
     if (assigned.every(({ topicName }) => access.check("DESCRIBE", "TOPIC", topicName)))
       return request.includeAuthorizedOperations ? withOperations(access, group) : group;
@@ -45,7 +45,7 @@ export const shareGroupDescribe: Rule<"ShareGroupDescribe"> = (request, { access
   };
   return {
     permitted: { ...request, groupIds },
-    amend: (response) => ({ ...response, groups: [...errors, ...response.groups.map(shown)] }),
+    amend: (response) => ({ ...response, groups: [...errors, ...response.groups.map(visiblePart)] }),
   };
 };
 
@@ -82,13 +82,13 @@ export const describeShareGroupOffsets: Rule<"DescribeShareGroupOffsets"> = (req
     return { group: { ...group, topics: group.topics && topics }, topicErrors };
   });
   // The handler keeps the order of the groups.
-  const shown = (group: OffsetsGroup, at: number): OffsetsGroup => {
+  const visiblePart = (group: OffsetsGroup, at: number): OffsetsGroup => {
     const visible = group.topics.filter(({ topicName }) => access.allows("DESCRIBE", "TOPIC", topicName));
     return { ...group, topics: group.errorCode === 0 ? [...visible, ...checked[at]!.topicErrors] : visible };
   };
   return {
     permitted: { ...request, groups: checked.map(({ group }) => group) },
-    amend: (response) => ({ ...response, groups: [...response.groups.map(shown), ...errors] }),
+    amend: (response) => ({ ...response, groups: [...response.groups.map(visiblePart), ...errors] }),
   };
 };
 

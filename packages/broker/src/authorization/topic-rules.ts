@@ -34,7 +34,7 @@ export const metadata: Rule<"Metadata"> = (request, context) => {
   });
   // In version 0, the empty list that remains would request all topics.
   const isAllDenied = errors.size > 0 && topics?.length === 0;
-  const shown = (topic: MetadataTopic): MetadataTopic[] => {
+  const visiblePart = (topic: MetadataTopic): MetadataTopic[] => {
     if (topic.errorCode === UNKNOWN_TOPIC_ID) return [topic];
     const name = topic.name ?? "";
     if (!access.allows("DESCRIBE", "TOPIC", name)) return [];
@@ -45,7 +45,7 @@ export const metadata: Rule<"Metadata"> = (request, context) => {
     permitted: { ...request, topics: topics ?? null },
     amend: (response) => ({
       ...response,
-      topics: [...(isAllDenied && version === 0 ? [] : response.topics.flatMap(shown)), ...errors.values()],
+      topics: [...(isAllDenied && version === 0 ? [] : response.topics.flatMap(visiblePart)), ...errors.values()],
       ...(request.includeClusterAuthorizedOperations && { clusterAuthorizedOperations: clusterOperations(access) }),
     }),
   };
@@ -79,13 +79,13 @@ export const createTopics: Rule<"CreateTopics"> = (request, { access }) => {
   const errors = errorsByName(denied, access.message("CREATE", "TOPIC")).map((error) =>
     newCreateTopicsResponseCreatableTopicResult(error),
   );
-  const shown = (topic: Response<"CreateTopics">["topics"][number]) => {
+  const visiblePart = (topic: Response<"CreateTopics">["topics"][number]) => {
     if (topic.errorCode !== 0 || access.allows("DESCRIBE_CONFIGS", "TOPIC", topic.name)) return topic;
     return { ...topic, topicConfigErrorCode: TOPIC_DENIED, numPartitions: -1, replicationFactor: -1, configs: [] };
   };
   return {
     permitted: { ...request, topics },
-    amend: (response) => ({ ...response, topics: [...response.topics.map(shown), ...errors] }),
+    amend: (response) => ({ ...response, topics: [...response.topics.map(visiblePart), ...errors] }),
   };
 };
 

@@ -87,13 +87,16 @@ export const describeTransactions: Rule<"DescribeTransactions"> = (request, { ac
     access.check("DESCRIBE", "TRANSACTIONAL_ID", id),
   );
   const errors = denied.map((transactionalId) => newState({ transactionalId, errorCode: TRANSACTION_DENIED }));
-  const shown = (state: Response<"DescribeTransactions">["transactionStates"][number]) => ({
+  const visiblePart = (state: Response<"DescribeTransactions">["transactionStates"][number]) => ({
     ...state,
     topics: state.topics.filter(({ topic }) => access.allows("DESCRIBE", "TOPIC", topic)),
   });
   return {
     permitted: { ...request, transactionalIds },
-    amend: (response) => ({ ...response, transactionStates: [...response.transactionStates.map(shown), ...errors] }),
+    amend: (response) => ({
+      ...response,
+      transactionStates: [...response.transactionStates.map(visiblePart), ...errors],
+    }),
   };
 };
 

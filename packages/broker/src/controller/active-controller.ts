@@ -45,7 +45,10 @@ export class ActiveController {
   #controller: Controller | null = null;
   #epoch = -1;
   readonly #parked: ParkedReply[] = [];
-  /** The end offset that each broker's latest heartbeat response waits for. It sends no heartbeat meanwhile (DH12). */
+  /**
+   * The end offset that each broker's latest heartbeat response waits for. The broker sends no heartbeat meanwhile
+   * (DH12).
+   */
   readonly #heartbeatWaits = new Map<NodeId, Offset>();
   /** The last other node that led the metadata quorum; -1 = none yet. */
   #predecessor: NodeId = -1;

@@ -1,8 +1,8 @@
 /**
  * The interface between a coordinator's state machine and its host, and the description of its topic (Kafka's
  * CoordinatorShard). Groups and transactions each implement it. The state machine expresses decisions as records, which
- * take effect in memory at once, are appended in order, and become visible to others once committed. An instance lives
- * for one leader epoch and is never rolled back: after a failed append, a new instance replays the log.
+ * the host appends in order and reports as committed. An instance lives for one leader epoch and is never rolled back:
+ * after a failed append, a new instance replays the log.
  */
 import type { ErrorName, Offset } from "@vitrine/core";
 import type { DecisionContext } from "@vitrine/coordinators/transaction";

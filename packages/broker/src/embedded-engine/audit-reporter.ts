@@ -10,7 +10,7 @@ const PAUSE_MS = 500;
 const ATTEMPTS = 20;
 /** The most entries that wait for a controller; further entries go to the process's log. */
 const WAITING_MAX = 1_000;
-/** As many as the controller stores. */
+/** The controller stores this many changes of an entry. */
 const LOGGED_CHANGES_MAX = 100;
 
 export class AuditReporter {
@@ -34,7 +34,7 @@ export class AuditReporter {
   #send(caller: Caller, entry: AuditEntry, attempts: number): void {
     const onResult = (result: ChannelResult) => {
       const failure = failureOf(result);
-      // After any other failure it may have been written.
+      // After any other failure the entry may have been written, so it is not retried.
       if ((failure === "no-controller" || failure === "refused") && attempts > 1)
         return void setTimeout(() => this.#send(caller, entry, attempts - 1), PAUSE_MS).unref();
       this.#waiting--;

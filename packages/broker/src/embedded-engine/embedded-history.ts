@@ -21,8 +21,8 @@ export function embeddedHistory(broker: Broker): ClusterHistory {
     if (found === null) return null;
     const { offset, timestampMs, image, hasQuorum } = found;
     // An epoch has one controller, so the current one is known even if its election record is no longer stored.
-    const isPresent = hasQuorum !== false && found.controllerId < 0 && image.epoch === broker.image.epoch;
-    const controllerId = isPresent ? broker.controllerId : found.controllerId;
+    const isCurrentEpoch = hasQuorum !== false && found.controllerId < 0 && image.epoch === broker.image.epoch;
+    const controllerId = isCurrentEpoch ? broker.controllerId : found.controllerId;
     return { offset, timestampMs, hasQuorum, engine: pastEngine({ ...found, controllerId }, config.properties) };
   };
   return {

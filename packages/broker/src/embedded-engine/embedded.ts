@@ -247,8 +247,8 @@ class EmbeddedEngine implements SharedEngine {
     }
     const { isEnabled: hasAuthorizer } = this.#broker.access;
     // A client listener does not trust a forwarded principal, so such requests go to the peer listener.
-    const isUnnamed = !hasAuthorizer && principalText(principal) === principalText(ANONYMOUS);
-    const clients = isUnnamed ? this.#clientNetworkFor(node) : undefined;
+    const isAnonymous = !hasAuthorizer && principalText(principal) === principalText(ANONYMOUS);
+    const clients = isAnonymous ? this.#clientNetworkFor(node) : undefined;
     const network = clients ?? this.#options.peers;
     // A broker stops reading a throttled connection, so requests without records use another one.
     const isRecords = QUOTA_KINDS.has(apiKey) || clients === undefined;

@@ -119,8 +119,8 @@ function find(
   };
   const error = partition.checkLeaderEpoch(requested.currentLeaderEpoch);
   if (error) return fail(error);
-  const keyQuestion = keyQueryOf(requested);
-  if (keyQuestion) return findKeyRanges(parts.runtime, partition, keyQuestion, response, done);
+  const keyQuery = keyQueryOf(requested);
+  if (keyQuery) return findKeyRanges(parts.runtime, partition, keyQuery, response, done);
   const { log } = partition;
   const latest = partition.latestOffset({ ...reader, currentLeaderEpoch: requested.currentLeaderEpoch });
   /**

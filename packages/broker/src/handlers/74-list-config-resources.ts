@@ -1,6 +1,6 @@
 /**
  * ListConfigResources, versions 0 and 1 (KIP-1142): lists the resources that have configs. v0 lists only client metrics
- * subscriptions. v1 also lists topics, brokers and broker loggers, optionally filtered by type.
+ * subscriptions. v1 also lists topics, groups, brokers and broker loggers, optionally filtered by type.
  */
 import { errorCode } from "@vitrine/core";
 import { newListConfigResourcesResponse, type ListConfigResourcesRequest } from "@vitrine/protocol/types";

@@ -38,8 +38,8 @@ export const describeTopicPartitions: Handler = (parts, request, from, reply) =>
     reply(newDescribeTopicPartitionsResponse({ topics }));
     return;
   }
-  const most = parts.runtime.settings.requestPartitionsMax;
-  const limit = Math.max(1, Math.min(body.responsePartitionLimit, most));
+  const partitionsMax = parts.runtime.settings.requestPartitionsMax;
+  const limit = Math.max(1, Math.min(body.responsePartitionLimit, partitionsMax));
   const access = parts.access.of(from.principal, request.apiKey);
   if (access === null)
     return reply(newDescribeTopicPartitionsResponse(pageOf(image, names, { cursor, limit, wantsAll })));

@@ -1,8 +1,9 @@
 /**
- * Requests that the active controller handles. Other nodes forward a client's request to the controller (KIP-590, but
- * without an envelope, because peers trust each other). As in Kafka, the request waits while there is no controller,
- * since clients do not expect NOT_CONTROLLER from a broker. A peer's request gets NOT_CONTROLLER, because the peer
- * chose this node. So does an in-process request, whose caller reports the error rather than making the user wait.
+ * Requests that the active controller handles. Other nodes forward client and in-process requests to it (KIP-590, but
+ * without an envelope, because peers trust each other). A peer's request is never forwarded.
+ *
+ * While there is no controller, a client's request waits, as in Kafka, since clients do not expect NOT_CONTROLLER from
+ * a broker. Peer and in-process requests get that error immediately.
  */
 import { errorCode, type ErrorName } from "@vitrine/core";
 import { ACTION_TAG, ACTOR_TAG, ApiKey, tagData } from "@vitrine/protocol/types";

@@ -37,7 +37,7 @@ export class ReceivingMemory {
   readonly #waiting = new Map<Receiver, Waiting>();
   #takenBytes = 0;
 
-  /** One request of any size is always allowed. */
+  /** A request larger than `bytesMax` is admitted once the pool is empty. */
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
   }

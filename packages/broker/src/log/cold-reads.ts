@@ -115,21 +115,21 @@ export class ColdReads {
     log.findTimestamp(id, timestampMs, upTo, from);
   }
 
-  findSizeRetentionOffset(log: PartitionLog, bytes: number, onKept: (offset: Offset | null) => void): void {
-    this.#findOffset((id) => log.findSizeRetentionOffset(id, bytes), onKept);
+  findSizeRetentionOffset(log: PartitionLog, bytes: number, onFound: (offset: Offset | null) => void): void {
+    this.#findOffset((id) => log.findSizeRetentionOffset(id, bytes), onFound);
   }
 
   findTimeRetentionOffset(log: PartitionLog, sinceMs: number, onFound: (offset: Offset | null) => void): void {
     this.#findOffset((id) => log.findTimeRetentionOffset(id, sinceMs), onFound);
   }
 
-  #findOffset(send: (id: number) => void, onKept: (offset: Offset | null) => void): void {
+  #findOffset(send: (id: number) => void, onFound: (offset: Offset | null) => void): void {
     if (this.#waiting.size >= COLD_READS_MAX) {
-      onKept(null);
+      onFound(null);
       return;
     }
     const id = this.nextId();
-    this.#waiting.set(id, (event) => onKept(event.type === "kept" ? event.offset : null));
+    this.#waiting.set(id, (event) => onFound(event.type === "kept" ? event.offset : null));
     send(id);
   }
 
@@ -153,7 +153,7 @@ export class ColdReads {
     log.survey(id, spec);
   }
 
-  clean(log: PartitionLog, request: CleanRequest, onStep: (complete: CleanResult) => void): void {
+  clean(log: PartitionLog, request: CleanRequest, onStep: (result: CleanResult) => void): void {
     const id = this.nextId();
     this.#waiting.set(id, (event) => {
       if (event.type === "cleaned") onStep({ ok: true, step: event.step });

@@ -26,8 +26,8 @@ export class CompactionStats {
   }
 
   /** Drops the statistics of logs that this broker no longer hosts. */
-  prune(isHere: (key: LogKey) => boolean): void {
-    for (const key of this.#logs.keys()) if (!isHere(key)) this.#logs.delete(key);
+  prune(isHosted: (key: LogKey) => boolean): void {
+    for (const key of this.#logs.keys()) if (!isHosted(key)) this.#logs.delete(key);
   }
 
   /** Sums the statistics by topic, skipping logs for which `topicOf` returns null. */

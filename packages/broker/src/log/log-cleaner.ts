@@ -308,10 +308,10 @@ export class LogCleaner {
    * step.
    */
   #isStillWanted({ partition, log, rewrites }: Run): boolean {
-    const here = this.#partitions.byKey(partitionLogKey(partition.topicId, partition.index));
+    const hosted = this.#partitions.byKey(partitionLogKey(partition.topicId, partition.index));
     if (isDamaged(partition)) return false;
     return (
-      here?.log === log &&
+      hosted?.log === log &&
       log.rewrites === rewrites &&
       this.#configOf(partition).cleanupPolicy.compact &&
       this.#mayRun()

@@ -106,7 +106,9 @@ export class MetadataHistory {
     if (this.#spans.length > this.#bounds.spansMax) this.#spans.shift();
   }
 
-  /** Called in every turn. It reads the epoch and the wall clock only when the quorum is lost or regained. */
+  /**
+   * Called in every control plane tick. It reads the epoch and the wall clock only when the quorum is lost or regained.
+   */
   recordQuorum(hasQuorum: boolean, epoch: () => number, clock: { wallMs(): number }): void {
     if (hasQuorum === this.#gaps.hasQuorum) return;
     const { last } = this;

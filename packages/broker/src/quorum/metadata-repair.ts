@@ -37,7 +37,8 @@ export class MetadataRepair {
       `the metadata log is corrupt at offset ${offset}, and node ${config.nodeId} is the only controller; restore a backup`,
     );
     this.#resign();
-    // A leader that is damaged too has resigned by then. It may need the records that a truncation removes.
+    // Wait two election timeouts, so that a leader that is also damaged resigns first. It may need the records that a
+    // truncation removes.
     if (this.#blockedTimeouts() < 2 || !this.#quorum.raft.refetchFrom(offset, nowMs)) return;
     this.repairs += 1;
     logger("warn", `fetching the metadata log again from offset ${offset}, where this node's copy is corrupt`);

@@ -54,7 +54,7 @@ export class RepairPass {
   /** The first two are for compacted logs (DR4). */
   #phase: "probe" | "intact" | "damaged";
   /** The replica from which all of a compacted log is copied. */
-  #wholeSource: NodeId | null = null;
+  #fullCopySource: NodeId | null = null;
   readonly #highWatermark: Offset;
 
   constructor(options: RepairPassOptions) {
@@ -68,7 +68,7 @@ export class RepairPass {
   /** The next read, whose result goes to `onResult`; null when the pass is complete. */
   next(): CopyRequest | null {
     const { log, peers, localId } = this.#options;
-    const pinned = this.#wholeSource === null ? [] : [this.#wholeSource];
+    const pinned = this.#fullCopySource === null ? [] : [this.#fullCopySource];
     // The damage remains, so the next pass copies the whole log again.
     if (pinned.some((source) => this.unavailable.has(source))) return null;
     const sources = this.#phase === "intact" ? pinned : [...pinned, ...peers, localId];
@@ -103,7 +103,7 @@ export class RepairPass {
       return;
     }
     if (this.#phase === "probe" && source !== localId && sharedEnd >= this.#highWatermark) {
-      this.#wholeSource = source;
+      this.#fullCopySource = source;
       log.setCleanedTo(log.logStartOffset, true);
       const whole = [{ from: log.logStartOffset, upTo: log.durableEndOffset }];
       this.#enter("intact", log.damaged.reduce(withoutRange, whole));

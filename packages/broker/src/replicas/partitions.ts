@@ -183,7 +183,7 @@ export class Partitions {
       const local = this.get(topicId, partition);
       const isAssigned = after?.replicas.includes(nodeId) === true;
       if (!local && !isAssigned) continue;
-      // Until its slice, it would keep fetching from a leader that no longer knows the topic.
+      // Until its change is applied, the replica would keep fetching from a leader that no longer knows the topic.
       if (local && after === null) this.plans.remove(local);
       const becomesLeader = after?.leader === nodeId && before?.leader !== nodeId;
       const key = local?.log.descriptor.key ?? partitionLogKey(topicId, partition);

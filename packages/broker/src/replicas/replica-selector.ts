@@ -45,7 +45,7 @@ function rackOf(image: MetadataImage, id: NodeId): string | null {
   return image.brokers.get(id)?.rack ?? null;
 }
 
-/** Whether clients can connect to it. */
+/** Whether clients of this listener can connect to the broker. */
 function isReachable(image: MetadataImage, id: NodeId, listenerName: string | undefined): boolean {
   const broker = image.brokers.get(id);
   return broker !== undefined && !broker.fenced && clientEndpointOf(broker, listenerName) !== undefined;

@@ -39,7 +39,7 @@ export function brokerRuntime(
     nextReadId: () => reads.nextId(),
     readCold: (log, spec, onRead) => reads.readCold(log, spec, onRead),
     findTimestamp: (log, timestampMs, range, onFound) => reads.findTimestamp(log, timestampMs, range, onFound),
-    findSizeRetentionOffset: (log, bytes, onKept) => reads.findSizeRetentionOffset(log, bytes, onKept),
+    findSizeRetentionOffset: (log, bytes, onFound) => reads.findSizeRetentionOffset(log, bytes, onFound),
     findTimeRetentionOffset: (log, sinceMs, onFound) => reads.findTimeRetentionOffset(log, sinceMs, onFound),
     findKey: (log, search, onFound) => reads.findKey(log, search, onFound),
     survey: (log, spec, onSurvey) => reads.survey(log, spec, onSurvey),

@@ -83,7 +83,7 @@ export interface Runtime {
     onFound: (found: TimestampSearch) => void,
   ): void;
   /** Finds the highest base offset from which the log still holds `bytes`; null if nothing can be deleted. */
-  findSizeRetentionOffset(log: PartitionLog, bytes: number, onKept: (offset: Offset | null) => void): void;
+  findSizeRetentionOffset(log: PartitionLog, bytes: number, onFound: (offset: Offset | null) => void): void;
   /** Finds the first batch that is not older than `sinceMs`; null if nothing can be deleted. */
   findTimeRetentionOffset(log: PartitionLog, sinceMs: number, onFound: (offset: Offset | null) => void): void;
   /** Finds the offset ranges that may contain a key; null if the key index is unavailable. */

@@ -117,7 +117,7 @@ export class Acquisition {
     return this.#isFull ? "done" : progress;
   }
 
-  /** Returns whether one is worth waiting for. They share a write, so the response does not depend on their ages. */
+  /** Requests the missing permits together, so that they share one write. Returns whether any is worth waiting for. */
   #requestPermits(): boolean {
     const waiting = this.slots.filter((slot) => slot.share?.machine && this.isLoading(slot));
     for (const { share } of waiting) share!.requestPermit(this.#arrivedAtMs);

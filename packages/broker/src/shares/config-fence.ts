@@ -9,7 +9,7 @@ export function configFence(image: MetadataImage, groupId: string): Tagged {
   return size === 0 ? {} : { unknownTags: [numbersTag(QUEUE_TAG, [image.offset, size])] };
 }
 
-/** The offset alone would also stop a leader that lacks only unrelated metadata. */
+/** Also compares the config count, so that a leader that lacks only unrelated metadata can still serve the group. */
 export function isBehindFence(response: Tagged, image: MetadataImage, groupId: string): boolean {
   const [offset = 0, configCount] = tagNumbers(response, QUEUE_TAG) ?? [];
   return image.offset < offset && configOf(image, "group", groupId).size !== configCount;

@@ -20,7 +20,7 @@ import type { TopicIdPartition } from "./share-sessions.ts";
 const TOP_UP_WAIT_MS = 100;
 const EMPTY = new Uint8Array(0);
 
-export interface FetchTerms {
+export interface FetchOptions {
   readonly acquirer: Acquirer;
   readonly maxWaitMs: number;
   /** The request ends without records once `isSuperseded` returns true, which is checked when `key` is touched. */
@@ -30,7 +30,7 @@ export interface FetchTerms {
 export class WaitingFetch {
   readonly acquisition: Acquisition;
   readonly #request: ShareRequest;
-  readonly #terms: FetchTerms;
+  readonly #options: FetchOptions;
   readonly #minBytes: number;
   readonly #quotaClient: QuotaClient | null;
   readonly #maxWaitAtMs: number;
@@ -38,18 +38,18 @@ export class WaitingFetch {
   #loadAtMs: number | null = null;
   #throttleTimeMs = 0;
 
-  constructor(shareRequest: ShareRequest, partitions: Iterable<TopicIdPartition>, terms: FetchTerms) {
+  constructor(shareRequest: ShareRequest, partitions: Iterable<TopicIdPartition>, options: FetchOptions) {
     const { parts, request, from } = shareRequest;
     const { runtime, quotas } = parts;
     const body = request.body as ShareFetchRequest;
     this.#request = shareRequest;
-    this.#terms = terms;
+    this.#options = options;
     this.#quotaClient = quotas.isActive && isMetered(request, from) ? quotaClient(request, from) : null;
     const quotaBytes = this.#quotaClient === null ? Infinity : quotas.maxFetchBytes(this.#quotaClient);
     const maxBytes = Math.max(1, Math.min(body.maxBytes, runtime.settings.fetchMaxBytes, quotaBytes));
-    this.#minBytes = terms.acquirer.type === "lease" ? 0 : Math.min(body.minBytes, maxBytes);
-    this.#maxWaitAtMs = runtime.nowMs + Math.max(0, terms.maxWaitMs);
-    const limits = { acquirer: terms.acquirer, maxRecords: body.maxRecords, maxBytes };
+    this.#minBytes = options.acquirer.type === "lease" ? 0 : Math.min(body.minBytes, maxBytes);
+    this.#maxWaitAtMs = runtime.nowMs + Math.max(0, options.maxWaitMs);
+    const limits = { acquirer: options.acquirer, maxRecords: body.maxRecords, maxBytes };
     this.acquisition = new Acquisition(shareRequest, partitions, limits);
   }
 
@@ -76,7 +76,7 @@ export class WaitingFetch {
 
   #park(onDone: () => void): void {
     const { parts, groupId } = this.#request;
-    const { session } = this.#terms;
+    const { session } = this.#options;
     const keys = keysOf(groupId, this.acquisition.slots);
     if (session) keys.push(session.key);
     const deadlineMs = this.#deadlineMs();
@@ -100,7 +100,7 @@ export class WaitingFetch {
     const { parts, access, groupId } = this.#request;
     const { nowMs } = parts.runtime;
     const isAllowed = servesShareGroups(parts.image()) && access?.allows("READ", "GROUP", groupId) !== false;
-    if (!isAllowed || this.#terms.session?.isSuperseded() || acquisition.slots.length === 0) return this.#finish();
+    if (!isAllowed || this.#options.session?.isSuperseded() || acquisition.slots.length === 0) return this.#finish();
     acquisition.open();
     if (this.#charge(0) > 0) return this.#finish();
     const isLate = nowMs >= this.#maxWaitAtMs;
@@ -109,7 +109,7 @@ export class WaitingFetch {
     if (!isUrgent && this.#minBytes > 1 && acquisition.availableBytes() < this.#minBytes) return false;
     const isPending = acquisition.acquire(isLast) === "pending";
     const hasRecords = acquisition.recordCount > 0;
-    if (isEvicted || (hasRecords && this.#terms.acquirer.type === "session")) return this.#finish();
+    if (isEvicted || (hasRecords && this.#options.acquirer.type === "session")) return this.#finish();
     if (!isPending || isLast) {
       this.#loadAtMs = isPending ? this.#loadAtMs : null;
       const mayBeEmpty = this.#minBytes <= 0 && !isPending;

@@ -10,7 +10,7 @@ export interface StageReading {
   readonly sumSeconds: number;
 }
 
-/** A cumulative histogram of one stage's duration. */
+/** A histogram of one stage's duration since the broker started. */
 export class StageTimes {
   readonly #counts = new Float64Array(STAGE_BOUNDS_MS.length + 1);
   #sumMs = 0;

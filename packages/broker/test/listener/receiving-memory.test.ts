@@ -41,7 +41,7 @@ test("B70 a started request can finish, while the others wait unread and resume 
   expect(memory.hasWaiting).toBe(false);
 });
 
-test("B70 one request of any size is always admitted", () => {
+test("B70 an empty pool admits a request that exceeds its size", () => {
   const memory = new ReceivingMemory(100);
   const huge = new Sender(memory, "huge", 500);
   const small = new Sender(memory, "small", 1);

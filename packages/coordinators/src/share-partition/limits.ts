@@ -9,7 +9,9 @@ export const RUNS_MAX = 2.5 * OPEN_RECORDS_MAX;
 /** Acquisition stops while this many records wait for the dead-letter topic (SP42). */
 export const ARCHIVING_RECORDS_MAX = 1_000;
 
-/** Each has a reason, and all must fit in one state read. It leaves room for the highest lock limit (SP35). */
+/**
+ * Each archiving run has a reason, and all must fit in one state read. Includes room for the highest lock limit (SP35).
+ */
 export const ARCHIVING_RUNS_MAX = ARCHIVING_RECORDS_MAX + 10_000;
 
 /** Ranges of failed records that are remembered after they are complete (SP33). */

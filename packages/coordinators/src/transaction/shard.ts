@@ -92,7 +92,7 @@ export class Shard {
     this.transactionVersion = transactionVersion;
   }
 
-  /** Marks an id as changed. The set overflows only if no view reads it, and a new view lists all ids anyway. */
+  /** Marks an id as changed. The set is cleared at its limit, because the driver need not call `takeChanged`. */
   touch(transactionalId: string): void {
     if (this.changed.size >= CHANGED_MAX) this.changed.clear();
     this.changed.add(transactionalId);

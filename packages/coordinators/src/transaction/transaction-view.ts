@@ -1,4 +1,4 @@
-/** A transactional id as the live views show it. */
+/** A snapshot of a transactional id's committed state. */
 import type { TopicPartition } from "@vitrine/core";
 import { listPartitions } from "./partition-set.ts";
 import { partitionsOf, type Entry } from "./shard.ts";

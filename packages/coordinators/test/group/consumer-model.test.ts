@@ -14,7 +14,7 @@ type Step =
   | { readonly do: "read"; readonly who: number; readonly topics: readonly string[] }
   | { readonly do: "size"; readonly topic: string; readonly partitions: number }
   | { readonly do: "pass"; readonly ms: number }
-  | { readonly do: "refuse"; readonly rejects: boolean }
+  | { readonly do: "rejectWrites"; readonly rejects: boolean }
   | { readonly do: "failOver" | "settle" };
 
 const topic = fc.constantFrom("t", "u", "v");
@@ -27,7 +27,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
   { weight: 1, arbitrary: fc.record({ do: fc.constant("size" as const), topic, partitions: fc.nat(7) }) },
   { weight: 2, arbitrary: fc.record({ do: fc.constant("pass" as const), ms: fc.constantFrom(10, 3_000, 20_000) }) },
-  { weight: 1, arbitrary: fc.record({ do: fc.constant("refuse" as const), rejects: fc.boolean() }) },
+  { weight: 1, arbitrary: fc.record({ do: fc.constant("rejectWrites" as const), rejects: fc.boolean() }) },
   { weight: 1, arbitrary: fc.record({ do: fc.constantFrom("failOver" as const, "settle" as const) }) },
 );
 
@@ -98,7 +98,7 @@ class Run {
       case "pass":
         group.pass(each.ms);
         break;
-      case "refuse":
+      case "rejectWrites":
         group.writeError = each.rejects ? "NOT_ENOUGH_REPLICAS" : null;
         break;
       case "failOver":

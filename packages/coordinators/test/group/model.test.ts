@@ -21,7 +21,7 @@ type Step =
   | { readonly do: "pass"; readonly ms: number }
   | { readonly do: "hold"; readonly holds: boolean }
   | { readonly do: "failOver" | "settle" }
-  | { readonly do: "refuse"; readonly rejects: boolean };
+  | { readonly do: "rejectWrites"; readonly rejects: boolean };
 
 const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 6, arbitrary: fc.record({ do: fc.constant("sendNext" as const), who: fc.nat(4) }) },
@@ -33,7 +33,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
   { weight: 1, arbitrary: fc.record({ do: fc.constant("hold" as const), holds: fc.boolean() }) },
   { weight: 1, arbitrary: fc.record({ do: fc.constantFrom("failOver" as const, "settle" as const) }) },
-  { weight: 1, arbitrary: fc.record({ do: fc.constant("refuse" as const), rejects: fc.boolean() }) },
+  { weight: 1, arbitrary: fc.record({ do: fc.constant("rejectWrites" as const), rejects: fc.boolean() }) },
 );
 
 /** GC1: the valid previous states of each state. */
@@ -111,7 +111,7 @@ class Run {
       case "settle":
         this.#settle();
         break;
-      case "refuse":
+      case "rejectWrites":
         this.group.writeError = each.rejects ? "NOT_ENOUGH_REPLICAS" : null;
         break;
     }

@@ -54,7 +54,7 @@ test("TC51 transactions are listed by state, producer, duration and name", () =>
   ]);
 });
 
-test("TC50 changed ids are reported to the views", () => {
+test("TC50 takeChanged reports each changed id once", () => {
   const t = new TestTransactions();
   t.coordinator.takeChanged();
   const producer = t.begin();

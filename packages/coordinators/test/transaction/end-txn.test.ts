@@ -172,7 +172,7 @@ test.each([true, false])("TC32 in v2 the last epoch ends with a new producer id;
   expect(t.add({ id: 1_001, epoch: 0 })).toBe("NONE");
 });
 
-test("TC20 TC32 a producer can use its new id before all markers are written", () => {
+test("TC20 TC32 a partition added with the new producer id is accepted once all markers are written", () => {
   const t = TestTransactions.atEpoch(32_766);
   const last = { id: 1_000, epoch: 32_766 };
   t.add(last, { t: [0] }, 5);

@@ -23,7 +23,7 @@ type Step =
   | { readonly do: "begin" | "recover"; readonly who: number }
   | { readonly do: "deliver" | "confirm"; readonly which: number; readonly isTwice: boolean }
   | { readonly do: "pass"; readonly ms: number }
-  | { readonly do: "hold" | "refuse" | "withholdIds"; readonly on: boolean }
+  | { readonly do: "hold" | "rejectWrites" | "withholdIds"; readonly on: boolean }
   | { readonly do: "failOver" };
 
 const who = fc.nat(2);
@@ -45,7 +45,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   {
     weight: 2,
     arbitrary: fc.record({
-      do: fc.constantFrom("hold" as const, "refuse" as const, "withholdIds" as const),
+      do: fc.constantFrom("hold" as const, "rejectWrites" as const, "withholdIds" as const),
       on: fc.boolean(),
     }),
   },
@@ -131,7 +131,7 @@ class Run {
         t.commitsAtOnce = !each.on;
         if (!each.on) t.commitAll();
         break;
-      case "refuse":
+      case "rejectWrites":
         t.writeError = each.on ? "NOT_ENOUGH_REPLICAS" : null;
         break;
       case "withholdIds":
@@ -160,7 +160,7 @@ class Run {
 
   /** Removes all faults, and delivers the messages in flight. */
   #heal(): void {
-    for (const what of ["refuse", "hold", "withholdIds"] as const) this.step({ do: what, on: false });
+    for (const what of ["rejectWrites", "hold", "withholdIds"] as const) this.step({ do: what, on: false });
     // Let failed completions be retried.
     this.t.pass(1_000);
     while (this.#markers.length + this.#confirmations.length > 0) {

@@ -54,7 +54,7 @@ export class Admin {
     return topics.topicError(this.engine, name, allowAutoCreation);
   }
 
-  /** Returns once every partition has a leader, or false if the topic already exists. */
+  /** Waits up to five seconds for every partition to have a leader. False if the topic already exists. */
   createTopic(spec: topics.TopicSpec, options: Validation = {}) {
     return topics.createTopic(this.engine, spec, options);
   }
@@ -106,7 +106,7 @@ export class Admin {
     return configs.alterConfigs(this.engine, alterations, options);
   }
 
-  /** Returns once the metadata shows the changes. */
+  /** Waits up to five seconds for the metadata to show the changes. */
   alterTopicConfigs(topic: string, changes: configs.ConfigChanges, options: Validation = {}) {
     return configs.alterTopicConfigs(this.engine, topic, changes, options);
   }

@@ -1,4 +1,6 @@
-/** Creates, extends and deletes topics. Each change returns once this process's metadata shows it. */
+/**
+ * Creates, extends and deletes topics. All but `autoCreateTopic` wait for this process's metadata to show the change.
+ */
 import { errorFromCode, errorInfo, type ErrorName, type Uuid, ZERO_UUID } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import {

@@ -35,7 +35,7 @@ export function inconsistency(
   // A rebalancing group has no assignor.
   if (group.protocol === null) return `the group's members support none of this member's assignors; ${change}`;
   const known = assignorOf(group.protocol);
-  const shares = `the group uses the assignor ${group.protocol}`;
-  if (known === null) return `${shares}, which this server does not support; ${change}`;
-  return `${shares}, but this member offers ${offered.join(", ")}; join with "assignor":"${known}", or ${change}`;
+  const usage = `the group uses the assignor ${group.protocol}`;
+  if (known === null) return `${usage}, which this server does not support; ${change}`;
+  return `${usage}, but this member offers ${offered.join(", ")}; join with "assignor":"${known}", or ${change}`;
 }

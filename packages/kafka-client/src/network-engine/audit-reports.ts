@@ -74,8 +74,8 @@ export class AuditReports {
 
   /** Returns the error message, or null. A lost response is retried too, because a duplicate is better than a gap. */
   async #deliver(entry: Entry, deadlineMs: number): Promise<string | null> {
-    const { actor, ...note } = entry;
-    const request = withActor(newIncrementalAlterConfigsRequest({ unknownTags: [jsonTag(ACTION_TAG, note)] }), actor);
+    const { actor, ...report } = entry;
+    const request = withActor(newIncrementalAlterConfigsRequest({ unknownTags: [jsonTag(ACTION_TAG, report)] }), actor);
     while (this.#waiting.has(entry) && performance.now() < deadlineMs) {
       const result = await this.#engine.call(ApiKey.IncrementalAlterConfigs, request, CALL);
       if (result.ok) {

@@ -29,7 +29,7 @@ export type ReadProperties<Value = ClientProperties> =
   | { readonly ok: true; readonly value: Value }
   | { readonly ok: false; readonly message: string };
 
-/** Every request carries it, and member ids start with it. */
+/** Every request carries the client id, and member ids start with it. */
 const CLIENT_ID_CHARS_MAX = 1_000;
 const PORT_MAX = 65_535;
 const PORT_DEFAULT = 9092;

@@ -181,7 +181,7 @@ export class MetadataCache {
     const held = this.#topics.get(name);
     const topicId = this.#identities.idOf(clusterId, name, reported.topicId, held?.topicId);
     const known = held?.topicId === topicId ? held : undefined;
-    // Without an ID, it cannot be distinguished from a recreated topic, whose epochs restart.
+    // A topic without an ID cannot be distinguished from a recreated one, whose epochs restart.
     const hasId = reported.topicId !== ZERO_UUID;
     const { own: config, ...effective } = this.#configs.get(name) ?? DEFAULT_CONFIG;
     const partitions = reported.partitions

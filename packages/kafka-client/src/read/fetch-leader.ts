@@ -15,12 +15,12 @@ import { QUOTA_WAIT_MS_MAX } from "../quota-wait.ts";
 import type { LogRecord } from "./log-record.ts";
 import { type DamagedRange, DECODE_ERRORS } from "./read-failures.ts";
 
-/** Consecutive responses that have only a throttle time. */
+/** The fetch fails after this many consecutive responses that have only a throttle time. */
 const THROTTLED_MAX = 3;
 /** Added to the time that the leader may wait for records. */
 const RESPONSE_TIMEOUT_MS = 5_000;
 
-interface FetchTerms {
+interface FetchOptions {
   readonly leader: NodeId;
   readonly waitMs: number;
   /** The limit for the whole response. */
@@ -69,7 +69,7 @@ interface TopicChunks {
   readonly chunks: readonly PartitionChunk[];
 }
 
-export async function fetchFromLeader(engine: Engine, plan: FetchTerms & FetchTopic): Promise<Outcome<TopicChunks>> {
+export async function fetchFromLeader(engine: Engine, plan: FetchOptions & FetchTopic): Promise<Outcome<TopicChunks>> {
   const outcome = await fetchTopicsFromLeader(engine, { ...plan, topics: [plan] });
   return outcome.ok ? { ok: true, chunks: outcome.topics[0]?.chunks ?? [] } : outcome;
 }
@@ -77,7 +77,7 @@ export async function fetchFromLeader(engine: Engine, plan: FetchTerms & FetchTo
 /** The result has the topics in the order of the request. A topic may occur repeatedly, with different partitions. */
 export async function fetchTopicsFromLeader(
   engine: Engine,
-  plan: FetchTerms & { readonly topics: readonly FetchTopic[] },
+  plan: FetchOptions & { readonly topics: readonly FetchTopic[] },
 ): Promise<Outcome<{ readonly topics: readonly TopicChunks[] }>> {
   const request = newFetchRequest({
     maxWaitMs: plan.waitMs,
@@ -131,21 +131,21 @@ export async function fetchTopicsFromLeader(
 }
 
 /** The broker has verified the checksum, so a batch that cannot be decoded is the same on every replica. */
-function chunkOf(response: FetchResponsePartitionData, from: Position, terms: FetchTerms): PartitionChunk {
+function chunkOf(response: FetchResponsePartitionData, from: Position, options: FetchOptions): PartitionChunk {
   try {
-    return decodedChunk(response, from, terms);
+    return decodedChunk(response, from, options);
   } catch (failure) {
     if (!(failure instanceof ProtocolError)) throw failure;
     // The batch is not damaged, even if the decoder reports CORRUPT_MESSAGE.
     const error = DECODE_ERRORS.has(failure.errorName) ? failure.errorName : "INVALID_RECORD";
-    return decodedChunk({ ...response, errorCode: errorCode(error), records: null }, from, terms);
+    return decodedChunk({ ...response, errorCode: errorCode(error), records: null }, from, options);
   }
 }
 
 function decodedChunk(
   response: FetchResponsePartitionData,
   from: Position,
-  { isolation, recordsMax, readBatch }: FetchTerms,
+  { isolation, recordsMax, readBatch }: FetchOptions,
 ): PartitionChunk {
   const error = errorFromCode(response.errorCode).name;
   const diverges =

@@ -32,7 +32,7 @@ const RETRIABLE: ReadonlySet<ErrorName> = new Set<ErrorName>([
 /** The retriable errors after which the broker is still the coordinator. */
 const BUSY: ReadonlySet<ErrorName | CallFailure> = new Set(["COORDINATOR_LOAD_IN_PROGRESS", "CONCURRENT_TRANSACTIONS"]);
 
-/** Requests that change what the caller's users see. Those that only prepare a transaction do not. */
+/** Requests with visible side effects. Those that only prepare a transaction have none. */
 const CHANGES: ReadonlySet<number> = new Set([
   ApiKey.OffsetCommit,
   ApiKey.OffsetDelete,
@@ -70,8 +70,8 @@ interface CoordinatorRequest<K extends ApiKeyNumber> {
   /** Looks up the coordinator even if it is cached. */
   readonly bypassesCache?: boolean;
   /**
-   * Without them, a change fails if its response reports an error after an attempt with an unknown outcome. With them
-   * the caller receives that response, and reports failures through them.
+   * If absent, a change fails if its response reports an error after an attempt with an unknown outcome. If present,
+   * the caller receives that response, and reports failures through `attempts.failure`.
    */
   readonly attempts?: Attempts;
 }
@@ -173,11 +173,11 @@ async function findCoordinator(engine: Engine, subject: Subject, backoff: Backof
 }
 
 function noCoordinator({ label, context }: Subject, coordinator: NodeId, failure: ErrorName | CallFailure) {
-  const coordinatorName =
+  const message =
     coordinator < 0
       ? `cannot find the coordinator of ${label} (${failure})`
       : `broker ${coordinator}, the coordinator of ${label}, did not serve the request (${failure})`;
-  return failureOf("COORDINATOR_NOT_AVAILABLE", coordinatorName, {
+  return failureOf("COORDINATOR_NOT_AVAILABLE", message, {
     ...context,
     coordinator,
   });

@@ -43,7 +43,7 @@ export class SaslGate {
     return this.#session;
   }
 
-  /** Whether the password that this connection authenticated with was changed or deleted. */
+  /** Whether this connection's user was disabled or deleted, or its password has changed. */
   get isRevoked(): boolean {
     return this.#login?.isCurrent?.() === false;
   }

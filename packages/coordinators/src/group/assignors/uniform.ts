@@ -1,7 +1,8 @@
 /**
- * The default assignor, `uniform` (`UniformAssignor.java`). Partition counts differ by at most one between members, and
- * members keep their partitions where possible. A newly assigned partition goes to a member in a replica's rack, if one
- * has capacity. Kafka's assignor did that before 4.0, and has ignored racks since.
+ * The default assignor, `uniform` (`UniformAssignor.java`). If all members have the same subscription, their partition
+ * counts differ by at most one. Members keep their partitions where possible. A newly assigned partition goes to a
+ * member in a replica's rack, if the balance allows it. Kafka's assignor did that before 4.0, and has ignored racks
+ * since.
  */
 import type { PartitionIndex, Uuid } from "@vitrine/core";
 import type { TopicPartitions } from "../consumer-group/partitions.ts";

@@ -34,9 +34,9 @@ export function reconcile(member: ConsumerMember, input: ReconcileInput): Consum
   }
 }
 
-/** A member that does not report its partitions is assumed to own all of them still. */
-function mayStillHave(revoking: OwnedPartitions, { owned: result }: ReconcileInput): boolean {
-  return result === null || ownsAny(revoking, result);
+/** A member that does not report its partitions is assumed to still own all of them. */
+function mayStillHave(revoking: OwnedPartitions, { owned }: ReconcileInput): boolean {
+  return owned === null || ownsAny(revoking, owned);
 }
 
 function next(member: ConsumerMember, input: ReconcileInput): ConsumerMember {
@@ -70,11 +70,12 @@ function next(member: ConsumerMember, input: ReconcileInput): ConsumerMember {
 
 /** Revokes the partitions of unsubscribed topics without waiting for a new target assignment. */
 function dropUnsubscribed(member: ConsumerMember, input: ReconcileInput): ConsumerMember {
-  const gone = [...member.assigned].filter(([topicId]) => !input.topicIds.has(topicId));
-  if (gone.length === 0) return member;
+  const unsubscribed = [...member.assigned].filter(([topicId]) => !input.topicIds.has(topicId));
+  if (unsubscribed.length === 0) return member;
   const assigned = new Map([...member.assigned].filter(([topicId]) => input.topicIds.has(topicId)));
   const revoking = new Map(member.revoking);
-  for (const [topicId, epochs] of gone) revoking.set(topicId, new Map([...(revoking.get(topicId) ?? []), ...epochs]));
+  for (const [topicId, epochs] of unsubscribed)
+    revoking.set(topicId, new Map([...(revoking.get(topicId) ?? []), ...epochs]));
   if (!mayStillHave(revoking, input)) return { ...member, previousEpoch: member.epoch, assigned };
   return { ...member, state: UNREVOKED_PARTITIONS, previousEpoch: member.epoch, assigned, revoking };
 }

@@ -76,7 +76,7 @@ class TopicShare {
   readonly subscribers: readonly AssignorMember[];
   /** Whether racks affect this topic's assignment. */
   readonly isRackAware: boolean;
-  /** The partitions whose racks matter; empty if no subscriber has a rack. */
+  /** The partition count; 0 if no subscriber has a rack. */
   readonly rackedCount: number;
   /** Equal for co-partitioned topics. */
   readonly partitioning: string;
@@ -107,7 +107,6 @@ class TopicShare {
     return !hasRack(member) || this.#racks[partition]?.includes(member.rack) === true;
   }
 
-  /** The member's remaining quota. */
   remainingQuota(member: AssignorMember): number {
     return Math.max(0, this.#each + (this.#withOneMore > 0 ? 1 : 0) - (this.#given.get(member) ?? 0));
   }
