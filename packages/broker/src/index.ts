@@ -11,7 +11,6 @@ export type { MetadataStep, PastState } from "./quorum/metadata-history.ts";
 export type * from "./observability/observer.ts";
 export type { Arrival, ConnectionQuotas } from "./quotas/connection-quotas.ts";
 export type { BrokerParts } from "./requests/request.ts";
-export type { Reply } from "./ports.ts";
 export type { RecordListener, RecordMark } from "./write-stages/record-traces.ts";
 export { readSettings, type BrokerSettings } from "./config/settings.ts";
 export { hasNoEffect, parseStaticProperties } from "./config/static-properties.ts";

@@ -6,12 +6,11 @@
  * - v2: the acquire mode (KIP-1206). A request with IsRenewAck acquires nothing (KIP-1222).
  * - With `QUEUE_TAG`, it is a queue request and has no session.
  */
-import { errorCode } from "@vitrine/core";
+import { errorCode, type Rejection } from "@vitrine/core";
 import { newShareFetchResponse, type ShareFetchRequest } from "@vitrine/protocol/types";
 import type { Reply } from "../ports.ts";
 import type { Handler } from "../requests/request.ts";
 import { acknowledge, afterWrites } from "../shares/acknowledgements.ts";
-import type { ShareError } from "../shares/hosted-share.ts";
 import { queueFetch } from "../shares/queue-fetch.ts";
 import { hasQueueTag } from "../shares/queue-tag-validation.ts";
 import {
@@ -36,7 +35,7 @@ const ACQUIRE_MODES = ["batch_optimized", "record_limit"] as const;
 
 export const shareFetch: Handler = (parts, request, from, reply) => {
   const body = request.body as ShareFetchRequest;
-  const reject = (error: ShareError) => reply(newShareFetchResponse(errorFields(error)));
+  const reject = (error: Rejection) => reply(newShareFetchResponse(errorFields(error)));
   const shareRequest = shareRequestOf(parts, request, from);
   if ("error" in shareRequest) return reject(shareRequest);
   if (hasQueueTag(body)) return queueFetch(shareRequest, reply);
@@ -51,7 +50,7 @@ export const shareFetch: Handler = (parts, request, from, reply) => {
   waitUntil(parts, body.maxWaitMs, () => [], rejectIfExpired);
 };
 
-function validate(body: ShareFetchRequest): ShareError | null {
+function validate(body: ShareFetchRequest): Rejection | null {
   if (body.isRenewAck && [body.maxWaitMs, body.minBytes, body.maxBytes, body.maxRecords].some((value) => value !== 0))
     return invalidRequest("With IsRenewAck, MaxWaitMs, MinBytes, MaxBytes and MaxRecords must be 0.");
   if (ACQUIRE_MODES[body.shareAcquireMode] === undefined)
@@ -65,7 +64,7 @@ function validate(body: ShareFetchRequest): ShareError | null {
 }
 
 /** Opens or continues the session, and updates its partitions. */
-function sessionOf(shareRequest: ShareRequest, body: ShareFetchRequest): ShareSession | ShareError {
+function sessionOf(shareRequest: ShareRequest, body: ShareFetchRequest): ShareSession | Rejection {
   const { shares, runtime } = shareRequest.parts;
   const epoch = body.shareSessionEpoch;
   const session =

@@ -5,6 +5,7 @@
  * - A partition's acknowledgements succeed or fail together. Responds once they are written.
  * - With `QUEUE_TAG`, it is a queue request and has no session.
  */
+import type { Rejection } from "@vitrine/core";
 import {
   newShareAcknowledgeResponse,
   newShareAcknowledgeResponsePartitionData as newPartition,
@@ -12,7 +13,6 @@ import {
 } from "@vitrine/protocol/types";
 import type { Handler } from "../requests/request.ts";
 import { acknowledge, afterWrites } from "../shares/acknowledgements.ts";
-import type { ShareError } from "../shares/hosted-share.ts";
 import { queueSettle } from "../shares/queue-settle.ts";
 import { hasQueueTag } from "../shares/queue-tag-validation.ts";
 import { errorFields, partitionsOf, responseFields, shareRequestOf } from "../shares/share-request.ts";
@@ -21,7 +21,7 @@ import { FINAL_EPOCH, INITIAL_EPOCH } from "../shares/share-sessions.ts";
 export const shareAcknowledge: Handler = (parts, request, from, reply) => {
   const { shares } = parts;
   const body = request.body as ShareAcknowledgeRequest;
-  const reject = (error: ShareError) => reply(newShareAcknowledgeResponse(errorFields(error)));
+  const reject = (error: Rejection) => reply(newShareAcknowledgeResponse(errorFields(error)));
   const shareRequest = shareRequestOf(parts, request, from);
   if ("error" in shareRequest) return reject(shareRequest);
   if (hasQueueTag(body)) return queueSettle(shareRequest, reply);

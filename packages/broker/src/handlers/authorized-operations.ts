@@ -2,29 +2,13 @@
  * Authorized operations as bit fields. Without an authorizer, all operations are allowed (Kafka's
  * `AclEntry.supportedOperations`).
  */
+import { ACL_OPERATION_CODES, type AclResourceType } from "@vitrine/core";
+import { OPERATIONS_OF } from "@vitrine/security";
 
-/** The codes of Kafka's `AclOperation`. */
-const READ = 3;
-const WRITE = 4;
-const CREATE = 5;
-const DELETE = 6;
-const ALTER = 7;
-const DESCRIBE = 8;
-const CLUSTER_ACTION = 9;
-const DESCRIBE_CONFIGS = 10;
-const ALTER_CONFIGS = 11;
-const IDEMPOTENT_WRITE = 12;
+function allOperations(type: AclResourceType): number {
+  return OPERATIONS_OF[type].reduce((bits, operation) => bits | (1 << ACL_OPERATION_CODES[operation]), 0);
+}
 
-const bits = (...operations: readonly number[]) => operations.reduce((sum, operation) => sum + 2 ** operation, 0);
-
-export const TOPIC_OPERATIONS = bits(READ, WRITE, CREATE, DELETE, ALTER, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS);
-export const GROUP_OPERATIONS = bits(READ, DELETE, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS);
-export const CLUSTER_OPERATIONS = bits(
-  CREATE,
-  ALTER,
-  DESCRIBE,
-  CLUSTER_ACTION,
-  DESCRIBE_CONFIGS,
-  ALTER_CONFIGS,
-  IDEMPOTENT_WRITE,
-);
+export const TOPIC_OPERATIONS = allOperations("TOPIC");
+export const GROUP_OPERATIONS = allOperations("GROUP");
+export const CLUSTER_OPERATIONS = allOperations("CLUSTER");

@@ -32,6 +32,7 @@ import {
   type IncrementalAlterConfigsRequest,
   type UpdateFeaturesRequest,
 } from "@vitrine/protocol/types";
+import type { ErrorFields } from "../authorization/rule.ts";
 
 /** Returns null for an API that is not listed here. */
 export function controllerErrorResponse(
@@ -105,11 +106,6 @@ export const NO_AUTHORIZER = "no authorizer is configured: all operations are al
 /** The response to CreateAcls or DeleteAcls without an authorizer. */
 export function securityDisabled(apiKey: number, body: unknown): object | null {
   return controllerErrorResponse(apiKey, body, "SECURITY_DISABLED", NO_AUTHORIZER);
-}
-
-interface ErrorFields {
-  readonly errorCode: number;
-  readonly errorMessage: string;
 }
 
 function perResource({ resources }: AlterConfigsRequest | IncrementalAlterConfigsRequest, errorFields: ErrorFields) {

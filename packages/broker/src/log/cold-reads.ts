@@ -103,10 +103,7 @@ export class ColdReads {
     { from, upTo }: SearchRange,
     onFound: (found: TimestampSearch) => void,
   ): void {
-    if (this.#waiting.size >= COLD_READS_MAX) {
-      onFound({ ok: false, error: "KAFKA_STORAGE_ERROR" });
-      return;
-    }
+    if (this.#waiting.size >= COLD_READS_MAX) return onFound({ ok: false, error: "KAFKA_STORAGE_ERROR" });
     const id = this.nextId();
     this.#waiting.set(id, (event) => {
       if (event.type === "found") onFound({ ok: true, batch: event.batch });
@@ -124,30 +121,21 @@ export class ColdReads {
   }
 
   #findOffset(send: (id: number) => void, onFound: (offset: Offset | null) => void): void {
-    if (this.#waiting.size >= COLD_READS_MAX) {
-      onFound(null);
-      return;
-    }
+    if (this.#waiting.size >= COLD_READS_MAX) return onFound(null);
     const id = this.nextId();
     this.#waiting.set(id, (event) => onFound(event.type === "kept" ? event.offset : null));
     send(id);
   }
 
   findKey(log: PartitionLog, search: KeySearch, onFound: (ranges: KeyMatches | null) => void): void {
-    if (this.#waiting.size >= COLD_READS_MAX) {
-      onFound(null);
-      return;
-    }
+    if (this.#waiting.size >= COLD_READS_MAX) return onFound(null);
     const id = this.nextId();
     this.#waiting.set(id, (event) => onFound(event.type === "key-found" ? event.matches : null));
     log.findKey(id, search);
   }
 
   survey(log: PartitionLog, spec: SurveySpec, onSurvey: (survey: Survey | null) => void): void {
-    if (this.#waiting.size >= COLD_READS_MAX) {
-      onSurvey(null);
-      return;
-    }
+    if (this.#waiting.size >= COLD_READS_MAX) return onSurvey(null);
     const id = this.nextId();
     this.#waiting.set(id, (event) => onSurvey(event.type === "surveyed" ? event.survey : null));
     log.survey(id, spec);

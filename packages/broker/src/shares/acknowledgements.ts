@@ -1,8 +1,9 @@
 /** Applies a session's acknowledgements, and waits until changes are written (SH30 to SH32). */
+import type { Rejection } from "@vitrine/core";
 import type { AcknowledgementBatch, SharePartitionMachine } from "@vitrine/coordinators/share-partition";
 import { versionOf } from "../handlers/request-version.ts";
 import type { BrokerParts } from "../requests/request.ts";
-import { HostedShare, nowOf, type ShareError } from "./hosted-share.ts";
+import { HostedShare, nowOf } from "./hosted-share.ts";
 import { denialOf, invalidRequest, type ShareRequest, waitUntil } from "./share-request.ts";
 import type { TopicIdPartition } from "./share-sessions.ts";
 
@@ -12,7 +13,7 @@ const RENEW = 4;
 /** The result of changing one share partition. */
 export interface Outcome {
   readonly at: TopicIdPartition;
-  error: ShareError | null;
+  error: Rejection | null;
   /** Null once there is nothing to wait for. */
   write: { readonly share: HostedShare; readonly machine: SharePartitionMachine; readonly sequence: number } | null;
 }
@@ -24,7 +25,7 @@ export function acknowledge(
   isRenewAck: boolean,
 ): Outcome {
   const { parts, groupId, memberId } = shareRequest;
-  const failed = (error: ShareError | null): Outcome => ({ at, error, write: null });
+  const failed = (error: Rejection | null): Outcome => ({ at, error, write: null });
   if (!parts.image().topicsById.has(at.topicId)) return failed({ error: "UNKNOWN_TOPIC_ID", message: null });
   const allowsRenew = isRenewAck && versionOf(shareRequest.request) >= 2;
   const found = validate(batches, allowsRenew) ?? denialOf(shareRequest, at) ?? parts.shares.find(groupId, at);
@@ -74,7 +75,7 @@ function checkWrite(outcome: Outcome, isExpired: boolean): void {
   outcome.write = null;
 }
 
-function validate(batches: readonly AcknowledgementBatch[], allowsRenew: boolean): ShareError | null {
+function validate(batches: readonly AcknowledgementBatch[], allowsRenew: boolean): Rejection | null {
   let previousOffset = -1;
   for (const { firstOffset, lastOffset, acknowledgeTypes: types } of batches) {
     const invalid = (reason: string) =>

@@ -1,7 +1,7 @@
 /**
  * One share partition at its leader, for one leader epoch: its state machine and the state of its I/O (SH10 to SH19).
  */
-import type { ErrorName } from "@vitrine/core";
+import type { Rejection } from "@vitrine/core";
 import type { ShareState, ShareStateUpdate } from "@vitrine/protocol/types";
 import type { Partition } from "@vitrine/replication";
 import { type Now, SharePartition, type SharePartitionMachine } from "@vitrine/coordinators/share-partition";
@@ -19,11 +19,6 @@ const TAKEOVER_MS = 1.1 * PERMIT_MS;
 const GROUP_KEY_LENGTH_MAX = 255;
 const BACKOFF_MIN_MS = 20;
 const BACKOFF_MAX_MS = 500;
-
-export interface ShareError {
-  readonly error: ErrorName;
-  readonly message: string | null;
-}
 
 export type StateCall =
   | { readonly type: "read" }
@@ -83,7 +78,7 @@ export class HostedShare {
   /** The latest arrival of a request that has records to acquire. */
   #permitWantedAtMs = -Infinity;
   #isClosed = false;
-  #loadError: ShareError | null = null;
+  #loadError: Rejection | null = null;
 
   constructor(host: ShareHost, groupId: string, partition: Partition, settings: ShareGroupSettings) {
     this.#host = host;
@@ -115,7 +110,7 @@ export class HostedShare {
   }
 
   /** Why the state could not be loaded. The instance is then closed. */
-  get loadError(): ShareError | null {
+  get loadError(): Rejection | null {
     return this.#loadError;
   }
 
@@ -279,7 +274,7 @@ export class HostedShare {
   }
 
   /** The coordinator has rejected the call, and would reject it again. */
-  onRejected(error: ShareError): void {
+  onRejected(error: Rejection): void {
     const call = this.#endCall();
     if (call?.type === "write") this.discard();
     if (call?.type !== "read") return;

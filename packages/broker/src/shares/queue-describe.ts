@@ -1,5 +1,5 @@
 /** The queue request "describe": DescribeShareGroupOffsets, served by the partitions' leader (SH44). */
-import { ZERO_UUID } from "@vitrine/core";
+import { ZERO_UUID, type Rejection } from "@vitrine/core";
 import {
   type DescribeShareGroupOffsetsRequest,
   jsonTag,
@@ -13,7 +13,7 @@ import {
 import type { Reply } from "../ports.ts";
 import type { BrokerParts } from "../requests/request.ts";
 import { servesShareGroups } from "./group-settings.ts";
-import { type HostedShare, nowOf, type ShareError } from "./hosted-share.ts";
+import { type HostedShare, nowOf } from "./hosted-share.ts";
 import { queueDescribeOf } from "./queue-tag-validation.ts";
 import { workersOf } from "./recent-workers.ts";
 import {
@@ -34,7 +34,7 @@ const LISTED_MAX = 100_000;
 /** SH51: how far beyond the next record to deliver a description searches for delayed ones, and for how long. */
 const SCAN_RECORDS = 10_000;
 const SCAN_MS = 100;
-const UNKNOWN_TOPIC: ShareError = { error: "UNKNOWN_TOPIC_OR_PARTITION", message: null };
+const UNKNOWN_TOPIC: Rejection = { error: "UNKNOWN_TOPIC_OR_PARTITION", message: null };
 
 export function queueDescribe(parts: BrokerParts, body: DescribeShareGroupOffsetsRequest, reply: Reply): void {
   const tag = validate(parts, body);
@@ -96,7 +96,7 @@ function continueScan(share: HostedShare | null): boolean {
   return share.delays!.scanAhead(share.machine.nextUnreadOffset(0) + SCAN_RECORDS) === "pending";
 }
 
-function validate(parts: BrokerParts, body: DescribeShareGroupOffsetsRequest): QueueDescribe | ShareError {
+function validate(parts: BrokerParts, body: DescribeShareGroupOffsetsRequest): QueueDescribe | Rejection {
   if (!servesShareGroups(parts.image())) return FEATURE_DISABLED;
   const tag = queueDescribeOf(body);
   if (typeof tag === "string") return invalidRequest(tag);

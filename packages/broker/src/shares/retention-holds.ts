@@ -2,7 +2,7 @@
  * Limits `retention.ms` to the records that no queue still needs (SH52, SH53). A leader does not know which groups
  * consume its partitions, so it queries the coordinators of all queues, and loads the share partitions that are behind.
  */
-import { errorCode, type NodeId, type Uuid } from "@vitrine/core";
+import { errorCode, type NodeId, type Uuid, type Rejection } from "@vitrine/core";
 import type { MetadataImage } from "@vitrine/metadata";
 import {
   ApiKey,
@@ -18,7 +18,7 @@ import type { BrokerCalls } from "../requests/broker-calls.ts";
 import type { Purgatory } from "../runtime/purgatory.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { hasQueueConfigs, servesShareGroups } from "./group-settings.ts";
-import { HostedShare, nowOf, type ShareError } from "./hosted-share.ts";
+import { HostedShare, nowOf } from "./hosted-share.ts";
 import type { TopicIdPartition } from "./share-sessions.ts";
 
 const GROUP_PREFIX = "group:";
@@ -37,7 +37,7 @@ interface Dependencies {
   readonly image: () => MetadataImage;
   readonly coordinatorOf: (groupId: string) => NodeId | null;
   readonly loaded: ReadonlySet<HostedShare>;
-  readonly open: (groupId: string, at: TopicIdPartition) => HostedShare | ShareError;
+  readonly open: (groupId: string, at: TopicIdPartition) => HostedShare | Rejection;
 }
 
 interface Consumers {

@@ -1,11 +1,11 @@
 /** What the requests to a share partition's leader have in common. */
-import { errorCode, type NodeId, type Uuid } from "@vitrine/core";
+import { errorCode, type NodeId, type Uuid, type Rejection } from "@vitrine/core";
 import type { RequestAccess } from "../authorization/request-access.ts";
 import { nodeEndpointsOf } from "../handlers/leader-hint.ts";
 import type { ApiRequest, RequestContext } from "../ports.ts";
 import type { BrokerParts } from "../requests/request.ts";
 import { servesShareGroups } from "./group-settings.ts";
-import { HostedShare, type ShareError, shareKey } from "./hosted-share.ts";
+import { HostedShare, shareKey } from "./hosted-share.ts";
 import { keyOfPartition, type ShareMember, type TopicIdPartition } from "./share-sessions.ts";
 import { SHARE_METADATA_KEY } from "./shares.ts";
 
@@ -15,12 +15,12 @@ export const MEMBER_ID_LENGTH_MAX = 36;
 /** How long a request waits for the state or the disk, even if its maximum wait is 0. */
 export const LOAD_WAIT_MS = 5_000;
 
-export const FEATURE_DISABLED: ShareError = {
+export const FEATURE_DISABLED: Rejection = {
   error: "UNSUPPORTED_VERSION",
   message: "Share groups are disabled. Upgrade the feature share.version to 1.",
 };
 
-export const STATE_UNAVAILABLE: ShareError = {
+export const STATE_UNAVAILABLE: Rejection = {
   error: "COORDINATOR_NOT_AVAILABLE",
   message: "The share partition's state could not be read from the group coordinator in time.",
 };
@@ -38,11 +38,11 @@ interface RequestBody<Row> {
   readonly topics: readonly { readonly topicId: Uuid; readonly partitions: readonly Row[] }[];
 }
 
-export function invalidRequest(message: string): ShareError {
+export function invalidRequest(message: string): Rejection {
   return { error: "INVALID_REQUEST", message };
 }
 
-export function errorFields(error: ShareError | null): { errorCode: number; errorMessage: string | null } {
+export function errorFields(error: Rejection | null): { errorCode: number; errorMessage: string | null } {
   return { errorCode: error ? errorCode(error.error) : 0, errorMessage: error?.message ?? null };
 }
 
@@ -51,7 +51,7 @@ export function shareRequestOf(
   parts: BrokerParts,
   request: ApiRequest,
   from: RequestContext,
-): ShareRequest | ShareError {
+): ShareRequest | Rejection {
   const { groupId, memberId, topics } = request.body as RequestBody<unknown>;
   if (!servesShareGroups(parts.image())) return FEATURE_DISABLED;
   if (groupId === null) return invalidRequest("The group id is missing.");
@@ -80,7 +80,7 @@ export function partitionsOf<Row extends { readonly partitionIndex: number }>({
 export function denialOf(
   { parts, access }: Pick<ShareRequest, "parts" | "access">,
   { topicId }: TopicIdPartition,
-): ShareError | null {
+): Rejection | null {
   const topic = access && parts.image().topicsById.get(topicId);
   if (!topic || access.checkTopicRead(topic.name)) return null;
   return { error: "TOPIC_AUTHORIZATION_FAILED", message: access.message("READ", "TOPIC") };
@@ -90,7 +90,7 @@ export function denialOf(
 export interface ShareSlot {
   readonly at: TopicIdPartition;
   share: HostedShare | null;
-  error: ShareError | null;
+  error: Rejection | null;
 }
 
 /** The slot's current instance; null if the slot has an error. Call it each time that the request is woken. */

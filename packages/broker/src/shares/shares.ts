@@ -2,7 +2,7 @@
  * The share partitions that this broker leads, and its share sessions. It belongs to the control plane (T15): every
  * change queues an input, so turns that only move records never run it.
  */
-import { heapPop, heapPush, type NodeId } from "@vitrine/core";
+import { heapPop, heapPush, type NodeId, type Rejection } from "@vitrine/core";
 import type { MetadataDelta, MetadataImage } from "@vitrine/metadata";
 import type { RequestContext } from "../ports.ts";
 import type { Partitions } from "../replicas/partitions.ts";
@@ -12,7 +12,7 @@ import type { Purgatory } from "../runtime/purgatory.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import type { DeadLetters } from "./dead-letters.ts";
 import { servesShareGroups, ShareGroupConfigs } from "./group-settings.ts";
-import { HostedShare, nowOf, type ShareError, type ShareHost, shareKey } from "./hosted-share.ts";
+import { HostedShare, nowOf, type ShareHost, shareKey } from "./hosted-share.ts";
 import { RetentionHolds } from "./retention-holds.ts";
 import { ReadAheadCache } from "./share-reader.ts";
 import {
@@ -79,7 +79,7 @@ export class Shares implements BrokerPart {
   }
 
   /** Returns the share partition, null if it is not in memory, or an error if this broker cannot serve it. */
-  find(groupId: string, at: TopicIdPartition): HostedShare | ShareError | null {
+  find(groupId: string, at: TopicIdPartition): HostedShare | Rejection | null {
     const topic = this.#options.image().topicsById.get(at.topicId);
     if (!topic) return { error: "UNKNOWN_TOPIC_ID", message: null };
     if (!topic.partitions.has(at.partitionIndex)) return { error: "UNKNOWN_TOPIC_OR_PARTITION", message: null };
@@ -93,7 +93,7 @@ export class Shares implements BrokerPart {
   }
 
   /** The same, but creates the instance and starts loading its state if necessary. */
-  open(groupId: string, at: TopicIdPartition): HostedShare | ShareError {
+  open(groupId: string, at: TopicIdPartition): HostedShare | Rejection {
     const share = this.find(groupId, at) ?? this.#create(groupId, at);
     if (share instanceof HostedShare) share.load();
     return share;
@@ -158,7 +158,7 @@ export class Shares implements BrokerPart {
     this.#channel.abandonMisdirected();
   }
 
-  #create(groupId: string, at: TopicIdPartition): HostedShare | ShareError {
+  #create(groupId: string, at: TopicIdPartition): HostedShare | Rejection {
     const partition = this.#options.partitions.get(at.topicId, at.partitionIndex)!;
     if (this.#all.size >= INSTANCES_MAX && !this.#makeRoom())
       return {

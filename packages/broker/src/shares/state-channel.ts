@@ -1,5 +1,5 @@
 /** Reads and writes share partition state at the group coordinators (SH11, SH13, SH15). */
-import { errorFromCode, type ErrorName, type NodeId, type Uuid } from "@vitrine/core";
+import { errorFromCode, type ErrorName, type NodeId, type Uuid, type Rejection } from "@vitrine/core";
 import type { MetadataImage } from "@vitrine/metadata";
 import {
   ApiKey,
@@ -12,7 +12,7 @@ import { partitionLogKey } from "../replicas/partitions.ts";
 import type { BrokerCalls } from "../requests/broker-calls.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { isBehindFence } from "./config-fence.ts";
-import type { HostedShare, ShareError, StateCall } from "./hosted-share.ts";
+import type { HostedShare, StateCall } from "./hosted-share.ts";
 
 /** The coordinator would respond to a retry in the same way. After any other error, the call is retried. */
 const REJECTIONS: ReadonlySet<ErrorName> = new Set<ErrorName>([
@@ -24,7 +24,7 @@ const REJECTIONS: ReadonlySet<ErrorName> = new Set<ErrorName>([
   "INVALID_REQUEST",
 ]);
 
-const NO_STATE: ShareError = {
+const NO_STATE: Rejection = {
   error: "UNKNOWN_TOPIC_OR_PARTITION",
   message: "The share group has no state for this partition. Subscribe to the topic, or set the group's offsets.",
 };

@@ -3,7 +3,7 @@
  * version, then the message. Newer versions are read as the newest known one, as KIP-429 requires. Bytes that cannot be
  * decoded come from an unknown client and yield null.
  */
-import type { TopicPartition } from "@vitrine/core";
+import { compareText, type TopicPartition } from "@vitrine/core";
 import {
   type ConsumerProtocolAssignment,
   type ConsumerProtocolSubscription,
@@ -14,7 +14,6 @@ import {
   type SchemaCodec,
   Writer,
 } from "@vitrine/protocol";
-import { compareText } from "./assignors/assignor.ts";
 
 export interface Subscription {
   readonly topics: readonly string[];

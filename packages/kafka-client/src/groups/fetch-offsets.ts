@@ -1,5 +1,5 @@
 /** Fetches a group's committed offsets. */
-import { errorFromCode, objectOf, type TopicPartition } from "@vitrine/core";
+import { compareText, errorFromCode, objectOf, type TopicPartition } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import {
   ApiKey,
@@ -97,7 +97,7 @@ async function fetchOffsets(
         metadata: row.metadata ?? "",
       })),
   );
-  return rows.sort((a, b) => (a.topic < b.topic ? -1 : a.topic > b.topic ? 1 : a.partition - b.partition));
+  return rows.sort((a, b) => compareText(a.topic, b.topic) || a.partition - b.partition);
 }
 
 /** The group's error, or else the first retriable error of a partition. */

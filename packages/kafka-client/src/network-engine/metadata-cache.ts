@@ -2,7 +2,7 @@
  * The cluster metadata that the brokers report, in the engine's types. Objects are replaced only when they change,
  * because the engine's listeners compare by reference. Pure.
  */
-import { type NodeId, type Uuid, ZERO_UUID } from "@vitrine/core";
+import { sameItems, type NodeId, type Uuid, ZERO_UUID } from "@vitrine/core";
 import type { BrokerInfo, PartitionInfo, TopicInfo } from "@vitrine/kafka-client/engine";
 import { ApiKey, type DescribeClusterResponse, type MetadataResponse } from "@vitrine/protocol/types";
 import { TopicIdentities } from "./topic-identities.ts";
@@ -195,8 +195,7 @@ export class MetadataCache {
       known.config === config &&
       known.minInsyncReplicas === effective.minInsyncReplicas &&
       known.maxMessageBytes === effective.maxMessageBytes &&
-      known.partitions.length === partitions.length &&
-      partitions.every((partition, index) => partition === known.partitions[index]);
+      sameItems(known.partitions, partitions);
     if (isSame) return known;
     const substitute = topicId === reported.topicId ? {} : ({ hasSubstituteId: true } as const);
     return { topicId, ...substitute, name, internal: reported.isInternal, partitions, config, ...effective };
@@ -226,7 +225,7 @@ function partitionOf(reported: ReportedPartition, known: PartitionInfo | undefin
     known !== undefined &&
     known.leader === reported.leaderId &&
     known.leaderEpoch === reported.leaderEpoch &&
-    isSameList(known.replicas, reported.replicaNodes) &&
+    sameItems(known.replicas, reported.replicaNodes) &&
     isSameSet(known.isr, reported.isrNodes);
   if (isSame) return known;
   return {
@@ -238,10 +237,6 @@ function partitionOf(reported: ReportedPartition, known: PartitionInfo | undefin
     isr: reported.isrNodes,
     elr: [],
   };
-}
-
-function isSameList(known: readonly NodeId[], reported: readonly NodeId[]): boolean {
-  return known.length === reported.length && known.every((node, index) => node === reported[index]);
 }
 
 /** Brokers list the same in-sync replicas in different orders. */

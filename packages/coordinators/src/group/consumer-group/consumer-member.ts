@@ -86,11 +86,7 @@ function sameClassicMetadata(a: ClassicMemberMetadata | null, b: ClassicMemberMe
     a.supportedProtocols.length === b.supportedProtocols.length &&
     a.supportedProtocols.every(({ name, metadata }, at) => {
       const other = b.supportedProtocols[at]!;
-      return (
-        name === other.name &&
-        metadata.length === other.metadata.length &&
-        metadata.every((byte, index) => byte === other.metadata[index])
-      );
+      return name === other.name && sameItems(metadata, other.metadata);
     })
   );
 }

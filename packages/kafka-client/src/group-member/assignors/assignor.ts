@@ -2,7 +2,7 @@
  * The input and output of assignors: members with their subscriptions and owned partitions, and topics' partition
  * counts.
  */
-import type { TopicPartition } from "@vitrine/core";
+import { compareText, type TopicPartition } from "@vitrine/core";
 
 /** A member as an assignor sees it. */
 export interface AssignorMember {
@@ -37,11 +37,6 @@ export type Assignor = (
 /** A unique key, because a topic name cannot contain a slash. */
 export function partitionId(at: TopicPartition): string {
   return `${at.topic}/${at.partition}`;
-}
-
-/** Java's order of strings: by UTF-16 code units. */
-export function compareText(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
 }
 
 /** Kafka's member order: static members by instance id, then the others by member id. */

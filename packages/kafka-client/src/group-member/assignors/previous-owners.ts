@@ -5,8 +5,6 @@ import { type AssignorMember, partitionId, type PartitionCounts } from "./assign
 export interface PreviousOwners {
   /** The partitions that each member may keep. Every member has an entry. */
   readonly owned: ReadonlyMap<string, readonly TopicPartition[]>;
-  /** Claimed by two members of one generation. Both must revoke them before they are assigned again. */
-  readonly contested: ReadonlySet<string>;
   /** Each partition's owner in an earlier generation, if that is not its current owner. */
   readonly earlier: ReadonlyMap<string, string>;
 }
@@ -15,7 +13,6 @@ export interface PreviousOwners {
 export function previousOwners(members: readonly AssignorMember[], counts: PartitionCounts): PreviousOwners {
   const owned = new Map<string, TopicPartition[]>(members.map((member) => [member.memberId, []]));
   const owners = new Map<string, AssignorMember>();
-  const contested = new Set<string>();
   const newest = Math.max(-1, ...members.map((member) => member.generation));
   for (const member of members) {
     for (const at of member.owned) {
@@ -25,8 +22,7 @@ export function previousOwners(members: readonly AssignorMember[], counts: Parti
       if (other !== undefined && other.generation > member.generation) continue;
       if (other !== undefined) drop(owned.get(other.memberId)!, id);
       owners.set(id, member);
-      if (other !== undefined && other.generation === member.generation) contested.add(id);
-      else owned.get(member.memberId)!.push(at);
+      if (other?.generation !== member.generation) owned.get(member.memberId)!.push(at);
     }
   }
   const earlier = new Map<string, string>();
@@ -42,7 +38,7 @@ export function previousOwners(members: readonly AssignorMember[], counts: Parti
       earlier.set(id, member.memberId);
     }
   }
-  return { owned, contested, earlier };
+  return { owned, earlier };
 }
 
 function exists(at: TopicPartition, counts: PartitionCounts): boolean {

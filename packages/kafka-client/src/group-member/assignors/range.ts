@@ -8,12 +8,11 @@
  * preserved: a member gets a partition number in all of those topics or in none. The remaining partitions are assigned
  * as without racks.
  */
-import type { TopicPartition } from "@vitrine/core";
+import { compareText, type TopicPartition } from "@vitrine/core";
 import {
   type AssignorMember,
   type Assignor,
   compareMembers,
-  compareText,
   type PartitionCounts,
   type PartitionRacks,
   subscribedTopics,

@@ -3,11 +3,10 @@
  * unassigned ones go to the least loaded members. Partitions then move to members that have at least two fewer,
  * preferably to a previous owner, until no move helps. The moves are reverted if they do not improve the balance.
  */
-import type { TopicPartition } from "@vitrine/core";
+import { compareText, type TopicPartition } from "@vitrine/core";
 import {
   type Assignment,
   type AssignorMember,
-  compareText,
   partitionId,
   type PartitionCounts,
   partitionsOf,
@@ -82,12 +81,8 @@ class MixedAssignment {
   }
 
   #keep(id: string, at: TopicPartition): void {
-    if (!this.#topicsOf.get(id)!.has(at.topic)) {
-      this.#revoked = true;
-      return;
-    }
-    this.#held.get(id)!.set(partitionId(at), at);
-    this.#owner.set(partitionId(at), id);
+    if (this.#topicsOf.get(id)!.has(at.topic)) this.#put(at, id);
+    else this.#revoked = true;
   }
 
   #put(at: TopicPartition, id: string): void {

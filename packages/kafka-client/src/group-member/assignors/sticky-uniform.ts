@@ -2,11 +2,10 @@
  * Sticky assignment for members with identical subscriptions (KIP-54, KAFKA-9987). Each member keeps its partitions up
  * to its quota, and members below quota are filled in turn. Quotas differ by at most one, and movement is minimal.
  */
-import type { TopicPartition } from "@vitrine/core";
+import { compareText, type TopicPartition } from "@vitrine/core";
 import {
   type Assignment,
   type AssignorMember,
-  compareText,
   partitionId,
   type PartitionCounts,
   partitionsOf,
