@@ -121,7 +121,7 @@ export class Consumer<Bytes extends RecordBytes = Uint8Array> {
       for (let isFirst = true; poll === this.#polls && options.signal?.aborted !== true; isFirst = false) {
         const nowMs = performance.now();
         const remainingMs = deadlineMs - nowMs;
-        // Even a poll without a timeout waits once, so that a loop of them cannot block the event loop.
+        // Even a poll with a timeout of 0 waits once, so that a loop of them cannot block the event loop.
         const isExpired = remainingMs <= 0 && !isFirst;
         const batches = isOnDemand ? this.#pollOnDemand(options, isFirst, remainingMs) : this.pollBuffered(options);
         if (batches !== null) {

@@ -113,8 +113,8 @@ export interface Engine {
   /** The audit log, oldest entry first. */
   actions(): readonly Action[];
   /**
-   * Adds an audit log entry for an action on records, groups or processes, which the controller does not see. The entry
-   * is lost if no controller is reachable for ten seconds.
+   * Adds an audit log entry for an action on records, groups or processes, which the controller does not see. Delivery
+   * is retried for a limited time; after that, the entry goes to the process's log.
    */
   noteAction(action: ActionType, changes: readonly ActionChange[]): void;
   /** A dynamic cluster-wide config; null if it is not set. */
@@ -123,8 +123,8 @@ export interface Engine {
   quota(of: "produce" | "fetch"): QuotaState | null;
   /**
    * Sends one request at the newest version that both sides support. The API key determines the request and response
-   * types. Produce and Fetch first wait out any throttle time, and fail as "not-sent" if that exceeds their timeout.
-   * Never rejects and never retries: only the caller knows whether a retry is safe.
+   * types. In the embedded engine, Produce and Fetch first wait out any throttle time, and fail as "not-sent" if that
+   * exceeds their timeout. Never rejects and never retries: only the caller knows whether a retry is safe.
    */
   call<K extends ApiKeyNumber>(apiKey: K, body: RequestOf<K>, options: CallOptions): Promise<CallResult<ResponseOf<K>>>;
   /** The same, for callers that specify the response type themselves. */
