@@ -44,8 +44,8 @@ function isChangeVisible(visibility: Visibility, type: ActionType, change: Actio
       return visibility.canSee("topic", name) && (!isConfig || visibility.canSee("topic-config", name));
     }
     case "group": {
-      // The change of a committed offset names its topic only in the field.
-      const topic = /^offset of (.+)-\d+$/.exec(field)?.[1];
+      // The change of a committed offset or a start offset names its topic only in the field.
+      const topic = (/^(?:start )?offset of (.+)-\d+$/.exec(field) ?? /^start offsets of (.+)$/.exec(field))?.[1];
       if (topic !== undefined && !visibility.canSee("topic", topic)) return false;
       return visibility.canSee("group", name) && (type !== "alter-configs" || visibility.canSee("group-config", name));
     }
