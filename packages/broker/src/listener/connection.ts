@@ -171,13 +171,13 @@ export class Connection implements Receiver {
 
   /** Closes the connection to free resources; the console shows the reason. */
   evict(reason: string): void {
-    this.#reject(`was disconnected: ${reason}`, "info");
+    this.#reject(`was evicted: ${reason}`, "info");
   }
 
   /** Closes the connection if its user was disabled or deleted, or the password has changed. */
   endIfRevoked(): void {
     if (!this.#ending && (this.#dispatcher.sasl?.isRevoked || this.#caller.isCurrent?.() === false))
-      this.#reject("was disconnected: its password was changed, or its user was disabled or deleted", "info");
+      this.#reject("lost its login: its password was changed, or its user was disabled or deleted", "info");
   }
 
   get client(): ClientRecord {
