@@ -13,7 +13,7 @@ test("IO4 every setting is documented, and its default is valid", () => {
       }),
     );
     const required = Object.keys(config).filter((setting) => config[setting]!.default === undefined);
-    expect([...parseSettings(config, given).faults.keys()], name).toEqual(required);
+    expect([...parseSettings(config, given).errors.keys()], name).toEqual(required);
   }
 });
 
@@ -31,8 +31,8 @@ test("the manual has a valid configuration for each connector", async () => {
     const connector = connectors.find(({ name }) => name === configuration["connector.class"])!;
     const own = new Map(Object.entries(ownSettings(configuration)));
     expect([...own.keys()].filter((setting) => !(setting in connector.config))).toEqual([]);
-    const { config, faults } = parseSettings(connector.config, own);
-    expect([...faults.values()]).toEqual([]);
+    const { config, errors } = parseSettings(connector.config, own);
+    expect([...errors.values()]).toEqual([]);
     expect((await connector.validate?.(config)) ?? []).toEqual([]);
   }
 });

@@ -113,8 +113,8 @@ export async function runOurs(given: Case): Promise<Outcome> {
 async function applyStep(step: Plugin | undefined, record: ConnectRecord): Promise<ConnectRecord | null> {
   if (step === undefined) return record;
   const plugin = await findPlugin({ name: step.name, module: null }, "transformation", "predicate");
-  const { config, faults } = parseSettings(plugin.config, new Map(Object.entries(step.settings)));
-  if (faults.size > 0) throw new Error([...faults.values()].join("; "));
+  const { config, errors } = parseSettings(plugin.config, new Map(Object.entries(step.settings)));
+  if (errors.size > 0) throw new Error([...errors.values()].join("; "));
   if (plugin.type === "transformation") return plugin.create(config)(record);
   return plugin.create(config)(record) ? record : null;
 }

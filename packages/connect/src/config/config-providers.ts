@@ -15,12 +15,12 @@ const NAMED = /\$\{(env|file|directory):([^}]*)\}/g;
 
 export interface ResolvedSettings {
   readonly settings: Settings;
-  readonly faults: readonly SettingFault[];
+  readonly errors: readonly SettingFault[];
 }
 
 /** References to providers that are not allowed remain unresolved. */
 export function resolveSettings(given: Settings, allowed: readonly string[]): ResolvedSettings {
-  const faults: SettingFault[] = [];
+  const errors: SettingFault[] = [];
   const settings = new Map(
     Array.from(given, ([setting, text]): [string, string] => {
       const resolved = text.replaceAll(NAMED, (whole, provider: Provider, at: string) => {
@@ -28,14 +28,14 @@ export function resolveSettings(given: Settings, allowed: readonly string[]): Re
         try {
           return valueAt(provider, at);
         } catch (error) {
-          faults.push({ setting, message: `${setting}: ${whole} cannot be read: ${(error as Error).message}` });
+          errors.push({ setting, message: `${setting}: ${whole} cannot be read: ${(error as Error).message}` });
           return whole;
         }
       });
       return [setting, resolved];
     }),
   );
-  return { settings, faults };
+  return { settings, errors };
 }
 
 function valueAt(provider: Provider, at: string): string {

@@ -18,7 +18,7 @@ test("CN29 enumerated values match in any case", () => {
     mode: "upsert",
     operations: ["c", "u"],
   });
-  expect([...parse({ mode: "merge" }).faults.keys()]).toEqual(["mode"]);
+  expect([...parse({ mode: "merge" }).errors.keys()]).toEqual(["mode"]);
 });
 
 test("CN29 white space is preserved where it is data", () => {
@@ -26,11 +26,11 @@ test("CN29 white space is preserved where it is data", () => {
 });
 
 test("CN29 an unsupported setting is rejected unless its value changes nothing", () => {
-  expect(parse({ filter: "id > 5" }).faults.get("filter")).toEqual([
+  expect(parse({ filter: "id > 5" }).errors.get("filter")).toEqual([
     "Invalid value id > 5 for configuration filter: not supported; use the Filter transform",
   ]);
-  expect(parse({ filter: "NONE" }).faults.size).toBe(0);
-  expect(parse({ filter: "" }).faults.size).toBe(0);
+  expect(parse({ filter: "NONE" }).errors.size).toBe(0);
+  expect(parse({ filter: "" }).errors.size).toBe(0);
 });
 
 test("a family of settings collects every matching name, and is not listed in forms", () => {

@@ -7,18 +7,18 @@ type Typed = boolean | number | string | readonly string[] | null;
 export interface ParsedSettings<Defs extends SettingDefs> {
   readonly config: ConfigOf<Defs>;
   /** Error messages by setting name. */
-  readonly faults: ReadonlyMap<string, readonly string[]>;
+  readonly errors: ReadonlyMap<string, readonly string[]>;
 }
 
 export function parseSettings<Defs extends SettingDefs>(
   defs: Defs,
   texts: ReadonlyMap<string, string>,
 ): ParsedSettings<Defs> {
-  const faults = new Map<string, readonly string[]>();
+  const errors = new Map<string, readonly string[]>();
   const valueOf = (name: string, def: SettingDef): Typed => {
     const parsed = parseSetting(name, def, texts.get(name));
     if (parsed.ok) return parsed.value;
-    faults.set(name, [parsed.message]);
+    errors.set(name, [parsed.message]);
     return null;
   };
   const members = Object.entries(defs).map(([name, def]): [string, Typed | ReadonlyMap<string, Typed>] => {
@@ -27,7 +27,7 @@ export function parseSettings<Defs extends SettingDefs>(
     const given = [...texts.keys()].filter((one) => namePattern.test(one));
     return [name, new Map(given.map((one) => [one, valueOf(one, def)]))];
   });
-  return { config: objectOf(members) as ConfigOf<Defs>, faults };
+  return { config: objectOf(members) as ConfigOf<Defs>, errors };
 }
 
 /**
@@ -35,9 +35,9 @@ export function parseSettings<Defs extends SettingDefs>(
  * throws, but a hidden setting that the connector rejects was ignored when the task was planned, and stays ignored.
  */
 export function taskSettings<Defs extends SettingDefs>(defs: Defs, texts: ReadonlyMap<string, string>): ConfigOf<Defs> {
-  const { config, faults } = parseSettings(defs, texts);
+  const { config, errors } = parseSettings(defs, texts);
   const hidden = Object.entries(defs).filter(([, def]) => def.hidden === true);
-  for (const [name, messages] of faults)
+  for (const [name, messages] of errors)
     if (!hidden.some(([key, { namePattern }]) => namePattern?.test(name) ?? key === name))
       throw new Error(messages.join("; "));
   return config;

@@ -17,7 +17,7 @@ export interface FrameworkConfig {
   readonly sink: ConfigOf<typeof SINK>;
   readonly topicCreation: TopicCreation;
   readonly pipeline: PipelineConfig;
-  readonly faults: readonly SettingFault[];
+  readonly errors: readonly SettingFault[];
 }
 
 /** `defaults` are the worker's: its converters with their settings, its schema registry, and its consumer settings. */
@@ -31,20 +31,20 @@ export function readFramework(
   const common = parseSettings(COMMON, settings);
   const source = parseSettings(SOURCE, type === "source" ? settings : new Map());
   const sink = parseSettings(SINK, type === "sink" ? new Map([...defaults, ...settings]) : new Map());
-  const faults: SettingFault[] = [...common.faults, ...source.faults, ...sink.faults].flatMap(([setting, messages]) =>
+  const errors: SettingFault[] = [...common.errors, ...source.errors, ...sink.errors].flatMap(([setting, messages]) =>
     messages.map((message) => ({ setting, message })),
   );
   const topicCreation = readTopicCreation(
     source.config["topic.creation.groups"],
     type === "source" ? settings : new Map(),
   );
-  faults.push(...topicCreation.faults);
+  errors.push(...topicCreation.errors);
   const use = (setting: string, name: string, kind: Parameters<FindPlugin>[1], from: Settings): PartUse => {
     const plugin = find(name, kind);
     if (plugin === null && name !== "") {
       const isHalf = find(`${name}$Value`, kind) !== null;
       const hint = isHalf ? `; specify the part to transform: ${name}$Value or ${name}$Key` : loadFailures;
-      faults.push({ setting, message: `${kind} ${name} not found${hint}` });
+      errors.push({ setting, message: `${kind} ${name} not found${hint}` });
     }
     const within = setting.replace(/\.type$/, "");
     return { plugin: plugin ?? { name, module: null }, settings: below(from, `${within}.`), within };
@@ -61,7 +61,7 @@ export function readFramework(
   };
   const typeOf = (setting: string): string => {
     const name = settings.get(setting);
-    if (name === undefined) faults.push({ setting, message: `${setting} is required: it names the class to use` });
+    if (name === undefined) errors.push({ setting, message: `${setting} is required: it names the class to use` });
     return name ?? "";
   };
   const predicates = new Map(
@@ -76,7 +76,7 @@ export function readFramework(
     const condition = settings.get(`transforms.${name}.predicate`)?.trim() || undefined;
     const predicate = condition === undefined ? undefined : predicates.get(condition);
     if (condition !== undefined && predicate === undefined)
-      faults.push({
+      errors.push({
         setting: `transforms.${name}.predicate`,
         message: `the predicate ${condition} is not listed in predicates`,
       });
@@ -85,17 +85,17 @@ export function readFramework(
   });
   if (
     type === "sink" &&
-    faults.length === 0 &&
+    errors.length === 0 &&
     (sink.config.topics.length === 0) === (sink.config["topics.regex"] === "")
   )
-    faults.push({ setting: "topics", message: "a sink connector requires exactly one of `topics` and `topics.regex`" });
+    errors.push({ setting: "topics", message: "a sink connector requires exactly one of `topics` and `topics.regex`" });
   const { "errors.retry.timeout": retryTimeoutMs } = common.config;
   return {
     common: common.config,
     source: source.config,
     sink: sink.config,
     topicCreation,
-    faults,
+    errors,
     pipeline: {
       key: converter("key.converter"),
       value: converter("value.converter"),
@@ -136,8 +136,8 @@ export function negateErrors({ common }: FrameworkConfig, settings: Settings): r
 }
 
 /** Rejects a sink that consumes its own dead letter queue. Running connectors are not affected. */
-export function deadLetterLoopErrors({ sink, faults }: FrameworkConfig): readonly SettingFault[] {
-  if (faults.length > 0) return [];
+export function deadLetterLoopErrors({ sink, errors }: FrameworkConfig): readonly SettingFault[] {
+  if (errors.length > 0) return [];
   const setting = "errors.deadletterqueue.topic.name";
   const { topics, "topics.regex": pattern, [setting]: deadLetters } = sink;
   const isRead = topics.includes(deadLetters) || (pattern !== "" && javaPattern(pattern).matches(deadLetters));

@@ -11,7 +11,7 @@ export interface TopicCreation {
   readonly specOf: (topic: string) => TopicSpec;
   /** The given settings that belong to one of the groups. */
   readonly uses: readonly string[];
-  readonly faults: readonly SettingFault[];
+  readonly errors: readonly SettingFault[];
 }
 
 const COUNT = { type: "int", doc: "", default: null, min: -1 } as const satisfies SettingDef;
@@ -42,7 +42,7 @@ export function readTopicCreation(names: readonly string[], settings: Settings):
       };
     },
     uses: [fallback, ...groups].flatMap(({ uses }) => uses),
-    faults: [fallback, ...groups].flatMap(({ faults }) => faults),
+    errors: [fallback, ...groups].flatMap(({ errors }) => errors),
   };
 }
 
@@ -50,11 +50,11 @@ function readGroup(name: string, settings: Settings) {
   const prefix = `topic.creation.${name}.`;
   const uses = [...settings.keys()].filter((setting) => setting.startsWith(prefix));
   const own = new Map(uses.map((setting) => [setting.slice(prefix.length), settings.get(setting)!]));
-  const { config, faults } = parseSettings(GROUP, own);
+  const { config, errors } = parseSettings(GROUP, own);
   const anyOf = (patterns: readonly string[], topic: string) => patterns.some((one) => javaPattern(one).matches(topic));
   return {
     uses,
-    faults: [...faults].map(([setting, [message]]): SettingFault => ({
+    errors: [...errors].map(([setting, [message]]): SettingFault => ({
       setting: prefix + setting,
       message: message!.replace(`configuration ${setting}`, `configuration ${prefix}${setting}`),
     })),

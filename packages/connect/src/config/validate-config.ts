@@ -27,10 +27,10 @@ function isFirst({ importance }: SettingDescription): boolean {
 export function validatedSettings(
   defined: readonly SettingDescription[],
   settings: Settings,
-  faults: readonly SettingFault[],
+  errors: readonly SettingFault[],
   unused: readonly SettingFault[],
 ): readonly ValidatedSetting[] {
-  const bySetting = Map.groupBy(faults, ({ setting }) => setting);
+  const bySetting = Map.groupBy(errors, ({ setting }) => setting);
   const rows = defined.map((definition): ValidatedSetting => {
     const found = bySetting.get(definition.name) ?? [];
     bySetting.delete(definition.name);

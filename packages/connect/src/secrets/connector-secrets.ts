@@ -21,7 +21,7 @@ export interface ConnectorSecrets {
 /** An unsecured worker shows configurations as they are stored, as Kafka's does. */
 export const UNMASKED: ConnectorSecrets = {
   mask: (settings) => settings,
-  restore: (settings) => ({ settings, faults: [] }),
+  restore: (settings) => ({ settings, errors: [] }),
   remember: () => undefined,
   redact: (text) => text,
   redactorOf: () => (text) => text,
@@ -59,7 +59,7 @@ export class MaskedSecrets implements ConnectorSecrets {
   restore(given: Settings, stored: Settings = new Map()): ResolvedSettings {
     const shown = this.mask(stored);
     const settings = new Map(given);
-    const faults: SettingFault[] = [];
+    const errors: SettingFault[] = [];
     const changed = [...new Set([...given.keys(), ...shown.keys()])].find((name) => {
       const [value, before] = [given.get(name), stored.get(name)];
       const isDestination = DESTINATION.test(name) || /^\s*[\w:+]+:\/\//.test(value ?? "");
@@ -72,9 +72,9 @@ export class MaskedSecrets implements ConnectorSecrets {
           ? `it contains ${HIDDEN}, but is not the stored value as this API shows it`
           : changed && `${changed} changed, and a stored secret is not sent to a new destination`;
       if (reason === undefined) settings.set(setting, stored.get(setting)!);
-      else faults.push({ setting, message: `enter the secret in ${setting} again: ${reason}` });
+      else errors.push({ setting, message: `enter the secret in ${setting} again: ${reason}` });
     }
-    return { settings, faults };
+    return { settings, errors };
   }
 
   remember(connector: string, given: Settings, resolved: Settings): void {

@@ -6,8 +6,8 @@ export function configOf<Defs extends SettingDefs>(
   defs: Defs,
   settings: Readonly<Record<string, string>>,
 ): ConfigOf<Defs> {
-  const { config, faults } = parseSettings(defs, new Map(Object.entries(settings)));
-  const messages = [...faults.values()].flat();
+  const { config, errors } = parseSettings(defs, new Map(Object.entries(settings)));
+  const messages = [...errors.values()].flat();
   if (messages.length > 0) throw new Error(messages.join("; "));
   return config;
 }

@@ -10,13 +10,13 @@ import { findPlugin } from "./load-plugins.ts";
 import type { PartUse, PipelineCheck, PipelineConfig } from "./thread-calls.ts";
 
 export async function checkPipeline(pipeline: PipelineConfig): Promise<PipelineCheck> {
-  const faults: SettingFault[] = [];
+  const errors: SettingFault[] = [];
   const uses: string[] = [];
   for (const of of ["key", "value", "header"] as const) {
     const { within, plugin, settings } = pipeline[of];
     const converter = await findPlugin(plugin, "converter");
     const tracked = new TrackedSettings(settings);
-    faults.push(...thrownBy(() => converter.create(tracked, of), within, within));
+    errors.push(...thrownBy(() => converter.create(tracked, of), within, within));
     uses.push(...Array.from(tracked.accessed, (name) => `${within}.${name}`));
   }
   const steps = pipeline.transforms.flatMap(({ predicate, ...transform }) => {
@@ -26,21 +26,21 @@ export async function checkPipeline(pipeline: PipelineConfig): Promise<PipelineC
   // Several transforms may have the same predicate.
   for (const step of new Map(steps.map((step) => [step.within, step])).values()) {
     const checked = await checkStep(step);
-    faults.push(...checked.faults);
+    errors.push(...checked.errors);
     uses.push(...checked.uses);
   }
-  return { faults, uses };
+  return { errors, uses };
 }
 
 async function checkStep({ within, plugin, settings }: PartUse): Promise<PipelineCheck> {
   const step = await findPlugin(plugin, "transformation", "predicate");
-  const { config, faults } = parseSettings(step.config, settings);
+  const { config, errors } = parseSettings(step.config, settings);
   const uses = ["type", ...definedNames(describeSettings(step.config), settings)].map((name) => `${within}.${name}`);
-  if (faults.size === 0) return { faults: thrownBy(() => step.create(config), within, `${within}.type`), uses };
-  const reported = [...faults].flatMap(([name, messages]) =>
+  if (errors.size === 0) return { errors: thrownBy(() => step.create(config), within, `${within}.type`), uses };
+  const reported = [...errors].flatMap(([name, messages]) =>
     messages.map((message) => ({ setting: `${within}.${name}`, message: `${within}: ${message}` })),
   );
-  return { faults: reported, uses };
+  return { errors: reported, uses };
 }
 
 function thrownBy(create: () => unknown, within: string, setting: string): readonly SettingFault[] {

@@ -22,8 +22,8 @@ const calls: ThreadCalls = {
   describe: async (module) => (await pluginsOf(module)).map(describePlugin),
   async validate({ plugin, settings }) {
     const connector = await findPlugin(plugin, "source", "sink");
-    const { config, faults } = parseSettings(connector.config, settings);
-    const found = [...faults].flatMap(([setting, messages]) => messages.map((message) => ({ setting, message })));
+    const { config, errors } = parseSettings(connector.config, settings);
+    const found = [...errors].flatMap(([setting, messages]) => messages.map((message) => ({ setting, message })));
     // The connector's validation assumes that each setting is valid.
     return found.length > 0 ? found : [...((await connector.validate?.(config)) ?? [])];
   },
@@ -58,8 +58,8 @@ function taskThread({ pipeline }: TaskStart): TaskThread {
 
 async function plan(name: string, { plugin, settings }: PluginUse, maxTasks: number): Promise<PlannedTasks> {
   const connector = await findPlugin(plugin, "source", "sink");
-  const { config, faults } = parseSettings(connector.config, settings);
-  const [error] = [...faults.values()].flat();
+  const { config, errors } = parseSettings(connector.config, settings);
+  const [error] = [...errors.values()].flat();
   if (error !== undefined) throw new Error(error);
   let againAfterMs: number | null = null;
   const count = connector.type === "sink" ? maxTasks : 1;

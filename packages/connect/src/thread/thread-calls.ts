@@ -79,7 +79,7 @@ export interface RecordLocations {
 
 /** The result of validating converters and transforms. */
 export interface PipelineCheck {
-  readonly faults: readonly SettingFault[];
+  readonly errors: readonly SettingFault[];
   /** The full names of the settings that they read, whether configured or not. */
   readonly uses: readonly string[];
 }

@@ -29,8 +29,8 @@ export async function openTransforms(uses: readonly TransformUse[]): Promise<Tra
 }
 
 function checkedConfig(defs: SettingDefs, settings: Settings, of: string) {
-  const { config, faults } = parseSettings(defs, settings);
-  const [error] = [...faults.values()].flat();
+  const { config, errors } = parseSettings(defs, settings);
+  const [error] = [...errors.values()].flat();
   if (error !== undefined) throw new Error(`${of}: ${error}`);
   return config;
 }

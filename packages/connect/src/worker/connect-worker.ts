@@ -245,7 +245,7 @@ export class ConnectWorker {
       (name, kind) => this.catalog.ref(name, kind),
       this.catalog.loadFailures,
     );
-    const [error] = framework.faults;
+    const [error] = framework.errors;
     if (error !== undefined) throw new Error(error.message);
     const { version } = plugin;
     const ref = { name: plugin.name, module: plugin.module };
@@ -254,8 +254,8 @@ export class ConnectWorker {
   }
 
   #resolved(connector: string, given: Settings): Settings {
-    const { settings, faults } = resolveSettings(given, this.config["config.providers"]);
-    if (faults[0] !== undefined) throw new Error(faults[0].message);
+    const { settings, errors } = resolveSettings(given, this.config["config.providers"]);
+    if (errors[0] !== undefined) throw new Error(errors[0].message);
     this.secrets.remember(connector, given, settings);
     return settings;
   }

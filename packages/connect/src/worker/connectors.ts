@@ -99,7 +99,7 @@ export class Connectors {
     const { connectors } = this.#worker.state;
     const decision = configure(connectors, { name, config: given, mustBeNew, initialState });
     if (!decision.ok) return decision;
-    const { settings: config, faults: masked } = this.#worker.secrets.restore(given, connectors.row(name)?.config);
+    const { settings: config, errors: masked } = this.#worker.secrets.restore(given, connectors.row(name)?.config);
     if (masked.length > 0) return commandFailure("invalid", masked.map(({ message }) => message).join("; "));
     const validated = await this.validate(config.get("connector.class") ?? "", new Map(config).set("name", name));
     if (!validated.ok) return commandFailure("invalid", validated.message);
@@ -202,11 +202,11 @@ export class Connectors {
       );
     }
     const type = plugin.type === "sink" ? "sink" : "source";
-    const { settings: given, faults: masked } = secrets.restore(
+    const { settings: given, errors: masked } = secrets.restore(
       sent,
       state.connectors.row(sent.get("name") ?? "")?.config,
     );
-    const { settings, faults: unread } = resolveSettings(given, config["config.providers"]);
+    const { settings, errors: unread } = resolveSettings(given, config["config.providers"]);
     let missing = [...masked, ...unread];
     const framework = readFramework(
       type,
@@ -217,7 +217,7 @@ export class Connectors {
     );
     const unsupported = overrideErrors(settings, engine.brokers());
     const frameworkErrors = [
-      ...framework.faults,
+      ...framework.errors,
       ...deadLetterLoopErrors(framework),
       ...negateErrors(framework, settings),
       ...unsupported,
@@ -235,9 +235,9 @@ export class Connectors {
     try {
       const [ofConnector, checked] = await Promise.all([
         inspector.call("validate", [{ plugin: { name: plugin.name, module: plugin.module }, settings }]),
-        framework.faults.length > 0 ? null : inspector.call("validatePipeline", [framework.pipeline]),
+        framework.errors.length > 0 ? null : inspector.call("validatePipeline", [framework.pipeline]),
       ]);
-      own = [...ofConnector, ...(checked?.faults ?? [])];
+      own = [...ofConnector, ...(checked?.errors ?? [])];
       ofPipeline = checked;
     } catch (error) {
       own = [

@@ -68,7 +68,7 @@ export class PluginCatalog {
   async #scan(): Promise<void> {
     const { modules, pluginPath } = this.#options;
     const found = modulesOfPath(pluginPath);
-    for (const error of found.faults) this.#warnOnce(error);
+    for (const error of found.errors) this.#warnOnce(error);
     const all = [...modules, ...found.modules];
     for (const known of this.#described.keys()) {
       if (all.includes(known)) continue;

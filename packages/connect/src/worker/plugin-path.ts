@@ -12,12 +12,12 @@ export interface FoundModules {
   /** Each URL includes the modification time, so that a changed file is reloaded. */
   readonly modules: readonly string[];
   /** Error messages for unreadable paths. */
-  readonly faults: readonly string[];
+  readonly errors: readonly string[];
 }
 
 export function modulesOfPath(directories: readonly string[]): FoundModules {
   const modules: string[] = [];
-  const faults: string[] = [];
+  const errors: string[] = [];
   const scan = (path: string, depth: number) => {
     try {
       const stats = statSync(path);
@@ -31,11 +31,11 @@ export function modulesOfPath(directories: readonly string[]): FoundModules {
       else if (depth === 0 || path.includes("@"))
         for (const name of readdirSync(path).toSorted()) if (!name.startsWith(".")) scan(join(path, name), depth + 1);
     } catch (error) {
-      faults.push(`plugin.path: ${path} cannot be read: ${(error as Error).message}`);
+      errors.push(`plugin.path: ${path} cannot be read: ${(error as Error).message}`);
     }
   };
   for (const directory of directories) scan(resolve(directory), 0);
-  return { modules, faults };
+  return { modules, errors };
 }
 
 /** Returns null unless the directory is a plugin package. */

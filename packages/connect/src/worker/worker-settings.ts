@@ -90,8 +90,8 @@ export function readWorkerSettings(settings: ReadonlyMap<string, string>): {
   readonly config: WorkerConfig;
   readonly converters: ReadonlyMap<string, string>;
 } {
-  const { config, faults } = parseSettings(WORKER, settings);
-  const messages = [...faults.values()].flat();
+  const { config, errors } = parseSettings(WORKER, settings);
+  const messages = [...errors.values()].flat();
   if (messages.length > 0) throw new Error(messages.join("; "));
   const own = [...settings].filter(([name]) => /^(?:key|value|header)\.converter(?:\.|$)/.test(name));
   // A default converter's settings apply unless the converter itself is overridden.

@@ -122,14 +122,14 @@ test.each([
   ["sync.topic.acls.enabled", "true"],
   ["source.consumer.auto.offset.reset", "none"],
 ])("IO4 %s=%s is rejected", (name, value) => {
-  expect([...parsed({ [name]: value }).faults.keys()]).toEqual([name]);
+  expect([...parsed({ [name]: value }).errors.keys()]).toEqual([name]);
 });
 
 test("IO90 the target's alias is optional, and an empty separator needs IdentityReplicationPolicy", () => {
   const settings = new Map(Object.entries(documented("MirrorSourceConnector", { "replication.policy.separator": "" })));
   settings.delete("target.cluster.alias");
-  const { config, faults } = parseSettings(mirrorSource.config, settings);
-  expect([...faults]).toEqual([]);
+  const { config, errors } = parseSettings(mirrorSource.config, settings);
+  expect([...errors]).toEqual([]);
   expect(mirrorSource.validate!(config)).toMatchObject([{ setting: "replication.policy.separator" }]);
   const identity = { ...config, "replication.policy.class": "IdentityReplicationPolicy" };
   expect(mirrorSource.validate!(identity)).toEqual([]);

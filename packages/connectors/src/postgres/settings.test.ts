@@ -23,9 +23,9 @@ test.each([
   ["topic.naming.strategy", "com.example.Names", /not supported/],
   ["provide.transaction.metadata", "true", /not supported/],
 ])("IO56 %s=%s is rejected", async (setting, value, message) => {
-  const { config, faults } = parse({ [setting]: value });
+  const { config, errors } = parse({ [setting]: value });
   const messages =
-    faults.size > 0 ? [...faults.values()].flat() : (await postgresSource.validate!(config)).map((one) => one.message);
+    errors.size > 0 ? [...errors.values()].flat() : (await postgresSource.validate!(config)).map((one) => one.message);
   expect(messages.join()).toMatch(message);
 });
 

@@ -11,8 +11,6 @@ import { IdentityProvider } from "./identity-provider.ts";
 import { configuredName, ListenerSettingError, listenerSettings, overrideOf } from "./protocols.ts";
 import { type Properties, protocolOf, usesTls } from "./protocols.ts";
 
-export { isSecured } from "./protocols.ts";
-
 export interface NodeSecurity {
   /** undefined if the listener does not use TLS. Throws ListenerSettingError if its stores are unusable. */
   readonly tlsOf: (listenerName: string) => TlsSource | undefined;
