@@ -22,7 +22,11 @@ const LONG_SPECS = "[.]long[.]spec[.]ts";
 const QUICK_SPECS = "(?<![.]long)[.]spec[.]ts";
 
 const vitest = (args: readonly string[], echo: boolean) =>
-  runWithResults("vitest", ["run", "--allowOnly=false", "--reporter=./e2e/runner/vitest-reporter.ts", ...args], echo);
+  runWithResults(
+    "vitest",
+    ["run", "--allowOnly=false", "--reporter=./e2e/tools/runner/vitest-reporter.ts", ...args],
+    echo,
+  );
 
 const processTests = (args: readonly string[], echo: boolean) =>
   vitest(["--config", "e2e/vitest.processes.config.ts", ...args], echo);
@@ -35,7 +39,7 @@ const browserTests = (filePattern: string, echo: boolean) =>
       "--config",
       "e2e/playwright.config.ts",
       "--forbid-only",
-      "--reporter=./e2e/runner/playwright-reporter.ts",
+      "--reporter=./e2e/tools/runner/playwright-reporter.ts",
       filePattern,
     ],
     echo,

@@ -44,7 +44,7 @@ for (const { perBatch, compression } of ROWS) {
       const batch = buildBatch(
         Array.from({ length: perBatch }, (_, i) => ({
           key: Buffer.from(`customer-${(at + i) * 7}`),
-          value: Buffer.from(`{"id":${at + i},"total":12.5,"record":"something of a usual length, as orders have it"}`),
+          value: Buffer.from(`{"id":${at + i},"total":12.5,"note":"something of a usual length, as orders have it"}`),
           timestampMs: 1e12 + at + i,
         })),
         { baseOffset: at, compression },
