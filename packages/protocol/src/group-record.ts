@@ -1,3 +1,4 @@
+import type { CoordinatorRecord } from "./coordinator-record.ts";
 import type {
   GroupMetadataKey,
   GroupMetadataValue,
@@ -37,31 +38,16 @@ interface ConsumerGroupRecords {
 export type ConsumerGroupRecordType = keyof ConsumerGroupRecords;
 
 export type ConsumerGroupRecord<Type extends ConsumerGroupRecordType = ConsumerGroupRecordType> = {
-  [T in ConsumerGroupRecordType]: {
-    readonly type: T;
-    readonly key: ConsumerGroupRecords[T][0];
-    readonly value: ConsumerGroupRecords[T][1] | null;
-    readonly version: number;
-  };
+  [T in ConsumerGroupRecordType]: CoordinatorRecord<T, ConsumerGroupRecords[T][0], ConsumerGroupRecords[T][1]>;
 }[Type];
 
 /**
  * A record of `__consumer_offsets`: a committed offset, a generation of a classic group, or a part of a consumer or
- * share group. A value of null is a tombstone. `version` is that of the value; the key's leading number is its type.
+ * share group.
  */
 export type GroupRecord =
-  | {
-      readonly type: "OffsetCommit";
-      readonly key: OffsetCommitKey;
-      readonly value: OffsetCommitValue | null;
-      readonly version: number;
-    }
-  | {
-      readonly type: "GroupMetadata";
-      readonly key: GroupMetadataKey;
-      readonly value: GroupMetadataValue | null;
-      readonly version: number;
-    }
+  | CoordinatorRecord<"OffsetCommit", OffsetCommitKey, OffsetCommitValue>
+  | CoordinatorRecord<"GroupMetadata", GroupMetadataKey, GroupMetadataValue>
   | ConsumerGroupRecord
   | ShareGroupRecord
   | ShareStateRecord;

@@ -1,5 +1,6 @@
 /** The records of share groups in `__consumer_offsets`. The group coordinator's SPEC defines the private ones. */
 import type { Uuid } from "@vitrine/core";
+import type { CoordinatorRecord } from "./coordinator-record.ts";
 import type * as share from "./gen/records-group-share.types.ts";
 import type { ShareState } from "./share-state.ts";
 
@@ -24,12 +25,7 @@ interface ShareGroupRecords {
 export type ShareGroupRecordType = keyof ShareGroupRecords;
 
 export type ShareGroupRecord<Type extends ShareGroupRecordType = ShareGroupRecordType> = {
-  [T in ShareGroupRecordType]: {
-    readonly type: T;
-    readonly key: ShareGroupRecords[T][0];
-    readonly value: ShareGroupRecords[T][1] | null;
-    readonly version: number;
-  };
+  [T in ShareGroupRecordType]: CoordinatorRecord<T, ShareGroupRecords[T][0], ShareGroupRecords[T][1]>;
 }[Type];
 
 /** Some of a share partition's ranges. The page with the highest serial also has the current values of the rest. */

@@ -8,17 +8,11 @@
  * consumer's session in favour of a follower's. If none can be evicted, the fetcher gets session id 0 and continues
  * with full requests.
  */
-import type { PartitionIndex, Uuid } from "@vitrine/core";
 import { ZERO_UUID } from "@vitrine/core";
-import { PartitionMap } from "./partition-map.ts";
+import { PartitionMap, type PartitionName } from "./partition-map.ts";
 
 /** One partition of a fetch request. */
-export interface FetchSpec {
-  /** ZERO_UUID below Fetch v13. */
-  readonly topicId: Uuid;
-  /** Empty from Fetch v13 on. */
-  readonly topicName: string;
-  readonly partitionIndex: PartitionIndex;
+export interface FetchSpec extends PartitionName {
   readonly fetchOffset: number;
   readonly lastFetchedEpoch: number;
   readonly currentLeaderEpoch: number;
@@ -36,14 +30,11 @@ export interface SessionRequest {
   /** The follower's broker epoch; -1 for consumers. */
   readonly brokerEpoch: number;
   readonly partitions: readonly FetchSpec[];
-  readonly forgotten: readonly Pick<FetchSpec, "topicId" | "topicName" | "partitionIndex">[];
+  readonly forgotten: readonly PartitionName[];
 }
 
 /** The fields of a partition's response that the session filter needs. */
-export interface PartitionSummary {
-  readonly topicId: Uuid;
-  readonly topicName: string;
-  readonly partitionIndex: PartitionIndex;
+export interface PartitionSummary extends PartitionName {
   readonly isError: boolean;
   readonly isDiverging: boolean;
   /** The fetcher is redirected to another replica, which the response must report. */

@@ -1,8 +1,10 @@
 import { type PartitionIndex, type Uuid, ZERO_UUID } from "@vitrine/core";
 
 /** A partition as a fetch request names it: by topic id from v13, and by topic name before. */
-interface PartitionName {
+export interface PartitionName {
+  /** ZERO_UUID below Fetch v13. */
   readonly topicId: Uuid;
+  /** Empty in a received request from Fetch v13 on. */
   readonly topicName: string;
   readonly partitionIndex: PartitionIndex;
 }

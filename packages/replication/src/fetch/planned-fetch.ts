@@ -1,6 +1,7 @@
 /** A planned fetch request, before fetch-messages.ts converts it to Kafka's message. */
 import type { Brand, NodeId, PartitionIndex, Uuid } from "@vitrine/core";
 import type { FollowerFetchPosition } from "../types.ts";
+import type { PartitionName } from "./partition-map.ts";
 
 /** `<topicId>-<partition>`. */
 export type PartitionKey = Brand<string, "PartitionKey">;
@@ -9,10 +10,7 @@ export function partitionKey({ topicId, index }: { topicId: Uuid; index: Partiti
   return `${topicId}-${index}` as PartitionKey;
 }
 
-export interface PlannedPartition extends FollowerFetchPosition {
-  readonly topicId: Uuid;
-  readonly topicName: string;
-  readonly partitionIndex: PartitionIndex;
+export interface PlannedPartition extends FollowerFetchPosition, PartitionName {
   readonly maxBytes: number;
 }
 
@@ -30,7 +28,7 @@ export interface PlannedFetch {
   readonly sessionId: number;
   readonly sessionEpoch: number;
   readonly partitions: readonly PlannedPartition[];
-  readonly forgotten: readonly Pick<PlannedPartition, "topicId" | "topicName" | "partitionIndex">[];
+  readonly forgotten: readonly PartitionName[];
 }
 
 export function plannedPartition(

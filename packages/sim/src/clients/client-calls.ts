@@ -5,7 +5,7 @@ import type { VirtualTime } from "../cluster/scheduler.ts";
 import type { SeededRandom } from "../seeded-random.ts";
 import { createTopicError } from "./client-requests.ts";
 
-interface CallPorts {
+export interface CallPorts {
   readonly cluster: Cluster;
   readonly time: VirtualTime;
   readonly rng: SeededRandom;

@@ -1,8 +1,6 @@
 /** The interface through which simulated clients use their run. */
-import type { SeededRandom } from "../seeded-random.ts";
-import type { Cluster } from "../cluster/cluster.ts";
+import type { CallPorts } from "./client-calls.ts";
 import type { HistoryOp } from "../history.ts";
-import type { VirtualTime } from "../cluster/scheduler.ts";
 
 export interface Target {
   readonly topic: string;
@@ -18,10 +16,7 @@ export interface ClientOptions {
   readonly compacts: boolean;
 }
 
-export interface ClientPorts {
-  readonly cluster: Cluster;
-  readonly time: VirtualTime;
-  readonly rng: SeededRandom;
+export interface ClientPorts extends CallPorts {
   readonly history: HistoryOp[];
   readonly options: ClientOptions;
   readonly targets: readonly Target[];

@@ -4,7 +4,6 @@
  */
 import { invariant, type ErrorName } from "@vitrine/core";
 import type { ApiRequest } from "@vitrine/broker";
-import type { SeededRandom } from "../seeded-random.ts";
 import {
   commitOutcome,
   committedOffset,
@@ -13,8 +12,7 @@ import {
   findCoordinator,
   produceOutcome,
 } from "./client-requests.ts";
-import type { Cluster } from "../cluster/cluster.ts";
-import type { VirtualTime } from "../cluster/scheduler.ts";
+import type { CallPorts } from "./client-calls.ts";
 import {
   addOffsets,
   addOutcome,
@@ -29,10 +27,7 @@ import {
   type Identity,
 } from "./transaction-requests.ts";
 
-export interface TransactionalProducerPorts {
-  readonly cluster: Cluster;
-  readonly time: VirtualTime;
-  readonly rng: SeededRandom;
+export interface TransactionalProducerPorts extends CallPorts {
   readonly replicationFactor: number;
   /** The leader according to some broker's possibly stale metadata. */
   leaderOf(topic: string, partition: number): number;

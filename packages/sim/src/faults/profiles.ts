@@ -1,5 +1,6 @@
 /** Chooses a run's faults from its seed. A profile lists fault kinds, and each run uses a random subset of them. */
 import type { SeededRandom } from "../seeded-random.ts";
+import type { ClusterOptions } from "../cluster/cluster.ts";
 import type { DiskFaults } from "../cluster/sim-disk.ts";
 import type { NetFaults } from "../cluster/sim-net.ts";
 import type { WorkloadOptions } from "../clients/workload.ts";
@@ -49,18 +50,7 @@ export type FaultKind =
   | "isolate-long"
   | "depose";
 
-export interface RunPlan {
-  readonly brokers: number;
-  readonly controllers: number;
-  readonly minInsyncReplicas: number;
-  readonly encode: boolean;
-  readonly skewed: boolean;
-  readonly skewMaxMs?: number;
-  readonly compacts: boolean;
-  readonly readsFromDisk?: boolean;
-  readonly properties?: Readonly<Record<string, string>>;
-  readonly net: NetFaults;
-  readonly disk: DiskFaults;
+export interface RunPlan extends Omit<ClusterOptions, "bugs" | "onTurn" | "onFatal" | "trace"> {
   readonly faults: readonly FaultKind[];
   /** The range of the interval between faults. */
   readonly everyMs: readonly [number, number];

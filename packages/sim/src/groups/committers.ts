@@ -3,8 +3,6 @@
  * acknowledged offset must never disappear or decrease, even when the coordinator moves (GC43, GC44).
  */
 import { invariant } from "@vitrine/core";
-import type { World } from "../checkers/world.ts";
-import type { SeededRandom } from "../seeded-random.ts";
 import {
   commitOffset,
   commitOutcome,
@@ -14,23 +12,17 @@ import {
   findCoordinator,
 } from "../clients/client-requests.ts";
 import type { Cluster } from "../cluster/cluster.ts";
+import type { GroupPorts } from "./member-work.ts";
 import { coordinatorEpochOf } from "./current-coordinator.ts";
-import type { VirtualTime } from "../cluster/scheduler.ts";
 
 /** Longer than the coordinator waits for its records (`offsets.commit.timeout.ms`). */
 const REQUEST_TIMEOUT_MS = 1_500;
 
-export interface CommitterPorts {
-  readonly cluster: Cluster;
-  readonly time: VirtualTime;
-  readonly rng: SeededRandom;
-  readonly world: World;
+export interface CommitterPorts extends GroupPorts {
   /** The range of the pause between requests. */
   readonly pauseMs: readonly [number, number];
   /** An existing topic, because commits for unknown topics are rejected. */
   topic(): string | null;
-  isActive(): boolean;
-  fail(error: unknown): void;
 }
 
 export class Committer {

@@ -3,21 +3,16 @@
  * number. A partition's sole owner never commits a number that was already acknowledged (S60).
  */
 import { invariant } from "@vitrine/core";
-import type { SeededRandom } from "../seeded-random.ts";
 import type { World } from "../checkers/world.ts";
 import { commitOutcome, committedOutcome } from "../clients/client-requests.ts";
-import type { Cluster } from "../cluster/cluster.ts";
+import type { CallPorts } from "../clients/client-calls.ts";
 import { commitAsMember, fetchAsMember, type MemberIdentity } from "./group-requests.ts";
 import { coordinatorEpochOf } from "./current-coordinator.ts";
-import type { VirtualTime } from "../cluster/scheduler.ts";
 
 /** Longer than the coordinator waits for its records (`offsets.commit.timeout.ms`). */
 export const REQUEST_TIMEOUT_MS = 1_200;
 
-export interface GroupPorts {
-  readonly cluster: Cluster;
-  readonly time: VirtualTime;
-  readonly rng: SeededRandom;
+export interface GroupPorts extends CallPorts {
   readonly world: World;
   isActive(): boolean;
   fail(error: unknown): void;

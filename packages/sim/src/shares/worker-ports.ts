@@ -1,6 +1,5 @@
 /** What simulated share consumers and lease workers have in common. */
-import type { Cluster } from "../cluster/cluster.ts";
-import type { VirtualTime } from "../cluster/scheduler.ts";
+import type { CallPorts } from "../clients/client-calls.ts";
 import type { SeededRandom } from "../seeded-random.ts";
 import type { JobHistory } from "./job-history.ts";
 import type { Acknowledgement } from "./share-requests.ts";
@@ -8,10 +7,7 @@ import type { Acknowledgement } from "./share-requests.ts";
 export const REQUEST_TIMEOUT_MS = 1_000;
 export const LOCK_MS = 1_000;
 
-export interface WorkerPorts {
-  readonly cluster: Cluster;
-  readonly time: VirtualTime;
-  readonly rng: SeededRandom;
+export interface WorkerPorts extends CallPorts {
   readonly history: JobHistory;
   /** According to the possibly stale metadata of some broker. */
   leaderOf(topic: string, partition: number): number;
