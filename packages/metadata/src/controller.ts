@@ -8,8 +8,7 @@
  * It is created once this node is the leader and has replayed the log up to the start of its epoch (KAFKA-15345). The
  * first command is `becameActive`.
  */
-import type { Random } from "@vitrine/core";
-import { diskTimingsOf, invariant } from "@vitrine/core";
+import { diskTimingsOf, invariant, type Random } from "@vitrine/core";
 import { logAction } from "./actions/log-action.ts";
 import { createAcls, deleteAcls } from "./control/acls.ts";
 import { becameActive } from "./control/activation.ts";
@@ -20,8 +19,7 @@ import { expireSessions, fenceBroker, registerBroker, unregisterBroker } from ".
 import { alterClientQuotas } from "./control/client-quotas.ts";
 import { alterConfigs, incrementalAlterConfigs } from "./control/config-changes.ts";
 import { createTopics } from "./control/create-topics.ts";
-import type { Control } from "./control/draft.ts";
-import { Draft } from "./control/draft.ts";
+import { type Control, Draft } from "./control/draft.ts";
 import { electLeaders, rebalanceLeaders } from "./control/elections.ts";
 import { updateFeatures } from "./control/features.ts";
 import { brokerHeartbeat } from "./control/heartbeats.ts";

@@ -8,6 +8,4 @@ export * from "./partition-timers.ts";
 export * from "./fetch/planned-fetch.ts";
 export * from "./settings.ts";
 export * from "./types.ts";
-export type { Follower } from "./follower.ts";
-export type { Leader } from "./leader/leader.ts";
 export { endOfEpoch, latestEpoch } from "./log-epochs.ts";

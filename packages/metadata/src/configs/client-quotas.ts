@@ -1,6 +1,5 @@
 /** Client quotas (KIP-13, 55, 124, 546, 599, 612): the supported quota keys, and DescribeClientQuotas. */
-import type { ErrorName } from "@vitrine/core";
-import { errorCode, InvariantViolation } from "@vitrine/core";
+import { errorCode, type ErrorName, InvariantViolation } from "@vitrine/core";
 import type {
   ClientQuotaRecordEntityData,
   DescribeClientQuotasRequest,

@@ -2,8 +2,7 @@
  * DescribeConfigs: every setting of a topic or broker with its value, source, synonyms and documentation. The REST API
  * and the console's form use it too.
  */
-import type { ConfigDef, ErrorName } from "@vitrine/core";
-import { checkTopicName, errorCode } from "@vitrine/core";
+import { checkTopicName, type ConfigDef, errorCode, type ErrorName } from "@vitrine/core";
 import { BROKER_CONFIGS, brokerConfigDef, isClusterWide } from "./broker-configs.ts";
 import { CLIENT_METRICS_CONFIGS } from "./client-metrics-configs.ts";
 import type { ConfigLayer, ConfigSource, NodeConfigs } from "./effective-configs.ts";

@@ -2,8 +2,7 @@
  * Resolves the effective value of a setting and its source. The precedence for a topic is: topic, broker, cluster-wide
  * default, the broker's properties file, Kafka's default.
  */
-import type { ConfigDef, NodeId } from "@vitrine/core";
-import { parseConfigValue } from "@vitrine/core";
+import { type ConfigDef, type NodeId, parseConfigValue } from "@vitrine/core";
 import { brokerConfigDef, fallbacksOf } from "./broker-configs.ts";
 import { type MetadataImage, configOf } from "../image/image.ts";
 import { TOPIC_CONFIGS, topicConfigDef } from "./topic-configs.ts";

@@ -2,8 +2,7 @@
  * AlterPartition: a leader proposes its new ISR (KIP-497, KIP-841, KIP-903). The order of the checks is part of the
  * protocol.
  */
-import type { ErrorName, NodeId } from "@vitrine/core";
-import { errorCode } from "@vitrine/core";
+import { errorCode, type ErrorName, type NodeId } from "@vitrine/core";
 import { changedPartition } from "../image/apply.ts";
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { type MetadataImage, type TopicImage, isActive } from "../image/image.ts";
@@ -14,8 +13,7 @@ import type {
   AlterPartitionRequestPartitionData,
   AlterPartitionResponsePartitionData,
 } from "@vitrine/protocol/types";
-import type { Control, Draft } from "./draft.ts";
-import { checkBrokerEpoch, uncleanElectionOf } from "./draft.ts";
+import { checkBrokerEpoch, type Control, type Draft, uncleanElectionOf } from "./draft.ts";
 import { proposeChange } from "./partition-updates.ts";
 import { applyReplicaReports } from "./replica-reports.ts";
 

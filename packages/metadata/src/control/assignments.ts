@@ -1,6 +1,5 @@
 /** Validates manual replica assignments and turns assignments into records for new partitions. */
-import type { NodeId, PartitionIndex, Rejection, Uuid } from "@vitrine/core";
-import { ZERO_UUID } from "@vitrine/core";
+import { type NodeId, type PartitionIndex, type Rejection, type Uuid, ZERO_UUID } from "@vitrine/core";
 import { type MetadataImage, isActive, isHealthy } from "../image/image.ts";
 import type { PlacementBroker } from "../partitions/placement.ts";
 import { type MetadataRecord, partitionRecord } from "../image/records.ts";

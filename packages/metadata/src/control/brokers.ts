@@ -2,16 +2,14 @@
  * Broker registration, fencing, unfencing and unregistration. A registration starts fenced, unless it resumes an
  * incarnation that was never fenced (M97). The broker epoch is the offset of the registration record.
  */
-import type { NodeId, Rejection } from "@vitrine/core";
-import { errorCode } from "@vitrine/core";
+import { errorCode, type NodeId, type Rejection } from "@vitrine/core";
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { featureRanges, supportedBy } from "../features.ts";
 import { enableAutomaticFeatures } from "./features.ts";
 import type { BrokerRegistration, MetadataImage } from "../image/image.ts";
 import { brokerRegistrationChangeRecord, registerBrokerRecord, unregisterBrokerRecord } from "../image/records.ts";
 import type { BrokerRegistrationRequest } from "@vitrine/protocol/types";
-import type { Control, Draft } from "./draft.ts";
-import { errorFields, reject } from "./draft.ts";
+import { type Control, type Draft, errorFields, reject } from "./draft.ts";
 import { updatePartitions } from "./partition-updates.ts";
 
 export function registerBroker(

@@ -5,8 +5,7 @@ import { CLIENT_QUOTAS, IP_QUOTAS, isQuotaEntityType, type QuotaKind, wireEntity
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { type QuotaEntity, type QuotaEntityType, quotaKey } from "../image/image.ts";
 import { type MetadataRecord, clientQuotaRecord } from "../image/records.ts";
-import type { Control } from "./draft.ts";
-import { Draft, errorFields, reject } from "./draft.ts";
+import { type Control, Draft, errorFields, reject } from "./draft.ts";
 
 /** Maximum quota entities, because every broker holds all of them in memory. */
 const ENTITIES_MAX = 100_000;

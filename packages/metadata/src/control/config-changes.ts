@@ -3,8 +3,7 @@
  * topics. Each resource changes atomically. Lowering min.insync.replicas clears the eligible leader replicas that
  * future commits no longer need (KIP-966).
  */
-import type { ConfigDef, Rejection } from "@vitrine/core";
-import { checkTopicName, parseConfigValue } from "@vitrine/core";
+import { checkTopicName, type ConfigDef, parseConfigValue, type Rejection } from "@vitrine/core";
 import type {
   CreateTopicsRequestCreatableTopic,
   IncrementalAlterConfigsRequestAlterConfigsResource,
@@ -30,8 +29,7 @@ import {
 } from "../image/records.ts";
 import { repeated } from "../repeated.ts";
 import { TOPIC_CONFIGS, checkTopicConfigs, topicConfigDef } from "../configs/topic-configs.ts";
-import type { Control } from "./draft.ts";
-import { Draft, clusterConfigs, errorFields, reject } from "./draft.ts";
+import { clusterConfigs, type Control, Draft, errorFields, reject } from "./draft.ts";
 import { electLeaderless } from "./elections.ts";
 
 const MIN_ISR = "min.insync.replicas";

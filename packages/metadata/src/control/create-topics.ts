@@ -16,8 +16,7 @@ import type {
 } from "@vitrine/protocol/types";
 import { checkAssignment, newPartitionRecord, placementBrokers } from "./assignments.ts";
 import { newTopicConfigs } from "./config-changes.ts";
-import type { Control } from "./draft.ts";
-import { Draft, OVER_QUOTA, clusterConfigs, errorFields, reject } from "./draft.ts";
+import { clusterConfigs, type Control, Draft, errorFields, OVER_QUOTA, reject } from "./draft.ts";
 
 /** Maximum new partitions per request, because they must fit in one metadata batch. */
 export const NEW_PARTITIONS_MAX = 10_000;

@@ -1,6 +1,5 @@
 /** ElectLeaders, and the automatic return of leadership to preferred leaders. */
-import type { NodeId, Rejection } from "@vitrine/core";
-import { errorCode } from "@vitrine/core";
+import { errorCode, type NodeId, type Rejection } from "@vitrine/core";
 import type {
   ElectLeadersResponsePartitionResult,
   ElectLeadersResponseReplicaElectionResult,
@@ -8,8 +7,7 @@ import type {
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { isActive } from "../image/image.ts";
 import { type MetadataRecord, NO_LEADER } from "../image/records.ts";
-import type { Control, Draft } from "./draft.ts";
-import { errorFields, reject, uncleanElectionOf } from "./draft.ts";
+import { type Control, type Draft, errorFields, reject, uncleanElectionOf } from "./draft.ts";
 import { emitUncleanElection, proposeChange } from "./partition-updates.ts";
 
 /** Maximum elections per automatic rebalance, which bounds the batch size and the disruption. */

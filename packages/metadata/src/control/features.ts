@@ -14,8 +14,7 @@ import {
   featureLevelRecord,
   partitionChangeRecord,
 } from "../image/records.ts";
-import type { Control } from "./draft.ts";
-import { Draft, errorFields, reject } from "./draft.ts";
+import { type Control, Draft, errorFields, reject } from "./draft.ts";
 
 const ELR = "eligible.leader.replicas.version";
 const MIN_ISR = "min.insync.replicas";

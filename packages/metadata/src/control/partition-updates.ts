@@ -4,8 +4,7 @@ import { type TopicImage, elrEnabled, isActive, isHealthy } from "../image/image
 import type { PartitionImage } from "../image/partition-map.ts";
 import { type PartitionChange, type PartitionOutcome, changePartition } from "../partitions/leader-election.ts";
 import { type MetadataRecord, NO_LEADER } from "../image/records.ts";
-import type { Control, Draft } from "./draft.ts";
-import { clusterConfigs, uncleanElectionOf } from "./draft.ts";
+import { clusterConfigs, type Control, type Draft, uncleanElectionOf } from "./draft.ts";
 import { minIsrOf } from "../configs/effective-configs.ts";
 
 export interface BrokerChanges {

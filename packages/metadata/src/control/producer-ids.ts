@@ -2,8 +2,7 @@
 import { errorCode } from "@vitrine/core";
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { producerIdsRecord } from "../image/records.ts";
-import type { Control, Draft } from "./draft.ts";
-import { checkBrokerEpoch } from "./draft.ts";
+import { checkBrokerEpoch, type Control, type Draft } from "./draft.ts";
 
 const BLOCK_SIZE = 1_000;
 

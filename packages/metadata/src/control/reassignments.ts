@@ -3,8 +3,7 @@
  * that adds the new replicas to the existing ones. The record that completes it is written when the leader reports a
  * sufficient ISR (`leader-election.ts`).
  */
-import type { NodeId, Rejection } from "@vitrine/core";
-import { errorCode } from "@vitrine/core";
+import { errorCode, type NodeId, type Rejection } from "@vitrine/core";
 import type {
   AlterPartitionReassignmentsRequestReassignablePartition,
   ListPartitionReassignmentsResponseOngoingPartitionReassignment,
@@ -14,10 +13,8 @@ import { isActive } from "../image/image.ts";
 import type { PartitionImage } from "../image/partition-map.ts";
 import type { PartitionChange } from "../partitions/leader-election.ts";
 import { checkAssignment } from "./assignments.ts";
-import type { Control, Draft } from "./draft.ts";
-import { errorFields, reject, uncleanElectionOf } from "./draft.ts";
-import type { PartitionRef } from "./partition-updates.ts";
-import { emitUncleanElection, proposeChange } from "./partition-updates.ts";
+import { type Control, type Draft, errorFields, reject, uncleanElectionOf } from "./draft.ts";
+import { emitUncleanElection, type PartitionRef, proposeChange } from "./partition-updates.ts";
 
 /** Maximum partitions per request, because they must fit in one metadata batch. */
 const PARTITIONS_MAX = 10_000;

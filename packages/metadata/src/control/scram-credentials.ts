@@ -15,8 +15,7 @@ import { hasScramCredential, type MetadataImage, scramKey } from "../image/image
 import { type MetadataRecord, removeUserScramCredentialRecord, userScramCredentialRecord } from "../image/records.ts";
 import { userStateOf } from "../user-states.ts";
 import { removeApiTokens } from "./api-tokens.ts";
-import type { Control, Draft } from "./draft.ts";
-import { errorFields, reject } from "./draft.ts";
+import { type Control, type Draft, errorFields, reject } from "./draft.ts";
 import { enableUser } from "./users.ts";
 
 /** Fewer iterations make brute-force attacks too cheap, and more make logins too slow. */

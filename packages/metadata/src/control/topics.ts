@@ -1,6 +1,5 @@
 /** DeleteTopics and CreatePartitions. */
-import type { NodeId, Rejection } from "@vitrine/core";
-import { ZERO_UUID } from "@vitrine/core";
+import { type NodeId, type Rejection, ZERO_UUID } from "@vitrine/core";
 import type {
   CreatePartitionsRequestCreatePartitionsTopic,
   DeleteTopicsRequestDeleteTopicState,
@@ -13,8 +12,7 @@ import { type MetadataRecord, removeTopicRecord } from "../image/records.ts";
 import { repeated } from "../repeated.ts";
 import { checkAssignment, newPartitionRecord, placementBrokers } from "./assignments.ts";
 import { NEW_PARTITIONS_MAX } from "./create-topics.ts";
-import type { Control } from "./draft.ts";
-import { Draft, OVER_QUOTA, errorFields, reject } from "./draft.ts";
+import { type Control, Draft, errorFields, OVER_QUOTA, reject } from "./draft.ts";
 
 export function deleteTopics(
   control: Control,

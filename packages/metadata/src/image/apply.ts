@@ -3,8 +3,7 @@
  * indicates a bug or corruption and stops the process, because a standby controller that skipped it could become active
  * with incomplete state (KAFKA-14275).
  */
-import type { Offset } from "@vitrine/core";
-import { aclOfCodes, InvariantViolation, invariant } from "@vitrine/core";
+import { aclOfCodes, invariant, InvariantViolation, type Offset } from "@vitrine/core";
 import { actionOf } from "../actions/action-record.ts";
 import { apiTokenChangeOf } from "../api-tokens.ts";
 import { quotaEntity } from "../configs/client-quotas.ts";
@@ -15,8 +14,7 @@ import { featureRanges } from "../features.ts";
 import { ImageDraft } from "./image-draft.ts";
 import type { BrokerRegistration, MetadataImage, ResourceType } from "./image.ts";
 import type { LeaderRecoveryState, PartitionImage } from "./partition-map.ts";
-import type { MetadataRecord, RecordOf } from "./records.ts";
-import { NO_LEADER_CHANGE, resourceTypeOf } from "./records.ts";
+import { type MetadataRecord, NO_LEADER_CHANGE, type RecordOf, resourceTypeOf } from "./records.ts";
 import { sharedDirectories, sharedNodes } from "./shared-lists.ts";
 import { diskFaultAfter } from "../disk-report.ts";
 

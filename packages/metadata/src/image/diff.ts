@@ -7,8 +7,7 @@ import { FIRST_ADMIN_RESOURCE } from "../first-admin.ts";
 import { USER_STATES_RESOURCE } from "../user-states.ts";
 import type { BrokerDelta, ConfigDelta, MetadataDelta, PartitionDelta } from "./delta.ts";
 import type { Touched } from "./image-draft.ts";
-import type { MetadataImage, ResourceKey, TopicImage } from "./image.ts";
-import { resourceOf } from "./image.ts";
+import { type MetadataImage, type ResourceKey, resourceOf, type TopicImage } from "./image.ts";
 
 /** Compares two arbitrary images, as needed after loading a snapshot. */
 export function diffImages(before: MetadataImage, after: MetadataImage): MetadataDelta {

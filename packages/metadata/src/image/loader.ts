@@ -2,10 +2,8 @@
  * Turns committed batches into images. Records between BeginTransaction and EndTransaction become visible together,
  * even if they span several batches (KIP-868). Until then the image does not change.
  */
-import type { Offset } from "@vitrine/core";
-import { Offset as toOffset, invariant } from "@vitrine/core";
-import type { AppliedTo } from "./apply.ts";
-import { applyRecord, finishDraft } from "./apply.ts";
+import { invariant, type Offset, Offset as toOffset } from "@vitrine/core";
+import { type AppliedTo, applyRecord, finishDraft } from "./apply.ts";
 import type { MetadataDelta } from "./delta.ts";
 import { diffImages } from "./diff.ts";
 import { ImageDraft } from "./image-draft.ts";

@@ -1,12 +1,10 @@
 /** Converts an image to records and back. Replaying a snapshot on an empty image yields an equal image. */
 import { actionRecord } from "../actions/action-record.ts";
 import { apiTokenRecord } from "../api-tokens.ts";
-import type { AppliedTo } from "./apply.ts";
-import { applyRecords } from "./apply.ts";
+import { type AppliedTo, applyRecords } from "./apply.ts";
 import { deletionsRecord, formerReplicasTag } from "./deletions.ts";
-import type { BrokerRegistration, MetadataImage, TopicImage } from "./image.ts";
 import { wireEntity } from "../configs/client-quotas.ts";
-import { emptyImage, resourceOf } from "./image.ts";
+import { type BrokerRegistration, emptyImage, type MetadataImage, resourceOf, type TopicImage } from "./image.ts";
 import type { MetadataRecord } from "./records.ts";
 import {
   aclRecord,

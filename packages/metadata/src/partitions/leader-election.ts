@@ -7,8 +7,7 @@
  * empty, the first live replica in the ELR; the only replica; in an unclean election (data may be lost), the last known
  * leader or else any live replica; otherwise no leader.
  */
-import { type NodeId, type PartitionIndex, sameItems, type Uuid } from "@vitrine/core";
-import { ZERO_UUID } from "@vitrine/core";
+import { type NodeId, type PartitionIndex, sameItems, type Uuid, ZERO_UUID } from "@vitrine/core";
 import type { LeaderRecoveryState, PartitionImage } from "../image/partition-map.ts";
 import { type RecordOf, NO_LEADER, partitionChangeRecord } from "../image/records.ts";
 

@@ -3,8 +3,7 @@
  * by one more position in each round, so that no two brokers share all their partitions. Spreading across racks has
  * priority. A fenced broker gets a replica only if there are too few live brokers.
  */
-import type { NodeId, Random } from "@vitrine/core";
-import { randomBelow } from "@vitrine/core";
+import { type NodeId, type Random, randomBelow } from "@vitrine/core";
 
 export interface PlacementBroker {
   readonly id: NodeId;

@@ -1,8 +1,7 @@
 /** Checks each acks=all response as the client receives it: its offset must be committed and stored on enough disks. */
 import { invariant } from "@vitrine/core";
 import { readRecords } from "@vitrine/protocol";
-import type { World } from "./world.ts";
-import { partitionKey } from "./world.ts";
+import { partitionKey, type World } from "./world.ts";
 
 const decoder = new TextDecoder();
 

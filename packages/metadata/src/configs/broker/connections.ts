@@ -1,6 +1,5 @@
 /** Sockets, requests and threads. */
-import { canonicalAddress } from "@vitrine/core";
-import type { ConfigDef } from "@vitrine/core";
+import { canonicalAddress, type ConfigDef } from "@vitrine/core";
 import { INT_MAX, int, long, text } from "./notation.ts";
 
 function checkOverrides(value: string): string | null {
