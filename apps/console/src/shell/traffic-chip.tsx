@@ -1,26 +1,23 @@
-import { Link } from "@tanstack/react-router";
 import { Square } from "lucide-react";
 import { useStore } from "zustand";
 import { formatCompact } from "../format/numbers.ts";
 import { demoTraffic, trafficStore, trafficTopic } from "../live/demo-traffic.ts";
 import { Button } from "../ui/button.tsx";
-import { useClusterId } from "./cluster-id.ts";
+import { TopicLink } from "./links.tsx";
 
 /** Shows on every page that demo traffic is running, with a button that stops it. */
 export function TrafficChip() {
-  const id = useClusterId();
   const { running, written } = useStore(trafficStore);
   if (!running) return null;
   return (
     <span className="flex items-center gap-1.5 text-xs" data-testid="traffic">
-      <Link
-        to="/c/$id/topics/$topic"
-        params={{ id, topic: trafficTopic }}
+      <TopicLink
+        topic={trafficTopic}
         className="link num max-md:sr-only"
         title="This tab produces to the topic and consumes it with two groups until you stop the traffic or close the tab."
       >
         {formatCompact(written)} produced
-      </Link>
+      </TopicLink>
       <Button
         size="small"
         icon={<Square aria-hidden size={11} />}

@@ -1,12 +1,11 @@
 import type { ActionRow } from "@vitrine/api";
-import { Link } from "@tanstack/react-router";
 import { formatInteger } from "../../format/numbers.ts";
 import { formatDateTime } from "../../format/time.ts";
 import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { curl } from "../../rest/curl.ts";
 import { kafkaCreateTopic } from "../../rest/kafka-tools.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
+import { TopicLink } from "../../shell/links.tsx";
 import { Drawer } from "../../ui/dialog.tsx";
 import { ShellCommands } from "../../ui/shell-commands.tsx";
 import { actionTitle, recreateTopicBody, canRevert } from "./action-labels.ts";
@@ -16,7 +15,6 @@ const recreateCommandsMax = 3; // more commands would fill the drawer
 /** Details of an audit log entry: principal, source, old and new values, and how to revert it. */
 export function ActionDrawer({ action, onClose }: { action: ActionRow; onClose: () => void }) {
   const zone = usePreference("zone");
-  const id = useClusterId();
   const details = [
     ["Time", formatDateTime(action.time_ms, zone)],
     ["Principal", action.principal],
@@ -47,15 +45,14 @@ export function ActionDrawer({ action, onClose }: { action: ActionRow; onClose: 
               </p>
             </div>
             {canRevert(action.action, change) && (
-              <Link
-                to="/c/$id/topics/$topic"
-                params={{ id, topic: change.name }}
+              <TopicLink
+                topic={change.name}
                 search={{ tab: "config", edit: change.field, ...(change.before === null ? {} : { to: change.before }) }}
                 className="link shrink-0 font-medium"
                 data-testid="action-put-back"
               >
                 Revert
-              </Link>
+              </TopicLink>
             )}
           </li>
         ))}

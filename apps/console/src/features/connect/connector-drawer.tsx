@@ -1,9 +1,8 @@
-import { Link } from "@tanstack/react-router";
 import { Pause, Pencil, Play, RotateCw, Square, Trash2 } from "lucide-react";
 import { useState } from "react";
 import { formatInteger, plural } from "../../format/numbers.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
+import { GroupLink } from "../../shell/links.tsx";
 import { Button } from "../../ui/button.tsx";
 import { Drawer } from "../../ui/dialog.tsx";
 import { Tag } from "../../ui/status.tsx";
@@ -134,21 +133,20 @@ function Tasks({ row: { name, type, connector } }: { row: ConnectorRow }) {
         })}
       </ul>
       {type === "sink" && (
-        <GroupLink group={connector.info.config["consumer.override.group.id"]?.trim() || `connect-${name}`} />
+        <SinkGroup group={connector.info.config["consumer.override.group.id"]?.trim() || `connect-${name}`} />
       )}
     </section>
   );
 }
 
 /** Links to the sink's consumer group, which has the offsets even while no task is running. */
-function GroupLink({ group }: { group: string }) {
-  const id = useClusterId();
+function SinkGroup({ group }: { group: string }) {
   return (
     <p className="text-sm text-ink-2">
       Offsets and consumer lag:{" "}
-      <Link to="/c/$id/groups/$group" params={{ id, group }} className="link" data-testid="connector-group">
+      <GroupLink group={group} className="link" data-testid="connector-group">
         group {group}
-      </Link>
+      </GroupLink>
     </p>
   );
 }

@@ -5,6 +5,7 @@ import { formatDateTime } from "../../format/time.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { curl } from "../../rest/curl.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
+import { GroupLink, TopicLink } from "../../shell/links.tsx";
 import { CommandLine, CopyButton } from "../../ui/command-line.tsx";
 import { Drawer } from "../../ui/dialog.tsx";
 import { typeLabels } from "./event-attributes.ts";
@@ -68,9 +69,7 @@ export function EventDrawer({ event, onClose }: { event: ViewEvent | undefined; 
           <>
             <dt className="text-ink-3">Topic</dt>
             <dd>
-              <Link to="/c/$id/topics/$topic" params={{ id, topic }} className="link">
-                {topic}
-              </Link>
+              <TopicLink topic={topic} className="link" />
             </dd>
           </>
         )}
@@ -78,9 +77,7 @@ export function EventDrawer({ event, onClose }: { event: ViewEvent | undefined; 
           <>
             <dt className="text-ink-3">Group</dt>
             <dd>
-              <Link to="/c/$id/groups/$group" params={{ id, group: event.e.group }} className="link">
-                {event.e.group}
-              </Link>
+              <GroupLink group={event.e.group} className="link" />
             </dd>
           </>
         )}

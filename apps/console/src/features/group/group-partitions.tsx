@@ -1,13 +1,12 @@
 import { groupPartitionColumns } from "@vitrine/api";
 import type { GroupPartitionFields, Row } from "@vitrine/api";
-import { Link } from "@tanstack/react-router";
 import { MoveRight } from "lucide-react";
 import { useMemo } from "react";
 import { formatInteger, formatRate, known } from "../../format/numbers.ts";
 import { formatAge, formatLagSeconds } from "../../format/time.ts";
 import { serverNow } from "../../live/clock.ts";
 import { useRow, useRows } from "../../live/selectors.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
+import { TopicLink } from "../../shell/links.tsx";
 import { DataTable, type Column } from "../../ui/table/data-table.tsx";
 import { Status } from "../../ui/status.tsx";
 import { type SortableColumn, useSortedRows } from "../../ui/table/use-sorted-rows.ts";
@@ -94,21 +93,6 @@ function rowHook({
 
 const idOf = ({ topic, p }: PartitionCell) => `group-partition-${topic}-${p}`;
 
-function TopicCell({ partition }: { partition: PartitionCell }) {
-  const id = useClusterId();
-  return (
-    <Link
-      to="/c/$id/topics/$topic"
-      params={{ id, topic: partition.topic }}
-      className="link font-medium"
-      title={partition.topic}
-      tabIndex={-1}
-    >
-      {partition.topic}
-    </Link>
-  );
-}
-
 function LagBar({ partition }: { partition: PartitionCell }) {
   return (
     <span aria-hidden className="block h-2.5 w-full overflow-hidden rounded-sm bg-hover">
@@ -157,7 +141,7 @@ const columns: readonly Column<PartitionCell>[] = [
     header: "Topic",
     min: 90,
     grow: 1,
-    cell: (partition) => <TopicCell partition={partition} />,
+    cell: ({ topic }) => <TopicLink topic={topic} className="link font-medium" title={topic} tabIndex={-1} />,
   },
   { id: "p", header: "#", min: 28, align: "end", cell: ({ p }) => <span className="font-medium">{p}</span> },
   {

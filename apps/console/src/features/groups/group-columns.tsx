@@ -1,11 +1,10 @@
 import type { GroupFields } from "@vitrine/api";
-import { Link } from "@tanstack/react-router";
 import { useStore } from "zustand";
 import { formatInteger } from "../../format/numbers.ts";
 import { formatLagSeconds } from "../../format/time.ts";
 import { groupHistory } from "../../live/history.ts";
 import { liveStore } from "../../live/store.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
+import { GroupLink } from "../../shell/links.tsx";
 import type { Column } from "../../ui/table/data-table.tsx";
 import { Sparkline } from "../../ui/charts/sparkline.tsx";
 import { Status } from "../../ui/status.tsx";
@@ -14,18 +13,14 @@ import { hasHiddenTotals } from "./hidden-totals.ts";
 import { shortHealthText } from "./short-health-text.ts";
 
 export function NameCell({ group }: { group: GroupFields }) {
-  const id = useClusterId();
   return (
-    <Link
-      to="/c/$id/groups/$group"
-      params={{ id, group: group.id }}
+    <GroupLink
+      group={group.id}
       className="link font-medium"
       title={group.id}
       tabIndex={-1}
       onClick={(event) => event.stopPropagation()}
-    >
-      {group.id}
-    </Link>
+    />
   );
 }
 

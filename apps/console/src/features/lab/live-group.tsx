@@ -1,8 +1,7 @@
 import type { GroupMemberInfo } from "@vitrine/api";
-import { Link } from "@tanstack/react-router";
 import { useMemo } from "react";
 import { useGroupInfo, useLiveView, useRows } from "../../live/selectors.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
+import { GroupLink } from "../../shell/links.tsx";
 import { nextOwners } from "../group/ownership.ts";
 import { AssignmentChart } from "../group/assignment-chart.tsx";
 import { useMemberNumbers } from "../group/use-member-numbers.ts";
@@ -14,16 +13,13 @@ const nothingMoved: ReadonlySet<string> = new Set();
 export function LiveGroup({ group }: { group: string }) {
   const view = `group:${group}`;
   useLiveView(view);
-  const id = useClusterId();
   const rows = useRows(view);
   const members = useGroupInfo(group)?.members ?? noMembers;
   const numbers = useMemberNumbers(group, members);
   const next = useMemo(() => nextOwners(members), [members]);
   return (
     <div className="min-w-0">
-      <Link to="/c/$id/groups/$group" params={{ id, group }} className="link text-xs font-medium">
-        {group}
-      </Link>
+      <GroupLink group={group} className="link text-xs font-medium" />
       <AssignmentChart rows={rows} members={members} next={next} numbers={numbers} moved={nothingMoved} />
     </div>
   );

@@ -1,24 +1,20 @@
 import { partitionColumns, replicasOf } from "@vitrine/api";
 import type { Row } from "@vitrine/api";
-import { Link } from "@tanstack/react-router";
 import { ReplicaChip } from "../../replicas/replica-chip.tsx";
 import { ReplicaBars } from "../../replicas/replica-bars.tsx";
 import { useLiveView, useRows } from "../../live/selectors.ts";
 import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
+import { TopicLink } from "../../shell/links.tsx";
 
 /** The live leaders, ISRs and log positions of a scenario's topic. */
 export function LiveTopic({ topic }: { topic: string }) {
   const view = `topic:${topic}`;
   useLiveView(view);
-  const id = useClusterId();
   const rows = useRows(view).toSorted((a, b) => partitionColumns.get(a, "p") - partitionColumns.get(b, "p"));
   if (rows.length === 0) return null;
   return (
     <div className="animated-bars min-w-0">
-      <Link to="/c/$id/topics/$topic" params={{ id, topic }} className="link text-xs font-medium">
-        {topic}
-      </Link>
+      <TopicLink topic={topic} className="link text-xs font-medium" />
       <ul className="mt-1 flex flex-col gap-1.5">
         {rows.map((row) => (
           <LivePartition key={partitionColumns.get(row, "p")} row={row} />

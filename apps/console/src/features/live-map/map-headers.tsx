@@ -1,10 +1,9 @@
 import { groupColumns, nodeColumns } from "@vitrine/api";
-import { Link } from "@tanstack/react-router";
 import { Crown } from "lucide-react";
 import { formatCompact, formatInteger } from "../../format/numbers.ts";
 import { useLiveView, useRow } from "../../live/selectors.ts";
 import { NodeStateBadge } from "../../nodes/node-state.tsx";
-import { useClusterId } from "../../shell/cluster-id.ts";
+import { GroupLink } from "../../shell/links.tsx";
 import { NodeControls } from "../brokers/node-controls.tsx";
 import type { ProcessRequest } from "../brokers/process-dialog.tsx";
 
@@ -48,20 +47,12 @@ export function BrokerHeader({
 
 /** A group column's header. It subscribes to the group's view while it is mounted. */
 export function GroupHeader({ group }: { group: string }) {
-  const id = useClusterId();
   useLiveView(`group:${group}`);
   const row = useRow("groups", group);
   const lag = row === undefined ? null : groupColumns.get(row, "lag");
   return (
     <div className="flex min-w-0 flex-col gap-1 px-1.5 py-2 text-xs">
-      <Link
-        to="/c/$id/groups/$group"
-        params={{ id, group }}
-        className="link truncate font-medium leading-5"
-        title={group}
-      >
-        {group}
-      </Link>
+      <GroupLink group={group} className="link truncate font-medium leading-5" title={group} />
       <p className="truncate text-ink-3">{lag === null ? "lag unknown" : `lag ${formatCompact(lag)}`}</p>
     </div>
   );

@@ -7,6 +7,7 @@ import { formatLagSeconds } from "../../format/time.ts";
 import { useRows } from "../../live/selectors.ts";
 import { trafficGroups } from "../../live/demo-traffic.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
+import { GroupLink } from "../../shell/links.tsx";
 import { toneIcons } from "../../ui/status.tsx";
 import { levelTones } from "../groups/group-state.tsx";
 import { hasHiddenTotals } from "../groups/hidden-totals.ts";
@@ -44,14 +45,7 @@ export function WorstGroup({ worst }: { worst: GroupFields }) {
       <div className="flex min-w-0 grow basis-64 gap-2">
         <Icon aria-hidden size={16} strokeWidth={2.25} className={`mt-0.5 shrink-0 ${colours[worst.level]}`} />
         <p className="live-value min-w-0 break-words">
-          <Link
-            to="/c/$id/groups/$group"
-            params={{ id, group: worst.id }}
-            className="link font-medium underline"
-            data-testid="worst-group-link"
-          >
-            {worst.id}
-          </Link>
+          <GroupLink group={worst.id} className="link font-medium underline" data-testid="worst-group-link" />
           {": "}
           <span data-testid="worst-group-text">{worst.verdict_text}</span>
         </p>

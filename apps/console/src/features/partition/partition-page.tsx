@@ -1,8 +1,8 @@
 import { partitionColumns } from "@vitrine/api";
-import { Link, useParams } from "@tanstack/react-router";
+import { useParams } from "@tanstack/react-router";
 import { ChevronRight, Microscope } from "lucide-react";
 import { useLiveView, usePartitionInfo, useRow } from "../../live/selectors.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
+import { TopicLink } from "../../shell/links.tsx";
 import { Page } from "../../shell/page.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { Panel } from "../../ui/panel.tsx";
@@ -20,7 +20,6 @@ export function PartitionPage() {
   const params = useParams({ from: "/c/$id/topics/$topic/p/$partition" });
   const { topic } = params;
   const partition = parseInteger(params.partition, { min: 0, max: 999_999_999 }) ?? -1;
-  const id = useClusterId();
   const view = partition < 0 ? null : `partition:${topic}/${partition}`;
   const ready = useLiveView(view);
   const row = useRow(view ?? "", String(partition));
@@ -33,9 +32,7 @@ export function PartitionPage() {
       documentTitle={`${topic}-${params.partition}`}
       title={
         <span className="flex min-w-0 items-center gap-1">
-          <Link to="/c/$id/topics/$topic" params={{ id, topic }} className="link truncate font-medium">
-            {topic}
-          </Link>
+          <TopicLink topic={topic} className="link truncate font-medium" />
           <ChevronRight aria-hidden size={16} className="shrink-0 text-ink-3" />
           <span className="shrink-0">Partition {params.partition}</span>
         </span>

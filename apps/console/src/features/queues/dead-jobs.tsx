@@ -9,6 +9,7 @@ import { recordKey } from "../../live/tail-record.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { liveHttp } from "../../rest/http.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
+import { TopicLink } from "../../shell/links.tsx";
 import { CopyButton } from "../../ui/command-line.tsx";
 import { Drawer } from "../../ui/dialog.tsx";
 import { JsonView } from "../../ui/json-view.tsx";
@@ -88,7 +89,6 @@ function useDeadJobs({ queue, dead, failed }: QueueDetail, topic: string) {
 }
 
 function DeadJobTable({ detail, topic }: { detail: QueueDetail; topic: string }) {
-  const id = useClusterId();
   const [search, change] = useViewState();
   const polled = useDeadJobs(detail, topic);
   const jobs = polled.last?.data.jobs;
@@ -112,15 +112,7 @@ function DeadJobTable({ detail, topic }: { detail: QueueDetail; topic: string })
               rows.size < (detail.dead ?? 0) &&
               `The oldest ${rows.size} of ${formatInteger(detail.dead)}. `}
             Open a job to retry or discard it. Search all dead letters, including handled ones, in{" "}
-            <Link
-              to="/c/$id/topics/$topic"
-              params={{ id, topic }}
-              search={{ tab: "messages" }}
-              className="link underline"
-            >
-              {topic}
-            </Link>
-            .
+            <TopicLink topic={topic} search={{ tab: "messages" }} className="link underline" />.
           </p>
           {open && (
             <DeadJobDrawer

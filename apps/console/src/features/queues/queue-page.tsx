@@ -1,11 +1,11 @@
-import { Link, useParams } from "@tanstack/react-router";
+import { useParams } from "@tanstack/react-router";
 import type { QueueDetail } from "@vitrine/api";
 import { ListTodo } from "lucide-react";
 import { Fragment, lazy, Suspense } from "react";
 import { curl } from "../../rest/curl.ts";
 import { liveHttp } from "../../rest/http.ts";
 import { Breadcrumb } from "../../shell/breadcrumb.tsx";
-import { useClusterId } from "../../shell/cluster-id.ts";
+import { TopicLink } from "../../shell/links.tsx";
 import { Page } from "../../shell/page.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { Panel } from "../../ui/panel.tsx";
@@ -77,16 +77,13 @@ export function QueuePage() {
 }
 
 function TopicLinks({ topics }: Pick<QueueDetail, "topics">) {
-  const id = useClusterId();
   return (
     <span className="wrap-anywhere">
       Share group
       {topics.map((topic, index) => (
         <Fragment key={topic}>
           {index === 0 ? " on " : ", "}
-          <Link to="/c/$id/topics/$topic" params={{ id, topic }} className="link underline">
-            {topic}
-          </Link>
+          <TopicLink topic={topic} className="link underline" />
         </Fragment>
       ))}
     </span>

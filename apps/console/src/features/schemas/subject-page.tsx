@@ -1,12 +1,12 @@
 import { useQuery } from "@tanstack/react-query";
-import { Link, useParams } from "@tanstack/react-router";
+import { useParams } from "@tanstack/react-router";
 import { FileCode2, Trash2 } from "lucide-react";
 import { useState } from "react";
 import { onSubject } from "../../access/permission.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { readLevel, readVersions, type SchemaVersion } from "../../rest/schemas.ts";
 import { Breadcrumb } from "../../shell/breadcrumb.tsx";
-import { useClusterId } from "../../shell/cluster-id.ts";
+import { TopicLink } from "../../shell/links.tsx";
 import { Page } from "../../shell/page.tsx";
 import { Button } from "../../ui/button.tsx";
 import { CopyButton } from "../../ui/command-line.tsx";
@@ -94,7 +94,7 @@ export function SubjectPage() {
                 {level.data ?? "\u2013"}
               </Stat>
               <Stat label="Topic">
-                <TopicLink subject={subject} />
+                <SubjectTopic subject={subject} />
               </Stat>
             </dl>
           </Panel>
@@ -167,13 +167,8 @@ function Versions({ versions }: { versions: readonly SchemaVersion[] }) {
   );
 }
 
-function TopicLink({ subject }: { subject: string }) {
-  const id = useClusterId();
+function SubjectTopic({ subject }: { subject: string }) {
   const topic = topicOf(subject);
   if (topic === null) return "\u2013";
-  return (
-    <Link to="/c/$id/topics/$topic" params={{ id, topic }} className="text-accent hover:underline">
-      {topic}
-    </Link>
-  );
+  return <TopicLink topic={topic} className="text-accent hover:underline" />;
 }

@@ -8,6 +8,7 @@ import { formatInteger } from "../../format/numbers.ts";
 import { curl } from "../../rest/curl.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
+import { GroupLink } from "../../shell/links.tsx";
 import { Button } from "../../ui/button.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { Notice } from "../../ui/notice.tsx";
@@ -178,9 +179,9 @@ function QueryDetail({ query, sinkTopic }: { query: SqlQuery; sinkTopic: string 
             >
               Query the result
             </Link>
-            <Link to="/c/$id/groups/$group" params={{ id, group: query.application_id ?? "" }} className="link">
+            <GroupLink group={query.application_id ?? ""} className="link">
               Consumer group
-            </Link>
+            </GroupLink>
           </div>
         </div>
       </Panel>

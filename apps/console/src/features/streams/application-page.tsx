@@ -1,9 +1,10 @@
-import { Link, useParams } from "@tanstack/react-router";
+import { useParams } from "@tanstack/react-router";
 import type { StreamsDetail } from "@vitrine/api";
 import { Workflow } from "lucide-react";
 import { formatBytes, formatInteger, formatRate } from "../../format/numbers.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { Breadcrumb } from "../../shell/breadcrumb.tsx";
+import { GroupLink } from "../../shell/links.tsx";
 import { Page } from "../../shell/page.tsx";
 import { classNames } from "../../ui/class-names.ts";
 import { EmptyState } from "../../ui/empty-state.tsx";
@@ -18,16 +19,16 @@ import { useStreams } from "./use-streams.ts";
 
 /** One `vitrine/streams` application: its topology, dropped records, instances and tasks. */
 export function ApplicationPage() {
-  const { id, application } = useParams({ from: "/c/$id/streams/$application" });
+  const { application } = useParams({ from: "/c/$id/streams/$application" });
   const { data, error } = useStreams<StreamsDetail>(`/streams/${encodeURIComponent(application)}`);
   return (
     <Page
       title={<Breadcrumb to="/c/$id/streams" list="Streams" name={application} />}
       documentTitle={application}
       actions={
-        <Link to="/c/$id/groups/$group" params={{ id, group: application }} className="link font-medium">
+        <GroupLink group={application} className="link font-medium">
           Consumer group
-        </Link>
+        </GroupLink>
       }
     >
       {error !== null && (

@@ -1,7 +1,6 @@
-import { Link } from "@tanstack/react-router";
 import type { StreamsOperator } from "@vitrine/api";
 import { formatInteger, formatRate, plural } from "../../format/numbers.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
+import { TopicLink } from "../../shell/links.tsx";
 import { Drawer } from "../../ui/dialog.tsx";
 import { Stat } from "../../ui/panel.tsx";
 import { Status } from "../../ui/status.tsx";
@@ -15,7 +14,6 @@ interface OperatorDrawerProps {
 
 /** One operator's counts, and why it dropped records. */
 export function OperatorDrawer({ operator, repartitionTopics, onClose }: OperatorDrawerProps) {
-  const id = useClusterId();
   const { name, label, kind, stores, dropped } = operator;
   return (
     <Drawer title={label} description={name} onClose={onClose} testId="operator-drawer">
@@ -50,9 +48,8 @@ export function OperatorDrawer({ operator, repartitionTopics, onClose }: Operato
             {last !== null && (
               <p className="wrap-anywhere">
                 Last input record:{" "}
-                <Link
-                  to="/c/$id/topics/$topic"
-                  params={{ id, topic: last.topic }}
+                <TopicLink
+                  topic={last.topic}
                   search={{
                     tab: "messages",
                     from: String(last.offset),
@@ -63,7 +60,7 @@ export function OperatorDrawer({ operator, repartitionTopics, onClose }: Operato
                   data-testid={`drop-${reason}-record`}
                 >
                   {last.topic}, partition {last.partition}, offset {formatInteger(last.offset)}
-                </Link>
+                </TopicLink>
                 {repartitionTopics.includes(last.topic) &&
                   ". Records of repartition topics are deleted soon after they are processed."}
               </p>

@@ -1,9 +1,8 @@
 /** Draws a topology, one graph per sub-topology. It fetches nothing, so any page that has a topology can use it. */
-import { Link } from "@tanstack/react-router";
 import type { StreamsDetail, StreamsOperator } from "@vitrine/api";
 import { Boxes, Database, Shuffle, TriangleAlert } from "lucide-react";
 import { formatCompact, formatRate } from "../../format/numbers.ts";
-import { useClusterId } from "../../shell/cluster-id.ts";
+import { TopicLink } from "../../shell/links.tsx";
 import { classNames } from "../../ui/class-names.ts";
 import { type FlowEdge, FlowGraph, type FlowNode } from "../../ui/graph/flow-graph.tsx";
 
@@ -80,7 +79,6 @@ function graphOf(operators: readonly StreamsOperator[], { topology, selected, on
 }
 
 function TopicNode({ topic, isInput, topology }: { topic: string; isInput: boolean; topology: Topology }) {
-  const id = useClusterId();
   const isRepartition = topology.repartition_topics.includes(topic);
   const Icon = isRepartition ? Shuffle : Boxes;
   const lag = topology.inputs.find((input) => input.topic === topic)?.lag;
@@ -93,9 +91,8 @@ function TopicNode({ topic, isInput, topology }: { topic: string; isInput: boole
   const name = isRepartition ? topic.replace(`${topology.application_id}-`, "").replace(/-repartition$/, "") : topic;
   const role = isInput ? "input topic" : "output topic";
   return (
-    <Link
-      to="/c/$id/topics/$topic"
-      params={{ id, topic }}
+    <TopicLink
+      topic={topic}
       title={topic}
       data-testid={`topic-node-${topic}`}
       className={classNames(
@@ -113,7 +110,7 @@ function TopicNode({ topic, isInput, topology }: { topic: string; isInput: boole
           {isInput && <span className="live-value font-medium num">lag {formatCompact(lag)}</span>}
         </span>
       </span>
-    </Link>
+    </TopicLink>
   );
 }
 

@@ -1,6 +1,6 @@
 import { topicColumns } from "@vitrine/api";
 import type { TopicFields } from "@vitrine/api";
-import { Link, useNavigate } from "@tanstack/react-router";
+import { useNavigate } from "@tanstack/react-router";
 import { Boxes, Lock, Plus } from "lucide-react";
 import { isInternalTopic } from "@vitrine/core";
 import { lazy, Suspense, useDeferredValue, useMemo, useState } from "react";
@@ -11,6 +11,7 @@ import { formatRetention } from "../../format/time.ts";
 import { fieldsHook, useClusterInfo, useLiveView } from "../../live/selectors.ts";
 import { curl } from "../../rest/curl.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
+import { TopicLink } from "../../shell/links.tsx";
 import { Page } from "../../shell/page.tsx";
 import { Button } from "../../ui/button.tsx";
 import { ChangedMark } from "../../ui/table/changed-mark.tsx";
@@ -117,19 +118,15 @@ function canPick(topic: string): boolean {
 const useTopicRow = fieldsHook("topics", topicColumns);
 
 function NameCell({ topic }: { topic: TopicFields }) {
-  const id = useClusterId();
   return (
     <span className="flex min-w-0 items-center gap-1.5">
-      <Link
-        to="/c/$id/topics/$topic"
-        params={{ id, topic: topic.name }}
+      <TopicLink
+        topic={topic.name}
         className="link truncate font-medium"
         title={topic.name}
         tabIndex={-1}
         onClick={(event) => event.stopPropagation()}
-      >
-        {topic.name}
-      </Link>
+      />
       <ChangedMark view="topics" row={topic.name} />
       {topic.internal && <Lock aria-label="internal" size={12} className="shrink-0 text-ink-3" />}
     </span>

@@ -1,9 +1,8 @@
-import { Link } from "@tanstack/react-router";
 import { CircleCheck, CircleX } from "lucide-react";
 import { formatInteger } from "../../../format/numbers.ts";
 import { formatTime } from "../../../format/time.ts";
 import { usePreference } from "../../../prefs/preferences.ts";
-import { useClusterId } from "../../../shell/cluster-id.ts";
+import { TopicLink } from "../../../shell/links.tsx";
 
 export interface Receipt {
   readonly n: number;
@@ -15,7 +14,6 @@ export interface Receipt {
 }
 
 export function Receipts({ topic, receipts }: { topic: string; receipts: readonly Receipt[] }) {
-  const id = useClusterId();
   const zone = usePreference("zone");
   if (receipts.length === 0)
     return (
@@ -45,9 +43,8 @@ export function Receipts({ topic, receipts }: { topic: string; receipts: readonl
                 <p>
                   Written to partition <strong data-testid="receipt-partition">{receipt.outcome.partition}</strong> at
                   offset{" "}
-                  <Link
-                    to="/c/$id/topics/$topic"
-                    params={{ id, topic }}
+                  <TopicLink
+                    topic={topic}
                     search={{
                       tab: "messages",
                       from: String(receipt.outcome.offset),
@@ -58,7 +55,7 @@ export function Receipts({ topic, receipts }: { topic: string; receipts: readonl
                     data-testid="receipt-offset"
                   >
                     {formatInteger(receipt.outcome.offset)}
-                  </Link>
+                  </TopicLink>
                 </p>
               )
             ) : (

@@ -1,0 +1,25 @@
+import { Link } from "@tanstack/react-router";
+import type { HTMLAttributes } from "react";
+import { useClusterId } from "./cluster-id.ts";
+
+type LinkProps = HTMLAttributes<HTMLAnchorElement> & { search?: Record<string, string> };
+
+/** A link to a topic's page. Its text defaults to the topic's name. */
+export function TopicLink({ topic, children = topic, ...link }: LinkProps & { topic: string }) {
+  const id = useClusterId();
+  return (
+    <Link to="/c/$id/topics/$topic" params={{ id, topic }} {...link}>
+      {children}
+    </Link>
+  );
+}
+
+/** A link to a group's page. Its text defaults to the group's id. */
+export function GroupLink({ group, children = group, ...link }: LinkProps & { group: string }) {
+  const id = useClusterId();
+  return (
+    <Link to="/c/$id/groups/$group" params={{ id, group }} {...link}>
+      {children}
+    </Link>
+  );
+}
