@@ -21,9 +21,9 @@ const icons: Record<LiveEvent["type"], LucideIcon> = {
 };
 
 /** An event's icon: the shape shows its type, the colour its severity. */
-export function EventIcon({ e, size = 14 }: { e: LiveEvent; size?: number }) {
+export function EventIcon({ e }: { e: LiveEvent }) {
   const Icon = icons[e.type];
-  return <Icon aria-hidden size={size} strokeWidth={2} className={classNames("shrink-0", toneText[toneOf(e)])} />;
+  return <Icon aria-hidden size={14} strokeWidth={2} className={classNames("shrink-0", toneText[toneOf(e)])} />;
 }
 
 /** An event's time, type and description on one line. */

@@ -47,19 +47,11 @@ export const stateStyles: Record<
   Dead: { tone: "bad", icon: CircleOff, label: "Dead", description: "The group is being removed." },
 };
 
-export function GroupStateBadge({
-  state,
-  testId,
-  soft = false,
-}: {
-  state: GroupState;
-  testId?: string;
-  soft?: boolean;
-}) {
+export function GroupStateBadge({ state, testId }: { state: GroupState; testId?: string }) {
   const { tone, icon, label, description } = stateStyles[state];
   return (
     <span title={description} className="inline-flex max-w-full min-w-0 align-middle">
-      <Status tone={tone} icon={icon} soft={soft} testId={testId}>
+      <Status tone={tone} icon={icon} testId={testId}>
         {label}
       </Status>
     </span>
