@@ -4,7 +4,7 @@ import { History } from "lucide-react";
 import { useDeferredValue, useMemo } from "react";
 import { useIsRestricted } from "../../access/use-access.ts";
 import { shownOf } from "../../format/numbers.ts";
-import { formatTime } from "../../format/time.ts";
+import { formatSecond } from "../../format/time.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
@@ -131,7 +131,7 @@ function matchesFilter(row: ActionRow, { type, name, by }: { type: string; name:
 }
 
 function TimeCell({ row }: { row: ActionRow }) {
-  return <span className="num text-ink-2">{formatTime(row.time_ms, usePreference("zone")).replace(/\.\d+$/, "")}</span>;
+  return <span className="num text-ink-2">{formatSecond(row.time_ms, usePreference("zone"))}</span>;
 }
 
 const columns: readonly Column<ActionRow>[] = [

@@ -5,7 +5,7 @@ import { useMemo, useState } from "react";
 import { permissionText } from "../../access/permission.ts";
 import { plural, shownOf } from "../../format/numbers.ts";
 import { userName } from "../../format/principal.ts";
-import { formatTime } from "../../format/time.ts";
+import { formatSecond } from "../../format/time.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { EmptyState } from "../../ui/empty-state.tsx";
@@ -96,7 +96,7 @@ function Summary({ denial }: { denial: DenialRow }) {
       <p className="text-xs text-ink-3 sm:ml-auto">
         {denial.request}
         {host !== null && ` from ${host}`}, {plural(denial.count, "time")}, last at{" "}
-        <span className="num">{formatTime(denial.last_ms, zone).replace(/\.\d+$/, "")}</span>
+        <span className="num">{formatSecond(denial.last_ms, zone)}</span>
       </p>
       <Link
         to="/c/$id/security"
