@@ -6,12 +6,12 @@ import { onGroup, onTopic } from "../../access/permission.ts";
 import { http } from "../../rest/http.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { Button } from "../../ui/button.tsx";
+import { FormError } from "../../ui/form-error.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { recordLabel } from "./job-record.tsx";
 import type { DeadJobRow } from "./parse-dead-jobs.ts";
 import { useIsOnKafka, useQueueRequirements } from "./queue-access.ts";
 import { queuePath } from "./queue-http.ts";
-import { RequestError } from "./request-error.tsx";
 import { QUEUES_KEY } from "./use-polled.ts";
 
 const IN_PROGRESS = "The request is in progress.";
@@ -67,7 +67,7 @@ export function DeadJobActions({ detail, job, onDone }: { detail: QueueDetail; j
       {isConfirming && (
         <Notice tone="warn">A discarded job cannot be retried. Its dead letter stays in the topic.</Notice>
       )}
-      <RequestError error={discard.error ?? (needsCopy ? copy.error : retry.error)} />
+      <FormError showsTitle error={discard.error ?? (needsCopy ? copy.error : retry.error)} />
     </div>
   );
 }

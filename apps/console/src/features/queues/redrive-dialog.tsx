@@ -7,11 +7,11 @@ import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { InputField, SelectField } from "../../ui/field.tsx";
+import { FormError } from "../../ui/form-error.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { parseInteger } from "../../url/search.ts";
 import { useIsOnKafka, useQueueRequirements } from "./queue-access.ts";
 import { queuePath } from "./queue-http.ts";
-import { RequestError } from "./request-error.tsx";
 import { QUEUES_KEY } from "./use-polled.ts";
 
 /** The limit of one request. */
@@ -70,7 +70,7 @@ export function RedriveDialog({ detail, onClose }: { detail: QueueDetail; onClos
         <option value="copy">Append copies to the topic</option>
       </SelectField>
       {mutation.data !== undefined && <RedriveResult result={mutation.data} />}
-      <RequestError error={mutation.error} />
+      <FormError showsTitle error={mutation.error} />
       <CommandLine command={curl({ method: "POST", path })} />
     </FormDialog>
   );

@@ -8,9 +8,9 @@ import { useClusterId } from "../../shell/cluster-id.ts";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { FormDialog } from "../../ui/dialog.tsx";
 import { InputField, SelectField } from "../../ui/field.tsx";
+import { FormError } from "../../ui/form-error.tsx";
 import { useCreateQueueRequirement } from "./queue-access.ts";
 import { queuePath } from "./queue-http.ts";
-import { RequestError } from "./request-error.tsx";
 import { NUMBER_SETTINGS, readDraft, type SettingsDraft, settingText } from "./settings-form.ts";
 import { QUEUES_KEY } from "./use-polled.ts";
 
@@ -76,7 +76,7 @@ export function CreateQueueDialog({ existing, onClose }: { existing: readonly Qu
         </SelectField>
         <SettingsFields form={form} emptyTopic={queue === "" ? "Default" : `${queue}.dead`} />
       </div>
-      <RequestError error={mutation.error} />
+      <FormError showsTitle error={mutation.error} />
       <CommandLine command={curl({ method: "PUT", path: queuePath(queue || "NAME"), json })} />
     </FormDialog>
   );
@@ -115,7 +115,7 @@ export function SettingsDialog({ detail: { queue, settings }, onClose }: { detai
       <div className="grid gap-3 sm:grid-cols-2">
         <SettingsFields form={form} emptyTopic="None: failed jobs are discarded" />
       </div>
-      <RequestError error={mutation.error} />
+      <FormError showsTitle error={mutation.error} />
       <CommandLine command={curl(request)} />
     </FormDialog>
   );

@@ -3,7 +3,6 @@ import { CloudOff, Info } from "lucide-react";
 import { NotPermitted } from "../../access/permitted.tsx";
 import { explain } from "../../rest/problem-error.ts";
 import { EmptyState } from "../../ui/empty-state.tsx";
-import { Notice } from "../../ui/notice.tsx";
 import { Panel } from "../../ui/panel.tsx";
 
 /** Replaces content whose request failed. `what` is a plural noun, such as "API tokens". */
@@ -29,21 +28,4 @@ export function NotSupported({ what, reason }: { what: string; reason: string })
       </EmptyState>
     </Panel>
   );
-}
-
-/** The error of a dialog's request, shown in the dialog. */
-export function FormError({ error }: { error: unknown }) {
-  if (error === null) return null;
-  return (
-    <div ref={scrollIntoView}>
-      <Notice tone="bad" testId="form-error">
-        {explain(error).text}
-      </Notice>
-    </div>
-  );
-}
-
-/** A long form may have scrolled the error out of sight. */
-function scrollIntoView(element: HTMLElement | null): void {
-  element?.scrollIntoView({ block: "nearest" });
 }

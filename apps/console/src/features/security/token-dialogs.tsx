@@ -7,12 +7,12 @@ import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { Dialog, FormDialog } from "../../ui/dialog.tsx";
 import { InputField } from "../../ui/field.tsx";
+import { FormError } from "../../ui/form-error.tsx";
 import { parseInteger } from "../../url/search.ts";
 import { Choice } from "../settings/choice.tsx";
 import { grantText } from "./acl-text.ts";
 import { GrantFields } from "./grant-fields.tsx";
 import { blankGrantForm, grantFormError, grantsOf } from "./grant-form.ts";
-import { FormError } from "./request-state.tsx";
 import { RuleList } from "./rule-list.tsx";
 import { SECURITY_QUERIES, send } from "./security-http.ts";
 

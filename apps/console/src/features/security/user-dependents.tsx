@@ -5,8 +5,8 @@ import { userName } from "../../format/principal.ts";
 import { http } from "../../rest/http.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { Button } from "../../ui/button.tsx";
+import { FormError } from "../../ui/form-error.tsx";
 import { Notice } from "../../ui/notice.tsx";
-import { FormError } from "./request-state.tsx";
 import { SECURITY_QUERIES, send, userPath } from "./security-http.ts";
 import { UserInput } from "./user-input.tsx";
 
