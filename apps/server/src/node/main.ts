@@ -7,6 +7,7 @@ import { readFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { parseNodeConfig, secretFrom } from "./config.ts";
 import { joinSupervision } from "./supervision.ts";
+import type { RunningNode } from "./wire.ts";
 
 enableCompileCache();
 
@@ -17,12 +18,7 @@ const SIGNAL_STOP_WITHIN_MS = 10_000;
 async function main(): Promise<void> {
   const { values } = parseArgs({ options: { config: { type: "string" } } });
   // Signals and supervisor messages can arrive before the node has started.
-  let node: {
-    stop(options: { transferLeadership: boolean; withinMs: number }): Promise<void>;
-    isolate(on: boolean): void;
-    playFullDisk(forMs: number): void;
-    damageLabReplica(): void;
-  } | null = null;
+  let node: RunningNode | null = null;
   let ending = false;
   const end = (options: { transferLeadership: boolean; withinMs: number }) => {
     if (ending) return;

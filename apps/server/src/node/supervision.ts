@@ -2,13 +2,9 @@
  * A node's end of the supervisor's IPC channel. Without a supervisor these functions do nothing and the node handles
  * signals itself. When the channel closes, the node resumes any frozen siblings and exits.
  */
-export type ControlMessage =
-  | { readonly type: "stop"; readonly transferLeadership: boolean; readonly withinMs: number }
-  | { readonly type: "isolate" }
-  | { readonly type: "rejoin" }
-  | { readonly type: "damage-lab-replica" }
-  /** Simulates a full disk for the given time. */
-  | { readonly type: "full-disk"; readonly forMs: number };
+import type { ToNode } from "../supervisor/control-messages.ts";
+
+type ControlMessage = Exclude<ToNode, { type: "frozen" }>;
 
 export interface SupervisionHandlers {
   onControl(message: ControlMessage): void;

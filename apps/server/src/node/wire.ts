@@ -10,7 +10,7 @@ import { LOG_FILE_GLOBS, openSqliteLogStore } from "@vitrine/storage/sqlite";
 import { addonWarnings } from "@vitrine/protocol";
 import { CheckThreads } from "./batch-checks/check-threads.ts";
 import { checkSchemaIds } from "./batch-checks/registered-schemas.ts";
-import { type SchemaValues, schemaValuesOnDemand } from "@vitrine/schema-registry/on-demand";
+import { schemaValuesOnDemand } from "@vitrine/schema-registry/on-demand";
 import { type ClientListener, listenOnceRegistered } from "./client-listener.ts";
 import type { NodeConfig } from "./config.ts";
 import { ignoreInGit } from "./git-ignore.ts";
@@ -205,17 +205,8 @@ async function openStore(
   }
 }
 
-interface ListenerParts {
-  readonly config: NodeConfig;
-  readonly secret: string;
-  readonly nodeSecurity: NodeSecurity;
+interface ListenerParts extends Omit<HttpListenerParts, "address" | "connections" | "clients"> {
   readonly kafkaListeners: SecuredListeners;
-  readonly broker: Broker;
-  readonly engine: () => SharedEngine;
-  readonly schemas: () => Promise<SchemaValues>;
-  readonly store: LogStore;
-  readonly logger: NodeLogger;
-  readonly embeddedGateway: EmbeddedGateway | null;
   /** Called when the peer listener is open. */
   readonly beforeHttp: () => void;
   /** null if the node has no HTTP listener. */
