@@ -6,7 +6,7 @@ export { denialOf, firstDenial } from "./authorize-route.ts";
 export { challengeFor, cookieValue, type Credentials, credentialsIn } from "./credentials.ts";
 export { guardRequests, SIGNED_OUT } from "./guard.ts";
 export * from "./security.ts";
-export { type AccessOptions, isFromOwnPage, isSameOriginOrNoPage } from "./host-and-origin.ts";
+export { type AccessOptions, isSameOriginOrNoPage } from "./host-and-origin.ts";
 export { discardRest, lingerBeforeClose } from "./linger.ts";
 export { acceptedType } from "./negotiation.ts";
 export { PAGE_TOKEN_ROUTES, pageTokenHeaders, pageTokenLiveDenial } from "./page-tokens.ts";

@@ -1,12 +1,10 @@
 /** Job queues over share groups. */
 export { totalOf } from "./admin/describe.ts";
 export type * from "./backend.ts";
-export { countDeadJobs } from "./dead-letters/count.ts";
 export type { DeadLetter } from "./dead-letters/headers.ts";
 export { listDeadJobs } from "./dead-letters/list.ts";
 export { discardDeadJob, retryDeadJob } from "./dead-letters/one-job.ts";
 export { unknownDeadJob } from "./dead-letters/problems.ts";
-export { type DeadLetterTarget, redriveGroup } from "./dead-letters/progress.ts";
 export { redriveDeadJobs } from "./dead-letters/redrive.ts";
 export { unknownQueue } from "./problems.ts";
 export { Queues } from "./queues.ts";

@@ -1,5 +1,4 @@
 /** Runs a node inside another program's process, as `vitrine up --ephemeral --brokers 1` does. */
 export { parseNodeConfig } from "./config.ts";
-export type { EmbeddedGateway } from "./http-listener.ts";
 export { startNode } from "./wire.ts";
 export type { RunningNode } from "./wire.ts";

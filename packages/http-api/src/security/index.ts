@@ -1,5 +1,5 @@
 /** HTTP authentication. A separate entry, so that a server without security does not load it. */
-export type { Accounts, TokenStore, UserStore } from "./accounts.ts";
+export type { Accounts, UserStore } from "./accounts.ts";
 export { administratorsOnly, type ApiSecurityOptions, createApiSecurity } from "./create-security.ts";
 export { nodeSocket } from "./node-socket.ts";
 export type { OidcSettings } from "./oidc-sign-in.ts";
