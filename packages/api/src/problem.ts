@@ -2,8 +2,7 @@
  * Problem documents (RFC 9457) with Kafka error codes: the error format of HTTP, SSE and WebSocket. This module
  * determines titles, statuses and `side_effects`. The `detail` text states what failed, the value, and the fix.
  */
-import { errorInfo, type SideEffects, sideEffectsOf } from "@vitrine/core";
-import type { ErrorName } from "@vitrine/core";
+import { errorInfo, type ErrorName, type SideEffects, sideEffectsOf, upperFirst } from "@vitrine/core";
 
 /** A validation error in a request body or query string. */
 export interface FieldError {
@@ -65,8 +64,7 @@ export function problemSlug(error: ErrorName): string {
 
 /** NOT_CONTROLLER is "Not controller". */
 function titleOf(error: ErrorName): string {
-  const text = error.toLowerCase().replaceAll("_", " ");
-  return text.charAt(0).toUpperCase() + text.slice(1);
+  return upperFirst(error.toLowerCase().replaceAll("_", " "));
 }
 
 /** A problem with a Kafka error code. `extra` may override `status`, `retriable`, `side_effects` and `title`. */

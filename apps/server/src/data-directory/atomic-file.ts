@@ -1,5 +1,5 @@
 /** Atomic file writes and removal, also on systems where another process may briefly hold the file open. */
-import { linkSync, renameSync, unlinkSync, writeFileSync } from "node:fs";
+import { linkSync, readFileSync, renameSync, unlinkSync, writeFileSync } from "node:fs";
 import { errorCodeOf } from "../outcome.ts";
 
 /** On Windows, virus scanners and indexers briefly open new files, which blocks renaming and deleting them. */
@@ -51,6 +51,15 @@ function createWithoutLinks(file: string, content: unknown): boolean {
     return true;
   } catch (error) {
     if (errorCodeOf(error) === "EEXIST") return false;
+    throw error;
+  }
+}
+
+export function readIfExists(path: string): string | null {
+  try {
+    return readFileSync(path, "utf8");
+  } catch (error) {
+    if (errorCodeOf(error) === "ENOENT") return null;
     throw error;
   }
 }

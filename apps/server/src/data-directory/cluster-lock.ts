@@ -1,10 +1,10 @@
 /** `cluster.lock`: the process that owns a data directory, and its cluster's addresses. Written atomically. */
-import { readFileSync, realpathSync, renameSync, statSync } from "node:fs";
+import { realpathSync, renameSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { errorCodeOf, type Outcome, failure } from "../outcome.ts";
 import { isSameProcess, processIdentity, processSpace } from "../supervisor/process-identity.ts";
 import type { ReadyReport } from "../up/ready-file.ts";
-import { createAtomically, removeFile, writeAtomically } from "./atomic-file.ts";
+import { createAtomically, readIfExists, removeFile, writeAtomically } from "./atomic-file.ts";
 
 export const LOCK_NAME = "cluster.lock";
 
@@ -55,7 +55,7 @@ export function takeLock(directory: string): Lock | { readonly heldBy: number } 
   };
   let leftovers: readonly number[] = [];
   for (let takeovers = 0; !createAtomically(file, { ...own, processes: [], ready: null }); takeovers++) {
-    const text = readText(file);
+    const text = readIfExists(file);
     const held = text === null ? null : parseLock(text, directory);
     if (held !== null && isHeld(held)) return { heldBy: held.pid };
     if (takeovers === TAKEOVERS_MAX) throw new Error(`${file} is recreated each time it is removed`);
@@ -91,7 +91,7 @@ function removeStale(directory: string, text: string): void {
     if (errorCodeOf(error) === "ENOENT") return;
     throw error;
   }
-  const found = readText(aside);
+  const found = readIfExists(aside);
   if (found !== null && found !== text && parseLock(found, directory) !== null)
     createAtomically(file, JSON.parse(found));
   removeFile(aside);
@@ -104,7 +104,7 @@ function removeStale(directory: string, text: string): void {
 export function inspectLock(directory: string): Outcome<LockFile | null> {
   const file = join(directory, LOCK_NAME);
   try {
-    const text = readText(file);
+    const text = readIfExists(file);
     return { ok: true, value: text === null ? null : parseLock(text, directory) };
   } catch (error) {
     const code = errorCodeOf(error);
@@ -132,15 +132,6 @@ export function isAbandoned(directory: string): boolean {
 export function isForeign(directory: string): boolean {
   const held = readLock(directory);
   return held !== null && held.space !== "" && held.space !== processSpace();
-}
-
-function readText(file: string): string | null {
-  try {
-    return readFileSync(file, "utf8");
-  } catch (error) {
-    if (errorCodeOf(error) === "ENOENT") return null;
-    throw error;
-  }
 }
 
 function identityOf(directory: string): DirectoryIdentity {

@@ -6,6 +6,7 @@ import { hasNoEffect, parseStaticProperties } from "@vitrine/broker";
 import type { HostPort, PeerEndpoint, Roles } from "@vitrine/broker";
 import { ListenerSettingError } from "./listener-settings.ts";
 import { type NodeListeners, nodeListeners } from "./node-listeners.ts";
+import { itemsOf } from "./security/protocols.ts";
 import { PROVIDER_SETTINGS } from "./security/provider-settings.ts";
 
 export interface NodeConfig extends NodeListeners {
@@ -199,7 +200,7 @@ function build(properties: ReadonlyMap<string, string>, path: string): ConfigRes
       `${path}: vitrine.http.path.prefix must be a path such as /kafka, not ${text("vitrine.http.path.prefix")}.`,
     );
   const allowedOrigins: string[] = [];
-  for (const item of listOf(text("vitrine.http.allowed.origins"))) {
+  for (const item of itemsOf(text("vitrine.http.allowed.origins"))) {
     const origin = readOrigin(item);
     if (origin === null)
       return invalid(
@@ -224,20 +225,13 @@ function build(properties: ReadonlyMap<string, string>, path: string): ConfigRes
       logFile: properties.get("vitrine.log.file") ?? null,
       logLevel: properties.get("vitrine.log.level") ?? "info",
       secretFile: text("vitrine.cluster.secret.file"),
-      allowedHosts: listOf(text("vitrine.http.allowed.hosts")),
+      allowedHosts: itemsOf(text("vitrine.http.allowed.hosts")),
       allowedOrigins,
       pathPrefix,
       properties,
       unknown: [],
     },
   };
-}
-
-function listOf(text: string): string[] {
-  return text
-    .split(",")
-    .map((item) => item.trim())
-    .filter((item) => item !== "");
 }
 
 function parseRoles(text: string): Roles | null {

@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { errorMessageOf } from "@vitrine/core";
+import { readIfExists } from "../data-directory/atomic-file.ts";
 import { readAdminFile } from "../node/security/admin-file.ts";
 import { ignoreInGit } from "../node/git-ignore.ts";
 import { newClusterFile } from "../data-directory/cluster-file.ts";
@@ -13,7 +14,7 @@ import { chosenPassword, newAdmin, writeAdminFile, writeClientFiles } from "./ad
 import { type Bundle, hostConfigs, portsOf, SECRET_FILE } from "./bundle-plan.ts";
 import { issueKeyStore, openAuthority } from "./node-certificates.ts";
 import { planSecureSettings } from "./secure-settings.ts";
-import { GATEWAY_NAME, makePrivateDirectory, readIfExists, securityFiles, writePrivate } from "./security-files.ts";
+import { GATEWAY_NAME, makePrivateDirectory, securityFiles, writePrivate } from "./security-files.ts";
 import { parseHttpAccessOptions } from "../server-options.ts";
 
 const OPERATOR = "operator";

@@ -6,7 +6,7 @@ import { errorMessageOf, HTTP_LISTENER } from "@vitrine/core";
 import { readAdminFile } from "../node/security/admin-file.ts";
 import { isWildcard } from "../node/listener-settings.ts";
 import type { DataDirectory } from "../data-directory/data-directory.ts";
-import { removeFile } from "../data-directory/atomic-file.ts";
+import { readIfExists, removeFile } from "../data-directory/atomic-file.ts";
 import { reachable } from "../layout/layout.ts";
 import type { ListenerPlan } from "../layout/listener-plan.ts";
 import { errorCodeOf, type Outcome, failure } from "../outcome.ts";
@@ -20,7 +20,6 @@ import {
   GATEWAY_NAME,
   makePrivateDirectory,
   makeSecurityDirectory,
-  readIfExists,
   type SecurityFiles,
   securityFiles,
   writePrivate,

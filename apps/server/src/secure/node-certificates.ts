@@ -4,7 +4,8 @@ import { isIP, isIPv6 } from "node:net";
 import { domainToASCII } from "node:url";
 import type { KeyAndCertificate } from "@vitrine/security/certificates/issue";
 import { INTERNAL_SERVER_NAME } from "@vitrine/core";
-import { readIfExists, type SecurityFiles, writePrivate } from "./security-files.ts";
+import { readIfExists } from "../data-directory/atomic-file.ts";
+import { type SecurityFiles, writePrivate } from "./security-files.ts";
 
 const RENEW_BEFORE_MS = 90 * 86_400_000;
 const LOCAL_NAMES = [INTERNAL_SERVER_NAME, "localhost", "127.0.0.1", "::1"];

@@ -1,9 +1,8 @@
 /** The files in a secured cluster's `security` directory. */
-import { chmodSync, chownSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { chmodSync, chownSync, mkdirSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { ignoreInGit } from "../node/git-ignore.ts";
-import { replaceFile } from "../data-directory/atomic-file.ts";
-import { errorCodeOf } from "../outcome.ts";
+import { readIfExists, replaceFile } from "../data-directory/atomic-file.ts";
 
 export const SECURITY_DIRECTORY = "security";
 export const ADMIN_USERNAME = "admin";
@@ -62,13 +61,4 @@ export function writePrivate(path: string, text: string): void {
   const { uid, gid } = statSync(dirname(path));
   if (process.getuid?.() === 0 && uid !== statSync(temporary).uid) chownSync(temporary, uid, gid);
   replaceFile(temporary, path);
-}
-
-export function readIfExists(path: string): string | null {
-  try {
-    return readFileSync(path, "utf8");
-  } catch (error) {
-    if (errorCodeOf(error) === "ENOENT") return null;
-    throw error;
-  }
 }

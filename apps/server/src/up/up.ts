@@ -1,5 +1,6 @@
 /** `vitrine up`: starts a cluster and shuts it down gracefully. */
 import { join } from "node:path";
+import { counted } from "@vitrine/core";
 import type { AttachedSpec } from "../attach/attached-specs.ts";
 import { childEnv } from "../supervisor/child-env.ts";
 import type { ClusterIdentity } from "../data-directory/cluster-file.ts";
@@ -261,8 +262,8 @@ async function run(plan: Run): Promise<StartFailure | null> {
 }
 
 function headline(brokers: number, controllers: number, directory: DataDirectory): string {
-  const parts = [`${brokers} ${brokers === 1 ? "broker" : "brokers"}`];
-  if (controllers > 0) parts.push(`${controllers} ${controllers === 1 ? "controller" : "controllers"}`);
+  const parts = [counted(brokers, "broker")];
+  if (controllers > 0) parts.push(counted(controllers, "controller"));
   const where = directory.isNew ? `a new cluster in ${directory.path}` : `the cluster in ${directory.path}`;
   return `Vitrine: starting ${parts.join(", ")} and a gateway for ${where}`;
 }

@@ -1,4 +1,4 @@
-import { upperFirst } from "@vitrine/core";
+import { counted, upperFirst } from "@vitrine/core";
 import type { Row } from "../views/columns.ts";
 import { inMask, isBelowMinIsr, isOffline, isUnderReplicated } from "../views/view-rows.ts";
 import { nodeColumns, type NodeState, partitionColumns } from "../views/views.ts";
@@ -122,7 +122,7 @@ function statusMessage(
   }
   if (health.belowMinIsr > 0) {
     return (
-      `Writes with acks=all are rejected on ${partitions(health.belowMinIsr)}: fewer in-sync replicas than ` +
+      `Writes with acks=all are rejected on ${counted(health.belowMinIsr, "partition")}: fewer in-sync replicas than ` +
       `min.insync.replicas${explanation}`
     );
   }
@@ -198,7 +198,7 @@ function nodeCause(node: Row, nowMs: number): HealthCause {
 }
 
 function catchingUp(node: number, count: number): HealthCause {
-  const text = `Broker ${node} is catching up on ${partitions(count)}`;
+  const text = `Broker ${node} is catching up on ${counted(count, "partition")}`;
   return { kind: "catching-up", level: "warning", text, link: `/brokers/${node}` };
 }
 
@@ -232,10 +232,6 @@ export function durationText(ms: number): string {
 
 function topicLink(count: number, first: string | null): string {
   return count === 1 && first !== null ? `/topics/${encodeURIComponent(first)}` : "/topics";
-}
-
-function partitions(count: number): string {
-  return count === 1 ? "1 partition" : `${count} partitions`;
 }
 
 function partitionsAre(count: number, what: string): string {

@@ -1,5 +1,5 @@
 /** A consumer group's health status and its message, determined by the group's worst partition (V7 to V9). */
-import { unreachable } from "@vitrine/core";
+import { counted, unreachable } from "@vitrine/core";
 import { isRebalancing, type GroupState } from "../views/group-rows.ts";
 import type { GroupStatus, HealthLevel } from "./health-status.ts";
 import type { PartitionHealth } from "./partition-health.ts";
@@ -49,7 +49,7 @@ export function evaluateGroup(group: GroupHealthInput): GroupHealth {
     return of(
       "rebalancing",
       "ok",
-      `Rebalancing${since}: partitions are being reassigned among ${members(group.members)}`,
+      `Rebalancing${since}: partitions are being reassigned among ${counted(group.members, "member")}`,
       drainS,
     );
   }
@@ -126,10 +126,6 @@ function drainOf({ partitions }: GroupHealthInput): number | null {
     verdict === "draining" && lag !== null && lagRate < 0 ? [lag / -lagRate] : [],
   );
   return seconds.length === 0 ? null : Math.ceil(Math.max(...seconds));
-}
-
-function members(count: number): string {
-  return count === 1 ? "1 member" : `${count} members`;
 }
 
 function records(count: number): string {
