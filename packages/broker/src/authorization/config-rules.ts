@@ -15,7 +15,15 @@ import {
 } from "@vitrine/metadata";
 import { encodeDeadLetterPrincipal } from "./dead-letter-principal.ts";
 import type { RequestAccess } from "./request-access.ts";
-import { CLUSTER_DENIED, type ErrorFields, GROUP_DENIED, type Rule, type RuleContext, TOPIC_DENIED } from "./rule.ts";
+import {
+  appendTo,
+  CLUSTER_DENIED,
+  type ErrorFields,
+  GROUP_DENIED,
+  type Rule,
+  type RuleContext,
+  TOPIC_DENIED,
+} from "./rule.ts";
 
 interface ConfigResource {
   readonly resourceType: number;
@@ -58,10 +66,7 @@ function checkResources<Resource extends ConfigResource>(
 export const describeConfigs: Rule<"DescribeConfigs"> = (request, { access }) => {
   const { resources, errors } = checkResources(access, "DESCRIBE_CONFIGS", request.resources);
   const results = errors.map((error) => ({ ...error, configs: [] }));
-  return {
-    permitted: { ...request, resources },
-    amend: (response) => ({ ...response, results: [...response.results, ...results] }),
-  };
+  return { permitted: { ...request, resources }, amend: appendTo("results", results) };
 };
 
 /** AlterConfigs and IncrementalAlterConfigs. */

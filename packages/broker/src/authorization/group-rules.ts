@@ -12,6 +12,7 @@ import {
 } from "@vitrine/protocol/types";
 import type { RequestAccess } from "./request-access.ts";
 import {
+  appendTo,
   CLUSTER_DENIED,
   type ErrorFields,
   GROUP_DENIED,
@@ -41,10 +42,7 @@ export const findCoordinator: Rule<"FindCoordinator"> = (request, { access, vers
   });
   // The handler would create the coordinator's topic.
   if (coordinatorKeys.length === 0) return { rejection: newFindCoordinatorResponse({ coordinators: errors }) };
-  return {
-    permitted: { ...request, coordinatorKeys },
-    amend: (response) => ({ ...response, coordinators: [...response.coordinators, ...errors] }),
-  };
+  return { permitted: { ...request, coordinatorKeys }, amend: appendTo("coordinators", errors) };
 };
 
 /** The handler rejects the key types that it does not serve. */
@@ -146,8 +144,5 @@ export const listGroups: Rule<"ListGroups"> = (_request, { access }) => {
 export const deleteGroups: Rule<"DeleteGroups"> = (request, { access }) => {
   const [groupsNames, denied] = split([...new Set(request.groupsNames)], (id) => access.check("DELETE", "GROUP", id));
   const errors = denied.map((groupId) => ({ groupId, errorCode: GROUP_DENIED }));
-  return {
-    permitted: { ...request, groupsNames },
-    amend: (response) => ({ ...response, results: [...response.results, ...errors] }),
-  };
+  return { permitted: { ...request, groupsNames }, amend: appendTo("results", errors) };
 };

@@ -9,6 +9,7 @@ import {
   newTxnOffsetCommitResponse,
 } from "@vitrine/protocol/types";
 import {
+  appendTo,
   checkTopic,
   GROUP_DENIED,
   type Request,
@@ -26,10 +27,7 @@ export const offsetCommit: Rule<"OffsetCommit"> = (request, context) => {
   const [topics, denied] = split(request.topics, (topic) => checkTopic(context, "READ", topic));
   if (denied.length === 0) return null;
   const errors = withPartitionErrors(denied, TOPIC_DENIED);
-  return {
-    permitted: { ...request, topics },
-    amend: (response) => ({ ...response, topics: [...response.topics, ...errors] }),
-  };
+  return { permitted: { ...request, topics }, amend: appendTo("topics", errors) };
 };
 
 export const txnOffsetCommit: Rule<"TxnOffsetCommit"> = (request, { access }) => {
@@ -41,10 +39,7 @@ export const txnOffsetCommit: Rule<"TxnOffsetCommit"> = (request, { access }) =>
   const [topics, denied] = split(request.topics, ({ name }) => access.check("READ", "TOPIC", name));
   if (denied.length === 0) return null;
   const errors = withPartitionErrors(denied, TOPIC_DENIED);
-  return {
-    permitted: { ...request, topics },
-    amend: (response) => ({ ...response, topics: [...response.topics, ...errors] }),
-  };
+  return { permitted: { ...request, topics }, amend: appendTo("topics", errors) };
 };
 
 export const offsetDelete: Rule<"OffsetDelete"> = (request, { access }) => {

@@ -10,6 +10,7 @@ import {
 import { previewedChanges } from "../log/retention-preview.ts";
 import { isTransactional } from "../transactions/transactional-batch.ts";
 import {
+  appendTo,
   checkTopic,
   type ErrorFields,
   type Request,
@@ -52,10 +53,7 @@ function withoutTopics(
       newProduceResponsePartitionProduceResponse({ index, baseOffset: -1, ...error }),
     ),
   }));
-  return {
-    permitted: { ...request, topicData: allowed },
-    amend: (response) => ({ ...response, responses: [...response.responses, ...errors] }),
-  };
+  return { permitted: { ...request, topicData: allowed }, amend: appendTo("responses", errors) };
 }
 
 /** A key search reveals which keys exist, and a retention preview reveals the topic's configs (BA7). */
@@ -75,10 +73,7 @@ export const listOffsets: Rule<"ListOffsets"> = (request, { access }) => {
       newListOffsetsResponseListOffsetsPartitionResponse({ partitionIndex, errorCode: TOPIC_DENIED }),
     ),
   }));
-  return {
-    permitted: { ...request, topics },
-    amend: (response) => ({ ...response, topics: [...response.topics, ...errors] }),
-  };
+  return { permitted: { ...request, topics }, amend: appendTo("topics", errors) };
 };
 
 export const offsetForLeaderEpoch: Rule<"OffsetForLeaderEpoch"> = (request, { access }) => {
@@ -90,10 +85,7 @@ export const offsetForLeaderEpoch: Rule<"OffsetForLeaderEpoch"> = (request, { ac
       newOffsetForLeaderEpochResponseEpochEndOffset({ partition, errorCode: TOPIC_DENIED }),
     ),
   }));
-  return {
-    permitted: { ...request, topics },
-    amend: (response) => ({ ...response, topics: [...response.topics, ...errors] }),
-  };
+  return { permitted: { ...request, topics }, amend: appendTo("topics", errors) };
 };
 
 export const deleteRecords: Rule<"DeleteRecords"> = (request, { access }) => {
@@ -102,10 +94,7 @@ export const deleteRecords: Rule<"DeleteRecords"> = (request, { access }) => {
     name,
     partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, lowWatermark: -1, errorCode: TOPIC_DENIED })),
   }));
-  return {
-    permitted: { ...request, topics },
-    amend: (response) => ({ ...response, topics: [...response.topics, ...errors] }),
-  };
+  return { permitted: { ...request, topics }, amend: appendTo("topics", errors) };
 };
 
 /** As in Kafka, an invalid name is reported before the permission is checked. */
@@ -121,8 +110,5 @@ export const describeProducers: Rule<"DescribeProducers"> = (request, { access }
       newDescribeProducersResponsePartitionResponse({ partitionIndex, ...error }),
     ),
   }));
-  return {
-    permitted: { ...request, topics },
-    amend: (response) => ({ ...response, topics: [...response.topics, ...errors] }),
-  };
+  return { permitted: { ...request, topics }, amend: appendTo("topics", errors) };
 };

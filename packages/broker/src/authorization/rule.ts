@@ -85,3 +85,8 @@ export function withPartitionErrors<Topic extends { readonly partitions: readonl
     partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode: code })),
   }));
 }
+
+/** An `amend` function that appends the errors of the denied items to one list of the response. */
+export function appendTo<Body, Key extends keyof Body>(key: Key, errors: Body[Key] & readonly unknown[]) {
+  return (response: Body): Body => ({ ...response, [key]: [...(response[key] as readonly unknown[]), ...errors] });
+}

@@ -8,6 +8,7 @@ import {
 import { METADATA_TOPIC } from "../quorum/metadata-topic.ts";
 import { clusterOperations } from "./cluster-rules.ts";
 import {
+  appendTo,
   checkTopic,
   type ErrorFields,
   type Request,
@@ -92,10 +93,7 @@ export const createTopics: Rule<"CreateTopics"> = (request, { access }) => {
 export const createPartitions: Rule<"CreatePartitions"> = (request, { access }) => {
   const [topics, denied] = split(request.topics, ({ name }) => access.check("ALTER", "TOPIC", name));
   const errors = errorsByName(denied, access.message("ALTER", "TOPIC"));
-  return {
-    permitted: { ...request, topics },
-    amend: (response) => ({ ...response, results: [...response.results, ...errors] }),
-  };
+  return { permitted: { ...request, topics }, amend: appendTo("results", errors) };
 };
 
 /** One row per name. As in Kafka, a repeated name is invalid whatever the permissions. */
@@ -131,8 +129,5 @@ export const deleteTopics: Rule<"DeleteTopics"> = (request, { access, image }) =
       return { name: isVisible ? name : null, topicId, errorCode: TOPIC_DENIED, errorMessage };
     }),
   ];
-  return {
-    permitted: { ...request, topics, topicNames: [] },
-    amend: (response) => ({ ...response, responses: [...response.responses, ...errors] }),
-  };
+  return { permitted: { ...request, topics, topicNames: [] }, amend: appendTo("responses", errors) };
 };
