@@ -19,6 +19,7 @@ import {
   type OffsetFetchResponseOffsetFetchResponseTopics as Topic,
 } from "@vitrine/protocol/types";
 import type { BrokerParts, Handler } from "../requests/request.ts";
+import { gather } from "./gather.ts";
 
 const TOPIC_IDS_SINCE = 10;
 
@@ -26,16 +27,7 @@ export const offsetFetch: Handler = (parts, request, _from, reply) => {
   const body = request.body as OffsetFetchRequest;
   const version = request.apiVersion < 0 ? Infinity : request.apiVersion;
   const requested = version >= 8 ? body.groups : [oneGroup(body)];
-  const responses: (Group | null)[] = requested.map(() => null);
-  let pending = requested.length;
-  const respond = () =>
-    reply(version >= 8 ? newOffsetFetchResponse({ groups: responses as Group[] }) : single(responses[0]!));
-  if (pending === 0) return respond();
-  requested.forEach((group, at) => {
-    const complete = (response: Group) => {
-      responses[at] = response;
-      if (--pending === 0) respond();
-    };
+  const fetchGroup = (group: RequestGroup, complete: (response: Group) => void) => {
     const { known, unknown } = group.topics === null ? EVERYTHING : resolve(parts, group.topics, version);
     parts.groups.submit(
       group.groupId,
@@ -46,7 +38,10 @@ export const offsetFetch: Handler = (parts, request, _from, reply) => {
       },
       (error) => complete(groupError(group, error, version)),
     );
-  });
+  };
+  gather(requested, fetchGroup, (groups) =>
+    reply(version >= 8 ? newOffsetFetchResponse({ groups }) : single(groups[0]!)),
+  );
 };
 
 const EVERYTHING = { known: null, unknown: [] };

@@ -16,6 +16,7 @@ import {
 } from "@vitrine/protocol/types";
 import type { BrokerParts, Handler } from "../requests/request.ts";
 import { versionOf } from "./request-version.ts";
+import { gather } from "./gather.ts";
 
 /** The first version for brokers. */
 const BATCHED_SINCE = 4;
@@ -28,25 +29,7 @@ export const addPartitionsToTxn: Handler = (parts, request, from, reply) => {
     reply(newAddPartitionsToTxnResponse({ errorCode: errorCode("CLUSTER_AUTHORIZATION_FAILED") }));
     return;
   }
-  const transactions = isBatched ? body.transactions : [ofClient(body)];
-  const results: (Result | null)[] = transactions.map(() => null);
-  let pending = transactions.length;
-  const respond = () => {
-    const resultsByTransaction = results as Result[];
-    reply(
-      newAddPartitionsToTxnResponse(
-        isBatched
-          ? { resultsByTransaction }
-          : { resultsByTopicV3AndBelow: resultsByTransaction.flatMap(({ topicResults }) => topicResults) },
-      ),
-    );
-  };
-  if (pending === 0) return respond();
-  transactions.forEach((transaction, at) => {
-    const complete = (result: Result) => {
-      results[at] = result;
-      if (--pending === 0) respond();
-    };
+  const add = (transaction: Transaction, complete: (result: Result) => void) => {
     const missing = unknownPartitions(parts, transaction);
     if (missing) complete(missing);
     else
@@ -56,7 +39,15 @@ export const addPartitionsToTxn: Handler = (parts, request, from, reply) => {
         complete,
         (error) => complete(resultOf(transaction, () => error)),
       );
-  });
+  };
+  if (isBatched)
+    gather(body.transactions, add, (results) =>
+      reply(newAddPartitionsToTxnResponse({ resultsByTransaction: results })),
+    );
+  else
+    add(ofClient(body), ({ topicResults }) =>
+      reply(newAddPartitionsToTxnResponse({ resultsByTopicV3AndBelow: topicResults })),
+    );
 };
 
 function ofClient(body: AddPartitionsToTxnRequest): Transaction {

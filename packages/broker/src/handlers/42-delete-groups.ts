@@ -14,23 +14,11 @@ import {
 import { discardShareState } from "../groups/leader-calls.ts";
 import type { Handler } from "../requests/request.ts";
 import { recordAction } from "./audit.ts";
+import { gather } from "./gather.ts";
 
 export const deleteGroups: Handler = (parts, request, from, reply) => {
   const groupIds = [...new Set((request.body as DeleteGroupsRequest).groupsNames)];
-  const results = new Map<string, Result>();
-  let pending = groupIds.length;
-  const complete = (result: Result) => {
-    results.set(result.groupId, result);
-    if (--pending === 0) respond();
-  };
-  const respond = () => {
-    const deleted = groupIds.filter((groupId) => results.get(groupId)?.errorCode === 0);
-    const changes = deleted.map((name) => ({ of: "group", name, field: "group", before: "empty", after: null }));
-    recordAction(parts, request, from, { action: "delete-groups", changes });
-    reply(newDeleteGroupsResponse({ results: groupIds.map((groupId) => results.get(groupId)!) }));
-  };
-  if (pending === 0) return respond();
-  for (const groupId of groupIds) {
+  const deleteGroup = (groupId: string, complete: (result: Result) => void) => {
     const shareTopics = parts.groups.shareTopicIds(groupId).map((topicId) => ({ topicId }));
     parts.groups.submit(
       groupId,
@@ -39,5 +27,11 @@ export const deleteGroups: Handler = (parts, request, from, reply) => {
         discardShareState(parts, groupId, result!.errorCode === 0 ? shareTopics : [], () => complete(result!)),
       (error) => complete({ groupId, errorCode: errorCode(error) }),
     );
-  }
+  };
+  gather(groupIds, deleteGroup, (results) => {
+    const deleted = groupIds.filter((_, at) => results[at]!.errorCode === 0);
+    const changes = deleted.map((name) => ({ of: "group", name, field: "group", before: "empty", after: null }));
+    recordAction(parts, request, from, { action: "delete-groups", changes });
+    reply(newDeleteGroupsResponse({ results }));
+  });
 };

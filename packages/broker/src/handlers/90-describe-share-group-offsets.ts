@@ -23,21 +23,15 @@ import type { BrokerParts, Handler } from "../requests/request.ts";
 import { servesShareGroups } from "../shares/group-settings.ts";
 import { queueDescribe } from "../shares/queue-describe.ts";
 import { hasQueueTag } from "../shares/queue-tag-validation.ts";
+import { gather } from "./gather.ts";
 
 type Group = DescribeShareGroupOffsetsResponse["groups"][number];
 
 export const describeShareGroupOffsets: Handler = (parts, request, _from, reply) => {
   const body = request.body as DescribeShareGroupOffsetsRequest;
   if (hasQueueTag(body)) return queueDescribe(parts, body, reply);
-  const requested = body.groups;
-  const groups = requested.map(({ groupId }) => newGroup({ groupId }));
-  let pending = requested.length;
-  if (pending === 0) return reply(newDescribeShareGroupOffsetsResponse());
-  for (const [at, group] of requested.entries()) {
-    const finish = (fields: Partial<Group>) => {
-      Object.assign(groups[at]!, fields);
-      if (--pending === 0) reply(newDescribeShareGroupOffsetsResponse({ groups }));
-    };
+  const describe = (group: (typeof body.groups)[number], complete: (described: Group) => void) => {
+    const finish = (fields: Partial<Group>) => complete(newGroup({ groupId: group.groupId, ...fields }));
     const fail = (error: ErrorName) => finish({ errorCode: errorCode(error) });
     const isLagSkipped = (tagJson(group, QUEUE_TAG) as Partial<QueueSkipLag> | null)?.type === "skip_lag";
     const hasLag = request.apiVersion !== 0 && !isLagSkipped;
@@ -47,7 +41,8 @@ export const describeShareGroupOffsets: Handler = (parts, request, _from, reply)
     };
     if (!servesShareGroups(parts.image())) fail("UNSUPPORTED_VERSION");
     else parts.groups.submit(group.groupId, { type: "describeShareOffsets", group }, onOffsets, fail);
-  }
+  };
+  gather(body.groups, describe, (groups) => reply(newDescribeShareGroupOffsetsResponse({ groups })));
 };
 
 function withLag(
