@@ -5,16 +5,16 @@ export { BufferBudget } from "./produce/buffer-budget.ts";
 export { type Acks, isRecordFailure, type ProduceOutcome } from "./produce/delivery.ts";
 export { batchCapacity, maxMessageBytesOf, type NewRecord, sizeOf, splitBySize } from "./produce/new-record.ts";
 export type { ProducerRecord } from "./produce/partitioning.ts";
-export { Producer, type ProducerOptions } from "./produce/producer.ts";
+export { Producer } from "./produce/producer.ts";
 export { recordCheck } from "./produce/record-check.ts";
 export { type CallerIdentity, producerIdOf } from "./produce/write-identity.ts";
 export { QUOTA_WAIT_MS_MAX } from "./quota-wait.ts";
 
 // Consumer
 export { Consumer } from "./consumer/consumer.ts";
-export type { ConsumerGroupMetadata, ConsumerOptions, RebalanceListener } from "./consumer/options.ts";
+export type { ConsumerGroupMetadata, ConsumerOptions } from "./consumer/options.ts";
 export { RecordTail, type TailEvent, type TailOptions, findTailTopic, openRecordTail } from "./consumer/record-tail.ts";
-export type { ConsumerBatch, PartitionStatus, TopicPosition } from "./consumer/state/types.ts";
+export type { ConsumerBatch, TopicPosition } from "./consumer/state/types.ts";
 
 // Admin
 export { Admin } from "./admin/admin.ts";

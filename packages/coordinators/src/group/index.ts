@@ -1,13 +1,12 @@
 /** Consumer and share groups: membership, assignments, committed offsets and share partition state. Free of I/O. */
-export type { ClassicGroupState } from "./classic-group-state.ts";
 export { offsetCommitError } from "./commands/commit-offsets.ts";
 export { shareReadError, shareWriteError } from "./commands/share-state.ts";
 export { txnOffsetCommitError } from "./commands/commit-transaction-offsets.ts";
 export * from "./coordinator-types.ts";
 export type { ClusterView, ConsumerGroupConfig, ShareGroupConfig, TopicSummary } from "./cluster-view.ts";
-export type { CompileTopicRegex, TopicRegex } from "./consumer-group/topic-regexes.ts";
+export type { CompileTopicRegex } from "./consumer-group/topic-regexes.ts";
 export { GroupCoordinator } from "./coordinator.ts";
-export type { CoordinatedGroup, CoordinatedMember, CoordinatedOffset } from "./group-view.ts";
+export type { CoordinatedGroup } from "./group-view.ts";
 export type { GroupLogEntry } from "./log-entry.ts";
-export { groupPartition, javaStringHash } from "@vitrine/core";
+export { groupPartition } from "@vitrine/core";
 export { DEFAULT_GROUP_SETTINGS, type GroupCoordinatorSettings } from "./settings.ts";

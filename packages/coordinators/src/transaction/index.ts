@@ -1,6 +1,5 @@
 /** Transactions: the producer that owns each transactional id, its partitions, and commit or abort. Free of I/O. */
 export * from "./coordinator-types.ts";
-export { TransactionCoordinator, type TransactionCoordinatorOptions } from "./coordinator.ts";
+export { TransactionCoordinator } from "./coordinator.ts";
 export { DEFAULT_TRANSACTION_SETTINGS, type TransactionCoordinatorSettings } from "./settings.ts";
-export { isTransactionState, type TransactionState } from "./transaction-state.ts";
-export type { CoordinatedTransaction } from "./transaction-view.ts";
+export { isTransactionState } from "./transaction-state.ts";
