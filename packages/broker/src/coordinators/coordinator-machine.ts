@@ -5,17 +5,14 @@
  * after a failed append, a new instance replays the log.
  */
 import type { ErrorName, Offset } from "@vitrine/core";
-import type { DecisionContext } from "@vitrine/coordinators/transaction";
+import type { CommandResponse, DecisionContext, Token } from "@vitrine/coordinators/transaction";
 
-export type { DecisionContext };
-
-/** Matches a response to its request. */
-export type Token = number;
+export type { DecisionContext, Token };
 
 export interface BaseDecision<Entry> {
   /** To be appended at `nextOffset`, in this order. */
   readonly records: readonly Entry[];
-  readonly responses: readonly { readonly token: Token; readonly body: unknown }[];
+  readonly responses: readonly CommandResponse[];
 }
 
 export interface CoordinatorMachine<Entry, Decision extends BaseDecision<Entry>> {

@@ -9,6 +9,7 @@
  * later of two records with the same key wins, and that must be the transaction's.
  */
 import { Offset } from "@vitrine/core";
+import type { CoordinatorMachine } from "./coordinator-machine.ts";
 
 /** Shorter logs are not rewritten. They replay in a few milliseconds, at about a million records per second. */
 const RECORDS_MIN = 5_000;
@@ -19,11 +20,7 @@ const RECORDS_PER_LIVE_MAX = 10;
 /** The number of records that one turn rewrites. */
 const PIECE_RECORDS = 1_000;
 
-export interface RewriteSource<Entry> {
-  readonly liveRecordCount: number;
-  records(): Iterable<Entry>;
-  newest?(entry: Entry): Entry | null | "unsettled";
-}
+type RewriteSource<Entry> = Pick<CoordinatorMachine<Entry, never>, "liveRecordCount" | "records" | "newest">;
 
 interface Rewriting<Entry> {
   readonly fromOffset: Offset;

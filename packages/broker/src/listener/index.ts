@@ -1,6 +1,6 @@
 /** A broker's TCP listeners for the Kafka protocol. */
 export { listen, type Listener, type ListenerOptions } from "./listener.ts";
-export { type ReplyBody } from "./types.ts";
+export type { ReplyBody } from "./types.ts";
 export { clientSecurity } from "./security/client-security.ts";
 export { clusterSecurity } from "./security/cluster-security.ts";
 export type { ListenerSecurity, ListenerTls, SaslAuthenticator } from "./security/listener-security.ts";

@@ -8,14 +8,7 @@ import type { NodeId, Offset } from "@vitrine/core";
 import type { Batch } from "@vitrine/storage/log";
 import { MetadataLoader, type MetadataDelta, type MetadataImage } from "@vitrine/metadata";
 import { changedController, readMetadataBatch } from "./metadata-batches.ts";
-import { type QuorumGap, QuorumGaps } from "./quorum-gaps.ts";
-
-/** A point in the cluster's history, at which all metadata records below `offset` are applied. */
-export interface HistoryPoint {
-  readonly offset: Offset;
-  /** The wall clock of the controller that wrote the last record, adjusted so that it never decreases. */
-  readonly timestampMs: number;
-}
+import { type HistoryPoint, type QuorumGap, QuorumGaps } from "./quorum-gaps.ts";
 
 export interface PastImage extends HistoryPoint {
   readonly image: MetadataImage;

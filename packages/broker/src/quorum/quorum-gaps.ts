@@ -14,8 +14,10 @@ export interface QuorumGap {
   readonly isObserved: boolean;
 }
 
-interface HistoryPoint {
+/** A point in the cluster's history, at which all metadata records below `offset` are applied. */
+export interface HistoryPoint {
   readonly offset: Offset;
+  /** The wall clock of the controller that wrote the last record, adjusted so that it never decreases. */
   readonly timestampMs: number;
 }
 
