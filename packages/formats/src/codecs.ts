@@ -12,6 +12,7 @@ export { encodeAvro } from "./avro/encode-value.ts";
 export { type AvroInput, Numeral, ScaledBytes } from "./avro/input.ts";
 export { resolveAvro } from "./avro/resolve.ts";
 export type * from "./avro/types.ts";
+export { branchName, shortName } from "./avro/types.ts";
 export type { Documents, JsonSchema, Located } from "./json-schema/documents.ts";
 export { isJsonObject, parseJsonExactly, parseJsonNatively } from "./json-schema/json-text.ts";
 export { doubleOf, isNumber, type JsonNumber } from "./json/exact-number.ts";

@@ -1,5 +1,6 @@
 /** The connectors in the config topic. Loading and normal operation use the same `apply`. */
-import { isObject, textsOf, type StateValue } from "./state-record.ts";
+import { isObject } from "@vitrine/formats/json";
+import { textsOf, type StateValue } from "./state-record.ts";
 
 export type TargetState = "RUNNING" | "PAUSED" | "STOPPED";
 export type Settings = ReadonlyMap<string, string>;

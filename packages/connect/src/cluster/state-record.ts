@@ -1,3 +1,5 @@
+import { isObject } from "@vitrine/formats/json";
+
 /** A record of an internal topic, with key and value as Kafka Connect writes them: JSON without schemas. */
 export interface StateRecord {
   readonly key: string;
@@ -6,10 +8,6 @@ export interface StateRecord {
 }
 
 export type StateValue = Readonly<Record<string, unknown>>;
-
-export function isObject(value: unknown): value is StateValue {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
-}
 
 /** The string-valued fields of an object. */
 export function textsOf(value: unknown): Map<string, string> {

@@ -1,6 +1,7 @@
 /** The connector and task statuses in the status topic (CN41, CN42). */
+import { isObject } from "@vitrine/formats/json";
 import type { TargetState } from "./connector-table.ts";
-import { isObject, type StateRecord } from "./state-record.ts";
+import type { StateRecord } from "./state-record.ts";
 
 export type UnitState = TargetState | "UNASSIGNED" | "FAILED" | "RESTARTING";
 

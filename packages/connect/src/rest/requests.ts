@@ -1,4 +1,5 @@
 /** Strict parsing of Connect requests. As in Kafka, numbers and booleans in a configuration become strings. */
+import { isObject } from "@vitrine/formats/json";
 import type { Settings, TargetState } from "../cluster/connector-table.ts";
 import type { OffsetEdit } from "../worker/connector-offsets.ts";
 import { LOG_LEVELS, type LogLevel } from "./log-levels.ts";
@@ -7,7 +8,7 @@ import { RestError } from "./rest-error.ts";
 type Members = Readonly<Record<string, unknown>>;
 
 function membersOf(body: unknown, example: string): Members {
-  if (typeof body === "object" && body !== null && !Array.isArray(body)) return body as Members;
+  if (isObject(body)) return body;
   throw new RestError(400, `expected a JSON object in the request body: ${example}`);
 }
 

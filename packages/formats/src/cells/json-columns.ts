@@ -1,6 +1,7 @@
 import { ownValue } from "@vitrine/core";
-import { type Documents, isObject, isSchema, listOf, type Located } from "../json-schema/documents.ts";
+import { type Documents, isSchema, listOf, type Located } from "../json-schema/documents.ts";
 import { matches } from "../json-schema/pattern.ts";
+import { isObject } from "../json/parse.ts";
 import type { CellKind, Columns } from "./columns.ts";
 
 const ANY: readonly CellKind[] = ["null", "boolean", "number", "string", "container"];

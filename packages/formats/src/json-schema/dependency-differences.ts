@@ -1,7 +1,8 @@
 /** Compatibility of dependencies: the properties or the schema that the presence of a property requires. */
 import { ownValue } from "@vitrine/core";
+import { isObject } from "../json/parse.ts";
 import type { Difference } from "../schema.ts";
-import { isObject, isSchema, type JsonSchema } from "./documents.ts";
+import { isSchema, type JsonSchema } from "./documents.ts";
 import { difference, type Pair } from "./schema-pair.ts";
 
 /** Draft 2019-09 split `dependencies` into the other two. */

@@ -1,6 +1,7 @@
 /** A JSON Schema with its referenced schemas, and the target of each `$ref`. */
 
 import { ownValue } from "@vitrine/core";
+import { isObject } from "../json/parse.ts";
 
 export type JsonSchema = boolean | { readonly [keyword: string]: unknown };
 
@@ -114,10 +115,6 @@ export const ANNOTATIONS: ReadonlySet<string> = new Set([
 
 export function isSchema(value: unknown): value is JsonSchema {
   return typeof value === "boolean" || isObject(value);
-}
-
-export function isObject(value: unknown): value is { readonly [name: string]: unknown } {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 /** Empty unless the keyword's value is a string. */

@@ -1,7 +1,8 @@
 /** Merges the parts of an `allOf` into one schema that describes the values a writer may produce. */
 import { objectOf } from "@vitrine/core";
+import { isObject } from "../json/parse.ts";
 import { stableJson } from "../json/stable-json.ts";
-import { isObject, type JsonSchema, listOf } from "./documents.ts";
+import { type JsonSchema, listOf } from "./documents.ts";
 import { typesOf } from "./types-of.ts";
 
 /** Approximates the intersection of two schemas. If a keyword cannot be combined, the value in `a` is used. */

@@ -3,8 +3,9 @@
  * (none is), or partially open. With an open writer, a property that only the reader declares may hold any value.
  */
 import { ownValue } from "@vitrine/core";
+import { isObject } from "../json/parse.ts";
 import type { Difference } from "../schema.ts";
-import { ANNOTATIONS, isObject, isSchema, type JsonSchema } from "./documents.ts";
+import { ANNOTATIONS, isSchema, type JsonSchema } from "./documents.ts";
 import { matches } from "./pattern.ts";
 import { dependencyDifferences } from "./dependency-differences.ts";
 import { boundDifference } from "./scalar-differences.ts";

@@ -58,3 +58,8 @@ export function hasOnlySafeNumbers(value: unknown): boolean {
 export function exactNumber(value: bigint | "-0.0"): unknown {
   return rawJson(String(value));
 }
+
+/** Any object other than an array, including an `ExactNumber`. */
+export function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}

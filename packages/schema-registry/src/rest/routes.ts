@@ -1,5 +1,6 @@
 /** Confluent's REST API as a Fastify plugin. */
 import { ownValue, VERSION } from "@vitrine/core";
+import { isObject } from "@vitrine/formats/json";
 import { recordChanges, requestPath, routeName } from "@vitrine/http-server";
 import type { FastifyPluginCallback, FastifyReply, FastifyRequest } from "fastify";
 import { budgeted } from "../budget/budgeted-registry.ts";
@@ -143,7 +144,7 @@ function callOf(request: FastifyRequest<RegistryRequest>, { registry, clusterId 
 function membersOf(text: string): Readonly<Record<string, unknown>> | RegistryError {
   try {
     const json: unknown = JSON.parse(text);
-    if (typeof json === "object" && json !== null && !Array.isArray(json)) return { ...json };
+    if (isObject(json)) return { ...json };
     return new RegistryError(400, "the body must be a JSON object");
   } catch (error) {
     return new RegistryError(400, `the body is not JSON: ${error instanceof Error ? error.message : String(error)}`);

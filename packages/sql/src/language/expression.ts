@@ -155,3 +155,9 @@ export function findNodes(root: Expression, matches: (node: Expression) => boole
 export function jsonWithoutPositions(tree: object): string {
   return JSON.stringify(tree, (key, value: unknown) => (key === "at" ? undefined : value));
 }
+
+export function conjunctsOf(node: Expression): Expression[] {
+  return node.kind === "binary" && node.operator === "AND"
+    ? [...conjunctsOf(node.left), ...conjunctsOf(node.right)]
+    : [node];
+}

@@ -1,5 +1,6 @@
 /** CREATE STREAM, CREATE TABLE and ALTER (XP24). */
 import type { Catalog, Column, Format, KeyWindow, SourceDefinition } from "../catalog/definitions.ts";
+import type { TopicPart } from "../formats/registry/schema-format.ts";
 import { type Position, SqlError } from "../language/errors.ts";
 import { UNIT_MS } from "../language/expression.ts";
 import { COLUMNS_MAX } from "../language/limits.ts";
@@ -17,7 +18,6 @@ import {
   readFormat,
   readTimestamp,
   readTopicSettings,
-  type SchemaRequest,
   type Side,
   type TopicSettings,
 } from "./layout.ts";
@@ -35,7 +35,7 @@ const HEADERS_TYPE = arrayType(
 type Create = StatementOf<"create">;
 
 /** The schemas whose columns `defineSource` needs: those of a registry format for which no columns are declared. */
-export function columnsToInfer(statement: Create, settings: PlanSettings = {}): SchemaRequest[] {
+export function columnsToInfer(statement: Create, settings: PlanSettings = {}): TopicPart[] {
   const properties = new Properties(statement.properties, "CREATE", statement.name.at);
   const topic = properties.topic(null);
   const columns = statement.columns.map((column) => columnOf(column, statement.sourceKind));

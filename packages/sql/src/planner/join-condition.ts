@@ -1,6 +1,6 @@
 /** Reads the ON condition of a streaming join (XP11). */
 import { SqlError } from "../language/errors.ts";
-import type { Expression } from "../language/expression.ts";
+import { conjunctsOf, type Expression } from "../language/expression.ts";
 import { formatName } from "../language/names.ts";
 import type { Join } from "../language/statement.ts";
 import { requireScalar } from "./expression-checks.ts";
@@ -16,11 +16,7 @@ export interface Equality {
 
 /** `position` is the index of the joined source. */
 export function equalitiesOf(join: Join, position: number, scope: Scope): Equality[] {
-  const read = (on: Expression): Equality[] =>
-    on.kind === "binary" && on.operator === "AND"
-      ? [...read(on.left), ...read(on.right)]
-      : [equalityOf(on, join, position, scope)];
-  return read(scope.resolve(join.on));
+  return conjunctsOf(scope.resolve(join.on)).map((on) => equalityOf(on, join, position, scope));
 }
 
 /** One equality for each key column of that side, in the key's order. Null if a column has none. */

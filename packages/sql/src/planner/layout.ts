@@ -48,13 +48,6 @@ export interface TopicSettings {
   readonly inheritsFrom: string | null;
 }
 
-/** A schema to read from the Schema Registry. */
-export interface SchemaRequest {
-  readonly topic: string;
-  readonly isKey: boolean;
-  readonly format: Format;
-}
-
 /** The columns of the requested schemas. */
 export interface InferredColumns {
   readonly key?: readonly Field[] | undefined;

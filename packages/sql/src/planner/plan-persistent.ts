@@ -1,6 +1,7 @@
 /** CREATE ... AS SELECT and INSERT INTO ... SELECT (XP26 to XP28). */
 import type { Catalog, Column, Format, SourceDefinition } from "../catalog/definitions.ts";
 import { compileExpression } from "../expressions/compile.ts";
+import type { TopicPart } from "../formats/registry/schema-format.ts";
 import { type Position, SqlError } from "../language/errors.ts";
 import { formatExpression } from "../language/format.ts";
 import { formatName } from "../language/names.ts";
@@ -15,7 +16,6 @@ import {
   readFormat,
   readTimestamp,
   readTopicSettings,
-  type SchemaRequest,
   type TopicSettings,
 } from "./layout.ts";
 import { buildResult, type OutputColumn, type PlannedQuery, planQuery, selecting } from "./plan-query.ts";
@@ -34,7 +34,7 @@ interface Projection extends PlannedQuery {
 }
 
 /** The schemas that a sink names by id. Pass their columns to `planCreateAs` to check them against the query. */
-export function schemasToCheck({ topic, keyFormat, valueFormat }: SourceDefinition): SchemaRequest[] {
+export function schemasToCheck({ topic, keyFormat, valueFormat }: SourceDefinition): TopicPart[] {
   return [
     { topic, isKey: true, format: keyFormat },
     { topic, isKey: false, format: valueFormat },

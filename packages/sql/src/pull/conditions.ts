@@ -2,7 +2,7 @@
 import { compileExpression } from "../expressions/compile.ts";
 import { findFunction } from "../functions/registry.ts";
 import { SqlError, ValueError } from "../language/errors.ts";
-import { type Expression, findNodes } from "../language/expression.ts";
+import { conjunctsOf, type Expression, findNodes } from "../language/expression.ts";
 import { BIGINT, type SqlType, TIMESTAMP } from "../language/types.ts";
 import type { PseudoColumn } from "../planner/plan.ts";
 import { slotsIn } from "../planner/stage.ts";
@@ -76,12 +76,6 @@ export function comparedType(first: SqlType, second: SqlType): SqlType | null {
   if (isPair("DATE", "TIMESTAMP") || isPair("STRING", "TIMESTAMP")) return TIMESTAMP;
   if (isPair("DATE", "STRING") || isPair("STRING", "TIME")) return first.kind === "STRING" ? second : first;
   return commonType(first, second);
-}
-
-export function conjunctsOf(node: Expression): Expression[] {
-  return node.kind === "binary" && node.operator === "AND"
-    ? [...conjunctsOf(node.left), ...conjunctsOf(node.right)]
-    : [node];
 }
 
 function isVolatile(root: Expression): boolean {

@@ -1,8 +1,7 @@
 /** Connects the operators of a pull query. */
-import { compileTableFunction } from "../expressions/compile.ts";
 import { formatName } from "../language/names.ts";
-import { guarded, reportError } from "../topology/problems.ts";
-import { limitedRowFunctionOf, rowFunctionOf } from "../topology/row-functions.ts";
+import { reportError } from "../topology/problems.ts";
+import { limitedRowFunctionOf, tableFunctionsOf } from "../topology/row-functions.ts";
 import { tooLarge } from "../values/size.ts";
 import type { Row } from "../values/value.ts";
 import { timeLimited } from "../values/work.ts";
@@ -100,10 +99,7 @@ function projectOperator(step: StepOf<"extend" | "project">, context: Context): 
 
 /** The results of several functions are zipped, and shorter ones padded with NULL. */
 function explodeOperator({ calls }: StepOf<"explode">, { onProblem }: Context): Operator {
-  const functions = calls.map((call) =>
-    guarded(compileTableFunction({ kind: "call", ...call }).evaluate, onProblem, `${call.name} returned no rows`),
-  );
-  const listsOf = timeLimited(rowFunctionOf(functions));
+  const listsOf = tableFunctionsOf(calls, onProblem);
   return function* (input) {
     for (const row of input) {
       yield null;

@@ -1,7 +1,7 @@
 /** Plans a query without EMIT, in the order FROM, WHERE, GROUP BY, HAVING, the list, DISTINCT, ORDER BY and LIMIT. */
 import type { Catalog, SourceDefinition } from "../catalog/definitions.ts";
 import { SqlError } from "../language/errors.ts";
-import { type Expression, rewrite } from "../language/expression.ts";
+import { conjunctsOf, type Expression, rewrite } from "../language/expression.ts";
 import { COLUMNS_MAX } from "../language/limits.ts";
 import type { Query, Relation } from "../language/statement.ts";
 import { isCallOf, typeOf } from "../planner/expression-checks.ts";
@@ -10,7 +10,7 @@ import { WINDOW_BOUNDS } from "../planner/scope.ts";
 import { relationsOf } from "../planner/sources.ts";
 import { CallColumns, isSameExpression } from "../planner/stage.ts";
 import { type Clauses, resolveClauses } from "./clauses.ts";
-import { conjunctsOf, type JoinKey, joinKeysOf } from "./conditions.ts";
+import { type JoinKey, joinKeysOf } from "./conditions.ts";
 import { planFrom } from "./plan-from.ts";
 import { columnsOfCalls, dependsOnOrder, planGroups } from "./plan-groups.ts";
 import { scansOf, type SelectPlan, selectsOf, type Step } from "./plan.ts";

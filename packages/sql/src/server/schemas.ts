@@ -3,9 +3,10 @@ import type { TopicLayout } from "../catalog/definitions.ts";
 import { usesRegistry } from "../formats/check-format.ts";
 import { inferColumns } from "../formats/registry-access.ts";
 import { requireRegistry, send } from "../formats/registry/connection.ts";
+import type { TopicPart } from "../formats/registry/schema-format.ts";
 import { type Position, SqlError } from "../language/errors.ts";
 import type { Field } from "../language/types.ts";
-import type { InferredColumns, SchemaRequest } from "../planner/layout.ts";
+import type { InferredColumns } from "../planner/layout.ts";
 import { columnsOf } from "../planner/sources.ts";
 import { requireAccess } from "./authorization.ts";
 import type { StatementContext } from "./statement-context.ts";
@@ -16,7 +17,7 @@ export function checkHasRegistry({ keyFormat, valueFormat }: TopicLayout, { host
 }
 
 export async function readSchemas(
-  requests: readonly SchemaRequest[],
+  requests: readonly TopicPart[],
   context: StatementContext,
   at: Position,
 ): Promise<InferredColumns> {
@@ -33,7 +34,7 @@ export async function readSchemas(
 }
 
 /** While a script is checked, an earlier statement's schema is not registered. */
-function plannedColumns({ topic, isKey, format }: SchemaRequest, { plannedTopics, state }: StatementContext) {
+function plannedColumns({ topic, isKey, format }: TopicPart, { plannedTopics, state }: StatementContext) {
   if (!plannedTopics.has(topic) || format.schemaId !== undefined) return undefined;
   const earlier = state.sources.values().find(({ definition }) => definition.topic === topic);
   return earlier && columnsOf(earlier.definition, isKey ? "key" : "value");

@@ -38,11 +38,6 @@ export interface ParsedStatement<Parsed extends Statement = Statement> {
   readonly text: string;
 }
 
-/** The HTTP layer runs these itself. */
-export type ExternalStatement =
-  | StatementOf<"createConnector" | "dropConnector" | "describeConnector">
-  | StatementOf<"assertTopic" | "assertSchema">;
-
 /** Counts as a push query until it is released. */
 export interface ReadLease {
   readonly id: string;
@@ -69,7 +64,7 @@ export interface SqlService {
   /** Parses one statement of `splitScript`, with the session's variables and the catalog's types. */
   parse(text: StatementText, session: Session): Promise<ParsedStatement>;
   /**
-   * Runs any statement except an `ExternalStatement` and SHOW CONNECTORS or CONNECTOR PLUGINS. SELECT and PRINT are
+   * Runs any statement except ASSERT and the connector statements, which the HTTP layer runs. SELECT and PRINT are
    * rejected with the code `wrongEndpoint`. SET, UNSET, DEFINE and UNDEFINE change the session.
    */
   execute(parsed: ParsedStatement, session: Session): Promise<StatementResult>;

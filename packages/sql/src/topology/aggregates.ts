@@ -1,13 +1,13 @@
 /** The operators of GROUP BY (XT5 to XT7). */
 import { type KStream, type KTable, SessionWindows, TimeWindows } from "@vitrine/streams";
-import { addOperator } from "@vitrine/streams/embedding";
+import { addOperator, withKeyValue } from "@vitrine/streams/embedding";
 import { internalSerde } from "../formats/internal.ts";
 import type { WindowClause } from "../language/statement.ts";
 import { calendarWindowsOf } from "../planner/calendar-windows.ts";
 import type { StepOf } from "../planner/plan.ts";
 import type { Row } from "../values/value.ts";
 import { Aggregator, type GroupState } from "./aggregator.ts";
-import { type BuildContext, isWindowed, recordWith, type RowKey, type RowStream, type RowTable } from "./flows.ts";
+import { type BuildContext, isWindowed, type RowKey, type RowStream, type RowTable } from "./flows.ts";
 import { windowGraceMs } from "./grace.ts";
 import { groupSerdes } from "./group-serdes.ts";
 import { keyFunctionOf } from "./row-functions.ts";
@@ -56,7 +56,7 @@ export function aggregateStream(context: BuildContext, step: Aggregate, input: R
     const key = groupOf(record.value);
     if (key === null) return;
     if (key.includes(null)) operator.drop("null_key");
-    else operator.emit(recordWith(record, key, record.value));
+    else operator.emit(withKeyValue(record, key, record.value));
   });
   if (!step.isGroupedByKey && !isSingleTask) rows = rows.repartition(grouped);
   // Tasks are synchronous, so they can share this. The offsets of different partitions are not comparable.

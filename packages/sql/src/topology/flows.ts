@@ -1,5 +1,5 @@
 /** What the operators of a query exchange, and what building them needs. */
-import type { KStream, KTable, Serde, StreamRecord, StreamsBuilder, Windowed } from "@vitrine/streams";
+import type { KStream, KTable, Serde, StreamsBuilder, Windowed } from "@vitrine/streams";
 import type { RegistryAccess } from "../formats/registry-access.ts";
 import type { Row, Value } from "../values/value.ts";
 import type { OnProblem } from "./problems.ts";
@@ -45,10 +45,6 @@ export function columnsOfKey(key: RowKey): Row {
 /** XT2. */
 export function isNullKey(columns: Row): boolean {
   return columns.length === 0 || (columns.length === 1 && columns[0] === null);
-}
-
-export function recordWith<K, V>(record: StreamRecord<unknown, unknown>, key: K, value: V): StreamRecord<K, V> {
-  return { key, value, timestampMs: record.timestampMs, headers: record.headers };
 }
 
 /** Copying it is the fastest way to start a row: an empty array would reserve 17 elements at its first `push`. */

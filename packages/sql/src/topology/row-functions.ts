@@ -71,16 +71,20 @@ export function limitedRowFunctionOf(
   });
 }
 
+export function tableFunctionsOf(calls: StepOf<"explode">["calls"], onProblem: OnProblem): (row: Row) => Row {
+  const functions = calls.map((call) =>
+    guarded(compileTableFunction({ kind: "call", ...call }).evaluate, onProblem, `${call.name} returned no rows`),
+  );
+  return timeLimited(rowFunctionOf(functions));
+}
+
 /** The rows are built one at a time, as the later steps consume them. With `isResult`, no projection follows. */
 export function explosionOf(
   { calls }: StepOf<"explode">,
   onProblem: OnProblem,
   isResult: boolean,
 ): (row: Row) => Iterable<Row> {
-  const functions = calls.map((call) =>
-    guarded(compileTableFunction({ kind: "call", ...call }).evaluate, onProblem, `${call.name} returned no rows`),
-  );
-  const listsOf = timeLimited(rowFunctionOf(functions));
+  const listsOf = tableFunctionsOf(calls, onProblem);
   return function* (row) {
     const lists = listsOf(row) as readonly (Row | null)[];
     let count = 0;

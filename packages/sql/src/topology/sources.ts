@@ -1,10 +1,10 @@
 /** The operators that read a stream's or table's topic. */
 import { errorMessageOf } from "@vitrine/core";
 import { StreamsError, type TimestampExtractor } from "@vitrine/streams";
-import { addOperator, asTableChanges } from "@vitrine/streams/embedding";
+import { addOperator, asTableChanges, withKeyValue } from "@vitrine/streams/embedding";
 import type { StepOf } from "../planner/plan.ts";
 import type { Row } from "../values/value.ts";
-import { type BuildContext, type Changes, recordWith, type RowKey } from "./flows.ts";
+import type { BuildContext, Changes, RowKey } from "./flows.ts";
 import type { OnProblem } from "./problems.ts";
 import { notBeyond, type TimestampReader } from "./row-time.ts";
 import { type DecodedRecord, sourceRows } from "./source-rows.ts";
@@ -38,7 +38,7 @@ export function readSource(context: BuildContext, step: StepOf<"source">, readsA
   return addOperator(input, `${step.id}-row`, "read columns", (record, operator) => {
     if (isTable && record.key === null) operator.drop("null_key");
     else if (record.value !== null)
-      operator.emit(recordWith(record, record.key, rowOf(record as DecodedRecord, operator.task.cursor.source!)));
+      operator.emit(withKeyValue(record, record.key, rowOf(record as DecodedRecord, operator.task.cursor.source!)));
     else if (isTable || context.forwardsTombstones === true) operator.emit(record);
     else operator.drop("null_value");
   });

@@ -1,5 +1,5 @@
 /** Turns the steps of a plan into operators. Every name comes from a step's id, so a plan always builds the same. */
-import { addOperator, asTableChanges } from "@vitrine/streams/embedding";
+import { addOperator, asTableChanges, withKeyValue } from "@vitrine/streams/embedding";
 import type { Expression } from "../language/expression.ts";
 import type { FunctionCall, Step, StepOf } from "../planner/plan.ts";
 import { idsIn } from "../planner/stage.ts";
@@ -9,7 +9,6 @@ import {
   type Changes,
   isNullKey,
   isWindowed,
-  recordWith,
   type RowKey,
   type RowStream,
   type RowTable,
@@ -81,7 +80,7 @@ function selectKey(context: BuildContext, step: StepOf<"rekey">, rows: RowStream
     let key: RowKey | null = isNullKey(columns) ? null : columns;
     if (keepsWindow && key !== null)
       key = record.key !== null && isWindowed(record.key) ? { key: columns, window: record.key.window } : null;
-    operator.emit(recordWith(record, key, record.value));
+    operator.emit(withKeyValue(record, key, record.value));
   });
 }
 

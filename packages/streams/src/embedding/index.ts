@@ -1,6 +1,7 @@
 /** For Vitrine's SQL engine, which generates topologies and also runs them itself. It is not published. */
 export type { InputQueue } from "../core/input-queue.ts";
 export type { InputRecord } from "../core/task-host.ts";
+export { withKeyValue } from "../dsl/stateless.ts";
 export { resetAdvice, withoutDeadLetters } from "../group/internal-topics.ts";
 export { addOperator, asTableChanges, joinOuter } from "./operators.ts";
 export { SingleTask } from "./single-task.ts";

@@ -14,9 +14,11 @@ import {
   type AvroRecord,
   type AvroType,
   type AvroUnion,
+  branchName,
   invalidDefault,
   type Json,
   type Properties,
+  shortName,
 } from "@vitrine/formats/codecs";
 import type { AvroOptions } from "./avro-options.ts";
 import { ENUM, FIXED_NAME, FIXED_SIZE, PRECISION, DEFAULT_PRECISION, UNION, UNNAMED } from "./names.ts";
@@ -141,9 +143,9 @@ export class ConnectReader {
 
   /** Without its namespace, unless another branch has the same name. */
   #fieldOf(union: AvroUnion, branch: AvroType): string {
-    const short = (type: AvroType) => nameOf(type).slice(nameOf(type).lastIndexOf(".") + 1);
+    const short = (type: AvroType) => shortName(branchName(type));
     const isUnique = union.branches.every((other) => other === branch || short(other) !== short(branch));
-    return isUnique && !this.#options.qualifiesBranches ? short(branch) : nameOf(branch);
+    return isUnique && !this.#options.qualifiesBranches ? short(branch) : branchName(branch);
   }
 
   /** `json` is in the decoder's `raw` form, where a union names its branch. A default value does not name it. */
@@ -173,12 +175,12 @@ export class ConnectReader {
         const branches = valuesOf(type);
         if (branches.length === 1) return this.value(branches[0]!, json, isDefault);
         const [name, value] = isDefault
-          ? [nameOf(branches.find((branch) => invalidDefault(branch, json) === null)!), json]
+          ? [branchName(branches.find((branch) => invalidDefault(branch, json) === null)!), json]
           : Object.entries(json as Members)[0]!;
         return objectOf(
           branches.map((branch) => [
             this.#fieldOf(type, branch),
-            nameOf(branch) === name ? this.value(branch, value, isDefault) : null,
+            branchName(branch) === name ? this.value(branch, value, isDefault) : null,
           ]),
         );
       }
@@ -226,8 +228,4 @@ function decimalOf(properties: Properties): Pick<Schema, "name" | "version" | "p
 
 function valuesOf({ branches }: AvroUnion): readonly AvroType[] {
   return branches.filter(({ kind }) => kind !== "null");
-}
-
-function nameOf(type: AvroType): string {
-  return "name" in type ? type.name : type.kind;
 }

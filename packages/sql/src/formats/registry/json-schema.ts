@@ -1,7 +1,7 @@
 /** JSON Schema, with Confluent's annotations for the types that JSON lacks. */
 import { objectOf, ownValue } from "@vitrine/core";
 import type { Documents, JsonSchemaText, Located, ParsedSchema } from "@vitrine/formats/codecs";
-import { rawJson } from "@vitrine/formats/json";
+import { isObject, rawJson } from "@vitrine/formats/json";
 import type { Big } from "big.js";
 import { ValueError } from "../../language/errors.ts";
 import {
@@ -47,9 +47,7 @@ const TIME_TYPES: ReadonlyMap<unknown, SqlType> = new Map([
   [`${CONNECT}Timestamp`, TIMESTAMP],
 ]);
 
-const isKeywords = (value: unknown): value is Keywords =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
-const keywordsOf = (value: unknown): Keywords => (isKeywords(value) ? value : {});
+const keywordsOf = (value: unknown): Keywords => (isObject(value) ? value : {});
 const listOf = (value: unknown): unknown[] => (value === undefined ? [] : [value].flat());
 
 /** Its `read` is unused, because JSON is read by the declared type. */
