@@ -19,7 +19,7 @@ test.each(["offset of TOPIC-0", "start offset of TOPIC-0", "start offsets of TOP
       after: null,
     }));
     const by = { principal: "User:admin", via: "kafka", address: null, software: null } as const;
-    const action: Action = { id: 1, timeMs: 0, type: "delete-offsets", by, changes, more: 0 };
+    const action: Action = { id: 1, timeMs: 0, type: "alter-group-offsets", by, changes, more: 0 };
     expect(visibleActions(visibility, "User:alice", [action])).toEqual([{ ...action, changes: [changes[0]] }]);
   },
 );
