@@ -3,6 +3,7 @@ export * from "./brokers.ts";
 export * from "./clusters.ts";
 export * from "./common.ts";
 export * from "./damage.ts";
+export * from "./flow.ts";
 export * from "./group-members.ts";
 export * from "./groups.ts";
 export * from "./history.ts";

@@ -1,0 +1,64 @@
+/** The data-flow graph: what writes to each topic and what reads it. */
+import Type from "typebox";
+import type { Static } from "typebox";
+import { literals, Nullable } from "./common.ts";
+
+export const FLOW_KINDS = [
+  "producer",
+  "connector",
+  "topic",
+  "query",
+  "streams",
+  "group",
+  "queue",
+  "subscribers",
+] as const;
+export type FlowKind = (typeof FLOW_KINDS)[number];
+
+/** A node's id, which stays the same for as long as the resource has its name. */
+export function flowNodeId(kind: FlowKind, name: string): string {
+  return `${kind}:${name}`;
+}
+
+const Count = Type.Integer({ minimum: 0 });
+
+const FlowNode = Type.Object({
+  id: Type.String({ description: "KIND:NAME" }),
+  kind: literals(FLOW_KINDS),
+  name: Type.String({ description: "of a producer, its client id; of subscribers, their topic" }),
+  detail: Nullable(Type.String({ description: "a short description for display, such as 3 partitions" })),
+  status: literals(["ok", "warning", "critical", "unknown"], {
+    description: "the severity of its worst problem; unknown: its state cannot be read now",
+  }),
+  problems: Type.Array(Type.Object({ id: Type.String(), title: Type.String() }), {
+    description: "its entries in the problem list, worst first",
+  }),
+});
+export type FlowNode = Static<typeof FlowNode>;
+
+const FlowEdge = Type.Object({
+  from: Type.String({ description: "a node id; records move from here" }),
+  to: Type.String(),
+  kind: literals(["write", "read", "dead_letter"]),
+  rate: Nullable(Type.Number({ description: "records per second; null: not measured" })),
+  lag: Nullable(Type.Integer({ minimum: 0, description: "unread records of a read edge; null: not measured" })),
+});
+export type FlowEdge = Static<typeof FlowEdge>;
+
+const FlowGap = Type.Object({
+  kind: literals(FLOW_KINDS, { description: "the kind of node that may be absent" }),
+  reason: literals(["unsupported", "unavailable", "forbidden", "limit"]),
+  message: Type.String(),
+});
+export type FlowGap = Static<typeof FlowGap>;
+
+export const FlowGraph = Type.Object({
+  focus: Nullable(
+    Type.String({ description: "the requested node, or the node that it is part of; null: none, or not found" }),
+  ),
+  nodes: Type.Array(FlowNode, { description: "sorted by id" }),
+  edges: Type.Array(FlowEdge, { description: "sorted by from and to; each joins a topic and another kind of node" }),
+  missing: Type.Array(FlowGap, { description: "what the graph cannot show, and why" }),
+  omitted_nodes: Count,
+});
+export type FlowGraph = Static<typeof FlowGraph>;
