@@ -19,3 +19,8 @@ export function isInTopic({ topic }: Position, topicId: string): boolean {
 export function partitionKey(topic: string, partition: number): string {
   return `${topic}/${partition}`;
 }
+
+/** A `partitionKey` as Kafka displays it: `orders/3` is `orders-3`. Topic names cannot contain a slash. */
+export function partitionText(key: string): string {
+  return key.replace("/", "-");
+}

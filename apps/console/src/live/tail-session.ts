@@ -2,6 +2,7 @@ import { httpProblem, type Problem } from "@vitrine/api";
 import { ProblemError, type RecordsGap } from "@vitrine/live-client";
 import { explain } from "../rest/problem-error.ts";
 import { type SearchProgress, type SearchRange, searchRecords } from "../rest/search-records.ts";
+import { plural } from "../format/numbers.ts";
 import { connection, describeGap } from "./connection.ts";
 import type { RecordsHandle } from "./connection.ts";
 import type { TailRecord } from "./tail-record.ts";
@@ -88,7 +89,7 @@ export class TailSession {
     if (signal.aborted) return;
     const [last] = reports;
     if (last !== undefined && last.skipped > 0)
-      this.#addGap(`${last.skipped} offsets were skipped because of a corrupt batch.`);
+      this.#addGap(`${plural(last.skipped, "offset was", "offsets were")} skipped because of a corrupt batch.`);
     if (last?.state === "limit") this.#status = "full";
     else if (last?.state !== "done")
       this.#onPageFailed(last?.problem === undefined ? error : new ProblemError(last.problem));

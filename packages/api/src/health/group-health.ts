@@ -1,5 +1,5 @@
 /** A consumer group's health status and its message, determined by the group's worst partition (V7 to V9). */
-import { counted, unreachable } from "@vitrine/core";
+import { counted, partitionText, unreachable } from "@vitrine/core";
 import { isRebalancing, type GroupState } from "../views/group-rows.ts";
 import type { GroupStatus, HealthLevel } from "./health-status.ts";
 import type { PartitionHealth } from "./partition-health.ts";
@@ -83,7 +83,7 @@ function of(verdict: GroupStatus, level: HealthLevel, text: string, drainS: numb
 
 function statusMessage(kind: GroupStatus, group: GroupHealthInput, drainS: number | null): string {
   const affected = group.partitions.filter((partition) => partition.verdict === kind);
-  const where = affected.length === 1 ? affected[0]!.name : `${affected.length} partitions`;
+  const where = affected.length === 1 ? partitionText(affected[0]!.name) : `${affected.length} partitions`;
   const count = affected.reduce((sum, partition) => sum + (partition.lag ?? 0), 0);
   const waiting = `lag of ${records(count)} on ${where}`;
   switch (kind) {

@@ -1,5 +1,5 @@
 import type { ActionRow } from "@vitrine/api";
-import { formatInteger } from "../../format/numbers.ts";
+import { plural } from "../../format/numbers.ts";
 import { formatDateTime } from "../../format/time.ts";
 import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { usePreference } from "../../prefs/preferences.ts";
@@ -57,7 +57,7 @@ export function ActionDrawer({ action, onClose }: { action: ActionRow; onClose: 
           </li>
         ))}
       </ul>
-      {action.more > 0 && <p className="mt-2 text-sm text-ink-3">and {formatInteger(action.more)} more changes</p>}
+      {action.more > 0 && <p className="mt-2 text-sm text-ink-3">and {plural(action.more, "more change")}</p>}
       {action.action === "delete-topics" && <RecreateCommands action={action} />}
     </Drawer>
   );

@@ -34,7 +34,7 @@ export function ConnectorDrawer({
     <Drawer
       onClose={onClose}
       title={row.name}
-      description={`${row.className.split(".").at(-1)}, ${plural(row.tasks, "task")}, ${formatInteger(row.written)} records since start`}
+      description={`${row.className.split(".").at(-1)}, ${plural(row.tasks, "task")}, ${plural(row.written, "record")} since start`}
       testId="connector-drawer"
     >
       <div className="flex flex-col gap-5">

@@ -2,7 +2,7 @@ import { partitionKey } from "@vitrine/core";
 import type { GroupMemberInfo, Row } from "@vitrine/api";
 import { MoveRight } from "lucide-react";
 import { useMemo, useRef } from "react";
-import { formatInteger } from "../../format/numbers.ts";
+import { plural } from "../../format/numbers.ts";
 import { useSliding } from "../../ui/use-sliding.ts";
 import { memberRowsOf } from "./member-rows.ts";
 import type { MemberRow } from "./member-rows.ts";
@@ -43,8 +43,9 @@ export function AssignmentChart({
       <p className="mt-2 text-xs text-ink-3">
         {marks.moved.size > 0 && "Highlighted partitions moved in the last rebalance. "}
         {next.size > 0 && "An arrow points to the partition's next owner. "}
-        {omitted > 0 && `${formatInteger(omitted)} more members are listed under Members. `}
-        {ownership.omitted > 0 && `${formatInteger(ownership.omitted)} more partitions are listed under Partitions.`}
+        {omitted > 0 && `${plural(omitted, "more member is", "more members are")} listed under Members. `}
+        {ownership.omitted > 0 &&
+          `${plural(ownership.omitted, "more partition is", "more partitions are")} listed under Partitions.`}
       </p>
     </>
   );

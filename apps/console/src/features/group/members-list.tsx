@@ -1,6 +1,6 @@
 import type { GroupFields, GroupMemberInfo } from "@vitrine/api";
 import { ArrowLeftFromLine, ArrowRightToLine, Crown, Pin } from "lucide-react";
-import { formatInteger, plural } from "../../format/numbers.ts";
+import { plural } from "../../format/numbers.ts";
 import { formatDuration } from "../../format/time.ts";
 import { Tag } from "../../ui/status.tsx";
 import { MemberMark } from "./member-mark.tsx";
@@ -35,7 +35,7 @@ export function MembersList({
         ))}
       </ul>
       {omitted > 0 && (
-        <p className="border-t border-line px-4 py-2 text-xs text-ink-3">{`and ${formatInteger(omitted)} more members`}</p>
+        <p className="border-t border-line px-4 py-2 text-xs text-ink-3">{`and ${plural(omitted, "more member")}`}</p>
       )}
     </>
   );

@@ -1,3 +1,4 @@
+import { partitionText } from "@vitrine/core";
 import { plural } from "../../format/numbers.ts";
 import type { PartitionMove } from "./partition-moves.ts";
 
@@ -26,8 +27,8 @@ export function PartitionMoveTable({ moves }: { moves: readonly PartitionMove[] 
         </thead>
         <tbody>
           {moves.slice(0, rowsMax).map(({ key, from, to }) => (
-            <tr key={key} className="border-t border-line" data-testid={`hand-over-${key.replace("/", "-")}`}>
-              <td className="py-1">{key.replace("/", "-")}</td>
+            <tr key={key} className="border-t border-line" data-testid={`hand-over-${partitionText(key)}`}>
+              <td className="py-1">{partitionText(key)}</td>
               <td className="py-1">{from ?? <span className="text-ink-3">unassigned</span>}</td>
               <td className="py-1">{to ?? <span className="text-warn">not assigned yet</span>}</td>
             </tr>

@@ -1,5 +1,6 @@
 import type { GroupFields } from "@vitrine/api";
 import { useStore } from "zustand";
+import { partitionText } from "@vitrine/core";
 import { formatInteger } from "../../format/numbers.ts";
 import { formatLagSeconds } from "../../format/time.ts";
 import { groupHistory } from "../../live/history.ts";
@@ -142,12 +143,15 @@ export const groupTableColumns: readonly Column<GroupFields>[] = [
     align: "end",
     priority: 6,
     cell: (group) => (
-      <span data-testid={`group-${group.id}-worst`} title={group.worst ?? undefined}>
+      <span
+        data-testid={`group-${group.id}-worst`}
+        title={group.worst === null ? undefined : partitionText(group.worst)}
+      >
         {group.worst_lag === null ? (
           "\u2013"
         ) : (
           <>
-            <span className="text-ink-3">{group.worst} </span>
+            <span className="text-ink-3">{partitionText(group.worst ?? "")} </span>
             {formatInteger(group.worst_lag)}
           </>
         )}

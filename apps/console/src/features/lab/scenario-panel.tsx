@@ -6,7 +6,7 @@ import { toast } from "sonner";
 import { useStore } from "zustand";
 import { ADMINISTRATOR } from "../../access/permission.ts";
 import { useDenial, useMayControl } from "../../access/use-access.ts";
-import { formatInteger } from "../../format/numbers.ts";
+import { formatInteger, plural } from "../../format/numbers.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { http } from "../../rest/http.ts";
 import { Button } from "../../ui/button.tsx";
@@ -68,7 +68,7 @@ export function ScenarioPanel({ scenario }: { scenario: LabScenario }) {
                 .slice(0, 4)
                 .map(({ topic, records_per_second: rate }) => `${topic} (${formatInteger(rate)} records/s)`)
                 .join(", ")}
-              {underLoad.length > 4 && ` and ${underLoad.length - 4} more topics`}.
+              {underLoad.length > 4 && ` and ${plural(underLoad.length - 4, "more topic")}`}.
             </p>
             <label className="mt-1.5 flex items-center gap-2">
               <input

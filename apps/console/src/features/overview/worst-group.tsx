@@ -51,8 +51,8 @@ export function WorstGroup({ worst }: { worst: GroupFields }) {
         </p>
       </div>
       <p className="text-ink-2 num">
-        <span data-testid="worst-group-lag">{formatInteger(worst.lag)}</span> records behind,{" "}
-        {formatLagSeconds(worst.lag_s)}
+        <span data-testid="worst-group-lag">{formatInteger(worst.lag)}</span> {worst.lag === 1 ? "record" : "records"}{" "}
+        behind, {formatLagSeconds(worst.lag_s)}
       </p>
       <Link to="/c/$id/groups" params={{ id }} className="link">
         {plural(rows.length, "group")}

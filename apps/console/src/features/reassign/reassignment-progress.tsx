@@ -74,7 +74,7 @@ export function ReassignmentProgress({ query }: { query: UseQueryResult<OngoingR
           <p className="text-sm text-ink-2">
             No reassignment is in progress, but replication is still throttled for{" "}
             {data.throttled_topics.slice(0, 3).join(", ")}
-            {data.throttled_topics.length > 3 && ` and ${data.throttled_topics.length - 3} more topics`}.
+            {data.throttled_topics.length > 3 && ` and ${plural(data.throttled_topics.length - 3, "more topic")}`}.
           </p>
         )}
         <CommandLine

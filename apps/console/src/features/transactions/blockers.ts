@@ -30,9 +30,3 @@ export function blockedRecordCount({ held_back: held }: Pick<TransactionFields, 
 export function openMs({ since }: Pick<TransactionFields, "since">, nowMs: number): number | null {
   return since === null ? null : Math.max(0, nowMs - since);
 }
-
-/** `orders/3` as Kafka writes it: `orders-3`. */
-export function partitionText(name: string): string {
-  const slash = name.lastIndexOf("/");
-  return `${name.slice(0, slash)}-${name.slice(slash + 1)}`;
-}

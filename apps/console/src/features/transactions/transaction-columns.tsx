@@ -1,5 +1,6 @@
 import type { TransactionFields } from "@vitrine/api";
 import { Ban } from "lucide-react";
+import { partitionText } from "@vitrine/core";
 import { onTransactionalId } from "../../access/permission.ts";
 import { formatInteger, unknown } from "../../format/numbers.ts";
 import { formatAge, formatDuration } from "../../format/time.ts";
@@ -7,7 +8,7 @@ import { Button } from "../../ui/button.tsx";
 import type { Column } from "../../ui/table/data-table.tsx";
 import { Status } from "../../ui/status.tsx";
 import { AgeBar } from "./age-bar.tsx";
-import { blockedRecordCount, openMs, partitionText } from "./blockers.ts";
+import { blockedRecordCount, openMs } from "./blockers.ts";
 import { abortDisabledReason, TransactionState } from "./transaction-state.tsx";
 
 export interface TransactionCell extends TransactionFields {

@@ -1,5 +1,6 @@
+import { partitionText } from "@vitrine/core";
 import { expect, test } from "vitest";
-import { blockedRecordCount, blockersOf, openMs, partitionText } from "./blockers.ts";
+import { blockedRecordCount, blockersOf, openMs } from "./blockers.ts";
 
 test("blocking transactions are sorted by first offset, excluding those at or above the high watermark", () => {
   const held = { topic: "orders", p: 1, lso: 5, hw: 20 };

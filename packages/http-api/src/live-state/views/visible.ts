@@ -214,8 +214,8 @@ function visibleGroup(visibility: Visibility, group: GroupFields): GroupFields {
     topics,
     lag_s: lag.seconds ? group.lag_s : null,
     worst: group.worst !== null && isPartitionVisible(visibility, group.worst) ? group.worst : null,
-    verdict_text: group.verdict_text.replaceAll(/[\w.-]+\/\d+/g, (partition) =>
-      isPartitionVisible(visibility, partition) ? partition : "1 partition",
+    verdict_text: group.verdict_text.replaceAll(/([\w.-]+)-\d+/g, (partition, topic: string) =>
+      visibility.canSee("topic", topic) ? partition : "1 partition",
     ),
     ...(!lag.records && { ...NO_TOTALS, topics_count: topics.length }),
   };

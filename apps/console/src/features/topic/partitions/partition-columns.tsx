@@ -1,7 +1,7 @@
 import { isBelowMinIsr, partitionColumns, replicasOf } from "@vitrine/api";
 import type { PartitionFields, Row } from "@vitrine/api";
 import { Crown } from "lucide-react";
-import { formatBytes, formatCompact, formatInteger, formatRate, known } from "../../../format/numbers.ts";
+import { formatBytes, formatCompact, formatInteger, formatRate, known, plural } from "../../../format/numbers.ts";
 import { useOfflineNodes } from "../../../nodes/offline-nodes.ts";
 import { ReplicaChip } from "../../../replicas/replica-chip.tsx";
 import { ReplicaBars, type ReplicaPosition } from "../../../replicas/replica-bars.tsx";
@@ -92,7 +92,7 @@ function Lags({ partition }: { partition: PartitionRow }) {
         <span
           key={replica.node}
           className={classNames("num", replica.inIsr ? "text-ink-2" : "font-medium text-warn")}
-          title={`Broker ${replica.node}: ${replica.lag === null ? "offset unknown" : `${formatInteger(replica.lag)} records behind`}`}
+          title={`Broker ${replica.node}: ${replica.lag === null ? "offset unknown" : `${plural(replica.lag, "record")} behind`}`}
         >
           <span className="mr-1 text-2xs text-ink-3">b{replica.node}</span>
           <span data-testid={`partition-${partition.p}-lag-${replica.node}`} data-lag={replica.lag ?? ""}>
