@@ -1,5 +1,6 @@
 export * from "./actions.ts";
 export * from "./brokers.ts";
+export * from "./cluster-problems.ts";
 export * from "./clusters.ts";
 export * from "./common.ts";
 export * from "./damage.ts";

@@ -257,6 +257,8 @@ export function eventConcerns(view: ViewSpec, e: LiveEvent): boolean {
     case "node":
       // The gateway derives all other events from the metadata.
       return e.type === "group" || e.type === "repair";
+    case "problems":
+      return e.type === "problem";
     case "clusters":
     case "metrics":
     case "clients":

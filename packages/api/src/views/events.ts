@@ -1,5 +1,6 @@
 import { unreachable, upperFirst } from "@vitrine/core";
 import { describeSpans } from "../records/offset-spans.ts";
+import type { ProblemSymptom } from "../rest/cluster-problems.ts";
 import type { OffsetSpan } from "../rest/damage.ts";
 import type { GroupState } from "./group-rows.ts";
 import type { NodeState } from "./views.ts";
@@ -125,6 +126,12 @@ export interface RepairEvent {
   readonly ranges: readonly OffsetSpan[];
 }
 
+/** A problem was raised or cleared. Symptoms have no events. */
+export interface ProblemEvent extends Pick<ProblemSymptom, "id" | "kind" | "severity" | "resource" | "title"> {
+  readonly type: "problem";
+  readonly change: "raised" | "cleared";
+}
+
 /** A discrete change, pushed immediately and never sampled. */
 export type LiveEvent =
   | LeaderEvent
@@ -135,7 +142,8 @@ export type LiveEvent =
   | AdminEvent
   | ProcessEvent
   | GroupEvent
-  | RepairEvent;
+  | RepairEvent
+  | ProblemEvent;
 
 export type LiveEventType = LiveEvent["type"];
 
@@ -149,6 +157,7 @@ export const LIVE_EVENT_TYPES = [
   "process",
   "group",
   "repair",
+  "problem",
 ] as const;
 
 /** The event's message, shared by the timeline, the log and screen readers. */
@@ -172,6 +181,8 @@ export function describeEvent(e: LiveEvent): string {
       return describeGroup(e);
     case "repair":
       return describeRepair(e);
+    case "problem":
+      return e.change === "raised" ? e.title : `Cleared: ${e.title}`;
     default:
       return unreachable(e);
   }

@@ -125,6 +125,7 @@ export function viewCols(view: ViewSpec): readonly string[] {
     case "metrics":
       return metricsColumns.cols;
     case "events":
+    case "problems":
       return [];
     case "topics":
       return topicColumns.cols;

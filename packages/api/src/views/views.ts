@@ -18,6 +18,8 @@ export type ViewSpec =
   | { readonly kind: "group"; readonly group: string }
   | { readonly kind: "clients" }
   | { readonly kind: "transactions" }
+  /** No rows: `info` is a ProblemList. */
+  | { readonly kind: "problems" }
   /** The metrics pushed by clients with this id. */
   | { readonly kind: "client-metrics"; readonly client: string }
   /** Internal: a node's local state, which the gateway merges across brokers. */
@@ -37,6 +39,7 @@ export function parseView(name: string): ViewSpec | null {
     case "groups":
     case "clients":
     case "transactions":
+    case "problems":
     case "node":
       return { kind: name };
     case "topic:*":

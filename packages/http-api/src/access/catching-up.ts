@@ -18,6 +18,7 @@ const PROCESS_VIEWS: ReadonlySet<ViewSpec["kind"]> = new Set([
   "cluster",
   "metrics",
   "events",
+  "problems",
   "quorum",
   "clients",
   "client-metrics",

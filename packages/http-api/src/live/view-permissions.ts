@@ -13,6 +13,7 @@ function aclDenial(identity: Identity, view: ViewSpec): Problem | null {
     case "clusters":
     case "cluster":
     case "events":
+    case "problems":
     case "topics":
     case "all-topics":
     case "groups":

@@ -19,6 +19,8 @@ export function nodesOf(e: LiveEvent): readonly number[] {
       return [e.node];
     case "config":
       return e.resource === "broker" && /^\d+$/.test(e.name) ? [Number(e.name)] : [];
+    case "problem":
+      return e.resource.type === "broker" || e.resource.type === "controller" ? [Number(e.resource.name)] : [];
     case "admin":
       return [];
     case "group":
@@ -56,6 +58,8 @@ export function toneOf(e: LiveEvent): Tone {
       return e.change === "member-left" || e.state === "PreparingRebalance" ? "note" : "quiet";
     case "repair":
       return e.change === "repaired" ? "good" : e.change === "no-copy" ? "bad" : "warn";
+    case "problem":
+      return e.change === "cleared" ? "good" : e.severity === "critical" ? "bad" : "warn";
     case "config":
     case "admin":
       return "quiet";
@@ -72,6 +76,7 @@ export const typeLabels: Record<LiveEventType, string> = {
   process: "Process",
   group: "Group",
   repair: "Repair",
+  problem: "Problem",
 };
 
 export interface EventFilter {

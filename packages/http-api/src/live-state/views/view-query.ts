@@ -188,6 +188,7 @@ function sourcesOf(view: ViewSpec, selfId: NodeId | null): readonly Source[] {
     case "metrics":
       return [{ table: "metrics" }];
     case "events":
+    case "problems":
       return [];
     case "topics":
       return [{ table: "topics" }];

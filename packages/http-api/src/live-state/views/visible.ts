@@ -133,6 +133,8 @@ export function isEventVisible(visibility: Visibility | undefined, event: LiveEv
     case "config":
       if (event.resource !== "topic") return visibility.seesClusterConfig;
       return visibility.canSee("topic", event.name) && visibility.canSee("topic-config", event.name);
+    case "problem":
+      return false;
     case "process":
       return visibility.seesCluster;
     // Every Kafka client learns these from Metadata responses.

@@ -1,0 +1,91 @@
+/** What is wrong in a cluster and its pipelines. These are not the problem documents of failed requests. */
+import Type from "typebox";
+import type { Static } from "typebox";
+import { OffsetSchema, PartitionSchema } from "./common.ts";
+
+const ProblemKind = Type.Enum([
+  "cluster-unreachable",
+  "no-quorum",
+  "node-unavailable",
+  "disk-fault",
+  "disk-low",
+  "certificate-expiring",
+  "partitions-offline",
+  "below-min-isr",
+  "under-replicated",
+  "replica-damaged",
+  "service-down",
+  "state-unknown",
+  "group-stalled",
+  "group-stopped",
+  "records-lost",
+  "records-expiring",
+  "transaction-blocking",
+  "connector-failed",
+  "connector-retrying",
+  "query-failed",
+  "records-skipped",
+  "streams-failed",
+  "queue-stalled",
+  "jobs-failing",
+]);
+export type ProblemKind = Static<typeof ProblemKind>;
+
+const ProblemSeverity = Type.Enum(["critical", "warning", "unknown"], {
+  description: "unknown: the component cannot be reached, so its state is not known",
+});
+export type ProblemSeverity = Static<typeof ProblemSeverity>;
+
+const ProblemResource = Type.Object({
+  type: Type.Enum([
+    "cluster",
+    "broker",
+    "controller",
+    "service",
+    "topic",
+    "group",
+    "transaction",
+    "connector",
+    "query",
+    "streams",
+    "queue",
+  ]),
+  name: Type.String({ description: "the resource's name or id; empty for the cluster" }),
+});
+export type ProblemResource = Static<typeof ProblemResource>;
+
+const ProblemSymptom = Type.Object({
+  id: Type.String({ description: "stable while the problem lasts" }),
+  kind: ProblemKind,
+  severity: ProblemSeverity,
+  resource: ProblemResource,
+  since: Type.Integer({ description: "when it began, or else when this server first observed it; ms since 1970" }),
+  title: Type.String({ description: "one line that names the resource" }),
+  evidence: Type.Array(Type.String()),
+  next_step: Type.String(),
+  record: Type.Optional(
+    Type.Object(
+      { topic: Type.String(), partition: PartitionSchema, offset: OffsetSchema },
+      { description: "the record that failed, or at which processing stopped" },
+    ),
+  ),
+  dismissible: Type.Optional(
+    Type.Literal(true, { description: "it reports a past loss; DELETE /cluster/problems/{id} clears it" }),
+  ),
+});
+export type ProblemSymptom = Static<typeof ProblemSymptom>;
+
+const ClusterProblem = Type.Object({
+  ...ProblemSymptom.properties,
+  symptoms: Type.Array(ProblemSymptom, { description: "the problems that this one causes" }),
+  symptoms_omitted: Type.Integer(),
+});
+export type ClusterProblem = Static<typeof ClusterProblem>;
+
+/** The response of `GET /cluster/problems`, and `info` of the view `problems`. */
+export const ProblemList = Type.Object({
+  status: Type.Enum(["ok", "unknown", "warning", "critical"], { description: "the highest severity in the list" }),
+  problems: Type.Array(ClusterProblem, { description: "causes, the most severe first" }),
+  omitted: Type.Integer(),
+});
+export type ProblemList = Static<typeof ProblemList>;
