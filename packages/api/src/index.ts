@@ -33,3 +33,4 @@ export * from "./views/transaction-rows.ts";
 export * from "./record-filter/filtered-record.ts";
 export { FILTER_CHARS_MAX, parseRecordFilter, type RecordFilter } from "./record-filter/record-filter.ts";
 export { requiredKey } from "./record-filter/required-key.ts";
+export type * from "./pipeline-state.ts";

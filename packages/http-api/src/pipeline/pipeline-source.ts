@@ -1,0 +1,22 @@
+/** How the problem list and the data-flow graph get the state of the pipeline. */
+import type { PipelineSnapshot } from "@vitrine/api";
+import type { Engine } from "@vitrine/kafka-client/engine";
+
+export interface PipelineSource {
+  /** The last poll, unfiltered. */
+  snapshot(): PipelineSnapshot;
+  /** Calls the listener after each poll. Returns a function that unsubscribes. */
+  onPoll(listener: (snapshot: PipelineSnapshot) => void): () => void;
+  /** What the engine's caller may see. It polls first if there is no recent snapshot. */
+  read(engine: Engine): Promise<PipelineSnapshot>;
+}
+
+export const EMPTY_PIPELINE: PipelineSnapshot = {
+  atMs: 0,
+  services: [],
+  connectors: [],
+  queries: [],
+  applications: [],
+  queues: [],
+  gaps: [],
+};
