@@ -14,6 +14,7 @@ export { closest, editDistance } from "./did-you-mean.ts";
 export * from "./error-message.ts";
 export * from "./errors.ts";
 export * from "./group-partition.ts";
+export * from "./hidden-resources.ts";
 export * from "./ids.ts";
 export * from "./invariant.ts";
 export * from "./ip-address.ts";

@@ -1,0 +1,38 @@
+/**
+ * The topics and groups that lists hide by default, because the cluster or a service manages them. This is only about
+ * presentation: `isInternalTopic` is Kafka's narrower definition, which the protocol and the `internal` fields report.
+ */
+import { isInternalTopic } from "./topic-name.ts";
+
+/** The default names of the topics of the Schema Registry and Kafka Connect. */
+const SERVICE_TOPICS: ReadonlySet<string> = new Set([
+  "_schemas",
+  "connect-configs",
+  "connect-offsets",
+  "connect-status",
+]);
+const CONNECT_WORKER_GROUP = "vitrine-connect";
+const SQL_PREFIX = "_vitrine-sql-";
+const STATUS_SUFFIX = "-streams-status";
+
+/**
+ * Users also name topics `orders-changelog`, so a changelog or repartition topic is hidden only if `topics` has the
+ * status topic of its Streams application.
+ */
+export function isHiddenTopic(name: string, topics: { has(name: string): boolean }): boolean {
+  if (isInternalTopic(name) || SERVICE_TOPICS.has(name)) return true;
+  if (name.startsWith(SQL_PREFIX) || name.endsWith(STATUS_SUFFIX)) return true;
+  const owner = /^(.+)-(?:changelog|repartition)$/.exec(name)?.[1] ?? "";
+  // The application id and the store name may both contain hyphens.
+  for (let end = owner.indexOf("-"); end !== -1; end = owner.indexOf("-", end + 1))
+    if (topics.has(owner.slice(0, end) + STATUS_SUFFIX)) return true;
+  return false;
+}
+
+/**
+ * The groups of SQL queries, Connect workers and redrives. A Streams application's id is its group id, so this applies
+ * to applications too. The groups of sink connectors stay visible, because operators reset their offsets.
+ */
+export function isHiddenGroup(id: string): boolean {
+  return id.startsWith(SQL_PREFIX) || id === CONNECT_WORKER_GROUP || id.endsWith(".redrive");
+}
