@@ -16,6 +16,7 @@ import { parseSearch, stringifySearch, nonEmptyStrings } from "./url/search.ts";
 import type { Search } from "./url/search.ts";
 
 const LiveMapPage = lazyPage(() => import("./features/live-map/live-map-page.tsx"), "LiveMapPage");
+const FlowPage = lazyPage(() => import("./features/flow/flow-page.tsx"), "FlowPage");
 const TopicPage = lazyPage(() => import("./features/topic/topic-page.tsx"), "TopicPage");
 const PartitionPage = lazyPage(() => import("./features/partition/partition-page.tsx"), "PartitionPage");
 const GroupPage = lazyPage(() => import("./features/group/group-page.tsx"), "GroupPage");
@@ -55,6 +56,7 @@ export const router = createRouter({
     cluster.addChildren([
       page("/", OverviewPage),
       page("/live", LiveMapPage),
+      page("/flow", FlowPage),
       page("/topics", TopicsPage),
       page("/topics/$topic", TopicPage),
       page("/topics/$topic/p/$partition", PartitionPage),

@@ -23,10 +23,10 @@ import { ValueText } from "../topic/record/value-text.tsx";
 import { DeadJobActions } from "./job-actions.tsx";
 import { RecordCell, recordLabel, recordRoute } from "./job-record.tsx";
 import { type DeadJobRow, parseDeadJobs } from "./parse-dead-jobs.ts";
-import { PolledContent } from "./polled-content.tsx";
+import { PolledContent } from "../../ui/polled-content.tsx";
 import { useQueueRequirements } from "./queue-access.ts";
-import { LISTED_MAX, queuePath } from "./queue-http.ts";
-import { usePolled } from "./use-polled.ts";
+import { LISTED_MAX, queuePath, QUEUES_KEY } from "./queue-http.ts";
+import { usePolled } from "../../rest/use-polled.ts";
 
 const CELL_CHARACTERS = 200;
 const DRAWER_CHARACTERS = 65_536;
@@ -85,7 +85,7 @@ function useDeadJobs({ queue, dead, failed }: QueueDetail, topic: string) {
     const text = await liveHttp.text("GET", `${queuePath(queue)}/dead`, { query: { max: LISTED_MAX }, signal });
     return { jobs: parseDeadJobs(text), revision };
   };
-  return usePolled(["dead", queue, topic], read, (data) => data.revision === revision);
+  return usePolled([...QUEUES_KEY, "dead", queue, topic], read, (data) => data.revision === revision);
 }
 
 function DeadJobTable({ detail, topic }: { detail: QueueDetail; topic: string }) {

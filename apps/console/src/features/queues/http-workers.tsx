@@ -5,9 +5,9 @@ import { liveHttp } from "../../rest/http.ts";
 import { Panel } from "../../ui/panel.tsx";
 import type { Column } from "../../ui/table/data-table.tsx";
 import { MapTable } from "../../ui/table/map-table.tsx";
-import { PolledContent } from "./polled-content.tsx";
-import { queuePath } from "./queue-http.ts";
-import { statusOf, usePolled } from "./use-polled.ts";
+import { PolledContent } from "../../ui/polled-content.tsx";
+import { queuePath, QUEUES_KEY } from "./queue-http.ts";
+import { statusOf, usePolled } from "../../rest/use-polled.ts";
 
 const columns: readonly Column<QueueWorker>[] = [
   {
@@ -22,7 +22,7 @@ const columns: readonly Column<QueueWorker>[] = [
 ];
 
 export function HttpWorkers({ queue }: { queue: string }) {
-  const polled = usePolled(["workers", queue], (signal) =>
+  const polled = usePolled([...QUEUES_KEY, "workers", queue], (signal) =>
     liveHttp.json<QueueWorkerList>("GET", `${queuePath(queue)}/workers`, { signal }),
   );
   const { last } = polled;

@@ -11,8 +11,7 @@ import { Notice } from "../../ui/notice.tsx";
 import { recordLabel } from "./job-record.tsx";
 import type { DeadJobRow } from "./parse-dead-jobs.ts";
 import { useIsOnKafka, useQueueRequirements } from "./queue-access.ts";
-import { queuePath } from "./queue-http.ts";
-import { QUEUES_KEY } from "./use-polled.ts";
+import { queuePath, QUEUES_KEY } from "./queue-http.ts";
 
 const IN_PROGRESS = "The request is in progress.";
 

@@ -11,9 +11,9 @@ import type { Column } from "../../ui/table/data-table.tsx";
 import { MapTable } from "../../ui/table/map-table.tsx";
 import { RunNowButton } from "./job-actions.tsx";
 import { RecordCell, recordLabel, recordRoute } from "./job-record.tsx";
-import { PolledContent } from "./polled-content.tsx";
-import { LISTED_MAX, queuePath } from "./queue-http.ts";
-import { usePolled } from "./use-polled.ts";
+import { PolledContent } from "../../ui/polled-content.tsx";
+import { LISTED_MAX, queuePath, QUEUES_KEY } from "./queue-http.ts";
+import { usePolled } from "../../rest/use-polled.ts";
 
 interface JobRow extends OpenJob {
   readonly queue: string;
@@ -63,7 +63,7 @@ export function OpenJobs({ detail, state }: { detail: QueueDetail; state: OpenJo
   const id = useClusterId();
   const navigate = useNavigate();
   const zone = usePreference("zone");
-  const polled = usePolled(["jobs", queue, state], (signal) =>
+  const polled = usePolled([...QUEUES_KEY, "jobs", queue, state], (signal) =>
     liveHttp.json<OpenJobList>("GET", `${queuePath(queue)}/jobs`, { query: { state, max: LISTED_MAX }, signal }),
   );
   const { last } = polled;

@@ -5,11 +5,10 @@ import { http } from "../../rest/http.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { Button } from "../../ui/button.tsx";
 import { useQueueRequirements } from "./queue-access.ts";
-import { queuePath } from "./queue-http.ts";
+import { queuePath, QUEUES_KEY } from "./queue-http.ts";
 import { RedriveDialog } from "./redrive-dialog.tsx";
 import { DeleteDialog, PurgeDialog } from "./remove-dialogs.tsx";
 import { SettingsDialog } from "./settings-dialogs.tsx";
-import { QUEUES_KEY } from "./use-polled.ts";
 
 const DIALOGS = { redrive: RedriveDialog, settings: SettingsDialog, purge: PurgeDialog, delete: DeleteDialog };
 

@@ -2,8 +2,10 @@ import type { QueueList, QueueSummary } from "@vitrine/api";
 import { HttpClient } from "@vitrine/live-client";
 import { sessionFetch } from "../../access/session.ts";
 import { root } from "../../url/root.ts";
-import { type Polled, usePolled } from "./use-polled.ts";
+import { type Polled, usePolled } from "../../rest/use-polled.ts";
 
+/** Invalidating this key refreshes everything that is shown about queues. */
+export const QUEUES_KEY = ["queues"] as const;
 /** The number of jobs in each table. */
 export const LISTED_MAX = 100;
 
@@ -25,13 +27,13 @@ interface ListedQueues extends QueueList {
 
 /** The first page of the queues, with current counts. */
 export function useQueueList(): Polled<ListedQueues> {
-  return usePolled(["list"], (signal) => listQueues("", signal));
+  return usePolled([...QUEUES_KEY, "list"], (signal) => listQueues("", signal));
 }
 
 /** For links to the queues whose names start with `prefix`. It polls rarely. */
 export function useQueueNames(prefix = ""): readonly Pick<QueueSummary, "queue" | "topics">[] | undefined {
   const read = (signal: AbortSignal) => listQueues(prefix, signal);
-  return usePolled(["names", prefix], read, ({ isPartial }) => !isPartial).last?.data.data;
+  return usePolled([...QUEUES_KEY, "names", prefix], read, ({ isPartial }) => !isPartial).last?.data.data;
 }
 
 async function listQueues(prefix: string, signal: AbortSignal): Promise<ListedQueues> {

@@ -15,11 +15,11 @@ import { DeadJobs } from "./dead-jobs.tsx";
 import { QueuePartitions, ShareConsumers } from "./detail-tables.tsx";
 import { HttpWorkers } from "./http-workers.tsx";
 import { OpenJobs } from "./open-jobs.tsx";
-import { PolledContent } from "./polled-content.tsx";
+import { PolledContent } from "../../ui/polled-content.tsx";
 import { QueueActions } from "./queue-actions.tsx";
-import { queuePath, withMeasuredCounts } from "./queue-http.ts";
+import { queuePath, withMeasuredCounts, QUEUES_KEY } from "./queue-http.ts";
 import { QueueSummaryPanel } from "./queue-summary.tsx";
-import { statusOf, usePolled } from "./use-polled.ts";
+import { statusOf, usePolled } from "../../rest/use-polled.ts";
 import { WorkerCommands } from "./worker-commands.tsx";
 
 const QueueCharts = lazy(() => import("./queue-charts.tsx"));
@@ -36,7 +36,7 @@ const TABS = [
 /** One queue: its counts, charts, jobs, partitions and share consumers. */
 export function QueuePage() {
   const { queue } = useParams({ from: "/c/$id/queues/$queue" });
-  const polled = usePolled(["detail", queue], (signal) =>
+  const polled = usePolled([...QUEUES_KEY, "detail", queue], (signal) =>
     liveHttp.json<QueueDetail>("GET", queuePath(queue), { signal }).then(withMeasuredCounts),
   );
   const latest = polled.last?.data;

@@ -11,7 +11,7 @@ import { FilterBar, FilterSearch } from "../../ui/filter-bar.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { useViewState } from "../../url/use-search.ts";
-import { PolledContent } from "./polled-content.tsx";
+import { PolledContent } from "../../ui/polled-content.tsx";
 import { useCreateQueueRequirement } from "./queue-access.ts";
 import { queuePath, useQueueList } from "./queue-http.ts";
 import { QueueTable } from "./queue-table.tsx";

@@ -11,8 +11,7 @@ import { FormError } from "../../ui/form-error.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { parseInteger } from "../../url/search.ts";
 import { useIsOnKafka, useQueueRequirements } from "./queue-access.ts";
-import { queuePath } from "./queue-http.ts";
-import { QUEUES_KEY } from "./use-polled.ts";
+import { queuePath, QUEUES_KEY } from "./queue-http.ts";
 
 /** The limit of one request. */
 const REDRIVEN_MAX = 10_000;

@@ -8,8 +8,7 @@ import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Notice } from "../../ui/notice.tsx";
 import { TypedConfirmDialog } from "../../ui/typed-confirm-dialog.tsx";
-import { queuePath } from "./queue-http.ts";
-import { QUEUES_KEY } from "./use-polled.ts";
+import { queuePath, QUEUES_KEY } from "./queue-http.ts";
 
 interface RemoveDialogProps {
   detail: QueueDetail;

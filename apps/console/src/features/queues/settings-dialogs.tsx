@@ -10,9 +10,8 @@ import { FormDialog } from "../../ui/dialog.tsx";
 import { InputField, SelectField } from "../../ui/field.tsx";
 import { FormError } from "../../ui/form-error.tsx";
 import { useCreateQueueRequirement } from "./queue-access.ts";
-import { queuePath } from "./queue-http.ts";
+import { queuePath, QUEUES_KEY } from "./queue-http.ts";
 import { NUMBER_SETTINGS, readDraft, type SettingsDraft, settingText } from "./settings-form.ts";
-import { QUEUES_KEY } from "./use-polled.ts";
 
 const PLAIN_TEXT = { autoComplete: "off", spellCheck: false } as const;
 

@@ -14,7 +14,7 @@ import { NameCell } from "../groups/group-columns.tsx";
 import { GroupStateBadge, levelTones } from "../groups/group-state.tsx";
 import { hasHiddenTotals } from "../groups/hidden-totals.ts";
 import { NoGroups } from "../groups/no-groups.tsx";
-import { PolledContent } from "../queues/polled-content.tsx";
+import { PolledContent } from "../../ui/polled-content.tsx";
 import { useQueueList } from "../queues/queue-http.ts";
 import { QueueTable } from "../queues/queue-table.tsx";
 import { topicLagOf } from "./topic-lag.ts";

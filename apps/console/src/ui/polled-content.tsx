@@ -1,10 +1,10 @@
 import type { ReactNode } from "react";
-import { formatSecond } from "../../format/time.ts";
-import { usePreference } from "../../prefs/preferences.ts";
-import { explain } from "../../rest/problem-error.ts";
-import { classNames } from "../../ui/class-names.ts";
-import { Notice } from "../../ui/notice.tsx";
-import { type Polled, statusOf } from "./use-polled.ts";
+import { formatSecond } from "../format/time.ts";
+import { usePreference } from "../prefs/preferences.ts";
+import { explain } from "../rest/problem-error.ts";
+import { classNames } from "./class-names.ts";
+import { Notice } from "./notice.tsx";
+import { type Polled, statusOf } from "../rest/use-polled.ts";
 
 interface PolledContentProps<Data> {
   polled: Polled<Data>;

@@ -1,11 +1,9 @@
 import { useQuery } from "@tanstack/react-query";
 import { ProblemError } from "@vitrine/live-client";
-import { serverNow } from "../../live/clock.ts";
-import { useFreshness } from "../../live/selectors.ts";
-import { useDelayedFlag } from "../../ui/use-delayed-flag.ts";
+import { serverNow } from "../live/clock.ts";
+import { useFreshness } from "../live/selectors.ts";
+import { useDelayedFlag } from "../ui/use-delayed-flag.ts";
 
-/** Invalidating this key refreshes everything that is shown about queues. */
-export const QUEUES_KEY = ["queues"] as const;
 const POLL_MS = 2_000;
 const SLOW_POLL_MS = 30_000;
 /** Longer than the server waits for a partition leader. */
@@ -32,7 +30,7 @@ export function usePolled<Data>(
 ): Polled<Data> {
   const isPaused = useFreshness() === "paused";
   const { data, fetchStatus } = useQuery({
-    queryKey: [...QUEUES_KEY, ...key],
+    queryKey: key,
     // A failure is returned as data, because a query without data clears its error for the duration of each poll.
     queryFn: async ({ client, queryKey, signal }): Promise<Outcome<Data>> => {
       try {
