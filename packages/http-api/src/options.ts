@@ -12,6 +12,7 @@ import type { SharedLimit } from "./access/shared-limit.ts";
 import type { ServedClusters } from "./clusters/dispatch.ts";
 import type { ControlGuard, GuardOptions } from "./access/control-guard.ts";
 import { processCapacity } from "./http/capacity.ts";
+import type { PipelineSource } from "./pipeline/pipeline-source.ts";
 import type { ApiSecurity } from "./security/api-security.ts";
 import type { TailGate } from "./read/tail-gate.ts";
 import type { SchemaValues } from "./schemas/schema-values.ts";
@@ -82,6 +83,7 @@ export interface HttpContext {
   readonly members: SharedLimit;
   /** Logs and counts errors in views, metrics and responses, without affecting anything else. */
   readonly errors: ContainedErrors;
+  readonly pipeline: PipelineSource;
 }
 
 /** The server's context together with the handles of one request's caller. */

@@ -33,6 +33,7 @@ import { bindCallers } from "./access/caller.ts";
 import { lagGauges } from "./metrics/lag-metrics.ts";
 import { PrincipalServices } from "./access/principal-services.ts";
 import { describeAuthentication } from "./security/describe-authentication.ts";
+import { EMPTY_PIPELINE } from "./pipeline/pipeline-source.ts";
 import { SharedTails } from "./shared-tail/shared-tails.ts";
 import { TailGate } from "./read/tail-gate.ts";
 
@@ -55,6 +56,7 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
     pathPrefix: options.pathPrefix ?? "",
     members: memberLimit(),
     errors: options.errors ?? new ContainedErrors({ nowMs: () => performance.now() }),
+    pipeline: { snapshot: () => EMPTY_PIPELINE, onPoll: () => () => {}, read: async () => EMPTY_PIPELINE },
   };
   const table = new RouteTable();
   const services = new PrincipalServices(cluster, context, schemas);
