@@ -1,0 +1,90 @@
+/** Counts the records that each client appends to each topic, for the data-flow graph (FL1 to FL3 in http-api). */
+import type { WriterReport } from "@vitrine/core";
+
+export const WRITERS_MAX = 5_000;
+/** Keeps the short-lived clients of one topic from using all entries. */
+export const WRITERS_PER_TOPIC_MAX = 100;
+const NAME_CHARS_MAX = 128;
+const IDLE_MS = 15 * 60_000;
+/** Applies while other clients are waiting for an entry. */
+const CROWDED_IDLE_MS = 10_000;
+
+interface Writer extends WriterReport {
+  records: number;
+  lastWriteMs: number;
+}
+
+interface TopicEntry {
+  /** One writer for each user of the client id. */
+  readonly byClientId: Map<string, Writer[]>;
+  count: number;
+  overflow: Writer | null;
+}
+
+export class TopicWriters {
+  readonly #topics = new Map<string, TopicEntry>();
+  #count = 0;
+  #nextId = 0;
+  #wasFull = false;
+
+  /** Runs for every batch, so it builds no key and allocates nothing for a known client. */
+  add(topic: string, clientId: string, user: string, records: number, nowMs: number): void {
+    const writer = this.#writerOf(topic, clientId.slice(0, NAME_CHARS_MAX), user.slice(0, NAME_CHARS_MAX));
+    writer.records += records;
+    writer.lastWriteMs = nowMs;
+  }
+
+  forget(topic: string): void {
+    this.#count -= this.#topics.get(topic)?.count ?? 0;
+    this.#topics.delete(topic);
+  }
+
+  /** Removes idle writers and returns the others, whose counters continue to change. */
+  report(nowMs: number): readonly WriterReport[] {
+    const reports: Writer[] = [];
+    for (const [topic, entry] of this.#topics) {
+      const overflowAgeMs = nowMs - (entry.overflow?.lastWriteMs ?? -Infinity);
+      const idleMs = this.#wasFull || overflowAgeMs < CROWDED_IDLE_MS ? CROWDED_IDLE_MS : IDLE_MS;
+      for (const [clientId, writers] of entry.byClientId) {
+        for (let at = writers.length - 1; at >= 0; at--) {
+          if (nowMs - writers[at]!.lastWriteMs < idleMs) continue;
+          writers.splice(at, 1);
+          entry.count--;
+          this.#count--;
+        }
+        if (writers.length === 0) entry.byClientId.delete(clientId);
+        reports.push(...writers);
+      }
+      if (overflowAgeMs >= IDLE_MS) entry.overflow = null;
+      if (entry.overflow !== null) reports.push(entry.overflow);
+      else if (entry.count === 0) this.#topics.delete(topic);
+    }
+    this.#wasFull = false;
+    return reports;
+  }
+
+  #writerOf(topic: string, clientId: string, user: string): Writer {
+    let entry = this.#topics.get(topic);
+    if (entry === undefined) this.#topics.set(topic, (entry = { byClientId: new Map(), count: 0, overflow: null }));
+    const writers = entry.byClientId.get(clientId);
+    if (writers !== undefined) for (const writer of writers) if (writer.user === user) return writer;
+    const isFull = this.#count >= WRITERS_MAX;
+    this.#wasFull ||= isFull;
+    if (isFull || entry.count >= WRITERS_PER_TOPIC_MAX) return (entry.overflow ??= this.#create(topic, null, ""));
+    const storedId = copyOf(clientId);
+    const writer = this.#create(topic, storedId, copyOf(user));
+    entry.byClientId.set(storedId, writers?.concat(writer) ?? [writer]);
+    entry.count++;
+    this.#count++;
+    return writer;
+  }
+
+  #create(topic: string, clientId: string | null, user: string): Writer {
+    return { id: this.#nextId++, topic, clientId, user, records: 0, lastWriteMs: 0 };
+  }
+}
+
+/** A slice retains the whole string that it was cut from, and a client id may have 32 kB. */
+function copyOf(text: string): string {
+  return text.split("").join("");
+}
