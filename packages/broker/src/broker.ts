@@ -473,8 +473,10 @@ export class Broker {
     for (const part of this.#partList) part.applyDelta?.(delta);
     if (delta.clientQuotasChanged || delta.configs.some(({ resourceType }) => resourceType === "broker"))
       this.errors.run("news", "the connection quota update", () => this.connections.update(delta.after.clientQuotas));
-    for (const topic of delta.topicsDeleted)
+    for (const topic of delta.topicsDeleted) {
       for (const index of topic.partitions.keys()) this.traffic.forget(partitionLogKey(topic.id, index));
+      this.traffic.writers.forget(topic.name);
+    }
     if (delta.before.acls !== delta.after.acls) recheckFetches(this.#parts);
     this.#loop.purgatory.touch(TOPICS_KEY);
     this.#changes.emit(delta);

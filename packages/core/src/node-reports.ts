@@ -33,6 +33,18 @@ export interface ProducerReport {
   readonly lastTimestampMs: number;
 }
 
+/** What one client has appended to the partitions of a topic that this node leads. */
+export interface WriterReport {
+  /** Unique until the process restarts. */
+  readonly id: number;
+  readonly topic: string;
+  /** Null for the sum of the clients beyond the tracking limit. */
+  readonly clientId: string | null;
+  /** Empty for the cluster's own processes. */
+  readonly user: string;
+  readonly records: number;
+}
+
 /** The active controller's view of another voter or observer. */
 export interface QuorumPeer {
   readonly node: NodeId;

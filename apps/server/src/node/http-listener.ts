@@ -80,6 +80,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
     quorum: () => broker.observer.quorum(),
     clients: parts.clients,
     clientMetrics: () => broker.clientMetrics(),
+    writers: () => broker.observer.writers(),
     compactions: () => broker.compactions(),
     producers: (topic, partition, limit) => broker.observer.producers(topic, partition, limit),
     ...(config.roles.broker ? { groups: broker.groups, repairs: broker.repairs } : {}),

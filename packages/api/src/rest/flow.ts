@@ -25,7 +25,9 @@ const Count = Type.Integer({ minimum: 0 });
 const FlowNode = Type.Object({
   id: Type.String({ description: "KIND:NAME" }),
   kind: literals(FLOW_KINDS),
-  name: Type.String({ description: "of a producer, its client id; of subscribers, their topic" }),
+  name: Type.String({ description: "of a producer, its client id and any user; of subscribers, their topic" }),
+  client_id: Type.Optional(Type.String({ description: "of a producer that is a Kafka client" })),
+  rate: Type.Optional(Type.Number({ description: "of a topic: offsets appended per second, by all writers" })),
   detail: Nullable(Type.String({ description: "a short description for display, such as 3 partitions" })),
   status: literals(["ok", "warning", "critical", "unknown"], {
     description: "the severity of its worst problem; unknown: its state cannot be read now",

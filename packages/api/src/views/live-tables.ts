@@ -12,6 +12,7 @@ export type TableName =
   | "group_partitions"
   | "clients"
   | "producers"
+  | "writers"
   | "transactions"
   | "client_metrics"
   | "compactions"

@@ -1,6 +1,6 @@
 /**
  * Rows of the `node` view that brokers send to gateways: the state of the groups a broker coordinates, before lag is
- * computed.
+ * computed, and the clients that write to its topics.
  */
 import { columns } from "./columns.ts";
 import type { GroupState } from "./group-rows.ts";
@@ -67,3 +67,17 @@ export const commitColumns = columns<CommitFields>()([
 export function commitKey(group: string, topic: string): string {
   return `${topic}/${group}`;
 }
+
+/** A client that writes to a topic on one broker. */
+export interface WriterFields {
+  /** `broker/number`. */
+  readonly id: string;
+  readonly topic: string;
+  /** Null for the sum of the clients beyond the tracking limit. */
+  readonly client_id: string | null;
+  readonly user: string;
+  /** Records per second. */
+  readonly rate: number | null;
+}
+
+export const writerColumns = columns<WriterFields>()(["id", "topic", "client_id", "user", "rate"]);

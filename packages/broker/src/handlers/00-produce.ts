@@ -18,6 +18,7 @@ import {
   type ErrorName,
   holdsOf,
   isInternalTopic,
+  isNode,
   type Offset,
   type Rejection,
   type Uuid,
@@ -64,6 +65,8 @@ export const produce: Handler = (parts, request, from, reply) => {
   const body = request.body as ProduceRequest;
   const { acks } = body;
   const { receivedMs } = parts.writeStages;
+  const clientId = request.clientId ?? "";
+  const user = isNode(from.principal) ? "" : from.principal.name;
   const results: PartitionResult[] = [];
   const waiting: Waiting[] = [];
   /** Set if this request is sampled for the write latency metrics. */
@@ -139,6 +142,8 @@ export const produce: Handler = (parts, request, from, reply) => {
           if (acks === -1) waiting.push({ partition, requiredOffset, leaderEpoch, data });
           if (acks !== 0 && !appended.duplicate) sampled ??= parts.writeStages.appended(partition, requiredOffset);
           if (!appended.duplicate) parts.traces.appended(partition, { endOffset: requiredOffset, receivedMs, request });
+          if (check.ok && !appended.duplicate)
+            parts.traffic.writers.add(partition.topicName, clientId, user, check.meta.recordCount, parts.runtime.nowMs);
           settled();
         },
       };

@@ -2,7 +2,14 @@
  * The console's view of this node. State machines only mark partitions as changed, and the live views read the marked
  * partitions once per tick.
  */
-import type { NodeId, PartitionIndex, PartitionPositions, ProducerReport, QuorumReport } from "@vitrine/core";
+import type {
+  NodeId,
+  PartitionIndex,
+  PartitionPositions,
+  ProducerReport,
+  QuorumReport,
+  WriterReport,
+} from "@vitrine/core";
 import type { LogKey } from "@vitrine/storage/log";
 import type { Partition } from "@vitrine/replication";
 import { partitionLogKey } from "../replicas/partitions.ts";
@@ -92,6 +99,10 @@ export class Observer {
 
   #contained(listener: RecordListener): RecordListener {
     return (mark) => this.#parts.runtime.errors.run("news", "a record trace listener", () => listener(mark));
+  }
+
+  writers(): readonly WriterReport[] {
+    return this.#parts.traffic.writers.report(this.#now());
   }
 
   quorum(): QuorumReport {

@@ -1,5 +1,6 @@
 /** Monotonic counters of incoming and outgoing traffic, for the console's rates and for the metrics. */
 import type { LogKey } from "@vitrine/storage/log";
+import { TopicWriters } from "./topic-writers.ts";
 
 export interface Counters {
   recordsIn: number;
@@ -18,6 +19,7 @@ export class Traffic {
   /** Produced records that were re-encoded, because of the topic's `compression.type` or an incorrect batch header. */
   decodedRecords = 0;
   readonly byApi = new Map<number, number>();
+  readonly writers = new TopicWriters();
   readonly #byPartition = new Map<LogKey, Counters>();
 
   request(apiKey: number): void {

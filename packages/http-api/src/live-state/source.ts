@@ -12,6 +12,7 @@ import type {
   CompactionReport,
   ConnectedClient,
   PushingClient,
+  WriterReport,
 } from "@vitrine/core";
 import type { PastCluster } from "@vitrine/kafka-client/engine";
 import type { MetricHistory } from "./charts/metric-history.ts";
@@ -165,6 +166,8 @@ export interface NodePositions {
   clients(): readonly ClientReport[];
   /** Clients that push their own metrics (KIP-714). */
   clientMetrics?(): readonly PushingClient[];
+  /** The clients that have recently written to this node. */
+  writers?(): readonly WriterReport[];
   /** Compacted topics with a partition that this node leads. */
   compactions?(): readonly CompactionReport[];
   /** A partition's most recent producers, newest first. Null if this node is not its leader. */

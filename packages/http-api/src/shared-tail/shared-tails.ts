@@ -6,6 +6,7 @@ import { SharedTail } from "./shared-tail.ts";
 import type { PartitionBuffer } from "./state/partition-buffer.ts";
 import type { SharedRecord } from "./state/shared-record.ts";
 import type { FeedHost } from "./tail-feed.ts";
+import { TopicSubscribers } from "./topic-subscribers.ts";
 
 const LIMITS = {
   partitionBytes: 8 * 1024 * 1024,
@@ -22,6 +23,7 @@ export class SharedTails implements FeedHost {
   readonly privateStreams: SharedLimit;
   /** How often a reader had to leave a shared tail for its own consumer. */
   fallbacks = 0;
+  readonly subscribers = new TopicSubscribers();
   readonly #totalBytes: number;
   readonly #errors: ContainedErrors;
   /** Bounded by the limits on readers. */

@@ -8,6 +8,7 @@ import { findTailTopic, RecordTail, type TailEvent, type TailOptions, type TailS
 import type { LogBounds } from "./shared-tail.ts";
 import { type Positions, selected } from "./state/tail-state.ts";
 import { cursorAt, type MemberOptions, type TailContext, TailMember } from "./tail-member.ts";
+import type { SubscriberCounts } from "./topic-subscribers.ts";
 
 export interface OpenedReader {
   readonly reader: TailReader;
@@ -18,6 +19,8 @@ export interface OpenedReader {
 interface ReaderOptions extends MemberOptions, Pick<TailOptions, "fetchBytes"> {
   /** Its own consumer counts against the limit on private streams. */
   readonly isLimited?: boolean;
+  /** It is shown as its group, so it does not count as a subscriber. */
+  readonly isGroupMember?: boolean;
 }
 
 export class TailReader {
@@ -27,6 +30,7 @@ export class TailReader {
   readonly #context: TailContext;
   readonly #options: ReaderOptions;
   readonly #member: TailMember;
+  readonly #counts: SubscriberCounts | null;
   #topic: TopicInfo;
   #own: RecordTail | null = null;
   /** From `#own.next`, for the next poll. */
@@ -58,6 +62,7 @@ export class TailReader {
     this.#options = options;
     this.#topic = topic;
     this.#member = new TailMember(context, options, this);
+    this.#counts = options.isGroupMember ? null : context.tails.all.subscribers.join(options.topic, performance.now());
   }
 
   get topicId(): Uuid {
@@ -88,6 +93,7 @@ export class TailReader {
       if (event.type === "caught-up" && this.#isCaughtUp) continue;
       this.#isCaughtUp = event.type === "caught-up";
       if (event.type === "error") this.close();
+      if (event.type === "records" && this.#counts !== null) this.#counts.records += event.records.length;
       return event;
     }
     return null;
@@ -102,6 +108,7 @@ export class TailReader {
 
   close(): void {
     if (!this.#isClosed) this.notify();
+    if (!this.#isClosed && this.#counts !== null) this.#context.tails.all.subscribers.leave(this.#options.topic);
     this.#isClosed = true;
     this.#own?.close();
     this.#member.close();

@@ -80,7 +80,8 @@ export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame> 
 
   openTail(options: Omit<MemberOptions, "isolation">, start: TailStart): Promise<OpenedReader> {
     const isolation = this.frame.isolation ?? "committed";
-    return TailReader.open(this.context, { isolation, fetchBytes: FETCH_BYTES, ...options }, start);
+    const isGroupMember = "group" in this.frame;
+    return TailReader.open(this.context, { isolation, isGroupMember, fetchBytes: FETCH_BYTES, ...options }, start);
   }
 
   /** Adds the topic's pump, which is not started yet. */

@@ -7,6 +7,7 @@ import { DamageRows } from "../topics/damage-rows.ts";
 import { GroupFeed } from "./group-feed.ts";
 import type { NodeReport } from "../nodes/node-tracker.ts";
 import { ProducerRows } from "../producers/producer-rows.ts";
+import { WriterRows } from "../producers/writer-rows.ts";
 import { RecentWrites } from "../nodes/recent-writes.ts";
 import { quorumFieldsOf } from "../nodes/quorum-tracker.ts";
 import type { NodeMetrics, NodePositions } from "../source.ts";
@@ -34,6 +35,7 @@ export class BrokerPositionFeed implements PositionFeed {
   readonly #compactions: CompactionRows;
   readonly #damage: DamageRows | undefined;
   readonly #producers: ProducerRows;
+  readonly #writers: WriterRows;
   readonly #writes = new RecentWrites();
   readonly #groups: GroupFeed | null;
   readonly #tracked = new Map<string, Tracked>();
@@ -48,6 +50,7 @@ export class BrokerPositionFeed implements PositionFeed {
     this.#clients = new ClientRows(cluster.tables, selfId);
     this.#clientMetrics = new ClientMetricRows(cluster.tables, selfId);
     this.#compactions = new CompactionRows(cluster.tables, selfId);
+    this.#writers = new WriterRows(cluster.tables, selfId);
     this.#damage =
       node.repairs && new DamageRows(cluster.tables, selfId, node.repairs, (event) => cluster.publish([event]));
     this.#producers = new ProducerRows(cluster.tables, node);
@@ -84,6 +87,7 @@ export class BrokerPositionFeed implements PositionFeed {
     this.#clients.second(nowMs, this.#node.clients());
     this.#clientMetrics.second(this.#node.clientMetrics?.() ?? []);
     this.#compactions.second(this.#node.compactions?.() ?? []);
+    this.#writers.second(nowMs, this.#node.writers?.() ?? []);
     this.#damage?.second();
     this.#producers.sweep((topic, partition) => this.#cluster.hasPartition(topic, partition));
     this.#last = { atMs: nowMs, metrics };

@@ -2,7 +2,13 @@ import type { LiveTables, Row, TableName } from "@vitrine/api";
 import type { NodeId } from "@vitrine/core";
 
 /** Tables whose rows each belong to one broker. The first cell is a key that includes the broker id. */
-const TABLES = ["clients", "client_metrics", "compactions", "damage"] as const satisfies readonly TableName[];
+const TABLES = [
+  "clients",
+  "client_metrics",
+  "compactions",
+  "damage",
+  "writers",
+] as const satisfies readonly TableName[];
 export type BrokerTable = (typeof TABLES)[number];
 
 /** The rows that one broker reported. */
@@ -70,7 +76,7 @@ export class BrokerRows {
     if (entry === undefined) {
       const rows = () => new Map<string, Row>();
       entry = {
-        rows: { clients: rows(), client_metrics: rows(), compactions: rows(), damage: rows() },
+        rows: { clients: rows(), client_metrics: rows(), compactions: rows(), damage: rows(), writers: rows() },
         omitted: 0,
         isSilent: false,
       };

@@ -277,6 +277,7 @@ const OWN_TABLES: readonly TableName[] = [
   "compactions",
   "damage",
   "repair_events",
+  "writers",
   "producers",
 ];
 

@@ -52,6 +52,7 @@ export function isKeyVisible(visibility: Visibility, table: TableName, key: stri
     case "coordinators":
     case "coordinated":
     case "commits":
+    case "writers":
       return false;
     default:
       return unreachable(table);
