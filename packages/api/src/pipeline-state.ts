@@ -74,7 +74,6 @@ export interface ObservedConnector extends Observed {
   readonly deadLetterTopic: string | null;
   /** A sink's consumer group. */
   readonly group: string | null;
-  readonly clientIds: readonly string[];
 }
 
 export interface SkippedRecords {
@@ -115,4 +114,29 @@ export interface ObservedQueue extends Observed {
   readonly detail: QueueDetail;
   /** Share consumers and HTTP workers; null: unknown. */
   readonly workers: number | null;
+}
+
+/** What a running service reports about its work. */
+export interface ServiceWork {
+  readonly connectors?: readonly ObservedConnector[];
+  /** Absent until the catalog has loaded. */
+  readonly sql?: {
+    /** The start of the application ids of this service's queries. */
+    readonly groupPrefix: string;
+    readonly queries: readonly QueryReport[];
+  };
+}
+
+/** The counters are in the query's status topic, which covers all servers. */
+export interface QueryReport extends Pick<
+  ObservedQuery,
+  "id" | "state" | "group" | "error" | "sourceTopics" | "sinkTopics"
+> {
+  readonly notices: readonly { readonly reason: string; readonly message: string }[];
+}
+
+/** From the process that holds the service's port. Unless the service is running, its work is the last known. */
+export interface ServiceReport extends ObservedService, ServiceWork {
+  /** The cluster is starting, and has not checked yet whether the service has work to resume. */
+  readonly mayResume?: boolean;
 }

@@ -1,6 +1,6 @@
 /** Options of the HTTP API: the cluster it serves, the access guard, and endpoints that other packages add. */
 import type { ServiceAddresses } from "./services/service-routes.ts";
-import type { Compaction, ReplicaDamage } from "@vitrine/api";
+import type { Compaction, ReplicaDamage, ServiceReport } from "@vitrine/api";
 import type { ContainedErrors, Principal } from "@vitrine/core";
 import type { Cluster, Engine } from "@vitrine/kafka-client/engine";
 import type { FastifyInstance } from "fastify";
@@ -121,6 +121,8 @@ export interface HttpApiOptions {
   readonly clusters?: ServedClusters;
   /** Services with their own ports, by name. They are also proxied at `/services/NAME`. */
   readonly services?: () => ServiceAddresses;
+  /** The state of those services. It must not start one. */
+  readonly serviceReports?: (() => Promise<readonly ServiceReport[]>) | undefined;
   /** Encodes and decodes values with schemas for a principal. The registry is loaded on first use. */
   readonly schemas?: (principal: Principal) => Promise<SchemaValues>;
   /** The WebSocket and the live views, from `liveEndpoints`. */

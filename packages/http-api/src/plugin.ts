@@ -33,7 +33,7 @@ import { bindCallers } from "./access/caller.ts";
 import { lagGauges } from "./metrics/lag-metrics.ts";
 import { PrincipalServices } from "./access/principal-services.ts";
 import { describeAuthentication } from "./security/describe-authentication.ts";
-import { EMPTY_PIPELINE } from "./pipeline/pipeline-source.ts";
+import { PipelineMonitor } from "./pipeline/pipeline-monitor.ts";
 import { SharedTails } from "./shared-tail/shared-tails.ts";
 import { TailGate } from "./read/tail-gate.ts";
 
@@ -42,6 +42,7 @@ const EMPTY_QUERY = { type: "object", properties: {}, additionalProperties: fals
 /** All routes of the HTTP API. `createHttpServer` registers it. */
 export async function httpApi(app: FastifyInstance, { cluster, schemas, ...options }: HttpApiOptions): Promise<void> {
   const closing = new AbortController();
+  const errors = options.errors ?? new ContainedErrors({ nowMs: () => performance.now() });
   const context: HttpContext = {
     role: options.role,
     guard: createControlGuard(options.guard, options.pathPrefix),
@@ -55,8 +56,14 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
     version: options.version ?? VERSION,
     pathPrefix: options.pathPrefix ?? "",
     members: memberLimit(),
-    errors: options.errors ?? new ContainedErrors({ nowMs: () => performance.now() }),
-    pipeline: { snapshot: () => EMPTY_PIPELINE, onPoll: () => () => {}, read: async () => EMPTY_PIPELINE },
+    errors,
+    pipeline: new PipelineMonitor(options.hasMetricsPerCaller === true ? null : cluster.internal, {
+      isGateway: options.role === "gateway",
+      serviceReports: options.serviceReports,
+      security: options.security,
+      closing: closing.signal,
+      errors,
+    }),
   };
   const table = new RouteTable();
   const services = new PrincipalServices(cluster, context, schemas);

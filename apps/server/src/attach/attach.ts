@@ -30,6 +30,7 @@ const TOPICS_KNOWN_MS = 10_000;
 
 const NO_SERVICES: Omit<OpenServices, "stopWorkers"> = {
   addresses: {},
+  reports: async () => [],
   resumeWork: async () => {},
   close: async () => {},
 };
@@ -86,6 +87,7 @@ async function serve(options: AttachOptions, progress: Progress): Promise<void> 
       path,
       clusters: name === null ? null : list,
       services: () => addresses,
+      serviceReports: index === 0 ? services.reports : undefined,
       errors,
     });
     served.push(one);

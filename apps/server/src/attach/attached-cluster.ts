@@ -19,7 +19,7 @@ import { type AttachedSpec, readProperties } from "./attached-specs.ts";
 import type { ServiceAddresses } from "../services/services.ts";
 import { gatewayHttpOptions, type ServerOptions } from "../server-options.ts";
 
-export interface AttachedParts {
+export interface AttachedParts extends Pick<HttpApiOptions, "serviceReports"> {
   readonly engine: KafkaEngine;
   readonly options: ServerOptions;
   /** Appended to the path prefix; empty for the first cluster. */
@@ -117,6 +117,7 @@ export async function serveAttached(parts: AttachedParts): Promise<AttachedClust
     errors,
     ...(clusters === null ? {} : { clusters }),
     services,
+    serviceReports: parts.serviceReports,
     asyncapi: () => asyncApiDocument(VERSION, pathPrefix),
     health: () => {
       if (perUser !== undefined) return perUser.health();

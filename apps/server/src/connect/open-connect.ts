@@ -1,6 +1,7 @@
 /** Opens a Kafka Connect worker and its REST API. The worker reaches the cluster over the Kafka protocol. */
 import { hostname } from "node:os";
-import { openConnectWorker } from "@vitrine/connect";
+import type { ServiceWork } from "@vitrine/api";
+import { connectorReports, openConnectWorker } from "@vitrine/connect";
 import { createConnectServer, LogLevels, workerLog } from "@vitrine/connect/rest";
 import { CONNECTORS_MODULE, CONVERTERS_MODULE } from "@vitrine/connectors/module";
 import { VERSION } from "@vitrine/core";
@@ -18,6 +19,7 @@ export interface ConnectStart {
   /** Worker settings, under Kafka's names. */
   readonly settings: ReadonlyMap<string, string>;
   readonly onWork?: (hasWork: boolean) => void;
+  readonly setReporter?: (report: () => ServiceWork) => void;
 }
 
 /** Rejects if the cluster is unreachable or a setting is invalid. Closing the returned server stops the worker. */
@@ -47,6 +49,7 @@ export async function openConnect(start: ConnectStart): Promise<HttpInstance> {
     security: start.security,
     onError: (error) => worker.log("error", error instanceof Error ? (error.stack ?? error.message) : String(error)),
   });
+  start.setReporter?.(() => ({ connectors: connectorReports(worker, start.settings) }));
   return server.addHook("onClose", async () => {
     await worker.close();
     engine.close();

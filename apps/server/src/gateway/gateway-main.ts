@@ -1,5 +1,6 @@
 /** Entry point of the gateway process. The supervisor sends its configuration and process states over IPC. */
 import { enableCompileCache } from "node:module";
+import type { ServiceReport } from "@vitrine/api";
 import type { GatewayStart, ToGateway } from "../supervisor/control-messages.ts";
 import { errorCodeOf } from "../outcome.ts";
 import { portErrorMessage } from "../layout/ports.ts";
@@ -15,6 +16,7 @@ let control: RemoteProcessControl | null = null;
 let frozen: readonly number[] = [];
 let ending = false;
 let onWorkersStopped = () => {};
+let onServiceReports: (reports: readonly ServiceReport[]) => void = () => {};
 
 function send(message: object): void {
   if (process.connected && process.send) process.send(message);
@@ -23,6 +25,13 @@ function send(message: object): void {
 function stopWorkers(): Promise<void> {
   send({ type: "stop-workers" });
   return new Promise((resolve) => (onWorkersStopped = resolve));
+}
+
+/** Calls must not overlap. */
+function serviceReports(): Promise<readonly ServiceReport[]> {
+  // The callback receives the error of a channel that has just closed.
+  process.send?.({ type: "report-services" }, () => {});
+  return new Promise((resolve) => (onServiceReports = resolve));
 }
 
 function end(withinMs: number): void {
@@ -39,7 +48,14 @@ async function begin(start: GatewayStart, awaitQuorum: boolean): Promise<void> {
     const { openGateway } = await import("./wire.ts");
     control = new RemoteProcessControl(send, start.rows);
     const onAdminPassword = (password: string | null) => send({ type: "admin-password", password });
-    gateway = await openGateway({ start, processControl: control, stopWorkers, onAdminPassword, onFatal: fail });
+    gateway = await openGateway({
+      start,
+      processControl: control,
+      stopWorkers,
+      serviceReports,
+      onAdminPassword,
+      onFatal: fail,
+    });
     if (awaitQuorum) await gateway.following;
     send({ type: "ready" });
   } catch (error) {
@@ -72,6 +88,9 @@ process.on("message", (message: ToGateway) => {
       return;
     case "workers-stopped":
       onWorkersStopped();
+      return;
+    case "service-reports":
+      onServiceReports(message.reports);
       return;
     case "frozen":
       frozen = message.pids;

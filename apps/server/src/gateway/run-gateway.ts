@@ -39,6 +39,7 @@ export async function startGateway(raw: RawGatewayOptions): Promise<void> {
     const gateway = await openGateway({
       start: { ...start, services: services?.addresses ?? {} },
       processControl: null,
+      serviceReports: services?.reports,
       onFatal(reason) {
         process.stderr.write(`Error: ${reason}\n`);
         process.exit(2);

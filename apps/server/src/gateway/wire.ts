@@ -12,6 +12,7 @@ import {
   asyncApiDocument,
   createHttpServer,
   type HealthCheck,
+  type HttpApiOptions,
   listenHttp,
   liveEndpoints,
 } from "@vitrine/http-api";
@@ -48,7 +49,7 @@ const AUTHORIZER_SETTINGS = new Set([
   "vitrine.admin.resources",
 ]);
 
-export interface GatewayParts {
+export interface GatewayParts extends Pick<HttpApiOptions, "serviceReports"> {
   readonly start: GatewayStart;
   readonly processControl: ProcessControl | null;
   /** Stops the supervisor's Connect worker and SQL server, before a reset. */
@@ -64,6 +65,7 @@ export async function openGateway({
   start,
   processControl,
   stopWorkers,
+  serviceReports,
   onAdminPassword,
   onFatal,
 }: GatewayParts): Promise<RunningGateway> {
@@ -160,6 +162,7 @@ export async function openGateway({
     ephemeral: start.ephemeral,
     ...(stopWorkers && { aroundReset: resetHook(start.declared ?? null, ownUrl, stopWorkers, start) }),
     services: () => start.services,
+    serviceReports,
     health: () => healthOf(broker),
   });
   const attached =

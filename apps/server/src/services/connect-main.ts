@@ -5,7 +5,7 @@ import { readWorkerProperties } from "../properties-file.ts";
 import { runService } from "./run-service.ts";
 import { openServiceAccess } from "./service-access.ts";
 
-runService(async (start, onWork) => {
+runService(async (start, onWork, setReporter) => {
   const { bootstrap, options, port, access } = start;
   const schemaRegistry = start.services.schema_registry ?? null;
   const { client, security, node } = await openServiceAccess("Kafka Connect", start);
@@ -21,5 +21,6 @@ runService(async (start, onWork) => {
     access,
     security,
     onWork,
+    setReporter,
   });
 });

@@ -3,6 +3,7 @@ import { randomUUID } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { ServiceReport } from "@vitrine/api";
 import { childEnv } from "../supervisor/child-env.ts";
 import { hostPort, reachable } from "../layout/layout.ts";
 import { portErrorMessage } from "../layout/ports.ts";
@@ -18,6 +19,8 @@ export interface OpenServices {
   resumeWork(hasTopic: (name: string) => Promise<boolean>): Promise<void>;
   /** For a reset: stops the Connect worker and the SQL server, and deletes the SQL state. Requests restart them. */
   stopWorkers(): Promise<void>;
+  /** The state and work of each service. It starts none. */
+  readonly reports: () => Promise<ServiceReport[]>;
   close(): Promise<void>;
 }
 
@@ -53,8 +56,17 @@ export async function openServices(context: ServiceContext, warn: (message: stri
   };
   for (const service of SERVICES)
     if (!readOnly || service.supportsReadOnly) addresses[service.name] = await open(service);
+  let mayResume = !readOnly;
+  const reportOf = async (service: Service): Promise<ServiceReport> => {
+    const { name, title } = service;
+    const port = ports.get(service);
+    if (port === undefined)
+      return { name, title, state: "unavailable", reason: "its port was unavailable at start-up" };
+    return { name, title, mayResume, ...(await port.report()) };
+  };
   return {
     addresses,
+    reports: () => Promise.all(SERVICES.filter(({ name }) => addresses[name] !== undefined).map(reportOf)),
     async resumeWork(hasTopic) {
       if (readOnly) return;
       await Promise.all(
@@ -64,6 +76,7 @@ export async function openServices(context: ServiceContext, warn: (message: stri
           if (await hasTopic(workTopic(config.ok ? config.value : new Map()))) await port.startProcess();
         }),
       );
+      mayResume = false;
     },
     async stopWorkers() {
       await Promise.all(Array.from(ports, async ([{ workTopic }, port]) => workTopic && port.stopProcess()));

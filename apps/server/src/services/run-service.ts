@@ -1,6 +1,7 @@
 /** The child process of a service. It receives connections from the parent's port, and exits with the parent. */
 import { enableCompileCache } from "node:module";
 import type { Socket } from "node:net";
+import type { ServiceWork } from "@vitrine/api";
 import { CONNECTIONS_MAX, type HttpInstance } from "@vitrine/http-server";
 import { KafkaError } from "@vitrine/kafka-client";
 import type { FromService, RelayedClient, ServiceStart, ToService } from "./service-messages.ts";
@@ -14,11 +15,16 @@ const STOP_WITHIN_MS = 2_000;
  * starts a new process. A service that has reported background work through `onWork` is restarted when it dies.
  */
 export function runService(
-  open: (start: ServiceStart, onWork: (hasWork: boolean) => void) => Promise<HttpInstance>,
+  open: (
+    start: ServiceStart,
+    onWork: (hasWork: boolean) => void,
+    setReporter: (report: () => ServiceWork) => void,
+  ) => Promise<HttpInstance>,
 ): void {
   const connections = new Set<Socket>();
   let app: HttpInstance | null = null;
   let isTls = false;
+  let report = (): ServiceWork => ({});
 
   const send = (message: FromService) => void process.send?.(message, undefined, {}, () => {});
   const stop = () => {
@@ -28,7 +34,11 @@ export function runService(
   };
   const start = async (options: ServiceStart) => {
     try {
-      app = await open(options, (hasWork) => send({ type: "work", hasWork }));
+      app = await open(
+        options,
+        (hasWork) => send({ type: "work", hasWork }),
+        (reporter) => (report = reporter),
+      );
       await app.ready();
       isTls = "setSecureContext" in app.server;
       // Node starts to enforce the header timeout at this event, which a server without its own port never gets.
@@ -40,6 +50,15 @@ export function runService(
       process.stderr.write(`${text}\n`);
       send({ type: "failed", message: error instanceof Error ? error.message : String(error) });
       setImmediate(() => process.exit(1));
+    }
+  };
+  const sendReport = () => {
+    try {
+      send({ type: "report", work: report() });
+    } catch (error) {
+      // Monitoring must not stop the work.
+      process.stderr.write(`cannot report the service's state: ${String(error)}\n`);
+      send({ type: "report", work: null });
     }
   };
   const accept = (socket: Socket, relayed: RelayedClient | undefined) => {
@@ -70,6 +89,9 @@ export function runService(
       case "connection":
         if (socket !== undefined) accept(socket, message.relayed);
         send({ type: "taken", id: message.id });
+        return;
+      case "report":
+        sendReport();
         return;
       case "stop":
         stop();

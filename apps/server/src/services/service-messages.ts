@@ -1,4 +1,5 @@
 /** The messages between a service's port and its process. */
+import type { ServiceWork } from "@vitrine/api";
 import type { KafkaAddress } from "@vitrine/kafka-client/network-engine";
 import type { AccessOptions } from "@vitrine/http-server";
 import type { ServerOptions } from "../server-options.ts";
@@ -40,11 +41,14 @@ export type ToService =
   | { readonly type: "start"; readonly start: ServiceStart }
   /** Sent with the socket. The service acknowledges it with `taken`. */
   | { readonly type: "connection"; readonly id: number; readonly relayed: RelayedClient | undefined }
+  | { readonly type: "report" }
   | { readonly type: "stop" };
 
 export type FromService =
   | { readonly type: "ready" }
   | { readonly type: "taken"; readonly id: number }
+  /** The response to `report`; null if it failed. */
+  | { readonly type: "report"; readonly work: ServiceWork | null }
   | { readonly type: "failed"; readonly message: string }
   /** Whether the service has background work. If so, it is restarted after a crash. */
   | { readonly type: "work"; readonly hasWork: boolean };

@@ -3,12 +3,16 @@
  * service's process and is passed to it. If the process dies, the next connection starts a new one.
  */
 import { createServer, type Socket } from "node:net";
+import type { ServiceReport, ServiceWork } from "@vitrine/api";
 import { errorCodeOf } from "../outcome.ts";
 import type { ServicePlan, ServiceProcess } from "./service-process.ts";
 
 /** The restart backoff doubles after each failed start, to avoid a tight crash loop. */
 const RESTART_BACKOFF_MS = 1_000;
 const RESTART_BACKOFF_MAX_MS = 30_000;
+const UNREACHABLE_AFTER_MS = 5_500;
+/** Only a request starts a service without work again, so its failed start is reported for a limited time. */
+const FAILED_START_SHOWN_MS = 60_000;
 
 export class ServicePort {
   readonly #plan: ServicePlan;
@@ -18,6 +22,9 @@ export class ServicePort {
   #port = 0;
   #hasWork = false;
   #backoffMs = RESTART_BACKOFF_MS;
+  #work: ServiceWork = {};
+  /** Why the last process ended, unless it was stopped or its exit affects nothing. */
+  #outage: { readonly reason: string; readonly untilMs: number } | null = null;
 
   constructor(plan: ServicePlan) {
     this.#plan = plan;
@@ -41,6 +48,23 @@ export class ServicePort {
     return this.#process?.pid ?? null;
   }
 
+  /** It never starts the service. */
+  async report(): Promise<Omit<ServiceReport, "name" | "title">> {
+    const process = this.#process;
+    const latest = process?.wasReady === true && !process.ended ? await process.report() : null;
+    if (latest !== null && process === this.#process && process?.ended === false) {
+      this.#outage = null;
+      this.#work = { ...this.#work, ...latest.work };
+      return latest.overdueMs < UNREACHABLE_AFTER_MS
+        ? { ...this.#work, state: "running", reason: null }
+        : { ...this.#work, state: "unreachable", reason: "its process does not respond" };
+    }
+    if (this.#outage !== null && performance.now() < this.#outage.untilMs)
+      return { ...this.#work, state: "stopped", reason: this.#outage.reason };
+    if (this.#process?.ended === false) return { state: "starting", reason: null };
+    return { state: "idle", reason: null };
+  }
+
   /** Starts the process without waiting for a connection, so that it resumes its background work. */
   async startProcess(): Promise<void> {
     const { ServiceProcess: Process } = await import("./service-process.ts");
@@ -59,6 +83,8 @@ export class ServicePort {
   async stopProcess(): Promise<void> {
     const process = this.#process;
     this.#process = null;
+    this.#outage = null;
+    this.#work = {};
     await process?.stop();
   }
 
@@ -73,6 +99,14 @@ export class ServicePort {
     this.#running(Process).take(socket);
   }
 
+  #noteExit({ wasReady, exitStatus }: ServiceProcess, hasWork: boolean | null): void {
+    const reason = `its process ${wasReady ? "ended" : "failed to start"} with ${exitStatus}`;
+    if (this.#hasWork) this.#outage = { reason, untilMs: Infinity };
+    // A worker that leaves the work to Apache Kafka's workers reports that it has none, and exits.
+    else if (wasReady || hasWork === false) this.#outage = null;
+    else this.#outage = { reason, untilMs: performance.now() + FAILED_START_SHOWN_MS };
+  }
+
   #running(Process: typeof ServiceProcess): ServiceProcess {
     if (this.#process?.ended === false) return this.#process;
     const process = new Process(this.#plan, this.#port);
@@ -81,6 +115,7 @@ export class ServicePort {
       // A process that failed to start, for example because the brokers are down, leaves the earlier value unchanged.
       this.#hasWork = hasWork ?? this.#hasWork;
       this.#backoffMs = hasWork === null ? Math.min(2 * this.#backoffMs, RESTART_BACKOFF_MAX_MS) : RESTART_BACKOFF_MS;
+      if (this.#process === process && !this.#closed) this.#noteExit(process, hasWork);
       for (const socket of process.reclaimSockets())
         if (this.#closed) socket.destroy();
         else this.#running(Process).take(socket);

@@ -3,6 +3,7 @@ import { type ChildProcess, fork } from "node:child_process";
 import { closeSync, fstatSync, mkdirSync, openSync } from "node:fs";
 import type { Socket } from "node:net";
 import { dirname } from "node:path";
+import type { ServiceWork } from "@vitrine/api";
 import type { HttpSecurity } from "@vitrine/http-server";
 import { exitReason } from "../supervisor/exit-reason.ts";
 import { heapFlags } from "../supervisor/heap-flags.ts";
@@ -16,6 +17,8 @@ const READY_WITHIN_MS = 80_000;
 const STOP_WITHIN_MS = 3_000;
 /** How long a rejected client has to read its error response. */
 const FINAL_OUTPUT_MS = 2_000;
+/** A busy service responds later, and its previous report is used meanwhile. */
+const REPORT_WAIT_MS = 500;
 
 /** Shared by all runs, because a socket that one run did not take goes to the next. */
 const RELAYED = new WeakMap<Socket, RelayedClient>();
@@ -35,6 +38,12 @@ export class ServiceProcess {
   readonly #unacknowledged = new Map<number, Socket>();
   #connections = 0;
   #failure: string | null = null;
+  #wasReady = false;
+  #work: ServiceWork | null = null;
+  /** When the first report since the last successful one was requested. */
+  #reportDueMs: number | null = null;
+  /** Set while a request for a report is in flight. */
+  #onReport: (() => void) | null = null;
 
   constructor(plan: ServicePlan, port: number) {
     this.#plan = plan;
@@ -74,6 +83,30 @@ export class ServiceProcess {
 
   get pid(): number | null {
     return this.#child.pid ?? null;
+  }
+
+  get wasReady(): boolean {
+    return this.#wasReady;
+  }
+
+  /** Unlike the failure's message, it names no files or settings. */
+  get exitStatus(): string {
+    const { exitCode, signalCode } = this.#child;
+    return signalCode === null ? `exit code ${exitCode}` : `signal ${signalCode}`;
+  }
+
+  /** The latest report, and how long a newer one has been outstanding. */
+  async report(): Promise<{ readonly work: ServiceWork | null; readonly overdueMs: number }> {
+    if (this.#onReport === null) {
+      this.#reportDueMs ??= performance.now();
+      const { promise, resolve } = Promise.withResolvers<void>();
+      const timer = setTimeout(resolve, REPORT_WAIT_MS);
+      this.#onReport = resolve;
+      this.#send({ type: "report" });
+      await promise;
+      clearTimeout(timer);
+    }
+    return { work: this.#work, overdueMs: this.#reportDueMs === null ? 0 : performance.now() - this.#reportDueMs };
   }
 
   /** Resolves on exit with whether the process had background work; null if it never reported that. */
@@ -145,6 +178,13 @@ export class ServiceProcess {
       this.#hasWork = message.hasWork;
       return;
     }
+    if (message.type === "report") {
+      if (message.work !== null) [this.#work, this.#reportDueMs] = [message.work, null];
+      this.#onReport?.();
+      this.#onReport = null;
+      return;
+    }
+    this.#wasReady = true;
     clearTimeout(this.#timer);
     const waiting = this.#waiting ?? [];
     this.#waiting = null;

@@ -5,7 +5,7 @@ import { SQL_RESOURCES } from "../sql/sql-properties.ts";
 import { runService } from "./run-service.ts";
 import { openServiceAccess } from "./service-access.ts";
 
-runService(async (start, onWork) => {
+runService(async (start, onWork, setReporter) => {
   const { bootstrap, access, readOnly = false, options, services } = start;
   requireReservation(start.security?.["vitrine.admin.resources"]);
   const { client, security, cluster } = await openServiceAccess("SQL", start);
@@ -23,6 +23,7 @@ runService(async (start, onWork) => {
     tls: security,
     cluster,
     onWork,
+    setReporter,
   });
 });
 

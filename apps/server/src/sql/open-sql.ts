@@ -2,6 +2,7 @@
 import { mkdirSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { resolve } from "node:path";
+import type { ServiceWork } from "@vitrine/api";
 import { VERSION } from "@vitrine/core";
 import { type KafkaAddress, type KafkaEngineOptions, openKafkaEngine } from "@vitrine/kafka-client/network-engine";
 import type { AccessOptions, HttpInstance } from "@vitrine/http-server";
@@ -28,6 +29,7 @@ export interface SqlStart {
   /** Absent if callers are not authenticated. */
   readonly cluster: SecuredCluster | undefined;
   readonly onWork?: (hasWork: boolean) => void;
+  readonly setReporter?: (report: () => ServiceWork) => void;
 }
 
 /** Rejects if the cluster is unreachable or a setting is invalid. Closing the returned server stops the queries. */
@@ -62,6 +64,7 @@ export async function openSql(start: SqlStart): Promise<HttpInstance> {
   const onError = (error: unknown) =>
     logProblems("error", error instanceof Error ? (error.stack ?? error.message) : String(error));
   const server = await createSqlServer({ service, engine, registry, connect, access, tls, security, onError });
+  start.setReporter?.(() => service.report());
   return server.addHook("onClose", async () => {
     await service.close();
     engine.close();

@@ -2,7 +2,7 @@
  * IPC messages between the supervisor and its child processes. Incoming messages are `unknown` until a reader in this
  * file has validated them.
  */
-import type { ProcessRow } from "@vitrine/api";
+import type { ProcessRow, ServiceReport } from "@vitrine/api";
 import { PROCESS_ACTIONS } from "@vitrine/api";
 import type { ProcessCommand, ProcessResult } from "@vitrine/operations";
 import type { AttachedSpec } from "../attach/attached-specs.ts";
@@ -59,6 +59,7 @@ export type ToGateway =
    */
   | { readonly type: "start"; readonly start: GatewayStart; readonly awaitQuorum: boolean }
   | { readonly type: "workers-stopped" }
+  | { readonly type: "service-reports"; readonly reports: readonly ServiceReport[] }
   | { readonly type: "processes"; readonly rows: readonly ProcessRow[] }
   | { readonly type: "result"; readonly requestId: number; readonly result: ProcessResult };
 
@@ -72,6 +73,8 @@ export type FromChild =
   | { readonly type: "isolation"; readonly isolated: boolean }
   /** From the gateway, before a reset. The supervisor replies with "workers-stopped". */
   | { readonly type: "stop-workers" }
+  /** From the gateway. The supervisor replies with "service-reports". */
+  | { readonly type: "report-services" }
   /** From the gateway: the password in the administrator file, or null if it has been changed since. */
   | { readonly type: "admin-password"; readonly password: string | null }
   /** From the gateway: a user requested a process action. */
@@ -90,6 +93,8 @@ export function readFromChild(message: unknown): FromChild | null {
       return { type: "ready" };
     case "stop-workers":
       return { type: "stop-workers" };
+    case "report-services":
+      return { type: "report-services" };
     case "admin-password":
       return { type: "admin-password", password: typeof fields["password"] === "string" ? fields["password"] : null };
     case "failed":

@@ -2,7 +2,7 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { closeSync, fstatSync, openSync } from "node:fs";
 import { randomBytes } from "node:crypto";
-import type { ProcessRow } from "@vitrine/api";
+import type { ProcessRow, ServiceReport } from "@vitrine/api";
 import type { ProcessCommand, ProcessResult } from "@vitrine/operations";
 import { type GatewayStart, readFromChild, type ToGateway } from "./control-messages.ts";
 import { exitReason } from "./exit-reason.ts";
@@ -17,6 +17,7 @@ export interface GatewayPlan {
   /** One-time ticket for the first console URL. */
   readonly ticket: string;
   readonly stopWorkers: () => Promise<void>;
+  readonly serviceReports: () => Promise<readonly ServiceReport[]>;
   readonly onAdminPassword: (password: string | null) => void;
 }
 
@@ -118,6 +119,9 @@ export class GatewayProcess {
       }
       case "stop-workers":
         void this.#plan.stopWorkers().then(() => this.send({ type: "workers-stopped" }));
+        return;
+      case "report-services":
+        void this.#plan.serviceReports().then((reports) => this.send({ type: "service-reports", reports }));
         return;
       case "admin-password":
         this.#plan.onAdminPassword(message.password);

@@ -194,6 +194,7 @@ export class ManagedProcess {
       case "command":
       case "admin-password":
       case "stop-workers":
+      case "report-services":
       case "full-disk":
       case "damage-lab-replica":
         return;

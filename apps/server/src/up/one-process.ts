@@ -48,6 +48,7 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
       ...gatewayHttpOptions({ ...options, httpAccess }, config.clusterId, prepared),
       ephemeral: config.ephemeral,
       services: () => services.addresses,
+      serviceReports: services.reports,
       processControl: noProcessControl(spec),
       aroundReset: resetHook(plan.declared, gateway, () => services.stopWorkers(), access),
     },
@@ -73,6 +74,8 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
   isAnnounced = true;
   directory.recordProcesses([], report());
   announce(report(), { hasProcessControl: false });
+  // The cluster is new, so it has no work topics.
+  void services.resumeWork(async () => false);
   const failed = await console.run();
   if (failed !== null && !stop.begun) progress.line(failed);
   return null;

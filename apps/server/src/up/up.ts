@@ -187,6 +187,7 @@ async function run(plan: Run): Promise<StartFailure | null> {
       outputFile: join(directory.path, "logs", "gateway.out"),
       ticket,
       stopWorkers: () => services.stopWorkers(),
+      serviceReports: services.reports,
       onAdminPassword(password) {
         prepared.setAdminPassword(password);
         if (!isReady || stop.begun) return;

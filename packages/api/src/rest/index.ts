@@ -16,3 +16,4 @@ export * from "./security.ts";
 export * from "./streams.ts";
 export * from "./topics.ts";
 export * from "./transactions.ts";
+export * from "./connectors.ts";

@@ -87,17 +87,22 @@ export class Pipeline {
   async skipOrFail(record: RawRecord | null, failure: RecordFailure): Promise<void> {
     const location = record === null ? "a record" : `${record.topic}-${record.partition}@${record.offset}`;
     const what = `${failure.message} (${location}, ${STAGE_LABELS[failure.stage]})`;
-    if (!this.#policy.tolerate)
+    const { worker, health, stopping } = this.#thread;
+    const failed = record && {
+      lastFailedRecord: { topic: record.topic, partition: record.partition, offset: record.offset },
+    };
+    if (!this.#policy.tolerate) {
+      if (failed !== null) void worker.call("count", [failed]);
       // Preserve the plugin's stack trace.
       throw Object.assign(new Error(`${what}; errors.tolerance=all would skip it`), { stack: failure.stack });
-    const { worker, health, stopping } = this.#thread;
+    }
     if (record !== null) {
       const own = withOwnBytes(record);
       // The record must reach the dead letter queue before its offset is committed.
       await health.retrying(() => worker.call("deadLetter", [own, failure]), stopping);
     }
     if (this.#policy.log) void worker.call("log", ["warn", `skipped ${what}`]);
-    void worker.call("count", [{ skipped: 1, lastError: what }]);
+    void worker.call("count", [{ skipped: 1, lastError: what, ...failed }]);
   }
 
   async #each<In, Out>(

@@ -132,6 +132,7 @@ export interface Counts {
   readonly skipped?: number;
   readonly retries?: number;
   readonly lastError?: string;
+  readonly lastFailedRecord?: Pick<RawRecord, "topic" | "partition" | "offset">;
 }
 
 /** Calls from the thread to the worker. */

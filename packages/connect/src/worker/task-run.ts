@@ -171,11 +171,15 @@ export function startTask(
   };
 }
 
-function count(counters: Counters, { filtered = 0, skipped = 0, retries = 0, lastError }: Counts): void {
+function count(
+  counters: Counters,
+  { filtered = 0, skipped = 0, retries = 0, lastError, lastFailedRecord }: Counts,
+): void {
   counters.filtered += filtered;
   counters.skipped += skipped;
   counters.retries += retries;
   if (lastError !== undefined) counters.lastError = lastError;
+  if (lastFailedRecord !== undefined) counters.lastFailedRecord = lastFailedRecord;
 }
 
 /** The error message, followed by the stack frames. */

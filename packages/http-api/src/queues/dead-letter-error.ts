@@ -1,8 +1,16 @@
 /** Explains why the brokers cannot write a queue's dead letters, before that stops its deliveries (US9). */
 import type { QueueDetail, QueueSummary } from "@vitrine/api";
 import { CLUSTER_RESOURCE, isBlocked, type Principal } from "@vitrine/core";
-import type { FastifyRequest } from "fastify";
+import type { Engine } from "@vitrine/kafka-client/engine";
+import type { Permissions } from "@vitrine/security";
 import type { ApiSecurity } from "../security/api-security.ts";
+
+/** The parts of a request that decide what the error may name. */
+interface Viewer {
+  readonly engine: Engine;
+  readonly context: { readonly security: ApiSecurity | undefined };
+  readonly identity: { readonly permissions: Pick<Permissions, "allows"> };
+}
 
 /** The first permission that the owner lacks, as the brokers check it (BA14); null if there is none. */
 export function missingDeadLetterAccess(
@@ -18,12 +26,12 @@ export function missingDeadLetterAccess(
   return authorizer.allows(owner, "WRITE", "TOPIC", target) ? null : "WRITE on the dead-letter topic";
 }
 
-export function withDeadLetterError<Row extends QueueSummary | QueueDetail>(request: FastifyRequest, row: Row): Row {
+export function withDeadLetterError<Row extends QueueSummary | QueueDetail>(request: Viewer, row: Row): Row {
   const error = ownerError(request, row) ?? topicError(request, row);
   return error === null ? row : { ...row, dead_letter_error: error };
 }
 
-function ownerError({ context: { security }, identity }: FastifyRequest, row: QueueSummary): string | null {
+function ownerError({ context: { security }, identity }: Viewer, row: QueueSummary): string | null {
   const owner = security?.users?.deadLettersOf(row.queue)?.owner;
   const missing = owner && missingDeadLetterAccess(security, row, owner);
   if (!owner || !missing) return null;
@@ -33,7 +41,7 @@ function ownerError({ context: { security }, identity }: FastifyRequest, row: Qu
   return `the queue's owner${name} ${cause}; restore its access, or transfer the queue with vitrine users transfer`;
 }
 
-function topicError({ engine, identity }: FastifyRequest, row: QueueSummary | QueueDetail): string | null {
+function topicError({ engine, identity }: Viewer, row: QueueSummary | QueueDetail): string | null {
   const topic = "settings" in row ? row.settings.dead_letter_topic : null;
   if (!topic || engine.isAttached || !identity.permissions.allows("DESCRIBE", "TOPIC", topic)) return null;
   return engine.topic(topic) ? null : `the dead-letter topic ${topic} does not exist; create it, or choose another`;

@@ -11,6 +11,7 @@ import { afterCatchingUp } from "../access/catching-up.ts";
 import { clusterListRoutes } from "./clusters.ts";
 import { clusterLabelRoutes } from "./cluster-label.ts";
 import { configRoutes } from "./config.ts";
+import { connectorRoutes } from "./connectors.ts";
 import { deleteRecordsRoutes } from "./delete-records.ts";
 import { explainShareGroups } from "../groups/share-groups.ts";
 import { groupMemberRoutes } from "./group-members.ts";
@@ -90,6 +91,7 @@ function clusterRoutes(app: FastifyInstance, context: HttpContext, options: Rout
   queueRoutes(app, context);
   queueJobRoutes(app, context, gate);
   streamsRoutes(app);
+  connectorRoutes(app);
   sqlRoutes(app, options.services ?? (() => ({})));
   brokerRoutes(app);
   reassignmentRoutes(app, context);

@@ -1,10 +1,12 @@
 /** The data of SHOW QUERIES and EXPLAIN. */
+import type { QueryReport } from "@vitrine/api";
 import { principalText } from "@vitrine/core";
 import type { StoredQuery } from "../catalog/catalog-state.ts";
 import { SqlError } from "../language/errors.ts";
 import type { Name, StatementOf } from "../language/statement.ts";
 import { explainPlan } from "../planner/explain.ts";
 import type { ResultColumn } from "../planner/plan.ts";
+import { sourcesOf } from "../planner/sources.ts";
 import type { Notice } from "../queries/query-result.ts";
 import { buildPersistent } from "../topology/build.ts";
 import { explainPull } from "../pull/explain.ts";
@@ -23,6 +25,8 @@ export interface QueryContext extends StatementContext {
 }
 
 const HIDDEN = "the details may quote records, so they need READ on the query's topics";
+
+const REPORTED_ERROR_CHARS_MAX = 1_000;
 
 /** Errors and notices can quote the query's input. */
 function maySeeRecords({ definition }: StoredQuery, { state, session }: StatementContext): boolean {
@@ -52,6 +56,21 @@ export function summarizePersistent(query: StoredQuery, context: QueryContext): 
     mayControl: mayChange(context.session.caller, query.creator, plan.sink.topic),
     notices: (runner?.notices ?? []).map((notice) => (isOpen ? notice : { ...notice, message: HIDDEN })),
     metrics: runner?.metrics ?? null,
+  };
+}
+
+export function reportQuery(query: StoredQuery, supervisor: Supervisor): QueryReport {
+  const { id, applicationId, plan } = query.definition;
+  const runner = supervisor.runnerOf(query);
+  const error = runner?.error?.message.split("\n", 1)[0]?.slice(0, REPORTED_ERROR_CHARS_MAX) ?? null;
+  return {
+    id,
+    group: applicationId,
+    state: error !== null ? "ERROR" : query.isPaused ? "PAUSED" : "RUNNING",
+    error,
+    sourceTopics: [...new Set(sourcesOf(plan.root).map(({ topic }) => topic))],
+    sinkTopics: [plan.sink.topic].concat(plan.lateTopic ?? []),
+    notices: runner?.notices ?? [],
   };
 }
 

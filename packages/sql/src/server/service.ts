@@ -1,4 +1,5 @@
 /** The SQL service as the HTTP routes see it. Methods reject with a `SqlError` for every expected failure. */
+import type { ServiceWork } from "@vitrine/api";
 import type { Principal } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import type { Permissions } from "@vitrine/security";
@@ -61,6 +62,8 @@ export interface ServiceHealth {
 export interface SqlService {
   readonly serviceId: string;
   health(): ServiceHealth;
+  /** Every persistent query, for the gateway, which filters them for its callers. */
+  report(): ServiceWork;
   /** Parses one statement of `splitScript`, with the session's variables and the catalog's types. */
   parse(text: StatementText, session: Session): Promise<ParsedStatement>;
   /**

@@ -1,6 +1,7 @@
 /** Connects the command topic, the statements and the queries of one server. */
 import { setMaxListeners } from "node:events";
 import { join } from "node:path";
+import type { ServiceWork } from "@vitrine/api";
 import { Admin, Backoff, Producer } from "@vitrine/kafka-client";
 import { isAdministrator } from "@vitrine/security";
 import { type Position, SqlError } from "../language/errors.ts";
@@ -22,7 +23,7 @@ import { prepareTermination } from "./prepare-control.ts";
 import { isChange, prepare } from "./prepare.ts";
 import { checkProperty, Properties } from "./properties.ts";
 import type { ApplicationHost } from "./query-application.ts";
-import { explainQuery, explainStatement, type QueryContext } from "./query-descriptions.ts";
+import { explainQuery, explainStatement, type QueryContext, reportQuery } from "./query-descriptions.ts";
 import type { CommandStatus, StatementOutcome, StatementResult } from "./results.ts";
 import type { ParsedStatement, ServiceHealth, SqlService, SqlServiceOptions } from "./service.ts";
 import { changeSession, isSessionStatement } from "./session-statements.ts";
@@ -98,6 +99,13 @@ class Service implements SqlService {
     const { problem, hasLoaded, state } = this.#commands;
     if (state.isTerminated) return { state: "TERMINATED", problem };
     return { state: problem !== null ? "DEGRADED" : hasLoaded ? "RUNNING" : "STARTING", problem };
+  }
+
+  report(): ServiceWork {
+    const { hasLoaded, state } = this.#commands;
+    if (!hasLoaded) return {};
+    const queries = Array.from(state.queries.values(), (query) => reportQuery(query, this.#supervisor));
+    return { sql: { groupPrefix: `_vitrine-sql-${this.serviceId}-`, queries } };
   }
 
   async parse(text: StatementText, session: Session): Promise<ParsedStatement> {

@@ -1,0 +1,46 @@
+/** Reads the new records of Kafka Connect's status topic on request, without a group. */
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
+import { fail, fetchFromLeader, startPositions, unreadable } from "@vitrine/kafka-client";
+import { ConnectStatuses } from "./connect-statuses.ts";
+
+const TIMEOUT_MS = 2_000;
+const TERMS = { waitMs: 0, bytes: 1 << 20, recordsMax: 5_000, isolation: "uncommitted" } as const;
+const UTF8 = new TextDecoder();
+
+export class ConnectStatusReader {
+  readonly #offsets = new Map<number, number>();
+  #topicId: TopicInfo["topicId"] | null = null;
+  #statuses = new ConnectStatuses();
+
+  /** Resolves at the end offsets that the topic had at the call. Calls must not overlap. */
+  async read(engine: Engine, topic: TopicInfo, closing: AbortSignal): Promise<ConnectStatuses> {
+    const partitions = topic.partitions.map(({ partition }) => partition);
+    const query = { topic, partitions, isolation: TERMS.isolation };
+    const offsetsAt = (from: "earliest" | "latest") =>
+      startPositions(engine, { ...query, start: { from }, deadline: performance.now() + TIMEOUT_MS });
+    if (topic.topicId !== this.#topicId) {
+      this.#statuses = new ConnectStatuses();
+      this.#offsets.clear();
+      for (const [partition, { offset }] of await offsetsAt("earliest")) this.#offsets.set(partition, offset);
+      this.#topicId = topic.topicId;
+    }
+    const ends = await offsetsAt("latest");
+    for (const { partition, leader } of topic.partitions) {
+      let offset = this.#offsets.get(partition) ?? 0;
+      while (offset < ends.get(partition)!.offset && !closing.aborted) {
+        const positions = new Map([[partition, { offset, epoch: -1 }]]);
+        const outcome = await fetchFromLeader(engine, { ...TERMS, leader: leader ?? -1, topic, positions });
+        const chunk = outcome.ok ? outcome.chunks[0] : undefined;
+        const error = outcome.ok ? (chunk?.error ?? "LEADER_NOT_AVAILABLE") : outcome.reason;
+        if (error === "OFFSET_OUT_OF_RANGE") this.#topicId = null;
+        if (chunk === undefined || error !== "NONE") fail(unreadable(engine, topic.name, partition, error));
+        for (const { key, value } of chunk.records)
+          if (key !== null) this.#statuses.apply(UTF8.decode(key), value && UTF8.decode(value));
+        if (chunk.next.offset <= offset) break;
+        offset = chunk.next.offset;
+        this.#offsets.set(partition, offset);
+      }
+    }
+    return this.#statuses;
+  }
+}

@@ -1,0 +1,79 @@
+/** Decides when the pipeline is polled (PL1). */
+import type { PipelineSnapshot } from "@vitrine/api";
+import type { Engine } from "@vitrine/kafka-client/engine";
+import { waitAtMost } from "@vitrine/operations";
+import { PipelineReader, type ReaderOptions } from "./pipeline-reader.ts";
+import { EMPTY_PIPELINE, type PipelineSource } from "./pipeline-source.ts";
+import { visiblePipeline } from "./visible-pipeline.ts";
+
+const POLL_INTERVAL_MS = 2_000;
+/** Slower reads continue, and appear in a later snapshot. */
+const BACKGROUND_WAIT_MS = 1_000;
+const REQUEST_WAIT_MS = 3_000;
+
+export class PipelineMonitor implements PipelineSource {
+  readonly #options: ReaderOptions;
+  readonly #reader: PipelineReader | null;
+  readonly #isGateway: boolean;
+  readonly #listeners = new Set<(snapshot: PipelineSnapshot) => void>();
+  #snapshot = EMPTY_PIPELINE;
+  #polledMs = -Infinity;
+  #polling: Promise<void> | null = null;
+  #timer: NodeJS.Timeout | undefined;
+
+  /** `engine` is null if the server has no credentials, so that each caller's own engine must read. */
+  constructor(engine: Engine | null, options: ReaderOptions & { readonly isGateway: boolean }) {
+    this.#options = options;
+    this.#isGateway = options.isGateway;
+    this.#reader = engine && new PipelineReader(engine, options);
+    options.closing.addEventListener("abort", () => clearInterval(this.#timer));
+  }
+
+  snapshot(): PipelineSnapshot {
+    return this.#snapshot;
+  }
+
+  onPoll(listener: (snapshot: PipelineSnapshot) => void): () => void {
+    const reader = this.#reader;
+    this.#listeners.add(listener);
+    if (reader !== null && this.#isGateway)
+      this.#timer ??= setInterval(() => void this.#poll(reader), POLL_INTERVAL_MS).unref();
+    return () => {
+      this.#listeners.delete(listener);
+      if (this.#listeners.size > 0) return;
+      clearInterval(this.#timer);
+      this.#timer = undefined;
+    };
+  }
+
+  async read(engine: Engine): Promise<PipelineSnapshot> {
+    if (this.#reader === null) return visiblePipeline(engine.visibility, await this.#readOnce(engine));
+    const isPolled = this.#timer !== undefined && this.#snapshot.atMs > 0;
+    if (!isPolled && performance.now() - this.#polledMs >= POLL_INTERVAL_MS) await this.#poll(this.#reader);
+    return visiblePipeline(engine.visibility, this.#snapshot);
+  }
+
+  async #readOnce(engine: Engine): Promise<PipelineSnapshot> {
+    const done = new AbortController();
+    const reader = new PipelineReader(engine, { ...this.#options, closing: done.signal });
+    return this.#take(reader).finally(() => done.abort());
+  }
+
+  async #take(reader: PipelineReader): Promise<PipelineSnapshot> {
+    const isBackground = this.#timer !== undefined;
+    await waitAtMost(isBackground ? BACKGROUND_WAIT_MS : REQUEST_WAIT_MS, reader.poll());
+    // Without regular polls, the previous value of a failed read may be of any age.
+    return reader.snapshot(isBackground ? performance.now() : Infinity);
+  }
+
+  #poll(reader: PipelineReader): Promise<void> {
+    return (this.#polling ??= this.#take(reader)
+      .then((snapshot) => {
+        this.#snapshot = snapshot;
+        this.#polledMs = performance.now();
+        for (const listener of this.#listeners) listener(snapshot);
+      })
+      .catch((error: unknown) => this.#options.errors.take("callback", "polling the pipeline's state", error))
+      .finally(() => (this.#polling = null)));
+  }
+}
