@@ -53,6 +53,7 @@ test("a connector is created in the form and paused with a preview, and its dead
   // The resent record is still invalid, so it becomes a dead letter again.
   await expect(page.getByTestId("dead-letter")).toHaveCount(2, SOON);
   await expect(page.getByTestId("dead-letter").first()).toContainText("lines-0@3");
+  await expect(page.getByTestId("connector-failed-record")).toHaveText("lines-0 @ 3", SOON);
 
   await page.getByTestId("connector-pause").click();
   await expect(page.getByTestId("connector-act-states")).toContainText(/Task 0\s*Running\s*Paused/);

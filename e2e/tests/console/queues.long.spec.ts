@@ -107,6 +107,7 @@ test("jobs in every state are shown with their markup as text, and a dead job is
   for (let count = 0; count < 2; count++) await settleNext("release", { delay_ms: HOUR_MS });
   for (let count = 0; count < 3; count++) await receive(cluster, queue);
   await expectCounts(page, { dead: 1, delayed: 2, in_flight: 3, waiting: 4, lost: 5, lag: 9 });
+  await expect(page.getByTestId("queue-dead-notice")).toContainText(MARKUP);
   await expect(page.getByTestId("queue-oldest_age_ms")).toContainText("2 h");
   await expect(page.getByTestId("chart-queue-jobs").getByRole("listitem").first()).toHaveText("waiting4");
   await expect

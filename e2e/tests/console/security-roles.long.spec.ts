@@ -77,13 +77,11 @@ test("the sign-in page explains a rate limit and an unreachable cluster", async 
   await expect(page.getByRole("alert")).toContainText("The cluster is unavailable");
 });
 
-test("a viewer sees every page but Connectors, and each write control shows the permission it requires", async ({
-  ui,
-}) => {
+test("a viewer sees every page, and each write control shows the permission it requires", async ({ ui }) => {
   const { page, cluster } = ui;
   const control = (id: string) => page.getByTestId(id).first();
   await ui.signIn(await cluster.createUser("vera", { role: "viewer" }));
-  expect(await visitAllPages(page)).toEqual(["connectors"]);
+  expect(await visitAllPages(page)).toEqual([]);
   const controls: Record<string, Record<string, string>> = {
     "/topics": { "create-topic": "Requires CREATE on a topic." },
     "/topics/sales?tab=config": {
@@ -147,6 +145,21 @@ test("an operator creates and deletes a topic; an admin also controls brokers an
   await expect(page.getByTestId("create-connector")).toBeEnabled();
   await page.getByTestId("user-menu").click();
   await expect(page.getByTestId("user-menu-role")).toHaveText("Role: admin");
+});
+
+test("an operator sees why a connector failed and opens the record, but not the configuration", async ({ ui }) => {
+  test.slow();
+  const { page, cluster } = ui;
+  const path = "/services/connect/connectors/archive";
+  const config = { "connector.class": "FileStreamSink", topics: "sales", "unused.token": "s3cr3t" };
+  expect((await cluster.fetch(`${path}/config`, json("PUT", config))).status).toBe(201);
+  const operator = await cluster.createUser("olga", { role: "operator" });
+  await ui.signIn(operator, "/connectors?connector=archive");
+  await expect(page.getByTestId("connector-task-0")).toContainText(/Failed.*not valid JSON/, { timeout: 40_000 });
+  expect(await (await operator.fetch("/cluster/connectors")).text()).not.toMatch(/s3cr3t|unused/);
+  await page.getByTestId("connector-failed-record").click();
+  await expect(page.getByTestId("tail-row")).toContainText("first sale");
+  await cluster.fetch(path, { method: "DELETE" });
 });
 
 test("a user with one topic sees only that topic, and the console causes no denials", async ({ ui }) => {

@@ -108,6 +108,10 @@ test("a separate worker serves HTTPS to administrators, and reaches the registry
   await waitFor(async () => (await registry("GET /subjects/users-value/versions")).status === 200, {
     what: "the converter to register its schema",
   });
+  // The gateway's own worker is idle, so this status comes from the status topic.
+  await expect
+    .poll(async () => (await viewer.fetch("/cluster/connectors")).json(), { timeout: 30_000 })
+    .toMatchObject({ connectors: [{ name: "users", type: "source", stale: false, counts: { written: 1 } }] });
 });
 
 test("the registry authenticates callers while the gateway is unresponsive, and limits failed logins", async () => {

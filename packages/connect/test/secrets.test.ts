@@ -1,7 +1,7 @@
 import { UNSECURED } from "@vitrine/http-server";
 import type { FastifyInstance } from "fastify";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { type ConnectWorker, openConnectWorker } from "../src/index.ts";
+import { connectorReports, type ConnectWorker, openConnectWorker } from "../src/index.ts";
 import { createConnectServer, LogLevels } from "../src/rest/index.ts";
 import { SETTINGS, until } from "./harness.ts";
 import { type OneBroker, startBroker } from "./one-broker.ts";
@@ -43,6 +43,12 @@ afterAll(async () => {
   await worker.close();
   await broker.stop();
   vi.unstubAllEnvs();
+});
+
+test("CN64: a report has one masked line of the error, and no configuration", async () => {
+  const failed = { tasks: [{ state: "FAILED", error: "the server rejected [hidden]" }] };
+  await expect.poll(() => connectorReports(worker, new Map()), { timeout: 30_000 }).toMatchObject([failed, failed]);
+  expect(JSON.stringify(connectorReports(worker, new Map()))).not.toMatch(/s3cr3t|a\.test/);
 });
 
 test("CN63: every route but the health check is for administrators", () => {

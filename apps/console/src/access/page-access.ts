@@ -1,4 +1,4 @@
-import { ADMINISTRATOR, DESCRIBE_CLUSTER, onGroup, onSubject, onTopic, type Requirement } from "./permission.ts";
+import { DESCRIBE_CLUSTER, onGroup, onSubject, onTopic, type Requirement } from "./permission.ts";
 
 export interface PageAccess {
   readonly requires: Requirement;
@@ -7,7 +7,7 @@ export interface PageAccess {
 }
 
 const clusterPages: ReadonlyMap<string, PageAccess> = new Map([
-  ["connectors", { requires: ADMINISTRATOR, what: "connectors" }],
+  ["connectors", { requires: DESCRIBE_CLUSTER, what: "connectors" }],
   ["clients", { requires: DESCRIBE_CLUSTER, what: "client connections" }],
   ["quorum", { requires: DESCRIBE_CLUSTER, what: "the controller quorum" }],
   ["reassignments", { requires: DESCRIBE_CLUSTER, what: "reassignments" }],

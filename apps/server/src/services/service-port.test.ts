@@ -173,3 +173,20 @@ test("a port in use is returned as an error", async () => {
   });
   expect(await other.listen(Number(new URL(url).port), "127.0.0.1")).toEqual({ error: "EADDRINUSE" });
 });
+
+test("a report starts no process, and a crash is reported only if the service has work", async () => {
+  const { port, url } = await openPort();
+  const untilState = (state: string) => expect.poll(() => port.report(), { timeout: 30_000 }).toMatchObject({ state });
+  expect(await port.report()).toEqual({ state: "idle", reason: null });
+  expect(port.pid).toBeNull();
+  await call(url);
+  await untilState("running");
+  process.kill(port.pid!, "SIGKILL");
+  await untilState("idle");
+  await port.startProcess();
+  await untilState("running");
+  process.kill(port.pid!, "SIGKILL");
+  await untilState("stopped");
+  await port.stopProcess();
+  expect(await port.report()).toEqual({ state: "idle", reason: null });
+});

@@ -1,3 +1,4 @@
+import type { RecordLocation } from "@vitrine/api";
 import { curl } from "../../rest/curl.ts";
 import { http } from "../../rest/http.ts";
 
@@ -20,6 +21,7 @@ export interface TaskProgress {
   readonly retries?: number;
   readonly lag?: number | null;
   readonly last_error?: string | null;
+  readonly last_failed_record?: RecordLocation;
 }
 
 export interface ExpandedConnector {

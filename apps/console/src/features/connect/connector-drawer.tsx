@@ -3,6 +3,7 @@ import { useState } from "react";
 import { formatInteger, plural } from "../../format/numbers.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { GroupLink } from "../../shell/links.tsx";
+import { RecordLink } from "../../shell/record-link.tsx";
 import { Button } from "../../ui/button.tsx";
 import { Drawer } from "../../ui/dialog.tsx";
 import { Tag } from "../../ui/status.tsx";
@@ -127,6 +128,12 @@ function Tasks({ row: { name, type, connector } }: { row: ConnectorRow }) {
               </div>
               {typeof error === "string" && (
                 <p className={task.state === "FAILED" ? "break-words text-bad" : "break-words text-ink-2"}>{error}</p>
+              )}
+              {progress?.last_failed_record && (
+                <p className="text-ink-2">
+                  Last failed record:{" "}
+                  <RecordLink record={progress.last_failed_record} testId="connector-failed-record" />
+                </p>
               )}
             </li>
           );

@@ -21,6 +21,10 @@ export interface ConnectorRow {
 /** Most severe first. */
 const order: readonly UnitState[] = ["FAILED", "RESTARTING", "UNASSIGNED", "PAUSED", "STOPPED", "RUNNING"];
 
+export function worstState(connector: { state: UnitState }, tasks: readonly { state: UnitState }[]): UnitState {
+  return order.find((state) => [connector, ...tasks].some((unit) => unit.state === state)) ?? connector.state;
+}
+
 export interface Sample {
   readonly atMs: number;
   readonly written: ReadonlyMap<string, number>;
@@ -43,7 +47,7 @@ export function connectorRow(
     name,
     className: info.config["connector.class"] ?? "",
     type: status.type,
-    state: order.find((state) => units.some((unit) => unit.state === state)) ?? status.connector.state,
+    state: worstState(status.connector, status.tasks),
     tasks: status.tasks.length,
     running: status.tasks.filter(({ state }) => state === "RUNNING").length,
     written,

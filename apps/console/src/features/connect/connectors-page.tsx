@@ -1,5 +1,7 @@
 import { Plug, Plus } from "lucide-react";
 import { useState } from "react";
+import { ADMINISTRATOR } from "../../access/permission.ts";
+import { useDenial } from "../../access/use-access.ts";
 import { useReadOnlyReason } from "../../clusters/read-only.tsx";
 import { formatInteger, formatRate, plural, unknown } from "../../format/numbers.ts";
 import { explain } from "../../rest/problem-error.ts";
@@ -7,6 +9,7 @@ import { Page } from "../../shell/page.tsx";
 import { Button } from "../../ui/button.tsx";
 import { type Column } from "../../ui/table/data-table.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
+import { Notice } from "../../ui/notice.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { MapTable } from "../../ui/table/map-table.tsx";
 import { useViewState } from "../../url/use-search.ts";
@@ -15,10 +18,15 @@ import { ConnectorDrawer } from "./connector-drawer.tsx";
 import { ConnectorForm } from "./connector-form.tsx";
 import type { ConnectorRow } from "./connector-row.ts";
 import { ConnectorState } from "./connector-state.tsx";
+import { ConnectorStatusPage, ObservedConnectors } from "./connector-statuses.tsx";
 import { useConnectors } from "./use-connectors.ts";
 
 /** The Connectors page. */
 export function ConnectorsPage() {
+  return useDenial(ADMINISTRATOR) === null ? <ManagedConnectors /> : <ConnectorStatusPage />;
+}
+
+function ManagedConnectors() {
   const [search, change] = useViewState();
   const connectors = useConnectors();
   const rows = connectors.data;
@@ -42,6 +50,10 @@ export function ConnectorsPage() {
         </Button>
       }
     >
+      {rows === undefined && connectors.errorUpdateCount > 0 && <ObservedConnectors />}
+      {rows !== undefined && rows.size > 0 && connectors.isError && (
+        <Notice tone="bad">{explain(connectors.error).text} The list below is out of date.</Notice>
+      )}
       <Panel flush>
         {rows === undefined || rows.size === 0 ? (
           <EmptyState

@@ -2,6 +2,7 @@ import type { QueueDetail } from "@vitrine/api";
 import { formatInteger, plural } from "../../format/numbers.ts";
 import { Notice } from "../../ui/notice.tsx";
 import { Stat, Panel } from "../../ui/panel.tsx";
+import { DeadJobNotice } from "./dead-job-notice.tsx";
 import { type CountName, JOB_COUNTS, JobCount } from "./job-counts.tsx";
 import { NUMBER_SETTINGS, settingText } from "./settings-form.ts";
 
@@ -17,6 +18,7 @@ export function QueueSummaryPanel({ detail }: { detail: QueueDetail }) {
           {detail.dead_letter_error}.
         </Notice>
       )}
+      <DeadJobNotice detail={detail} />
       {settings.paused && (
         <Notice tone="warn" testId="queue-paused">
           Delivery is paused. Jobs can still be added, and jobs in flight can still be acknowledged.

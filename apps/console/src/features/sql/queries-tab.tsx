@@ -9,6 +9,7 @@ import { curl } from "../../rest/curl.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { GroupLink } from "../../shell/links.tsx";
+import { RecordLink } from "../../shell/record-link.tsx";
 import { Button } from "../../ui/button.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { Notice } from "../../ui/notice.tsx";
@@ -164,7 +165,7 @@ function QueryDetail({ query, sinkTopic }: { query: SqlQuery; sinkTopic: string 
           {query.error !== null && <Notice tone="bad">{query.error}</Notice>}
           {query.notices.map(({ reason, message }) => (
             <p key={reason} className="rounded-md bg-warn-soft px-3 py-2 wrap-anywhere first-letter:uppercase">
-              {message}
+              {message} <LastSkipped metrics={query.metrics} reason={reason} />
             </p>
           ))}
           <div className="rounded-md border border-line bg-ground px-3 py-2">
@@ -205,6 +206,17 @@ function QueryDetail({ query, sinkTopic }: { query: SqlQuery; sinkTopic: string 
           onClose={() => setIsTerminating(false)}
         />
       )}
+    </>
+  );
+}
+
+function LastSkipped({ metrics, reason }: { metrics: QueryMetrics | null; reason: string }) {
+  const record = metrics?.operators.flatMap(({ dropped }) => dropped).find((drop) => drop.reason === reason)?.last;
+  // Records of repartition topics are deleted soon after they are processed.
+  if (!record || metrics?.repartitionTopics.includes(record.topic)) return null;
+  return (
+    <>
+      Last skipped record: <RecordLink record={record} testId="sql-skipped-record" />
     </>
   );
 }

@@ -1,0 +1,14 @@
+import { Link } from "@tanstack/react-router";
+import type { RecordLocation } from "@vitrine/api";
+import { recordLabel } from "../features/queues/job-record.tsx";
+import { useClusterId } from "./cluster-id.ts";
+import { recordRoute } from "./links.tsx";
+
+/** Opens a record on its topic's page. */
+export function RecordLink({ record, testId }: { record: RecordLocation; testId: string }) {
+  return (
+    <Link {...recordRoute(useClusterId(), record)} className="link underline wrap-anywhere" data-testid={testId}>
+      {recordLabel(record)}
+    </Link>
+  );
+}
