@@ -132,7 +132,7 @@ export interface Counts {
   readonly skipped?: number;
   readonly retries?: number;
   readonly lastError?: string;
-  readonly lastFailedRecord?: Pick<RawRecord, "topic" | "partition" | "offset">;
+  readonly lastFailedRecord?: TopicOffset;
 }
 
 /** Calls from the thread to the worker. */
