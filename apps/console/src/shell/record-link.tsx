@@ -1,8 +1,7 @@
 import { Link } from "@tanstack/react-router";
 import type { RecordLocation } from "@vitrine/api";
-import { recordLabel } from "../features/queues/job-record.tsx";
+import { recordLabel, recordRoute } from "../features/queues/job-record.tsx";
 import { useClusterId } from "./cluster-id.ts";
-import { recordRoute } from "./links.tsx";
 
 /** Opens a record on its topic's page. */
 export function RecordLink({ record, testId }: { record: RecordLocation; testId: string }) {
