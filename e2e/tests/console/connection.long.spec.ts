@@ -32,6 +32,7 @@ test("a lost connection shows a banner within 2 s, and the reconnect delivers mi
   expect(await page.getByTestId("connection-banner").isVisible()).toBe(true);
   await expect(page.getByTestId("connection-banner")).toContainText(/The data shown is \d+ s old/);
   await expect(page.getByTestId("data-age")).not.toHaveAttribute("data-state", "live");
+  await expect(page.getByTestId("problem-status")).toHaveAttribute("data-level", "unknown");
   for (let i = 0; i < 5; i++) await produce(cluster, "cut", `during-${i}`);
 
   isBlocked = false;

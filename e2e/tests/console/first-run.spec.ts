@@ -10,6 +10,9 @@ test("first run: forms create a topic and a record, the URL restores the view, a
   const { page, cluster } = ui;
   await ui.open();
   await expect(page.getByTestId("verdict")).toHaveAttribute("data-level", "ok");
+  await expect(page.getByTestId("bootstrap-servers")).toHaveText(cluster.bootstrapServers);
+  await page.setViewportSize({ width: 1280, height: 800 });
+  await expect(page.getByTestId("nav-settings")).toBeInViewport({ ratio: 1 });
   await page.getByTestId("nav-topics").click();
   await page.getByTestId("create-topic").first().click();
   await page.getByTestId("create-topic-name").fill("first-run");

@@ -31,7 +31,7 @@ test("killing the leader under acks=all load is shown, loses nothing acknowledge
   const shown = await dialog
     .locator("[data-row]")
     .evaluateAll((rows) => rows.map((row) => row.getAttribute("data-testid")));
-  expect(shown.length).toBeGreaterThan(0);
+  expect(shown[0], "internal partitions come last").toMatch(/^preflight-[^_]/);
   expect(led.map((partition) => `preflight-${partition}`)).toEqual(expect.arrayContaining(shown));
   await expect(dialog.getByTestId("preflight-leaderless")).toHaveText(/^0/);
   await expect(dialog.getByTestId("preflight-quorum")).toContainText("2 of 3");
@@ -48,6 +48,9 @@ test("killing the leader under acks=all load is shown, loses nothing acknowledge
   await waitFor(() => load.acknowledgedSince(killedAtMs, 0) > 20, { what: "writes of partition 0 to resume" });
   await page.getByTestId("nav-overview").click();
   await expect(page.getByTestId("verdict-text")).toContainText(`because broker ${victim} has been down`);
+  await expect(page.getByTestId("problem")).toHaveAttribute("data-resource", `broker:${victim}`);
+  await expect(page.getByTestId("problem").getByTestId("symptom").first()).toBeVisible();
+  await expect(page.getByTestId("nav-brokers-problems")).toHaveText("1");
 
   await page.getByTestId("nav-events").click();
   const events = page.getByTestId("event-row");

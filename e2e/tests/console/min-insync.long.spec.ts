@@ -1,4 +1,4 @@
-import { expect, test, untilIsr } from "../../fixtures/browser/browser-cluster.ts";
+import { expect, navigate, test, untilIsr } from "../../fixtures/browser/browser-cluster.ts";
 import { createTopic, describeTopic, produce } from "../../fixtures/cluster/topics.ts";
 
 test("with min.insync.replicas=3 and a broker down, the page explains rejected writes and the stalled high watermark", async ({
@@ -66,7 +66,7 @@ test("killing two of three brokers shows a warning and then the quorum loss, and
   await expect(page.getByTestId("verdict")).toHaveAttribute("data-level", "critical");
   await expect(page.getByTestId("verdict-text")).toContainText("No controller quorum because");
   for (const id of [2, 3]) await expect(page.getByTestId("verdict-text")).toContainText(`broker ${id} has been down`);
-  await page.getByTestId("nav-quorum").click();
+  await navigate(page, "quorum");
   await expect(page.getByTestId("quorum-state")).toHaveText("no quorum");
   // Committed records remain readable in the partition whose leader is alive.
   const read = await cluster.json<{ records: unknown[] }>("/topics/quorumless/partitions/0/records");

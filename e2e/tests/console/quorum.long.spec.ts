@@ -1,5 +1,5 @@
 import type { HistoryReply } from "@vitrine/api";
-import { expect, numberIn, test, untilIsr } from "../../fixtures/browser/browser-cluster.ts";
+import { expect, navigate, numberIn, test, untilIsr } from "../../fixtures/browser/browser-cluster.ts";
 import { waitFor } from "../../fixtures/cluster/cluster.ts";
 import { createTopic } from "../../fixtures/cluster/topics.ts";
 import { findAnomalies, readAll, WriteLoad } from "../../fixtures/workloads/write-load.ts";
@@ -67,7 +67,7 @@ test("writes continue through a controller failover and a quorum loss, which the
   await waitFor(() => Date.now() - lostAtMs > 1_500, { what: "the loss to outlast an ordinary election" });
   for (const id of [first, next.controller])
     expect((await cluster.control(`/controllers/${id}/restart`)).status).toBe(200);
-  await page.getByTestId("nav-quorum").click();
+  await navigate(page, "quorum");
   await expect(page.getByTestId("quorum-state")).toHaveText("available");
   const report = await load.stop();
   expect(report.failed).toEqual([]);

@@ -1,4 +1,5 @@
 import { expect, type Page } from "@playwright/test";
+import { navigate } from "../../fixtures/browser/browser-cluster.ts";
 import { axeViolations } from "../../fixtures/browser/axe.ts";
 import { test } from "../../fixtures/browser/secure-console.ts";
 import { createTopic, json } from "../../fixtures/cluster/topics.ts";
@@ -87,7 +88,7 @@ test("a denial suggests the ACL that allows it, and the access check names that 
   await page.goto(link);
   await expect(page.getByTestId("check-result")).toHaveAttribute("data-allowed", "true");
   await expect(page.getByTestId("check-acl")).toHaveText("ALLOW User:billing READ on topic orders");
-  await page.getByTestId("nav-actions").click();
+  await navigate(page, "actions");
   await expect(page.getByTestId("action-row").first()).toContainText("ACLs createdALLOW User:billing READ");
 });
 

@@ -1,4 +1,5 @@
 import { expect, type Page, type Route } from "@playwright/test";
+import { navigate } from "../../fixtures/browser/browser-cluster.ts";
 import { expectDenied, test } from "../../fixtures/browser/secure-console.ts";
 import { createTopic, json, produce } from "../../fixtures/cluster/topics.ts";
 
@@ -30,7 +31,7 @@ const read = (topic: string) => ({ resource_type: "TOPIC", resource_name: topic,
 async function visitAllPages(page: Page): Promise<string[]> {
   const closed: string[] = [];
   for (const [name, title] of PAGES) {
-    await page.getByTestId(`nav-${name}`).click();
+    await navigate(page, name);
     await expect(page.getByTestId("page-title")).toContainText(title);
     await expect(page.locator("main")).not.toContainText(/Loading|Waiting for|not responding|Cannot |payroll-secret/);
     if (await page.getByTestId("not-permitted").isVisible()) closed.push(name);

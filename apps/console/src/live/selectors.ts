@@ -3,6 +3,7 @@ import type {
   ClusterInfo,
   GroupViewInfo,
   PartitionViewInfo,
+  ProblemList,
   TopicViewInfo,
   Row,
   TransactionsViewInfo,
@@ -62,6 +63,11 @@ export function useRows(view: string): readonly Row[] {
 /** `info` of the cluster view; null before the first frame. */
 export function useClusterInfo(): ClusterInfo | null {
   return useInfo("cluster", isClusterInfo);
+}
+
+/** The server's problem list; null before the first frame and in historical views. */
+export function useProblemList(): ProblemList | null {
+  return useInfo("problems", (info): info is ProblemList => isObject(info) && "problems" in info);
 }
 
 /** `info` of a group's view: its summary, members and lag history; null before the first frame. */

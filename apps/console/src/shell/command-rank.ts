@@ -7,6 +7,8 @@ export interface Command {
   /** Other terms that find the command, separated by commas. */
   readonly keywords?: string;
   readonly group: string;
+  /** An internal resource is found only by the start of its name. */
+  readonly isInternal?: boolean;
   run(): void;
   /** Without these permissions, the command is listed but disabled. */
   readonly requires?: Requirement | undefined;
@@ -16,7 +18,7 @@ export interface Command {
  * The commands that match `query`, best first: the start of the label, the start of a word, the start of a keyword, a
  * substring, then scattered letters. Among equals, shorter labels come first.
  */
-export function rankCommands<C extends Pick<Command, "label" | "keywords">>(
+export function rankCommands<C extends Pick<Command, "label" | "keywords" | "isInternal">>(
   commands: readonly C[],
   query: string,
 ): C[] {
@@ -25,7 +27,7 @@ export function rankCommands<C extends Pick<Command, "label" | "keywords">>(
   const scored: { command: C; score: number }[] = [];
   for (const command of commands) {
     const score = scoreOf(command.label.toLowerCase(), command.keywords ?? "", wanted);
-    if (score !== null) scored.push({ command, score });
+    if (score === 0 || (score !== null && command.isInternal !== true)) scored.push({ command, score });
   }
   scored.sort((a, b) => a.score - b.score || a.command.label.length - b.command.label.length);
   return scored.map(({ command }) => command);

@@ -1,3 +1,4 @@
+import type { RecordLocation } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
 import type { HTMLAttributes } from "react";
 import { useClusterId } from "./cluster-id.ts";
@@ -22,4 +23,13 @@ export function GroupLink({ group, children = group, ...link }: LinkProps & { gr
       {children}
     </Link>
   );
+}
+
+/** The route that opens a record on its topic's page. */
+export function recordRoute(id: string, { topic, partition, offset }: RecordLocation) {
+  return {
+    to: "/c/$id/topics/$topic",
+    params: { id, topic },
+    search: { tab: "messages", from: String(offset), p: String(partition), record: `${partition}:${offset}` },
+  } as const;
 }

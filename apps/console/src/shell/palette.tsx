@@ -1,5 +1,5 @@
 import { nodeColumns } from "@vitrine/api";
-import { type AclOperation, isInternalTopic } from "@vitrine/core";
+import { type AclOperation, isHiddenGroup } from "@vitrine/core";
 import { useNavigate } from "@tanstack/react-router";
 import { CornerDownLeft } from "lucide-react";
 import { Dialog as Radix } from "radix-ui";
@@ -14,7 +14,7 @@ import { ProcessDialog, type ProcessRequest } from "../features/brokers/process-
 import { actionButtons, actionsShown, actionDisabledReason } from "../features/brokers/process-actions.ts";
 import { useQueueCommands } from "../features/queues/use-queue-commands.ts";
 import { topicQuerySearch } from "../features/sql/topic-query.ts";
-import { isServiceTopic } from "../features/topics/service-topics.ts";
+import { isHidden } from "../features/topics/hidden-topics.ts";
 import { connection } from "../live/connection.ts";
 import { useClusterInfo, useRowKeys } from "../live/selectors.ts";
 import { liveStore } from "../live/store.ts";
@@ -29,7 +29,7 @@ import type { Search } from "../url/search.ts";
 import { useClusterId } from "./cluster-id.ts";
 import { rankCommands } from "./command-rank.ts";
 import type { Command } from "./command-rank.ts";
-import { manuals, navSections } from "./nav.tsx";
+import { manuals, navPages } from "./nav-pages.ts";
 
 /** The command palette (Ctrl/Cmd K): finds pages, topics, groups, queues, brokers and commands. */
 export function Palette({ open, onClose }: { open: boolean; onClose: () => void }) {
@@ -177,15 +177,13 @@ function useNavigationCommands(): Command[] {
   const isReadOnly = useReadOnlyReason() !== null;
   const createTopic = useCreateTopicRequirement(null);
   return useMemo(() => {
-    const commands: Command[] = navSections.flatMap(({ items }) =>
-      items.map(({ to, label, keywords, chord }) => ({
-        id: to,
-        label,
-        keywords,
-        group: `g ${chord}`,
-        run: () => void navigate({ to, params: { id } }),
-      })),
-    );
+    const commands: Command[] = navPages.map(({ to, label, keywords, chord }) => ({
+      id: to,
+      label,
+      keywords,
+      group: `g ${chord}`,
+      run: () => void navigate({ to, params: { id } }),
+    }));
     commands.push(
       {
         id: "settings",
@@ -265,10 +263,11 @@ function useNavigationCommands(): Command[] {
       commands.push({
         id: `topic-${topic}`,
         label: topic,
-        group: "topic",
+        group: isHidden(topic) ? "internal topic" : "topic",
+        isInternal: isHidden(topic),
         run: () => void navigate({ to: "/c/$id/topics/$topic", params: { id, topic } }),
       });
-    for (const topic of topics.filter((name) => !isServiceTopic(name, isInternalTopic(name)))) {
+    for (const topic of topics.filter((name) => !isHidden(name))) {
       for (const { action, keywords, search, operation } of topicCommands)
         commands.push({
           id: `${action} ${topic}`,
@@ -289,6 +288,7 @@ function useNavigationCommands(): Command[] {
     }
     for (const topic of topics.filter((name) => name.endsWith("-streams-status"))) {
       const application = topic.replace(/-streams-status$/, "");
+      if (isHiddenGroup(application)) continue;
       commands.push({
         id: `streams-${application}`,
         label: `Show the topology of ${application}`,
@@ -302,7 +302,8 @@ function useNavigationCommands(): Command[] {
       commands.push({
         id: `group-${group}`,
         label: group,
-        group: "group",
+        group: isHiddenGroup(group) ? "internal group" : "group",
+        isInternal: isHiddenGroup(group),
         run: () => void navigate({ to: "/c/$id/groups/$group", params: { id, group } }),
       });
     return isReadOnly ? commands.filter((command) => !writeCommand.test(command.id)) : commands;

@@ -12,7 +12,8 @@ import { ModalContent } from "../ui/modal-content.tsx";
 import { Announcer } from "./announcer.tsx";
 import { useClusterId } from "./cluster-id.ts";
 import { ConnectionBanner } from "./connection-banner.tsx";
-import { Nav, navSections } from "./nav.tsx";
+import { navPages } from "./nav-pages.ts";
+import { Nav, PageTabs } from "./nav.tsx";
 import { Page } from "./page.tsx";
 import { Palette } from "./palette.tsx";
 import { useUrlPointInTime } from "./use-url-point-in-time.ts";
@@ -24,6 +25,7 @@ const HistoryBanner = lazy(() => import("../features/history/history-banner.tsx"
 
 /** Pages that are unavailable in historical views, with the name of their data. */
 const liveOnlyPages: ReadonlyMap<string, string> = new Map([
+  ["flow", "the data flow"],
   ["groups", "consumer groups"],
   ["queues", "queues"],
   ["transactions", "transactions"],
@@ -39,14 +41,15 @@ const liveOnlyPages: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * The frame around every page. It holds the subscriptions that the whole console needs: cluster, topics, groups and
- * events.
+ * The frame around every page. It holds the subscriptions that the whole console needs: cluster, topics, groups,
+ * problems and events.
  */
 export function Shell() {
   const isHistorical = useUrlPointInTime() !== null;
   useLiveView("cluster");
   useLiveView("topics");
   useLiveView("groups");
+  useLiveView("problems");
   useLiveView("events");
   const [paletteOpen, setPaletteOpen] = useState(false);
   const [menuOpen, setMenuOpen] = useState(false);
@@ -81,6 +84,7 @@ export function Shell() {
             </Suspense>
           )}
           <div className="mx-auto w-full max-w-[1680px] px-3 py-4 sm:px-5">
+            <PageTabs />
             <Suspense fallback={null}>
               {isHistorical && liveOnlyName !== undefined ? <NoHistory what={liveOnlyName} /> : <PermittedPage />}
             </Suspense>
@@ -114,7 +118,7 @@ function PermittedPage() {
   const access = pageAccess(section, match?.params ?? {});
   const reason = useDenial(access?.requires);
   if (access === null || reason === null) return <Outlet />;
-  const item = navSections.flatMap(({ items }) => items).find(({ to }) => to === `/c/$id/${section}`);
+  const item = navPages.find(({ to }) => to === `/c/$id/${section}`);
   return (
     <Page title={item?.label ?? "No access"}>
       <NotPermitted what={access.what} reason={reason} />

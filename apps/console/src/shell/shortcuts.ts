@@ -3,16 +3,14 @@ import { useEffect } from "react";
 import { connection } from "../live/connection.ts";
 import { usePreference } from "../prefs/preferences.ts";
 import { useClusterId } from "./cluster-id.ts";
-import { navSections } from "./nav.tsx";
+import { navPages } from "./nav-pages.ts";
 
 /** Listed on the Settings page. */
 export const shortcutList: readonly { keys: string; description: string }[] = [
   { keys: "Ctrl K / \u2318 K", description: "Search and commands" },
   { keys: "Space", description: "Pause or resume live updates" },
   { keys: "/", description: "Focus the page's search field" },
-  ...navSections.flatMap(({ items }) =>
-    items.map(({ label, chord }) => ({ keys: `g ${chord}`, description: `Go to ${label}` })),
-  ),
+  ...navPages.map(({ label, chord }) => ({ keys: `g ${chord}`, description: `Go to ${label}` })),
   { keys: "\u2191 \u2193 Home End", description: "Move between table rows; Enter opens a row" },
   { keys: "Space, Shift \u2191 \u2193, Ctrl A", description: "Select topics or records" },
 ];
@@ -44,7 +42,7 @@ export function useShortcuts({ openPalette }: { openPalette: () => void }): void
       const now = event.timeStamp;
       if (now < chordUntil) {
         chordUntil = 0;
-        const item = navSections.flatMap(({ items }) => items).find(({ chord }) => chord === event.key);
+        const item = navPages.find(({ chord }) => chord === event.key);
         if (item) void navigate({ to: item.to, params: { id } });
         return;
       }

@@ -3,9 +3,10 @@ import { lazy, Suspense, useEffect, useState } from "react";
 import { useUser } from "../access/use-access.ts";
 import { ClusterSwitch } from "../clusters/cluster-switch.tsx";
 import { ReadOnlyBadge } from "../clusters/read-only.tsx";
+import { ProblemStatus } from "../features/problems/problem-badges.tsx";
 import { formatAge } from "../format/time.ts";
 import { connection } from "../live/connection.ts";
-import { usePointInTime } from "../live/point-in-time.ts";
+import { useDataState } from "../live/data-state.ts";
 import { useFreshness } from "../live/selectors.ts";
 import { colourShades } from "../prefs/cluster-colours.ts";
 import { setPreferences, usePreference } from "../prefs/preferences.ts";
@@ -37,6 +38,7 @@ export function TopBar({ onMenu, onPalette }: { onMenu: () => void; onPalette: (
       <ClusterTag />
       <div className="ml-auto flex min-w-0 items-center gap-1 sm:gap-2">
         <TrafficChip />
+        <ProblemStatus />
         <DataAge />
         <PauseButton />
         <button
@@ -94,16 +96,13 @@ function ClusterTag() {
 
 /** Shows "live 0.2 s", "paused" or "stale 12 s", based on the arrival time of the last frame. */
 function DataAge() {
-  const freshness = useFreshness();
+  const state = useDataState();
   const [, setTick] = useState(0);
   useEffect(() => {
     const timer = setInterval(() => setTick((tick) => tick + 1), 500);
     return () => clearInterval(timer);
   }, []);
-  const isHistorical = usePointInTime() !== null;
   const age = connection.ageMs();
-  const link = freshness === "live" && (age === null || age > connection.staleAfterMs) ? "stale" : freshness;
-  const state = isHistorical && link === "live" ? "past" : link;
   const text =
     state === "connecting"
       ? "connecting"

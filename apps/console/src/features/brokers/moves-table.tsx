@@ -3,9 +3,11 @@ import { ArrowRight } from "lucide-react";
 import { useMemo } from "react";
 import { type Column } from "../../ui/table/data-table.tsx";
 import { MapTable } from "../../ui/table/map-table.tsx";
+import { hiddenLast } from "../topics/hidden-topics.ts";
 
 interface Change {
   readonly name: string;
+  readonly topic: string;
   readonly move: LeaderMove | null;
   readonly loss: PartitionLoss | null;
 }
@@ -16,13 +18,13 @@ export function MovesTable({ moves, below }: { moves: readonly LeaderMove[]; bel
     const byName = new Map<string, Change>();
     for (const move of moves) {
       const name = `${move.topic}-${move.partition}`;
-      byName.set(name, { name, move, loss: null });
+      byName.set(name, { name, topic: move.topic, move, loss: null });
     }
     for (const loss of below) {
       const name = `${loss.topic}-${loss.partition}`;
-      byName.set(name, { name, move: byName.get(name)?.move ?? null, loss });
+      byName.set(name, { name, topic: loss.topic, move: byName.get(name)?.move ?? null, loss });
     }
-    return byName;
+    return new Map(hiddenLast([...byName], ([, { topic }]) => topic));
   }, [moves, below]);
   if (changes.size === 0) return null;
   return (

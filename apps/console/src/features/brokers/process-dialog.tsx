@@ -14,6 +14,7 @@ import { Dialog } from "../../ui/dialog.tsx";
 import { Field } from "../../ui/field.tsx";
 import { Status, toneIcons, toneText } from "../../ui/status.tsx";
 import type { Tone } from "../../ui/status.tsx";
+import { isHidden } from "../topics/hidden-topics.ts";
 import { MovesTable } from "./moves-table.tsx";
 import { actionButtons } from "./process-actions.ts";
 
@@ -142,6 +143,9 @@ const severityBackground: Record<PreflightSeverity, string> = {
 function Preflight({ report }: { report: PreflightReport }) {
   const Icon = toneIcons[severityTone[report.severity]];
   const { quorum } = report;
+  // Some messages list the first partitions, which are often internal. The counts and the table have the same facts.
+  const internal = [...new Set([...report.moves, ...report.below_min_isr].map(({ topic }) => topic))].filter(isHidden);
+  const messages = report.sentences.slice(1).filter((text) => !internal.some((topic) => text.includes(` ${topic}-`)));
   return (
     <div className="flex flex-col gap-4" data-testid="preflight" data-severity={report.severity}>
       <div className={`flex items-start gap-2.5 rounded-md px-3 py-2.5 ${severityBackground[report.severity]}`}>
@@ -150,7 +154,7 @@ function Preflight({ report }: { report: PreflightReport }) {
           <p className="font-semibold" data-testid="preflight-verdict">
             {report.verdict}
           </p>
-          {report.sentences.slice(1).map((text) => (
+          {messages.map((text) => (
             <p key={text} className="mt-1 text-ink-2">
               {text}
             </p>

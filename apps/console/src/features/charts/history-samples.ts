@@ -2,6 +2,7 @@
 import type { HistoryStep, LiveEvent } from "@vitrine/api";
 import { topicOf } from "@vitrine/api";
 import type { ChartMark, Sample } from "../../ui/charts/time-chart.tsx";
+import { isHidden } from "../topics/hidden-topics.ts";
 
 /** The response of the `/metrics` routes of the cluster, topics and groups. */
 export interface MetricHistory<Name extends string> {
@@ -51,5 +52,5 @@ export function marksOf(steps: readonly HistoryStep[], fromMs: number, topic: st
 
 function isRelevant(e: LiveEvent, topic: string | null): boolean {
   if (e.type === "broker" || e.type === "controller") return true;
-  return topic === null ? e.type === "admin" && !e.topic.startsWith("__") : topicOf(e) === topic && e.type !== "isr";
+  return topic === null ? e.type === "admin" && !isHidden(e.topic) : topicOf(e) === topic && e.type !== "isr";
 }

@@ -1,7 +1,8 @@
+import { isHiddenGroup } from "@vitrine/core";
 import { topicOf } from "@vitrine/api";
 import type { LiveEvent, LiveEventType } from "@vitrine/api";
 import type { Tone } from "../../ui/status.tsx";
-import { isServiceTopic } from "../topics/service-topics.ts";
+import { isHidden } from "../topics/hidden-topics.ts";
 
 /** The nodes that an event concerns, for the timeline's rows and the node filter. */
 export function nodesOf(e: LiveEvent): readonly number[] {
@@ -84,21 +85,23 @@ export interface EventFilter {
   readonly node: number | null;
   /** A substring of a topic name, a partition name (`orders-0`, `orders/0`) or a group id. */
   readonly topic: string;
-  /** Includes the events of internal topics. */
+  /** Includes the events of internal topics and groups. */
   readonly internal: boolean;
 }
 
-/** The event's topic or group; null if it has neither. */
+/** The event's topic, group or other resource; null if it has none. */
 export function subjectOf(e: LiveEvent): string | null {
+  if (e.type === "problem") return nodesOf(e).length > 0 ? null : e.resource.name || null;
   return e.type === "group" ? e.group : topicOf(e);
 }
 
 /** Events of internal topics are hidden by default, because one broker failure moves dozens of their partitions. */
 export function isInternal(e: LiveEvent): boolean {
-  // Damage needs attention in any topic.
-  if (e.type === "repair") return false;
+  // Damage and problems need attention in any topic.
+  if (e.type === "repair" || e.type === "problem") return false;
+  if (e.type === "group") return isHiddenGroup(e.group);
   const topic = topicOf(e);
-  return topic !== null && isServiceTopic(topic, topic.startsWith("__"));
+  return topic !== null && isHidden(topic);
 }
 
 export function matchesFilter(e: LiveEvent, filter: EventFilter): boolean {

@@ -1,5 +1,5 @@
 import { describeEvent, parseEventCursor, topicOf } from "@vitrine/api";
-import type { ViewEvent } from "@vitrine/api";
+import type { ProblemEvent, ViewEvent } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
 import { formatDateTime } from "../../format/time.ts";
 import { usePreference } from "../../prefs/preferences.ts";
@@ -8,6 +8,9 @@ import { useClusterId } from "../../shell/cluster-id.ts";
 import { GroupLink, TopicLink } from "../../shell/links.tsx";
 import { CommandLine, CopyButton } from "../../ui/command-line.tsx";
 import { Drawer } from "../../ui/dialog.tsx";
+import { useProblemList } from "../../live/selectors.ts";
+import { ProblemItems } from "../problems/problem-items.tsx";
+import { problemLink } from "../problems/problem-link.ts";
 import { typeLabels } from "./event-attributes.ts";
 
 /** Details of one event, with its cursor and link. */
@@ -82,6 +85,7 @@ export function EventDrawer({ event, onClose }: { event: ViewEvent | undefined; 
           </>
         )}
       </dl>
+      {event.e.type === "problem" && <CurrentProblem event={event.e} />}
       <h3 className="mt-5 mb-1 text-xs font-medium text-ink-3">All fields</h3>
       <pre className="overflow-x-auto rounded-md border border-line bg-ground p-3 text-xs leading-5">
         {JSON.stringify(event.e, null, 2)}
@@ -91,5 +95,17 @@ export function EventDrawer({ event, onClose }: { event: ViewEvent | undefined; 
         <CopyButton text={location.href} label="Copy link" />
       </div>
     </Drawer>
+  );
+}
+
+/** The problem with its evidence while it is listed, and afterwards a link to its resource. */
+function CurrentProblem({ event }: { event: ProblemEvent }) {
+  const { label, route } = problemLink(event, useClusterId());
+  const current = useProblemList()?.problems.find(({ id }) => id === event.id);
+  if (current !== undefined && event.change === "raised") return <ProblemItems problems={[current]} />;
+  return (
+    <Link {...route} className="link mt-3 inline-block text-sm wrap-anywhere" data-testid="problem-link">
+      Open {label}
+    </Link>
   );
 }

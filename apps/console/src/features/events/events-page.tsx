@@ -79,8 +79,8 @@ export function EventsPage() {
         }
       >
         <FilterSearch
-          label="Topic or group contains"
-          placeholder="Topic or group"
+          label="Resource contains"
+          placeholder="Resource"
           value={search["topic"] ?? ""}
           onChange={(text) => change({ topic: text })}
           testId="event-filter-topic"
@@ -102,7 +102,7 @@ export function EventsPage() {
           testId="event-filter-node"
         />
         <FilterSwitch
-          label="Show internal topics"
+          label="Show internal topics and groups"
           value={internal}
           onChange={(shown) => change({ internal: shown ? "1" : undefined })}
           testId="event-internal"
@@ -129,7 +129,7 @@ export function EventsPage() {
             })}
           >
             {events.length === 0
-              ? "Leader elections and changes to ISRs, brokers, controllers and configs appear here."
+              ? "Problems, leader elections and changes to ISRs, brokers, controllers and configs appear here."
               : "Change or clear the filter to see more events."}
           </EmptyState>
         ) : (
@@ -147,7 +147,7 @@ export function EventsPage() {
               rowTestId={() => "event-row"}
               selected={selected}
               onActivate={activate}
-              height="calc(100dvh - 24rem)"
+              height="calc(100dvh - 26.5rem)"
             />
           </div>
         )}
@@ -237,7 +237,7 @@ const columns: readonly Column<EventRow>[] = [
   },
   {
     id: "topic",
-    header: "Topic or group",
+    header: "Resource",
     min: 140,
     priority: 6,
     cell: ({ e, collapsed: many }) => (

@@ -17,6 +17,8 @@ import { GroupStateBadge } from "../groups/group-state.tsx";
 import { hasHiddenTotals } from "../groups/hidden-totals.ts";
 import { NoGroups } from "../groups/no-groups.tsx";
 import { RedriveGroupNote, ShareGroupRedirect } from "../queues/queue-links.tsx";
+import { groupHealth, useGroupProblems } from "../groups/group-health.ts";
+import { ProblemItems } from "../problems/problem-items.tsx";
 import { CoordinatorStat } from "./coordinator-stat.tsx";
 import { DeleteGroupDialog } from "./delete-group-dialog.tsx";
 import { GroupPartitions } from "./group-partitions.tsx";
@@ -42,6 +44,7 @@ export function GroupPage() {
   const ready = useLiveView(view);
   const rows = useRows(view);
   const info = useGroupInfo(group);
+  const problems = useGroupProblems();
   const [dialog, setDialog] = useState<"reset" | "delete" | null>(null);
   const summary = info?.summary ?? null;
   const members = info?.members ?? noMembers;
@@ -100,11 +103,12 @@ export function GroupPage() {
         <>
           <HealthFrame
             label="Health"
-            level={summary.coordinator < 0 ? "warning" : hasHiddenTotals(summary) ? "unknown" : summary.level}
+            level={groupHealth(summary, problems).level}
             text={summary.verdict_text}
             testId="group-verdict"
           >
             {summary.level !== "ok" && <BlockedNote rows={rows} />}
+            <ProblemItems problems={problems.get(group) ?? []} isOnResource />
           </HealthFrame>
           <GroupStats summary={summary} coordinatorPartition={info?.coordinator_partition ?? null} />
         </>

@@ -9,8 +9,9 @@ import { GroupLink } from "../../shell/links.tsx";
 import type { Column } from "../../ui/table/data-table.tsx";
 import { Sparkline } from "../../ui/charts/sparkline.tsx";
 import { Status } from "../../ui/status.tsx";
-import { GroupStateBadge, levelTones } from "./group-state.tsx";
-import { hasHiddenTotals } from "./hidden-totals.ts";
+import { levelTones } from "../problems/health-summary.ts";
+import { GroupStateBadge } from "./group-state.tsx";
+import { groupHealth, useGroupProblems } from "./group-health.ts";
 import { shortHealthText } from "./short-health-text.ts";
 
 export function NameCell({ group }: { group: GroupFields }) {
@@ -32,17 +33,18 @@ function LagSparkline({ group }: { group: string }) {
 }
 
 /** A group's health status, with the full text in a tooltip. */
-function Health({ group }: { group: GroupFields }) {
+export function HealthCell({ group }: { group: GroupFields }) {
+  const { level, text } = groupHealth(group, useGroupProblems());
   return (
     <span
-      title={group.verdict_text}
+      title={text}
       data-testid={`group-${group.id}-verdict`}
-      data-level={group.level}
+      data-level={level}
       data-verdict={group.verdict}
       className="block truncate"
     >
-      <Status tone={group.coordinator < 0 ? "warn" : hasHiddenTotals(group) ? "quiet" : levelTones[group.level]}>
-        <span className="font-normal text-ink">{shortHealthText(group.verdict_text)}</span>
+      <Status tone={levelTones[level]}>
+        <span className="font-normal text-ink">{shortHealthText(text)}</span>
       </Status>
     </span>
   );
@@ -172,7 +174,7 @@ export const groupTableColumns: readonly Column<GroupFields>[] = [
     min: 140,
     preferred: 300,
     grow: 3,
-    cell: (group) => <Health group={group} />,
+    cell: (group) => <HealthCell group={group} />,
   },
 ];
 

@@ -1,4 +1,4 @@
-import type { GroupState, GroupStatus, HealthLevel } from "@vitrine/api";
+import type { GroupState, GroupStatus } from "@vitrine/api";
 import { CircleCheck, CircleDashed, CircleOff, LoaderCircle, RefreshCw } from "lucide-react";
 import type { LucideIcon } from "lucide-react";
 import { Status } from "../../ui/status.tsx";
@@ -57,8 +57,6 @@ export function GroupStateBadge({ state, testId }: { state: GroupState; testId?:
     </span>
   );
 }
-
-export const levelTones: Record<HealthLevel, Tone> = { ok: "good", warning: "warn", critical: "bad" };
 
 /** Short health labels for table cells. */
 export const healthLabels: Record<GroupStatus, string> = {

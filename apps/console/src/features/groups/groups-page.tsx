@@ -7,7 +7,7 @@ import { fieldsHook, useLiveView } from "../../live/selectors.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
 import { DataTable } from "../../ui/table/data-table.tsx";
-import { FilterBar, FilterSearch, FilterSelect } from "../../ui/filter-bar.tsx";
+import { FilterBar, FilterSearch, FilterSelect, FilterSwitch } from "../../ui/filter-bar.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { useViewState } from "../../url/use-search.ts";
 import { QueueLinks } from "../queues/queue-links.tsx";
@@ -25,7 +25,8 @@ export function GroupsPage() {
   const isRestricted = useIsRestricted();
   const text = search["q"] ?? "";
   const state = GROUP_STATES.find((known) => known === search["state"]) ?? null;
-  const { keys: ids, sort, total } = useGroupOrder({ text: useDeferredValue(text), state });
+  const internal = search["internal"] === "1";
+  const { keys: ids, sort, total, hidden } = useGroupOrder({ text: useDeferredValue(text), state, internal });
   return (
     <Page
       title="Consumer groups"
@@ -45,6 +46,12 @@ export function GroupsPage() {
           value={state ?? ""}
           onChange={(wanted) => change({ state: wanted })}
           testId="group-filter-state"
+        />
+        <FilterSwitch
+          label={`Show internal groups${hidden > 0 ? ` (${hidden})` : ""}`}
+          value={internal}
+          onChange={(shown) => change({ internal: shown ? "1" : undefined })}
+          testId="group-internal"
         />
       </FilterBar>
       <Panel flush>

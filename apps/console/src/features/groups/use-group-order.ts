@@ -1,22 +1,23 @@
+import { isHiddenGroup } from "@vitrine/core";
 import { groupColumns } from "@vitrine/api";
-import type { GroupFields, GroupState, Row, HealthLevel } from "@vitrine/api";
+import type { GroupFields, GroupState, Row } from "@vitrine/api";
 import { useMemo } from "react";
 import { useRows } from "../../live/selectors.ts";
 import { type SortableColumn, useSortedRows } from "../../ui/table/use-sorted-rows.ts";
 import type { SortedRows } from "../../ui/table/use-sorted-rows.ts";
 import type { Sorting } from "../../url/search.ts";
+import { type Level, levelRanks } from "../problems/health-summary.ts";
+import { groupHealth, type GroupProblems, useGroupProblems } from "./group-health.ts";
 
 const get = (name: Exclude<keyof GroupFields, "topics">) => (row: Row) => groupColumns.get(row, name);
 
-const levelRanks: Record<HealthLevel, number> = { ok: 0, warning: 1, critical: 2 };
-
 /** Sort key for a group's health: severity, then time lag, then lag in records. */
-export function severityRank(group: Pick<GroupFields, "level" | "lag_s" | "lag">): number {
+export function severityRank(group: Pick<GroupFields, "lag_s" | "lag"> & { readonly level: Level }): number {
   const waited = Math.min(group.lag_s ?? 0, 1e8);
   return levelRanks[group.level] * 1e9 + waited + Math.min(group.lag ?? 0, 1e15) / 1e16;
 }
 
-const columns: readonly SortableColumn<Row>[] = [
+const columnsOf = (problems: GroupProblems): readonly SortableColumn<Row>[] => [
   { id: "id", value: get("id"), text: true },
   { id: "state", value: get("state"), text: true },
   { id: "type", value: get("type"), text: true },
@@ -26,7 +27,13 @@ const columns: readonly SortableColumn<Row>[] = [
   { id: "lag", value: get("lag") },
   { id: "worst_lag", value: get("worst_lag") },
   { id: "lag_s", value: get("lag_s") },
-  { id: "verdict", value: (row) => severityRank(groupColumns.fields(row)) },
+  {
+    id: "verdict",
+    value: (row) => {
+      const group = groupColumns.fields(row);
+      return severityRank({ ...group, level: groupHealth(group, problems).level });
+    },
+  },
 ];
 
 const leastHealthyFirst: Sorting = { id: "verdict", desc: true };
@@ -36,11 +43,16 @@ const idOf = get("id") as (row: Row) => string;
 export function useGroupOrder({
   text,
   state,
+  internal,
 }: {
   readonly text: string;
   readonly state: GroupState | null;
-}): SortedRows & { total: number } {
-  const rows = useRows("groups");
+  readonly internal: boolean;
+}): SortedRows & { total: number; hidden: number } {
+  const problems = useGroupProblems();
+  const columns = useMemo(() => columnsOf(problems), [problems]);
+  const all = useRows("groups");
+  const rows = useMemo(() => (internal ? all : all.filter((row) => !isHiddenGroup(idOf(row)))), [all, internal]);
   const matching = useMemo(() => {
     const wanted = text.trim().toLowerCase();
     return rows.filter(
@@ -51,5 +63,9 @@ export function useGroupOrder({
           groupColumns.get(row, "topics").some((topic) => topic.toLowerCase().includes(wanted))),
     );
   }, [rows, text, state]);
-  return { ...useSortedRows(matching, columns, idOf, leastHealthyFirst), total: rows.length };
+  return {
+    ...useSortedRows(matching, columns, idOf, leastHealthyFirst),
+    total: rows.length,
+    hidden: all.length - rows.length,
+  };
 }

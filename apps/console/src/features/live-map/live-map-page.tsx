@@ -23,7 +23,7 @@ export function LiveMapPage() {
           testId="live-map-search"
         />
         <FilterSwitch
-          label="Show internal topics"
+          label="Show internal topics and groups"
           value={filter.internal}
           onChange={(shown) => change({ internal: shown ? "1" : undefined })}
           testId="live-map-internal"

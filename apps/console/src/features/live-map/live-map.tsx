@@ -52,7 +52,7 @@ export function LiveMap({
   const offline = useOfflineNodes();
   const leads = useLeads(view, keys, brokers);
   const readable = useHighWatermarks(view);
-  const reading = useReadingGroups(topic);
+  const reading = useReadingGroups(topic, filter);
   const columns = useMemo(
     () =>
       mapColumns({

@@ -1,9 +1,10 @@
-import { groupColumns, nodeColumns, partitionColumns, topicColumns } from "@vitrine/api";
+import { isHiddenGroup } from "@vitrine/core";
+import { groupColumns, nodeColumns, partitionColumns } from "@vitrine/api";
 import { useEffect, useLayoutEffect, useMemo, useState } from "react";
 import { useStore } from "zustand";
 import { useRowKeys } from "../../live/selectors.ts";
 import { liveStore } from "../../live/store.ts";
-import { isServiceTopic } from "../topics/service-topics.ts";
+import { isHidden } from "../topics/hidden-topics.ts";
 import { HighWatermarkTracker } from "./high-watermark-tracker.ts";
 
 /** Which partitions the map shows. */
@@ -16,16 +17,10 @@ export interface MapFilter {
 /** Partition keys, sorted by topic and number. If `topic` is set, the keys are partition numbers. */
 export function usePartitionKeys(view: string, topic: string | null, { text, internal }: MapFilter): readonly string[] {
   const keys = useRowKeys(view);
-  // The keys suffice as a dependency, because a topic's internal flag never changes.
   const topics = useRowKeys("topics");
   return useMemo(() => {
     if (topic !== null) return keys.toSorted((a, b) => Number(a) - Number(b));
-    const rows = liveStore.getState().views.get("topics")?.rows;
-    const isInternal = (name: string) => {
-      const row = rows?.get(name)?.row;
-      return row !== undefined && isServiceTopic(name, topicColumns.get(row, "internal"));
-    };
-    const hidden = new Set(internal ? [] : topics.filter(isInternal));
+    const hidden = new Set(internal ? [] : topics.filter(isHidden));
     const wanted = text.trim().toLowerCase();
     return keys
       .map((key) => ({ key, topic: topicOfKey(key), partition: Number(key.slice(key.lastIndexOf("/") + 1)) }))
@@ -60,11 +55,13 @@ export function useBrokerIds(): readonly number[] {
  * The groups that consume `topic` (null: any topic), highest lag first. They are sorted only when the set changes, so
  * that columns do not jump.
  */
-export function useReadingGroups(topic: string | null): readonly string[] {
+export function useReadingGroups(topic: string | null, { internal }: MapFilter): readonly string[] {
   const groups = () =>
     [...(liveStore.getState().views.get("groups")?.rows.values() ?? [])].filter(({ row }) => {
       const topics = groupColumns.get(row, "topics");
-      return topic === null ? topics.length > 0 : topics.includes(topic);
+      return topic === null
+        ? topics.length > 0 && (internal || !isHiddenGroup(groupColumns.get(row, "id")))
+        : topics.includes(topic);
     });
   const ids = useList(() =>
     groups()

@@ -1,10 +1,11 @@
+import { topicColumns } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
 import { lazy, Suspense, useMemo } from "react";
 import { DESCRIBE_CLUSTER } from "../../access/permission.ts";
 import { Permitted } from "../../access/permitted.tsx";
 import { useDenial } from "../../access/use-access.ts";
 import { plural } from "../../format/numbers.ts";
-import { useClusterInfo, useEvents, useLiveView } from "../../live/selectors.ts";
+import { useClusterInfo, useEvents, useLiveView, useRows } from "../../live/selectors.ts";
 import { usePointInTime } from "../../live/point-in-time.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
@@ -12,6 +13,8 @@ import { Notice } from "../../ui/notice.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { isInternal } from "../events/event-attributes.ts";
 import { EventLine } from "../events/event-line.tsx";
+import { isHidden, useUserTopics } from "../topics/hidden-topics.ts";
+import { BootstrapAddress } from "./bootstrap-address.tsx";
 import { FirstTopic } from "./first-topic.tsx";
 import { IndicatorBand } from "./indicator-band.tsx";
 import { HealthPanel } from "./health-panel.tsx";
@@ -25,14 +28,17 @@ export function OverviewPage() {
   const id = useClusterId();
   const info = useClusterInfo();
   const isHistorical = usePointInTime() !== null;
+  const hasTopicList = useLiveView("topics");
+  const topics = useUserTopics();
   return (
     <Page
       title="Overview"
+      actions={isHistorical ? undefined : <BootstrapAddress />}
       meta={
-        info && (
+        info &&
+        hasTopicList && (
           <span>
-            Vitrine <span data-testid="version">{info.version}</span>, {plural(info.counts.topics, "topic")},{" "}
-            {plural(info.counts.partitions, "partition")}
+            Vitrine <span data-testid="version">{info.version}</span>, <TopicCounts />
           </span>
         )
       }
@@ -44,7 +50,7 @@ export function OverviewPage() {
       )}
       <HealthPanel />
       <IndicatorBand />
-      {!isHistorical && info?.counts.topics === 0 && <FirstTopic />}
+      {!isHistorical && hasTopicList && topics.length === 0 && <FirstTopic />}
       <Suspense
         fallback={
           <div className="grid gap-3 md:grid-cols-2">
@@ -71,6 +77,15 @@ export function OverviewPage() {
       </Panel>
     </Page>
   );
+}
+
+function TopicCounts() {
+  const all = useRows("topics");
+  const topics = all.filter((row) => !isHidden(topicColumns.get(row, "name")));
+  const partitions = topics.reduce((sum, row) => sum + topicColumns.get(row, "partitions"), 0);
+  const internal = all.length - topics.length;
+  const counts = `${plural(topics.length, "topic")}, ${plural(partitions, "partition")}`;
+  return internal === 0 ? counts : `${counts}, and ${plural(internal, "internal topic")}`;
 }
 
 const shown = 10;

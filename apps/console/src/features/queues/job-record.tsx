@@ -16,12 +16,3 @@ export function RecordCell({ record }: { record: RecordPosition }) {
     </span>
   );
 }
-
-/** The route that opens a record on its topic's page. */
-export function recordRoute(id: string, { topic, partition, offset }: RecordPosition) {
-  return {
-    to: "/c/$id/topics/$topic",
-    params: { id, topic },
-    search: { tab: "messages", from: String(offset), p: String(partition), record: `${partition}:${offset}` },
-  } as const;
-}

@@ -4,6 +4,7 @@ import { useBrokerIds } from "../../nodes/broker-ids.ts";
 import { InputField, SelectField } from "../../ui/field.tsx";
 import { Options } from "../../ui/options.tsx";
 import { TopicScopeFields } from "../../ui/topic-scope-fields.tsx";
+import { hiddenLast } from "../topics/hidden-topics.ts";
 import { describeThrottle, type Goal, type GoalErrors, type GoalForm } from "./goal.ts";
 
 const goalLabels: readonly (readonly [Goal, string])[] = [
@@ -24,7 +25,7 @@ export function GoalFields({
 }) {
   useLiveView("topics");
   const topicKeys = useRowKeys("topics");
-  const topics = useMemo(() => topicKeys.toSorted(), [topicKeys]);
+  const topics = useMemo(() => hiddenLast(topicKeys.toSorted(), (topic) => topic), [topicKeys]);
   const brokers = useBrokerIds();
   return (
     <div className="grid gap-4 sm:grid-cols-2 xl:grid-cols-4">

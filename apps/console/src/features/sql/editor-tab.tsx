@@ -1,16 +1,14 @@
 import { useQueryClient } from "@tanstack/react-query";
-import { isInternalTopic } from "@vitrine/core";
 import { CircleX, Lightbulb, Play, Square } from "lucide-react";
 import { useCallback, useEffect, useMemo, useRef, useState } from "react";
 import { useStore } from "zustand";
-import { useRowKeys } from "../../live/selectors.ts";
 import { curl } from "../../rest/curl.ts";
 import { Button } from "../../ui/button.tsx";
 import { CopyButton } from "../../ui/command-line.tsx";
 import { Options } from "../../ui/options.tsx";
 import { oneOf, stringifySearch } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
-import { isServiceTopic } from "../topics/service-topics.ts";
+import { useUserTopics } from "../topics/hidden-topics.ts";
 import { CatalogSidebar } from "./catalog-sidebar.tsx";
 import type { ScriptError, SqlCatalog } from "./catalog.ts";
 import { ResultsPanel } from "./results-panel.tsx";
@@ -50,7 +48,7 @@ export function EditorTab({ catalog }: { catalog: SqlCatalog | undefined }) {
     change({ sql: undefined });
   }, [linked, change]);
 
-  const topics = useTopics();
+  const topics = useUserTopics();
   const queries = useQueryClient();
   const columnsOfTopic = (topic: string) =>
     queries.fetchQuery(topicColumnsQuery(topic)).then(
@@ -197,16 +195,5 @@ function ErrorList({ errors, onSelect }: { errors: readonly ScriptError[]; onSel
         </button>
       ))}
     </div>
-  );
-}
-
-function useTopics(): readonly string[] {
-  const all = useRowKeys("topics");
-  return useMemo(
-    () =>
-      all
-        .filter((name) => !isServiceTopic(name, isInternalTopic(name) || name.startsWith("_vitrine-")))
-        .toSorted((a, b) => a.localeCompare(b)),
-    [all],
   );
 }

@@ -1,4 +1,5 @@
-import { useNavigate } from "@tanstack/react-router";
+import { isHiddenGroup } from "@vitrine/core";
+import { Link, useNavigate } from "@tanstack/react-router";
 import type { StreamsList, StreamsSummary } from "@vitrine/api";
 import { Workflow } from "lucide-react";
 import { useMemo } from "react";
@@ -34,7 +35,11 @@ export function StreamsPage() {
   const bootstrapServers = useBootstrapServers();
   const isRestricted = useIsRestricted();
   const { data, error } = useStreams<StreamsList>("/streams");
-  const rows = useMemo(() => new Map(data?.data.map((row) => [row.application_id, row])), [data]);
+  const rows = useMemo(
+    () =>
+      new Map(data?.data.filter((row) => !isHiddenGroup(row.application_id)).map((row) => [row.application_id, row])),
+    [data],
+  );
   const count = `${data?.next ? "The first " : ""}${plural(rows.size, "application")}`;
   return (
     <Page title="Streams" meta={data === undefined ? "Loading applications" : count}>
@@ -74,6 +79,15 @@ export function StreamsPage() {
             />
           )}
         </Panel>
+      )}
+      {data !== undefined && data.data.length > rows.size && (
+        <p className="text-xs text-ink-3">
+          The applications that run SQL queries are shown under{" "}
+          <Link to="/c/$id/sql" params={{ id }} search={{ tab: "queries" }} className="link underline">
+            SQL
+          </Link>
+          .
+        </p>
       )}
     </Page>
   );

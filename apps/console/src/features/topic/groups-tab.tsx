@@ -9,10 +9,8 @@ import { useLiveView, useRow, useRows } from "../../live/selectors.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { DataTable, type Column } from "../../ui/table/data-table.tsx";
 import { Panel } from "../../ui/panel.tsx";
-import { Status } from "../../ui/status.tsx";
-import { NameCell } from "../groups/group-columns.tsx";
-import { GroupStateBadge, levelTones } from "../groups/group-state.tsx";
-import { hasHiddenTotals } from "../groups/hidden-totals.ts";
+import { HealthCell, NameCell } from "../groups/group-columns.tsx";
+import { GroupStateBadge } from "../groups/group-state.tsx";
 import { NoGroups } from "../groups/no-groups.tsx";
 import { PolledContent } from "../../ui/polled-content.tsx";
 import { useQueueList } from "../queues/queue-http.ts";
@@ -99,7 +97,7 @@ function ConsumerGroups({ topic, hasQueues }: { topic: string; hasQueues: boolea
       {shown.length > 0 && more > 0 && (
         <p className="border-t border-line px-4 py-2 text-xs text-ink-3">
           {`and ${plural(more, "more group")}: `}
-          <Link to="/c/$id/groups" params={{ id }} search={{ q: topic }} className="link">
+          <Link to="/c/$id/groups" params={{ id }} search={{ q: topic, internal: "1" }} className="link">
             show all groups of this topic
           </Link>
         </p>
@@ -185,12 +183,6 @@ const columns: readonly Column<TopicGroup>[] = [
     min: 140,
     grow: 2,
     priority: 2,
-    cell: ({ group }) => (
-      <span title={group.verdict_text}>
-        <Status tone={hasHiddenTotals(group) ? "quiet" : levelTones[group.level]}>
-          <span className="font-normal text-ink">{group.verdict_text}</span>
-        </Status>
-      </span>
-    ),
+    cell: ({ group }) => <HealthCell group={group} />,
   },
 ];

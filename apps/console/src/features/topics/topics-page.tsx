@@ -23,6 +23,7 @@ import { useViewState } from "../../url/use-search.ts";
 import { IsrState } from "./isr-state.tsx";
 import { PickedTopics } from "./picked-topics.tsx";
 import { useTopicOrder } from "./use-topic-order.ts";
+import { isHidden } from "./hidden-topics.ts";
 
 const CreateTopicDialog = lazy(async () => {
   const { CreateTopicDialog: dialog } = await import("./create-topic-dialog.tsx");
@@ -38,7 +39,7 @@ export function TopicsPage() {
   const info = useClusterInfo();
   const text = search["q"] ?? "";
   const internal = search["internal"] === "1";
-  const { keys: names, sort, total } = useTopicOrder({ text: useDeferredValue(text), internal });
+  const { keys: names, sort, total, hidden } = useTopicOrder({ text: useDeferredValue(text), internal });
   const [picked, setPicked] = useState<ReadonlySet<string>>(new Set());
   // Actions exclude topics that the filter hides.
   const pickedNames = useMemo(() => names.filter((name) => picked.has(name)), [names, picked]);
@@ -71,7 +72,7 @@ export function TopicsPage() {
       <FilterBar>
         <FilterSearch label="Name contains" value={text} onChange={(q) => change({ q })} testId="topic-search" />
         <FilterSwitch
-          label="Show internal topics"
+          label={`Show internal topics${hidden > 0 ? ` (${hidden})` : ""}`}
           value={internal}
           onChange={(shown) => change({ internal: shown ? "1" : undefined })}
           testId="topic-internal"
@@ -128,7 +129,7 @@ function NameCell({ topic }: { topic: TopicFields }) {
         onClick={(event) => event.stopPropagation()}
       />
       <ChangedMark view="topics" row={topic.name} />
-      {topic.internal && <Lock aria-label="internal" size={12} className="shrink-0 text-ink-3" />}
+      {isHidden(topic.name) && <Lock aria-label="internal" size={12} className="shrink-0 text-ink-3" />}
     </span>
   );
 }

@@ -1,6 +1,6 @@
 import { topicColumns } from "@vitrine/api";
 import type { SortedRows } from "../../ui/table/use-sorted-rows.ts";
-import { isServiceTopic } from "./service-topics.ts";
+import { isHidden } from "./hidden-topics.ts";
 import type { Row, TopicFields } from "@vitrine/api";
 import { useMemo } from "react";
 import { useRows } from "../../live/selectors.ts";
@@ -44,15 +44,16 @@ export interface TopicFilter {
 const nameOf = get("name") as (row: Row) => string;
 
 /** The names of the topics that match the filter, sorted. Recomputed on each view update (1 Hz). */
-export function useTopicOrder({ text, internal }: TopicFilter): SortedRows & { total: number } {
-  const rows = useRows("topics");
+export function useTopicOrder({ text, internal }: TopicFilter): SortedRows & { total: number; hidden: number } {
+  const all = useRows("topics");
+  const rows = useMemo(() => (internal ? all : all.filter((row) => !isHidden(nameOf(row)))), [all, internal]);
   const matching = useMemo(() => {
     const wanted = text.trim().toLowerCase();
-    return rows.filter(
-      (row) =>
-        (internal || !isServiceTopic(topicColumns.get(row, "name"), topicColumns.get(row, "internal"))) &&
-        (wanted === "" || topicColumns.get(row, "name").toLowerCase().includes(wanted)),
-    );
-  }, [rows, text, internal]);
-  return { ...useSortedRows(matching, columns, nameOf, { id: "name", desc: false }), total: rows.length };
+    return rows.filter((row) => wanted === "" || topicColumns.get(row, "name").toLowerCase().includes(wanted));
+  }, [rows, text]);
+  return {
+    ...useSortedRows(matching, columns, nameOf, { id: "name", desc: false }),
+    total: rows.length,
+    hidden: all.length - rows.length,
+  };
 }

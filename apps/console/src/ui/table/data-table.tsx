@@ -58,7 +58,7 @@ const virtualFrom = 50; // virtualization does not pay off for fewer rows
  * screen readers.
  */
 export function DataTable<T>(props: DataTableProps<T>) {
-  const { columns, keys, label, picking, height = "calc(100dvh - 15rem)" } = props;
+  const { columns, keys, label, picking, height = "calc(100dvh - 16rem)" } = props;
   const density = usePreference("density");
   const scrollRef = useRef<HTMLDivElement>(null);
   const width = useWidth(scrollRef, 1200);

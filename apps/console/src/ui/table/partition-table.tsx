@@ -1,5 +1,6 @@
 import type { TopicPartition } from "@vitrine/core";
 import { useMemo } from "react";
+import { hiddenLast } from "../../features/topics/hidden-topics.ts";
 import type { Column, DataTableProps } from "./data-table.tsx";
 import { MapTable } from "./map-table.tsx";
 
@@ -9,9 +10,12 @@ interface PartitionTableProps<T> extends Omit<DataTableProps<T>, "keys" | "useRo
   rowPrefix: string;
 }
 
-/** A framed table of the partitions that an operation affects. */
+/** A framed table of the partitions that an operation affects, those of internal topics last. */
 export function PartitionTable<T extends TopicPartition>({ partitions, rowPrefix, ...table }: PartitionTableProps<T>) {
-  const rows = useMemo(() => new Map(partitions.map((row) => [`${row.topic}/${row.partition}`, row])), [partitions]);
+  const rows = useMemo(
+    () => new Map(hiddenLast(partitions, ({ topic }) => topic).map((row) => [`${row.topic}/${row.partition}`, row])),
+    [partitions],
+  );
   return (
     <div className="overflow-hidden rounded-md border border-line">
       <MapTable {...table} rows={rows} rowTestId={(key) => `${rowPrefix}-${key.replace("/", "-")}`} />

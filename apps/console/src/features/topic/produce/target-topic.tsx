@@ -1,6 +1,6 @@
-import { useLiveView, useRowKeys } from "../../../live/selectors.ts";
 import { classNames } from "../../../ui/class-names.ts";
 import { Options } from "../../../ui/options.tsx";
+import { useUserTopics } from "../../topics/hidden-topics.ts";
 
 const topicsMax = 1_000;
 
@@ -21,8 +21,7 @@ export function TargetTopic({
   className?: string;
   testId: string;
 }) {
-  useLiveView("topics");
-  const topics = useRowKeys("topics");
+  const topics = useUserTopics();
   return (
     <select
       aria-label="Target topic"

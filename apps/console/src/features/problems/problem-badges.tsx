@@ -1,0 +1,55 @@
+/** The problem list in the page frame. Both badges count causes, so that they lead away from symptoms. */
+import { Link } from "@tanstack/react-router";
+import { plural } from "../../format/numbers.ts";
+import { useDataState } from "../../live/data-state.ts";
+import { useClusterInfo, useProblemList } from "../../live/selectors.ts";
+import { useClusterId } from "../../shell/cluster-id.ts";
+import { Status, toneIcons, toneText } from "../../ui/status.tsx";
+import { levelTones, summarizeHealth } from "./health-summary.ts";
+import { problemLink } from "./problem-link.ts";
+
+/** The top bar's link to the problem list. */
+export function ProblemStatus() {
+  const id = useClusterId();
+  const info = useClusterInfo();
+  const list = useProblemList();
+  const state = useDataState();
+  if (info === null || state === "past") return null;
+  const { level, label, text } = summarizeHealth(info.verdict, list, state);
+  const Icon = toneIcons[levelTones[level]];
+  return (
+    <Link
+      to="/c/$id"
+      params={{ id }}
+      activeOptions={{ exact: true }}
+      title={text}
+      data-testid="problem-status"
+      data-level={level}
+      className={`inline-flex h-6 min-w-6 shrink-0 items-center justify-center gap-1 rounded-full border border-line text-xs font-medium hover:bg-hover lg:px-2 ${toneText[levelTones[level]]}`}
+    >
+      <Icon aria-hidden size={14} strokeWidth={2.25} />
+      <span className="max-lg:sr-only">{label}</span>
+    </Link>
+  );
+}
+
+/** The number of problems whose links lead to these routes or below them. */
+export function ProblemCount({ routes, testId }: { routes: readonly string[]; testId: string }) {
+  const id = useClusterId();
+  const problems = (useProblemList()?.problems ?? []).filter((problem) => {
+    const to = String(problemLink(problem, id).route.to);
+    return routes.some((route) => to.startsWith(route));
+  });
+  const [worst] = problems;
+  if (worst === undefined) return null;
+  return (
+    <span className="live-value ml-auto flex" title={worst.title}>
+      <span aria-hidden className="flex">
+        <Status tone={levelTones[worst.severity]} testId={testId} className="text-xs num">
+          {problems.length}
+        </Status>
+      </span>
+      <span className="sr-only">, {plural(problems.length, "problem")}</span>
+    </span>
+  );
+}

@@ -1,0 +1,26 @@
+import type { LinkOptions } from "@tanstack/react-router";
+import type { ProblemSymptom } from "@vitrine/api";
+import { resourceLink } from "../../shell/resource-link.tsx";
+
+/** The page that shows a problem's error, and a label that completes "Open". */
+export function problemLink(
+  { kind, resource }: Pick<ProblemSymptom, "kind" | "resource">,
+  id: string,
+): { readonly label: string; readonly route: LinkOptions } {
+  const { type, name } = resource;
+  if (kind === "no-quorum") return { label: "the quorum", route: { to: "/c/$id/quorum", params: { id } } };
+  if (kind === "jobs-failing")
+    return {
+      label: `the dead jobs of ${name}`,
+      route: { to: "/c/$id/queues/$queue", params: { id, queue: name }, search: { tab: "dead" } },
+    };
+  if (type === "cluster" && ["partitions-offline", "below-min-isr", "under-replicated"].includes(kind))
+    return {
+      label: "the topics",
+      route: { to: "/c/$id/topics", params: { id }, search: { sort: "-isr", internal: "1" } },
+    };
+  const route = resourceLink(id, resource);
+  if (type === "cluster") return { label: "the brokers", route };
+  if (type === "service") return { label: "the service's page", route };
+  return { label: `${type === "streams" ? "application" : type} ${name}`, route };
+}
