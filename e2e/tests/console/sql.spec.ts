@@ -5,12 +5,16 @@ test.use({ clusterArgs: ["--brokers", "1"] });
 
 test("from an empty cluster through demo traffic and a windowed query to a moving chart", async ({ ui }) => {
   const { page } = ui;
-  const sqlRequests: string[] = [];
-  page.on("request", (request) => /\/v1\/sql/.test(request.url()) && sqlRequests.push(request.url()));
+  const serviceRequests: string[] = [];
+  page.on("request", (request) => /\/v1\/(sql|services)/.test(request.url()) && serviceRequests.push(request.url()));
   await ui.open();
   await page.getByTestId("traffic-start").click();
   await expect(page.getByTestId("traffic")).toContainText(/^[1-9]/);
-  expect(sqlRequests, "other pages do not start the SQL service").toEqual([]);
+  await page.keyboard.press("Control+k");
+  await page.getByTestId("palette-input").fill("no such resource");
+  await expect(page.getByRole("listbox")).toHaveText("No results.");
+  await page.keyboard.press("Escape");
+  expect(serviceRequests, "other pages and the palette do not start a service").toEqual([]);
 
   await page.getByTestId("nav-sql").click();
   await page

@@ -86,6 +86,7 @@ describe("record subscriptions", () => {
     const schemas = () =>
       Promise.resolve({
         decodeForEdit: () => Promise.resolve([]),
+        subjects: () => Promise.resolve([]),
         mayDecodeToKey: () => Promise.resolve(false),
         writerFor: () => Promise.reject(new Error("nobody writes")),
         decode: (_topic: string, values: readonly Uint8Array[]) =>

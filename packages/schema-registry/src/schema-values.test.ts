@@ -96,3 +96,11 @@ test("SR27 unknown fields survive an edit, and another spelling of the same valu
     exact: false,
   });
 });
+
+test("deleted subjects are not listed", async () => {
+  const registry = new MemoryRegistry();
+  for (const subject of ["kept", "deleted"])
+    await registry.call("POST", `/subjects/${subject}/versions`, { schema: '"int"' });
+  await registry.call("DELETE", "/subjects/deleted");
+  expect(await new SchemaValues(registry).subjects()).toEqual(["kept"]);
+});

@@ -88,6 +88,17 @@ export class SchemaValues {
     this.#registry = registry;
   }
 
+  /** The subjects with a version that is not deleted. */
+  subjects({ caller }: CallerOption = {}): Promise<string[] | RegistryError> {
+    const access = caller && new SubjectAccess(caller);
+    return this.#registry.read(({ state }) =>
+      [...state.subjects()].filter(
+        (subject) =>
+          (access?.allows("DESCRIBE", subject) ?? true) && state.versions(subject).some(({ isDeleted }) => !isDeleted),
+      ),
+    );
+  }
+
   /** `selector`: `latest` of the topic's own subject, an id, or `SUBJECT:VERSION`. */
   async writerFor(topic: string, selector: string, options: WriterOptions = {}): Promise<ValueWriter | RegistryError> {
     const subject = subjectOf(topic, options.part);

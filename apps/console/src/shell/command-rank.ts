@@ -26,7 +26,7 @@ export function rankCommands<C extends Pick<Command, "label" | "keywords" | "isI
   if (wanted === "") return [...commands];
   const scored: { command: C; score: number }[] = [];
   for (const command of commands) {
-    const score = scoreOf(command.label.toLowerCase(), command.keywords ?? "", wanted);
+    const score = scoreOf(command.label.toLowerCase(), command.keywords?.toLowerCase() ?? "", wanted);
     if (score === 0 || (score !== null && command.isInternal !== true)) scored.push({ command, score });
   }
   scored.sort((a, b) => a.score - b.score || a.command.label.length - b.command.label.length);

@@ -30,8 +30,9 @@ import { useClusterId } from "./cluster-id.ts";
 import { rankCommands } from "./command-rank.ts";
 import type { Command } from "./command-rank.ts";
 import { manuals, navPages } from "./nav-pages.ts";
+import { useResourceCommands } from "./use-resource-commands.ts";
 
-/** The command palette (Ctrl/Cmd K): finds pages, topics, groups, queues, brokers and commands. */
+/** The command palette (Ctrl/Cmd K): finds pages, resources and commands. */
 export function Palette({ open, onClose }: { open: boolean; onClose: () => void }) {
   const [request, setRequest] = useState<ProcessRequest | null>(null);
   return (
@@ -64,7 +65,11 @@ function PaletteBody({ onClose, onAction }: { onClose: () => void; onAction: (re
   const pages = useNavigationCommands();
   const processCommands = useProcessCommands(onAction);
   const queues = useQueueCommands();
-  const commands = useMemo(() => [...pages, ...queues, ...processCommands], [pages, queues, processCommands]);
+  const { commands: resources, note } = useResourceCommands();
+  const commands = useMemo(
+    () => [...pages, ...queues, ...resources, ...processCommands],
+    [pages, queues, resources, processCommands],
+  );
   const found = useMemo(() => rankCommands(commands, query).slice(0, shownMax), [commands, query]);
   const at = Math.min(active, Math.max(0, found.length - 1));
   useEffect(() => {
@@ -100,7 +105,7 @@ function PaletteBody({ onClose, onAction }: { onClose: () => void; onAction: (re
           setActive(0);
         }}
         onKeyDown={onKeyDown}
-        placeholder="Topic, group, queue, broker, page or command"
+        placeholder="Resource name, page or command"
         className="h-12 w-full border-b border-line bg-transparent px-4 text-base text-ink outline-none placeholder:text-ink-3"
       />
       <ul
@@ -133,7 +138,7 @@ function PaletteBody({ onClose, onAction }: { onClose: () => void; onAction: (re
             {index === at && denials[index] === null && <CornerDownLeft aria-hidden size={14} className="text-ink-3" />}
           </li>
         ))}
-        {found.length === 0 && <li className="px-3 py-6 text-center text-sm text-ink-3">No results.</li>}
+        {found.length === 0 && <li className="px-3 py-6 text-center text-sm text-ink-3">No results. {note}</li>}
       </ul>
     </>
   );

@@ -19,7 +19,7 @@ export function resourceLink(id: string, { type, name }: Resource) {
     case "controller":
       return linkOptions({ to: "/c/$id/quorum", params: { id } });
     case "service":
-      if (name === "sql") return linkOptions({ to: "/c/$id/sql", params: { id }, search: { tab: "queries" } });
+      if (name === "ksql") return linkOptions({ to: "/c/$id/sql", params: { id }, search: { tab: "queries" } });
       return linkOptions({ to: name === "connect" ? "/c/$id/connectors" : "/c/$id/schemas", params: { id } });
     case "topic":
       return linkOptions({ to: "/c/$id/topics/$topic", params: { id, topic: name } });

@@ -29,6 +29,7 @@ import { oneRecordRoutes } from "./one-record.ts";
 import { recordRoutes } from "./records.ts";
 import { resetRoutes } from "./reset.ts";
 import { schemaCodecRoutes } from "./schema-codec.ts";
+import { schemaSubjectRoutes } from "./schema-subjects.ts";
 import { searchRoutes } from "./search.ts";
 import { sessionRoutes } from "./session.ts";
 import { streamsRoutes } from "./streams.ts";
@@ -81,6 +82,7 @@ function clusterRoutes(app: FastifyInstance, context: HttpContext, options: Rout
   oneRecordRoutes(app, gate);
   searchRoutes(app, context, gate);
   schemaCodecRoutes(app, context);
+  schemaSubjectRoutes(app);
   traceRoutes(app, options, gate);
   void app.register((groups, _options, done) => {
     explainShareGroups(groups);

@@ -8,6 +8,7 @@ export function authorizedSchemas(schemas: SchemaValues, identity: Identity): Sc
   if (identity === UNSECURED) return schemas;
   return {
     decode: (topic, values, options) => schemas.decode(topic, values, { ...options, caller: identity }),
+    subjects: () => schemas.subjects({ caller: identity }),
     mayDecodeToKey: (topic, text) => schemas.mayDecodeToKey(topic, text),
     decodeForEdit: (topic, values, options) => schemas.decodeForEdit(topic, values, { ...options, caller: identity }),
     async writerFor(topic, selector, options) {

@@ -73,6 +73,8 @@ export interface SchemaValues {
   ): Promise<ValueWriter | { readonly code: number; readonly message: string }>;
   /** One result for each key or value: null if it names no schema. */
   decode(topic: string, values: readonly Uint8Array[], options: DecodeOptions): Promise<readonly (ReadValue | null)[]>;
+  /** The subjects with a version that is not deleted, or why they cannot be read. */
+  subjects(options?: CallerOption): Promise<readonly string[] | { readonly message: string }>;
   /** Whether one of the topic's keys may decode to this text. */
   mayDecodeToKey(topic: string, text: string): Promise<boolean>;
 }

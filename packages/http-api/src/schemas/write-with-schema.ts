@@ -134,14 +134,7 @@ export async function writerOf(
   if ("code" in writer) {
     const status = Number(String(writer.code).slice(0, 3));
     const detail = `${label}: ${writer.message}`;
-    if (status >= 500)
-      rejectRequest({
-        status: 503,
-        slug: "schemas-away",
-        title: "Schema registry unavailable",
-        detail,
-        retriable: true,
-      });
+    if (status >= 500) rejectUnavailable(detail);
     rejectRequest({
       status,
       slug: "no-schema",
@@ -217,5 +210,15 @@ export async function registryOf(schemas: RequestContext["schemas"]): Promise<Sc
     slug: "no-schemas",
     title: "No schema registry",
     detail: "this server has no schema registry",
+  });
+}
+
+export function rejectUnavailable(detail: string): never {
+  return rejectRequest({
+    status: 503,
+    slug: "schemas-away",
+    title: "Schema registry unavailable",
+    detail,
+    retriable: true,
   });
 }
