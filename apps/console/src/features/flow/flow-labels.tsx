@@ -1,0 +1,92 @@
+/** How the kinds and states of nodes are named and shown. */
+import type { FlowEdge, FlowKind, FlowNode } from "@vitrine/api";
+import {
+  Boxes,
+  Globe,
+  ListTodo,
+  type LucideIcon,
+  Plug,
+  Send,
+  SquareTerminal,
+  UsersRound,
+  Workflow,
+} from "lucide-react";
+import { formatInteger, formatRate } from "../../format/numbers.ts";
+import { ResourceLink } from "../../shell/resource-link.tsx";
+import { classNames } from "../../ui/class-names.ts";
+import { type Tone, toneIcons, toneText } from "../../ui/status.tsx";
+
+export const KINDS: Record<FlowKind, { label: string; icon: LucideIcon; tone: Tone }> = {
+  producer: { label: "Producer", icon: Send, tone: "quiet" },
+  connector: { label: "Connector", icon: Plug, tone: "note" },
+  topic: { label: "Topic", icon: Boxes, tone: "accent" },
+  query: { label: "SQL query", icon: SquareTerminal, tone: "note" },
+  streams: { label: "Streams application", icon: Workflow, tone: "note" },
+  group: { label: "Consumer group", icon: UsersRound, tone: "quiet" },
+  queue: { label: "Queue", icon: ListTodo, tone: "quiet" },
+  subscribers: { label: "Subscribers", icon: Globe, tone: "quiet" },
+};
+
+export const STATUSES: Record<FlowNode["status"], { label: string; tone: Tone; severity: number }> = {
+  ok: { label: "No problems", tone: "good", severity: 0 },
+  unknown: { label: "Unknown", tone: "quiet", severity: 1 },
+  warning: { label: "Warning", tone: "warn", severity: 2 },
+  critical: { label: "Critical", tone: "bad", severity: 3 },
+};
+
+export function worstFirst(a: FlowNode, b: FlowNode): number {
+  return STATUSES[b.status].severity - STATUSES[a.status].severity;
+}
+
+export function nameOf({ kind, name }: FlowNode): string {
+  if (kind === "subscribers") return "WebSocket and SSE";
+  return name === "" ? "(no client ID)" : name;
+}
+
+export function problemOf({ status, problems }: FlowNode): string | null {
+  return problems[0]?.title ?? (status === "ok" ? null : "Its state cannot be read");
+}
+
+/** "12.0 records/s, lag 40", without what was not measured. */
+export function edgeText({ kind, rate, lag }: FlowEdge): string {
+  return [
+    kind === "dead_letter" && "dead letters",
+    rate !== null && `${formatRate(rate)} records/s`,
+    lag !== null && `lag ${formatInteger(lag)}`,
+  ]
+    .filter(Boolean)
+    .join(", ");
+}
+
+/** A node's name, between the icons of its kind and of its problem. */
+export function NodeName({ node }: { node: FlowNode }) {
+  const { icon: Icon, label } = KINDS[node.kind];
+  const status = STATUSES[node.status];
+  const StatusIcon = toneIcons[status.tone];
+  return (
+    <span className="flex min-w-0 items-center gap-1" title={problemOf(node) ?? `${label} ${nameOf(node)}`}>
+      <Icon role="img" aria-label={label} size={13} className="shrink-0 text-ink-3" />
+      <span className="truncate">{nameOf(node)}</span>
+      {node.status !== "ok" && (
+        <StatusIcon
+          role="img"
+          aria-label={status.label}
+          size={14}
+          className={classNames("shrink-0", toneText[status.tone])}
+        />
+      )}
+    </span>
+  );
+}
+
+export function NodeLink({ node }: { node: FlowNode }) {
+  return (
+    <ResourceLink
+      resource={{ type: node.kind, name: node.name }}
+      className="link flex h-6 min-w-6 items-center font-medium"
+      data-testid={`flow-link-${node.id}`}
+    >
+      <NodeName node={node} />
+    </ResourceLink>
+  );
+}

@@ -1,0 +1,59 @@
+import type { FlowEdge, FlowNode } from "@vitrine/api";
+import { expect, test } from "vitest";
+import { around, type FlowIndex, indexFlow } from "./flow-index.ts";
+import { layOutFlow, shapeOf } from "./flow-layout.ts";
+import { NODE_HEIGHT_PX, NODE_WIDTH_PX } from "./pipeline-layout.ts";
+
+/** Each path is a list of ids, separated by spaces. */
+function flowOf(paths: readonly string[], rate = 0, status: FlowNode["status"] = "ok"): FlowIndex {
+  const lists = paths.map((path) => path.split(" "));
+  const ids = [...new Set(lists.flat())].toSorted();
+  return indexFlow({
+    nodes: ids.map((id) => ({ id, kind: "topic", name: id, detail: null, status, problems: [] })),
+    edges: lists.flatMap((list) =>
+      list.slice(1).map((to, index): FlowEdge => ({ from: list[index]!, to, kind: "read", rate, lag: rate })),
+    ),
+  });
+}
+
+const layOut = (flow: FlowIndex) => layOutFlow(shapeOf(flow));
+const times = (count: number, path: (n: number) => string) => Array.from({ length: count }, (_, n) => path(n));
+const PIPELINE = ["source orders query large billing", "large emails dead", "orders archive"];
+
+test("DF1: rates, lag and problems move nothing", () => {
+  expect(layOut(flowOf(PIPELINE, 1e6, "critical"))).toEqual(layOut(flowOf(PIPELINE)));
+});
+
+test.each([
+  ["a pipeline and unused topics", [...PIPELINE, "constructor", "__proto__"], 0],
+  ["a cycle", ["a b a", "b c"], 1],
+  ["a large cycle", times(200, (n) => `t${n} t${(n + 1) % 200}`), 1],
+  ["one producer and one group of 1,000 topics", times(1_000, (n) => `producer t${n} group`), 0],
+  ["1,000 pipelines", times(1_000, (n) => `p${n} t${n} g${n}`), 0],
+  ["a chain of 1,000 topics", times(1_000, (n) => `t${n} q${n} t${n + 1}`), 0],
+  ["pipelines of 40 shapes", times(40, (n) => times(n + 1, (step) => `${n}-${step}`).join(" ")), 0],
+])("DF2, DF4: %s", (_name, paths, backEdges) => {
+  const flow = flowOf(paths);
+  const { nodes, edges, widthPx, heightPx } = layOut(flow);
+  expect([nodes.size, edges.length]).toEqual([flow.nodes.size, flow.edges.length]);
+  expect(flow.edges.filter(({ from, to }) => nodes.get(from)!.x >= nodes.get(to)!.x)).toHaveLength(backEdges);
+  const centres = [...nodes.values()];
+  const overlapping = centres.filter((a) =>
+    centres.some((b) => a !== b && Math.abs(a.x - b.x) < NODE_WIDTH_PX && Math.abs(a.y - b.y) < NODE_HEIGHT_PX),
+  );
+  expect(overlapping).toEqual([]);
+  expect(centres.every(({ x, y }) => x + NODE_WIDTH_PX / 2 < widthPx && y + NODE_HEIGHT_PX / 2 < heightPx)).toBe(true);
+  expect(edges.every(({ bounds, label }) => bounds.top >= 0 && bounds.right < widthPx && label !== null)).toBe(true);
+});
+
+test("DF3: a smaller pipeline does not move a larger one", () => {
+  const before = [...layOut(flowOf(PIPELINE)).nodes];
+  expect([...layOut(flowOf(["a b", ...PIPELINE])).nodes].slice(0, before.length)).toEqual(before);
+});
+
+test("DF5: a filter keeps what is upstream and downstream, also through a cycle", () => {
+  const flow = flowOf([...PIPELINE, "dead emails"]);
+  const shown = around(flow, new Set([flow.nodes.get("emails")!]));
+  expect([...shown.nodes.keys()]).toEqual(["dead", "emails", "large", "orders", "query", "source"]);
+  expect(shown.edges).toHaveLength(6);
+});

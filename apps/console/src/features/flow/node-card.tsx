@@ -1,0 +1,95 @@
+import type { FlowNode } from "@vitrine/api";
+import { Fragment, memo } from "react";
+import { ResourceLink } from "../../shell/resource-link.tsx";
+import { classNames } from "../../ui/class-names.ts";
+import { Status, toneText } from "../../ui/status.tsx";
+import { KINDS, nameOf, problemOf, STATUSES } from "./flow-labels.tsx";
+import { NODE_HEIGHT_PX, NODE_WIDTH_PX, type Point } from "./pipeline-layout.ts";
+
+const NAME_LENGTH_MAX = 32;
+const FRAMES = {
+  critical: "border-g-red bg-bad-soft ring-1 ring-g-red",
+  warning: "border-g-orange bg-warn-soft ring-1 ring-g-orange",
+  unknown: "border-dashed border-g-muted bg-raised",
+} as const;
+
+interface NodeCardProps {
+  node: FlowNode;
+  centre: Point;
+  /** It is the focused resource, or matches the search. */
+  isMarked: boolean;
+  isTabStop: boolean;
+  onSelect: (id: string) => void;
+}
+
+/** A node of the graph. Its problem hangs below it, so that its size never changes. */
+export const NodeCard = memo(function NodeCard({ node, centre, isMarked, isTabStop, onSelect }: NodeCardProps) {
+  const { icon: Icon, label, tone } = KINDS[node.kind];
+  const status = STATUSES[node.status];
+  const problem = problemOf(node);
+  const isTopic = node.kind === "topic";
+  const healthyFrame = isTopic ? "border-g-blue/60 bg-accent-soft" : "border-line-strong bg-surface";
+  return (
+    <li
+      data-node={node.id}
+      data-testid={`flow-node-${node.id}`}
+      data-status={node.status}
+      className="absolute"
+      style={{ left: centre.x - NODE_WIDTH_PX / 2, top: centre.y - NODE_HEIGHT_PX / 2, width: NODE_WIDTH_PX }}
+    >
+      <button
+        type="button"
+        aria-haspopup="dialog"
+        tabIndex={isTabStop ? 0 : -1}
+        title={nameOf(node)}
+        onClick={() => onSelect(node.id)}
+        style={{ height: NODE_HEIGHT_PX }}
+        className={classNames(
+          "flex w-full scroll-m-14 flex-col justify-evenly border px-2.5 py-1 text-left shadow-[var(--shadow)] hover:border-accent",
+          isTopic ? "rounded-2xl" : "rounded-md",
+          node.status === "ok" ? healthyFrame : FRAMES[node.status],
+          isMarked && "not-focus-visible:outline-5 not-focus-visible:outline-g-sky/45",
+        )}
+      >
+        <span
+          className={classNames("flex items-center gap-1.5 text-2xs font-medium whitespace-nowrap", toneText[tone])}
+        >
+          <Icon aria-hidden size={13} className="shrink-0" />
+          {label}
+        </span>
+        <span className="line-clamp-2 leading-4 font-semibold wrap-anywhere">
+          {nameParts(nameOf(node)).map((part, index) => (
+            <Fragment key={index}>
+              {part}
+              <wbr />
+            </Fragment>
+          ))}
+        </span>
+        {node.detail !== null && <span className="truncate text-2xs text-ink-2">{node.detail}</span>}
+        {problem !== null && (
+          <Status soft tone={status.tone} className="absolute -top-3.5 right-1.5 h-5 border border-current">
+            {status.label}
+          </Status>
+        )}
+      </button>
+      {problem !== null && (
+        <ResourceLink
+          resource={{ type: node.kind, name: node.name }}
+          tabIndex={isTabStop ? 0 : -1}
+          title={problem}
+          className={classNames(
+            "-mx-3 mt-1 line-clamp-2 min-h-7 rounded bg-raised/90 text-center text-2xs leading-3.5 font-medium wrap-anywhere underline",
+            toneText[status.tone],
+          )}
+        >
+          {problem}
+        </ResourceLink>
+      )}
+    </li>
+  );
+});
+
+/** Splits a name where a line may break. A long name loses its middle, because related names share a prefix. */
+function nameParts(name: string): string[] {
+  return name.length > NAME_LENGTH_MAX ? [`${name.slice(0, 14)}\u2026`, name.slice(-16)] : name.split(/(?<=[._])/);
+}

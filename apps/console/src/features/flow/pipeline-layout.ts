@@ -1,0 +1,128 @@
+/** Two ways to lay out one pipeline from left to right (DF2, DF4). Nodes are numbered from 0. */
+import { Graph, layout } from "@dagrejs/dagre";
+
+export const NODE_WIDTH_PX = 152;
+export const NODE_HEIGHT_PX = 76;
+export const COLUMN_GAP_PX = 72;
+/** Leaves room below each node for its problem. */
+export const ROW_GAP_PX = 48;
+const LABEL = { width: 40, height: 36, labelpos: "c" } as const;
+const PORT_REACH_PX = 20;
+const GRID_GAP_PX = 176;
+const GRID_TRUNKS = 5;
+
+export type Ends = readonly [from: number, to: number];
+
+export interface Point {
+  readonly x: number;
+  readonly y: number;
+}
+
+export interface PipelineLayout {
+  readonly widthPx: number;
+  readonly heightPx: number;
+  /** The centre of each node. */
+  readonly nodes: readonly Point[];
+  readonly edges: readonly { readonly route: readonly Point[]; readonly label: Point | null }[];
+}
+
+export function dagreLayout(count: number, edges: readonly Ends[]): PipelineLayout {
+  const ranksep = COLUMN_GAP_PX - LABEL.width;
+  const graph = new Graph().setGraph({ rankdir: "LR", nodesep: ROW_GAP_PX, edgesep: 8, ranksep });
+  for (let node = 0; node < count; node++) graph.setNode(`${node}`, { width: NODE_WIDTH_PX, height: NODE_HEIGHT_PX });
+  for (const [from, to] of edges) graph.setEdge(`${from}`, `${to}`, { ...LABEL });
+  layout(graph);
+  const { width, height } = graph.graph() as { width: number; height: number };
+  // Dagre puts the first of equal siblings last.
+  const mirror = ({ x, y }: Point): Point => ({ x, y: height - y });
+  const nodes = Array.from({ length: count }, (_, node) => mirror(graph.node(`${node}`) as Point));
+  return {
+    widthPx: width,
+    heightPx: height,
+    nodes,
+    edges: edges.map(([from, to]) => {
+      const edge = graph.edge(`${from}`, `${to}`) as Point & { readonly points: readonly Point[] };
+      const bends = edge.points.slice(1, -1).map(mirror);
+      const route = [portOf(nodes[from]!, bends[0]!), ...bends, portOf(nodes[to]!, bends.at(-1)!)];
+      return { route, label: mirror(edge) };
+    }),
+  };
+}
+
+/** Where an edge from `toward` meets the side of a node. */
+function portOf({ x, y }: Point, toward: Point): Point {
+  return {
+    x: x + (Math.sign(toward.x - x) * NODE_WIDTH_PX) / 2,
+    y: y + Math.max(-PORT_REACH_PX, Math.min(PORT_REACH_PX, (toward.y - y) / 4)),
+  };
+}
+
+/** Edges are right-angled, so that the hundreds of edges of a busy node merge into one trunk. */
+export function gridLayout(count: number, edges: readonly Ends[]): PipelineLayout {
+  const inputs = Array.from({ length: count }, (): number[] => []);
+  const outputs = Array.from({ length: count }, (): number[] => []);
+  for (const [from, to] of edges) {
+    outputs[from]!.push(to);
+    inputs[to]!.push(from);
+  }
+  const cells: { column: number; row: number; trunk: number }[] = [];
+  const lastInColumn: typeof cells = [];
+  for (const node of flowOrder(inputs, outputs)) {
+    const placed = inputs[node]!.flatMap((input) => cells[input] ?? []);
+    const column = placed.reduce((max, cell) => Math.max(max, cell.column + 1), 0);
+    const above = lastInColumn[column] ?? { row: -1, trunk: -1 };
+    const row = Math.max(above.row + 1, placed[0]?.row ?? 0);
+    cells[node] = lastInColumn[column] = { column, row, trunk: (above.trunk + 1) % GRID_TRUNKS };
+  }
+  const nodes = cells.map(({ column, row }) => ({
+    x: column * (NODE_WIDTH_PX + GRID_GAP_PX) + NODE_WIDTH_PX / 2,
+    y: row * (NODE_HEIGHT_PX + ROW_GAP_PX) + NODE_HEIGHT_PX / 2,
+  }));
+  return {
+    widthPx: lastInColumn.length * (NODE_WIDTH_PX + GRID_GAP_PX) - GRID_GAP_PX / 3,
+    heightPx: nodes.reduce((max, { y }) => Math.max(max, y), 0) + NODE_HEIGHT_PX / 2,
+    nodes,
+    edges: edges.map(([from, to]) => {
+      const start = { x: nodes[from]!.x + NODE_WIDTH_PX / 2, y: nodes[from]!.y };
+      const end = { x: nodes[to]!.x - NODE_WIDTH_PX / 2, y: nodes[to]!.y };
+      const isFanIn = inputs[to]!.length > outputs[from]!.length;
+      const x = start.x + GRID_GAP_PX / 2 + (2 - cells[isFanIn ? to : from]!.trunk) * 7;
+      // An edge that skips columns or goes back runs between two rows.
+      const y = end.y - NODE_HEIGHT_PX / 2 - 6;
+      const bends =
+        end.x - start.x === GRID_GAP_PX
+          ? [{ x, y: end.y }]
+          : [
+              { x, y },
+              { x: end.x - 12, y },
+              { x: end.x - 12, y: end.y },
+            ];
+      // On a shared stretch, a label would not tell which edge it belongs to.
+      const label =
+        inputs[to]!.length === 1
+          ? { x: end.x - 40, y: end.y }
+          : outputs[from]!.length === 1
+            ? { x: start.x + 36, y: start.y }
+            : null;
+      return { route: [start, { x, y: start.y }, ...bends, end], label };
+    }),
+  };
+}
+
+/** A topological order, apart from edges that close cycles: the reverse postorder of a depth-first search. */
+function flowOrder(inputs: readonly number[][], outputs: readonly number[][]): number[] {
+  const all = [...inputs.keys()];
+  const remaining = outputs.map((targets) => [...targets]);
+  const seen = new Set<number>();
+  const finished: number[] = [];
+  for (const root of [...all.filter((node) => inputs[node]!.length === 0).toReversed(), ...all]) {
+    const path = seen.has(root) ? [] : [root];
+    while (path.length > 0) {
+      seen.add(path.at(-1)!);
+      const next = remaining[path.at(-1)!]!.pop();
+      if (next === undefined) finished.push(path.pop()!);
+      else if (!seen.has(next)) path.push(next);
+    }
+  }
+  return finished.toReversed();
+}

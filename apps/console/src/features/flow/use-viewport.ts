@@ -1,0 +1,55 @@
+/** Zooms and pans a canvas inside a scrolling element, and reports which part of it must be drawn. */
+import { type PointerEvent, useLayoutEffect, useRef, useState } from "react";
+import { flushSync } from "react-dom";
+import { useWidth } from "../../ui/use-width.ts";
+import type { Box } from "./flow-layout.ts";
+import type { Point } from "./pipeline-layout.ts";
+
+const SCALE = { min: 0.3, readable: 0.7, max: 1.5 } as const;
+/** The drawn part moves in steps of this size, so that most scroll events render nothing. */
+const TILE_PX = 400;
+
+export function overlaps(a: Box, b: Box): boolean {
+  return a.left <= b.right && b.left <= a.right && a.top <= b.bottom && b.top <= a.bottom;
+}
+
+export function contains(box: Box, { x, y }: Point): boolean {
+  return box.left <= x && x <= box.right && box.top <= y && y <= box.bottom;
+}
+
+export function useViewport(canvasWidthPx: number) {
+  const ref = useRef<HTMLDivElement>(null);
+  const widthPx = useWidth(ref, 1100);
+  const [chosenScale, setChosenScale] = useState<number | null>(null);
+  const [column, setColumn] = useState(0);
+  const [row, setRow] = useState(0);
+  const scale = chosenScale ?? Math.min(1, Math.max(SCALE.readable, (widthPx - 1) / canvasWidthPx));
+  const onScroll = () => {
+    setColumn(Math.floor(ref.current!.scrollLeft / TILE_PX));
+    setRow(Math.floor(ref.current!.scrollTop / TILE_PX));
+  };
+  useLayoutEffect(onScroll, [scale]);
+  const drawn: Box = {
+    left: ((column - 1) * TILE_PX) / scale,
+    top: ((row - 1) * TILE_PX) / scale,
+    right: ((column + 2) * TILE_PX + widthPx) / scale,
+    bottom: ((row + 2) * TILE_PX + innerHeight) / scale,
+  };
+  const zoom = (factor: number) => {
+    const next = Math.min(SCALE.max, Math.max(SCALE.min, scale * factor));
+    const { scrollLeft, scrollTop, clientWidth, clientHeight } = ref.current!;
+    const keepCentre = (startPx: number, sizePx: number) => ((startPx + sizePx / 2) * next) / scale - sizePx / 2;
+    flushSync(() => setChosenScale(next));
+    ref.current!.scrollTo(keepCentre(scrollLeft, clientWidth), keepCentre(scrollTop, clientHeight));
+  };
+  const onPointerDown = ({ target, currentTarget, pointerId, pointerType, button }: PointerEvent<HTMLElement>) => {
+    // The scroll bars belong to the element itself, and touch scrolls natively.
+    const isBackground = target !== currentTarget && (target as Element).closest("a, button") === null;
+    if (isBackground && pointerType === "mouse" && button === 0) currentTarget.setPointerCapture(pointerId);
+  };
+  const onPointerMove = ({ currentTarget, pointerId, movementX, movementY }: PointerEvent<HTMLElement>) => {
+    if (currentTarget.hasPointerCapture(pointerId)) currentTarget.scrollBy(-movementX, -movementY);
+  };
+  const resetZoom = () => setChosenScale(null);
+  return { scale, drawn, zoom, resetZoom, scroller: { ref, onScroll, onPointerDown, onPointerMove } };
+}
