@@ -1,9 +1,10 @@
 /** The console's cost in a browser: main-thread time, frame times, and the delay until a change is visible. */
 import type { Page } from "@playwright/test";
+import { Kafka, logLevel } from "kafkajs";
 import { launchChromium } from "../tools/chromium.ts";
 import { startCluster, type RunningCluster, waitFor } from "../fixtures/cluster/cluster.ts";
 import { firstLoadBytes, PageCost } from "../fixtures/browser/page-cost.ts";
-import { createTopic, produce } from "../fixtures/cluster/topics.ts";
+import { createTopic, json, produce } from "../fixtures/cluster/topics.ts";
 import { writeWideTopic } from "../fixtures/cluster/wide-topic.ts";
 import { addCpu, type CpuSeconds, watchCpu } from "./cpu-seconds.ts";
 import { quantile } from "./percentiles.ts";
@@ -11,6 +12,7 @@ import { type Bench, type BenchRow, rounded } from "./result.ts";
 
 const BUSY = { partitions: 200, recordsPerSecond: 2_000 } as const;
 const WIDE = { partitions: 5_000, recordsPerSecond: 500 } as const;
+const FLOW = { topics: 1_000, topicsPerGroup: 10, writeEveryMs: 2_000 } as const;
 const SETTLE_MS = 3_000;
 const WATCHED_SECONDS = 10;
 const CHANGES = 100;
@@ -29,6 +31,7 @@ const SHAPES: Readonly<Record<string, (stage: Stage) => Promise<readonly BenchRo
   busy: (stage) => watch(stage, BUSY, ["/topics/wide", "/live?q=wide"]),
   wide: (stage) => watch(stage, WIDE, ["/topics/wide", "/topics", "/live?q=wide"]),
   change,
+  "data-flow": dataFlow,
 };
 
 export const consoleCost: Bench = {
@@ -49,7 +52,8 @@ export const consoleCost: Bench = {
       method:
         `Headless Chromium without a GPU. Main-thread CPU time and frame intervals are measured over ${WATCHED_SECONDS} s. ` +
         `Change: from a record's acknowledgement until the page shows the new end offset, ${CHANGES} samples. ` +
-        "Interactive: from navigation until the health status shows. JavaScript is the compressed size.",
+        "Data flow: one producer writes to all topics, and frames are measured while the graph scrolls. " +
+        "Interactive: from navigation until the health status or the graph shows. JavaScript is the compressed size.",
       cpuSeconds: addCpu(cpu),
       rows,
     };
@@ -172,4 +176,59 @@ async function change({ cluster, page, open }: Stage): Promise<readonly BenchRow
     "change p99 ms": rounded(quantile(waits, 0.99)),
   };
   return [{ shape: "one record written", figures }];
+}
+
+async function dataFlow({ cluster, page, open }: Stage): Promise<readonly BenchRow[]> {
+  await using cleanup = new AsyncDisposableStack();
+  const kafka = new Kafka({ brokers: cluster.bootstrapServers.split(","), logLevel: logLevel.NOTHING });
+  const admin = cleanup.adopt(kafka.admin(), (client) => client.disconnect());
+  const producer = cleanup.adopt(kafka.producer(), (client) => client.disconnect());
+  await Promise.all([admin.connect(), producer.connect()]);
+  const topics = Array.from({ length: FLOW.topics }, (_, n) => `topic-${String(n).padStart(4, "0")}`);
+  await admin.createTopics({
+    topics: topics.map((topic) => ({ topic, numPartitions: 1, replicationFactor: 1 })),
+    waitForLeaders: false,
+    timeout: 30_000,
+  });
+  await cluster.untilMetadataApplied();
+  const write = () =>
+    producer.sendBatch({ topicMessages: topics.map((topic) => ({ topic, messages: [{ value: "x" }] })) });
+  await write();
+  const groups = Map.groupBy(topics, (_, n) => `group-${Math.floor(n / FLOW.topicsPerGroup)}`);
+  for (const [group, read] of groups)
+    await cluster.json(
+      `/groups/${group}/offsets`,
+      json("PUT", Object.fromEntries(read.map((topic) => [topic, { 0: 0 }]))),
+    );
+  cleanup.adopt(
+    setInterval(() => void write().catch(() => undefined), FLOW.writeEveryMs),
+    clearInterval,
+  );
+
+  const cost = await open("/flow");
+  const untilCountMs = (text: string) =>
+    page.evaluate<number>(`new Promise((done, fail) => {
+      const count = () => document.querySelector("[data-testid=flow-count]")?.textContent;
+      const check = () => (count()?.startsWith("${text}") ? done(performance.now()) : setTimeout(check, 5));
+      setTimeout(() => fail(new Error("expected ${text}, but the graph has " + count())), 30_000);
+      check();
+    })`);
+  const all = `${(topics.length + groups.size + 1).toLocaleString("en-US")} resources`;
+  await untilCountMs(all);
+  await page.reload({ waitUntil: "commit" });
+  const interactiveMs = await untilCountMs(all);
+  const work = await cost.mainThreadMsPerSecond(WATCHED_SECONDS);
+  const scrolling = await page.evaluate<number>(
+    `setInterval(() => document.querySelector("[data-testid=flow-graph]").scrollBy(0, 30), 16)`,
+  );
+  const frames = await cost.frameMs(WATCHED_SECONDS);
+  const typedMs = await page.evaluate<number>(`clearInterval(${scrolling}), performance.now()`);
+  await page.getByTestId("flow-search").fill(topics.at(-1)!);
+  const figures = {
+    "interactive ms": rounded(interactiveMs),
+    "main thread ms/s": rounded(work),
+    "frame p95 ms": rounded(quantile(frames, 0.95)),
+    "search ms": rounded((await untilCountMs("3 of")) - typedMs),
+  };
+  return [{ shape: `${FLOW.topics.toLocaleString("en-US")} connected topics, ${groups.size} groups: /flow`, figures }];
 }

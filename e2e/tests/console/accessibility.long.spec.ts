@@ -7,6 +7,8 @@ import { createTopic, describeTopic, json, produce } from "../../fixtures/cluste
 const PAGES = [
   "",
   "/live",
+  "/flow",
+  "/flow?as=table",
   "/topics",
   "/topics/seen",
   "/topics/seen?tab=messages",
@@ -84,6 +86,7 @@ for (const [half, pages] of HALVES.entries()) {
       if (path.endsWith("partition=0")) await expect(page.getByTestId("partition-drawer")).toBeVisible();
       if (path.endsWith("seen-by")) await expect(page.getByTestId("group-verdict")).toBeVisible();
       if (path.startsWith("/reassignments")) await expect(page.getByTestId("reassign-plan")).toBeVisible();
+      if (path.startsWith("/flow")) await expect(page.getByTestId(/^flow-(graph|table)$/)).toBeVisible();
       if (path === "/transactions") await expect(page.getByTestId("held-held-0-by")).toHaveText("seen-open");
       if (path === "/topics/seen") await expect(page.getByTestId("topic-compaction")).toBeVisible();
       if (path.endsWith("messages")) await expect(page.getByTestId("tail-row").first()).toBeVisible();

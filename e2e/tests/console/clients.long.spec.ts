@@ -39,6 +39,7 @@ test("an idempotent kafkajs producer is shown with its connection, rate, produce
   await expect(row).toContainText("Produce");
   await row.click();
   await expect(page.getByTestId("client-drawer")).toContainText(`broker ${leader}`);
+  await expect(page.getByTestId("flow-downstream")).toContainText("exactly");
   await page.reload();
   await ui.live();
   await expect(page.getByTestId("client-drawer")).toContainText("till-42");

@@ -53,6 +53,9 @@ test.describe("one console over two clusters", () => {
       await expect(page.getByTestId("produce-send")).toBeDisabled();
       await page.getByTestId("produce-send").hover();
       await expect(page.getByRole("tooltip")).toContainText("--read-only");
+      await page.getByTestId("flow-show").click();
+      await expect(page.getByTestId("flow-node-topic:viewed")).toBeVisible();
+      await expect(page.getByTestId("flow-missing")).toContainText("Producers are not shown");
     } finally {
       await attached.stop();
     }

@@ -21,6 +21,7 @@ test("two instances: drops appear on their operators, and a killed instance's ta
   await expect(count).toContainText("city-counts");
   await expect(page.getByTestId("drop-row")).toHaveText([/Unreadable/, /No join match/, /Null key/, /Late/]);
   await expect(page.getByTestId("topic-node-orders")).toContainText("lag 0");
+  await expect(page.getByTestId("flow-upstream")).toContainText("orders");
 
   const positionOfCount = () => count.locator("..").getAttribute("style");
   const position = await positionOfCount();

@@ -20,6 +20,8 @@ const THEMES = ["light", "dark"] as const;
 const PAGES: readonly (readonly [name: string, path: string])[] = [
   ["overview", ""],
   ["live-map", "/live"],
+  ["flow", "/flow"],
+  ["flow-table", "/flow?as=table"],
   ["topics", "/topics"],
   ["topic", "/topics/orders"],
   ["topic-map", "/topics/orders?tab=map"],

@@ -9,6 +9,7 @@ import { useRow } from "../../live/selectors.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Drawer } from "../../ui/dialog.tsx";
+import { FlowLinks } from "../flow/flow-links.tsx";
 import { softwareText } from "./client-columns.tsx";
 import { ClientMetrics } from "./client-metrics.tsx";
 
@@ -76,7 +77,14 @@ function ClientDetails({ client }: { client: ClientFields }) {
           </div>
         ))}
       </dl>
+      <FlowLinks kind="producer" name={producerName(client)} className="panel mt-4 px-4 py-1.5" />
       <ClientMetrics client={client} />
     </>
   );
+}
+
+/** The name of the client's node in the data flow. */
+function producerName({ client_id: clientId, principal }: ClientFields): string {
+  const user = principal.replace(/^User:/, "");
+  return (clientId || "(no client id)") + (user === "ANONYMOUS" ? "" : ` (${user})`);
 }

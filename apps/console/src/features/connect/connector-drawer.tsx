@@ -8,6 +8,7 @@ import { Button } from "../../ui/button.tsx";
 import { Drawer } from "../../ui/dialog.tsx";
 import { Tag } from "../../ui/status.tsx";
 import { TypedConfirmDialog } from "../../ui/typed-confirm-dialog.tsx";
+import { FlowLinks } from "../flow/flow-links.tsx";
 import { ActionDialog } from "./action-dialog.tsx";
 import { requestConnect, connectCommand, pathOf } from "./connect-http.ts";
 import { type ConnectorAction, type ConnectorRow, firstLine, isSecret } from "./connector-row.ts";
@@ -90,6 +91,7 @@ export function ConnectorDrawer({
           />
         </div>
         <Tasks row={row} />
+        <FlowLinks kind="connector" name={row.name} />
         {deadTopic !== "" && <DeadLetters topic={deadTopic} />}
         <Settings config={config} />
       </div>

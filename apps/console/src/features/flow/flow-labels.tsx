@@ -39,8 +39,7 @@ export function worstFirst(a: FlowNode, b: FlowNode): number {
 }
 
 export function nameOf({ kind, name }: FlowNode): string {
-  if (kind === "subscribers") return "WebSocket and SSE";
-  return name === "" ? "(no client ID)" : name;
+  return kind === "subscribers" ? "WebSocket and SSE" : name;
 }
 
 export function problemOf({ status, problems }: FlowNode): string | null {

@@ -31,6 +31,8 @@ export const FlowLinks = memo(function FlowLinks({ kind, name, className = "pane
   const causes = [...reach(flow, upstream, "upstream")]
     .slice(upstream.length)
     .filter((node) => node !== own && node.status !== "ok");
+  // Most connections do not produce.
+  if (kind === "producer" && own === undefined) return null;
   const empty = isStale ? "unavailable" : graph === undefined ? "\u2026" : "none known";
   return (
     <nav aria-label="Upstream and downstream" data-testid="flow-links" className={classNames("@container", className)}>

@@ -1,5 +1,6 @@
 import type { FlowNode } from "@vitrine/api";
 import { Fragment, memo } from "react";
+import { formatRate } from "../../format/numbers.ts";
 import { ResourceLink } from "../../shell/resource-link.tsx";
 import { classNames } from "../../ui/class-names.ts";
 import { Status, toneText } from "../../ui/status.tsx";
@@ -56,6 +57,9 @@ export const NodeCard = memo(function NodeCard({ node, centre, isMarked, isTabSt
         >
           <Icon aria-hidden size={13} className="shrink-0" />
           {label}
+          {node.rate !== undefined && (
+            <span className="live-value ml-auto font-normal text-ink-2">{formatRate(node.rate)}/s</span>
+          )}
         </span>
         <span className="line-clamp-2 leading-4 font-semibold wrap-anywhere">
           {nameParts(nameOf(node)).map((part, index) => (

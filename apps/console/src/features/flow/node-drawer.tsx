@@ -1,10 +1,14 @@
+import { Link } from "@tanstack/react-router";
 import type { FlowNode } from "@vitrine/api";
 import { Crosshair } from "lucide-react";
 import { formatInteger } from "../../format/numbers.ts";
+import { useProblemList } from "../../live/selectors.ts";
+import { useClusterId } from "../../shell/cluster-id.ts";
 import { ResourceLink } from "../../shell/resource-link.tsx";
 import { Button } from "../../ui/button.tsx";
 import { Drawer } from "../../ui/dialog.tsx";
 import { Status } from "../../ui/status.tsx";
+import { ProblemItems } from "../problems/problem-items.tsx";
 import { type Direction, type FlowIndex, neighbours } from "./flow-index.ts";
 import { edgeText, KINDS, nameOf, NodeLink, STATUSES, worstFirst } from "./flow-labels.tsx";
 
@@ -17,9 +21,13 @@ interface NodeDrawerProps {
   onClose: () => void;
 }
 
-/** A node's problems, and its edges with their exact numbers. */
+/** A node's problems under their causes, and its edges with their exact numbers. */
 export function NodeDrawer({ flow, node, onFocus, onClose }: NodeDrawerProps) {
   const { kind, name, detail } = node;
+  const clusterId = useClusterId();
+  const problems = (useProblemList()?.problems ?? []).filter((cause) =>
+    [cause, ...cause.symptoms].some(({ id }) => node.problems.some((own) => own.id === id)),
+  );
   const status = STATUSES[node.status];
   return (
     <Drawer
@@ -38,11 +46,21 @@ export function NodeDrawer({ flow, node, onFocus, onClose }: NodeDrawerProps) {
               {KINDS[kind].label} page
             </ResourceLink>
           )}
+          {node.client_id !== undefined && (
+            <Link
+              to="/c/$id/clients"
+              params={{ id: clusterId }}
+              search={{ q: node.client_id }}
+              className="link font-medium"
+            >
+              Connections
+            </Link>
+          )}
           <Button icon={<Crosshair aria-hidden size={14} />} onClick={onFocus} data-testid="flow-focus">
             Focus
           </Button>
         </div>
-        {node.problems.length > 0 && <NodeProblems node={node} />}
+        <ProblemItems problems={problems} />
         <Edges flow={flow} id={node.id} direction="upstream" />
         <Edges flow={flow} id={node.id} direction="downstream" />
       </div>

@@ -19,6 +19,7 @@ import { NoGroups } from "../groups/no-groups.tsx";
 import { RedriveGroupNote, ShareGroupRedirect } from "../queues/queue-links.tsx";
 import { groupHealth, useGroupProblems } from "../groups/group-health.ts";
 import { ProblemItems } from "../problems/problem-items.tsx";
+import { FlowLinks } from "../flow/flow-links.tsx";
 import { CoordinatorStat } from "./coordinator-stat.tsx";
 import { DeleteGroupDialog } from "./delete-group-dialog.tsx";
 import { GroupPartitions } from "./group-partitions.tsx";
@@ -111,6 +112,7 @@ export function GroupPage() {
             <ProblemItems problems={problems.get(group) ?? []} isOnResource />
           </HealthFrame>
           <GroupStats summary={summary} coordinatorPartition={info?.coordinator_partition ?? null} />
+          <FlowLinks kind="group" name={group} />
         </>
       )}
       <div className="grid grid-cols-1 items-start gap-4 lg:grid-cols-2">

@@ -11,6 +11,7 @@ import { EmptyState } from "../../ui/empty-state.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { TabBar } from "../../ui/tab-bar.tsx";
 import { useViewState } from "../../url/use-search.ts";
+import { FlowLinks } from "../flow/flow-links.tsx";
 import { DeadJobs } from "./dead-jobs.tsx";
 import { QueuePartitions, ShareConsumers } from "./detail-tables.tsx";
 import { HttpWorkers } from "./http-workers.tsx";
@@ -64,6 +65,7 @@ export function QueuePage() {
           {(detail, atMs) => (
             <>
               <QueueSummaryPanel detail={detail} />
+              <FlowLinks kind="queue" name={queue} />
               <Suspense fallback={<div className="h-[456px] md:h-[222px]" />}>
                 <QueueCharts detail={detail} atMs={atMs} />
               </Suspense>

@@ -6,6 +6,7 @@ import { onTopic } from "../../access/permission.ts";
 import { formatInteger } from "../../format/numbers.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { Button } from "../../ui/button.tsx";
+import { FlowLinks } from "../flow/flow-links.tsx";
 import type { SqlColumn, SqlSource } from "./catalog.ts";
 import { ColumnName } from "./result-table.tsx";
 import { topicColumnsQuery } from "./sql-http.ts";
@@ -39,6 +40,7 @@ export const CatalogSidebar = memo(function CatalogSidebar({ sources, topics, ..
               Describe
             </Button>
           </Columns>
+          <FlowLinks kind="topic" name={source.topic} className="px-1.5" />
         </Entry>
       ));
   const topicEntries = topics.filter(matches).map((topic) => (

@@ -21,6 +21,7 @@ import { TypedConfirmDialog } from "../../ui/typed-confirm-dialog.tsx";
 import { useViewState } from "../../url/use-search.ts";
 import { OperatorDrawer } from "../streams/operator-drawer.tsx";
 import { TopologyGraph } from "../streams/topology-graph.tsx";
+import { FlowLinks } from "../flow/flow-links.tsx";
 import type { QueryMetrics, SqlCatalog, SqlQuery } from "./catalog.ts";
 import { lagOf, topologyOf } from "./query-topology.ts";
 import { CATALOG_KEY, runStatement } from "./sql-http.ts";
@@ -186,6 +187,7 @@ function QueryDetail({ query, sinkTopic }: { query: SqlQuery; sinkTopic: string 
           </div>
         </div>
       </Panel>
+      <FlowLinks kind="query" name={query.id} />
       <Panel title="Topology" aside={query.metrics === null ? undefined : "Rates and lag are this server's"}>
         {query.metrics === null ? (
           <p className="text-ink-2">The topology is shown while the query runs on this server.</p>

@@ -11,6 +11,7 @@ import { EmptyState } from "../../ui/empty-state.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { Stat, Panel } from "../../ui/panel.tsx";
 import { useViewState } from "../../url/use-search.ts";
+import { FlowLinks } from "../flow/flow-links.tsx";
 import { ApplicationState } from "./application-state.tsx";
 import { DropTable, instanceName, InstanceTable, TaskTable } from "./application-tables.tsx";
 import { OperatorDrawer } from "./operator-drawer.tsx";
@@ -92,6 +93,7 @@ function Application({ detail, isStale }: { detail: StreamsDetail; isStale: bool
           The instances run different topologies. This page shows the topology and tasks of the newest one.
         </Notice>
       )}
+      <FlowLinks kind="streams" name={detail.application_id} />
       <Panel title="Topology" aside="Select an operator for details">
         <TopologyGraph topology={detail} selected={open?.name ?? null} onSelect={select} />
       </Panel>

@@ -23,6 +23,7 @@ import { TopicLeaderImbalance } from "../reassign/leader-imbalance.tsx";
 import { NoHistory } from "../history/no-history.tsx";
 import { topicQuerySearch } from "../sql/topic-query.ts";
 import { IsrState } from "../topics/isr-state.tsx";
+import { FlowLinks } from "../flow/flow-links.tsx";
 import { AddPartitionsDialog } from "./partitions/add-partitions-dialog.tsx";
 import { CompactionStats } from "./config/compaction-stats.tsx";
 import { ConfigTab } from "./config/config-tab.tsx";
@@ -206,6 +207,7 @@ export function TopicPage() {
           </Stat>
         </dl>
         <CompactionStats topic={topic} />
+        {!isHistorical && <FlowLinks kind="topic" name={topic} className="mt-2 -mb-2 border-t border-line pt-1" />}
       </section>
       <DamagedReplicas topic={topic} />
       <div>
