@@ -49,7 +49,7 @@ export function ResourceLink({
   resource,
   children = resource.name,
   ...link
-}: HTMLAttributes<HTMLAnchorElement> & { resource: Resource }) {
+}: Omit<HTMLAttributes<HTMLAnchorElement>, "resource"> & { resource: Resource }) {
   return (
     <Link {...resourceLink(useClusterId(), resource)} {...link}>
       {children}

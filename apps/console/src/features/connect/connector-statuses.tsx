@@ -15,6 +15,7 @@ import { Status, Tag } from "../../ui/status.tsx";
 import type { Column } from "../../ui/table/data-table.tsx";
 import { MapTable } from "../../ui/table/map-table.tsx";
 import { useViewState } from "../../url/use-search.ts";
+import { FlowLinks } from "../flow/flow-links.tsx";
 import { worstState } from "./connector-row.ts";
 import { ConnectorState } from "./connector-state.tsx";
 
@@ -163,6 +164,7 @@ function StatusDrawer({ connector, onClose }: { connector: ConnectorSummary; onC
             ))}
         </dl>
       </div>
+      <FlowLinks kind="connector" name={name} className="panel mt-4 px-4 py-1.5" />
     </Drawer>
   );
 }
