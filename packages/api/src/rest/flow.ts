@@ -64,3 +64,16 @@ export const FlowGraph = Type.Object({
   omitted_nodes: Count,
 });
 export type FlowGraph = Static<typeof FlowGraph>;
+
+/** Who reads a topic whose retention is about to change. */
+export const AffectedReaders = Type.Object({
+  readers: Type.Array(
+    Type.Object({
+      kind: literals(FLOW_KINDS),
+      name: Type.String(),
+      lost_records: Nullable(Type.Integer({ description: "unread offsets that would be deleted now; null: unknown" })),
+    }),
+  ),
+  missing: Type.Array(FlowGap),
+});
+export type AffectedReaders = Static<typeof AffectedReaders>;

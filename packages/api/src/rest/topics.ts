@@ -3,6 +3,7 @@ import Type from "typebox";
 import type { Static } from "typebox";
 import { NodeIdSchema, OffsetSchema, PageSchema, PartitionSchema, strictObject } from "./common.ts";
 import { ReplicaDamage } from "./damage.ts";
+import { AffectedReaders } from "./flow.ts";
 
 /** The longest string that the Kafka protocol can carry. */
 const SettingText = Type.String({ maxLength: 32_767 });
@@ -60,6 +61,7 @@ export const WouldChangeConfig = Type.Object({
   topic: Type.String(),
   would_change: Type.Record(Type.String(), Type.Union([SettingText, Type.Null()])),
   would_delete: Type.Union([WouldDelete, Type.Null()], { description: "null: no retention setting is being changed" }),
+  affected: Type.Optional(AffectedReaders),
 });
 export type WouldChangeConfig = Static<typeof WouldChangeConfig>;
 

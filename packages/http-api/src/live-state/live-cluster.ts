@@ -17,6 +17,7 @@ import { topicDamage } from "./topics/damage-rows.ts";
 import { EventRing } from "./events/event-ring.ts";
 import { GroupTracker } from "./groups/group-tracker.ts";
 import { GroupEnds } from "./groups/group-ends.ts";
+import type { GroupRead } from "./groups/group-reads.ts";
 import { GroupRows } from "./groups/group-rows.ts";
 import { MetadataRows } from "./metadata-rows.ts";
 import { type KnownNode, NodeTracker } from "./nodes/node-tracker.ts";
@@ -184,6 +185,10 @@ export class LiveCluster implements LiveSource {
   /** A topic's compaction progress, from the leaders that are reporting. */
   compactionOf(topic: string): Compaction | null {
     return topicCompaction(this.tables, topic);
+  }
+
+  groupReads(group: string): readonly GroupRead[] {
+    return this.#groupRows.readsOf(group, this.#nowMs());
   }
 
   damageOf(topic: string): ReplicaDamage[] {

@@ -15,7 +15,7 @@ export class RecentRate {
   /** Null until there is a recent sample to compare with. */
   sample(total: number, atMs: number): number | null {
     const ageMs = atMs - this.#newer.atMs;
-    if (ageMs < 0 || ageMs > SPAN_MAX_MS) this.#older = this.#newer = { atMs, total };
+    if (total < this.#newer.total || ageMs < 0 || ageMs > SPAN_MAX_MS) this.#older = this.#newer = { atMs, total };
     else if (ageMs >= MARK_MS) [this.#older, this.#newer] = [this.#newer, { atMs, total }];
     const spanMs = atMs - this.#older.atMs;
     return spanMs < SPAN_MIN_MS ? null : Math.round(((total - this.#older.total) * 10_000) / spanMs) / 10;

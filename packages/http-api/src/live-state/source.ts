@@ -17,6 +17,7 @@ import type {
 import type { PastCluster } from "@vitrine/kafka-client/engine";
 import type { MetricHistory } from "./charts/metric-history.ts";
 import type { EventRing } from "./events/event-ring.ts";
+import type { GroupRead } from "./groups/group-reads.ts";
 import type { StageSums } from "./nodes/recent-writes.ts";
 
 export interface LiveSource {
@@ -30,6 +31,8 @@ export interface LiveSource {
   watch?(view: ViewSpec): () => void;
   /** Resolves when a watched view's requests to other brokers have completed or failed. Never rejects. */
   gathered?(view: ViewSpec): Promise<void>;
+  /** A group's progress in each topic, as of its row. */
+  groupReads?(group: string): readonly GroupRead[];
   /** Calls the listener after events are added to the ring. */
   onEvents(listener: () => void): () => void;
   /** The local broker, whose rows the `node` view has. Null in the gateway. */

@@ -23,6 +23,7 @@ import { pastRows, type PastViews } from "../past/past-views.ts";
 import { parameterProblem, rejectParameter } from "../http/query.ts";
 import { addRoute } from "../routes/add-route.ts";
 import { chartRoutes } from "../routes/charts.ts";
+import { flowRoutes } from "../routes/flow.ts";
 import { ByMediaType, replies } from "../routes/schemas.ts";
 import { errorLine, StreamReply } from "../http/stream-reply.ts";
 import { badEventCursor, unknownView } from "../subscriptions/subscription-problems.ts";
@@ -81,6 +82,7 @@ export function registerLiveRoutes(app: FastifyInstance, context: HttpContext, p
   for (const prefix of ["/v1", ""]) {
     const hide = prefix === "";
     chartRoutes(app, prefix);
+    flowRoutes(app, prefix);
     addRoute(app, "GET", `${prefix}/live`, {
       hide,
       tags: ["cluster"],

@@ -11,6 +11,8 @@ import { Admin, findTopic } from "@vitrine/kafka-client";
 import { alterTopicConfig, configEntries, rejectRequest, withSideEffects, wouldDelete } from "@vitrine/operations";
 import { onCluster, onTopic } from "../access/permissions.ts";
 import { readJson } from "../body/read-json.ts";
+import { affectedReaders } from "../flow/affected-readers.ts";
+import { readFlow } from "../flow/read-flow.ts";
 import { checkIfMatch, IfMatchHeaders, tagOf } from "../http/if-match.ts";
 import type { HttpContext } from "../options.ts";
 import { AtQuery, contextAt, topicAt } from "../past/cluster-at.ts";
@@ -26,7 +28,8 @@ const ConfigQuery = querySchema({
 });
 const PatchQuery = querySchema({
   dry_run: Type.Boolean({
-    description: "validate without applying; for retention settings, also report what would be deleted",
+    description:
+      "validate without applying; for retention settings, also report what would be deleted and who reads it",
   }),
 });
 
@@ -87,12 +90,16 @@ export function configRoutes(app: FastifyInstance, context: HttpContext): void {
       const validateOnly = request.query.dry_run === true;
       checkIfMatch(request, configTag(topic), `the settings of topic ${topic.name}`);
       await alterTopicConfig(admin, topic.name, changes, validateOnly);
-      if (validateOnly)
+      if (validateOnly) {
+        const loss = await wouldDelete(admin, topic, changes);
         return reply.send({
           topic: topic.name,
           would_change: Object.fromEntries(changes),
-          would_delete: await wouldDelete(admin, topic, changes),
+          would_delete: loss,
+          ...(loss !== null &&
+            "live" in request && { affected: affectedReaders(await readFlow(request), topic.name, loss) }),
         });
+      }
       const rows = await withSideEffects("applied", configEntries(admin, { type: "topic", name: topic.name }));
       reply.header("etag", configTag(await withSideEffects("applied", findTopic(engine, topic.name))));
       const names = new Set(changes.map(([name]) => name));

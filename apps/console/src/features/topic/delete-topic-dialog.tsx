@@ -6,6 +6,7 @@ import { kafkaDeleteTopics } from "../../rest/kafka-tools.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { TypedConfirmDialog } from "../../ui/typed-confirm-dialog.tsx";
+import { TopicUsers } from "./affected-resources.tsx";
 
 /** Confirms the deletion of a topic. `what` describes the data that is deleted with it. */
 export function DeleteTopicDialog({ topic, what, onClose }: { topic: string; what: string; onClose: () => void }) {
@@ -30,6 +31,8 @@ export function DeleteTopicDialog({ topic, what, onClose }: { topic: string; wha
       kafka={kafkaDeleteTopics(servers, [topic])}
       testId="delete-topic"
       onClose={onClose}
-    />
+    >
+      <TopicUsers topics={[topic]} isDeleted />
+    </TypedConfirmDialog>
   );
 }

@@ -27,6 +27,7 @@ import { secondsSince } from "@vitrine/operations";
 import { ConsistentOffsets } from "./consistent-offsets.ts";
 import type { GroupTracker, TrackedCommit, TrackedGroup } from "./group-tracker.ts";
 import type { GroupEnds } from "./group-ends.ts";
+import { type GroupRead, groupReads } from "./group-reads.ts";
 import { LagSamples } from "./lag-samples.ts";
 import { type RowQuery, WaitingTimes } from "./waiting-times.ts";
 
@@ -80,6 +81,8 @@ export class GroupRows {
   readonly #shown = new Set<string>();
   /** The number of viewers of each `group:ID` view. */
   readonly #watched = new Map<string, number>();
+  readonly #reads = new WeakMap<TrackedGroup, readonly GroupRead[]>();
+  #readsUsedMs = -Infinity;
   #listWatchers = 0;
   #topics = new Map<string, TopicGroups>();
   #sampledMs = 0;
@@ -107,6 +110,13 @@ export class GroupRows {
     };
   }
 
+  /** Computed with the group's row, so a request adds no round. A caller that polls counts as a viewer. */
+  readsOf(id: string, nowMs: number): readonly GroupRead[] {
+    this.#readsUsedMs = nowMs;
+    const group = this.#parts.tracker.get(id);
+    return (group && this.#reads.get(group)) ?? [];
+  }
+
   topicGroups(topic: string): TopicGroups {
     return this.#topics.get(topic) ?? { groups: 0, lag: null };
   }
@@ -122,7 +132,7 @@ export class GroupRows {
    */
   second(nowMs: number): ReadonlySet<string> {
     this.refresh(nowMs);
-    const isWatched = this.#listWatchers > 0 || this.#watched.size > 0;
+    const isWatched = this.#listWatchers > 0 || this.#watched.size > 0 || nowMs - this.#readsUsedMs < UNWATCHED_MS;
     if (!isWatched && nowMs - this.#roundMs < UNWATCHED_MS) return NO_TOPICS;
     this.#roundMs = nowMs;
     const sample = nowMs - this.#sampledMs >= LAG_SAMPLE_MS;
@@ -269,6 +279,7 @@ export class GroupRows {
   #showGroup(group: TrackedGroup, progress: readonly PartitionProgress[], nowMs: number): GroupFields {
     const fields = this.#fields(group, progress, nowMs);
     this.#parts.tables.set("groups", group.id, groupColumns.row(fields));
+    this.#reads.set(group, groupReads(group, progress));
     return fields;
   }
 

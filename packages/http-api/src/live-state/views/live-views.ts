@@ -5,6 +5,7 @@ import type { Visibility, VisibilitySource } from "@vitrine/kafka-client/engine"
 import { CLUSTER_SERIES, type MetricValues } from "../charts/minute.ts";
 import type { RingEntry } from "../events/event-ring.ts";
 import type { LiveSource } from "../source.ts";
+import { type TopicTraffic, topicTraffic } from "./topic-traffic.ts";
 import { snapBody, type ViewHub, type ViewRequest, type ViewSubscription } from "./view-hub.ts";
 import { viewQuery } from "./view-query.ts";
 import { visibleEntry, visibleLag } from "./visible.ts";
@@ -25,6 +26,10 @@ export class LiveViews {
   /** Milliseconds since the last contact with each node, by node id. */
   ages(): Record<NodeId, number> {
     return Object.fromEntries([...this.#source.ages()].map(([node, ms]) => [node, Math.round(ms)]));
+  }
+
+  traffic(): TopicTraffic {
+    return topicTraffic(this.#source, this.#visibility());
   }
 
   isEventCursor(text: string): boolean {

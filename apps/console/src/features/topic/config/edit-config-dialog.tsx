@@ -11,6 +11,7 @@ import { useDialogMutation } from "../../../rest/use-dialog-mutation.ts";
 import { FormDialog } from "../../../ui/dialog.tsx";
 import { SettingInput } from "../../../ui/setting-input.tsx";
 import { ShellCommands } from "../../../ui/shell-commands.tsx";
+import { RetentionReaders } from "../affected-resources.tsx";
 import { RetentionLossNote, useRetentionLoss } from "./retention-loss.tsx";
 
 /** Changes or resets one setting, and previews the records that a shorter retention would delete. */
@@ -86,6 +87,7 @@ export function EditConfigDialog({
         />
       )}
       <RetentionLossNote found={loss} />
+      {loss.state === "known" && loss.affected && <RetentionReaders affected={loss.affected} />}
       <ShellCommands
         curl={curl({ method: "PATCH", path: `/topics/${topic}/config`, json: change })}
         kafka={kafkaConfigs(servers, { type: "topics", name: topic }, change)}

@@ -1,4 +1,4 @@
-import type { WouldDelete } from "@vitrine/api";
+import type { AffectedReaders, WouldDelete } from "@vitrine/api";
 import { useQuery } from "@tanstack/react-query";
 import { useDeferredValue } from "react";
 import { formatBytes, formatInteger, plural } from "../../../format/numbers.ts";
@@ -12,7 +12,7 @@ export type RetentionLoss =
   | { readonly state: "none" }
   | { readonly state: "loading" }
   | { readonly state: "rejected"; readonly message: string }
-  | { readonly state: "known"; readonly loss: WouldDelete };
+  | { readonly state: "known"; readonly loss: WouldDelete; readonly affected: AffectedReaders | undefined };
 
 /** Previews the records that a setting would delete. The state is "none" for settings that cannot delete records. */
 export function useRetentionLoss(topic: string, name: string, value: string | null): RetentionLoss {
@@ -28,7 +28,8 @@ export function useRetentionLoss(topic: string, name: string, value: string | nu
   if (!isRetention || deferred === "") return { state: "none" };
   if (preview.isError) return { state: "rejected", message: explain(preview.error).text };
   if (preview.data === undefined || deferred !== value) return { state: "loading" };
-  return preview.data.would_delete === null ? { state: "none" } : { state: "known", loss: preview.data.would_delete };
+  const { would_delete: loss, affected } = preview.data;
+  return loss === null ? { state: "none" } : { state: "known", loss, affected };
 }
 
 /** How many records a setting deletes as soon as it is saved, and in which partitions. */

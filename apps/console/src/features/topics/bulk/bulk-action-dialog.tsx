@@ -10,6 +10,7 @@ import { Button } from "../../../ui/button.tsx";
 import { CancelOrConfirm, Dialog } from "../../../ui/dialog.tsx";
 import { InputField } from "../../../ui/field.tsx";
 import { ShellCommands } from "../../../ui/shell-commands.tsx";
+import { TopicUsers } from "../../topic/affected-resources.tsx";
 import { ActionForm, blankDraft, draftError, actionOf } from "./action-form.tsx";
 import { runAll } from "./run-all.ts";
 import type { Outcome } from "./run-all.ts";
@@ -132,6 +133,9 @@ export function BulkActionDialog({
             {lost.bytes === null ? "" : ` (${formatBytes(lost.bytes)})`} will be deleted from all brokers. This cannot
             be undone.
           </p>
+        )}
+        {phase === "confirming" && losesData && (
+          <TopicUsers topics={eligible.map(({ name }) => name)} isDeleted={kind === "delete"} />
         )}
         {phase === "confirming" && losesData && (
           <InputField

@@ -1,0 +1,43 @@
+import { type AffectedReaders, flowNodeId, type WouldDelete } from "@vitrine/api";
+import { compareText } from "@vitrine/core";
+import { buildGraph, findNode, type FlowInput } from "./build-graph.ts";
+import { gapsOf } from "./gaps.ts";
+
+/** The readers of a topic, and the unread records that each would lose to a retention change (FL14). */
+export function affectedReaders(input: FlowInput, topic: string, loss: WouldDelete): AffectedReaders {
+  const graph = buildGraph(input, { internal: true });
+  /** Each reader's next offset in a partition. */
+  const positions = new Map<string | undefined, (partition: number) => number | null | undefined>();
+  for (const { id, reads, isStale } of input.groups) {
+    const commits = reads.find((read) => read.topic === topic)?.commits;
+    if (commits !== undefined && !isStale)
+      positions.set(findNode(graph, flowNodeId("group", id))?.id, (partition) => commits.get(partition)?.offset ?? 0);
+  }
+  for (const { detail, isStale } of input.pipeline.queues) {
+    const starts = new Map(
+      detail.partitions.filter((at) => at.topic === topic).map((at) => [at.partition, at.start_offset]),
+    );
+    if (!isStale) positions.set(flowNodeId("queue", detail.queue), (partition) => starts.get(partition));
+  }
+  const lostBy = (id: string) => {
+    let lost = 0;
+    for (const { partition, log_start: logStart, would_start: newStart } of loss.partitions) {
+      const position = positions.get(id)?.(partition) ?? null;
+      if (position === null) return null;
+      lost += Math.max(0, newStart - Math.max(position, logStart));
+    }
+    return lost === 0 && loss.unavailable.length > 0 ? null : lost;
+  };
+  const topicId = flowNodeId("topic", topic);
+  // An application restores from its changelog without a group.
+  const ids = graph.edges
+    .filter(({ from }) => from === topicId)
+    .map(({ to }) => to)
+    .concat(graph.owners.get(topicId) ?? []);
+  const readers = [...new Set(ids)]
+    .toSorted(compareText)
+    .map((id) => graph.nodes.get(id)!)
+    .map(({ id, kind, name }) => ({ kind, name, lost_records: lostBy(id) }))
+    .toSorted((a, b) => (b.lost_records ?? 0) - (a.lost_records ?? 0));
+  return { readers, missing: gapsOf(input).filter(({ kind }) => kind !== "producer") };
+}

@@ -1,0 +1,22 @@
+import type { FastifyRequest } from "fastify";
+import type { FlowInput } from "./build-graph.ts";
+import { QueueReads } from "./queue-reads.ts";
+
+/** Collects the graph's input from the state that the server already has, as the request's caller may see it. */
+export async function readFlow(
+  { engine, context, live }: FastifyRequest,
+  queues = new QueueReads(),
+): Promise<FlowInput> {
+  const pipeline = await context.pipeline.read(engine);
+  const isLocal = engine.selfId !== null && engine.brokers().some(({ id }) => id !== engine.selfId);
+  return {
+    ...live.traffic(),
+    topics: new Map(Array.from(engine.topics(), ({ name, partitions }) => [name, partitions.length])),
+    pipeline,
+    queueReads: queues.of(pipeline),
+    subscribers: context.tails.all.subscribers.report(performance.now()),
+    problems: [],
+    seesCluster: engine.visibility?.seesCluster !== false,
+    coverage: engine.isAttached ? "attached" : isLocal ? "broker" : "cluster",
+  };
+}

@@ -1,0 +1,48 @@
+/** The writers and groups of each topic that one viewer may see (FL12). */
+import { groupColumns, nodeColumns, topicColumns, writerColumns, type WriterFields } from "@vitrine/api";
+import type { NodeId } from "@vitrine/core";
+import type { Visibility } from "@vitrine/kafka-client/engine";
+import type { GroupRead } from "../groups/group-reads.ts";
+import type { LiveSource } from "../source.ts";
+
+export interface TopicTraffic {
+  /** Offsets appended per second, by topic. */
+  readonly rates: ReadonlyMap<string, number>;
+  /** Only for a viewer that may describe the cluster may these be shown by name. */
+  readonly writers: readonly Omit<WriterFields, "id">[];
+  readonly groups: readonly {
+    readonly id: string;
+    readonly members: number;
+    /** Its coordinator is unreachable. */
+    readonly isStale: boolean;
+    readonly reads: readonly GroupRead[];
+  }[];
+  /** The brokers that lead partitions and do not report. */
+  readonly silentBrokers: readonly NodeId[];
+}
+
+const SILENCE_MS = 5_000;
+
+export function topicTraffic(source: LiveSource, visibility: Visibility | undefined): TopicTraffic {
+  source.refresh();
+  const { tables } = source;
+  const isVisible = ({ topic }: { readonly topic: string }) => visibility?.canSee("topic", topic) !== false;
+  const topics = tables.snapshot("topics", (_row, topic) => isVisible({ topic }));
+  const ages = source.ages();
+  return {
+    rates: new Map(topics.map((row) => [topicColumns.get(row, "name"), topicColumns.get(row, "in_msgs")])),
+    writers: Array.from(tables.rows("writers"), (row) => writerColumns.fields(row)).filter(isVisible),
+    groups: tables
+      .snapshot("groups", (_row, id) => visibility?.canSee("group", id) !== false)
+      .map((row) => ({
+        id: groupColumns.get(row, "id"),
+        members: groupColumns.get(row, "members"),
+        isStale: groupColumns.get(row, "coordinator") < 0,
+        reads: source.groupReads?.(groupColumns.get(row, "id")).filter(isVisible) ?? [],
+      })),
+    silentBrokers: Array.from(tables.rows("nodes"), (row) => nodeColumns.fields(row))
+      .filter(({ id, leaders }) => leaders > 0 && id !== source.selfId && (ages.get(id) ?? 0) > SILENCE_MS)
+      .map(({ id }) => id)
+      .toSorted((a, b) => a - b),
+  };
+}

@@ -1,0 +1,47 @@
+/** The data-flow graph. */
+import { FLOW_KINDS, FlowGraph } from "@vitrine/api";
+import { rejectRequest } from "@vitrine/operations";
+import type { FastifyInstance } from "fastify";
+import Type from "typebox";
+import { rejectIfNeverConnected } from "../access/attached.ts";
+import { afterCatchingUp } from "../access/catching-up.ts";
+import { buildGraph } from "../flow/build-graph.ts";
+import { gapsOf } from "../flow/gaps.ts";
+import { QueueReads } from "../flow/queue-reads.ts";
+import { readFlow } from "../flow/read-flow.ts";
+import { selectGraph } from "../flow/select-graph.ts";
+import { querySchema } from "../http/query.ts";
+import { addRoute } from "./add-route.ts";
+import { replies } from "./schemas.ts";
+
+const FlowQuery = querySchema({
+  focus: Type.String({ description: "a node id, such as topic:orders; returns only what is upstream or downstream" }),
+  depth: Type.Integer({ minimum: 0, description: "the most edges between the focus and a node; default unlimited" }),
+  internal: Type.Boolean({ description: "include internal topics and groups" }),
+});
+
+export function flowRoutes(app: FastifyInstance, prefix: string): void {
+  const queues = new QueueReads();
+  addRoute(app, "GET", `${prefix}/flow`, {
+    hide: prefix === "",
+    tags: ["cluster"],
+    operationId: "describeFlow",
+    permission: { checkedBy: "includes only what the caller may DESCRIBE" },
+    summary: "Get the data-flow graph: what writes to and reads each topic, with rates, lag and problems",
+    querystring: FlowQuery,
+    response: replies({ 200: FlowGraph }, [422, 503]),
+    options: { onRequest: afterCatchingUp() },
+    async handler(request, reply): Promise<FlowGraph> {
+      const { query } = request;
+      const { focus } = query;
+      if (focus !== undefined && !FLOW_KINDS.some((kind) => focus.startsWith(`${kind}:`))) {
+        const detail = `focus ${JSON.stringify(focus)} is not a node id; use KIND:NAME with one of ${FLOW_KINDS.join(", ")}`;
+        rejectRequest({ status: 422, slug: "invalid-parameter", title: "Invalid parameter", detail });
+      }
+      rejectIfNeverConnected(request.engine);
+      const input = await readFlow(request, queues);
+      reply.header("cache-control", "no-store");
+      return { ...selectGraph(buildGraph(input, query), query), missing: gapsOf(input) };
+    },
+  });
+}
