@@ -23,6 +23,7 @@ import { nodeClients } from "./node-clients.ts";
 import { keepResults } from "./page.ts";
 import { partitions } from "./partitions.ts";
 import { produceHttp } from "./produce-http.ts";
+import { producerTracking } from "./producer-tracking.ts";
 import { type Bench, type BenchResult, PEERS } from "./result.ts";
 import { schemaRegistry } from "./schema-registry.ts";
 import { scrub } from "./scrub.ts";
@@ -51,6 +52,7 @@ const BENCHES: readonly Bench[] = [
   failover,
   diskStall,
   scrub,
+  producerTracking,
   growingGroup,
   partitions,
   startUp,

@@ -15,6 +15,7 @@ import { type RunningKafka, startKafka } from "../../fixtures/kafka/kafka-peer.t
 import { LiveClient } from "../../fixtures/http/live-client.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
 import { createTopic, describeTopic, json, produce } from "../../fixtures/cluster/topics.ts";
+import { testDataFlow } from "../../fixtures/workloads/data-flow.ts";
 import { findAnomalies, readAll, WriteLoad } from "../../fixtures/workloads/write-load.ts";
 import { queueContract } from "../queues/contract/jobs.ts";
 import { KAFKA_QUEUE_SETTINGS, kafkaLimits } from "../queues/contract/kafka-limits.ts";
@@ -73,6 +74,8 @@ describeWith(kafkaJars(), "attached to Apache Kafka", (jars) => {
     const expected = needsVitrineBrokers(command) ? 501 : isRepeated(command, at) ? 201 : status;
     expect(result.status, result.output).toBe(expected);
   });
+
+  testDataFlow(() => ({ served: attached, bootstrapServers: kafka.bootstrapServers }), true);
 
   describe.concurrent("queues", () => {
     kafkaWorker(() => attached);

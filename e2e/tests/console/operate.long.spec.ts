@@ -25,6 +25,7 @@ test("topics are selected by mouse and keyboard, changed and deleted in bulk, an
   await page.getByTestId("topic-table-pick-all").click();
   await page.getByTestId("picked-delete").click();
   await expect(page.getByTestId("many-topics-loss")).toContainText("1 record");
+  await expect(page.getByTestId("affected")).toContainText("Producer vitrine-http writes");
   await page.getByTestId("many-topics-typed").fill("delete 3 topics");
   await page.getByTestId("many-topics-confirm").click();
   await expect(page.getByTestId("many-bulk-b-outcome")).toHaveAttribute("data-state", "done");
@@ -44,11 +45,13 @@ test("shortening retention previews the deletion, and the old value can be resto
   const old = [1, 2, 3].map((value) => ({ value, timestamp: 1_700_000_000_000 }));
   await cluster.fetch("/topics/kept/records", json("POST", old));
   await produce(cluster, "kept", "young");
+  await cluster.fetch("/groups/billing/offsets", json("PUT", { kept: { 0: 1 } }));
   await ui.open("/topics/kept?tab=config");
   await expect(page.getByTestId("leading-retention.ms-words")).toHaveText("Records are retained without a time limit.");
   await page.getByTestId("leading-retention.ms-edit").click();
   await page.getByTestId("config-value").fill("7d");
   await expect(page.getByTestId("retention-loss")).toHaveAttribute("data-records", "3");
+  await expect(page.getByTestId("affected")).toContainText("Group billing loses 2 unread records");
   await page.getByTestId("config-save").click();
   await expect(page.getByTestId("config-dialog")).toHaveCount(0);
   await ui.open("/actions?name=kept");

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { SERVER_FRAMES } from "@vitrine/api";
 import { startCluster, waitFor, type RunningCluster } from "../../fixtures/cluster/cluster.ts";
 import { createTopic, produce } from "../../fixtures/cluster/topics.ts";
+import { testDataFlow } from "../../fixtures/workloads/data-flow.ts";
 
 let cluster: RunningCluster;
 beforeAll(async () => {
@@ -12,6 +13,8 @@ afterAll(() => cluster?.stop());
 
 const text = async (path: string, headers: Record<string, string> = {}) =>
   (await cluster.fetch(path, { headers })).text();
+
+testDataFlow(() => ({ served: cluster, bootstrapServers: cluster.bootstrapServers }), false);
 
 describe("health", () => {
   test.each(["/livez", "/readyz", "/status/ready", "/healthy", "/ready"])(

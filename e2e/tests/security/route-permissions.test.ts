@@ -241,6 +241,7 @@ test("the administrator does see the planted names", async () => {
     ..."/topics /metadata /groups /transactions /actions /users /acls /tokens /metrics /cluster/events".split(" "),
     ..."/cluster/history /topics/planted-topic/records /live?view=topics /live?view=groups /streams".split(" "),
     "/queues",
+    "/flow",
     "/sql/catalog",
     "/sql/status",
     ...["/subjects", "/schemas/ids/1"].map((path) => cluster.ready.schema_registry + path),
@@ -262,7 +263,9 @@ test("a limited token sees no other topic of its group, and DESCRIBE on the clus
   const acl = { resource_type: "CLUSTER", resource_name: "kafka-cluster", operation: "DESCRIBE" } as const;
   const monitor = await cluster.createUser("monitor", { acls: [acl] });
   const lists =
-    "/topics /metadata /groups /queues /transactions /cluster/events /cluster/history /live?view=groups".split(" ");
+    "/topics /metadata /flow /groups /queues /transactions /cluster/events /cluster/history /live?view=groups".split(
+      " ",
+    );
   const ofGroup = ["", "/members", "/lag", "/offsets"].map((path) => `/groups/mixed${path}`);
   const requests = [
     ...[...lists, ...ofGroup, "/actions", "/live?view=group:mixed"].map((path) => [limited, path] as const),
