@@ -32,7 +32,6 @@ const source: ObservedConnector = {
   topics: ["orders"],
   deadLetterTopic: null,
   group: null,
-  clientIds: [],
 };
 const topology = { isStale: false, error: null, processed: 0, skipped: [], sourceTopics: ["orders"] };
 

@@ -25,7 +25,7 @@ export const SERVICE_CLIENT_IDS: ReadonlySet<string> = new Set([BROKER_CLIENT_ID
 
 export function stagesOf({ connectors, queries, applications, queues }: PipelineSnapshot): Stage[] {
   return [
-    ...connectors.map(({ name, type, state, tasks, topics, isStale, deadLetterTopic, group, clientIds }): Stage => {
+    ...connectors.map(({ name, type, state, tasks, topics, isStale, deadLetterTopic, group }): Stage => {
       const shown = isStale ? "state unknown" : tasks.some((task) => task.state === "FAILED") ? "failed" : state;
       return {
         kind: "connector",
@@ -37,7 +37,7 @@ export function stagesOf({ connectors, queries, applications, queues }: Pipeline
         deadLetterTopic,
         internalTopics: [],
         group,
-        clientIds: [CONNECT_CLIENT_ID, ...clientIds],
+        clientIds: [CONNECT_CLIENT_ID],
       };
     }),
     ...queries.map((query) => topologyStage("query", query.id, SQL_CLIENT_ID, query)),
