@@ -188,9 +188,24 @@ test("the reset dialog rejects an active group and applies exactly its dry run, 
   for (const [p, text] of ["4", "10", "4"].entries())
     await expect(page.getByTestId(`group-partition-again-${p}-committed`)).toHaveText(text);
   await expect(page.getByTestId("group-verdict")).toHaveAttribute("data-level", /warning|critical/);
-  await page.getByTestId("nav-overview").click();
-  await expect(page.getByTestId("worst-group-text")).toContainText("lag of 12 records on 2 partitions");
-  await page.getByTestId("worst-group-link").click();
+  await page.getByTestId("nav-groups").click();
+  await expect(page.getByTestId("group-rereader-verdict")).toHaveAttribute(
+    "title",
+    /lag of 12 records on 2 partitions/,
+  );
+
+  // Deleting the unread records leaves no lag, but the group must not look healthy.
+  expect((await ui.cluster.fetch("/topics/again/records", { method: "DELETE" })).ok).toBe(true);
+  await expect(page.getByTestId("group-rereader-lag")).toHaveText("0");
+  await expect(page.getByTestId("group-rereader-verdict")).toContainText("lost 12 unread records");
+  await page.getByTestId("problem-status").click();
+  await expect(page.getByTestId("verdict")).toHaveAttribute("data-level", "critical");
+  const loss = page.locator('[data-kind=records-lost][data-resource="group:rereader"]');
+  await loss.getByTestId("problem-link").click();
+  await expect(page.getByTestId("group-verdict")).toHaveAttribute("data-level", "critical");
+  await expect(page.getByTestId("group-partition-again-0-verdict")).toHaveText("out of range");
+  await loss.getByTestId("problem-dismiss").click();
+  await expect(loss).toBeHidden();
 
   await page.getByTestId("delete-group").click();
   await page.getByTestId("delete-group-typed").fill("rereader");

@@ -49,6 +49,10 @@ test("pages show the cluster before and after a broker kill, also when opened by
   await page.getByTestId("nav-groups").click();
   await expect(page.getByTestId("not-kept")).toBeVisible();
 
+  await page.getByTestId("nav-overview").click();
+  await expect(page.getByTestId("problems-not-kept")).toBeVisible();
+  await expect(page.getByTestId("nav-brokers-problems")).toBeHidden();
+
   await page.getByTestId("past-now").click();
   await expect(page.getByTestId("past-band")).toBeHidden();
   await page.getByTestId("nav-brokers").click();

@@ -35,7 +35,10 @@ test("one button generates traffic on an empty cluster, with a fast group and a 
     const headers = { "content-type": "application/json" };
     expect((await cluster.fetch(`/groups/${group}/offsets`, { method: "PUT", headers, body })).ok).toBe(true);
   }
+  for (const group of ["demo-slow", "billing"])
+    await expect(page.getByTestId(`group-${group}-verdict`)).toHaveAttribute("data-level", /warning|critical/);
+  expect((await cluster.fetch("/topics/demo-orders/records", { method: "DELETE" })).ok).toBe(true);
   await page.getByTestId("nav-overview").click();
-  await expect(page.getByTestId("worst-group")).toContainText("2 need attention");
-  await expect(page.getByTestId("worst-group-link")).toHaveText("billing");
+  for (const group of ["demo-slow", "billing"])
+    await expect(page.getByTestId("problem-title").filter({ hasText: `Group ${group} lost` })).toBeVisible();
 });

@@ -45,7 +45,8 @@ export function GroupPage() {
   const ready = useLiveView(view);
   const rows = useRows(view);
   const info = useGroupInfo(group);
-  const problems = useGroupProblems();
+  const problemsOf = useGroupProblems();
+  const problems = problemsOf(group);
   const [dialog, setDialog] = useState<"reset" | "delete" | null>(null);
   const summary = info?.summary ?? null;
   const members = info?.members ?? noMembers;
@@ -104,12 +105,14 @@ export function GroupPage() {
         <>
           <HealthFrame
             label="Health"
-            level={groupHealth(summary, problems).level}
-            text={summary.verdict_text}
+            level={groupHealth(summary, problemsOf).level}
+            text={
+              summary.level === "ok" && problems.length > 0 ? plural(problems.length, "problem") : summary.verdict_text
+            }
             testId="group-verdict"
           >
             {summary.level !== "ok" && <BlockedNote rows={rows} />}
-            <ProblemItems problems={problems.get(group) ?? []} isOnResource />
+            <ProblemItems problems={problems} isOnResource />
           </HealthFrame>
           <GroupStats summary={summary} coordinatorPartition={info?.coordinator_partition ?? null} />
           <FlowLinks kind="group" name={group} />

@@ -239,7 +239,13 @@ const columns: readonly Column<PartitionCell>[] = [
     priority: 2,
     cell: (partition) => (
       <span data-testid={`${idOf(partition)}-verdict`} data-verdict={partition.verdict}>
-        <Status tone={healthTones[partition.verdict]}>{healthLabels[partition.verdict]}</Status>
+        {partition.committed >= 0 && partition.committed < partition.log_start ? (
+          <span title={`The committed offset is below the log start offset, ${formatInteger(partition.log_start)}`}>
+            <Status tone="warn">out of range</Status>
+          </span>
+        ) : (
+          <Status tone={healthTones[partition.verdict]}>{healthLabels[partition.verdict]}</Status>
+        )}
       </span>
     ),
   },

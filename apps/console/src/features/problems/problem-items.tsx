@@ -2,6 +2,7 @@ import { Link } from "@tanstack/react-router";
 import type { ClusterProblem, ProblemSymptom } from "@vitrine/api";
 import { ArrowRight } from "lucide-react";
 import { type ReactNode, useState } from "react";
+import { ADMINISTRATOR, onGroup } from "../../access/permission.ts";
 import { plural } from "../../format/numbers.ts";
 import { formatDateTime, formatDuration } from "../../format/time.ts";
 import { useServerSecond } from "../../live/selectors.ts";
@@ -176,6 +177,8 @@ function Details({ problem, part, isOnResource }: PartProps & { isOnResource: bo
 }
 
 function Dismiss({ problem, part }: PartProps) {
+  const { type, name } = problem.resource;
+  const isGroup = type === "group" || type === "queue" || type === "streams";
   const dismiss = useDialogMutation({
     request: () => http.text("DELETE", `/cluster/problems/${encodeURIComponent(problem.id)}`, {}),
     done: () => `Dismissed: ${problem.title}`,
@@ -184,6 +187,7 @@ function Dismiss({ problem, part }: PartProps) {
   return (
     <Button
       mutates
+      requires={isGroup ? { ...onGroup("READ", name), or: ADMINISTRATOR } : ADMINISTRATOR}
       size="small"
       title="Removes this problem for all users, until it happens again"
       disabledReason={dismiss.isPending ? "The request is in progress." : null}

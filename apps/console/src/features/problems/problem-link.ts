@@ -14,11 +14,9 @@ export function problemLink(
       label: `the dead jobs of ${name}`,
       route: { to: "/c/$id/queues/$queue", params: { id, queue: name }, search: { tab: "dead" } },
     };
-  if (type === "cluster" && ["partitions-offline", "below-min-isr", "under-replicated"].includes(kind))
-    return {
-      label: "the topics",
-      route: { to: "/c/$id/topics", params: { id }, search: { sort: "-isr", internal: "1" } },
-    };
+  // The graph says which parts of the pipeline cannot be read.
+  if (type === "cluster" && kind === "state-unknown")
+    return { label: "the data flow", route: { to: "/c/$id/flow", params: { id } } };
   const route = resourceLink(id, resource);
   if (type === "cluster") return { label: "the brokers", route };
   if (type === "service") return { label: "the service's page", route };
