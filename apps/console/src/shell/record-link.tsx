@@ -1,6 +1,6 @@
 import { Link } from "@tanstack/react-router";
 import type { RecordLocation } from "@vitrine/api";
-import { recordLabel, recordRoute } from "../features/queues/job-record.tsx";
+import { recordLabel, recordRoute } from "./links.tsx";
 import { useClusterId } from "./cluster-id.ts";
 
 /** Opens a record on its topic's page. */
