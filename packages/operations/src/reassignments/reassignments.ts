@@ -16,6 +16,7 @@ import { throwProblem, rejectAs, withSideEffects } from "../problems/problem-err
 
 /** The controller's limit per request. */
 const PARTITIONS_MAX = 10_000;
+const QUORUM_TIMEOUT_MS = 3_000;
 
 export class Reassignments {
   readonly #admin: Admin;
@@ -30,12 +31,12 @@ export class Reassignments {
   /** A dry run. */
   async plan(body: ReassignBody): Promise<ReassignmentPlan> {
     if (!hasGoal(body)) throwProblem(noGoal());
-    return this.#plan(body, await this.#admin.listReassignments());
+    return this.#plan(body, await this.#inProgress());
   }
 
   /** Resolves once the controller has started it. `caller` sends the request, so that the audit log names it. */
   async start(body: ReassignBody, caller: Admin): Promise<ReassignmentPlan> {
-    const inProgress = await this.#admin.listReassignments();
+    const inProgress = await this.#inProgress();
     const { throttle } = body;
     if (!hasGoal(body) && (throttle === undefined || inProgress.length === 0)) throwProblem(noGoal());
     const plan = await this.#plan(hasGoal(body) ? body : { ...body, partitions: [] }, inProgress);
@@ -71,6 +72,19 @@ export class Reassignments {
     if (chosen.length === inProgress.length)
       await withSideEffects(cancellations.length > 0 ? "applied" : "none", this.#throttle.clear());
     return { cancelled: chosen.map((move) => ({ topic: move.topic, partition: move.partition })) };
+  }
+
+  /**
+   * Resolves once the local metadata is at least as new as the controller's list. Otherwise, a partition whose move has
+   * just completed would be planned with both its old and its new replicas. Apache Kafka's metadata has no offset.
+   */
+  async #inProgress(): Promise<Reassignment[]> {
+    const { engine } = this.#admin;
+    const inProgress = await this.#admin.listReassignments();
+    const quorum = engine.isAttached ? null : await this.#admin.describeQuorum(QUORUM_TIMEOUT_MS);
+    if (quorum !== null)
+      await this.#admin.awaitMetadata(() => engine.metadataPosition().offset >= quorum.highWatermark);
+    return inProgress;
   }
 
   async #plan(body: ReassignBody, inProgress: readonly Reassignment[]): Promise<ReassignmentPlan> {

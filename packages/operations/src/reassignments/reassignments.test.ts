@@ -1,0 +1,30 @@
+import { Admin } from "@vitrine/kafka-client";
+import type { Engine } from "@vitrine/kafka-client/engine";
+import { ApiKey } from "@vitrine/protocol/types";
+import { expect, test } from "vitest";
+import { Reassignments } from "./reassignments.ts";
+
+test("a plan waits for the metadata of a reassignment that the controller has just completed", async () => {
+  let applied = { offset: 7, replicas: [1, 3, 2] };
+  const responses = new Map<number, unknown>([
+    [ApiKey.ListPartitionReassignments, { errorCode: 0, topics: [] }],
+    [ApiKey.DescribeQuorum, { topics: [{ partitions: [{ errorCode: 0, highWatermark: 8 }] }] }],
+  ]);
+  // The metadata stays one record behind the controller until someone waits for it.
+  const engine = {
+    call: (apiKey: number) => Promise.resolve({ ok: true, body: responses.get(apiKey) }),
+    metadataPosition: () => applied,
+    topics: () => [{ name: "orders", partitions: [{ partition: 0, leader: 1, isr: [1], replicas: applied.replicas }] }],
+    brokers: () => [1, 2, 3].map((id) => ({ id, rack: null, fenced: false })),
+    broker: () => undefined,
+    onMetadata(listener: () => void) {
+      const update = setImmediate(() => {
+        applied = { offset: 8, replicas: [1, 3] };
+        listener();
+      });
+      return () => clearImmediate(update);
+    },
+  } as unknown as Engine;
+  const reassignments = new Reassignments(new Admin(engine), new AbortController().signal);
+  expect((await reassignments.plan({ empty: [2], fewer_replicas: true })).partitions).toEqual([]);
+});
