@@ -9,7 +9,7 @@ import { Admin, untilMetadata } from "@vitrine/kafka-client";
 import { type LabRun, type ProcessControl, putTopic } from "@vitrine/operations";
 import { type BrokerRoles, healthProblem } from "./cluster-health.ts";
 import { type NodeCredentials, Producer, type ProducerPlan } from "./producer.ts";
-import { readBack, type ReadBack } from "./read-back.ts";
+import { isFullyReadable, readBack, type ReadBack } from "./read-back.ts";
 
 /** Thrown when the scenario is stopped before it finishes. */
 export class LabStopped extends Error {}
@@ -145,9 +145,9 @@ export class ScenarioContext {
   }
 
   /** Polls a condition. Returns false on timeout. */
-  async until(condition: () => boolean): Promise<boolean> {
+  async until(condition: () => boolean | Promise<boolean>): Promise<boolean> {
     const deadline = performance.now() + WAIT_TIMEOUT_MS;
-    while (!condition()) {
+    while (!(await condition())) {
       if (performance.now() >= deadline) return false;
       await this.pause(POLL_INTERVAL_MS);
     }
@@ -188,7 +188,15 @@ export class ScenarioContext {
     await Promise.all(this.#producers.map((producer) => producer.stop()));
   }
 
-  readBack(topic: string): Promise<ReadBack> {
+  /** Waits for replication and transaction markers first, so that the last records do not count as lost (LB7). */
+  async readBack(topic: string): Promise<ReadBack> {
+    if (!(await this.until(() => isFullyReadable(this.engine, topic))))
+      throw new Error(`timed out after ${WAIT_TIMEOUT_MS / 1_000} s waiting for ${topic} to be fully replicated`);
+    return this.readNow(topic);
+  }
+
+  /** The records that a consumer can read at this moment. */
+  readNow(topic: string): Promise<ReadBack> {
     return readBack(this.engine, topic, this.stopped);
   }
 

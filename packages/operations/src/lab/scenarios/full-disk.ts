@@ -38,7 +38,7 @@ export const fullDisk: Script = {
       `The disk of broker ${victim} is full. (This is simulated: the broker rejects writes as if it were.)`,
     );
     await context.pause(PHASE_MS);
-    const readable = (await context.readBack(TOPIC)).get(PLANS[0]!.name)?.size ?? 0;
+    const readable = (await context.readNow(TOPIC)).get(PLANS[0]!.name)?.size ?? 0;
     context.reportStep(`Reads continue: consumers can read ${records(readable)} from the first producer.`);
     const leaderOf = () => context.engine.topic(TOPIC)?.partitions[0]?.leader ?? victim;
     const hasMoved = others.length > 0 && (await context.until(() => leaderOf() !== victim));

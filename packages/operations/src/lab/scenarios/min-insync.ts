@@ -54,7 +54,7 @@ export const minInsync: Script = {
     await context.pause(PHASE_MS);
     const [, rejected, unreadable] = producers as [Producer, Producer, Producer];
     const acknowledged = unreadable.ledger.count("acknowledged");
-    const readable = (await context.readBack(THREE)).get(unreadable.plan.name)?.size ?? 0;
+    const readable = (await context.readNow(THREE)).get(unreadable.plan.name)?.size ?? 0;
     context.reportStep(
       `Consumers see ${readable} of the ${records(acknowledged)} acknowledged with acks=1, because the high ` +
         "watermark cannot advance.",
