@@ -22,6 +22,7 @@ export async function buildForPages(outDir: string): Promise<readonly string[]> 
       input: join(ROOT, source),
       platform: "browser",
       external: ["react"],
+      optimization: { inlineConst: { mode: "all" } },
       transform: { target: BUILD_TARGET },
     });
     const file = join(outDir, `${name}.js`);

@@ -60,6 +60,40 @@ describe.each(["websocket", "sse"] as const)("a live connection over %s", (trans
     await until(() => leaderOf(view.state.rows.get("0")?.row) === 3);
   });
 
+  test.each(["is paused", "has no credit"] as const)(
+    "a subscription that %s receives nothing until that ends",
+    async (state) => {
+      const engine = new MemoryEngine();
+      engine.create("jobs");
+      const server = await serve(engine);
+      await produce(server, "jobs", [0]);
+      const socket = connect([server.url], transport);
+      const subscribe = (options: Partial<RecordsRequest> = {}) => {
+        const offsets: number[] = [];
+        const handle = socket.records(
+          { topics: ["jobs"], from: "earliest", ...options },
+          { records: ({ records }) => void offsets.push(...records.map(({ offset }) => offset)) },
+        );
+        return { offsets, handle };
+      };
+      const held = subscribe(state === "is paused" ? {} : { credit: { records: 1, bytes: 1 }, autoCredit: false });
+      await until(() => held.offsets.length === 1);
+      if (state === "is paused") held.handle.pause();
+      // A later subscription shows that the server has processed the pause, and has delivered the records.
+      const witness = subscribe();
+      for (const value of [1, 2]) {
+        await until(() => witness.offsets.length === value);
+        await produce(server, "jobs", [value]);
+      }
+      await until(() => witness.offsets.length === 3);
+      expect(held.offsets).toEqual([0]);
+      if (state === "is paused") held.handle.resume();
+      else held.handle.credit(10, 10_000);
+      await until(() => held.offsets.length >= 3);
+      expect(held.offsets).toEqual([0, 1, 2]);
+    },
+  );
+
   test("records arrive once and in order across a gateway failure", async () => {
     const engine = new MemoryEngine();
     engine.create("jobs");

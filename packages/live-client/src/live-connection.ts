@@ -62,8 +62,8 @@ export class LiveConnection {
   readonly #listeners = new Set<(status: LiveStatus) => void>();
   #status: LiveStatus;
   readonly #choice = new TransportChoice();
-  #timer: ReturnType<typeof setTimeout> | null = null;
-  #watchdog: ReturnType<typeof setInterval> | null = null;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #watchdog: ReturnType<typeof setInterval> | undefined;
   #lastFrameAt: number | null = null;
   #goodbyeMs: number | null = null;
   #token: string | undefined;
@@ -301,12 +301,10 @@ export class LiveConnection {
   }
 
   #drop(): void {
-    if (this.#timer !== null) clearTimeout(this.#timer);
-    if (this.#watchdog !== null) clearInterval(this.#watchdog);
+    clearTimeout(this.#timer);
+    clearInterval(this.#watchdog);
     this.#drops++;
     this.#token = undefined;
-    this.#timer = null;
-    this.#watchdog = null;
     this.#transport?.close();
     this.#transport = null;
     this.#welcomed = false;

@@ -36,7 +36,6 @@ export class LiveSocket {
   readonly #finishesBatches: boolean;
   #lastId = 0;
   #ages: Readonly<Record<string, number>> = {};
-  #agesAt = 0;
 
   /** `onFrame` gets the responses to requests that are sent on `connection`, among other frames. */
   constructor(options: LiveSocketOptions, onFrame?: (frame: SubscriptionFrame) => void) {
@@ -78,10 +77,9 @@ export class LiveSocket {
     return this.#connection.ageMs();
   }
 
-  /** The age of each node's data: the age that the gateway reported, plus the time since that report. */
+  /** The age of each node's data, as of the last `onClock` call. */
   ages(): ReadonlyMap<number, number> {
-    const since = performance.now() - this.#agesAt;
-    return new Map(Object.entries(this.#ages).map(([node, ms]) => [Number(node), ms + since]));
+    return new Map(Object.entries(this.#ages).map(([node, ms]) => [Number(node), ms]));
   }
 
   start(): void {
@@ -180,7 +178,6 @@ export class LiveSocket {
     switch (frame.t) {
       case "clock":
         this.#ages = frame.ages;
-        this.#agesAt = performance.now();
         notifyAll(this.#clockListeners, (listener) => listener(frame.ts));
         return;
       case "error":

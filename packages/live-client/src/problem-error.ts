@@ -19,12 +19,13 @@ export class ProblemError extends Error {
 /** Parses an error response. If the body is not a problem document, as from a proxy, it creates one. */
 export function problemOf(status: number, text: string): Problem {
   try {
-    const value: unknown = JSON.parse(text);
-    if (isProblem(value)) return value;
-    if (isServiceError(value))
+    const value = JSON.parse(text) as Readonly<Record<"status" | "message", unknown>>;
+    if ("type" in value && "detail" in value && typeof value.status === "number") return value as unknown as Problem;
+    // The error format of Schema Registry and Kafka Connect.
+    if ("error_code" in value && typeof value.message === "string")
       return httpProblem({ status, slug: "service-refusal", title: "Refused", detail: value.message });
   } catch {
-    // The body is not JSON, such as a proxy's error page.
+    // The body is not a JSON object, such as a proxy's error page.
   }
   return httpProblem({
     status,
@@ -60,26 +61,4 @@ export function handlerFailed(error: unknown, after: string): Problem {
     title: "Processing failed",
     detail: `a batch could not be processed: ${cause}; ${after}`,
   });
-}
-
-/** The error format of Schema Registry and Kafka Connect. */
-function isServiceError(value: unknown): value is { readonly error_code: number; readonly message: string } {
-  return (
-    typeof value === "object" &&
-    value !== null &&
-    "error_code" in value &&
-    "message" in value &&
-    typeof value.message === "string"
-  );
-}
-
-function isProblem(value: unknown): value is Problem {
-  return (
-    typeof value === "object" &&
-    value !== null &&
-    "type" in value &&
-    "status" in value &&
-    typeof value.status === "number" &&
-    "detail" in value
-  );
 }

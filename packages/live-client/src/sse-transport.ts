@@ -1,7 +1,7 @@
 /**
  * A transport that emulates the WebSocket with SSE over fetch, for proxies that block WebSockets. It opens streams for
  * the client's frames and returns their events as frames. All views share one stream, and each record subscription has
- * its own. There is no flow control: streams are read regardless of how fast their records are processed.
+ * its own.
  */
 import {
   type ClientFrame,
@@ -12,8 +12,10 @@ import {
   type SubRecordsFrame,
   type SubViewFrame,
 } from "@vitrine/api";
+import { definedFields } from "./defined-fields.ts";
 import { ProblemError, problemOf } from "./problem-error.ts";
 import { filterRecords } from "./record-filter.ts";
+import { SseCredit } from "./sse-credit.ts";
 import { sseEvents } from "./sse-events.ts";
 import type { Transport, TransportEvents } from "./transport.ts";
 
@@ -37,11 +39,11 @@ class SseTransport implements Transport {
   readonly #baseUrl: string;
   readonly #events: TransportEvents;
   readonly #views = new Map<SubId, SubViewFrame>();
-  readonly #records = new Map<SubId, AbortController>();
+  readonly #records = new Map<SubId, SseCredit>();
   /** Each view's sequence number, which must continue when the shared stream is reopened. */
   readonly #sent = new Map<SubId, number>();
   #viewStream: AbortController | null = null;
-  #timer: ReturnType<typeof setTimeout> | null = null;
+  #timer: ReturnType<typeof setTimeout> | undefined;
   #token: string | undefined;
   #paused = false;
   #closed = false;
@@ -67,7 +69,8 @@ class SseTransport implements Transport {
         return;
       case "sub":
         if ("view" in frame) this.#changeViews(() => this.#views.set(frame.id, frame));
-        else if ("group" in frame) this.#reject(frame.id, groupNeedsSocket());
+        else if ("group" in frame)
+          this.#reject(frame.id, "no-groups", "consumer groups; join with POST /groups/{group}/members and poll");
         else void this.#openRecords(frame);
         return;
       case "unsub":
@@ -77,27 +80,24 @@ class SseTransport implements Transport {
         return;
       case "pause":
       case "resume":
-        // Pausing all views closes their stream, and resuming reopens it with a snapshot. Pausing one subscription has
-        // no effect.
+        // Pausing all views closes their stream, and resuming reopens it with a snapshot.
         if (frame.id === undefined) this.#changeViews(() => (this.#paused = frame.t === "pause"));
+        else this.#records.get(frame.id)?.update(0, frame.t === "pause");
+        return;
+      case "credit":
+        this.#records.get(frame.id)?.update(frame.bytes);
         return;
       case "seek":
-        this.#reject(frame.id, seekNeedsSocket());
+        this.#reject(frame.id, "no-seek", "seek; subscribe again");
         return;
-      case "produce":
-      case "credit":
-      case "ack":
-      case "receive":
-      case "cancel":
-      case "acknowledge":
-      case "pong":
+      default:
         return;
     }
   }
 
   close(): void {
     this.#closed = true;
-    if (this.#timer !== null) clearTimeout(this.#timer);
+    clearTimeout(this.#timer);
     this.#endStreams();
   }
 
@@ -128,14 +128,13 @@ class SseTransport implements Transport {
   #changeViews(change: () => void): void {
     change();
     this.#timer ??= setTimeout(() => {
-      this.#timer = null;
+      this.#timer = undefined;
       void this.#openViews();
     }, DEBOUNCE_MS);
   }
 
   async #openViews(): Promise<void> {
     this.#viewStream?.abort();
-    this.#viewStream = null;
     if (this.#closed || this.#paused || this.#views.size === 0) return;
     const stream = new AbortController();
     this.#viewStream = stream;
@@ -169,18 +168,23 @@ class SseTransport implements Transport {
   async #openRecords(frame: SubRecordsFrame): Promise<void> {
     const topic = frame.topics[0]!;
     if (frame.topics.length > 1) {
-      this.#reject(frame.id, oneTopicOnly());
+      this.#reject(frame.id, "one-topic", "several topics; subscribe to each");
       return;
     }
-    const stream = new AbortController();
+    const stream = new SseCredit();
+    stream.update(typeof frame.credit === "object" ? frame.credit.bytes : Infinity);
     this.#records.set(frame.id, stream);
     const from = typeof frame.from === "string" ? frame.from : "latest";
     const position = positionParameter(from);
     const inBody = position === "cursor" && from.length > URL_CURSOR_MAX;
-    const params = new URLSearchParams(inBody ? {} : { [position]: from });
-    if (frame.partitions !== undefined) params.set("partitions", frame.partitions.join(","));
-    if (frame.isolation !== undefined) params.set("isolation", frame.isolation);
-    if (frame.value_format !== undefined) params.set("value_format", frame.value_format);
+    const params = new URLSearchParams(
+      definedFields({
+        [position]: inBody ? undefined : from,
+        partitions: frame.partitions?.join(","),
+        isolation: frame.isolation,
+        value_format: frame.value_format,
+      }) as Record<string, string>,
+    );
     const id = JSON.stringify(frame.id);
     await this.#read(
       `/v1/topics/${encodeURIComponent(topic)}/records${inBody ? "/read" : ""}?${params.toString()}`,
@@ -208,12 +212,10 @@ class SseTransport implements Transport {
     { body, ids, isFinal }: StreamOptions,
   ): Promise<void> {
     try {
+      const headers = this.#headers("text/event-stream");
       const response = await fetch(this.#baseUrl + path, {
-        headers: {
-          ...this.#headers("text/event-stream"),
-          ...(body === undefined ? {} : { "content-type": "application/json" }),
-        },
-        ...(body === undefined ? {} : { method: "POST", body }),
+        headers,
+        ...(body && { method: "POST", body, headers: { ...headers, "content-type": "application/json" } }),
         signal: stream.signal,
       });
       if (!response.ok || response.body === null) {
@@ -224,6 +226,8 @@ class SseTransport implements Transport {
         return;
       }
       for await (const { type, data, id } of sseEvents(response.body)) {
+        if (type === "records" && stream instanceof SseCredit)
+          await stream.take(data.length, () => this.#emit({ t: "ping" }));
         if (stream.signal.aborted) break;
         if (type === "error") {
           // The problem of a view is wrapped, together with the view's name.
@@ -240,7 +244,9 @@ class SseTransport implements Transport {
   }
 
   /** Rejects a frame that SSE does not support. Like a server's response, the error arrives after `send` returns. */
-  #reject(id: SubId, problem: Problem): void {
+  #reject(id: SubId, slug: string, featureAndFix: string): void {
+    const detail = `this connection fell back to SSE, which does not support ${featureAndFix}`;
+    const problem = httpProblem({ status: 501, slug, title: "Not supported over SSE", detail });
     queueMicrotask(() => this.#emit({ t: "error", id, problem }));
   }
 
@@ -273,23 +279,5 @@ function positionParameter(from: string): string {
   return /^(earliest|latest|-\d+)$/.test(from) ? "offset" : "timestamp";
 }
 
-function seekNeedsSocket() {
-  const detail = "this connection fell back to SSE, which does not support seek; subscribe again instead";
-  return httpProblem({ status: 501, slug: "no-seek", title: "Seek is not supported over SSE", detail });
-}
-
-function groupNeedsSocket() {
-  const detail =
-    "this connection fell back to SSE, which does not support consumer groups; join with " +
-    "POST /groups/{group}/members and poll";
-  return httpProblem({ status: 501, slug: "no-groups", title: "Groups are not supported over SSE", detail });
-}
-
 /** The problem type for a multi-topic subscription over SSE. The caller must subscribe to each topic separately. */
 export const ONE_TOPIC = "/problems/one-topic";
-
-function oneTopicOnly() {
-  const detail =
-    "this connection fell back to SSE, which supports one topic per subscription; subscribe to each separately";
-  return httpProblem({ status: 501, slug: "one-topic", title: "One topic per subscription over SSE", detail });
-}

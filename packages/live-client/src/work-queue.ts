@@ -5,7 +5,7 @@ export type Work = (isCurrent: () => boolean) => void | Promise<void>;
 
 /**
  * Processes a subscription's frames sequentially in arrival order, so that a truncation notice cannot overtake the
- * records before it. Over a WebSocket, the subscription's credit window bounds the queue.
+ * records before it. The subscription's credit window bounds the queue.
  */
 export class WorkQueue {
   readonly #onFailed: (error: unknown) => void;
