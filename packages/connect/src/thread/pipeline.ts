@@ -89,7 +89,7 @@ export class Pipeline {
     const what = `${failure.message} (${location}, ${STAGE_LABELS[failure.stage]})`;
     const { worker, health, stopping } = this.#thread;
     const failed = record && {
-      lastFailedRecord: { topic: record.topic, partition: record.partition!, offset: record.offset! },
+      lastFailedRecord: { topic: record.topic, partition: record.partition!, offset: record.offset },
     };
     if (!this.#policy.tolerate) {
       if (failed !== null) void worker.call("count", [failed]);

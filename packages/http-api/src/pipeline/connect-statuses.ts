@@ -1,6 +1,5 @@
 /** The connectors of workers that run elsewhere, from the records of their status topic (PL5). It does no I/O. */
 import type { ConnectorRunState, ObservedConnector } from "@vitrine/api";
-import { isObject } from "@vitrine/formats/json";
 
 const ENTRIES_MAX = 50_000;
 const KEY_LENGTH_MAX = 1_000;
@@ -68,27 +67,27 @@ function connectorOf(name: string, entries: readonly Entry[], groups: ReadonlySe
 }
 
 function parseStatus(text: string) {
-  let value: unknown;
+  let value: Partial<Record<"state" | "worker_id" | "trace" | "vitrine.progress", unknown>> | null;
   try {
-    value = JSON.parse(text);
+    value = JSON.parse(text) as object | null;
   } catch {
     return null;
   }
-  if (!isObject(value)) return null;
+  if (value === null) return null;
   const { state: stated, worker_id: id, trace, "vitrine.progress": progress } = value;
   const state = STATES.find((known) => known === stated);
   if (state === undefined) return null;
   const worker = typeof id === "string" ? id.slice(0, 200) : "unknown";
   const advice = `the REST API of worker ${worker} has the error message`;
   const exception = typeof trace === "string" ? (/^[\w.$]{1,200}Exception: /.exec(trace)?.[0] ?? "") : null;
-  const field = (name: string) => (isObject(progress) ? progress[name] : undefined);
-  const count = (name: string) => (Number.isSafeInteger(field(name)) ? Math.max(0, Number(field(name))) : 0);
+  const fields = new Map<string, unknown>(Object.entries(typeof progress === "object" ? (progress ?? {}) : {}));
+  const count = (name: string) => (Number.isSafeInteger(fields.get(name)) ? Math.max(0, Number(fields.get(name))) : 0);
   return {
     state,
     worker,
     error: exception === null ? null : exception + advice,
-    retryError: state === "RUNNING" && typeof field("connectionError") === "string" ? advice : null,
-    counts: isObject(progress) ? { read: count("read"), written: count("written"), skipped: count("skipped") } : null,
-    hasLag: typeof field("lag") === "number",
+    retryError: state === "RUNNING" && typeof fields.get("connectionError") === "string" ? advice : null,
+    counts: fields.size > 0 ? { read: count("read"), written: count("written"), skipped: count("skipped") } : null,
+    hasLag: typeof fields.get("lag") === "number",
   };
 }
