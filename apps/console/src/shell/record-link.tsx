@@ -1,6 +1,7 @@
 import { Link } from "@tanstack/react-router";
 import type { RecordLocation } from "@vitrine/api";
-import { recordLabel, recordRoute } from "./links.tsx";
+import { recordLabel } from "../features/queues/job-record.tsx";
+import { recordRoute } from "./links.tsx";
 import { useClusterId } from "./cluster-id.ts";
 
 /** Opens a record on its topic's page. */
