@@ -86,6 +86,7 @@ const MACHINES = [
   ...(JSON.parse(readFileSync(join(ROOT, "tsconfig.pure.json"), "utf8")) as { include: string[] }).include,
   "packages/kafka-client/src/group-member",
   "packages/broker/src",
+  "packages/http-api/src/cluster-problems/rules",
   "packages/connect/src/cluster",
   "packages/kafka-client/src/consumer/state",
   "packages/kafka-client/src/produce/state",

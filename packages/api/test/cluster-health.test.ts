@@ -44,6 +44,7 @@ function node(id: number, change: Partial<NodeFields> = {}): Row {
     durability: null,
     commit_ms: null,
     write_ms: null,
+    certificate_expiry: null,
     ...change,
   });
 }

@@ -3,7 +3,7 @@ import type { ServiceAddresses } from "./services/service-routes.ts";
 import type { Compaction, ReplicaDamage, ServiceReport } from "@vitrine/api";
 import type { ContainedErrors, Principal } from "@vitrine/core";
 import type { Cluster, Engine } from "@vitrine/kafka-client/engine";
-import type { FastifyInstance } from "fastify";
+import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { OpenMetricsContentType, Registry } from "prom-client";
 import type { Lab, ProcessControl } from "@vitrine/operations";
 import type { BrokerReading } from "./metrics/broker-metrics.ts";
@@ -84,6 +84,8 @@ export interface HttpContext {
   /** Logs and counts errors in views, metrics and responses, without affecting anything else. */
   readonly errors: ContainedErrors;
   readonly pipeline: PipelineSource;
+  /** Extensions add the expositions that they build for each scraper. */
+  readonly callerMetrics: ((request: FastifyRequest) => Promise<string>)[];
 }
 
 /** The server's context together with the handles of one request's caller. */

@@ -64,6 +64,7 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
       closing: closing.signal,
       errors,
     }),
+    callerMetrics: [],
   };
   const table = new RouteTable();
   const services = new PrincipalServices(cluster, context, schemas);

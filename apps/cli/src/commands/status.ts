@@ -8,6 +8,7 @@ import { expiryLines, readExpiry } from "@vitrine/app-server/certificate-expiry"
 import { isAlive } from "@vitrine/app-server/process-identity";
 import { withoutSecrets } from "@vitrine/app-server/ready-file";
 import { serviceLines } from "@vitrine/app-server/summary";
+import { healthLines, readHealth } from "./status-problems.ts";
 
 /** Longer than the supervisor's shutdown timeout for its processes. */
 const DOWN_WITHIN_MS = 60_000;
@@ -35,16 +36,19 @@ function findCluster(given: string): Outcome<Found> {
   return { ok: true, value: { dataDir, state, lock, pids: [lock.pid, ...pids] } };
 }
 
-/** Exits with 0 if the cluster is ready, otherwise with 1. */
-export function status(options: { readonly dataDir: string; readonly json?: boolean }): void {
+/** Exits with 0 if the cluster is ready, whatever its problems, and otherwise with 1. */
+export async function status(options: { readonly dataDir: string; readonly json?: boolean }): Promise<void> {
   const found = findCluster(options.dataDir);
   if (!found.ok) return failCommand(found.message);
   const { dataDir, state, lock } = found.value;
   process.exitCode = state === "running" ? 0 : 1;
   const print = (text: string) => process.stdout.write(`${text}\n`);
   const expiry = lock?.ready?.security ? readExpiry(dataDir, Date.now()) : null;
+  const health = state === "running" ? await readHealth(dataDir) : undefined;
   if (options.json)
-    return void print(JSON.stringify({ state, dataDir, ...(lock?.ready && withoutSecrets(lock.ready)), ...expiry }));
+    return void print(
+      JSON.stringify({ state, dataDir, ...(lock?.ready && withoutSecrets(lock.ready)), ...expiry, health }),
+    );
   if (lock === null) return void print(`No cluster is running in ${dataDir}.`);
   if (lock.ready === null) return void print(`The cluster in ${dataDir} is starting (supervisor process ${lock.pid}).`);
   const { gateway, brokers, security } = lock.ready;
@@ -55,6 +59,7 @@ export function status(options: { readonly dataDir: string; readonly json?: bool
   if (security) print(`  Secured    certificates and client files are in ${dirname(security.ca_file)}`);
   if (expiry) for (const line of expiryLines(expiry)) print(`  Expires    ${line}`);
   print(`  To stop    ${commandFor("down", dataDir)}`);
+  if (health) for (const line of healthLines(health)) print(line);
 }
 
 /** Shuts the cluster down and waits for its last process. Also exits with 0 if no cluster was running. */

@@ -79,8 +79,10 @@ export function defineClusterCommands(program: Command): void {
 
   program
     .command("status")
-    .summary("show whether a cluster is running, and its addresses")
-    .description("Show whether a cluster is running, and its addresses. Exits with 0 if it is ready, otherwise 1.")
+    .summary("show whether a cluster is running, its addresses and problems")
+    .description(
+      "Show whether a cluster is running, its addresses and problems. Exits with 0 if it is ready, otherwise 1.",
+    )
     .option("--data-dir <dir>", "the cluster's data directory", "data")
     .option("--json", "print one JSON object")
     .action(async (options) => (await import("../commands/status.ts")).status(options));

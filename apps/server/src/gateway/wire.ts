@@ -153,7 +153,7 @@ export async function openGateway({
         }
       : {}),
     topicRates: () => live.topicRates(),
-    live: liveEndpoints(live),
+    live: liveEndpoints(live, { certificateExpiryMs: nodeSecurity.certificateExpiryMs }),
     schemas: schemaValuesOnDemand(() => engine),
     compactionOf: (topic) => live.compactionOf(topic),
     damageOf: (topic) => live.damageOf(topic),

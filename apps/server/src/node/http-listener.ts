@@ -76,7 +76,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
   const positions: NodePositions = {
     partitions: () => broker.observer.partitions(),
     drainDirty: () => broker.observer.drainDirty(),
-    node: metrics,
+    node: () => ({ ...metrics(), certificateExpiryMs: parts.nodeSecurity.certificateExpiryMs() }),
     quorum: () => broker.observer.quorum(),
     clients: parts.clients,
     clientMetrics: () => broker.clientMetrics(),

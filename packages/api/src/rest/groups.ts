@@ -75,6 +75,7 @@ export const PartitionLag = Type.Object({
       description: "age of the oldest unconsumed record; 0: no lag; null: the record cannot be read",
     }),
   ),
+  lost: Nullable(Type.Integer({ description: "offsets after the committed one that were deleted; null: unknown" })),
   member_id: Nullable(Type.String()),
   client_id: Nullable(Type.String()),
   metadata: Type.Optional(Type.String()),
@@ -86,6 +87,7 @@ export const GroupLagReply = Type.Object({
   state: Type.String(),
   lag: Nullable(Type.Integer()),
   lag_seconds: Nullable(Type.Number({ description: "the largest time lag of any partition" })),
+  lost: Type.Integer({ description: "offsets that were deleted before the group committed them" }),
   worst: Nullable(
     Type.Object(
       { topic: Type.String(), partition: PartitionSchema, lag: Type.Integer() },

@@ -157,6 +157,8 @@ export interface NodeFields {
    * if no write had that stage. Null if there were no writes.
    */
   readonly write_ms: readonly number[] | null;
+  /** When the first of its TLS certificates expires. */
+  readonly certificate_expiry: number | null;
 }
 
 export const nodeColumns = columns<NodeFields>()([
@@ -189,6 +191,7 @@ export const nodeColumns = columns<NodeFields>()([
   "durability",
   "commit_ms",
   "write_ms",
+  "certificate_expiry",
 ]);
 
 /**

@@ -8,7 +8,7 @@ export { PolledFeed } from "./feeds/polled-feed.ts";
 export { BrokerPositionFeed } from "./feeds/position-feed.ts";
 export { LiveCluster } from "./live-cluster.ts";
 export { RecentRate } from "./recent-rate.ts";
-export type { LiveSource, NodeMetrics, NodePositions } from "./source.ts";
+export type { LiveSource, NodeMetrics, NodePositions, ProblemSource, PublishedProblems } from "./source.ts";
 export { type ChartRow, LiveViews } from "./views/live-views.ts";
 export type { TopicTraffic } from "./views/topic-traffic.ts";
 export { snapBody, ViewHub, type ViewMessage, type ViewSink, type ViewSubscription } from "./views/view-hub.ts";

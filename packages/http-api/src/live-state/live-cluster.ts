@@ -14,7 +14,7 @@ import type { MetricHistory } from "./charts/metric-history.ts";
 import { ClusterSummary } from "./cluster-summary.ts";
 import { topicCompaction } from "./topics/compaction-rows.ts";
 import { topicDamage } from "./topics/damage-rows.ts";
-import { EventRing } from "./events/event-ring.ts";
+import { EventRing, type RingEntry } from "./events/event-ring.ts";
 import { GroupTracker } from "./groups/group-tracker.ts";
 import { GroupEnds } from "./groups/group-ends.ts";
 import type { GroupRead } from "./groups/group-reads.ts";
@@ -26,7 +26,7 @@ import { PartitionSums } from "./topics/partition-sums.ts";
 import { ProcessStates } from "./nodes/process-states.ts";
 import { QuorumTracker } from "./nodes/quorum-tracker.ts";
 import { QuorumWatch } from "./nodes/quorum-watch.ts";
-import type { LiveSource } from "./source.ts";
+import type { LiveSource, ProblemSource } from "./source.ts";
 import { TopicRows } from "./topics/topic-rows.ts";
 import { TransactionRows } from "./producers/transaction-rows.ts";
 
@@ -102,8 +102,9 @@ export class LiveCluster implements LiveSource {
   readonly errors: ContainedErrors;
   readonly selfId: NodeId | null;
   readonly minutes: MetricHistory | null;
+  readonly engine: Engine;
+  problems: ProblemSource | null = null;
   readonly #options: LiveClusterOptions;
-  readonly #engine: Engine;
   readonly #metadata: MetadataRows;
   readonly #sums = new PartitionSums(this.tables);
   readonly #topicRows: TopicRows;
@@ -127,7 +128,7 @@ export class LiveCluster implements LiveSource {
   constructor(options: LiveClusterOptions) {
     const { engine } = options;
     this.#options = options;
-    this.#engine = engine;
+    this.engine = engine;
     this.#isResting = options.isLazy === true;
     this.nodes = new NodeTracker(this.tables, { knowsSince: options.isPast !== true });
     this.#nowMs = options.nowMs ?? Date.now;
@@ -162,7 +163,7 @@ export class LiveCluster implements LiveSource {
   }
 
   get clusterId(): string {
-    return this.#engine.clusterId;
+    return this.engine.clusterId;
   }
 
   past({ engine, timestampMs, hasQuorum }: PastCluster): LiveSource {
@@ -217,7 +218,7 @@ export class LiveCluster implements LiveSource {
   /** Follows the engine and the clock until `stop`. With `ticks: false`, the caller runs `second` itself. */
   start({ ticks = true } = {}): void {
     if (this.#stop !== null) return;
-    const stopEngine = this.#engine.onMetadata(() => this.#applySoon());
+    const stopEngine = this.engine.onMetadata(() => this.#applySoon());
     const timer = ticks ? setInterval(() => this.second(), 1_000).unref() : undefined;
     this.#stop = () => {
       stopEngine();
@@ -255,13 +256,13 @@ export class LiveCluster implements LiveSource {
     const { events, topics } = this.#metadata.sync(nowMs);
     this.#showRows();
     // Metadata replayed at start-up is old, so it produces rows but no events.
-    this.#caughtUp ||= this.#engine.hasCaughtUp?.() ?? this.#engine.controllerId() >= 0;
-    this.nodes.setController(this.#engine.controllerId(), nowMs);
+    this.#caughtUp ||= this.engine.hasCaughtUp?.() ?? this.engine.controllerId() >= 0;
+    this.nodes.setController(this.engine.controllerId(), nowMs);
     this.#updateTopics(topics);
     this.#summaryDirty = true;
-    if (!wasCaughtUp) this.events.restartAt(this.#engine.metadataPosition());
+    if (!wasCaughtUp) this.events.restartAt(this.engine.metadataPosition());
     else {
-      this.events.advance(this.#engine.metadataPosition());
+      this.events.advance(this.engine.metadataPosition());
       this.#push(events, nowMs);
     }
     this.#pauseMs = Math.max(ROUND_PAUSE_MS, ROUNDS_PAUSED * (performance.now() - beganAtMs));
@@ -311,6 +312,7 @@ export class LiveCluster implements LiveSource {
 
   watch(view: ViewSpec): () => void {
     if (view.kind !== "node") this.#wake();
+    if (view.kind === "problems" && this.problems) return this.problems.watch();
     const stops = [this.#groupRows.watch(view, this.#nowMs()), this.#transactionRows.watch(view)];
     return () => {
       for (const stop of stops) stop();
@@ -318,6 +320,7 @@ export class LiveCluster implements LiveSource {
   }
 
   async gathered(view: ViewSpec): Promise<void> {
+    if (view.kind === "problems") await this.problems?.gathered();
     if (view.kind === "transactions") await this.#transactionRows.gathered();
     if (view.kind !== "group" && view.kind !== "groups") return;
     await this.#groupRows
@@ -325,9 +328,9 @@ export class LiveCluster implements LiveSource {
       .catch((error: unknown) => this.errors.take("view", "the live views: groups", error));
   }
 
-  /** Publishes events that are not derived from metadata: those of groups and repairs. */
-  publish(events: readonly LiveEvent[]): void {
-    this.#push(events, this.#nowMs());
+  /** Publishes events that are not derived from metadata: those of groups, repairs and problems. */
+  publish(events: readonly LiveEvent[], audience?: RingEntry["audience"]): void {
+    this.#push(events, this.#nowMs(), audience);
   }
 
   /** Updates rates, totals, chart samples and the health status, whose message includes elapsed times. */
@@ -347,10 +350,11 @@ export class LiveCluster implements LiveSource {
       });
     }
     this.#part("the charts", () => this.minutes?.take(this.tables, nowMs));
+    this.#part("problems", () => this.problems?.second());
   }
 
   ages(): ReadonlyMap<NodeId, number> {
-    return this.#feed?.ages?.() ?? this.#engine.ages();
+    return this.#feed?.ages?.() ?? this.engine.ages();
   }
 
   onEvents(listener: () => void): () => void {
@@ -378,7 +382,7 @@ export class LiveCluster implements LiveSource {
    * broker cannot serve clients.
    */
   #coordinatorOf(partition: number, reporter: NodeId): NodeId {
-    const leader = this.#engine.topic(OFFSETS_TOPIC)?.partitions[partition]?.leader ?? reporter;
+    const leader = this.engine.topic(OFFSETS_TOPIC)?.partitions[partition]?.leader ?? reporter;
     const state = leader < 0 ? "down" : this.nodes.stateOf(leader);
     return state !== null && isUnavailable(state) ? -1 : leader;
   }
@@ -405,8 +409,8 @@ export class LiveCluster implements LiveSource {
     this.#summary.update(nowMs, this.#metadata.topics.size);
   }
 
-  #push(events: readonly LiveEvent[], nowMs: number): void {
-    for (const event of events) this.events.push(event, nowMs);
+  #push(events: readonly LiveEvent[], nowMs: number, audience?: RingEntry["audience"]): void {
+    for (const event of events) this.events.push(event, nowMs, audience);
     if (events.length > 0)
       for (const listener of this.#listeners) this.errors.run("news", "an event listener", listener);
   }

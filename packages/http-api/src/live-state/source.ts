@@ -3,7 +3,7 @@
  * `LiveCluster` implements `LiveSource` on brokers and on the gateway. A broker fills it from `NodePositions`, and the
  * gateway from all brokers' `node` views.
  */
-import type { GroupState, LiveTables, RepairEvent, ReplicaDamage, ViewSpec } from "@vitrine/api";
+import type { GroupState, LiveTables, ProblemList, RepairEvent, ReplicaDamage, ViewSpec } from "@vitrine/api";
 import type {
   NodeId,
   PartitionPositions,
@@ -14,7 +14,7 @@ import type {
   PushingClient,
   WriterReport,
 } from "@vitrine/core";
-import type { PastCluster } from "@vitrine/kafka-client/engine";
+import type { PastCluster, Visibility } from "@vitrine/kafka-client/engine";
 import type { MetricHistory } from "./charts/metric-history.ts";
 import type { EventRing } from "./events/event-ring.ts";
 import type { GroupRead } from "./groups/group-reads.ts";
@@ -44,6 +44,19 @@ export interface LiveSource {
   past?(past: PastCluster): LiveSource;
 }
 
+/** Computes the view `problems`. It also needs the state of services, so the server supplies it. */
+export interface ProblemSource {
+  second(): void;
+  watch(): () => void;
+  gathered(): Promise<void>;
+}
+
+/** The tables' info `problems`. Each viewer has its own list, with the table version at which that last changed. */
+export interface PublishedProblems {
+  readonly round: number;
+  shownTo(viewer: Visibility | undefined): { readonly list: ProblemList; readonly version: number };
+}
+
 /** Process metrics. Counters are totals since its start, and null means unknown. */
 export interface NodeMetrics {
   readonly pid: number;
@@ -55,6 +68,7 @@ export interface NodeMetrics {
   readonly connections: number;
   readonly diskUsed: number | null;
   readonly diskFree: number | null;
+  readonly certificateExpiryMs?: number | null;
   /** Bytes appended and not yet committed to disk. */
   readonly uncommittedBytes: number;
   /** The durability mode, such as "fsync". */

@@ -5,6 +5,7 @@ import type { LiveSource } from "@vitrine/http-api/live-state";
 import { LiveViews, ViewHub } from "@vitrine/http-api/live-state";
 import type { HttpExtension } from "../options.ts";
 import { type LiveEndpointsOptions, serveWebSocket } from "./ws.ts";
+import { serveProblems } from "../cluster-problems/serve-problems.ts";
 import { PastViews } from "../past/past-views.ts";
 
 declare module "fastify" {
@@ -17,18 +18,29 @@ declare module "fastify" {
 interface Options extends LiveEndpointsOptions {
   /** A principal's own source, if it has one. Its subscriptions must end when that source stops. */
   readonly sourceOf?: (principal: Principal) => LiveSource | undefined;
+  /** When the first of a gateway's TLS certificates expires. Brokers report theirs in their rows. */
+  readonly certificateExpiryMs?: () => number | null;
 }
 
 /** The WebSocket and SSE endpoints for a source: `createHttpServer({ ..., live: liveEndpoints(cluster) })`. */
-export function liveEndpoints(source: LiveSource, { sourceOf, ...options }: Options = {}): HttpExtension {
+export function liveEndpoints(
+  source: LiveSource,
+  { sourceOf, certificateExpiryMs, ...options }: Options = {},
+): HttpExtension {
   return (app, context, gate) => {
     const hub = new ViewHub(source, { errors: context.errors });
     const hubs = new WeakMap([[source, hub]]);
+    const monitor = serveProblems(app, context, {
+      shared: source,
+      sourceOf: ({ principal }) => sourceOf?.(principal) ?? source,
+      certificateExpiryMs,
+    });
     app.decorateRequest("live", {
       getter(this: FastifyRequest) {
         const { engine, principal } = this;
         const own = sourceOf?.(principal) ?? source;
         if (!hubs.has(own)) hubs.set(own, new ViewHub(own, { errors: context.errors }));
+        monitor(this);
         return new LiveViews(own, hubs.get(own)!, () => engine.visibility);
       },
     });

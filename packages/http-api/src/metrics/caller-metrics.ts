@@ -27,6 +27,9 @@ export async function metricsWithCaller(context: HttpContext, engine: Engine): P
     queueMetrics({ ...context, registry }, engine);
     registries.set(engine, registry);
   }
-  const [ofServer, ofCaller] = await Promise.all([context.registry.metrics(), registry.metrics()]);
-  return ofServer.slice(0, -END.length) + ofCaller;
+  return joinExpositions([context.registry.metrics(), registry.metrics()]);
+}
+
+export async function joinExpositions(expositions: readonly Promise<string>[]): Promise<string> {
+  return (await Promise.all(expositions)).map((text) => text.slice(0, -END.length)).join("") + END;
 }

@@ -5,7 +5,7 @@ import type { FastifyInstance, FastifyRequest } from "fastify";
 import Type from "typebox";
 import { isCatchingUp } from "../access/catching-up.ts";
 import { mayDescribeCluster, onCluster } from "../access/permissions.ts";
-import { metricsWithCaller } from "../metrics/caller-metrics.ts";
+import { joinExpositions, metricsWithCaller } from "../metrics/caller-metrics.ts";
 import { visibleSeries } from "../metrics/metrics.ts";
 import type { HealthCheck, RouteOptions, HttpContext } from "../options.ts";
 import { querySchema } from "../http/query.ts";
@@ -62,9 +62,12 @@ export function healthRoutes(app: FastifyInstance, context: HttpContext, options
       },
     });
   const scrape = (request: FastifyRequest) =>
-    options.hasMetricsPerCaller === true
-      ? metricsWithCaller(context, request.services.engine)
-      : context.registry.metrics();
+    joinExpositions([
+      options.hasMetricsPerCaller === true
+        ? metricsWithCaller(context, request.services.engine)
+        : context.registry.metrics(),
+      ...context.callerMetrics.map((collect) => collect(request)),
+    ]);
   addRoute(app, "GET", "/metrics", {
     tags: ["health"],
     permission: onCluster("DESCRIBE"),

@@ -28,7 +28,11 @@ export class CommittedTimes {
   /** Topic id, partition, offset and leader epoch to the end of the record-free range that starts at that offset. */
   readonly #emptyUntil = new Map<string, number>();
 
-  constructor(engine: Engine) {
+  readonly #isolation: "committed" | "uncommitted";
+
+  /** With "committed", aborted records are skipped like markers. */
+  constructor(engine: Engine, isolation: "committed" | "uncommitted" = "uncommitted") {
+    this.#isolation = isolation;
     this.#engine = engine;
   }
 
@@ -47,11 +51,11 @@ export class CommittedTimes {
   lagOf(at: Omit<TimeQuery, "offset">, committed: number | null, ends: Ends): number | null {
     const [lag, offset] = [lagOf(committed, ends), nextUnreadOffset(committed, ends)];
     if (lag === null || lag === 0 || offset === null) return lag;
-    return this.#skipMarkers({ topic: at.topic, partition: at.partition, offset }) >= offset + lag ? 0 : lag;
+    return this.skipMarkers({ topic: at.topic, partition: at.partition, offset }) >= offset + lag ? 0 : lag;
   }
 
   /** The first offset from the given one on that may hold a record: skips ranges that were read and had none. */
-  #skipMarkers(query: TimeQuery): number {
+  skipMarkers(query: TimeQuery): number {
     const key = this.#emptyUntil.size === 0 ? null : this.#rangeKey(query);
     return (key === null ? undefined : this.#emptyUntil.get(key)) ?? query.offset;
   }
@@ -84,11 +88,11 @@ export class CommittedTimes {
     const outcome = await fetchFromLeader(this.#engine, {
       topic,
       leader,
-      positions: new Map(pending.map((at) => [at.partition, { offset: this.#skipMarkers(at), epoch: -1 }])),
+      positions: new Map(pending.map((at) => [at.partition, { offset: this.skipMarkers(at), epoch: -1 }])),
       waitMs: 0,
       bytes: pending.length * PARTITION_BYTES,
       partitionBytes: PARTITION_BYTES,
-      isolation: "uncommitted",
+      isolation: this.#isolation,
       recordsMax: 1,
       rackId: LAG_PROBE_RACK_ID,
     });

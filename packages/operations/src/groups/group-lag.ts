@@ -73,6 +73,8 @@ export async function groupLag(
       end: bounds(row).end,
       lag,
       lag_seconds: lag === 0 ? 0 : time === undefined || time === null ? null : secondsSince(time, now),
+      lost:
+        row.committed === null || offset === null ? 0 : bounds(row).logStart === null ? null : offset - row.committed,
       member_id: owners.get(key)?.memberId ?? null,
       client_id: owners.get(key)?.clientId ?? null,
       ...(row.metadata === "" ? {} : { metadata: row.metadata }),
@@ -82,7 +84,7 @@ export async function groupLag(
   return { group: group.group, state: group.state, ...totals(partitions), partitions };
 }
 
-function totals(rows: readonly PartitionLag[]): Pick<GroupLagReply, "lag" | "lag_seconds" | "worst"> {
+function totals(rows: readonly PartitionLag[]): Pick<GroupLagReply, "lag" | "lag_seconds" | "lost" | "worst"> {
   const lags = rows.flatMap((row) => (row.lag === null ? [] : [{ ...row, lag: row.lag }]));
   const seconds = rows.flatMap((row) => row.lag_seconds ?? []);
   const worst = lags.reduce<(typeof lags)[number] | null>(
@@ -92,6 +94,7 @@ function totals(rows: readonly PartitionLag[]): Pick<GroupLagReply, "lag" | "lag
   return {
     lag: rows.length > 0 && lags.length === 0 ? null : lags.reduce((sum, row) => sum + row.lag, 0),
     lag_seconds: rows.length > 0 && seconds.length === 0 ? null : Math.max(0, ...seconds),
+    lost: rows.reduce((sum, row) => sum + (row.lost ?? 0), 0),
     worst: worst === null ? null : { topic: worst.topic, partition: worst.partition, lag: worst.lag },
   };
 }

@@ -1,5 +1,5 @@
 import { type EventCursor, formatEventCursor, type LiveEvent, parseEventCursor } from "@vitrine/api";
-import type { MetadataPosition } from "@vitrine/kafka-client/engine";
+import type { MetadataPosition, Visibility } from "@vitrine/kafka-client/engine";
 
 export interface RingEntry {
   /** The event's sequence number since process start. */
@@ -11,6 +11,8 @@ export interface RingEntry {
   /** `"ts":..,"next":..,"e":{..}`: encoded once for all subscribers. */
   readonly body: string;
   readonly offset: number;
+  /** For an event whose fields do not determine who may see it. */
+  readonly audience?: (viewer: Visibility) => boolean;
 }
 
 /** A reader's start index, and the gap to report first if events are missing. */
@@ -66,12 +68,12 @@ export class EventRing {
     if (this.#entries.length === 0) this.#floor = position.offset;
   }
 
-  push(e: LiveEvent, ts: number): RingEntry {
+  push(e: LiveEvent, ts: number, audience?: RingEntry["audience"]): RingEntry {
     const index = this.#end++;
     const next = formatEventCursor({ ...this.#position, run: this.#run, index: this.#end });
     // `join` makes one flat string. A template would retain each of its parts, and a node for each concatenation.
     const body = ['"ts":', ts, ',"next":', JSON.stringify(next), ',"e":', JSON.stringify(e)].join("");
-    const entry = { index, ts, e, next, body, offset: this.#position.offset };
+    const entry = { index, ts, e, next, body, offset: this.#position.offset, ...(audience && { audience }) };
     this.#entries.push(entry);
     // Evicts a tenth at a time, to amortize the cost of shifting the array.
     if (this.#entries.length > this.#capacity * 1.1) {

@@ -110,6 +110,8 @@ export class PolledGroups {
     });
     const { groups } = this.#cluster;
     groups.take(coordinator, "coordinated", row);
+    const tracked = groups.get(id);
+    if (tracked) tracked.polledMs = nowMs;
     const commits: Known["commits"] = new Map();
     const topics = Map.groupBy(committed, ({ topic }) => topic);
     for (const [topic, rows] of topics) {

@@ -157,6 +157,7 @@ export class BrokerPositionFeed implements PositionFeed {
       durability: metrics.durability,
       commit_ms: metrics.commitMs,
       write_ms: this.#writes.second(metrics.writeStages),
+      certificate_expiry: metrics.certificateExpiryMs ?? null,
     };
   }
 }

@@ -22,6 +22,8 @@ export interface TrackedGroup {
   members: readonly GroupMemberInfo[];
   /** The reporting broker. */
   node: NodeId;
+  /** When it was last polled. Absent if its coordinator pushes changes. */
+  polledMs?: number;
   /** Commits by topic and partition. */
   readonly commits: Map<string, Map<number, TrackedCommit>>;
 }

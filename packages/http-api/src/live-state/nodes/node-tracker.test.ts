@@ -30,6 +30,7 @@ const report = {
   durability: null,
   commit_ms: 2,
   write_ms: null,
+  certificate_expiry: null,
 };
 
 test("a starting process does not show the previous process's uptime or connections", () => {

@@ -53,6 +53,7 @@ export const NO_REPORT = {
   durability: null,
   commit_ms: null,
   write_ms: null,
+  certificate_expiry: null,
 };
 
 /**

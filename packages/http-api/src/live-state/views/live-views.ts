@@ -1,5 +1,5 @@
 /** The live state as one viewer may see it. Request handlers get this handle, never the source or the hub. */
-import { groupColumns, metricsColumns, type ViewSpec } from "@vitrine/api";
+import { groupColumns, metricsColumns, type ProblemList, type ViewSpec } from "@vitrine/api";
 import { type NodeId, ownValue } from "@vitrine/core";
 import type { Visibility, VisibilitySource } from "@vitrine/kafka-client/engine";
 import { CLUSTER_SERIES, type MetricValues } from "../charts/minute.ts";
@@ -54,6 +54,15 @@ export class LiveViews {
     } finally {
       for (const stop of stops) stop?.();
     }
+  }
+
+  async problems(): Promise<ProblemList> {
+    const source = this.#source;
+    const view = { kind: "problems" } as const;
+    source.watch?.(view)();
+    await source.gathered?.(view);
+    const { info } = viewQuery(source.tables, view, source.selfId, this.#visibility()).snapshot();
+    return (info as ProblemList | null) ?? { status: "unknown", problems: [], omitted: 0 };
   }
 
   /** The first `limit` events after the cursor, or without a cursor the last `limit` events. */

@@ -12,6 +12,7 @@ import {
 } from "@vitrine/api";
 import { type NodeId, partitionKey } from "@vitrine/core";
 import type { Visibility } from "@vitrine/kafka-client/engine";
+import type { PublishedProblems } from "../source.ts";
 import { isKeyVisible, isViewVisible, visibleInfo, visibleRow } from "./visible.ts";
 
 export interface ViewContent {
@@ -51,7 +52,10 @@ export function viewQuery(
   visibility?: Visibility,
 ): ViewQuery {
   const sources = sourcesOf(view, selfId).map((source) => restrictSource(tables, source, visibility));
-  const info = restrictInfo(tables, infoQuery(tables, view), view, visibility);
+  const info =
+    view.kind === "problems"
+      ? problemsQuery(tables, visibility)
+      : restrictInfo(tables, infoQuery(tables, view), view, visibility);
   return {
     snapshot: () => ({ rows: sources.flatMap((source) => snapshotOf(tables, source)), info: info.read() }),
     changesSince(version) {
@@ -117,6 +121,11 @@ interface InfoQuery {
   /** Returns undefined if the view has no info. */
   readonly read: () => unknown;
   readonly changedSince: (version: number) => boolean;
+}
+
+function problemsQuery(tables: LiveTables, visibility: Visibility | undefined): InfoQuery {
+  const shown = () => (tables.info("problems").value as PublishedProblems | null)?.shownTo(visibility);
+  return { read: () => shown()?.list ?? null, changedSince: (version) => (shown()?.version ?? 0) > version };
 }
 
 function infoQuery(tables: LiveTables, view: ViewSpec): InfoQuery {

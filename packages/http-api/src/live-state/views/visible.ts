@@ -134,6 +134,7 @@ export function isEventVisible(visibility: Visibility | undefined, event: LiveEv
     case "config":
       if (event.resource !== "topic") return visibility.seesClusterConfig;
       return visibility.canSee("topic", event.name) && visibility.canSee("topic-config", event.name);
+    // Its ring entry has its audience.
     case "problem":
       return false;
     case "process":
@@ -150,7 +151,7 @@ export function isEventVisible(visibility: Visibility | undefined, event: LiveEv
 /** null if the event is hidden. */
 export function visibleEntry(visibility: Visibility | undefined, entry: RingEntry): RingEntry | null {
   const { e, ts, next } = entry;
-  if (!isEventVisible(visibility, e)) return null;
+  if (visibility && !(entry.audience?.(visibility) ?? isEventVisible(visibility, e))) return null;
   if (visibility === undefined || visibility.seesCluster || e.type !== "group" || e.reason === null) return entry;
   // Clients supply the reason for a rebalance, and often name their topics in it.
   const event = { ...e, reason: null };

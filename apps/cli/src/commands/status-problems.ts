@@ -1,0 +1,45 @@
+/** The problem list in `vitrine status`. */
+import type { ProblemList } from "@vitrine/api";
+import { counted, errorMessageOf } from "@vitrine/core";
+import { fetchFor } from "./credentials.ts";
+import { locateCluster } from "./locate-cluster.ts";
+
+const TIMEOUT_MS = 5_000;
+
+/** `error` says why the list could not be read. */
+type Health = ProblemList & { readonly error?: string };
+
+/** Never rejects or prompts, because scripts rely on the command's exit code. */
+export async function readHealth(dataDir: string): Promise<Health> {
+  const unknown = (error: string): Health => ({ status: "unknown", problems: [], omitted: 0, error });
+  const found = locateCluster({ dataDir });
+  if (!found.ok) return unknown(found.message);
+  const { url, login } = found.value;
+  if (login?.password === null) return unknown(`no password for ${login.username}; set VITRINE_PASSWORD`);
+  try {
+    const send = await fetchFor(found.value);
+    const response = await send(`${url}/v1/cluster/problems`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
+    const body = await response.text();
+    return response.ok ? (JSON.parse(body) as ProblemList) : unknown(`${url} responded with ${response.status}`);
+  } catch (error) {
+    return unknown(`no response from ${url}: ${errorMessageOf(error)}`);
+  }
+}
+
+export function healthLines({ problems, omitted, error }: Health): string[] {
+  if (error !== undefined) return [`Problems are unknown: ${error}`];
+  if (problems.length === 0) return ["No problems."];
+  const more = (count: number) => (count > 0 ? [`and ${count} more`] : []);
+  const lines = problems.flatMap((problem) => [
+    `${problem.severity.padEnd(11)}${problem.title} (since ${new Date(problem.since).toISOString()})`,
+    ...[
+      ...problem.evidence,
+      ...problem.symptoms.map(({ title }) => `Symptom: ${title}`),
+      ...more(problem.symptoms_omitted),
+      `Next step: ${problem.next_step}`,
+    ].map((line) => " ".repeat(11) + line),
+  ]);
+  // Names and errors come from clients, and must not control the terminal.
+  const printable = [...lines, ...more(omitted)].map((line) => `  ${line.replaceAll(/\p{Cc}/gu, " ")}`);
+  return [`${counted(problems.length + omitted, "problem")}:`, ...printable];
+}

@@ -1,0 +1,106 @@
+/** Reads the rules' input from the live state, without any request. */
+import {
+  type ClusterInfo,
+  type HeldPartition,
+  isRebalancing,
+  groupColumns,
+  nodeColumns,
+  partitionColumns,
+  topicColumns,
+  topicOfCompaction,
+} from "@vitrine/api";
+import { partitionKey } from "@vitrine/core";
+import type { LiveCluster } from "@vitrine/http-api/live-state";
+import type { TopicInfo } from "@vitrine/kafka-client/engine";
+import { isCatchingUp } from "../access/catching-up.ts";
+import type { BrokerFacts } from "./rules/broker-rules.ts";
+import { BRIEF_MS } from "./rules/finding.ts";
+import type { GroupFacts, Position, TopicRetention } from "./rules/group-progress.ts";
+
+export function brokerFacts(live: LiveCluster): Omit<BrokerFacts, "adding" | "gatewayCertificateExpiryMs"> {
+  const { engine, tables } = live;
+  const ages = live.ages();
+  const nodes = tables.snapshot("nodes").map((row) => {
+    const node = nodeColumns.fields(row);
+    const isExpectedToReport = live.selfId === null && node.http_port > 0;
+    const isSilent = isExpectedToReport && (node.rss === null || (ages.get(node.id) ?? 0) > BRIEF_MS);
+    return { ...node, diskFault: engine.broker(node.id)?.diskFault, isSilent };
+  });
+  const degraded = tables
+    .snapshot("topics", (row) => topicColumns.get(row, "urp") + topicColumns.get(row, "offline") > 0)
+    .flatMap((row) => engine.topic(topicColumns.get(row, "name")) ?? []);
+  const damaged = tables.snapshot("damage").map(([key]) => topicOfCompaction(String(key)));
+  return {
+    nodes,
+    degraded,
+    hasQuorum: (tables.info("cluster").value as ClusterInfo | null)?.quorum.has !== false,
+    isStarting: isCatchingUp(engine),
+    damage: new Map(damaged.map((topic) => [topic, live.damageOf(topic)])),
+  };
+}
+
+export function heldPartitions({ tables }: LiveCluster): HeldPartition[] {
+  return tables
+    .snapshot("partitions", (row) => partitionColumns.get(row, "lso") < partitionColumns.get(row, "hw"))
+    .map((row) => partitionColumns.fields(row))
+    .filter(({ epoch, positions_epoch: reported }) => reported >= Math.max(0, epoch));
+}
+
+/** `defaults` has the brokers' values of the topic configs. */
+export function* groupFacts(
+  live: LiveCluster,
+  defaults: ReadonlyMap<string, string>,
+  nowMs: number,
+): Generator<GroupFacts> {
+  const { engine, tables } = live;
+  for (const { id, fields, members, commits, polledMs } of live.groups.groups()) {
+    const owners = new Map<string, string>();
+    for (const { member_id: member, assigned } of members)
+      for (const [topic, partitions] of Object.entries(assigned))
+        for (const partition of partitions) owners.set(partitionKey(topic, partition), member);
+    const positions: Position[] = [];
+    for (const [name, ofTopic] of commits) {
+      const info = engine.topic(name);
+      if (info === undefined) continue;
+      const topic = retentionOf(info, defaults);
+      for (const [partition, { offset: committed, commitMs }] of ofTopic) {
+        const key = partitionKey(name, partition);
+        const row = tables.get("partitions", key);
+        if (row === undefined || committed < 0 || partitionColumns.get(row, "positions_epoch") < 0) continue;
+        positions.push({
+          topic,
+          partition,
+          committed,
+          commitMs,
+          logStart: partitionColumns.get(row, "log_start"),
+          lastStable: partitionColumns.get(row, "lso"),
+          end: partitionColumns.get(row, "hw"),
+          sizeBytes: partitionColumns.get(row, "size"),
+          member: owners.get(key) ?? null,
+        });
+      }
+    }
+    const row = tables.get("groups", id);
+    yield {
+      id,
+      positions,
+      atMs: polledMs ?? nowMs,
+      members: members.length,
+      isRebalancing: isRebalancing(fields.state),
+      hasCoordinator: row === undefined || groupColumns.get(row, "coordinator") >= 0,
+    };
+  }
+}
+
+function retentionOf({ name, topicId, config }: TopicInfo, defaults: ReadonlyMap<string, string>): TopicRetention {
+  const setting = (key: string) => config.get(key) ?? defaults.get(key);
+  const limit = (key: string) => (Number(setting(key)) >= 0 ? Number(setting(key)) : Infinity);
+  return {
+    name,
+    topicId,
+    // Streams applications delete the records of repartition topics as soon as they have committed them.
+    canLoseRecords: setting("cleanup.policy") !== "compact" && !name.endsWith("-repartition"),
+    retentionMs: limit("retention.ms"),
+    retentionBytes: limit("retention.bytes"),
+  };
+}

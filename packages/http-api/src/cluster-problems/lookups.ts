@@ -1,0 +1,86 @@
+/** The requests that confirm a suspected problem. A cluster without suspects causes none. */
+import { type ContainedErrors, partitionKey } from "@vitrine/core";
+import { Admin } from "@vitrine/kafka-client";
+import type { Engine } from "@vitrine/kafka-client/engine";
+import { CommittedTimes, expectedProblem, partitionProducers } from "@vitrine/operations";
+import type { Wait } from "./rules/group-progress.ts";
+import type { Hold } from "./rules/transaction-rules.ts";
+
+const RECORDS_PER_ROUND = 200;
+const TRANSACTIONS_PER_ROUND = 10;
+const REASSIGNMENTS_INTERVAL_MS = 3_000;
+const DEFAULTS_INTERVAL_MS = 60_000;
+const RETENTION_CONFIGS = ["retention.ms", "retention.bytes", "cleanup.policy"];
+
+export class Lookups {
+  /** The replicas that reassignments are adding, by partition key. */
+  adding: ReadonlyMap<string, readonly number[]> = new Map();
+  readonly topicDefaults = new Map<string, string>();
+  readonly #admin: Admin;
+  readonly #errors: ContainedErrors;
+  readonly #dueMs = new Map<string, number>();
+  #round = 0;
+
+  constructor(engine: Engine, errors: ContainedErrors) {
+    this.#admin = new Admin(engine);
+    this.#errors = errors;
+  }
+
+  reassignments(): void {
+    this.#start("reassignments", REASSIGNMENTS_INTERVAL_MS, async () => {
+      const moves = await this.#admin.listReassignments();
+      this.adding = new Map(moves.map(({ topic, partition, adding }) => [partitionKey(topic, partition), adding]));
+    });
+  }
+
+  nextRecords(waits: readonly Wait[]): void {
+    if (waits.length === 0) return;
+    this.#start("topic defaults", DEFAULTS_INTERVAL_MS, () => this.#readDefaults());
+    this.#start("next records", 0, async () => {
+      // In rotation, so that partitions that cannot be read do not starve the others.
+      const first = (this.#round++ % Math.ceil(waits.length / RECORDS_PER_ROUND)) * RECORDS_PER_ROUND;
+      const queries = waits.slice(first, first + RECORDS_PER_ROUND).map((wait) => {
+        const { topic, partition, committed, logStart } = wait.at;
+        return { wait, topic: topic.name, partition, offset: Math.max(committed, logStart, wait.next?.offset ?? 0) };
+      });
+      const times = new CommittedTimes(this.#admin.engine, "committed");
+      await times.read(queries);
+      for (const query of queries)
+        query.wait.next = { offset: times.skipMarkers(query), timestampMs: times.known(query) };
+    });
+  }
+
+  transactions(holds: readonly Hold[]): void {
+    if (holds.length === 0) return;
+    this.#start("transactions", 0, () =>
+      Promise.allSettled(
+        holds.slice(0, TRANSACTIONS_PER_ROUND).map(async (hold) => {
+          const topic = this.#admin.engine.topic(hold.at.topic);
+          const producers = topic ? await partitionProducers(this.#admin, { topic, partition: hold.at.p }) : [];
+          const oldest = producers.find(({ first_offset: first }) => first !== null && first <= hold.at.lso);
+          if (oldest) hold.transactionalId = oldest.transactional_id;
+        }),
+      ),
+    );
+  }
+
+  /** A topic without an override reports the brokers' default, whichever of its synonyms sets it. */
+  async #readDefaults(): Promise<void> {
+    const topics = [...this.#admin.engine.topics()];
+    for (const key of RETENTION_CONFIGS) {
+      const name = topics.find(({ config, internal }) => !internal && !config.has(key))?.name;
+      if (name === undefined) continue;
+      const [config] = await this.#admin.describeConfigs({ type: "topic", name }, { names: [key] });
+      if (config?.value && config.source !== "DYNAMIC_TOPIC_CONFIG") this.topicDefaults.set(key, config.value);
+    }
+  }
+
+  /** Lookups of one name never overlap. One that fails is repeated for as long as its suspect remains. */
+  #start(name: string, intervalMs: number, lookup: () => Promise<unknown>): void {
+    if (performance.now() < (this.#dueMs.get(name) ?? 0)) return;
+    this.#dueMs.set(name, Infinity);
+    void lookup()
+      .catch((error: unknown) => expectedProblem(error) ?? this.#errors.take("view", `the problems: ${name}`, error))
+      .finally(() => this.#dueMs.set(name, performance.now() + intervalMs));
+  }
+}

@@ -1,0 +1,24 @@
+/** The problem list as gauges. Each scraper gets its own, because its permissions determine the grouping. */
+import type { ProblemList } from "@vitrine/api";
+import { Gauge } from "prom-client";
+import { openMetrics } from "../metrics/caller-metrics.ts";
+
+export function problemMetrics({ problems, omitted }: ProblemList): Promise<string> {
+  const registry = openMetrics();
+  const gauge = (name: string, help: string, labelNames: string[]) =>
+    new Gauge({ name, help, labelNames, registers: [registry] });
+  const totals = gauge("vitrine_problems", "Listed problems, without their symptoms", ["severity"]);
+  const each = gauge("vitrine_problem", "Problems by kind and resource, without their symptoms", [
+    "kind",
+    "severity",
+    "resource_type",
+    "resource",
+  ]);
+  gauge("vitrine_problems_omitted", "Problems beyond the limit of the list", []).set(omitted);
+  for (const severity of ["critical", "warning", "unknown"]) totals.set({ severity }, 0);
+  for (const { kind, severity, resource } of problems) {
+    totals.inc({ severity });
+    each.inc({ kind, severity, resource_type: resource.type, resource: resource.name });
+  }
+  return registry.metrics();
+}

@@ -1,0 +1,166 @@
+/** Evaluates the rules about once per second, and publishes their result as a live view and as events. */
+import type { PipelineSnapshot, ProblemList } from "@vitrine/api";
+import type { LiveCluster, ProblemSource, PublishedProblems } from "@vitrine/http-api/live-state";
+import type { Visibility } from "@vitrine/kafka-client/engine";
+import { waitAtMost } from "@vitrine/operations";
+import { EMPTY_PIPELINE } from "../pipeline/pipeline-source.ts";
+import { brokerFacts, groupFacts, heldPartitions } from "./live-facts.ts";
+import { Lookups } from "./lookups.ts";
+import { brokerFindings, unreachableCluster } from "./rules/broker-rules.ts";
+import { CLUSTER, everyViewer, type Finding, NO_QUORUM } from "./rules/finding.ts";
+import { GroupRules } from "./rules/group-rules.ts";
+import { PipelineRules } from "./rules/pipeline-rules.ts";
+import { ProblemBoard } from "./rules/problem-board.ts";
+import { TransactionRules } from "./rules/transaction-rules.ts";
+
+interface MonitorOptions {
+  readonly readPipeline: () => Promise<PipelineSnapshot>;
+  readonly pipelineIntervalMs: number;
+  /** Otherwise it runs only while the list is in use. */
+  readonly isAlwaysOn: boolean;
+  readonly certificateExpiryMs?: (() => number | null) | undefined;
+}
+
+/** The pause after an evaluation, as a multiple of its duration. */
+const PAUSE_FACTOR = 100;
+const PAUSE_MAX_MS = 2_500;
+const IN_USE_MS = 300_000;
+const FIRST_READ_MS = 2_000;
+
+export class ProblemMonitor implements ProblemSource {
+  readonly #live: LiveCluster;
+  readonly #options: MonitorOptions;
+  readonly #lookups: Lookups;
+  readonly #board = new ProblemBoard();
+  readonly #groups = new GroupRules();
+  readonly #transactions = new TransactionRules();
+  readonly #pipelineRules = new PipelineRules();
+  /** By viewer, or by this monitor for those who see everything. */
+  readonly #lists = new WeakMap<object, { list: ProblemList; text: string; round: number; version: number }>();
+  #pipeline = EMPTY_PIPELINE;
+  #pipelineRead: Promise<void> = Promise.resolve();
+  #pipelineDueMs = 0;
+  #round = 0;
+  #dueMs = 0;
+  #watchers = 0;
+  #usedMs = -Infinity;
+
+  constructor(live: LiveCluster, options: MonitorOptions) {
+    this.#live = live;
+    this.#options = options;
+    this.#lookups = new Lookups(live.engine, live.errors);
+  }
+
+  second(): void {
+    if (this.#isActive() && performance.now() >= this.#dueMs) this.#evaluate();
+  }
+
+  watch(): () => void {
+    if (this.#round === 0 || !this.#isActive()) this.#evaluate();
+    this.#watchers++;
+    return () => {
+      this.#watchers--;
+      this.#usedMs = performance.now();
+    };
+  }
+
+  async gathered(): Promise<void> {
+    if (this.#pipeline !== EMPTY_PIPELINE) return;
+    await waitAtMost(FIRST_READ_MS, this.#pipelineRead);
+    this.#evaluate();
+  }
+
+  list(viewer: Visibility | undefined): ProblemList {
+    return this.#shownTo(viewer).list;
+  }
+
+  find(id: string, viewer: Visibility | undefined): Finding | undefined {
+    return this.#board.find(id, viewer);
+  }
+
+  dismiss(finding: Finding): void {
+    finding.dismiss?.();
+    this.#evaluate();
+  }
+
+  #isActive(): boolean {
+    return this.#options.isAlwaysOn || this.#watchers > 0 || performance.now() - this.#usedMs < IN_USE_MS;
+  }
+
+  #shownTo(viewer: Visibility | undefined) {
+    const last = this.#lists.get(viewer ?? this);
+    if (last?.round === this.#round) return last;
+    const list = this.#board.list(viewer);
+    const text = JSON.stringify(list);
+    const version = last?.text === text ? last.version : this.#live.tables.info("problems").version;
+    const shown = { list, text, version, round: this.#round };
+    this.#lists.set(viewer ?? this, shown);
+    return shown;
+  }
+
+  #evaluate(): void {
+    const live = this.#live;
+    live.refresh();
+    const [startMs, nowMs] = [performance.now(), Date.now()];
+    const findings = live.errors.run("view", "the problems", () => [...this.#findings(nowMs)]) ?? [
+      unknown("error", "The problems cannot be evaluated", "See the server's log, and report the error."),
+    ];
+    const announcements = this.#board.update(findings, nowMs);
+    const published: PublishedProblems = { round: ++this.#round, shownTo: (viewer) => this.#shownTo(viewer) };
+    live.tables.setInfo("problems", published);
+    for (const { event, audience } of announcements) live.publish([event], audience);
+    this.#dueMs = startMs + Math.min(PAUSE_FACTOR * (performance.now() - startMs), PAUSE_MAX_MS);
+  }
+
+  *#findings(nowMs: number): Generator<Finding> {
+    const live = this.#live;
+    const lookups = this.#lookups;
+    const outage = live.engine.outage?.() ?? null;
+    if (outage !== null) return yield unreachableCluster(outage);
+    const brokers = brokerFacts(live);
+    const gatewayCertificateExpiryMs = this.#options.certificateExpiryMs?.() ?? null;
+    yield* brokerFindings({ ...brokers, adding: lookups.adding, gatewayCertificateExpiryMs }, nowMs);
+    if (brokers.isStarting)
+      return yield unknown("starting", "The cluster's metadata has not been loaded yet", "Wait for the controllers.");
+    if (live.selfId !== null && live.engine.brokers().length > 1)
+      yield unknown(
+        "partial",
+        `Broker ${live.selfId} checks only its own disk, partitions and groups`,
+        "Use a gateway.",
+      );
+    this.#readPipeline();
+    const { findings, owners } = this.#pipelineRules.evaluate(this.#pipeline, nowMs);
+    yield* findings;
+    yield* this.#transactions.findings(heldPartitions(live), nowMs);
+    yield* this.#groups.findings(groupFacts(live, lookups.topicDefaults, nowMs), owners, nowMs);
+    const hasLaggingReplicas = brokers.degraded.length > 0 && brokers.hasQuorum;
+    if (hasLaggingReplicas) lookups.reassignments();
+    lookups.transactions(this.#transactions.unidentified());
+    lookups.nextRecords([...this.#groups.unread(nowMs)]);
+  }
+
+  #readPipeline(): void {
+    if (performance.now() < this.#pipelineDueMs) return;
+    this.#pipelineDueMs = Infinity;
+    this.#pipelineRead = this.#options
+      .readPipeline()
+      .then((pipeline) => void (this.#pipeline = pipeline))
+      .catch((error: unknown) => this.#live.errors.take("view", "the problems: the pipeline", error))
+      .finally(() => (this.#pipelineDueMs = performance.now() + this.#options.pipelineIntervalMs));
+  }
+}
+
+function unknown(part: string, title: string, nextStep: string): Finding {
+  return {
+    kind: "state-unknown",
+    resource: CLUSTER,
+    part,
+    severity: "unknown",
+    title,
+    evidence: [],
+    nextStep,
+    audience: everyViewer,
+    causes: [NO_QUORUM],
+    isQuiet: true,
+  };
+}

@@ -1,0 +1,247 @@
+/** Problems of nodes, the quorum, disks, certificates and replicas (PB6 to PB10). */
+import { durationText, type NodeFields, type ProblemResource, type ReplicaDamage } from "@vitrine/api";
+import { describeDiskFault, type DiskFault, partitionKey, upperFirst } from "@vitrine/core";
+import type { Outage, PartitionInfo, TopicInfo } from "@vitrine/kafka-client/engine";
+import {
+  amount,
+  BRIEF_MS,
+  CLUSTER,
+  clusterViewers,
+  everyViewer,
+  type Finding,
+  findingKey,
+  NO_QUORUM,
+  SUSTAINED_MS,
+  topicViewers,
+} from "./finding.ts";
+
+export interface NodeFacts extends Pick<
+  NodeFields,
+  "id" | "roles" | "state" | "state_since" | "disk_free" | "disk_used" | "certificate_expiry"
+> {
+  readonly diskFault: DiskFault | undefined;
+  /** Its reports do not reach the gateway. */
+  readonly isSilent: boolean;
+}
+
+export interface BrokerFacts {
+  readonly nodes: readonly NodeFacts[];
+  readonly hasQuorum: boolean;
+  readonly isStarting: boolean;
+  /** The topics with a partition that is offline or lacks in-sync replicas. */
+  readonly degraded: readonly Pick<TopicInfo, "name" | "partitions" | "minInsyncReplicas">[];
+  /** The replicas that reassignments are adding, by partition key. */
+  readonly adding: ReadonlyMap<string, readonly number[]>;
+  readonly damage: ReadonlyMap<string, readonly ReplicaDamage[]>;
+  readonly gatewayCertificateExpiryMs: number | null;
+}
+
+/** Twice the free space at which a broker rejects writes. */
+const DISK_LOW_BYTES = 1024 ** 3;
+const DISK_LOW_SHARE = 0.05;
+/** Automatic renewal usually happens 30 days ahead or earlier. */
+const CERTIFICATE_WARNING_MS = 14 * 86_400_000;
+
+const broker = (id: number): ProblemResource => ({ type: "broker", name: String(id) });
+const hasExited = ({ state }: NodeFacts) => state === "down" || state === "stopped";
+const isChanging = ({ state }: NodeFacts) => state === "starting" || state === "stopping" || state === "fenced";
+const faultsOf = (id: number) => [findingKey("node-unavailable", broker(id)), findingKey("disk-fault", broker(id))];
+
+export function unreachableCluster({ sinceMs, reason }: Outage): Finding {
+  return {
+    kind: "cluster-unreachable",
+    resource: CLUSTER,
+    severity: "unknown",
+    sinceMs,
+    title: "The cluster cannot be reached",
+    evidence: [upperFirst(reason)],
+    nextStep: "Check the brokers, the network and the credentials. The gateway reconnects automatically.",
+    audience: everyViewer,
+  };
+}
+
+export function* brokerFindings(facts: BrokerFacts, nowMs: number): Generator<Finding> {
+  if (!facts.hasQuorum)
+    yield {
+      kind: "no-quorum",
+      resource: CLUSTER,
+      severity: "critical",
+      title: "No controller quorum",
+      evidence: ["A majority of the controllers is unreachable, so there are no elections or metadata changes"],
+      nextStep: "Start or reconnect the unavailable controllers.",
+      audience: everyViewer,
+      pendingMs: facts.isStarting ? SUSTAINED_MS : 0,
+    };
+  for (const node of facts.nodes) yield* nodeFindings(node, nowMs);
+  yield* certificateFindings(CLUSTER, "the gateway", facts.gatewayCertificateExpiryMs, nowMs);
+  yield* replicaFindings(facts);
+  for (const [topic, replicas] of facts.damage) yield damageFinding(topic, replicas);
+}
+
+function* nodeFindings(node: NodeFacts, nowMs: number): Generator<Finding> {
+  const type = node.roles.includes("broker") ? "broker" : "controller";
+  const resource = { type, name: String(node.id) } as const;
+  const name = `${type} ${node.id}`;
+  if (node.state !== "online") {
+    const [evidence, nextStep] = NODE_STATES[node.state];
+    yield {
+      kind: "node-unavailable",
+      resource,
+      severity: "warning",
+      sinceMs: node.state_since,
+      title: `${upperFirst(name)} is ${node.state}`,
+      evidence: [evidence],
+      nextStep,
+      audience: everyViewer,
+      pendingMs: node.state === "fenced" ? BRIEF_MS : isChanging(node) ? SUSTAINED_MS : 0,
+      causes: [findingKey("disk-fault", resource), NO_QUORUM],
+    };
+  } else if (node.isSilent)
+    yield {
+      kind: "state-unknown",
+      resource,
+      severity: "unknown",
+      title: `The state of ${name} is unknown`,
+      evidence: ["The gateway receives no reports from it, so its disk, offsets and groups are not checked"],
+      nextStep: "Check that the gateway can reach the broker's HTTP port.",
+      audience: everyViewer,
+      pendingMs: SUSTAINED_MS,
+      causes: [NO_QUORUM],
+    };
+  if (hasExited(node)) return;
+  yield* diskFindings(node);
+  yield* certificateFindings(resource, name, node.certificate_expiry, nowMs);
+}
+
+const NODE_STATES = {
+  down: ["Its process exited unexpectedly", "Check its log, then start it."],
+  stopped: ["Its process was stopped", "Start it."],
+  frozen: ["Its process is suspended", "Resume it."],
+  isolated: ["It is cut off from the other nodes", "Reconnect it."],
+  fenced: ["It is not an active member of the cluster, so it leads no partitions", "Check its process and network."],
+  starting: ["It has not joined the cluster yet", "Check its log if this continues."],
+  stopping: ["Its shutdown has not finished", "Check its log if this continues."],
+} as const;
+
+function* diskFindings({ id, diskFault, disk_free: free, disk_used: used }: NodeFacts): Generator<Finding> {
+  const resource = broker(id);
+  const space = free === null ? [] : [{ text: `${Math.floor(free / 1024 ** 2)} MB free`, audience: clusterViewers }];
+  const freeSpace = "Enlarge the disk, shorten retention, or move partitions to other brokers.";
+  if (diskFault !== undefined)
+    yield {
+      kind: "disk-fault",
+      resource,
+      severity: "critical",
+      title: `The disk of broker ${id} is ${describeDiskFault(diskFault)}`,
+      evidence: diskFault === "full" ? ["The broker rejects writes", ...space] : ["Disk operations hang or fail"],
+      nextStep: diskFault === "full" ? freeSpace : "Check the device and the broker's log.",
+      audience: everyViewer,
+    };
+  else if (free !== null && free < Math.max(DISK_LOW_BYTES, DISK_LOW_SHARE * (free + (used ?? 0))))
+    yield {
+      kind: "disk-low",
+      resource,
+      severity: "warning",
+      title: `Broker ${id} is low on disk space`,
+      evidence: space,
+      nextStep: freeSpace,
+      audience: clusterViewers,
+    };
+}
+
+function* certificateFindings(
+  resource: ProblemResource,
+  owner: string,
+  expiryMs: number | null,
+  nowMs: number,
+): Generator<Finding> {
+  if (expiryMs === null || expiryMs - nowMs > CERTIFICATE_WARNING_MS) return;
+  const hasExpired = expiryMs <= nowMs;
+  const time = durationText(Math.abs(expiryMs - nowMs));
+  yield {
+    kind: "certificate-expiring",
+    resource,
+    severity: hasExpired ? "critical" : "warning",
+    title: `A TLS certificate of ${owner} ${hasExpired ? "has expired" : "expires soon"}`,
+    evidence: [hasExpired ? `It expired ${time} ago` : `It expires in ${time}`],
+    nextStep: "Replace the certificate file. It is reloaded without a restart.",
+    audience: clusterViewers,
+  };
+}
+
+function* replicaFindings({ nodes, degraded, adding }: BrokerFacts): Generator<Finding> {
+  const exited = new Set(nodes.filter(hasExited).map(({ id }) => id));
+  const isOffline = ({ leader }: PartitionInfo) => leader < 0 || exited.has(leader);
+  const outOfSync = new Map<number, Map<string, number>>();
+  for (const { name, partitions, minInsyncReplicas } of degraded) {
+    for (const { partition, replicas, isr } of partitions)
+      for (const id of replicas) {
+        if (isr.includes(id) || adding.get(partitionKey(name, partition))?.includes(id)) continue;
+        const topics = outOfSync.get(id) ?? new Map<string, number>();
+        outOfSync.set(id, topics.set(name, (topics.get(name) ?? 0) + 1));
+      }
+    const isBelow = (at: PartitionInfo) =>
+      at.isr.length <
+      Math.min(minInsyncReplicas, at.replicas.length - (adding.get(partitionKey(name, at.partition))?.length ?? 0));
+    yield* topicFindings("partitions-offline", name, partitions.filter(isOffline));
+    yield* topicFindings(
+      "below-min-isr",
+      name,
+      partitions.filter((at) => !isOffline(at) && isBelow(at)),
+    );
+  }
+  for (const [id, topics] of outOfSync)
+    yield {
+      kind: "under-replicated",
+      resource: broker(id),
+      severity: "warning",
+      title: `Replicas on broker ${id} are out of sync`,
+      evidence: Array.from(topics, ([topic, count]) => ({
+        text: `${topic} has ${amount(count, "under-replicated partition")}`,
+        audience: topicViewers(topic),
+      })),
+      nextStep:
+        "If the broker is running and does not catch up, check its disk, its network and replication throttles.",
+      audience: (viewer) => viewer.seesCluster || topics.keys().some((topic) => viewer.canSee("topic", topic)),
+      pendingMs: SUSTAINED_MS,
+      causes: faultsOf(id),
+    };
+}
+
+function* topicFindings(
+  kind: "partitions-offline" | "below-min-isr",
+  name: string,
+  partitions: readonly PartitionInfo[],
+): Generator<Finding> {
+  if (partitions.length === 0) return;
+  const isOffline = kind === "partitions-offline";
+  const missing = partitions.flatMap(({ replicas, isr }) => replicas.filter((id) => isOffline || !isr.includes(id)));
+  const brokers = [...new Set(missing)].toSorted((a, b) => a - b);
+  const count = amount(partitions.length, "partition");
+  yield {
+    kind,
+    resource: { type: "topic", name },
+    severity: "critical",
+    title: `Topic ${name} has ${count} ${isOffline ? "offline" : "below min.insync.replicas"}`,
+    evidence: [isOffline ? "Reads and writes fail without a leader" : "Writes with acks=all get NOT_ENOUGH_REPLICAS"],
+    nextStep: `Restore the replicas on ${brokers.length === 1 ? "broker" : "brokers"} ${brokers.join(", ")}.`,
+    audience: topicViewers(name),
+    pendingMs: BRIEF_MS,
+    causes: [...brokers.flatMap(faultsOf), ...brokers.map((id) => findingKey("under-replicated", broker(id)))],
+  };
+}
+
+function damageFinding(name: string, replicas: readonly ReplicaDamage[]): Finding {
+  const lost = replicas.find(({ state }) => state === "no-copy");
+  return {
+    kind: "replica-damaged",
+    resource: { type: "topic", name },
+    severity: lost ? "critical" : "warning",
+    title: `Topic ${name} has damaged records${lost ? " without a good copy" : ""}`,
+    evidence: replicas.map((at) => `${amount(at.offsets, "offset")} of ${name}-${at.partition} on broker ${at.broker}`),
+    nextStep: lost
+      ? `Start any stopped replica, restore a backup, or run vitrine topics accept-loss ${name} --partition ${lost.partition}.`
+      : "Check the broker's disk. The records are being copied from another replica.",
+    audience: topicViewers(name),
+  };
+}

@@ -1,0 +1,60 @@
+/** Turns cumulative counters into episodes of failures, which have a start and an end (PB20). */
+import { SUSTAINED_MS } from "./finding.ts";
+
+interface Reading {
+  readonly failed: number;
+  readonly succeeded: number;
+  /** At the first reading, how many of the failures are old news. */
+  readonly settled?: number;
+  /** How long an episode lasts if nothing succeeds. */
+  readonly retainedMs?: number;
+}
+
+export interface Episode {
+  readonly sinceMs: number;
+  failed: number;
+  succeeded: number;
+  lastFailureMs: number;
+  hasRecovered: boolean;
+  readonly dismiss: () => void;
+}
+
+interface Counter {
+  last: Reading;
+  episode: Episode | null;
+}
+
+const RETAINED_MS = 3_600_000;
+
+export class FailureCounters {
+  readonly #counters = new Map<string, Counter>();
+
+  read(name: string, reading: Reading, nowMs: number): Episode | null {
+    const counter = this.#counters.get(name) ?? { last: { failed: reading.settled ?? 0, succeeded: 0 }, episode: null };
+    this.#counters.set(name, counter);
+    const failed = Math.max(0, reading.failed - counter.last.failed);
+    // After a restart, the counters begin at zero.
+    const hasRestarted = reading.failed === 0 && counter.last.failed > 0;
+    const succeeded = Math.max(0, reading.succeeded - (hasRestarted ? 0 : counter.last.succeeded));
+    counter.last = reading;
+    const dismiss = () => void (counter.episode = null);
+    if (failed > 0)
+      counter.episode ??= {
+        sinceMs: nowMs,
+        failed: 0,
+        succeeded: 0,
+        lastFailureMs: nowMs,
+        hasRecovered: false,
+        dismiss,
+      };
+    const { episode } = counter;
+    if (episode === null) return null;
+    episode.failed += failed;
+    episode.succeeded += succeeded;
+    episode.hasRecovered = failed === 0 && (episode.hasRecovered || succeeded > 0);
+    if (failed > 0) episode.lastFailureMs = nowMs;
+    if (nowMs - episode.lastFailureMs >= (episode.hasRecovered ? SUSTAINED_MS : (reading.retainedMs ?? RETAINED_MS)))
+      dismiss();
+    return counter.episode;
+  }
+}

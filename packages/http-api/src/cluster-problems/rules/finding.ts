@@ -1,0 +1,66 @@
+/** What a rule reports, before it is timed, filtered for a viewer and grouped under its cause. */
+import type { ProblemKind, ProblemResource, ProblemSeverity, RecordLocation } from "@vitrine/api";
+import type { Visibility } from "@vitrine/kafka-client/engine";
+
+export type Audience = (viewer: Visibility) => boolean;
+
+/** A plain string is shown to every viewer of its finding. */
+export type Evidence = string | { readonly text: string; readonly audience: Audience };
+
+export interface Finding {
+  readonly kind: ProblemKind;
+  readonly resource: ProblemResource;
+  /** Distinguishes findings of the same kind and resource. */
+  readonly part?: string;
+  readonly severity: ProblemSeverity;
+  /** It goes into events, so it never quotes an error. */
+  readonly title: string;
+  readonly evidence: readonly Evidence[];
+  readonly nextStep: string;
+  readonly audience: Audience;
+  readonly record?: RecordLocation | null;
+  readonly sinceMs?: number | null;
+  /** How long it must last before it is raised, unless one of its causes is raised. */
+  readonly pendingMs?: number;
+  /** The keys of the findings that would explain it, the most direct first. */
+  readonly causes?: readonly string[];
+  /** It describes this server, not a change in the cluster, so it has no events. */
+  readonly isQuiet?: boolean;
+  /** Makes the rule forget what it has counted so far. */
+  readonly dismiss?: () => void;
+}
+
+/** Outlasts an election or a task restart. */
+export const BRIEF_MS = 3_000;
+/** Outlasts a process start, and two commits at Kafka's default interval. */
+export const SUSTAINED_MS = 10_000;
+/** Twice the longest default commit interval, which is Kafka Connect's. */
+export const PROLONGED_MS = 120_000;
+export const LOSS_RETAINED_MS = 86_400_000;
+
+export const CLUSTER: ProblemResource = { type: "cluster", name: "" };
+
+export const everyViewer: Audience = () => true;
+export const clusterViewers: Audience = (viewer) => viewer.seesCluster;
+
+export function topicViewers(topic: string): Audience {
+  return (viewer) => viewer.canSee("topic", topic);
+}
+
+export function findingKey(kind: ProblemKind, { type, name }: ProblemResource, part = ""): string {
+  return `${kind}/${type}/${part}/${name}`;
+}
+
+export const NO_QUORUM = findingKey("no-quorum", CLUSTER);
+
+/** The findings that stop the readers or writers of these topics. */
+export function topicOutages(topics: readonly string[]): string[] {
+  return topics.flatMap((name) =>
+    (["partitions-offline", "below-min-isr"] as const).map((kind) => findingKey(kind, { type: "topic", name })),
+  );
+}
+
+/** "49,700 records". */
+export function amount(count: number, noun: string): string {
+  return `${String(count).replaceAll(/\B(?=(?:\d{3})+$)/g, ",")} ${noun}${count === 1 ? "" : "s"}`;
+}

@@ -1,0 +1,210 @@
+/** Consumer groups that are stuck, or lose records to retention (PB11 to PB16). */
+import { durationText, type ProblemResource } from "@vitrine/api";
+import { isHiddenGroup } from "@vitrine/core";
+import {
+  amount,
+  type Audience,
+  BRIEF_MS,
+  type Finding,
+  findingKey,
+  NO_QUORUM,
+  PROLONGED_MS,
+  SUSTAINED_MS,
+  topicOutages,
+} from "./finding.ts";
+import { type GroupFacts, GroupProgress, lagAt, oldestUnreadMs, unreadShare, type Wait } from "./group-progress.ts";
+
+/** The connector, query or Streams application that consumes as a group. */
+export interface GroupOwner {
+  /** Replaces a hidden group in findings. */
+  readonly subject: Subject;
+  /** self-reported: it may hold back commits by design, so its lag is only a symptom of its own failures. */
+  readonly progress: "paused" | "self-reported" | "expected";
+  readonly failures: readonly string[];
+}
+
+export interface Subject {
+  readonly resource: ProblemResource;
+  /** Such as "Group billing". */
+  readonly label: string;
+  readonly audience: Audience;
+}
+
+interface Context {
+  readonly group: GroupFacts;
+  readonly progress: GroupProgress;
+  readonly subject: Subject;
+  readonly owner: GroupOwner | undefined;
+}
+
+/** Kafka's command-line tools generate these ids, and never use them again. */
+const TOOL_GROUP = /^(?:console|perf)-consumer-\d+$/;
+const OFFSETS_OUTAGES = topicOutages(["__consumer_offsets"]);
+
+export class GroupRules {
+  readonly #groups = new Map<string, { readonly progress: GroupProgress; readonly seenMs: number }>();
+
+  /** The waits whose next record should be read, to learn whether it exists and how old it is. */
+  *unread(nowMs: number): Generator<Wait> {
+    for (const { progress } of this.#groups.values())
+      for (const wait of progress.waits()) {
+        const { at, next, sinceMs, backlogStep, lostUntil } = wait;
+        const from = Math.max(at.committed, at.logStart, next?.offset ?? 0);
+        // A read would skip deleted offsets that have not been counted yet.
+        const hasUncountedLoss = at.topic.canLoseRecords && at.logStart > Math.max(lostUntil + 1, next?.offset ?? 0);
+        const isKnown = next?.timestampMs !== undefined && next.offset >= at.logStart;
+        if (isKnown || from >= at.lastStable || hasUncountedLoss) continue;
+        if (nowMs - sinceMs >= SUSTAINED_MS * 0.6 || (backlogStep < Infinity && unreadShare(at) >= 0.5)) yield wait;
+      }
+  }
+
+  *findings(groups: Iterable<GroupFacts>, owners: ReadonlyMap<string, GroupOwner>, nowMs: number): Generator<Finding> {
+    for (const group of groups) {
+      const owner = owners.get(group.id);
+      const subject = isHiddenGroup(group.id) ? owner?.subject : groupSubject(group.id);
+      if (subject === undefined || TOOL_GROUP.test(group.id)) continue;
+      const progress = this.#groups.get(group.id)?.progress ?? new GroupProgress();
+      this.#groups.set(group.id, { progress, seenMs: nowMs });
+      progress.update(group);
+      const context = { group, progress, subject, owner };
+      yield* losses(context);
+      if (!group.hasCoordinator) yield unknownGroup(subject);
+      else
+        for (const [topic, waits] of Map.groupBy(progress.waits(), ({ at }) => at.topic.name)) {
+          if (owner?.progress !== "paused") yield* stuck(context, topic, waits);
+          yield* expiring(context, topic, waits);
+        }
+    }
+    // A group is briefly missing while it moves to another coordinator.
+    for (const [id, { seenMs }] of this.#groups) if (nowMs - seenMs > BRIEF_MS) this.#groups.delete(id);
+  }
+}
+
+function groupSubject(name: string): Subject {
+  return {
+    resource: { type: "group", name },
+    label: `Group ${name}`,
+    audience: (viewer) => viewer.canSee("group", name),
+  };
+}
+
+function onTopic({ resource, audience }: Subject, topic: string): Pick<Finding, "resource" | "part" | "audience"> {
+  return { resource, part: topic, audience: (viewer) => audience(viewer) && viewer.canSee("topic", topic) };
+}
+
+function unknownGroup({ resource, label, audience }: Subject): Finding {
+  return {
+    kind: "state-unknown",
+    resource,
+    part: "coordinator",
+    severity: "unknown",
+    audience,
+    title: `${label} cannot be checked`,
+    evidence: ["Its group coordinator is unreachable"],
+    nextStep: "Restore the unavailable brokers.",
+    pendingMs: SUSTAINED_MS,
+    causes: [...OFFSETS_OUTAGES, NO_QUORUM],
+  };
+}
+
+function* stuck({ group, progress, subject, owner }: Context, topic: string, all: readonly Wait[]): Generator<Finding> {
+  const isEmpty = group.members === 0;
+  const overdue = all.filter(
+    (wait) =>
+      lagAt(wait.at) > 0 && (isEmpty ? progress.isStopped(wait, group.atMs) : progress.isStalled(wait, group.atMs)),
+  );
+  if (overdue.length === 0) return;
+  const readable = overdue.filter(({ next }) => next?.timestampMs !== undefined);
+  const waits = readable.length > 0 ? readable : overdue;
+  const first = waits.reduce((oldest, wait) => (wait.sinceMs < oldest.sinceMs ? wait : oldest));
+  const isOnlySymptom = readable.length === 0 || owner?.progress === "self-reported";
+  const unreadable = readable.length > 0 ? [] : (["transaction-blocking", "replica-damaged"] as const);
+  yield {
+    ...onTopic(subject, topic),
+    sinceMs: first.sinceMs,
+    evidence: waits.map(
+      ({ at }) =>
+        `${topic}-${at.partition} stays at offset ${at.committed}, with a lag of ${amount(lagAt(at), "record")}`,
+    ),
+    record: readable.length > 0 ? nextRecord(first) : null,
+    pendingMs: isOnlySymptom ? Infinity : owner && !isEmpty ? PROLONGED_MS : 0,
+    causes: [
+      ...(owner?.failures ?? []),
+      ...unreadable.map((kind) => findingKey(kind, { type: "topic", name: topic })),
+      ...topicOutages([topic]),
+      ...OFFSETS_OUTAGES,
+      NO_QUORUM,
+    ],
+    ...(isEmpty
+      ? {
+          kind: "group-stopped",
+          severity: "warning",
+          title: `${subject.label} has stopped consuming ${topic}`,
+          nextStep: "The group has no members. Start its consumers, or dismiss this if they have finished.",
+          dismiss: () => progress.markFinished(),
+        }
+      : {
+          kind: "group-stalled",
+          severity: "critical",
+          title: `${subject.label} is stalled on ${topic}`,
+          nextStep: group.isRebalancing
+            ? "The group is still rebalancing. Look for members that restart or exceed max.poll.interval.ms."
+            : "Check the consumer's log and the next record. To skip the record, reset the group's offset.",
+        }),
+  };
+}
+
+function nextRecord({ at, next }: Wait) {
+  return { topic: at.topic.name, partition: at.partition, offset: Math.max(next?.offset ?? at.committed, at.logStart) };
+}
+
+function* expiring(
+  { group, progress, subject, owner }: Context,
+  topic: string,
+  all: readonly Wait[],
+): Generator<Finding> {
+  const waits = all.filter((wait) => progress.isAtRisk(wait, group.atMs));
+  if (waits[0] === undefined) return;
+  const { retentionMs, retentionBytes } = waits[0].at.topic;
+  const oldestMs = waits.reduce((oldest, wait) => Math.min(oldest, oldestUnreadMs(wait) ?? oldest), group.atMs);
+  const limits = Object.entries({ "retention.ms": retentionMs, "retention.bytes": retentionBytes });
+  yield {
+    ...onTopic(subject, topic),
+    kind: "records-expiring",
+    severity: "warning",
+    title: `${subject.label} is about to lose unread records of ${topic} to retention`,
+    evidence: [
+      {
+        text: `The oldest unread record is ${durationText(group.atMs - oldestMs)} old`,
+        audience: (viewer) => viewer.canSee("records", topic),
+      },
+      {
+        text: limits.flatMap(([name, limit]) => (limit < Infinity ? `${name} is ${limit}` : [])).join(", "),
+        audience: (viewer) => viewer.canSee("topic-config", topic),
+      },
+      ...waits.map(({ at }) => `${topic}-${at.partition} has a lag of ${amount(lagAt(at), "record")}`),
+    ],
+    nextStep: "Extend the topic's retention, or start or add consumers. Delete the group if it is no longer used.",
+    record: nextRecord(waits[0]),
+    causes: [
+      ...(["group-stalled", "group-stopped", "records-lost"] as const).map((kind) =>
+        findingKey(kind, subject.resource, topic),
+      ),
+      ...(owner?.failures ?? []),
+    ],
+  };
+}
+
+function* losses({ progress, subject }: Context): Generator<Finding> {
+  for (const [topicId, { topic, count, sinceMs }] of progress.losses)
+    yield {
+      ...onTopic(subject, topic),
+      kind: "records-lost",
+      severity: "critical",
+      sinceMs,
+      title: `${subject.label} lost ${amount(count, "unread record")} of ${topic}`,
+      evidence: [`Retention or a record deletion removed ${amount(count, "offset")} that the group had not committed`],
+      nextStep: "Extend the topic's retention and produce the records again if you need them, then dismiss this.",
+      dismiss: () => void progress.losses.delete(topicId),
+    };
+}

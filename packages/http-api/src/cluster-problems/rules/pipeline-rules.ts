@@ -1,0 +1,269 @@
+/** Problems of services, connectors, SQL queries and Streams applications (PB18 to PB20). */
+import type {
+  ObservedApplication,
+  ObservedConnector,
+  ObservedQuery,
+  ObservedService,
+  PipelineList,
+  PipelineSnapshot,
+} from "@vitrine/api";
+import { upperFirst } from "@vitrine/core";
+import {
+  seesApplication,
+  seesConnector,
+  seesErrors,
+  seesQuery,
+  seesQueue,
+  seesServices,
+} from "../../pipeline/visible-pipeline.ts";
+import { type Episode, FailureCounters } from "./failure-counters.ts";
+import {
+  amount,
+  type Audience,
+  BRIEF_MS,
+  CLUSTER,
+  everyViewer,
+  type Evidence,
+  type Finding,
+  findingKey,
+  NO_QUORUM,
+  SUSTAINED_MS,
+  topicOutages,
+} from "./finding.ts";
+import type { GroupOwner, Subject } from "./group-rules.ts";
+import { queueFindings } from "./queue-rules.ts";
+
+const LABELS = { connector: "Connector", query: "Query", streams: "Streams application", queue: "Queue" } as const;
+const CLUSTER_OUTAGES = [NO_QUORUM, ...topicOutages(["__consumer_offsets"])];
+const serviceDown = (name: ObservedService["name"]) => findingKey("service-down", { type: "service", name });
+const LISTS: Record<PipelineList, { readonly label: string; readonly causes: readonly string[] }> = {
+  connectors: { label: "connectors", causes: [serviceDown("connect"), ...CLUSTER_OUTAGES] },
+  queries: { label: "SQL queries", causes: [serviceDown("ksql"), ...CLUSTER_OUTAGES] },
+  applications: { label: "Streams applications", causes: CLUSTER_OUTAGES },
+  queues: { label: "queues", causes: CLUSTER_OUTAGES },
+};
+const ERROR_REASONS: ReadonlySet<string> = new Set(["unreadable", "invalid_timestamp", "error"]);
+/** Normal for some records, but not for all. */
+const SUSPECT_REASONS: ReadonlySet<string> = new Set(["null_key", "late"]);
+const SUSPECT_RECORDS_MIN = 10;
+
+function subjectOf(type: keyof typeof LABELS, name: string, audience: Audience): Subject {
+  return { resource: { type, name }, label: `${LABELS[type]} ${name}`, audience };
+}
+
+export class PipelineRules {
+  #counters = new Map<string, FailureCounters>();
+
+  evaluate(pipeline: PipelineSnapshot, nowMs: number): { findings: Finding[]; owners: Map<string, GroupOwner> } {
+    const findings = [...pipeline.services.flatMap(serviceFindings), ...pipeline.gaps.map(gapFinding)];
+    const owners = new Map<string, GroupOwner>();
+    const retained = new Map<string, FailureCounters>();
+    /** Returns the keys of the findings that can stop the subject from consuming. */
+    const check = (
+      list: PipelineList,
+      subject: Subject,
+      isStale: boolean,
+      rule: (counters: FailureCounters) => Iterable<Finding>,
+    ) => {
+      const counters = this.#counters.get(subject.label) ?? new FailureCounters();
+      retained.set(subject.label, counters);
+      const found = isStale ? [staleFinding(list, subject)] : [...rule(counters)];
+      findings.push(...found);
+      return found.flatMap(({ kind, resource }) => (kind === "records-skipped" ? [] : findingKey(kind, resource)));
+    };
+    for (const connector of pipeline.connectors) {
+      const subject = subjectOf("connector", connector.name, (viewer) => seesConnector(viewer, connector));
+      const failures = check("connectors", subject, connector.isStale, (counters) =>
+        connectorFindings(connector, subject, counters, nowMs),
+      );
+      if (connector.group !== null)
+        owners.set(connector.group, { subject, failures, progress: isPaused(connector) ? "paused" : "self-reported" });
+    }
+    for (const query of pipeline.queries) {
+      const subject = subjectOf("query", query.id, (viewer) => seesQuery(viewer, query));
+      const failures = check("queries", subject, query.isStale, (counters) =>
+        topologyFindings(query, subject, counters, nowMs),
+      );
+      owners.set(query.group, { subject, failures, progress: isPaused(query) ? "paused" : "expected" });
+    }
+    for (const application of pipeline.applications) {
+      const { group, state, isStale } = application;
+      const subject = subjectOf("streams", group, (viewer) => seesApplication(viewer, application));
+      const failures = check("applications", subject, isStale || state === "unknown", (counters) =>
+        topologyFindings(application, subject, counters, nowMs),
+      );
+      owners.set(group, { subject, failures, progress: state === "rebalancing" ? "self-reported" : "expected" });
+    }
+    for (const queue of pipeline.queues) {
+      const subject = subjectOf("queue", queue.detail.queue, (viewer) => seesQueue(viewer, queue));
+      check("queues", subject, queue.isStale, (counters) => queueFindings(queue, subject, counters, nowMs));
+    }
+    this.#counters = retained;
+    return { findings, owners };
+  }
+}
+
+function isPaused({ state }: { readonly state: string }): boolean {
+  return state === "PAUSED" || state === "STOPPED";
+}
+
+function serviceFindings({ name, title, state, reason }: ObservedService): Finding[] {
+  // A second cluster on one host finds the default ports in use. Start-up reports that, and nothing has failed.
+  if (state !== "stopped" && state !== "unreachable") return [];
+  const isStopped = state === "stopped";
+  return [
+    {
+      kind: "service-down",
+      resource: { type: "service", name },
+      severity: isStopped ? "critical" : "unknown",
+      title: `${title} ${isStopped ? "has stopped" : "is not responding"}`,
+      evidence: reason === null ? [] : [upperFirst(reason)],
+      nextStep: "Check the service's process and its log.",
+      audience: seesServices,
+      pendingMs: isStopped ? 0 : BRIEF_MS,
+      causes: [NO_QUORUM],
+    },
+  ];
+}
+
+function gapFinding({ list, reason }: PipelineSnapshot["gaps"][number]): Finding {
+  return {
+    kind: "state-unknown",
+    resource: CLUSTER,
+    part: list,
+    severity: "unknown",
+    title: `Some ${LISTS[list].label} cannot be checked`,
+    evidence: [{ text: upperFirst(reason), audience: seesServices }],
+    nextStep: "Check that the brokers and services are reachable, and that the gateway is authorized to read them.",
+    audience: everyViewer,
+    pendingMs: SUSTAINED_MS,
+    causes: LISTS[list].causes,
+  };
+}
+
+function staleFinding(list: PipelineList, { resource, label, audience }: Subject): Finding {
+  return {
+    kind: "state-unknown",
+    resource,
+    audience,
+    severity: "unknown",
+    title: `${label} cannot be checked`,
+    evidence: ["Its status cannot be read"],
+    nextStep: "Check the process that runs it, and the brokers.",
+    pendingMs: SUSTAINED_MS,
+    causes: [...LISTS[list].causes, findingKey("state-unknown", CLUSTER, list)],
+  };
+}
+
+/** An error may quote the records of the topics. */
+function quoted(error: string | null, topics: readonly string[], prefix = ""): Evidence[] {
+  return error === null ? [] : [{ text: prefix + error, audience: (viewer) => seesErrors(viewer, topics) }];
+}
+
+function* connectorFindings(
+  connector: ObservedConnector,
+  subject: Subject,
+  counters: FailureCounters,
+  nowMs: number,
+): Generator<Finding> {
+  const { resource, label, audience } = subject;
+  const { state, tasks, topics, counts, lastFailedRecord: record } = connector;
+  const skips = counts && counters.read("skipped", { failed: counts.skipped, succeeded: counts.written }, nowMs);
+  const failed = tasks.filter((task) => task.state === "FAILED");
+  const retrying = tasks.filter((task) => task.retryError !== null);
+  const causes = [serviceDown("connect"), ...topicOutages(topics), ...CLUSTER_OUTAGES];
+  if (state === "FAILED" || failed.length > 0)
+    yield {
+      kind: "connector-failed",
+      resource,
+      audience,
+      severity: "critical",
+      record,
+      title: `${label} has failed`,
+      evidence: [
+        ...quoted(connector.error, topics),
+        ...failed.flatMap(({ id, error }) => quoted(error, topics, `Task ${id}: `)),
+        ...(failed.length > 0 ? [`${failed.length} of ${amount(tasks.length, "task")} failed`] : []),
+      ],
+      nextStep: "Fix the cause of the error, then restart the connector.",
+    };
+  else if (isPaused(connector)) return;
+  else if (retrying.length > 0)
+    yield {
+      kind: "connector-retrying",
+      resource,
+      audience,
+      severity: "warning",
+      causes,
+      pendingMs: 2 * BRIEF_MS,
+      title: `${label} keeps retrying`,
+      evidence: retrying.flatMap(({ id, retryError }) => quoted(retryError, topics, `Task ${id}: `)),
+      nextStep: "Check the system that it connects to. The connector resumes automatically.",
+    };
+  else if ([connector, ...tasks].some((part) => part.state === "UNASSIGNED"))
+    yield {
+      ...staleFinding("connectors", subject),
+      title: `${label} is not assigned to a worker`,
+      evidence: ["No worker reports the connector or one of its tasks"],
+    };
+  if (skips) yield { ...skipFinding(subject, skips, quoted(connector.lastError, topics)), record };
+}
+
+function* topologyFindings(
+  topology: ObservedQuery | ObservedApplication,
+  subject: Subject,
+  counters: FailureCounters,
+  nowMs: number,
+): Generator<Finding> {
+  const { resource, label, audience } = subject;
+  const { state, sourceTopics, sinkTopics, processed } = topology;
+  const causes = [...topicOutages([...sourceTopics, ...sinkTopics]), ...CLUSTER_OUTAGES];
+  if (state === "ERROR" || state === "failed")
+    yield {
+      kind: state === "ERROR" ? "query-failed" : "streams-failed",
+      resource,
+      audience,
+      severity: "critical",
+      causes,
+      title: `${label} has failed`,
+      evidence: quoted(topology.error, sourceTopics),
+      nextStep: `Fix the cause of the error, ${state === "ERROR" ? "or replace the query" : "then restart the application"}.`,
+    };
+  if (state === "silent")
+    yield {
+      ...staleFinding("applications", subject),
+      causes,
+      pendingMs: 0,
+      title: `${label} has stopped reporting`,
+      evidence: ["Its instances did not shut down cleanly, and send no status"],
+    };
+  const skipped = topology.skipped.filter(({ reason }) => ERROR_REASONS.has(reason) || SUSPECT_REASONS.has(reason));
+  const succeeded = skipped.reduce((rest, { count }) => rest - count, processed);
+  for (const reason of [...ERROR_REASONS, ...SUSPECT_REASONS]) {
+    const { count = 0, last = null, message = null } = skipped.find((one) => one.reason === reason) ?? {};
+    const skips = counters.read(reason, { failed: count, succeeded }, nowMs);
+    if (skips === null || state === "PAUSED" || state === "stopped") continue;
+    if (SUSPECT_REASONS.has(reason) && skips.succeeded > 0) skips.dismiss();
+    else if (ERROR_REASONS.has(reason) || skips.failed >= SUSPECT_RECORDS_MIN) {
+      const evidence = [...quoted(message, sourceTopics), `Reason: ${reason.replace("_", " ")}`];
+      yield { ...skipFinding(subject, skips, evidence), part: reason, record: last };
+    }
+  }
+}
+
+function skipFinding({ resource, label, audience }: Subject, skips: Episode, evidence: readonly Evidence[]): Finding {
+  return {
+    kind: "records-skipped",
+    resource,
+    audience,
+    severity: skips.succeeded === 0 ? "critical" : "warning",
+    sinceMs: skips.sinceMs,
+    title: `${label} is skipping records`,
+    evidence: [
+      `${amount(skips.failed, "record")} skipped, ${amount(skips.succeeded, "record")} processed`,
+      ...evidence,
+    ],
+    nextStep: "Inspect the last skipped record, then fix its producer or the expected format.",
+    dismiss: skips.dismiss,
+  };
+}

@@ -1,0 +1,146 @@
+/** Raises and clears findings, and groups them under their causes for each viewer (PB1 to PB5). */
+import { hash } from "node:crypto";
+import type { ClusterProblem, ProblemEvent, ProblemList, ProblemSeverity, ProblemSymptom } from "@vitrine/api";
+import { compareText } from "@vitrine/core";
+import type { Visibility } from "@vitrine/kafka-client/engine";
+import { type Audience, type Finding, findingKey } from "./finding.ts";
+
+interface Entry {
+  finding: Finding;
+  /** A hash, because the audit log shows it to viewers who may not see the resource. */
+  readonly id: string;
+  readonly foundMs: number;
+  readonly sinceMs: number;
+  isRaised: boolean;
+  /** The finding as its event described it. */
+  announced: Finding | null;
+}
+
+interface Announcement {
+  readonly event: ProblemEvent;
+  readonly audience: Audience;
+}
+
+export const PROBLEMS_MAX = 200;
+export const SYMPTOMS_MAX = 20;
+const EVIDENCE_MAX = 5;
+const EVIDENCE_CHARS_MAX = 500;
+const RANKS: Record<ProblemSeverity, number> = { critical: 0, warning: 1, unknown: 2 };
+
+export class ProblemBoard {
+  #entries = new Map<string, Entry>();
+
+  /** Replaces the findings, and returns the resulting events. */
+  update(findings: Iterable<Finding>, nowMs: number): Announcement[] {
+    const before = this.#entries;
+    const entries = new Map<string, Entry>();
+    for (const finding of findings) {
+      const key = findingKey(finding.kind, finding.resource, finding.part);
+      const entry = before.get(key) ?? {
+        finding,
+        id: hash("sha256", key).slice(0, 16),
+        foundMs: nowMs,
+        sinceMs: Math.round(finding.sinceMs ?? nowMs),
+        isRaised: false,
+        announced: null,
+      };
+      entry.finding = finding;
+      const { pendingMs = 0 } = finding;
+      entry.isRaised = pendingMs < Infinity && (entry.isRaised || nowMs - entry.foundMs >= pendingMs);
+      entries.set(key, entry);
+    }
+    this.#entries = entries;
+    const events: Announcement[] = [];
+    for (const [key, { id, announced }] of before)
+      if (announced && !entries.has(key)) events.push(announcement("cleared", id, announced));
+    for (const cause of this.#grouped(undefined).keys()) {
+      if (cause.announced !== null || cause.finding.isQuiet || events.length >= PROBLEMS_MAX) continue;
+      cause.announced = cause.finding;
+      events.push(announcement("raised", cause.id, cause.finding));
+    }
+    return events;
+  }
+
+  find(id: string, viewer: Visibility | undefined): Finding | undefined {
+    return this.#entries.values().find((entry) => entry.id === id && isShown(entry.finding, viewer))?.finding;
+  }
+
+  list(viewer: Visibility | undefined): ProblemList {
+    const groups = Array.from(this.#grouped(viewer), ([cause, symptoms]) => {
+      symptoms.sort((a, b) => RANKS[a.finding.severity] - RANKS[b.finding.severity] || byAge(a, b));
+      const own = cause.finding.severity;
+      const worst = symptoms[0]?.finding.severity ?? own;
+      return { cause, symptoms, severity: RANKS[worst] < RANKS[own] ? worst : own };
+    }).sort((a, b) => RANKS[a.severity] - RANKS[b.severity] || byAge(a.cause, b.cause));
+    const problems = groups.slice(0, PROBLEMS_MAX).map(({ cause, symptoms, severity }): ClusterProblem => ({
+      ...shown(cause, viewer),
+      severity,
+      // The nodes that cost the quorum must not be crowded out by their topics.
+      symptoms: symptoms
+        .toSorted((a, b) => isNode(b) - isNode(a))
+        .slice(0, SYMPTOMS_MAX)
+        .map((symptom) => shown(symptom, viewer)),
+      symptoms_omitted: Math.max(0, symptoms.length - SYMPTOMS_MAX),
+    }));
+    return { status: problems[0]?.severity ?? "ok", problems, omitted: groups.length - problems.length };
+  }
+
+  /** Hidden findings are removed first, so that the grouping reveals nothing about them. */
+  #grouped(viewer: Visibility | undefined): Map<Entry, Entry[]> {
+    const roots = new Map<Entry, Entry | null>();
+    const rootOf = (entry: Entry | undefined): Entry | null => {
+      if (entry === undefined) return null;
+      if (roots.has(entry)) return roots.get(entry) ?? null;
+      roots.set(entry, null);
+      if (!isShown(entry.finding, viewer)) return null;
+      let root: Entry | null = null;
+      for (const key of entry.finding.causes ?? []) root ??= rootOf(this.#entries.get(key));
+      if (entry.isRaised) root ??= entry;
+      roots.set(entry, root);
+      return root;
+    };
+    const groups = new Map<Entry, Entry[]>();
+    for (const entry of this.#entries.values()) {
+      const root = rootOf(entry);
+      if (root === null) continue;
+      if (!groups.has(root)) groups.set(root, []);
+      if (root !== entry) groups.get(root)?.push(entry);
+    }
+    return groups;
+  }
+}
+
+const isNode = ({ finding }: Entry) => Number(finding.kind === "node-unavailable");
+const byAge = (a: Entry, b: Entry) => a.sinceMs - b.sinceMs || compareText(a.finding.title, b.finding.title);
+
+function isShown({ audience }: { readonly audience: Audience }, viewer: Visibility | undefined): boolean {
+  return viewer === undefined || audience(viewer);
+}
+
+function announcement(change: ProblemEvent["change"], id: string, finding: Finding): Announcement {
+  const { kind, severity, resource, title, audience } = finding;
+  return { event: { type: "problem", change, id, kind, severity, resource, title }, audience };
+}
+
+function shown({ id, sinceMs, finding }: Entry, viewer: Visibility | undefined): ProblemSymptom {
+  const { kind, severity, resource, title, record } = finding;
+  const lines = finding.evidence.flatMap((line) =>
+    typeof line === "string" ? line : isShown(line, viewer) ? line.text : [],
+  );
+  const evidence = lines
+    .slice(0, EVIDENCE_MAX)
+    .map((line) => (line.length > EVIDENCE_CHARS_MAX ? `${line.slice(0, EVIDENCE_CHARS_MAX)}…` : line));
+  if (lines.length > EVIDENCE_MAX) evidence.push(`and ${lines.length - EVIDENCE_MAX} more`);
+  return {
+    id,
+    kind,
+    severity,
+    resource,
+    since: sinceMs,
+    title,
+    evidence,
+    next_step: finding.nextStep,
+    ...(record && viewer?.canSee("topic", record.topic) !== false && { record }),
+    ...(finding.dismiss && { dismissible: true }),
+  };
+}

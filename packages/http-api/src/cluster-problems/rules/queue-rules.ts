@@ -1,0 +1,102 @@
+/** Queues whose jobs fail, wait without a worker, or are lost (PB21). */
+import type { ObservedQueue } from "@vitrine/api";
+import type { FailureCounters } from "./failure-counters.ts";
+import {
+  amount,
+  type Audience,
+  BRIEF_MS,
+  type Finding,
+  LOSS_RETAINED_MS,
+  NO_QUORUM,
+  PROLONGED_MS,
+  SUSTAINED_MS,
+  topicOutages,
+} from "./finding.ts";
+import type { Subject } from "./group-rules.ts";
+
+export function* queueFindings(
+  { detail, workers }: ObservedQueue,
+  { resource, label, audience }: Subject,
+  counters: FailureCounters,
+  nowMs: number,
+): Generator<Finding> {
+  const { accepted, dead, lost, dead_letter_error: deadLetterError } = detail;
+  const deadLetterTopic = detail.settings.dead_letter_topic;
+  const seesDeadLetters: Audience = (viewer) =>
+    viewer.canSee("group-config", detail.queue) && viewer.canSee("records", deadLetterTopic ?? "");
+  const causes = [...topicOutages(detail.topics.concat(deadLetterTopic ?? [], "__consumer_offsets")), NO_QUORUM];
+
+  // Apache Kafka reports only lag and dead letters.
+  const failed = detail.failed ?? dead;
+  const settled = (failed ?? 0) - (dead ?? (accepted === 0 ? (failed ?? 0) : 0));
+  const failing =
+    failed === null ? null : counters.read("failed", { failed, succeeded: accepted ?? 0, settled }, nowMs);
+  // Dead letters are counted a little later than failures.
+  if (failing && deadLetterTopic !== null && dead === 0 && nowMs - failing.lastFailureMs >= SUSTAINED_MS)
+    failing.dismiss();
+  else if (failing)
+    yield {
+      kind: "jobs-failing",
+      resource,
+      audience,
+      severity: failing.succeeded === 0 ? "critical" : "warning",
+      sinceMs: failing.sinceMs,
+      title: `${label} has failing jobs`,
+      evidence: [
+        `${amount(failing.failed, "job")} failed permanently`,
+        ...(dead
+          ? [{ text: `${deadLetterTopic} holds ${amount(dead, "dead letter")}`, audience: seesDeadLetters }]
+          : []),
+      ],
+      nextStep: "Read the errors of the dead letters, fix the worker, then redrive them.",
+      dismiss: failing.dismiss,
+    };
+
+  const loss =
+    lost === null
+      ? null
+      : counters.read("lost", { failed: lost, succeeded: 0, settled: lost, retainedMs: LOSS_RETAINED_MS }, nowMs);
+  if (loss)
+    yield {
+      kind: "records-lost",
+      resource,
+      audience,
+      severity: "critical",
+      sinceMs: loss.sinceMs,
+      title: `${label} lost ${amount(loss.failed, "job")}`,
+      evidence: ["Retention or a record deletion removed them before they were processed"],
+      nextStep: "Extend the topic's retention and send the jobs again if you need them, then dismiss this.",
+      dismiss: loss.dismiss,
+    };
+
+  if (deadLetterError !== undefined)
+    yield {
+      kind: "queue-stalled",
+      resource,
+      part: "dead-letters",
+      audience,
+      severity: "critical",
+      causes,
+      title: `${label} cannot write its dead letters`,
+      evidence: [{ text: deadLetterError, audience: seesDeadLetters }, "Delivery stops once failed jobs accumulate"],
+      nextStep: "Restore the dead-letter topic, or choose another one in the queue's settings.",
+      pendingMs: BRIEF_MS,
+    };
+
+  const waiting = detail.waiting ?? (workers === 0 ? detail.lag : 0) ?? 0;
+  if (waiting === 0 || detail.oldest_age_ms === 0 || detail.paused === true || (detail.in_flight ?? 0) > 0) return;
+  const completed = (accepted ?? 0) + (failed ?? 0);
+  yield {
+    kind: "queue-stalled",
+    resource,
+    audience,
+    severity: "warning",
+    causes,
+    // Any progress makes it another finding, whose pending time starts again.
+    part: `${completed}+${detail.delayed}`,
+    title: `${label} is not being processed`,
+    evidence: [`${amount(waiting, "job")} waiting, and no worker is receiving any`],
+    nextStep: "Start its workers, or pause the queue.",
+    pendingMs: completed > 0 ? SUSTAINED_MS : PROLONGED_MS,
+  };
+}

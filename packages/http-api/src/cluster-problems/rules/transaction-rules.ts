@@ -1,0 +1,87 @@
+/** Open transactions that block read_committed consumers (PB17). */
+import type { HeldPartition } from "@vitrine/api";
+import { partitionKey } from "@vitrine/core";
+import { amount, type Finding, findingKey, PROLONGED_MS, SUSTAINED_MS, topicOutages, topicViewers } from "./finding.ts";
+
+export interface Hold {
+  at: HeldPartition;
+  readonly sinceMs: number;
+  seenMs: number;
+  /** How long the partition's previous two transactions stayed open. */
+  readonly previousMs: readonly [number, number];
+  /** Set by the caller of `unidentified`. Null: no coordinator knows the transaction. */
+  transactionalId?: string | null;
+}
+
+export class TransactionRules {
+  readonly #holds = new Map<string, Hold>();
+  #open: Hold[] = [];
+
+  /** The holds that may soon be reported, and whose transaction has not been looked up. */
+  unidentified(): Hold[] {
+    return this.#open.filter((hold) => hold.transactionalId === undefined && durationMs(hold) >= SUSTAINED_MS / 2);
+  }
+
+  *findings(held: readonly HeldPartition[], nowMs: number): Generator<Finding> {
+    this.#open = held.map((at) => this.#track(at, nowMs));
+    for (const [key, { seenMs }] of this.#holds) if (nowMs - seenMs > PROLONGED_MS) this.#holds.delete(key);
+    const blocking = this.#open.filter(
+      (hold) => durationMs(hold) >= Math.max(SUSTAINED_MS, 1.5 * Math.min(...hold.previousMs)),
+    );
+    for (const [name, holds] of Map.groupBy(blocking, (hold) => hold.transactionalId))
+      if (typeof name === "string")
+        yield {
+          ...described(holds),
+          resource: { type: "transaction", name },
+          title: `Transaction ${name} is blocking read_committed consumers`,
+          nextStep: "Check its producer, or abort the transaction.",
+          audience: (viewer) => viewer.canSee("transaction", name),
+          causes: topicOutages([...new Set(holds.map(({ at }) => at.topic)), "__transaction_state"]),
+        };
+    for (const [name, holds] of Map.groupBy(blocking, ({ at }) => at.topic)) {
+      const hanging = holds.find((hold) => hold.transactionalId === null);
+      const owners = holds.flatMap((hold) => hold.transactionalId ?? []);
+      yield {
+        ...described(holds),
+        resource: { type: "topic", name },
+        title: `Topic ${name} is blocked by ${hanging ? "a hanging" : "an open"} transaction`,
+        nextStep: hanging
+          ? `No coordinator will end it. Find it among the producers of ${name}-${hanging.at.p}, and abort it.`
+          : "Check the topic's transactional producers.",
+        audience: topicViewers(name),
+        causes: hanging
+          ? []
+          : [
+              ...owners.map((id) => findingKey("transaction-blocking", { type: "transaction", name: id })),
+              ...topicOutages([name, "__transaction_state"]),
+            ],
+      };
+    }
+  }
+
+  #track(at: HeldPartition, nowMs: number): Hold {
+    const key = partitionKey(at.topic, at.p);
+    const last = this.#holds.get(key);
+    if (last?.at.lso === at.lso) return Object.assign(last, { at, seenMs: nowMs });
+    const previousMs = last ? ([durationMs(last), last.previousMs[0]] as const) : ([0, 0] as const);
+    const hold = { at, sinceMs: nowMs, seenMs: nowMs, previousMs };
+    this.#holds.set(key, hold);
+    return hold;
+  }
+}
+
+function durationMs({ sinceMs, seenMs }: Hold): number {
+  return seenMs - sinceMs;
+}
+
+function described(holds: readonly Hold[]): Pick<Finding, "kind" | "severity" | "sinceMs" | "evidence"> {
+  return {
+    kind: "transaction-blocking",
+    severity: "warning",
+    sinceMs: holds.reduce((first, { sinceMs }) => Math.min(first, sinceMs), Infinity),
+    evidence: holds.map(({ at: { topic, p, lso, hw } }) => ({
+      text: `${topic}-${p} is held at offset ${lso}, ${amount(hw - lso, "offset")} before its end`,
+      audience: topicViewers(topic),
+    })),
+  };
+}

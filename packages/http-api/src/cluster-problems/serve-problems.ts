@@ -1,0 +1,45 @@
+/** Gives each live source a monitor, and connects the monitors to the routes and `/metrics`. */
+import { LiveCluster, type LiveSource } from "@vitrine/http-api/live-state";
+import type { FastifyInstance, FastifyRequest } from "fastify";
+import type { HttpContext } from "../options.ts";
+import { problemMetrics } from "./problem-metrics.ts";
+import { ProblemMonitor } from "./problem-monitor.ts";
+import { problemRoutes } from "./problem-routes.ts";
+
+interface Sources {
+  readonly shared: LiveSource;
+  readonly sourceOf: (request: FastifyRequest) => LiveSource;
+  readonly certificateExpiryMs?: (() => number | null) | undefined;
+}
+
+/** Nothing is cached for a principal with its own source, so each read of its pipeline sends requests. */
+const OWN_PIPELINE_INTERVAL_MS = 5_000;
+
+/** Returns a function that starts the monitor of a request's source, if it has none yet. */
+export function serveProblems(
+  app: FastifyInstance,
+  context: HttpContext,
+  { shared, sourceOf, certificateExpiryMs }: Sources,
+): (request: FastifyRequest) => unknown {
+  const monitorOf = (source: LiveSource, request?: FastifyRequest) => {
+    if (!(source instanceof LiveCluster)) return undefined;
+    if (source.problems instanceof ProblemMonitor) return source.problems;
+    const engine = request?.services.engine ?? source.engine;
+    return (source.problems = new ProblemMonitor(source, {
+      readPipeline: () => context.pipeline.read(engine),
+      pipelineIntervalMs: source === shared ? 0 : OWN_PIPELINE_INTERVAL_MS,
+      isAlwaysOn: source === shared && context.role === "gateway",
+      certificateExpiryMs,
+    }));
+  };
+  const ofRequest = (request: FastifyRequest) => monitorOf(sourceOf(request), request);
+  monitorOf(shared);
+  problemRoutes(app, ofRequest);
+  if (context.role === "gateway")
+    context.callerMetrics.push(async (request) => {
+      const monitor = ofRequest(request);
+      monitor?.watch()();
+      return monitor ? problemMetrics(monitor.list(request.engine.visibility)) : "";
+    });
+  return ofRequest;
+}
