@@ -162,7 +162,11 @@ export class GroupProgress {
     if (gapsMs.length === 0) return false;
     this.#commitGapsMs = [...this.#commitGapsMs, ...gapsMs].slice(-COMMIT_GAPS_RETAINED);
     // A single short gap may be the extra commit of a start or a rebalance.
-    this.#commitIntervalMs = this.#commitGapsMs.toSorted((a, b) => a - b)[1] ?? Infinity;
+    const intervalMs = this.#commitGapsMs.toSorted((a, b) => a - b)[1] ?? Infinity;
+    // Long waits only looked normal while the group seemed to commit rarely.
+    if (this.#commitIntervalMs > Math.max(SUSTAINED_MS, 2 * intervalMs))
+      this.#longestNormalWaitMs = Math.min(this.#longestNormalWaitMs, intervalMs);
+    this.#commitIntervalMs = intervalMs;
     return true;
   }
 
@@ -187,6 +191,12 @@ export class GroupProgress {
     const wait = before && !hasMoved ? before : newWait(before, at, nowMs);
     // While only markers follow the committed offset, no record is waiting.
     if (wait.next && wait.next.offset >= wait.at.end) wait.sinceMs = nowMs;
+    // The consumer needs time to commit what the end of a transaction has released.
+    if (
+      (wait.next?.offset ?? at.committed + 1) >= wait.at.lastStable &&
+      wait.at.lastStable < Math.min(wait.at.end, at.lastStable)
+    )
+      wait.sinceMs = nowMs;
     wait.at = at;
     const lag = lagAt(at);
     if (!isNearRetention(wait, nowMs)) wait.risk = null;

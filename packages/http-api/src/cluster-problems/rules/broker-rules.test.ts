@@ -1,0 +1,101 @@
+import type { Visibility } from "@vitrine/kafka-client/engine";
+import { expect, test } from "vitest";
+import { type BrokerFacts, brokerFindings, type NodeFacts } from "./broker-rules.ts";
+import { ProblemBoard, PROBLEMS_MAX, SYMPTOMS_MAX } from "./problem-board.ts";
+
+const node = (id: number, changes: Partial<NodeFacts> = {}): NodeFacts => ({
+  id,
+  roles: ["broker"],
+  state: "online",
+  state_since: 0,
+  disk_free: 1e11,
+  disk_used: 0,
+  certificate_expiry: null,
+  diskFault: undefined,
+  isSilent: false,
+  ...changes,
+});
+const topic = (name: string, replicas: number[], isr: number[], minInsyncReplicas = 1) => ({
+  name,
+  minInsyncReplicas,
+  partitions: [{ partition: 0, leader: isr[0] ?? -1, leaderEpoch: 0, partitionEpoch: 0, replicas, isr, elr: [] }],
+});
+const HEALTHY: BrokerFacts = {
+  nodes: [node(1), node(2)],
+  hasQuorum: true,
+  isStarting: false,
+  degraded: [],
+  adding: new Map(),
+  damage: new Map(),
+  gatewayCertificateExpiryMs: null,
+};
+
+function listAfter(durationMs: number, changes: Partial<BrokerFacts>, viewer?: Visibility) {
+  const board = new ProblemBoard();
+  for (const nowMs of [0, durationMs]) board.update(brokerFindings({ ...HEALTHY, ...changes }, nowMs), nowMs);
+  return board.list(viewer);
+}
+
+test.each<[string, Partial<NodeFacts>, string, string]>([
+  ["PB6", {}, "ok", "ok"],
+  ["PB6", { state: "down" }, "warning", "warning"],
+  ["PB6", { state: "starting" }, "ok", "warning"],
+  ["PB6", { isSilent: true }, "ok", "unknown"],
+  ["PB8", { diskFault: "stalled" }, "critical", "critical"],
+  ["PB8", { disk_used: 1e13 }, "warning", "warning"],
+  ["PB9", { certificate_expiry: 15 * 86_400_000 }, "ok", "ok"],
+  ["PB9", { certificate_expiry: 5_000 }, "warning", "critical"],
+])("%s: a broker with %o is %s at first, and %s after 10 s", (_rule, changes, ...expected) => {
+  expect([0, 10_000].map((ms) => listAfter(ms, { nodes: [node(1, changes)] }).status)).toEqual(expected);
+});
+
+test("PB1, PB4: a broker's restart is one problem with two events", () => {
+  const board = new ProblemBoard();
+  const events = (["down", "starting", "fenced", "online"] as const).flatMap((state, nowMs) =>
+    board.update(
+      brokerFindings({ ...HEALTHY, nodes: [node(2, { state })], degraded: [topic("a", [1, 2], [1])] }, nowMs),
+      nowMs,
+    ),
+  );
+  expect(events.map(({ event }) => `${event.change}: ${event.title}`)).toEqual([
+    "raised: Broker 2 is down",
+    "cleared: Broker 2 is down",
+  ]);
+});
+
+const outage = {
+  nodes: [node(2, { state: "down" })],
+  degraded: [topic("secret", [2], []), topic("open", [1, 2], [1])],
+};
+
+test("PB2, PB7: partitions are symptoms of their broker, and brokers of a lost quorum", () => {
+  const symptoms = [{ kind: "partitions-offline" }, { kind: "under-replicated" }];
+  expect(listAfter(0, outage).problems).toMatchObject([{ title: "Broker 2 is down", severity: "critical", symptoms }]);
+  expect(listAfter(0, { ...outage, hasQuorum: false }).problems).toMatchObject([
+    { kind: "no-quorum", symptoms: [{ kind: "node-unavailable" }, ...symptoms] },
+  ]);
+});
+
+test("PB3: a viewer gets the list of a cluster without the hidden topics", () => {
+  const viewer: Visibility = { seesCluster: false, seesClusterConfig: false, canSee: (_type, name) => name === "open" };
+  expect(listAfter(0, outage, viewer)).toEqual(listAfter(0, { ...outage, degraded: outage.degraded.slice(1) }));
+});
+
+test("PB5: what exceeds the limits is counted", () => {
+  const degraded = Array.from({ length: 300 }, (_, at) => topic(`t${at}`, [2], []));
+  expect(listAfter(3_000, { degraded }).omitted).toBe(300 - PROBLEMS_MAX);
+  expect(listAfter(0, { ...outage, degraded }).problems[0]!.symptoms_omitted).toBe(301 - SYMPTOMS_MAX);
+});
+
+test("PB10: a replica is out of sync unless a reassignment is adding it", () => {
+  const degraded = [topic("a", [1, 2], [1], 2)];
+  expect(listAfter(10_000, { degraded }).problems).toMatchObject([
+    { kind: "under-replicated", symptoms: [{ kind: "below-min-isr" }] },
+  ]);
+  expect(listAfter(10_000, { degraded, adding: new Map([["a/0", [2]]]) }).status).toBe("ok");
+});
+
+test("PB10: damage without a good copy is critical", () => {
+  const replica = { partition: 0, broker: 1, state: "no-copy" as const, offsets: 3, ranges: [], unavailable: [] };
+  expect(listAfter(0, { damage: new Map([["a", [replica]]]) }).status).toBe("critical");
+});

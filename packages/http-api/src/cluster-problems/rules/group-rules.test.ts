@@ -1,0 +1,217 @@
+import type { ClusterProblem } from "@vitrine/api";
+import { expect, test } from "vitest";
+import type { Position } from "./group-progress.ts";
+import { type GroupOwner, GroupRules } from "./group-rules.ts";
+import { ProblemBoard } from "./problem-board.ts";
+import { TransactionRules } from "./transaction-rules.ts";
+
+/** One group on one partition, evaluated every second. */
+class Scene {
+  readonly rules = new GroupRules();
+  readonly transactions = new TransactionRules();
+  readonly board = new ProblemBoard();
+  readonly owners = new Map<string, GroupOwner>();
+  readonly topic = {
+    name: "orders",
+    topicId: "t",
+    canLoseRecords: true,
+    retentionMs: Infinity,
+    retentionBytes: Infinity,
+  };
+  /** Each offset's timestamp; undefined for a marker. */
+  readonly log: (number | undefined)[] = [];
+  readonly raised: string[] = [];
+  id = "billing";
+  nowMs = 0;
+  members = 1;
+  isRebalancing = false;
+  committed = 0;
+  commitMs = 0;
+  logStart = 0;
+  heldAt: number | null = null;
+
+  get problems(): ClusterProblem[] {
+    return this.board.list(undefined).problems;
+  }
+
+  /** Each second appends `produce` records. Every `commitEveryS` seconds, the group commits up to `step` more. */
+  run(seconds: number, { produce = 10, commitEveryS = 0, step = Infinity } = {}): string[] {
+    for (let second = 1; second <= seconds; second++) {
+      this.nowMs += 1_000;
+      if (second % commitEveryS === 0) {
+        this.committed = Math.min(this.log.length, Math.max(this.committed, this.logStart) + step);
+        this.commitMs = this.nowMs;
+      }
+      this.log.push(...Array.from({ length: produce }, () => this.nowMs));
+      this.#evaluate();
+    }
+    return this.problems.map(({ kind }) => kind);
+  }
+
+  dismiss(): void {
+    this.board.find(this.problems[0]!.id, undefined)!.dismiss!();
+  }
+
+  #evaluate(): void {
+    const { id, topic, committed, commitMs, logStart, members, isRebalancing, nowMs, log } = this;
+    const [end, lastStable] = [log.length, this.heldAt ?? log.length];
+    const member = members > 0 && !isRebalancing ? "m" : null;
+    const at: Position = {
+      topic,
+      partition: 0,
+      committed,
+      commitMs,
+      logStart,
+      end,
+      lastStable,
+      sizeBytes: end - logStart,
+      member,
+    };
+    const group = { id, atMs: nowMs, members, isRebalancing, hasCoordinator: true, positions: [at] };
+    const held = lastStable < end ? [{ topic: topic.name, p: 0, lso: lastStable, hw: end }] : [];
+    const findings = [...this.transactions.findings(held, nowMs), ...this.rules.findings([group], this.owners, nowMs)];
+    for (const { event } of this.board.update(findings, nowMs))
+      if (event.change === "raised") this.raised.push(event.kind);
+    for (const hold of this.transactions.unidentified()) hold.transactionalId = "tx";
+    for (const wait of this.rules.unread(nowMs)) {
+      let offset = Math.max(committed, logStart);
+      while (offset < end && log[offset] === undefined) offset++;
+      wait.next = { offset, timestampMs: log[offset] };
+    }
+  }
+}
+
+function caughtUp(changes: Partial<Scene> = {}): Scene {
+  const scene = Object.assign(new Scene(), changes);
+  scene.run(20, { commitEveryS: 5 });
+  scene.run(5, { produce: 0, commitEveryS: 5 });
+  return scene;
+}
+
+test.each([1, 5, 30, 60])("PB11: a consumer that commits every %d s raises nothing, busy or idle", (commitEveryS) => {
+  for (const members of [1, 0]) {
+    const scene = Object.assign(new Scene(), { members });
+    for (const produce of [10, 0, 10]) scene.run(300, { produce, commitEveryS });
+    expect(scene.raised).toEqual([]);
+  }
+});
+
+test("PB11: a commit interval above two minutes is learned from its first occurrence", () => {
+  const scene = new Scene();
+  scene.run(3_000, { commitEveryS: 300 });
+  expect(scene.raised).toEqual(["group-stalled"]);
+});
+
+test("PB12: each stall is raised after 10 s with its record, and clears at the next commit", () => {
+  const scene = caughtUp();
+  for (let round = 0; round < 3; round++) {
+    expect(scene.run(11)).toEqual(["group-stalled"]);
+    expect(scene.problems[0]!.record).toEqual({ topic: "orders", partition: 0, offset: scene.committed });
+    scene.run(100);
+    expect(scene.run(1, { commitEveryS: 1 })).toEqual([]);
+    scene.run(20, { commitEveryS: 5 });
+  }
+});
+
+test("PB12, PB14: markers neither stall a group nor count as lost", () => {
+  const scene = caughtUp();
+  scene.log.push(undefined, undefined, undefined);
+  scene.run(300, { produce: 0 });
+  scene.logStart = scene.log.length;
+  scene.run(300, { produce: 0 });
+  scene.run(20, { commitEveryS: 5 });
+  expect(scene.raised).toEqual([]);
+});
+
+test("PB12: a rebalance is a problem only if it does not end", () => {
+  const scene = caughtUp();
+  scene.isRebalancing = true;
+  expect([scene.run(60), scene.run(70)]).toEqual([[], ["group-stalled"]]);
+});
+
+test("PB13: a stopped group clears when its consumers return, or when it is dismissed", () => {
+  const scene = caughtUp();
+  scene.members = 0;
+  expect([scene.run(60, { produce: 0 }), scene.run(11), scene.run(600)]).toEqual([
+    [],
+    ["group-stopped"],
+    ["group-stopped"],
+  ]);
+  scene.members = 1;
+  expect(scene.run(20, { commitEveryS: 5 })).toEqual([]);
+  scene.members = 0;
+  scene.run(11);
+  scene.dismiss();
+  expect([scene.run(300), scene.raised]).toEqual([[], ["group-stopped", "group-stopped"]]);
+});
+
+test("PB13: one-off consumers and command-line tools raise nothing when they finish", () => {
+  const brief = new Scene();
+  brief.run(3, { commitEveryS: 1 });
+  for (const scene of [brief, caughtUp({ id: "console-consumer-123" })]) {
+    scene.members = 0;
+    expect(scene.run(300)).toEqual([]);
+  }
+});
+
+test("PB14: a loss outlasts the consumer's reset, until it is dismissed", () => {
+  const scene = Object.assign(new Scene(), { members: 0, committed: 13 });
+  scene.run(10);
+  Object.assign(scene, { logStart: 100, committed: 100, members: 1 });
+  scene.run(60, { commitEveryS: 1 });
+  expect(scene.problems).toMatchObject([{ title: "Group billing lost 87 unread records of orders" }]);
+  scene.dismiss();
+  expect(scene.run(10, { commitEveryS: 1 })).toEqual([]);
+});
+
+test("PB14: retention that overtakes a slow consumer is a loss, but not the deletion of what it has read", () => {
+  for (const [step, expected] of [
+    [2, ["records-lost"]],
+    [Infinity, []],
+  ] as const) {
+    const scene = caughtUp();
+    scene.run(22, { commitEveryS: 5, step });
+    scene.logStart = scene.log.length;
+    expect(scene.run(20, { commitEveryS: 2 })).toEqual(expected);
+  }
+});
+
+test.each([{ retentionMs: 100_000 }, { retentionBytes: 1_000 }])(
+  "PB15: unread records near %o are expiring",
+  (limit) => {
+    const scene = Object.assign(new Scene(), { members: 0 });
+    Object.assign(scene.topic, limit);
+    expect([scene.run(75), scene.run(15)]).toEqual([[], ["records-expiring"]]);
+    scene.members = 1;
+    expect(scene.run(30, { commitEveryS: 1, step: 12 })).toEqual([]);
+    expect(scene.run(60, { commitEveryS: 1, step: 2 })).toEqual(["records-expiring"]);
+  },
+);
+
+test.each(["paused", "self-reported"] as const)("PB16: the group of a %s owner is not stuck", (progress) => {
+  const scene = caughtUp();
+  const subject = { resource: { type: "connector", name: "c" }, label: "Connector c", audience: () => true } as const;
+  scene.owners.set("billing", { subject, progress, failures: [] });
+  expect(scene.run(600)).toEqual([]);
+});
+
+test("PB17: a blocking transaction is the cause of the groups that wait for it", () => {
+  const scene = caughtUp();
+  scene.heldAt = scene.log.length;
+  scene.run(11);
+  expect(scene.problems).toMatchObject([
+    {
+      resource: { type: "transaction", name: "tx" },
+      symptoms: [{ kind: "group-stalled" }, { resource: { type: "topic" } }],
+    },
+  ]);
+  scene.heldAt = null;
+  scene.run(10, { commitEveryS: 5 });
+  expect([scene.problems, scene.raised]).toEqual([[], ["transaction-blocking"]]);
+});
+
+test("PB17: regular long transactions are learned", () => {
+  const scene = Object.assign(new Scene(), { members: 0 });
+  const results = [1, 2, 3, 4].map(() => Object.assign(scene, { heldAt: scene.log.length }).run(30));
+  expect(results.slice(2)).toEqual([[], []]);
+});

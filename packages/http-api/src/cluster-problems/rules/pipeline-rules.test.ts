@@ -1,0 +1,155 @@
+import type { ObservedConnector, ObservedQuery, PipelineSnapshot, QueueDetail } from "@vitrine/api";
+import type { Visibility } from "@vitrine/kafka-client/engine";
+import { expect, test } from "vitest";
+import { EMPTY_PIPELINE } from "../../pipeline/pipeline-source.ts";
+import { PipelineRules } from "./pipeline-rules.ts";
+import { ProblemBoard } from "./problem-board.ts";
+
+const RECORD = { topic: "in", partition: 0, offset: 7 };
+const CONNECTOR: ObservedConnector = {
+  name: "loader",
+  type: "source",
+  state: "RUNNING",
+  isStale: false,
+  error: null,
+  tasks: [],
+  counts: null,
+  lastError: null,
+  lastFailedRecord: null,
+  topics: ["in"],
+  deadLetterTopic: null,
+  group: null,
+  clientIds: [],
+};
+const QUERY: ObservedQuery = {
+  id: "Q",
+  group: "q",
+  state: "RUNNING",
+  isStale: false,
+  error: null,
+  sourceTopics: ["in"],
+  sinkTopics: [],
+  internalTopics: [],
+  processed: 0,
+  skipped: [],
+};
+const QUEUE: QueueDetail = {
+  queue: "mail",
+  topics: ["in"],
+  paused: false,
+  lag: 0,
+  waiting: 0,
+  in_flight: 0,
+  delayed: 0,
+  accepted: 1,
+  failed: 0,
+  lost: 0,
+  dead: 0,
+  oldest_age_ms: 1,
+  partitions: [],
+  members: [],
+  settings: {
+    lock_ms: 1_000,
+    max_deliveries: 1,
+    max_in_flight: 1,
+    backoff_ms: 0,
+    backoff_max_ms: 0,
+    dead_letter_topic: "dead",
+    paused: false,
+  },
+};
+
+const query = (processed: number, count: number, reason = "unreadable") => ({
+  queries: [{ ...QUERY, processed, skipped: [{ reason, count, last: RECORD, message: "bad" }] }],
+});
+const queue = (changes: Partial<QueueDetail>) => ({
+  queues: [{ isStale: false, workers: 1, detail: { ...QUEUE, ...changes } }],
+});
+
+/** The list after each snapshot; they are 10 s apart. */
+function lists(snapshots: readonly Partial<PipelineSnapshot>[], viewer?: Visibility) {
+  const [rules, board] = [new PipelineRules(), new ProblemBoard()];
+  return snapshots.map((snapshot, at) => {
+    board.update(rules.evaluate({ ...EMPTY_PIPELINE, ...snapshot }, at * 10_000).findings, at * 10_000);
+    return board.list(viewer);
+  });
+}
+const statuses = (...snapshots: Partial<PipelineSnapshot>[]) =>
+  lists(snapshots)
+    .map(({ status }) => status)
+    .join(" ");
+
+test("PB18: what an unreachable service runs is unknown", () => {
+  const service = { name: "connect", title: "Kafka Connect", reason: null } as const;
+  const down: Partial<PipelineSnapshot> = {
+    services: [{ ...service, state: "unreachable" }],
+    connectors: [{ ...CONNECTOR, isStale: true }],
+  };
+  expect(lists([down, down])[1]).toMatchObject({
+    status: "unknown",
+    problems: [{ kind: "service-down", symptoms: [{ kind: "state-unknown" }] }],
+  });
+  expect(
+    statuses({ services: [{ ...service, state: "idle" }] }, { services: [{ ...service, state: "stopped" }] }),
+  ).toBe("ok critical");
+});
+
+test("PB3, PB19: a task's error is shown only to readers of its topics", () => {
+  const failed = [
+    { connectors: [{ ...CONNECTOR, tasks: [{ id: 0, state: "FAILED" as const, error: "secret", retryError: null }] }] },
+  ];
+  const operator: Visibility = { seesCluster: true, seesClusterConfig: true, canSee: (type) => type !== "records" };
+  expect(lists(failed)[0]!.problems[0]!.evidence).toEqual(["Task 0: secret", "1 of 1 task failed"]);
+  expect(lists(failed, operator)[0]!.problems[0]!.evidence).toEqual(["1 of 1 task failed"]);
+  expect(lists(failed, { ...operator, seesCluster: false })[0]!.status).toBe("ok");
+});
+
+test("PB19: retries are a warning unless the connector is paused, and failed topologies are critical", () => {
+  const retrying = { ...CONNECTOR, tasks: [{ id: 0, state: "RUNNING" as const, error: null, retryError: "refused" }] };
+  expect(
+    statuses(
+      { connectors: [retrying] },
+      { connectors: [retrying] },
+      { connectors: [{ ...retrying, state: "PAUSED" }] },
+    ),
+  ).toBe("ok warning ok");
+  const application = (state: "failed" | "silent" | "stopped") => ({
+    applications: [{ ...QUERY, state, liveInstances: 0, lag: 0 }],
+  });
+  expect(
+    statuses(
+      { queries: [{ ...QUERY, state: "ERROR" }] },
+      application("failed"),
+      application("silent"),
+      application("stopped"),
+    ),
+  ).toBe("critical critical unknown ok");
+});
+
+test("PB20: skipping lasts until records are processed again, also across a restart", () => {
+  expect(statuses(query(5, 0), query(10, 5), query(10, 5), query(20, 6), query(30, 6))).toBe(
+    "ok critical critical warning ok",
+  );
+  expect(statuses(query(100, 5), query(0, 0), query(1, 0))).toBe("warning warning ok");
+  expect(lists([query(5, 5)])[0]!.problems[0]!.record).toEqual(RECORD);
+});
+
+test("PB20: late records count only if all are late, and unmatched joins never", () => {
+  expect(statuses(query(100, 50, "late"), query(150, 100, "late"), query(200, 200, "no_join_match"))).toBe(
+    "ok critical ok",
+  );
+});
+
+test("PB21: failed jobs clear with a redrive, and old ones that were redriven are not reported", () => {
+  expect(
+    statuses(queue({ failed: 2 }), queue({ failed: 5, dead: 3 }), queue({ failed: 5, dead: 3 }), queue({ failed: 5 })),
+  ).toBe("ok critical critical ok");
+});
+
+test("PB21: waiting jobs are a problem only without progress, and lost jobs stay reported", () => {
+  const waiting = (changes: Partial<QueueDetail> = {}) => queue({ waiting: 5, ...changes });
+  expect(statuses(waiting(), waiting(), waiting({ accepted: 2 }), waiting({ accepted: 3 }))).toBe("ok warning ok ok");
+  for (const changes of [{ paused: true }, { in_flight: 1 }, { accepted: 0 }, { oldest_age_ms: 0 }])
+    expect(statuses(waiting(changes), waiting(changes))).toBe("ok ok");
+  expect(statuses(queue({}), queue({ lost: 4 }), queue({ lost: 4, accepted: 9 }))).toBe("ok critical critical");
+});
