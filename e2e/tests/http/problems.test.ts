@@ -7,7 +7,8 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import type { ProblemList } from "@vitrine/api";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { ENTRY, type RunningCluster, startCluster } from "../../fixtures/cluster/cluster.ts";
+import { type RunningCluster, startCluster } from "../../fixtures/cluster/cluster.ts";
+const ENTRY = await vitrineEntry();
 
 const POLL = { timeout: 40_000, interval: 200 };
 
@@ -70,4 +71,5 @@ test("records that a group lost are in its lag report, and stay listed after a r
   const path = `/cluster/problems/${(await problemsOf("billing"))[0]!.id}`;
   expect([await send("DELETE", path), await send("DELETE", path)]).toEqual([204, 404]);
   expect(await problemsOf("billing")).toEqual([]);
+  await expect.poll(() => text("/actions"), POLL).toContain("/cluster/problems/");
 });

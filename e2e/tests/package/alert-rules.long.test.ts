@@ -4,7 +4,8 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { startCluster } from "../../fixtures/cluster/cluster.ts";
-import { describeWith, installed } from "../../fixtures/system/prerequisite.ts";
+import { installed } from "../../fixtures/manual/installed.ts";
+import { describeWith } from "../../fixtures/system/prerequisite.ts";
 
 const RULES = join(import.meta.dirname, "../../../apps/examples/prometheus-alerts.yml");
 const promtool = (...args: string[]) => execFileSync("promtool", args, { encoding: "utf8" });
