@@ -266,7 +266,13 @@ describe("tidy", () => {
     expect(naming(/\b(?:Cluster|SharedEngine|sharedCluster)\b/)).toEqual(["caller", "options", "principal-services"]);
     // These options contain the cluster; routes get `RouteOptions`.
     expect(naming(/\bHttpApiOptions\b/)).toEqual(["plugin", "principal-services", "server"]);
-    expect(naming(/\b(?:LiveSource|LiveCluster|ViewHub)\b/)).toEqual(["live-endpoints", "past-views"]);
+    expect(naming(/\b(?:LiveSource|LiveCluster|ViewHub)\b/)).toEqual([
+      "live-endpoints",
+      "live-facts",
+      "past-views",
+      "problem-monitor",
+      "serve-problems",
+    ]);
   });
 
   test("every import of ours is declared in its package.json", () => {

@@ -8,8 +8,9 @@ import { promisify } from "node:util";
 import type { ProblemList } from "@vitrine/api";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { type RunningCluster, startCluster } from "../../fixtures/cluster/cluster.ts";
-const ENTRY = await vitrineEntry();
+import { vitrineEntry } from "../../fixtures/cluster/vitrine-entry.ts";
 
+const ENTRY = await vitrineEntry();
 const POLL = { timeout: 40_000, interval: 200 };
 
 let cluster: RunningCluster;

@@ -1,4 +1,5 @@
 /** Evaluates the rules about once per second, and publishes their result as a live view and as events. */
+import { hash } from "node:crypto";
 import type { PipelineSnapshot, ProblemList } from "@vitrine/api";
 import type { LiveCluster, ProblemSource, PublishedProblems } from "@vitrine/http-api/live-state";
 import type { Visibility } from "@vitrine/kafka-client/engine";
@@ -31,7 +32,8 @@ export class ProblemMonitor implements ProblemSource {
   readonly #live: LiveCluster;
   readonly #options: MonitorOptions;
   readonly #lookups: Lookups;
-  readonly #board = new ProblemBoard();
+  /** Ids are hashes, because the audit log shows them to viewers who may not see the resource. */
+  readonly #board = new ProblemBoard((key) => hash("sha256", key).slice(0, 16));
   readonly #groups = new GroupRules();
   readonly #transactions = new TransactionRules();
   readonly #pipelineRules = new PipelineRules();

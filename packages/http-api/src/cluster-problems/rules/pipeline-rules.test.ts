@@ -19,7 +19,6 @@ const CONNECTOR: ObservedConnector = {
   topics: ["in"],
   deadLetterTopic: null,
   group: null,
-  clientIds: [],
 };
 const QUERY: ObservedQuery = {
   id: "Q",

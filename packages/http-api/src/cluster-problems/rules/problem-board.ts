@@ -1,5 +1,4 @@
 /** Raises and clears findings, and groups them under their causes for each viewer (PB1 to PB5). */
-import { hash } from "node:crypto";
 import type { ClusterProblem, ProblemEvent, ProblemList, ProblemSeverity, ProblemSymptom } from "@vitrine/api";
 import { compareText } from "@vitrine/core";
 import type { Visibility } from "@vitrine/kafka-client/engine";
@@ -7,7 +6,6 @@ import { type Audience, type Finding, findingKey } from "./finding.ts";
 
 interface Entry {
   finding: Finding;
-  /** A hash, because the audit log shows it to viewers who may not see the resource. */
   readonly id: string;
   readonly foundMs: number;
   readonly sinceMs: number;
@@ -28,7 +26,12 @@ const EVIDENCE_CHARS_MAX = 500;
 const RANKS: Record<ProblemSeverity, number> = { critical: 0, warning: 1, unknown: 2 };
 
 export class ProblemBoard {
+  readonly #idOf: (key: string) => string;
   #entries = new Map<string, Entry>();
+
+  constructor(idOf = (key: string) => key) {
+    this.#idOf = idOf;
+  }
 
   /** Replaces the findings, and returns the resulting events. */
   update(findings: Iterable<Finding>, nowMs: number): Announcement[] {
@@ -38,7 +41,7 @@ export class ProblemBoard {
       const key = findingKey(finding.kind, finding.resource, finding.part);
       const entry = before.get(key) ?? {
         finding,
-        id: hash("sha256", key).slice(0, 16),
+        id: this.#idOf(key),
         foundMs: nowMs,
         sinceMs: Math.round(finding.sinceMs ?? nowMs),
         isRaised: false,
