@@ -152,7 +152,7 @@ test("an operator sees why a connector failed and opens the record, but not the 
   test.slow();
   const { page, cluster } = ui;
   const path = "/services/connect/connectors/archive";
-  const config = { "connector.class": "FileStreamSink", topics: "sales", "unused.token": "s3cr3t" };
+  const config = { "connector.class": "FileStreamSink", topics: "sales", file: "/dev/null", "unused.token": "s3cr3t" };
   expect((await cluster.fetch(`${path}/config`, json("PUT", config))).status).toBe(201);
   const operator = await cluster.createUser("olga", { role: "operator" });
   await ui.signIn(operator, "/connectors?connector=archive");

@@ -3,8 +3,6 @@ import type { ObservedApplication, ObservedQuery, QueryReport, StreamsDetail } f
 
 export const STATUS_SUFFIX = "-streams-status";
 export const SQL_PREFIX = "_vitrine-sql-";
-/** A source drops these records before it counts them. */
-const UNCOUNTED = new Set(["unreadable", "invalid_timestamp"]);
 
 export function applicationOf(detail: StreamsDetail, hasTopic: (name: string) => boolean): ObservedApplication {
   const { application_id: group, repartition_topics: repartitions, state, instances } = detail;
@@ -13,7 +11,6 @@ export function applicationOf(detail: StreamsDetail, hasTopic: (name: string) =>
   const sources = external.filter(({ kind }) => kind === "source");
   const sinks = external.filter(({ kind }) => kind === "sink");
   const changelogs = operators.flatMap(({ stores }) => stores.map((store) => `${group}-${store}-changelog`));
-  const uncounted = sources.flatMap(({ dropped }) => dropped.filter(({ reason }) => UNCOUNTED.has(reason)));
   const drops = Map.groupBy(
     operators.flatMap(({ dropped }) => dropped),
     ({ reason }) => reason,
@@ -31,18 +28,14 @@ export function applicationOf(detail: StreamsDetail, hasTopic: (name: string) =>
     sourceTopics: [...new Set(sources.flatMap(({ topics }) => topics))],
     sinkTopics: [...new Set(sinks.flatMap(({ topics }) => topics))],
     internalTopics: [...repartitions, ...new Set(changelogs.filter(hasTopic)), group + STATUS_SUFFIX],
-    processed: sources.reduce((sum, { processed }) => sum + processed, totalOf(uncounted)),
+    processed: sources.reduce((sum, { processed }) => sum + processed, 0),
     skipped: Array.from(drops, ([reason, all]) => ({
       reason,
-      count: totalOf(all),
+      count: all.reduce((sum, { count }) => sum + count, 0),
       last: all.find(({ last }) => last !== null)?.last ?? null,
       message: null,
     })),
   };
-}
-
-function totalOf(drops: readonly { readonly count: number }[]): number {
-  return drops.reduce((sum, { count }) => sum + count, 0);
 }
 
 /** A query has no application until it has started. */
