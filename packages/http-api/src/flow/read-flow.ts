@@ -7,7 +7,7 @@ export async function readFlow(
   { engine, context, live }: FastifyRequest,
   queues = new QueueReads(),
 ): Promise<FlowInput> {
-  const pipeline = await context.pipeline.read(engine);
+  const [pipeline, { problems }] = await Promise.all([context.pipeline.read(engine), live.problems()]);
   const isLocal = engine.selfId !== null && engine.brokers().some(({ id }) => id !== engine.selfId);
   return {
     ...live.traffic(),
@@ -15,7 +15,7 @@ export async function readFlow(
     pipeline,
     queueReads: queues.of(pipeline),
     subscribers: context.tails.all.subscribers.report(performance.now()),
-    problems: [],
+    problems,
     seesCluster: engine.visibility?.seesCluster !== false,
     coverage: engine.isAttached ? "attached" : isLocal ? "broker" : "cluster",
   };
