@@ -14,8 +14,6 @@ afterAll(() => cluster?.stop());
 const text = async (path: string, headers: Record<string, string> = {}) =>
   (await cluster.fetch(path, { headers })).text();
 
-testDataFlow(() => ({ served: cluster, bootstrapServers: cluster.bootstrapServers }), false);
-
 describe("health", () => {
   test.each(["/livez", "/readyz", "/status/ready", "/healthy", "/ready"])(
     "%s is 200 on the gateway and on every broker",
@@ -154,3 +152,5 @@ describe("documents", () => {
     expect(await text("/docs/curl")).toContain("curl");
   });
 });
+
+testDataFlow(() => ({ served: cluster, bootstrapServers: cluster.bootstrapServers }), false);

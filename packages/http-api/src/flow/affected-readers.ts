@@ -39,5 +39,5 @@ export function affectedReaders(input: FlowInput, topic: string, loss: WouldDele
     .map((id) => graph.nodes.get(id)!)
     .map(({ id, kind, name }) => ({ kind, name, lost_records: lostBy(id) }))
     .toSorted((a, b) => (b.lost_records ?? 0) - (a.lost_records ?? 0));
-  return { readers, missing: gapsOf(input).filter(({ kind }) => kind !== "producer") };
+  return { readers, missing: gapsOf(input).filter(({ kind }) => kind !== "producer" && kind !== "topic") };
 }

@@ -20,6 +20,7 @@ export interface FlowInput extends TopicTraffic {
   readonly queueReads: readonly (Figures & { readonly queue: string; readonly topic: string })[];
   readonly subscribers: readonly { readonly topic: string; readonly count: number; readonly rate: number | null }[];
   readonly problems: ProblemList["problems"];
+  readonly omittedProblems: number;
   /** The caller may describe the cluster. */
   readonly seesCluster: boolean;
   /** Whose writes are known: those to all brokers, to the local one, or none on an attached cluster. */

@@ -87,6 +87,7 @@ const INPUT: FlowInput = {
   queueReads: [{ queue: "mail", topic: "large", rate: 1, lag: 4 }],
   subscribers: [{ topic: "totals", count: 2, rate: 12 }],
   problems: [],
+  omittedProblems: 0,
   silentBrokers: [],
   seesCluster: true,
   coverage: "cluster",
@@ -176,6 +177,7 @@ test("FL12 FL13 what cannot be shown is named", () => {
   expect(idsOf({ seesCluster: false }).join()).not.toMatch(/producer|subscribers/);
   expect(gaps({ seesCluster: false })).toEqual(["producer forbidden", "connector forbidden", "subscribers forbidden"]);
   expect(gaps({ coverage: "broker" })).toEqual(["producer unsupported", "group unsupported"]);
+  expect(gaps({ omittedProblems: 1 })).toEqual(["topic limit"]);
   expect(gaps({ silentBrokers: [1] })).toEqual(["producer unavailable"]);
   expect(gaps({ writers: [writer("orders", null, 1)] })).toEqual(["producer limit"]);
   expect(gaps({ pipeline: { ...EMPTY_PIPELINE, gaps: [{ list: "queues", reason: "" }] } })).toEqual([

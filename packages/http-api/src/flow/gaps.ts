@@ -10,7 +10,14 @@ const LISTS: Readonly<Record<PipelineList, readonly [FlowKind, string]>> = {
   queues: ["queue", "Queues"],
 };
 
-export function gapsOf({ coverage, seesCluster, silentBrokers, writers, pipeline }: FlowInput): FlowGap[] {
+export function gapsOf({
+  coverage,
+  seesCluster,
+  silentBrokers,
+  writers,
+  pipeline,
+  omittedProblems,
+}: FlowInput): FlowGap[] {
   const gaps: FlowGap[] = [];
   const add = (kind: FlowKind, reason: FlowGap["reason"], message: string) => gaps.push({ kind, reason, message });
   if (coverage === "attached")
@@ -42,5 +49,7 @@ export function gapsOf({ coverage, seesCluster, silentBrokers, writers, pipeline
     const [kind, label] = LISTS[list];
     add(kind, "unavailable", `${label} may be missing: ${reason.replace(/\.$/, "")}.`);
   }
+  if (omittedProblems > 0)
+    add("topic", "limit", `Some nodes may be unmarked: the problem list omits ${counted(omittedProblems, "problem")}.`);
   return gaps;
 }

@@ -7,7 +7,7 @@ export async function readFlow(
   { engine, context, live }: FastifyRequest,
   queues = new QueueReads(),
 ): Promise<FlowInput> {
-  const [pipeline, { problems }] = await Promise.all([context.pipeline.read(engine), live.problems()]);
+  const [pipeline, { problems, omitted }] = await Promise.all([context.pipeline.read(engine), live.problems()]);
   const isLocal = engine.selfId !== null && engine.brokers().some(({ id }) => id !== engine.selfId);
   return {
     ...live.traffic(),
@@ -16,6 +16,7 @@ export async function readFlow(
     queueReads: queues.of(pipeline),
     subscribers: context.tails.all.subscribers.report(performance.now()),
     problems,
+    omittedProblems: problems.reduce((sum, problem) => sum + problem.symptoms_omitted, omitted),
     seesCluster: engine.visibility?.seesCluster !== false,
     coverage: engine.isAttached ? "attached" : isLocal ? "broker" : "cluster",
   };

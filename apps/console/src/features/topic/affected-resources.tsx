@@ -54,7 +54,7 @@ export function TopicUsers({ topics, isDeleted }: { topics: readonly string[]; i
     <AffectedList
       rows={[...direct, ...indirect]}
       empty={isDeleted ? "No readers or recent writers were found." : "No readers were found."}
-      missing={[...missing.filter(({ kind }) => isDeleted || kind !== "producer"), ...cut]}
+      missing={[...missing.filter(({ kind }) => kind !== "topic" && (isDeleted || kind !== "producer")), ...cut]}
     />
   );
 }
