@@ -58,13 +58,16 @@ export function FlowCanvas({ flow, marked, onSelect }: FlowCanvasProps) {
       <div
         {...scroller}
         data-testid="flow-graph"
-        className="flex h-[max(20rem,100dvh-15.5rem)] overflow-auto rounded-t-lg bg-raised select-none [scrollbar-gutter:stable]"
+        className="flex h-[max(20rem,100dvh-14.75rem)] overflow-auto rounded-t-lg bg-ground select-none [scrollbar-gutter:stable]"
       >
         <div
           className="m-auto shrink-0 cursor-grab overflow-clip"
           style={{ width: layout.widthPx * scale, height: layout.heightPx * scale }}
         >
-          <div className="relative origin-top-left" style={{ width: layout.widthPx, scale }}>
+          <div
+            className="relative origin-top-left [text-rendering:geometricPrecision]"
+            style={{ width: layout.widthPx, scale }}
+          >
             <FlowEdges flow={flow} layout={layout} drawn={drawn} traced={traced} />
             <ul
               aria-label="Resources"
@@ -85,6 +88,7 @@ export function FlowCanvas({ flow, marked, onSelect }: FlowCanvasProps) {
                   centre={layout.nodes.get(id)!}
                   isMarked={marked.has(flow.nodes.get(id)!)}
                   isTabStop={id === tabStop}
+                  showsRate={!isRateOnEdge(flow, id)}
                   onSelect={onSelect}
                 />
               ))}
@@ -110,6 +114,12 @@ export function FlowCanvas({ flow, marked, onSelect }: FlowCanvasProps) {
       </div>
     </>
   );
+}
+
+/** A topic with one measured writer does not repeat that rate. */
+function isRateOnEdge(flow: FlowIndex, id: string): boolean {
+  const writes = flow.upstream.get(id) ?? [];
+  return writes.length === 1 && (writes[0]!.rate ?? 0) > 0;
 }
 
 function nodeAt({ target }: SyntheticEvent): string | null {

@@ -51,7 +51,7 @@ export function FlowEdges({ flow, layout, drawn, traced }: FlowEdgesProps) {
             key={`${from}>${to}`}
             data-testid={`flow-edge-${from}>${to}`}
             style={{ left: label.x, top: label.y }}
-            className="live-value absolute text-2xs leading-3.5 num *:absolute *:-translate-x-1/2 *:rounded *:bg-raised *:px-0.5"
+            className="live-value absolute text-2xs leading-3.5 num *:absolute *:-translate-x-1/2 *:rounded *:bg-ground *:px-0.5"
           >
             {rate !== null && (
               <span className={classNames("bottom-1", rate > 0 ? "font-semibold text-accent" : "text-ink-3")}>

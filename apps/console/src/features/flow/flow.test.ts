@@ -46,6 +46,12 @@ test.each([
   expect(edges.every(({ bounds, label }) => bounds.top >= 0 && bounds.right < widthPx && label !== null)).toBe(true);
 });
 
+test("DF4: neighbours in a row of the grid are connected", () => {
+  const flow = flowOf(times(50, (n) => `producer t${n} a${n}`).concat(times(50, (n) => `t${n} b${n}`)));
+  for (const row of Map.groupBy(layOut(flow).nodes, ([, { y }]) => y).values())
+    for (const [index, [id]] of row.slice(1).entries()) expect(flow.upstream.get(id)![0]!.from).toBe(row[index]![0]);
+});
+
 test("DF3: a smaller pipeline does not move a larger one", () => {
   const before = [...layOut(flowOf(PIPELINE)).nodes];
   expect([...layOut(flowOf(["a b", ...PIPELINE])).nodes].slice(0, before.length)).toEqual(before);

@@ -20,16 +20,24 @@ interface NodeCardProps {
   /** It is the focused resource, or matches the search. */
   isMarked: boolean;
   isTabStop: boolean;
+  showsRate: boolean;
   onSelect: (id: string) => void;
 }
 
 /** A node of the graph. Its problem hangs below it, so that its size never changes. */
-export const NodeCard = memo(function NodeCard({ node, centre, isMarked, isTabStop, onSelect }: NodeCardProps) {
+export const NodeCard = memo(function NodeCard({
+  node,
+  centre,
+  isMarked,
+  isTabStop,
+  showsRate,
+  onSelect,
+}: NodeCardProps) {
   const { icon: Icon, label, tone } = KINDS[node.kind];
   const status = STATUSES[node.status];
   const problem = problemOf(node);
   const isTopic = node.kind === "topic";
-  const healthyFrame = isTopic ? "border-g-blue/60 bg-accent-soft" : "border-line-strong bg-surface";
+  const healthyFrame = isTopic ? "border-g-blue/60 bg-accent-soft" : "border-g-muted/70 bg-surface";
   return (
     <li
       data-node={node.id}
@@ -57,7 +65,7 @@ export const NodeCard = memo(function NodeCard({ node, centre, isMarked, isTabSt
         >
           <Icon aria-hidden size={13} className="shrink-0" />
           {label}
-          {node.rate !== undefined && (
+          {showsRate && node.rate !== undefined && (
             <span className="live-value ml-auto font-normal text-ink-2">{formatRate(node.rate)}/s</span>
           )}
         </span>
@@ -82,7 +90,7 @@ export const NodeCard = memo(function NodeCard({ node, centre, isMarked, isTabSt
           tabIndex={isTabStop ? 0 : -1}
           title={problem}
           className={classNames(
-            "-mx-3 mt-1 line-clamp-2 min-h-7 rounded bg-raised/90 text-center text-2xs leading-3.5 font-medium wrap-anywhere underline",
+            "-mx-3 mt-0.5 line-clamp-2 h-8.5 text-center text-2xs leading-4.25 font-medium wrap-anywhere underline",
             toneText[status.tone],
           )}
         >

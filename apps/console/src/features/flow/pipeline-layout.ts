@@ -1,12 +1,13 @@
 /** Two ways to lay out one pipeline from left to right (DF2, DF4). Nodes are numbered from 0. */
 import { Graph, layout } from "@dagrejs/dagre";
 
-export const NODE_WIDTH_PX = 152;
-export const NODE_HEIGHT_PX = 76;
-export const COLUMN_GAP_PX = 72;
+export const NODE_WIDTH_PX = 148;
+export const NODE_HEIGHT_PX = 80;
+export const COLUMN_GAP_PX = 78;
 /** Leaves room below each node for its problem. */
-export const ROW_GAP_PX = 48;
+export const ROW_GAP_PX = 52;
 const LABEL = { width: 40, height: 36, labelpos: "c" } as const;
+const LABEL_SHIFT_PX = 11;
 const PORT_REACH_PX = 20;
 const GRID_GAP_PX = 176;
 const GRID_TRUNKS = 5;
@@ -43,8 +44,12 @@ export function dagreLayout(count: number, edges: readonly Ends[]): PipelineLayo
     edges: edges.map(([from, to]) => {
       const edge = graph.edge(`${from}`, `${to}`) as Point & { readonly points: readonly Point[] };
       const bends = edge.points.slice(1, -1).map(mirror);
-      const route = [portOf(nodes[from]!, bends[0]!), ...bends, portOf(nodes[to]!, bends.at(-1)!)];
-      return { route, label: mirror(edge) };
+      const [start, end] = [portOf(nodes[from]!, bends[0]!), portOf(nodes[to]!, bends.at(-1)!)];
+      const { x, y } = mirror(edge);
+      if (bends.length > 1) return { route: [start, ...bends, end], label: { x, y } };
+      // The label moves to the flatter side and the bend to the steeper one, so that the line misses the text.
+      const shift = Math.sign((Math.abs(start.y - y) - Math.abs(end.y - y)) * (end.x - start.x)) * LABEL_SHIFT_PX;
+      return { route: [start, { x: x - shift, y }, end], label: { x: x + shift, y } };
     }),
   };
 }
@@ -66,20 +71,22 @@ export function gridLayout(count: number, edges: readonly Ends[]): PipelineLayou
     inputs[to]!.push(from);
   }
   const cells: { column: number; row: number; trunk: number }[] = [];
-  const lastInColumn: typeof cells = [];
+  const columnSizes: number[] = [];
+  let [previous, lastRow] = [-1, -1];
   for (const node of flowOrder(inputs, outputs)) {
-    const placed = inputs[node]!.flatMap((input) => cells[input] ?? []);
-    const column = placed.reduce((max, cell) => Math.max(max, cell.column + 1), 0);
-    const above = lastInColumn[column] ?? { row: -1, trunk: -1 };
-    const row = Math.max(above.row + 1, placed[0]?.row ?? 0);
-    cells[node] = lastInColumn[column] = { column, row, trunk: (above.trunk + 1) % GRID_TRUNKS };
+    const column = inputs[node]!.reduce((max, input) => Math.max(max, (cells[input]?.column ?? -1) + 1), 0);
+    // Neighbours in a row look connected, so they must be.
+    if (!inputs[node]!.includes(previous)) lastRow++;
+    columnSizes[column] = (columnSizes[column] ?? 0) + 1;
+    cells[node] = { column, row: lastRow, trunk: columnSizes[column] % GRID_TRUNKS };
+    previous = node;
   }
   const nodes = cells.map(({ column, row }) => ({
     x: column * (NODE_WIDTH_PX + GRID_GAP_PX) + NODE_WIDTH_PX / 2,
     y: row * (NODE_HEIGHT_PX + ROW_GAP_PX) + NODE_HEIGHT_PX / 2,
   }));
   return {
-    widthPx: lastInColumn.length * (NODE_WIDTH_PX + GRID_GAP_PX) - GRID_GAP_PX / 3,
+    widthPx: columnSizes.length * (NODE_WIDTH_PX + GRID_GAP_PX) - GRID_GAP_PX / 3,
     heightPx: nodes.reduce((max, { y }) => Math.max(max, y), 0) + NODE_HEIGHT_PX / 2,
     nodes,
     edges: edges.map(([from, to]) => {

@@ -5,6 +5,7 @@ import { memo, type ReactNode, useState } from "react";
 import { onTopic } from "../../access/permission.ts";
 import { formatInteger } from "../../format/numbers.ts";
 import { explain } from "../../rest/problem-error.ts";
+import { TopicLink } from "../../shell/links.tsx";
 import { Button } from "../../ui/button.tsx";
 import { FlowLinks } from "../flow/flow-links.tsx";
 import type { SqlColumn, SqlSource } from "./catalog.ts";
@@ -40,6 +41,9 @@ export const CatalogSidebar = memo(function CatalogSidebar({ sources, topics, ..
               Describe
             </Button>
           </Columns>
+          <TopicLink topic={source.topic} className="link block truncate px-1.5 leading-6">
+            Topic {source.topic}
+          </TopicLink>
           <FlowLinks kind="topic" name={source.topic} className="px-1.5" />
         </Entry>
       ));

@@ -94,7 +94,7 @@ export function TailTable({
           selected={selected}
           onActivate={onOpen}
           picking={{ picked, onPick: pick, noun: "record", canPick: always }}
-          height="calc(100dvh - 24rem)"
+          height="calc(100dvh - 22rem)"
         />
       </div>
       {pickedRecords.length > 0 && (
