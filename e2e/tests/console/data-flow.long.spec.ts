@@ -120,6 +120,14 @@ test("a large graph draws only the nodes near the viewport, and the keyboard rea
   await ui.open("/flow?focus=topic:news");
   await expect(page.getByTestId("flow-count")).toContainText("121 resources");
   expect(await page.getByTestId(/^flow-node-/).count()).toBeLessThan(40);
+  const topic = (await nodeOf(page, "topic:news").boundingBox())!;
+  await page.mouse.move(topic.x, topic.y + 400);
+  await page.mouse.down();
+  await page.mouse.move(topic.x, topic.y, { steps: 4 });
+  await page.mouse.up();
+  await expect(nodeOf(page, "topic:news")).not.toBeInViewport();
+  await page.getByRole("button", { name: "Zoom out" }).click();
+  await expect.poll(async () => (await nodeOf(page, "topic:news").boundingBox())!.width).toBeLessThan(topic.width);
   await buttonOf(page, "topic:news").press("End");
   await expect(buttonOf(page, `group:${groups.at(-1)}`)).toBeFocused();
   await expect(nodeOf(page, `group:${groups.at(-2)}`)).toBeInViewport();

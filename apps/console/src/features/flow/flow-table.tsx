@@ -31,7 +31,14 @@ const columns: readonly Column<Row>[] = [
       </span>
     ),
   },
-  { id: "rate", header: "Records / s", min: 88, align: "end", priority: 2, cell: ({ edge }) => formatRate(edge?.rate) },
+  {
+    id: "rate",
+    header: "Records / s",
+    min: 88,
+    align: "end",
+    priority: 2,
+    cell: ({ edge, from }) => formatRate((edge ?? from).rate),
+  },
   { id: "lag", header: "Lag", min: 80, align: "end", priority: 1, cell: ({ edge }) => formatInteger(edge?.lag) },
   {
     id: "problem",
@@ -47,7 +54,7 @@ const columns: readonly Column<Row>[] = [
 const sortable: readonly SortableColumn<Row>[] = [
   { id: "from", value: ({ from }) => nameOf(from), text: true },
   { id: "to", value: ({ to }) => (to === undefined ? "" : nameOf(to)), text: true },
-  { id: "rate", value: ({ edge }) => edge?.rate ?? null },
+  { id: "rate", value: ({ edge, from }) => (edge ?? from).rate ?? null },
   { id: "lag", value: ({ edge }) => edge?.lag ?? null },
   { id: "problem", value: ({ subject }) => STATUSES[subject.status].severity },
 ];
