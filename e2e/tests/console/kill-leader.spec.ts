@@ -48,8 +48,8 @@ test("killing the leader under acks=all load is shown, loses nothing acknowledge
   await waitFor(() => load.acknowledgedSince(killedAtMs, 0) > 20, { what: "writes of partition 0 to resume" });
   await page.getByTestId("nav-overview").click();
   await expect(page.getByTestId("verdict-text")).toContainText(`because broker ${victim} has been down`);
-  await expect(page.getByTestId("problem")).toHaveAttribute("data-resource", `broker:${victim}`);
-  await expect(page.getByTestId("problem").getByTestId("symptom").first()).toBeVisible();
+  const cause = page.locator(`[data-kind=node-unavailable][data-resource="broker:${victim}"]`);
+  await expect(cause.getByTestId("symptom").first()).toBeVisible();
   await expect(page.getByTestId("nav-brokers-problems")).toHaveText("1");
 
   await page.getByTestId("nav-events").click();

@@ -35,7 +35,8 @@ test("internal topics keep the onboarding, a query is listed once, and the palet
     ["csas_copied", "SQL query", /query=CSAS_COPIED/],
     ["_schemas", "internal topic", /topics\/_schemas$/],
   ] as const) {
-    await page.keyboard.press("Control+k");
+    await ui.open("/settings");
+    await page.getByTestId("palette-open").click();
     await page.getByTestId("palette-input").fill(typed);
     await page.getByRole("option", { name: new RegExp(`^${typed}\\S* ${kind}$`, "i") }).click();
     await expect(page).toHaveURL(url);

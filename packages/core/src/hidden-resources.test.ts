@@ -10,6 +10,7 @@ test("the topics of the cluster, its services and Streams applications are hidde
     "connect-status",
     "_vitrine-sql-default-commands",
     "word-count-streams-status",
+    "word-count-streams-topology",
     "word-count-by-word-repartition",
     "word-count-totals-changelog",
   ];

@@ -13,19 +13,19 @@ const SERVICE_TOPICS: ReadonlySet<string> = new Set([
 ]);
 const CONNECT_WORKER_GROUP = "vitrine-connect";
 const SQL_PREFIX = "_vitrine-sql-";
-const STATUS_SUFFIX = "-streams-status";
+const STREAMS_SUFFIXES = ["-streams-status", "-streams-topology"];
 
 /**
  * Users also name topics `orders-changelog`, so a changelog or repartition topic is hidden only if `topics` has the
- * status topic of its Streams application.
+ * status or topology topic of its Streams application.
  */
 export function isHiddenTopic(name: string, topics: { has(name: string): boolean }): boolean {
   if (isInternalTopic(name) || SERVICE_TOPICS.has(name)) return true;
-  if (name.startsWith(SQL_PREFIX) || name.endsWith(STATUS_SUFFIX)) return true;
+  if (name.startsWith(SQL_PREFIX) || STREAMS_SUFFIXES.some((suffix) => name.endsWith(suffix))) return true;
   const owner = /^(.+)-(?:changelog|repartition)$/.exec(name)?.[1] ?? "";
   // The application id and the store name may both contain hyphens.
   for (let end = owner.indexOf("-"); end !== -1; end = owner.indexOf("-", end + 1))
-    if (topics.has(owner.slice(0, end) + STATUS_SUFFIX)) return true;
+    if (STREAMS_SUFFIXES.some((suffix) => topics.has(owner.slice(0, end) + suffix))) return true;
   return false;
 }
 

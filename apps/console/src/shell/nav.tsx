@@ -6,7 +6,7 @@ import { useClusterId } from "./cluster-id.ts";
 import { type NavItem, navItems, navSections, pagesOf } from "./nav-pages.ts";
 
 const linkStyle =
-  "relative flex h-7.5 items-center gap-2 rounded-md px-2 text-sm whitespace-nowrap text-ink-2 transition-colors hover:bg-hover hover:text-ink [&[aria-current]]:bg-selected [&[aria-current]]:font-medium [&[aria-current]]:text-accent";
+  "relative flex h-7.5 items-center gap-2 rounded-md pr-1 pl-2 text-sm whitespace-nowrap text-ink-2 transition-colors hover:bg-hover hover:text-ink [&[aria-current]]:bg-selected [&[aria-current]]:font-medium [&[aria-current]]:text-accent";
 
 function useRouteId(): string {
   return useMatches({ select: (matches) => matches.at(-1)?.routeId ?? "" });

@@ -1,6 +1,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { type LinkOptions, useNavigate } from "@tanstack/react-router";
 import { type ApiTokenRow, clientColumns, type FlowGraph, type FlowKind, type UserRow } from "@vitrine/api";
+import { isHiddenGroup } from "@vitrine/core";
 import { useMemo } from "react";
 import { DESCRIBE_CLUSTER } from "../access/permission.ts";
 import { useDenial, useUser } from "../access/use-access.ts";
@@ -60,7 +61,10 @@ export function useResourceCommands(): { readonly commands: readonly Command[]; 
     const found = new Map<string, Command>();
     const add = (group: string, label: string, route: LinkOptions) => {
       const key = `${group} ${label}`;
-      if (label !== "") found.set(key, { id: key, label, group, keywords: key, run: () => void navigate(route) });
+      // A SQL query's clients and transactions are named after its group.
+      const isInternal = isHiddenGroup(label);
+      if (label !== "")
+        found.set(key, { id: key, label, group, keywords: key, isInternal, run: () => void navigate(route) });
     };
     const params = { id };
     for (const { kind, name } of flow.data?.nodes ?? []) {

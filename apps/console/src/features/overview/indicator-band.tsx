@@ -112,8 +112,10 @@ function Indicator({ label, children, testId, to, tone, spark, colour }: Indicat
       </span>
     </>
   );
+  // The counts include internal topics, so the list must too.
+  const search = to === "/c/$id/topics" && (tone === "bad" || tone === "warn") ? { sort: "-isr", internal: "1" } : {};
   return to ? (
-    <Link to={to} params={{ id }} className="block px-4 py-2.5 transition-colors hover:bg-hover">
+    <Link to={to} params={{ id }} search={search} className="block px-4 py-2.5 transition-colors hover:bg-hover">
       {body}
     </Link>
   ) : (

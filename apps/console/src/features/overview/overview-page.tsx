@@ -81,11 +81,16 @@ export function OverviewPage() {
 
 function TopicCounts() {
   const all = useRows("topics");
-  const topics = all.filter((row) => !isHidden(topicColumns.get(row, "name")));
-  const partitions = topics.reduce((sum, row) => sum + topicColumns.get(row, "partitions"), 0);
-  const internal = all.length - topics.length;
-  const counts = `${plural(topics.length, "topic")}, ${plural(partitions, "partition")}`;
-  return internal === 0 ? counts : `${counts}, and ${plural(internal, "internal topic")}`;
+  const { user = [], internal } = Object.groupBy(all, (row) =>
+    isHidden(topicColumns.get(row, "name")) ? "internal" : "user",
+  );
+  const partitions = (rows: typeof all) =>
+    plural(
+      rows.reduce((sum, row) => sum + topicColumns.get(row, "partitions"), 0),
+      "partition",
+    );
+  const counts = `${plural(user.length, "topic")}, ${partitions(user)}`;
+  return internal ? `${counts}, and ${plural(internal.length, "internal topic")} with ${partitions(internal)}` : counts;
 }
 
 const shown = 10;

@@ -34,7 +34,7 @@ export function summarizeHealth(
   const count = current === null ? 0 : current.problems.length + current.omitted;
   const label = level === "unknown" ? "Unknown" : count > 0 ? plural(count, "problem") : "Degraded";
   const brokers = upperFirst(verdict.text.replace(/^Healthy: /, ""));
-  if (count === 0 || verdict.level === level) return { level, label, text: brokers };
+  if (count === 0 || (count === 1 && verdict.level === level)) return { level, label, text: brokers };
   const lead = level === "unknown" ? `The state of ${plural(count, "component")} is unknown` : label;
   return { level, label, text: `${lead}. ${brokers}` };
 }

@@ -4,7 +4,7 @@ import { plural } from "../../format/numbers.ts";
 import { useDataState } from "../../live/data-state.ts";
 import { useClusterInfo, useProblemList } from "../../live/selectors.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
-import { Status, toneIcons, toneText } from "../../ui/status.tsx";
+import { Tag, toneIcons, toneText } from "../../ui/status.tsx";
 import { levelTones, summarizeHealth } from "./health-summary.ts";
 import { problemLink } from "./problem-link.ts";
 
@@ -25,7 +25,7 @@ export function ProblemStatus() {
       title={text}
       data-testid="problem-status"
       data-level={level}
-      className={`inline-flex h-6 min-w-6 shrink-0 items-center justify-center gap-1 rounded-full border border-line text-xs font-medium hover:bg-hover lg:px-2 ${toneText[levelTones[level]]}`}
+      className={`inline-flex h-6 min-w-6 shrink-0 items-center justify-center gap-1 rounded-full border border-line text-xs font-medium hover:bg-hover max-sm:hidden lg:px-2 ${toneText[levelTones[level]]}`}
     >
       <Icon aria-hidden size={14} strokeWidth={2.25} />
       <span className="max-lg:sr-only">{label}</span>
@@ -45,9 +45,9 @@ export function ProblemCount({ routes, testId }: { routes: readonly string[]; te
   return (
     <span className="live-value ml-auto flex" title={worst.title}>
       <span aria-hidden className="flex">
-        <Status tone={levelTones[worst.severity]} testId={testId} className="text-xs num">
+        <Tag tone={levelTones[worst.severity]} testId={testId}>
           {problems.length}
-        </Status>
+        </Tag>
       </span>
       <span className="sr-only">, {plural(problems.length, "problem")}</span>
     </span>
