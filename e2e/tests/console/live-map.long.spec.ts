@@ -38,3 +38,27 @@ test("the live map shows leader changes after a kill, with their count, duration
   await ui.runProcessAction(`broker-${victim}`, "restart");
   await untilIsr(cluster, "mapped", 3);
 });
+
+test("without a quorum the map says so and counts no dead leaders, and each kill links to the state after it", async ({
+  ui,
+}) => {
+  const { page, cluster } = ui;
+  await createTopic(cluster, "stranded", { assignments: { 0: [2, 3, 1] } });
+  await ui.open("/live?q=stranded");
+  await cluster.control("/brokers/2/kill");
+  await expect(page.getByTestId("map-broker-3-leads")).toHaveText("1");
+  await cluster.control("/brokers/3/kill");
+  await expect(page.getByTestId("live-map-no-quorum")).toBeVisible();
+  await expect(page.getByTestId("map-broker-3-leads")).toHaveText("0");
+
+  for (const [broker, state] of [
+    [2, /broker 2 (is|has been) (fenced|down)/i],
+    [3, /No controller quorum/],
+  ] as const) {
+    await ui.open(`/events?type=process&node=${broker}`);
+    await page.getByTestId("event-row").filter({ hasText: "SIGKILL" }).first().click();
+    await page.getByRole("link", { name: "View the cluster just after this event" }).click();
+    await expect(page.getByTestId("past-band")).toBeVisible();
+    await expect(page.getByTestId("verdict-text")).toContainText(state);
+  }
+});

@@ -1,9 +1,10 @@
-import { describeEvent, parseEventCursor, topicOf } from "@vitrine/api";
 import type { ProblemEvent, ViewEvent } from "@vitrine/api";
+import { describeEvent, topicOf } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
 import { formatDateTime } from "../../format/time.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { curl } from "../../rest/curl.ts";
+import { useHistory } from "../../rest/use-history.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { GroupLink, TopicLink } from "../../shell/links.tsx";
 import { CommandLine, CopyButton } from "../../ui/command-line.tsx";
@@ -11,12 +12,14 @@ import { Drawer } from "../../ui/dialog.tsx";
 import { useProblemList } from "../../live/selectors.ts";
 import { ProblemItems } from "../problems/problem-items.tsx";
 import { problemLink } from "../problems/problem-link.ts";
+import { pointAfter } from "../history/after-event.ts";
 import { typeLabels } from "./event-attributes.ts";
 
 /** Details of one event, with its cursor and link. */
 export function EventDrawer({ event, onClose }: { event: ViewEvent | undefined; onClose: () => void }) {
   const zone = usePreference("zone");
   const id = useClusterId();
+  const history = useHistory();
   if (event === undefined)
     return (
       <Drawer onClose={onClose} title="This event is no longer loaded">
@@ -36,7 +39,7 @@ export function EventDrawer({ event, onClose }: { event: ViewEvent | undefined; 
       </Drawer>
     );
   const topic = topicOf(event.e);
-  const offset = parseEventCursor(event.next)?.offset ?? null;
+  const point = history && pointAfter(event, history);
   return (
     <Drawer
       onClose={onClose}
@@ -47,18 +50,12 @@ export function EventDrawer({ event, onClose }: { event: ViewEvent | undefined; 
       <dl className="grid grid-cols-[7rem_1fr] gap-x-3 gap-y-1.5 text-sm">
         <dt className="text-ink-3">Time</dt>
         <dd className="mono">{formatDateTime(event.ts, zone)}</dd>
-        {offset !== null && (
+        {point !== null && (
           <>
             <dt className="text-ink-3">Cluster</dt>
             <dd>
-              <Link
-                to="/c/$id"
-                params={{ id }}
-                search={{ at: String(offset) }}
-                className="link"
-                data-testid="event-moment"
-              >
-                View the cluster just after this event
+              <Link to="/c/$id" params={{ id }} search={{ at: point.at }} className="link" data-testid="event-moment">
+                View the cluster {point.showsEffect ? "just after" : "at the time of"} this event
               </Link>
             </dd>
           </>

@@ -14,7 +14,7 @@ export interface Stop {
 }
 
 /** A shorter loss is an ordinary election. The stop lies this far into a loss, when its cause has been reported. */
-const electionMs = 1_000;
+export const electionMs = 1_000;
 
 /** Oldest first. */
 export function stopsOf(history: Pick<HistoryReply, "data" | "quorum_losses"> | null, nowMs: number): readonly Stop[] {

@@ -4,12 +4,11 @@ import type { RowPositions } from "./row-positions.ts";
 import type { MapColours } from "./map-colours.ts";
 import type { MapColumns, Span } from "./map-columns.ts";
 
-/** A group's position in a partition. */
+/** A group's lag in a partition. */
 export interface GroupMark {
-  /** Next offset to read; -1: nothing is committed. */
-  readonly committed: number;
+  /** The length of the bar, from 0 to 1. */
+  readonly share: number;
   readonly text: string;
-  readonly isBehind: boolean;
 }
 
 /** A partition row, ready to draw. Labels are formatted when they change, not in every frame. */
@@ -207,20 +206,18 @@ function drawCrown(
   context.fill();
 }
 
-/** Draws a group's committed offset, on the partition's scale, and its lag. */
 function drawGroup(
   context: CanvasRenderingContext2D,
   { colours, rowHeight }: DrawnMap,
-  { row: { positions }, span, middle, group }: Cell & { readonly group: GroupMark },
+  { span, middle, group }: Cell & { readonly group: GroupMark },
 ): void {
   const height = barHeight(rowHeight) / 2;
   const [x, width] = [span.x + padPx, span.width - 2 * padPx - 46];
   context.fillStyle = colours.track;
   context.fillRect(x, middle - height / 2, width, height);
   context.fillStyle = colours.group;
-  if (group.committed >= 0)
-    context.fillRect(x, middle - height / 2, width * offsetFraction(group.committed, positions), height);
+  context.fillRect(x, middle - height / 2, width * group.share, height);
   context.textAlign = "right";
-  context.fillStyle = group.isBehind ? colours.ink : colours.quiet;
+  context.fillStyle = group.share > 0 ? colours.ink : colours.quiet;
   context.fillText(group.text, span.x + span.width - padPx, middle);
 }

@@ -1,7 +1,8 @@
-import { maskOf, newClusterView, partitionColumns } from "@vitrine/api";
+import { groupPartitionColumns, maskOf, newClusterView, partitionColumns } from "@vitrine/api";
 import type { LeaderEpochs, LeaderEvent, LiveEvent, PartitionFields, Row, ViewEvent } from "@vitrine/api";
 import { describe, expect, test } from "vitest";
 import { offsetFraction } from "../../replicas/offset-window.ts";
+import { groupMark } from "./group-marks.ts";
 import { RowTween } from "./row-tween.ts";
 import { mapRowOf } from "./row-positions.ts";
 import { describeOutage, lastOutage } from "./leader-moves.ts";
@@ -36,6 +37,26 @@ function partitionRow(fields: Partial<PartitionFields>): Row {
 }
 
 const noneOffline: ReadonlySet<number> = new Set();
+
+test("an offline broker has no crown, although the metadata still names it as the leader", () => {
+  const crownOf = (offline: number) =>
+    mapRowOf(partitionRow({}), [1, 2, 3], new Set([offline]), emptyWindow).positions.leader;
+  expect([crownOf(3), crownOf(2)]).toEqual([1, -1]);
+});
+
+test("a lag bar is empty without lag, and full at the group's largest lag", () => {
+  const view = { version: 0, rows: new Map<string, { row: Row }>() };
+  const sharesOf = (...lags: (number | null)[]) => {
+    view.version++;
+    lags.forEach((lag, p) =>
+      view.rows.set(`t/${p}`, { row: groupPartitionColumns.patch([], { lag, verdict: "behind" }) }),
+    );
+    return lags.map((_lag, p) => groupMark(view, `t/${p}`)?.share);
+  };
+  expect(sharesOf(0, 50, 200, null)).toEqual([0, 0.25, 1, 0]);
+  expect(sharesOf(0, 0, 0, 0)).toEqual([0, 0, 0, 0]);
+  expect(groupMark(view, "other/0")).toBeNull();
+});
 
 describe("the layout", () => {
   test("columns fill any width, and group columns appear if they fit", () => {

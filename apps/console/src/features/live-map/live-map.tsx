@@ -12,6 +12,7 @@ import type { ProcessRequest } from "../brokers/process-dialog.tsx";
 import { QueueLinks } from "../queues/queue-links.tsx";
 import { partitionTableColumns, type PartitionRow } from "../topic/partitions/partition-columns.tsx";
 import { OutageSummary } from "./outage-summary.tsx";
+import { QuorumNotice } from "./quorum-notice.tsx";
 import { MapCanvas } from "./map-canvas.tsx";
 import type { MapScene } from "./map-animation.ts";
 import { rowHeight, mapColumns } from "./map-columns.ts";
@@ -89,6 +90,7 @@ export function LiveMap({
     .join(" ");
   return (
     <>
+      <QuorumNotice />
       <OutageSummary
         topic={topic}
         highWatermarkBefore={(move) =>
@@ -106,7 +108,12 @@ export function LiveMap({
             </p>
             {columns.producers !== null && <p className="px-1.5 py-2 text-xs text-ink-3">Records / s</p>}
             {brokers.map((broker, at) => (
-              <BrokerHeader key={broker} broker={broker} leads={leads[at] ?? 0} onAction={setRequest} />
+              <BrokerHeader
+                key={broker}
+                broker={broker}
+                leads={offline.has(broker) ? 0 : (leads[at] ?? 0)}
+                onAction={setRequest}
+              />
             ))}
             {groups.map((group) => (
               <GroupHeader key={group} group={group} />
@@ -161,7 +168,7 @@ function Legend({ more }: { more: number }) {
     <p className="border-t border-line px-4 py-2 text-xs text-ink-3">
       Bars show each replica&rsquo;s log end offset, on one scale per topic that may not start at 0. Solid: on disk.
       Light: not yet on disk. Vertical line: high watermark. Crown: leader. Check mark: in the ISR. Ring: out of sync.
-      Cross: offline.
+      Cross: offline. A group&rsquo;s bars show its lag, relative to its largest.
       {more > 0 && ` ${plural(more, "more group")} not shown.`}
     </p>
   );

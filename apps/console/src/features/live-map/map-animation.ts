@@ -1,10 +1,11 @@
-import { groupPartitionColumns, partitionColumns } from "@vitrine/api";
+import { partitionColumns } from "@vitrine/api";
 import type { Row } from "@vitrine/api";
-import { formatCompact, formatInteger, formatRate } from "../../format/numbers.ts";
+import { formatInteger, formatRate } from "../../format/numbers.ts";
 import type { OffsetWindow } from "../../replicas/offset-window.ts";
 import { liveStore } from "../../live/store.ts";
 import { drawRows } from "./draw-rows.ts";
-import type { DrawnRow, GroupMark } from "./draw-rows.ts";
+import type { DrawnRow } from "./draw-rows.ts";
+import { groupMark } from "./group-marks.ts";
 import { RowTween } from "./row-tween.ts";
 import { mapRowOf } from "./row-positions.ts";
 import type { MapRow } from "./row-positions.ts";
@@ -113,7 +114,7 @@ export class MapAnimation {
         ...texts,
         positions: tween.at(nowMs),
         states,
-        groups: scene.groups.map((group) => groupMark(group, groupKey)),
+        groups: scene.groups.map((group) => groupMark(liveStore.getState().views.get(`group:${group}`), groupKey)),
       })),
       colours: this.#colours,
       phase: isStill ? null : (nowMs % dotsEveryMs) / dotsEveryMs,
@@ -196,19 +197,4 @@ function nextRow(
     isWritten: rate > 0,
   };
   return { row, mapRow, tween, texts, groupKey: topic === null ? key : `${topic}/${key}`, offline };
-}
-
-/** Rows are immutable, so they can be cache keys. */
-const marks = new WeakMap<Row, GroupMark>();
-
-function groupMark(group: string, key: string): GroupMark | null {
-  const row = liveStore.getState().views.get(`group:${group}`)?.rows.get(key)?.row;
-  if (row === undefined) return null;
-  const known = marks.get(row);
-  if (known !== undefined) return known;
-  const lag = groupPartitionColumns.get(row, "lag");
-  const committed = groupPartitionColumns.get(row, "committed");
-  const mark = { committed, text: formatCompact(lag), isBehind: lag !== null && lag > 0 };
-  marks.set(row, mark);
-  return mark;
 }

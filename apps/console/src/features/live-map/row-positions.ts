@@ -12,7 +12,7 @@ export interface RowPositions {
   readonly durable: readonly number[];
   /** -1 if unknown. */
   readonly highWatermark: number;
-  /** Column of the leader; -1: none. */
+  /** Column of the leader; -1: none, or it is offline. */
   readonly leader: number;
   /** The displayed offset range, `[from, to)`. */
   readonly from: number;
@@ -44,6 +44,6 @@ export function mapRowOf(
     states[column] = replicaState({ ...replica, offline: offline.has(replica.node) });
   }
   const highWatermark = partitionColumns.get(row, "hw");
-  const leader = brokers.indexOf(partitionColumns.get(row, "leader"));
+  const leader = states.indexOf("leader");
   return { positions: { ends, durable, highWatermark, leader, ...window }, states };
 }

@@ -1,4 +1,4 @@
-import { LiveTables, transactionColumns, type ViewSpec } from "@vitrine/api";
+import { evaluateGroup, groupColumns, LiveTables, transactionColumns, type ViewSpec } from "@vitrine/api";
 import type { Visibility } from "@vitrine/kafka-client/engine";
 import { expect, test, vi } from "vitest";
 import { ViewEngine } from "../../../test/live-state/view-engine.ts";
@@ -34,6 +34,25 @@ test("a transaction lists only visible partitions, and a hidden transactional id
   const { version } = tables;
   tables.remove("transactions", "secret-id");
   expect(query.changesSince(version)).toBeNull();
+});
+
+test.each([
+  ["secret-2/0", "on 1 partition,"],
+  ["orders-2/0", "on orders-2-0,"],
+])("a group's status names partition %s only if its topic is visible", (name, expected) => {
+  const { text } = evaluateGroup({
+    state: "Stable",
+    stateSinceMs: 0,
+    coordinator: 1,
+    members: 1,
+    lag: 7,
+    commitMs: 0,
+    nowMs: 0,
+    partitions: [{ name, lag: 7, verdict: "stalled", lagRate: 0 }],
+  });
+  const tables = new LiveTables();
+  tables.set("groups", "g", groupColumns.patch([], { id: "g", topics: [], worst: name, verdict_text: text }));
+  expect(JSON.stringify(viewQuery(tables, { kind: "groups" }, null, restricted).snapshot())).toContain(expected);
 });
 
 test("the health status does not link to a hidden topic", () => {
