@@ -1,6 +1,7 @@
 import { useNavigate } from "@tanstack/react-router";
-import { Boxes, Waves } from "lucide-react";
+import { Boxes, Waves, Workflow } from "lucide-react";
 import { useStore } from "zustand";
+import { ADMINISTRATOR } from "../../access/permission.ts";
 import { useCreateTopicRequirement, useIsRestricted } from "../../access/use-access.ts";
 import { demoTraffic, trafficRequirement, trafficStore } from "../../live/demo-traffic.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
@@ -8,6 +9,7 @@ import { EmptyState } from "../../ui/empty-state.tsx";
 import { curl } from "../../rest/curl.ts";
 import { Button } from "../../ui/button.tsx";
 import { Panel } from "../../ui/panel.tsx";
+import { openDemo } from "../demo/demo-store.ts";
 
 /** Empty state of a cluster without topics. */
 export function FirstTopic() {
@@ -37,6 +39,15 @@ export function FirstTopic() {
             </Button>
             <Button
               mutates
+              icon={<Workflow aria-hidden size={14} />}
+              onClick={openDemo}
+              requires={ADMINISTRATOR}
+              data-testid="demo-open"
+            >
+              Start a demo pipeline
+            </Button>
+            <Button
+              mutates
               requires={createTopic}
               onClick={() => void navigate({ to: "/c/$id/topics", params: { id }, search: { create: "1" } })}
             >
@@ -47,7 +58,7 @@ export function FirstTopic() {
       >
         {error ??
           "Generate demo traffic: this page produces orders and consumes them with two groups, one of which " +
-            "falls behind. Or create your own topic."}
+            "falls behind. Or start a pipeline with a connector, a SQL query and a queue, or create your own topic."}
       </EmptyState>
     </Panel>
   );

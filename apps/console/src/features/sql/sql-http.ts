@@ -1,4 +1,4 @@
-/** Requests to the SQL service. The first one starts it, so only the SQL page may import this file. */
+/** Requests to the SQL service. The first one starts it, so only the SQL page and the demo may import this file. */
 import { queryOptions, useQuery } from "@tanstack/react-query";
 import { ProblemError, problemOf, sseEvents } from "@vitrine/live-client";
 import { useEffect, useState } from "react";

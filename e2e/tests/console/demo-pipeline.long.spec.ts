@@ -1,0 +1,75 @@
+import type { GroupLagReply, QueueDetail } from "@vitrine/api";
+import { type Console, expect, test } from "../../fixtures/browser/browser-cluster.ts";
+import { createTopic } from "../../fixtures/cluster/topics.ts";
+import { callJson } from "../../fixtures/http/json-call.ts";
+
+test.use({ clusterArgs: ["--brokers", "1"] });
+
+const CONNECTORS = "/services/connect/connectors";
+/** Starting includes two services, and removing waits for the group member of a reloaded page to expire. */
+const SLOW = { timeout: 90_000 };
+
+/** The names with "demo" among all kinds of resources, including internal ones. */
+async function demoResources({ cluster }: Console): Promise<string[]> {
+  const paths = ["/topics?internal=1", "/groups", "/queues", CONNECTORS, "/sql/catalog"];
+  const lists = JSON.stringify(await Promise.all(paths.map((path) => cluster.json(path))));
+  return [...new Set(lists.match(/demo[-_][\w-]+/gi))].toSorted();
+}
+
+/** Opens the dialog from the onboarding, and returns the suffix of the demo's names. */
+async function openDemo(ui: Console): Promise<string> {
+  await ui.open();
+  await ui.page.getByTestId("demo-open").click();
+  return /demo-orders-(\w{6})/.exec(await ui.page.getByTestId("demo-step").first().innerText())![1]!;
+}
+
+test("the demo pipeline runs across a reload, and its removal spares a user's query and leaves nothing", async ({
+  ui,
+}) => {
+  const { page, cluster } = ui;
+  const suffix = await openDemo(ui);
+  await page.getByTestId("demo-start").click();
+  await expect(page).toHaveURL(/\/flow$/, SLOW);
+  const accepted = async () => (await cluster.json<QueueDetail>(`/queues/demo-packing-${suffix}`)).accepted ?? 0;
+  const lag = () => cluster.json<Partial<GroupLagReply>>(`/groups/demo-billing-${suffix}/lag`);
+  await expect.poll(async () => (await lag()).partitions?.some(({ committed }) => (committed ?? 0) > 0)).toBe(true);
+  await ui.open();
+  await expect.poll(accepted).toBeGreaterThan((await accepted()) + 10);
+
+  const sql = async (body: string) => expect((await cluster.fetch("/sql", { method: "POST", body })).status).toBe(200);
+  await sql(`CREATE STREAM mine AS SELECT * FROM demo_large_${suffix};`);
+  await page.getByTestId("demo-chip").click();
+  await page.getByTestId("demo-remove").click();
+  await expect(page.getByTestId("demo-error")).toContainText("MINE");
+  await sql("DROP STREAM mine DELETE TOPIC;");
+  await page.getByTestId("demo-remove").click();
+  await expect(page.getByTestId("demo-dialog")).toBeHidden(SLOW);
+  await expect.poll(() => demoResources(ui)).toEqual([]);
+  await expect(page.getByTestId("demo-chip")).toBeHidden();
+  await expect(page.getByTestId("verdict")).toHaveAttribute("data-level", "ok");
+});
+
+test("a start that finds one of its names in use fails, and the removal deletes only what it created", async ({
+  ui,
+}) => {
+  const { page, cluster } = ui;
+  const suffix = await openDemo(ui);
+  const [topic, connector] = [`demo-large-${suffix}`, `demo-shop-${suffix}`];
+  await createTopic(cluster, topic);
+  await page.getByTestId("demo-start").click();
+  await expect(page.getByTestId("demo-error")).toContainText(`topic ${topic} already exists`);
+  await expect(page.getByTestId("demo-remove")).toBeHidden();
+  await callJson(cluster, "DELETE", `/topics/${topic}`);
+
+  await createTopic(cluster, "demo-orders");
+  const config = { "connector.class": "Datagen", "kafka.topic": "demo-orders", quickstart: "orders", iterations: "1" };
+  expect((await callJson(cluster, "PUT", `${CONNECTORS}/${connector}/config`, config)).status).toBe(201);
+  await page.getByTestId("demo-start").click();
+  await expect(page.getByTestId("demo-error")).toContainText(`connector ${connector} already exists`, SLOW);
+  await expect(page.locator("[data-testid=demo-step][data-state=done]")).toHaveCount(3);
+  await ui.open();
+  await page.getByTestId("demo-chip").click();
+  await page.getByTestId("demo-remove").click();
+  await expect(page.getByTestId("demo-dialog")).toBeHidden(SLOW);
+  await expect.poll(() => demoResources(ui)).toEqual(["demo-orders", connector]);
+});
