@@ -254,18 +254,24 @@ test("a limited token sees no other topic of its group, and DESCRIBE on the clus
   await send(admin, "PUT", "/topics/shown", { partitions: 1 });
   await send(admin, "POST", "/groups/mixed/members", { topics: ["shown", "planted-topic"], member: "both" });
   await send(admin, "PUT", "/groups/mixed/offsets", { shown: { 0: 0 }, "planted-topic": { 0: 0 } });
+  await send(admin, "PUT", "/topics/planted-loss", { partitions: 1 });
+  for (const value of [1, 2]) await send(admin, "POST", "/topics/planted-loss/values", { value });
+  await send(admin, "PUT", "/groups/behind/offsets", { "planted-loss": { 0: 0 } });
+  await send(admin, "DELETE", "/topics/planted-loss/records");
+  await expect.poll(() => send(admin, "GET", "/cluster/problems"), { timeout: 30_000 }).toContain("of planted-loss");
   const scope = [
     { resource_type: "TOPIC", resource_name: "shown", operation: "READ" },
     { resource_type: "GROUP", resource_name: "mixed", operation: "READ" },
+    { resource_type: "GROUP", resource_name: "behind", operation: "READ" },
   ];
   const created = await send(admin, "POST", "/tokens", { name: "limited", scope });
   const limited = `Bearer ${(JSON.parse(created) as { token: string }).token}`;
   const acl = { resource_type: "CLUSTER", resource_name: "kafka-cluster", operation: "DESCRIBE" } as const;
   const monitor = await cluster.createUser("monitor", { acls: [acl] });
-  const lists =
-    "/topics /metadata /flow /groups /queues /transactions /cluster/events /cluster/history /live?view=groups".split(
-      " ",
-    );
+  const lists = [
+    ..."/topics /metadata /flow /groups /queues /transactions /cluster/events /cluster/history".split(" "),
+    ..."/cluster/problems /live?view=groups /live?view=problems".split(" "),
+  ];
   const ofGroup = ["", "/members", "/lag", "/offsets"].map((path) => `/groups/mixed${path}`);
   const requests = [
     ...[...lists, ...ofGroup, "/actions", "/live?view=group:mixed"].map((path) => [limited, path] as const),

@@ -55,10 +55,12 @@ describe("a process that cannot catch up", () => {
     expect(routes.length).toBeGreaterThan(50);
     expect(routes.flatMap((route, at) => (waits[at] ? [] : [route.join(" ")])).toSorted()).toMatchInlineSnapshot(`
       [
+        "DELETE /v1/cluster/problems/{id}",
         "DELETE /v1/session",
         "DELETE /v1/tokens/{id}",
         "GET /v1/cluster/events",
         "GET /v1/cluster/metrics",
+        "GET /v1/cluster/problems",
         "GET /v1/clusters",
         "GET /v1/groups/{group}/metrics",
         "GET /v1/healthy",

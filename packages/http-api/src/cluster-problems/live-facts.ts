@@ -26,8 +26,9 @@ export function brokerFacts(live: LiveCluster): Omit<BrokerFacts, "adding" | "ga
     const isSilent = isExpectedToReport && (node.rss === null || (ages.get(node.id) ?? 0) > BRIEF_MS);
     return { ...node, diskFault: engine.broker(node.id)?.diskFault, isSilent };
   });
+  const hasFencedLeader = nodes.some(({ state, leaders }) => state === "fenced" && leaders > 0);
   const degraded = tables
-    .snapshot("topics", (row) => topicColumns.get(row, "urp") + topicColumns.get(row, "offline") > 0)
+    .snapshot("topics", (row) => hasFencedLeader || topicColumns.get(row, "urp") + topicColumns.get(row, "offline") > 0)
     .flatMap((row) => engine.topic(topicColumns.get(row, "name")) ?? []);
   const damaged = tables.snapshot("damage").map(([key]) => topicOfCompaction(String(key)));
   return {

@@ -11,7 +11,7 @@ import { brokerFindings, unreachableCluster } from "./rules/broker-rules.ts";
 import { CLUSTER, everyViewer, type Finding, NO_QUORUM } from "./rules/finding.ts";
 import { GroupRules } from "./rules/group-rules.ts";
 import { PipelineRules } from "./rules/pipeline-rules.ts";
-import { ProblemBoard } from "./rules/problem-board.ts";
+import { ProblemTracker } from "./rules/problem-tracker.ts";
 import { TransactionRules } from "./rules/transaction-rules.ts";
 
 interface MonitorOptions {
@@ -33,7 +33,7 @@ export class ProblemMonitor implements ProblemSource {
   readonly #options: MonitorOptions;
   readonly #lookups: Lookups;
   /** Ids are hashes, because the audit log shows them to viewers who may not see the resource. */
-  readonly #board = new ProblemBoard((key) => hash("sha256", key).slice(0, 16));
+  readonly #tracker = new ProblemTracker((key) => hash("sha256", key).slice(0, 16));
   readonly #groups = new GroupRules();
   readonly #transactions = new TransactionRules();
   readonly #pipelineRules = new PipelineRules();
@@ -77,7 +77,7 @@ export class ProblemMonitor implements ProblemSource {
   }
 
   find(id: string, viewer: Visibility | undefined): Finding | undefined {
-    return this.#board.find(id, viewer);
+    return this.#tracker.find(id, viewer);
   }
 
   dismiss(finding: Finding): void {
@@ -92,7 +92,7 @@ export class ProblemMonitor implements ProblemSource {
   #shownTo(viewer: Visibility | undefined) {
     const last = this.#lists.get(viewer ?? this);
     if (last?.round === this.#round) return last;
-    const list = this.#board.list(viewer);
+    const list = this.#tracker.list(viewer);
     const text = JSON.stringify(list);
     const version = last?.text === text ? last.version : this.#live.tables.info("problems").version;
     const shown = { list, text, version, round: this.#round };
@@ -107,7 +107,7 @@ export class ProblemMonitor implements ProblemSource {
     const findings = live.errors.run("view", "the problems", () => [...this.#findings(nowMs)]) ?? [
       unknown("error", "The problems cannot be evaluated", "See the server's log, and report the error."),
     ];
-    const announcements = this.#board.update(findings, nowMs);
+    const announcements = this.#tracker.update(findings, nowMs);
     const published: PublishedProblems = { round: ++this.#round, shownTo: (viewer) => this.#shownTo(viewer) };
     live.tables.setInfo("problems", published);
     for (const { event, audience } of announcements) live.publish([event], audience);

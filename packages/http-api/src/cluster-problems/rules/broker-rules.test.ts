@@ -1,7 +1,7 @@
 import type { Visibility } from "@vitrine/kafka-client/engine";
 import { expect, test } from "vitest";
 import { type BrokerFacts, brokerFindings, type NodeFacts } from "./broker-rules.ts";
-import { ProblemBoard, PROBLEMS_MAX, SYMPTOMS_MAX } from "./problem-board.ts";
+import { ProblemTracker, PROBLEMS_MAX, SYMPTOMS_MAX } from "./problem-tracker.ts";
 
 const node = (id: number, changes: Partial<NodeFacts> = {}): NodeFacts => ({
   id,
@@ -31,9 +31,9 @@ const HEALTHY: BrokerFacts = {
 };
 
 function listAfter(durationMs: number, changes: Partial<BrokerFacts>, viewer?: Visibility) {
-  const board = new ProblemBoard();
-  for (const nowMs of [0, durationMs]) board.update(brokerFindings({ ...HEALTHY, ...changes }, nowMs), nowMs);
-  return board.list(viewer);
+  const tracker = new ProblemTracker();
+  for (const nowMs of [0, durationMs]) tracker.update(brokerFindings({ ...HEALTHY, ...changes }, nowMs), nowMs);
+  return tracker.list(viewer);
 }
 
 test.each<[string, Partial<NodeFacts>, string, string]>([
@@ -50,9 +50,9 @@ test.each<[string, Partial<NodeFacts>, string, string]>([
 });
 
 test("PB1, PB4: a broker's restart is one problem with two events", () => {
-  const board = new ProblemBoard();
+  const tracker = new ProblemTracker();
   const events = (["down", "starting", "fenced", "online"] as const).flatMap((state, nowMs) =>
-    board.update(
+    tracker.update(
       brokerFindings({ ...HEALTHY, nodes: [node(2, { state })], degraded: [topic("a", [1, 2], [1])] }, nowMs),
       nowMs,
     ),

@@ -28,7 +28,7 @@ export interface BrokerFacts {
   readonly nodes: readonly NodeFacts[];
   readonly hasQuorum: boolean;
   readonly isStarting: boolean;
-  /** The topics with a partition that is offline or lacks in-sync replicas. */
+  /** At least the topics with a partition that is offline or lacks in-sync replicas. */
   readonly degraded: readonly Pick<TopicInfo, "name" | "partitions" | "minInsyncReplicas">[];
   /** The replicas that reassignments are adding, by partition key. */
   readonly adding: ReadonlyMap<string, readonly number[]>;
@@ -170,8 +170,9 @@ function* certificateFindings(
 }
 
 function* replicaFindings({ nodes, degraded, adding }: BrokerFacts): Generator<Finding> {
-  const exited = new Set(nodes.filter(hasExited).map(({ id }) => id));
-  const isOffline = ({ leader }: PartitionInfo) => leader < 0 || exited.has(leader);
+  // Without a quorum, the metadata still names them as leaders.
+  const gone = new Set(nodes.filter((node) => hasExited(node) || node.state === "fenced").map(({ id }) => id));
+  const isOffline = ({ leader }: PartitionInfo) => leader < 0 || gone.has(leader);
   const outOfSync = new Map<number, Map<string, number>>();
   for (const { name, partitions, minInsyncReplicas } of degraded) {
     for (const { partition, replicas, isr } of partitions)

@@ -86,7 +86,7 @@ export class GroupProgress {
   #active: { readonly firstMs: number; lastMs: number } | null = null;
   #memberSeenMs = -Infinity;
   #rebalanceSeenMs = -Infinity;
-  /** The latest commit of each member. Members commit independently, so the gaps between theirs say nothing. */
+  /** The latest commit of each member. Members commit independently, so the gaps are measured per member. */
   #commitsMs = new Map<string | null, number>();
   #commitGapsMs: number[] = [];
   #commitIntervalMs = Infinity;

@@ -2,14 +2,14 @@ import type { ClusterProblem } from "@vitrine/api";
 import { expect, test } from "vitest";
 import type { Position } from "./group-progress.ts";
 import { type GroupOwner, GroupRules } from "./group-rules.ts";
-import { ProblemBoard } from "./problem-board.ts";
+import { ProblemTracker } from "./problem-tracker.ts";
 import { TransactionRules } from "./transaction-rules.ts";
 
 /** One group on one partition, evaluated every second. */
 class Scene {
   readonly rules = new GroupRules();
   readonly transactions = new TransactionRules();
-  readonly board = new ProblemBoard();
+  readonly tracker = new ProblemTracker();
   readonly owners = new Map<string, GroupOwner>();
   readonly topic = {
     name: "orders",
@@ -31,7 +31,7 @@ class Scene {
   heldAt: number | null = null;
 
   get problems(): ClusterProblem[] {
-    return this.board.list(undefined).problems;
+    return this.tracker.list(undefined).problems;
   }
 
   /** Each second appends `produce` records. Every `commitEveryS` seconds, the group commits up to `step` more. */
@@ -49,7 +49,7 @@ class Scene {
   }
 
   dismiss(): void {
-    this.board.find(this.problems[0]!.id, undefined)!.dismiss!();
+    this.tracker.find(this.problems[0]!.id, undefined)!.dismiss!();
   }
 
   #evaluate(): void {
@@ -70,7 +70,7 @@ class Scene {
     const group = { id, atMs: nowMs, members, isRebalancing, hasCoordinator: true, positions: [at] };
     const held = lastStable < end ? [{ topic: topic.name, p: 0, lso: lastStable, hw: end }] : [];
     const findings = [...this.transactions.findings(held, nowMs), ...this.rules.findings([group], this.owners, nowMs)];
-    for (const { event } of this.board.update(findings, nowMs))
+    for (const { event } of this.tracker.update(findings, nowMs))
       if (event.change === "raised") this.raised.push(event.kind);
     for (const hold of this.transactions.unidentified()) hold.transactionalId = "tx";
     for (const wait of this.rules.unread(nowMs)) {

@@ -69,11 +69,10 @@ export class GroupRules {
       const context = { group, progress, subject, owner };
       yield* losses(context);
       if (!group.hasCoordinator) yield unknownGroup(subject);
-      else
-        for (const [topic, waits] of Map.groupBy(progress.waits(), ({ at }) => at.topic.name)) {
-          if (owner?.progress !== "paused") yield* stuck(context, topic, waits);
-          yield* expiring(context, topic, waits);
-        }
+      for (const [topic, waits] of Map.groupBy(progress.waits(), ({ at }) => at.topic.name)) {
+        if (owner?.progress !== "paused") yield* stuck(context, topic, waits);
+        yield* expiring(context, topic, waits);
+      }
     }
     // A group is briefly missing while it moves to another coordinator.
     for (const [id, { seenMs }] of this.#groups) if (nowMs - seenMs > BRIEF_MS) this.#groups.delete(id);

@@ -3,7 +3,7 @@ import type { Visibility } from "@vitrine/kafka-client/engine";
 import { expect, test } from "vitest";
 import { EMPTY_PIPELINE } from "../../pipeline/pipeline-source.ts";
 import { PipelineRules } from "./pipeline-rules.ts";
-import { ProblemBoard } from "./problem-board.ts";
+import { ProblemTracker } from "./problem-tracker.ts";
 
 const RECORD = { topic: "in", partition: 0, offset: 7 };
 const CONNECTOR: ObservedConnector = {
@@ -67,10 +67,10 @@ const queue = (changes: Partial<QueueDetail>) => ({
 
 /** The list after each snapshot; they are 10 s apart. */
 function lists(snapshots: readonly Partial<PipelineSnapshot>[], viewer?: Visibility) {
-  const [rules, board] = [new PipelineRules(), new ProblemBoard()];
+  const [rules, tracker] = [new PipelineRules(), new ProblemTracker()];
   return snapshots.map((snapshot, at) => {
-    board.update(rules.evaluate({ ...EMPTY_PIPELINE, ...snapshot }, at * 10_000).findings, at * 10_000);
-    return board.list(viewer);
+    tracker.update(rules.evaluate({ ...EMPTY_PIPELINE, ...snapshot }, at * 10_000).findings, at * 10_000);
+    return tracker.list(viewer);
   });
 }
 const statuses = (...snapshots: Partial<PipelineSnapshot>[]) =>
@@ -84,7 +84,7 @@ test("PB18: what an unreachable service runs is unknown", () => {
     services: [{ ...service, state: "unreachable" }],
     connectors: [{ ...CONNECTOR, isStale: true }],
   };
-  expect(lists([down, down])[1]).toMatchObject({
+  expect(lists([down])[0]).toMatchObject({
     status: "unknown",
     problems: [{ kind: "service-down", symptoms: [{ kind: "state-unknown" }] }],
   });

@@ -89,7 +89,7 @@ export class PipelineRules {
     for (const application of pipeline.applications) {
       const { group, state, isStale } = application;
       const subject = subjectOf("streams", group, (viewer) => seesApplication(viewer, application));
-      const failures = check("applications", subject, isStale || state === "unknown", (counters) =>
+      const failures = check("applications", subject, isStale, (counters) =>
         topologyFindings(application, subject, counters, nowMs),
       );
       owners.set(group, { subject, failures, progress: state === "rebalancing" ? "self-reported" : "expected" });
@@ -120,7 +120,6 @@ function serviceFindings({ name, title, state, reason }: ObservedService): Findi
       evidence: reason === null ? [] : [upperFirst(reason)],
       nextStep: "Check the service's process and its log.",
       audience: seesServices,
-      pendingMs: isStopped ? 0 : BRIEF_MS,
       causes: [NO_QUORUM],
     },
   ];
@@ -150,7 +149,6 @@ function staleFinding(list: PipelineList, { resource, label, audience }: Subject
     title: `${label} cannot be checked`,
     evidence: ["Its status cannot be read"],
     nextStep: "Check the process that runs it, and the brokers.",
-    pendingMs: SUSTAINED_MS,
     causes: [...LISTS[list].causes, findingKey("state-unknown", CLUSTER, list)],
   };
 }
@@ -203,6 +201,7 @@ function* connectorFindings(
   else if ([connector, ...tasks].some((part) => part.state === "UNASSIGNED"))
     yield {
       ...staleFinding("connectors", subject),
+      pendingMs: SUSTAINED_MS,
       title: `${label} is not assigned to a worker`,
       evidence: ["No worker reports the connector or one of its tasks"],
     };
@@ -229,11 +228,11 @@ function* topologyFindings(
       evidence: quoted(topology.error, sourceTopics),
       nextStep: `Fix the cause of the error, ${state === "ERROR" ? "or replace the query" : "then restart the application"}.`,
     };
+  if (state === "unknown") yield { ...staleFinding("applications", subject), pendingMs: SUSTAINED_MS };
   if (state === "silent")
     yield {
       ...staleFinding("applications", subject),
       causes,
-      pendingMs: 0,
       title: `${label} has stopped reporting`,
       evidence: ["Its instances did not shut down cleanly, and send no status"],
     };

@@ -25,7 +25,7 @@ const EVIDENCE_MAX = 5;
 const EVIDENCE_CHARS_MAX = 500;
 const RANKS: Record<ProblemSeverity, number> = { critical: 0, warning: 1, unknown: 2 };
 
-export class ProblemBoard {
+export class ProblemTracker {
   readonly #idOf: (key: string) => string;
   #entries = new Map<string, Entry>();
 
