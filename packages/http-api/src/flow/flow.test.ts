@@ -171,7 +171,7 @@ test("FL11 a cut graph keeps broken nodes and their neighbours, and counts the r
   expect(selectGraph(graph, {}, { nodes: 100, edges: 2 }).edges).toHaveLength(2);
 });
 
-test("FL12 FL13 what cannot be shown is named", () => {
+test("FL12 FL13 each gap has its kind and reason", () => {
   const gaps = (input: Partial<FlowInput>) => gapsOf({ ...INPUT, ...input }).map((gap) => `${gap.kind} ${gap.reason}`);
   expect(gaps({})).toEqual([]);
   expect(idsOf({ seesCluster: false }).join()).not.toMatch(/producer|subscribers/);

@@ -65,7 +65,7 @@ export function RetentionReaders({ affected: { readers, missing } }: { affected:
     kind,
     name,
     effect:
-      lost === null ? "position unknown" : lost === 0 ? "loses nothing now" : `loses ${plural(lost, "unread record")}`,
+      lost === null ? "loss unknown" : lost === 0 ? "loses nothing now" : `loses ${plural(lost, "unread record")}`,
   }));
   return <AffectedList rows={rows} empty="No readers were found." missing={missing} />;
 }
