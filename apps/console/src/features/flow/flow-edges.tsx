@@ -2,13 +2,13 @@ import type { FlowEdge } from "@vitrine/api";
 import { formatCompact, formatRate } from "../../format/numbers.ts";
 import { classNames } from "../../ui/class-names.ts";
 import type { FlowIndex } from "./flow-index.ts";
-import type { Box, FlowLayout } from "./flow-layout.ts";
+import { type Box, type FlowLayout, pathWithin } from "./flow-layout.ts";
 import { contains, overlaps } from "./use-viewport.ts";
 
 /** In drawing order. */
 const LINES = {
   idle: { colour: "text-g-muted", widthPx: 1.25, dashes: "none" },
-  deadLetter: { colour: "text-g-purple", widthPx: 1.5, dashes: "5 4" },
+  deadLetter: { colour: "text-g-purple", widthPx: 1.5, dashes: "4 5" },
   active: { colour: "text-g-blue", widthPx: 2.25, dashes: "none" },
   traced: { colour: "text-ink", widthPx: 2.5, dashes: "none" },
 } as const;
@@ -29,18 +29,15 @@ export function FlowEdges({ flow, layout, drawn, traced }: FlowEdgesProps) {
   const byLine = Map.groupBy(visible, ({ edge }): string => lineOf(edge, traced));
   return (
     <div aria-hidden className="pointer-events-none">
-      <svg width={layout.widthPx} height={layout.heightPx} strokeLinejoin="round">
+      <svg width={layout.widthPx} height={layout.heightPx} strokeLinecap="round">
         {Object.entries(LINES).map(([name, line]) => {
           const edges = byLine.get(name) ?? [];
-          const path = edges.map(({ placed }) => placed.path).join("");
-          return (
-            <Line
-              key={name}
-              line={line}
-              path={path}
-              arrowheads={edges.map(({ placed }) => placed.arrowhead).join("")}
-            />
+          const path = pathWithin(
+            edges.map(({ placed }) => placed.route),
+            drawn,
           );
+          const tips = edges.flatMap(({ placed }) => (contains(drawn, placed.route.at(-1)!) ? placed.arrowhead : []));
+          return <Line key={name} line={line} path={path} arrowheads={[...new Set(tips)].join("")} />;
         })}
       </svg>
       {visible.map(({ placed: { label }, edge: { from, to, rate, lag } }) => {

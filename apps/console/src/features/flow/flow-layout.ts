@@ -21,8 +21,9 @@ export interface Box {
   readonly bottom: number;
 }
 
-export interface PlacedEdge {
-  readonly path: string;
+interface PlacedEdge {
+  /** It ends at the base of the arrowhead. */
+  readonly route: readonly Point[];
   readonly arrowhead: string;
   readonly label: Point | null;
   readonly bounds: Box;
@@ -99,18 +100,26 @@ function pipelinesOf({ ids, edges }: FlowShape) {
 function placeEdge(route: readonly Point[], label: Point | null): PlacedEdge {
   const tip = route.at(-1)!;
   const back = route.at(-2)!.x < tip.x ? -7 : 7;
-  const segments = route.with(-1, { x: tip.x + back, y: tip.y }).map(({ x, y }, index) => {
-    const before = route[index - 1];
-    if (before === undefined) return `M${x},${y}`;
-    if (before.x === x || before.y === y) return `L${x},${y}`;
-    const middle = (before.x + x) / 2;
-    return `C${middle},${before.y} ${middle},${y} ${x},${y}`;
-  });
   const [xs, ys] = [route.map(({ x }) => x), route.map(({ y }) => y)];
   return {
-    path: segments.join(""),
+    route: route.with(-1, { x: tip.x + back, y: tip.y }),
     arrowhead: `M${tip.x},${tip.y}l${back},-4.5v9z`,
     label,
     bounds: { left: Math.min(...xs), top: Math.min(...ys), right: Math.max(...xs), bottom: Math.max(...ys) },
   };
+}
+
+/** One SVG path for all routes. Vertical lines are cut to `box`, so that a trunk is painted once, not per edge. */
+export function pathWithin(routes: readonly (readonly Point[])[], box: Box): string {
+  const cut = (y: number) => Math.round(Math.max(box.top, Math.min(box.bottom, y)));
+  const segments = new Set<string>();
+  for (const route of routes)
+    for (const [index, { x, y }] of route.slice(1).entries()) {
+      const from = route[index]!;
+      if (Math.max(from.y, y) < box.top || Math.min(from.y, y) > box.bottom) continue;
+      const middle = (from.x + x) / 2;
+      if (from.x === x) segments.add(`M${x},${cut(from.y)}V${cut(y)}`);
+      else segments.add(`M${from.x},${from.y}C${middle},${from.y} ${middle},${y} ${x},${y}`);
+    }
+  return [...segments].join("");
 }

@@ -1,7 +1,7 @@
 import type { FlowEdge, FlowNode } from "@vitrine/api";
 import { expect, test } from "vitest";
 import { around, type FlowIndex, indexFlow } from "./flow-index.ts";
-import { layOutFlow, shapeOf } from "./flow-layout.ts";
+import { layOutFlow, pathWithin, shapeOf } from "./flow-layout.ts";
 import { NODE_HEIGHT_PX, NODE_WIDTH_PX } from "./pipeline-layout.ts";
 
 /** Each path is a list of ids, separated by spaces. */
@@ -50,6 +50,18 @@ test("DF4: neighbours in a row of the grid are connected", () => {
   const flow = flowOf(times(50, (n) => `producer t${n} a${n}`).concat(times(50, (n) => `t${n} b${n}`)));
   for (const row of Map.groupBy(layOut(flow).nodes, ([, { y }]) => y).values())
     for (const [index, [id]] of row.slice(1).entries()) expect(flow.upstream.get(id)![0]!.from).toBe(row[index]![0]);
+});
+
+test("edges that only pass through the drawn part add nothing to its path", () => {
+  const pathOf = (topics: number) => {
+    const { edges } = layOut(flowOf(times(topics, (n) => `producer t${1_000 + n}`)));
+    return pathWithin(
+      edges.map(({ route }) => route),
+      { left: 0, right: 1_000, top: 1_000, bottom: 2_000 },
+    );
+  };
+  expect(pathOf(100)).toContain(",1000V2000");
+  expect(pathOf(1_000)).toBe(pathOf(100));
 });
 
 test("DF3: a smaller pipeline does not move a larger one", () => {
