@@ -222,13 +222,13 @@ async function dataFlow({ cluster, page, open }: Stage): Promise<readonly BenchR
     `setInterval(() => document.querySelector("[data-testid=flow-graph]").scrollBy(0, 30), 16)`,
   );
   const frames = await cost.frameMs(WATCHED_SECONDS);
-  const typedMs = await page.evaluate<number>(`clearInterval(${scrolling}), performance.now()`);
+  await page.evaluate(`clearInterval(${scrolling}), oninput = (event) => (globalThis.typedMs = event.timeStamp), 0`);
   await page.getByTestId("flow-search").fill(topics.at(-1)!);
   const figures = {
     "interactive ms": rounded(interactiveMs),
     "main thread ms/s": rounded(work),
     "frame p95 ms": rounded(quantile(frames, 0.95)),
-    "search ms": rounded((await untilCountMs("3 of")) - typedMs),
+    "search ms": rounded((await untilCountMs("3 of")) - (await page.evaluate<number>("typedMs"))),
   };
   return [{ shape: `${FLOW.topics.toLocaleString("en-US")} connected topics, ${groups.size} groups: /flow`, figures }];
 }

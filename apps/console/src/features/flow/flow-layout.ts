@@ -1,4 +1,4 @@
-/** Arranges all pipelines on one canvas (DF1 to DF4). */
+/** Arranges all pipelines on one canvas (GV1 to GV4). */
 import type { FlowIndex } from "./flow-index.ts";
 import { COLUMN_GAP_PX, dagreLayout, gridLayout, NODE_WIDTH_PX, ROW_GAP_PX } from "./pipeline-layout.ts";
 import type { Ends, PipelineLayout, Point } from "./pipeline-layout.ts";

@@ -20,7 +20,7 @@ const layOut = (flow: FlowIndex) => layOutFlow(shapeOf(flow));
 const times = (count: number, path: (n: number) => string) => Array.from({ length: count }, (_, n) => path(n));
 const PIPELINE = ["source orders query large billing", "large emails dead", "orders archive"];
 
-test("DF1: rates, lag and problems move nothing", () => {
+test("GV1: rates, lag and problems move nothing", () => {
   expect(layOut(flowOf(PIPELINE, 1e6, "critical"))).toEqual(layOut(flowOf(PIPELINE)));
 });
 
@@ -32,7 +32,7 @@ test.each([
   ["1,000 pipelines", times(1_000, (n) => `p${n} t${n} g${n}`), 0],
   ["a chain of 1,000 topics", times(1_000, (n) => `t${n} q${n} t${n + 1}`), 0],
   ["pipelines of 40 shapes", times(40, (n) => times(n + 1, (step) => `${n}-${step}`).join(" ")), 0],
-])("DF2, DF4: %s", (_name, paths, backEdges) => {
+])("GV2, GV4: %s", (_name, paths, backEdges) => {
   const flow = flowOf(paths);
   const { nodes, edges, widthPx, heightPx } = layOut(flow);
   expect([nodes.size, edges.length]).toEqual([flow.nodes.size, flow.edges.length]);
@@ -46,7 +46,7 @@ test.each([
   expect(edges.every(({ bounds, label }) => bounds.top >= 0 && bounds.right < widthPx && label !== null)).toBe(true);
 });
 
-test("DF4: neighbours in a row of the grid are connected", () => {
+test("GV4: neighbours in a row of the grid are connected", () => {
   const flow = flowOf(times(50, (n) => `producer t${n} a${n}`).concat(times(50, (n) => `t${n} b${n}`)));
   for (const row of Map.groupBy(layOut(flow).nodes, ([, { y }]) => y).values())
     for (const [index, [id]] of row.slice(1).entries()) expect(flow.upstream.get(id)![0]!.from).toBe(row[index]![0]);
@@ -64,12 +64,12 @@ test("edges that only pass through the drawn part add nothing to its path", () =
   expect(pathOf(1_000)).toBe(pathOf(100));
 });
 
-test("DF3: a smaller pipeline does not move a larger one", () => {
+test("GV3: a smaller pipeline does not move a larger one", () => {
   const before = [...layOut(flowOf(PIPELINE)).nodes];
   expect([...layOut(flowOf(["a b", ...PIPELINE])).nodes].slice(0, before.length)).toEqual(before);
 });
 
-test("DF5: a filter keeps what is upstream and downstream, also through a cycle", () => {
+test("GV5: a filter keeps what is upstream and downstream, also through a cycle", () => {
   const flow = flowOf([...PIPELINE, "dead emails"]);
   const shown = around(flow, new Set([flow.nodes.get("emails")!]));
   expect([...shown.nodes.keys()]).toEqual(["dead", "emails", "large", "orders", "query", "source"]);

@@ -90,7 +90,7 @@ export const NodeCard = memo(function NodeCard({
           tabIndex={isTabStop ? 0 : -1}
           title={problem}
           className={classNames(
-            "-mx-3 mt-0.5 line-clamp-2 h-8.5 text-center text-balance text-2xs leading-4.25 font-medium wrap-anywhere underline",
+            "-mx-3 mt-0.5 line-clamp-2 h-8.5 text-center text-pretty text-2xs leading-4.25 font-medium wrap-anywhere underline",
             toneText[status.tone],
           )}
         >

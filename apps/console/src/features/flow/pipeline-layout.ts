@@ -1,4 +1,4 @@
-/** Two ways to lay out one pipeline from left to right (DF2, DF4). Nodes are numbered from 0. */
+/** Two ways to lay out one pipeline from left to right (GV2, GV4). Nodes are numbered from 0. */
 import { Graph, layout } from "@dagrejs/dagre";
 
 export const NODE_WIDTH_PX = 148;
