@@ -85,6 +85,8 @@ SELECT * FROM tally WHERE n < 3 EMIT CHANGES;`,
   await expect(row).toContainText("Running");
   await expect(page.getByTestId("topic-node-votes")).toBeVisible();
   await expect(page.getByTestId("topic-node-TALLY")).toBeVisible();
+  await produce(cluster, "votes", "not JSON");
+  await expect(page.getByTestId("sql-skipped-record")).toHaveText("votes-0 @ 4");
   await expectAccessible(page);
   await page.getByTestId("sql-pause").click();
   await expect(row).toContainText("Paused");
