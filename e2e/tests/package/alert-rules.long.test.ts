@@ -37,7 +37,7 @@ describeWith(installed("promtool"), "the Prometheus alert rules", () => {
     const tests = [
       {
         interval: "1m",
-        input_series: series,
+        input_series: [...series, { series: 'up{job="vitrine"}', values: "1+0x10" }],
         promql_expr_test: [firing('severity="critical"', "VitrineCriticalProblem")],
       },
       {
