@@ -27,6 +27,7 @@ export * from "./ws/ws-groups.ts";
 export * from "./ws/ws-produce.ts";
 export * from "./ws/ws-queues.ts";
 export * from "./http-access.ts";
+export * from "./flow-nodes.ts";
 export * from "./lab.ts";
 export * from "./transaction-states.ts";
 export * from "./views/transaction-rows.ts";

@@ -1,24 +1,8 @@
 /** The data-flow graph: what writes to each topic and what reads it. */
 import Type from "typebox";
 import type { Static } from "typebox";
+import { FLOW_KINDS } from "../flow-nodes.ts";
 import { literals, Nullable } from "./common.ts";
-
-export const FLOW_KINDS = [
-  "producer",
-  "connector",
-  "topic",
-  "query",
-  "streams",
-  "group",
-  "queue",
-  "subscribers",
-] as const;
-export type FlowKind = (typeof FLOW_KINDS)[number];
-
-/** A node's id, which stays the same for as long as the resource has its name. */
-export function flowNodeId(kind: FlowKind, name: string): string {
-  return `${kind}:${name}`;
-}
 
 const Count = Type.Integer({ minimum: 0 });
 
