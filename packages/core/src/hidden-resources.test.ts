@@ -12,6 +12,8 @@ test("the topics of the cluster, its services and Streams applications are hidde
     "word-count-streams-status",
     "word-count-streams-topology",
     "word-count-by-word-repartition",
+    "word-count-j-subscription-response-topic",
+    "word-count-KTABLE-FK-JOIN-SUBSCRIPTION-REGISTRATION-0000000006-topic",
     "word-count-totals-changelog",
   ];
   expect(names.filter((name) => !isHiddenTopic(name, topics))).toEqual([]);

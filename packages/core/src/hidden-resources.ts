@@ -22,7 +22,9 @@ const STREAMS_SUFFIXES = ["-streams-status", "-streams-topology"];
 export function isHiddenTopic(name: string, topics: { has(name: string): boolean }): boolean {
   if (isInternalTopic(name) || SERVICE_TOPICS.has(name)) return true;
   if (name.startsWith(SQL_PREFIX) || STREAMS_SUFFIXES.some((suffix) => name.endsWith(suffix))) return true;
-  const owner = /^(.+)-(?:changelog|repartition)$/.exec(name)?.[1] ?? "";
+  // Foreign-key joins repartition through subscription topics.
+  const owner =
+    /^(.+)-(?:changelog|repartition|subscription-(?:registration|response)(?:-\d+)?-topic)$/i.exec(name)?.[1] ?? "";
   // The application id and the store name may both contain hyphens.
   for (let end = owner.indexOf("-"); end !== -1; end = owner.indexOf("-", end + 1))
     if (STREAMS_SUFFIXES.some((suffix) => topics.has(owner.slice(0, end) + suffix))) return true;
