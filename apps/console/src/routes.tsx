@@ -1,6 +1,5 @@
 import { createRootRoute, createRoute, createRouter, Outlet, type RouteComponent } from "@tanstack/react-router";
 import { BrokersPage } from "./features/brokers/brokers-page.tsx";
-import { EventsPage } from "./features/events/events-page.tsx";
 import { GroupsPage } from "./features/groups/groups-page.tsx";
 import { OverviewPage } from "./features/overview/overview-page.tsx";
 import { ClusterRedirect } from "./features/start/cluster-redirect.tsx";
@@ -30,6 +29,7 @@ const SqlPage = lazyPage(() => import("./features/sql/sql-page.tsx"), "SqlPage")
 const ReassignPage = lazyPage(() => import("./features/reassign/reassign-page.tsx"), "ReassignPage");
 const ClientsPage = lazyPage(() => import("./features/clients/clients-page.tsx"), "ClientsPage");
 const QuorumPage = lazyPage(() => import("./features/quorum/quorum-page.tsx"), "QuorumPage");
+const EventsPage = lazyPage(() => import("./features/events/events-page.tsx"), "EventsPage");
 const LabPage = lazyPage(() => import("./features/lab/lab-page.tsx"), "LabPage");
 const ActionsPage = lazyPage(() => import("./features/actions/actions-page.tsx"), "ActionsPage");
 const SecurityPage = lazyPage(() => import("./features/security/security-page.tsx"), "SecurityPage");

@@ -14,7 +14,7 @@ export function problemLink(
       label: `the dead jobs of ${name}`,
       route: { to: "/c/$id/queues/$queue", params: { id, queue: name }, search: { tab: "dead" } },
     };
-  // The graph says which parts of the pipeline cannot be read.
+  // The graph lists which parts of the pipeline cannot be read.
   if (type === "cluster" && kind === "state-unknown")
     return { label: "the data flow", route: { to: "/c/$id/flow", params: { id } } };
   const route = resourceLink(id, resource);
