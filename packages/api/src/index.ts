@@ -17,6 +17,8 @@ export * from "./views/events.ts";
 export * from "./health/cluster-health.ts";
 export * from "./health/health-status.ts";
 export * from "./records/cursor.ts";
+export * from "./records/serdes.ts";
+export * from "./rest/serdes.ts";
 export * from "./rest/schema-codec.ts";
 export * from "./records/record-positions.ts";
 export * from "./views/live-tables.ts";

@@ -1,6 +1,6 @@
 /** Options of the HTTP API: the cluster it serves, the access guard, and endpoints that other packages add. */
 import type { ServiceAddresses } from "./services/service-routes.ts";
-import type { Compaction, ReplicaDamage, ServiceReport } from "@vitrine/api";
+import type { Compaction, ReplicaDamage, ServiceReport, TopicSerdes } from "@vitrine/api";
 import type { ContainedErrors, Principal } from "@vitrine/core";
 import type { Cluster, Engine } from "@vitrine/kafka-client/engine";
 import type { FastifyInstance, FastifyRequest } from "fastify";
@@ -94,6 +94,8 @@ export interface RequestContext extends HttpContext {
   readonly tails: CallerTails;
   /** Encodes and decodes values with schemas. Null without a registry. */
   readonly schemas: (() => Promise<SchemaValues>) | null;
+  /** The serdes that SQL declares for a topic, which the caller must be allowed to read. */
+  readonly declaredSerdes: (topic: string) => Promise<TopicSerdes>;
   /** The only record keys that the caller may read and write. The engine does not enforce it. */
   readonly keyLimit?: KeyLimit | undefined;
 }

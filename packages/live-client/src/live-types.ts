@@ -1,4 +1,4 @@
-import type { DeltaFrame, EventFrame, GapFrame, Problem, SnapFrame } from "@vitrine/api";
+import type { DeltaFrame, EventFrame, GapFrame, Problem, SnapFrame, TopicSerdes } from "@vitrine/api";
 import type { TailRecord } from "./tail-record.ts";
 import type { TokenSource } from "./token-source.ts";
 import type { OpenTransport } from "./transport.ts";
@@ -69,6 +69,8 @@ export interface RecordsRequest {
   readonly preview?: number;
   /** Decodes values that have a schema id to JSON. */
   readonly valueFormat?: "schema";
+  /** With `valueFormat`: also decodes numbers and windowed keys. */
+  readonly serdes?: Partial<TopicSerdes>;
   readonly filter?: {
     readonly key?: string;
     readonly key_prefix?: string;
@@ -79,7 +81,7 @@ export interface RecordsRequest {
 /** A subscription as a consumer group member, starting at the group's committed offsets. Requires a WebSocket. */
 export interface GroupRequest extends Pick<
   RecordsRequest,
-  "topics" | "credit" | "autoCredit" | "isolation" | "maxWaitMs" | "preview" | "valueFormat" | "filter"
+  "topics" | "credit" | "autoCredit" | "isolation" | "maxWaitMs" | "preview" | "valueFormat" | "serdes" | "filter"
 > {
   readonly group: string;
   /** A static member name (`group.instance.id`). Rejoining with it restores the same partitions without a rebalance. */

@@ -47,13 +47,13 @@ export abstract class Subscription {
     this.id = id;
     this.queue.restart();
     this.#credit.restart();
-    const { topics, isolation, maxWaitMs, preview, valueFormat, filter } = this.#request;
+    const { topics, isolation, maxWaitMs, preview, valueFormat, serdes, filter } = this.#request;
     return {
       t: "sub" as const,
       id,
       topics: [...topics],
       credit: { ...this.#credit.window },
-      ...definedFields({ isolation, max_wait_ms: maxWaitMs, preview, value_format: valueFormat, filter }),
+      ...definedFields({ isolation, max_wait_ms: maxWaitMs, preview, value_format: valueFormat, serdes, filter }),
     };
   }
 

@@ -2,6 +2,7 @@
 import Type from "typebox";
 import type { Static } from "typebox";
 import { literals, strictObject } from "../rest/common.ts";
+import { RequestedSerdes } from "../rest/serdes.ts";
 
 export const strict = { additionalProperties: false } as const;
 
@@ -30,7 +31,7 @@ export const RecordFilter = Type.Object(
 const ValueFormat = Type.Literal("schema", {
   description:
     "decode keys and values that have a schema id: v is then JSON, the key is sent as k_json, and filters also " +
-    "match the decoded key",
+    "match the decoded key. With `serdes`, numbers and windowed keys are decoded too",
 });
 
 export const Cursors = Type.Union([Type.String(), Type.Record(Type.String(), Type.String())], {
@@ -61,4 +62,5 @@ export const DeliveryFields = {
     }),
   ),
   value_format: Type.Optional(ValueFormat),
+  serdes: Type.Optional(RequestedSerdes),
 };

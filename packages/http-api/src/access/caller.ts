@@ -6,6 +6,7 @@ import { Admin } from "@vitrine/kafka-client";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { HttpContext, RequestContext } from "../options.ts";
 import { authorizedSchemas } from "../schemas/authorized-schemas.ts";
+import { SqlCatalogs } from "../serdes/sql-catalogs.ts";
 import type { SharedTails } from "../shared-tail/shared-tails.ts";
 import type { CallerTails } from "../shared-tail/tail-member.ts";
 import { aclVisibility, type VisibilityCache } from "./acl-visibility.ts";
@@ -75,8 +76,9 @@ export function bindCallers(
     const caller = callerOf(request);
     return () => services.of(caller);
   });
+  const catalogs = new SqlCatalogs();
   // Overwriting a property of a copy is much faster than adding one.
-  const template = { ...context, engine: null, tails: null, schemas: null, keyLimit: null };
+  const template = { ...context, engine: null, tails: null, schemas: null, declaredSerdes: null, keyLimit: null };
   // It does not use `request.services`, which each subscriber's address would otherwise create and retain.
   lazy("context", (request): RequestContext => {
     const { engine, identity } = request;
@@ -87,6 +89,8 @@ export function bindCallers(
       engine,
       tails: tailsOf(identity),
       schemas: schemas ? async () => authorizedSchemas(await schemas(principal), identity) : null,
+      // A topic's readers need no access to the command topic. An attached cluster may accept only their credentials.
+      declaredSerdes: (topic) => catalogs.serdesOf(engine.isAttached ? engine : cluster.internal, topic),
       keyLimit: identity.keyLimit,
     };
   });

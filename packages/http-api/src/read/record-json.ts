@@ -145,7 +145,11 @@ function putKey(to: JsonBytes, key: Uint8Array | null, names: Names): void {
 function putDecodedKey(to: JsonBytes, { decodedKey: read }: DecodedRecord, { keyPrefix }: Names): void {
   if (read === undefined) return;
   if ("fault" in read) to.text(`,"${keyPrefix}_schema_fault":${JSON.stringify(read.fault)}`);
-  else to.text(`,"${keyPrefix}_json":${oneLine(read.json)},"${keyPrefix}_schema":${JSON.stringify(read.schema)}`);
+  else {
+    to.text(`,"${keyPrefix}_json":${oneLine(read.json)}`);
+    if (read.window !== undefined) to.text(`,"${keyPrefix}_window":${JSON.stringify(read.window)}`);
+    if (read.schema !== undefined) to.text(`,"${keyPrefix}_schema":${JSON.stringify(read.schema)}`);
+  }
 }
 
 /** Writes the value, its encoding and schema, and the record's closing brace. */

@@ -1,6 +1,14 @@
 /** GET /topics/{topic}/search: streams the records that match a filter as they are found, with progress lines. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
-import { formatCursor, kafkaProblem, strictObject } from "@vitrine/api";
+import {
+  DEFAULT_SERDES,
+  formatCursor,
+  kafkaProblem,
+  KEY_WINDOWS,
+  SERDE_NAMES,
+  strictObject,
+  TopicSerdes,
+} from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
@@ -58,6 +66,12 @@ const SearchQuery = querySchema({
   }),
   isolation,
   value_format: valueFormat,
+  key_serde: Type.String({ enum: SERDE_NAMES, description: "read keys as binary numbers; default: as SQL declares" }),
+  key_window: Type.String({ enum: KEY_WINDOWS, description: "the window after each key; default: as SQL declares" }),
+  value_serde: Type.String({
+    enum: SERDE_NAMES,
+    description: "read values as binary numbers; the filter's default is as SQL declares",
+  }),
   preview: Type.Integer({
     minimum: 1,
     description: "truncate longer values to this many bytes; `size` has the full length. Does not apply to downloads",
@@ -111,6 +125,18 @@ export function searchRoutes(app: FastifyInstance, context: HttpContext, gate: T
       return search(gate, request, reply);
     },
   });
+  addRoute(app, "GET", "/topics/:topic/serdes", {
+    tags: ["records"],
+    operationId: "getTopicSerdes",
+    permission: onTopic("READ"),
+    summary: "Get the serdes that SQL declares for a topic, which searches use by default",
+    params: TopicParams,
+    response: replies({ 200: TopicSerdes }, [404, 422, 503]),
+    async handler(request): Promise<TopicSerdes> {
+      const { name } = await findTopic(request.engine, request.params.topic);
+      return request.context.declaredSerdes(name);
+    },
+  });
 }
 
 async function search(gate: TailGate, request: SearchRequest, reply: FastifyReply) {
@@ -125,7 +151,10 @@ async function search(gate: TailGate, request: SearchRequest, reply: FastifyRepl
   const kind = query.download;
   const ends = new Map(Array.from(plan.ranges, ([partition, { until }]) => [partition, { offset: until, epoch: -1 }]));
   const format = (query.value_format ?? "auto") as ValueFormat;
-  const shape = { format, previewBytes: query.preview ?? Infinity, end: formatCursor(ends, topic.topicId) };
+  // RS4: a decoded value replaces the stored one, so the request must name its serde.
+  const value = query.value_serde === undefined ? "auto" : plan.serdes.value;
+  const serdes = kind === "ndjson" ? DEFAULT_SERDES : { ...plan.serdes, value };
+  const shape = { format, serdes, previewBytes: query.preview ?? Infinity, end: formatCursor(ends, topic.topicId) };
   return gate.hold(reply, () =>
     kind === undefined
       ? stream(context, exchange, topic, found, shape)
@@ -133,9 +162,15 @@ async function search(gate: TailGate, request: SearchRequest, reply: FastifyRepl
           kind: kind === "csv" ? "csv" : "ndjson",
           name: topic.name,
           format,
+          serdes,
           keepsPartition: query.keep_partition === true,
         }),
   );
+}
+
+interface Decoding {
+  readonly format: ValueFormat;
+  readonly serdes: TopicSerdes;
 }
 
 async function stream(
@@ -143,7 +178,7 @@ async function stream(
   { request, reply }: { readonly request: FastifyRequest; readonly reply: FastifyReply },
   topic: TopicInfo,
   search: TopicSearch,
-  { format, previewBytes, end }: { readonly format: ValueFormat; readonly previewBytes: number; readonly end: string },
+  { format, serdes, previewBytes, end }: Decoding & { readonly previewBytes: number; readonly end: string },
 ): Promise<void> {
   const out = new StreamReply(request, reply, "application/x-ndjson");
   const signal = AbortSignal.any([out.gone, context.closing]);
@@ -165,7 +200,7 @@ async function stream(
       out.write(progressLine("failed", { problem: JSON.parse(problemText(problem)) as object }));
       return out.end();
     }
-    const records = await inFormatEach(context, topic.name, format, step.records);
+    const records = await inFormatEach(context, topic.name, format, step.records, serdes);
     const lines = records.map(
       ({ partition, record }) => `${wireRecord(record, previewBytes, { format, partition })}\n`,
     );
@@ -193,11 +228,11 @@ async function download(
     kind,
     name,
     format,
+    serdes,
     keepsPartition,
-  }: {
+  }: Decoding & {
     readonly kind: keyof typeof FILES;
     readonly name: string;
-    readonly format: ValueFormat;
     readonly keepsPartition: boolean;
   },
 ): Promise<void> {
@@ -212,7 +247,7 @@ async function download(
   while (!search.isDone && !search.isFull) {
     const step = await search.step(signal);
     if (signal.aborted || step.kind === "failed") return out.abort();
-    const text = (await inFormatEach(context, name, format, step.records)).map(line).join("");
+    const text = (await inFormatEach(context, name, format, step.records, serdes)).map(line).join("");
     if (text !== "" && !out.write(text)) await out.drained();
   }
   const { skipped, undecoded = 0 } = search.progress;

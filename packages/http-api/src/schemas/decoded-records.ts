@@ -1,9 +1,11 @@
-/** `?value_format=schema`: decodes keys and values that have a schema id. */
+/** `?value_format=schema`: decodes keys and values that have a schema id or a serde. */
+import { DEFAULT_SERDES, type TopicSerdes } from "@vitrine/api";
 import { schemaIdHeader } from "@vitrine/core";
 import type { LogRecord } from "@vitrine/kafka-client";
 import type { ValueDecoder } from "@vitrine/operations";
 import type { RequestContext } from "../options.ts";
 import type { ValueFormat } from "../read/format.ts";
+import { type DecodedPart, decodedPart, hasSerde, splitPart } from "../serdes/decode-part.ts";
 import type { ReadValue, RecordPart, SchemaOfValue } from "./schema-values.ts";
 import { registryOf } from "./write-with-schema.ts";
 
@@ -11,7 +13,14 @@ import { registryOf } from "./write-with-schema.ts";
 export interface DecodedRecord extends LogRecord {
   readonly schema?: SchemaOfValue;
   readonly schemaError?: string;
-  readonly decodedKey?: ReadValue;
+  readonly decodedKey?: DecodedPart;
+}
+
+interface DecoderOptions {
+  readonly parts?: readonly RecordPart[];
+  readonly serdes?: Partial<TopicSerdes> | undefined;
+  /** RS4: a key that is stored as this text is read without its serde. */
+  readonly literalKey?: string | null;
 }
 
 /** Decodes the records of one topic. The registry is loaded at the first record that may have a schema id. */
@@ -19,21 +28,25 @@ export class RecordDecoder implements ValueDecoder {
   readonly #schemas: RequestContext["schemas"];
   readonly #topic: string;
   readonly #parts: readonly RecordPart[];
-  readonly #keys = new WeakMap<LogRecord, ReadValue>();
-  readonly #values = new WeakMap<LogRecord, ReadValue>();
+  readonly #serdes: TopicSerdes;
+  readonly #literalKey: Buffer | null;
+  readonly #keys = new WeakMap<LogRecord, DecodedPart>();
+  readonly #values = new WeakMap<LogRecord, DecodedPart>();
 
   constructor(
     { schemas }: Pick<RequestContext, "schemas">,
     topic: string,
-    parts: readonly RecordPart[] = ["key", "value"],
+    { parts = ["key", "value"], serdes, literalKey = null }: DecoderOptions = {},
   ) {
     this.#schemas = schemas;
     this.#topic = topic;
     this.#parts = parts;
+    this.#serdes = { ...DEFAULT_SERDES, ...serdes };
+    this.#literalKey = literalKey === null ? null : Buffer.from(literalKey);
   }
 
   mayDecode(record: LogRecord): boolean {
-    return this.#parts.some((part) => this.#mayNameSchema(record, part));
+    return this.#parts.some((part) => hasSerde(this.#serdes, part) || this.#mayNameSchema(record, part));
   }
 
   async textsOf(records: readonly LogRecord[]): ReturnType<ValueDecoder["textsOf"]> {
@@ -67,11 +80,27 @@ export class RecordDecoder implements ValueDecoder {
     if (read === null) return record;
     return "fault" in read
       ? { ...record, schemaError: read.fault }
-      : { ...record, value: Buffer.from(read.json), schema: read.schema };
+      : { ...record, value: Buffer.from(read.json), ...(read.schema && { schema: read.schema }) };
+  }
+
+  async #read(records: readonly LogRecord[], part: RecordPart): Promise<readonly (DecodedPart | null)[]> {
+    if (!hasSerde(this.#serdes, part)) return this.#readWithSchema(records, part);
+    const splits = records.map(({ key, value }) => {
+      const bytes = part === "key" ? key : value;
+      if (bytes === null || (part === "key" && this.#literalKey?.equals(bytes) === true)) return null;
+      return splitPart(bytes, this.#serdes, part);
+    });
+    // Most numbers begin with a zero byte, as a schema id does, so the registry must not see them.
+    const remaining = records.map((record, at) => {
+      const bytes = splits[at]?.number === null ? splits[at].bytes : null;
+      return part === "key" ? { ...record, key: bytes } : { ...record, value: bytes };
+    });
+    const withSchema = this.#schemas === null ? [] : await this.#readWithSchema(remaining, part);
+    return splits.map((split, at) => split && decodedPart(split, withSchema[at] ?? null));
   }
 
   /** One result for each record, or none at all if no record names a schema. */
-  async #read(records: readonly LogRecord[], part: RecordPart): Promise<readonly (ReadValue | null)[]> {
+  async #readWithSchema(records: readonly LogRecord[], part: RecordPart): Promise<readonly (ReadValue | null)[]> {
     const framed = records.filter((record) => this.#mayNameSchema(record, part));
     if (framed.length === 0) return [];
     const values = framed.map(({ key, value }) => (part === "key" ? key : value)!);
@@ -91,11 +120,11 @@ export class RecordDecoder implements ValueDecoder {
 }
 
 /** Returns null if the value was not decoded. */
-export function jsonOf(read: ReadValue | null | undefined): string | null {
+export function jsonOf(read: DecodedPart | null | undefined): string | null {
   return read && "json" in read ? read.json : null;
 }
 
-function isUnfinished(read: ReadValue | null | undefined): boolean {
+function isUnfinished(read: DecodedPart | null | undefined): boolean {
   return read !== undefined && read !== null && "isUnfinished" in read;
 }
 
@@ -117,12 +146,13 @@ export async function inFormatEach<Found extends { readonly record: LogRecord; r
   topic: string,
   format: ValueFormat,
   found: readonly Found[],
+  serdes: TopicSerdes = DEFAULT_SERDES,
 ): Promise<readonly Found[]> {
   if (format !== "schema") return found;
   const topicOf = (one: Found) => one.topic ?? topic;
   const decoders = new Map<string, RecordDecoder>();
   for (const [name, ofTopic] of Map.groupBy(found, topicOf)) {
-    const decoder = new RecordDecoder(context, name);
+    const decoder = new RecordDecoder(context, name, { serdes });
     decoders.set(name, decoder);
     await decoder.learn(ofTopic.map(({ record }) => record));
   }

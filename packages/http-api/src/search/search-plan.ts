@@ -7,6 +7,7 @@ import {
   type RecordFilter,
   type RecordRanges,
   requiredKey,
+  type TopicSerdes,
   unquoteJson,
 } from "@vitrine/api";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
@@ -20,6 +21,7 @@ import { allowsKey, keyFilterDenial } from "../access/key-limit.ts";
 import type { RequestContext } from "../options.ts";
 import { listedPartitions, timeParameter } from "../read/read-options.ts";
 import { RecordDecoder } from "../schemas/decoded-records.ts";
+import { hasSerde } from "../serdes/decode-part.ts";
 import { withLateMargins } from "./late-margin.ts";
 
 const START_MS = 5_000;
@@ -39,6 +41,9 @@ export interface SearchTerms {
   readonly start?: string;
   readonly end?: string;
   readonly isolation?: string;
+  readonly key_serde?: string;
+  readonly key_window?: string;
+  readonly value_serde?: string;
 }
 
 /** Validates the query, and lists the partitions' start and end offsets. */
@@ -47,7 +52,7 @@ export async function planOf(
   topic: TopicInfo,
   query: SearchTerms,
   limit: number,
-): Promise<SearchPlan> {
+): Promise<SearchPlan & { readonly serdes: TopicSerdes }> {
   const { engine, keyLimit } = context;
   const order: SearchOrder = query.order === "oldest" ? "oldest" : "newest";
   if (query.latest_by_key === true) checkLatestByKey(query, order);
@@ -59,20 +64,31 @@ export async function planOf(
   const isolation = query.isolation === "uncommitted" ? "uncommitted" : "committed";
   const [start, end] = [beginOf(query), endOf(query)];
   const recordRanges = recordRangesOf(query);
+  const serdes = serdesOf(query, await context.declaredSerdes(topic.name));
   return {
     topic,
+    serdes,
     ranges: await rangesOf(engine, { topic, query, selectedOffsets: recordRanges, order, isolation, start, end }),
     selectedOffsets: recordRanges,
     order,
     matches,
     allowsKey: (stored) => allowsKey(keyLimit, stored),
-    ...(await decodingOf(context, topic.name, query)),
+    ...(await decodingOf(context, topic.name, query, serdes)),
     isLatestByKey: query.latest_by_key === true,
     isolation,
     limit,
     fromMs: start.from === "timestamp" ? start.timestampMs : -Infinity,
     untilMs: end.from === "timestamp" ? end.timestampMs : Infinity,
   };
+}
+
+/** The route's schema has validated the names. */
+function serdesOf(query: SearchTerms, { key, window, value }: TopicSerdes): TopicSerdes {
+  return {
+    key: query.key_serde ?? key,
+    window: query.key_window ?? window,
+    value: query.value_serde ?? value,
+  } as TopicSerdes;
 }
 
 /** The set of keys seen lasts for only one request, so such a search cannot be resumed. */
@@ -113,14 +129,20 @@ async function decodingOf(
   { schemas }: RequestContext,
   topic: string,
   { filter, key }: SearchTerms,
+  serdes: TopicSerdes,
 ): Promise<Pick<SearchPlan, "keyHash" | "decoder">> {
   const text = key === undefined ? requiredKey(filter ?? "") : unquoteJson(key);
   const keyHash = text === null || text.includes(UNREADABLE) ? null : hashOfKeyText(text);
-  if (schemas === null || (filter === undefined && key === undefined)) return { keyHash, decoder: null };
+  if (filter === undefined && key === undefined) return { keyHash, decoder: null };
+  const mayDecode = (part: "key" | "value") => schemas !== null || hasSerde(serdes, part);
+  const mayDecodeTo = async (wanted: string) =>
+    hasSerde(serdes, "key") || (schemas !== null && (await schemas()).mayDecodeToKey(topic, wanted));
   // The stored bytes of a key with a schema still find it.
-  const decodesKeys = text === null || (!BINARY.test(text) && (await (await schemas()).mayDecodeToKey(topic, text)));
-  const parts = [...(decodesKeys ? (["key"] as const) : []), ...(filter === undefined ? [] : (["value"] as const))];
-  return { keyHash: decodesKeys ? null : keyHash, decoder: new RecordDecoder({ schemas }, topic, parts) };
+  const decodesKeys = text === null ? mayDecode("key") : !BINARY.test(text) && (await mayDecodeTo(text));
+  const decodesValues = filter !== undefined && mayDecode("value");
+  const parts = [...(decodesKeys ? (["key"] as const) : []), ...(decodesValues ? (["value"] as const) : [])];
+  const decoder = new RecordDecoder({ schemas }, topic, { parts, serdes, literalKey: text });
+  return { keyHash: decodesKeys ? null : keyHash, decoder: parts.length === 0 ? null : decoder };
 }
 
 interface RangeRequest {

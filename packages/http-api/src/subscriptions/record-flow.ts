@@ -93,7 +93,8 @@ export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame> 
       maxWaitMs: frame.max_wait_ms ?? DEFAULT_MAX_WAIT_MS,
       previewBytes: frame.preview ?? Infinity,
       filter: recordFilter(frame.filter),
-      decoder: frame.value_format === "schema" ? new RecordDecoder(this.context, topic) : null,
+      decoder:
+        frame.value_format === "schema" ? new RecordDecoder(this.context, topic, { serdes: frame.serdes }) : null,
       ...hooks,
     });
     this.pumps.set(topic, pump);

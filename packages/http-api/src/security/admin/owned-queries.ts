@@ -5,11 +5,11 @@ import { errorMessageOf } from "@vitrine/core";
 import { rejectRequest } from "@vitrine/operations";
 import type { FastifyRequest } from "fastify";
 import { NoResponseError, requestAsCaller } from "../../http/proxy.ts";
+import { COMMAND_TOPIC } from "../../serdes/sql-catalogs.ts";
 import { callService, type ServiceAddresses } from "../../services/service-routes.ts";
 
 /** The first call starts the service. */
 const RESPONSE_MS = 60_000;
-const COMMAND_TOPIC = /^_vitrine-sql-.+-commands$/;
 
 /** Returns the ids of the user's queries. With `to`, it transfers them. */
 export async function ownedQueries(
