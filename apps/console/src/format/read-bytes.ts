@@ -42,7 +42,11 @@ async function readAs(bytes: Uint8Array<ArrayBuffer>, format: BytesFormat): Prom
 }
 
 export function bytesOf(base64: string): Uint8Array<ArrayBuffer> {
-  return Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
+  const binary = atob(base64);
+  const bytes = new Uint8Array(binary.length);
+  // `Uint8Array.from` iterates, which is too slow for values of megabytes.
+  for (let at = 0; at < bytes.length; at++) bytes[at] = binary.charCodeAt(at);
+  return bytes;
 }
 
 export function base64Of(bytes: Uint8Array): string {

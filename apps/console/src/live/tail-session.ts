@@ -1,4 +1,4 @@
-import { httpProblem, type Problem } from "@vitrine/api";
+import { httpProblem, type Problem, type TopicSerdes } from "@vitrine/api";
 import { ProblemError, type RecordsGap } from "@vitrine/live-client";
 import { explain } from "../rest/problem-error.ts";
 import { type SearchProgress, type SearchRange, searchRecords } from "../rest/search-records.ts";
@@ -15,6 +15,7 @@ export interface TailRequest {
   readonly from: string;
   /** Longer values are truncated. */
   readonly previewBytes: number;
+  readonly serdes: TopicSerdes;
   /**
    * History is read by a search, which merges partitions by timestamp. A subscription sends one partition after the
    * other.
@@ -71,7 +72,7 @@ export class TailSession {
   }
 
   async #readPage(): Promise<void> {
-    const { topic, range, previewBytes } = this.#request;
+    const { topic, range, previewBytes, serdes } = this.#request;
     const { signal } = this.#closed;
     const reports: SearchProgress[] = [];
     const found = (records: readonly TailRecord[]) => {
@@ -83,7 +84,7 @@ export class TailSession {
       this.#cursor = report.next;
     };
     const page = { order: "oldest", cursor: this.#cursor, previewBytes } as const;
-    const error = await searchRecords({ topic, filter: "", ...range }, page, { found, progress }, signal).catch(
+    const error = await searchRecords({ topic, filter: "", serdes, ...range }, page, { found, progress }, signal).catch(
       (thrown: unknown) => thrown,
     );
     if (signal.aborted) return;
@@ -110,13 +111,14 @@ export class TailSession {
   }
 
   #follow(): void {
-    const { topic, range, from, previewBytes } = this.#request;
+    const { topic, range, from, previewBytes, serdes } = this.#request;
     this.#handle = connection.records(
       {
         topic,
         partition: range.partition,
         from: this.#cursor ?? from,
         previewBytes,
+        serdes,
         credit: { records: pageRecords, bytes: pageBytes },
       },
       {

@@ -1,4 +1,4 @@
-import type { Problem } from "@vitrine/api";
+import { DEFAULT_SERDES, type Problem, type TopicSerdes } from "@vitrine/api";
 import { parseRecordsFrame, ProblemError } from "@vitrine/live-client";
 import { sessionFetch } from "../access/session.ts";
 import type { TailRecord } from "../live/tail-record.ts";
@@ -39,6 +39,8 @@ export interface SearchRange {
 export interface Search extends SearchRange {
   readonly topic: string;
   readonly filter: string;
+  /** From `useSerdes`. */
+  readonly serdes?: TopicSerdes;
   /** Restricts the search to these offsets, in the format of the `records` parameter. */
   readonly positions?: string;
   /** `end` of the first response: records written since then do not match. */
@@ -64,13 +66,23 @@ export interface SearchListener {
 export const urlCharactersMax = 6_000;
 
 /** Parameters that are always short. */
-function queryOf({ partition, fromOffset, fromMs, untilMs, keepsPartition }: Search): string[] {
+function queryOf({
+  partition,
+  fromOffset,
+  fromMs,
+  untilMs,
+  keepsPartition,
+  serdes = DEFAULT_SERDES,
+}: Search): string[] {
   return [
     ...(partition === null ? [] : [`partitions=${partition}`]),
     ...(fromOffset === undefined ? [] : [`start=${partition ?? 0}:${fromOffset}`]),
     ...(fromMs === undefined ? [] : [`timestamp=${new Date(fromMs).toISOString()}`]),
     ...(untilMs === undefined ? [] : [`until=${new Date(untilMs).toISOString()}`]),
     ...(keepsPartition === true ? ["keep_partition=1"] : []),
+    ...(serdes === DEFAULT_SERDES
+      ? []
+      : [`key_serde=${serdes.key}`, `key_window=${serdes.window}`, `value_serde=${serdes.value}`]),
   ];
 }
 
@@ -126,6 +138,23 @@ export async function searchRecords(
     for (const line of lines)
       if (line.startsWith('{"search":')) listener.progress((JSON.parse(line) as { search: SearchProgress }).search);
   }
+}
+
+/** The position and decoded key of the first match, without its full value; null if there is none. */
+export async function firstMatch(
+  search: Search,
+  { order, cursor }: Omit<SearchPage, "previewBytes">,
+  signal: AbortSignal,
+): Promise<TailRecord | null> {
+  const terms = `value_format=schema&order=${order}&preview=1&limit=1`;
+  let found: TailRecord | null = null;
+  let progress: SearchProgress | null = null;
+  for await (const lines of searchLines(search, { terms, cursor }, signal))
+    for (const line of lines)
+      if (line.startsWith('{"p":')) found = recordOf(line);
+      else progress = (JSON.parse(line) as { search: SearchProgress }).search;
+  if (found !== null || progress?.state === "done") return found;
+  throw progress?.problem === undefined ? new Error("The response ended early.") : new ProblemError(progress.problem);
 }
 
 /** Values stay text: a line is read as a batch of one. */

@@ -54,14 +54,14 @@ test("a dead letter shows its error and origin, and is resent verbatim without t
     ["__connect.errors.offset", "17"],
     ["__connect.errors.exception.message", 'no "[" here'],
   ];
-  const read = JSON.stringify({ p: 0, o: 5, ts: 1, k: null, h: errorHeaders, v: { a: 1 } });
+  const read = JSON.stringify({ p: 0, o: 5, ts: 1, k: null, h: errorHeaders, v: btoa('{"a":1}') });
   expect(deadLetter("dead", read)).toEqual({
     topic: "dead",
     partition: 0,
     offset: 5,
     from: { topic: "orders", partition: "2", offset: "17" },
     reason: 'no "[" here',
-    value: '{"a":1}',
+    value: btoa('{"a":1}'),
   });
   const end = '"value":{"id":12345678901234567890,"headers":[1]}}';
   expect(

@@ -7,6 +7,7 @@ import { explain } from "../../rest/problem-error.ts";
 import { sendEnvelopes, type Sent } from "../../rest/send-envelopes.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { Button } from "../../ui/button.tsx";
+import { ValuePreview } from "../topic/record/stored-part-text.tsx";
 import { type DeadLetter, envelopesOf, readDeadLetters } from "./read-dead-letters.ts";
 
 /** A connector's dead letter queue: each record with its error, and a button that resends it. */
@@ -47,9 +48,13 @@ export function DeadLetters({ topic }: { topic: string }) {
               <p className="break-words text-ink" data-testid="dead-letter-reason">
                 {letter.reason ?? "No error details: errors.deadletterqueue.context.headers.enable is false."}
               </p>
-              <p className="mono truncate text-xs text-ink-3" title={letter.value}>
+              <p className="mono truncate text-xs text-ink-3">
                 {letter.from !== null && `${letter.from.topic}-${letter.from.partition}@${letter.from.offset} `}
-                {letter.value}
+                {letter.value === null ? (
+                  "null"
+                ) : (
+                  <ValuePreview topic={letter.from?.topic ?? topic} base64={letter.value} />
+                )}
               </p>
             </div>
             {sent.has(positionOf(letter)) ? (

@@ -11,18 +11,17 @@ export interface DeadLetter {
   /** The source record's position; null without context headers. */
   readonly from: { readonly topic: string; readonly partition: string; readonly offset: string } | null;
   readonly reason: string | null;
-  /** Truncated for display. */
-  readonly value: string;
+  /** In base64, which preserves digits; null for a tombstone. */
+  readonly value: string | null;
 }
 
 const shownMax = 50;
-const valueShownMax = 300;
 const errorHeaderPrefix = "__connect.errors.";
 
 /** Reads the latest dead letters, newest first. */
 export async function readDeadLetters(topic: string, signal: AbortSignal): Promise<readonly DeadLetter[]> {
   const text = await http.text("GET", `/topics/${encodeURIComponent(topic)}/records`, {
-    query: { offset: `-${shownMax}`, limit: shownMax },
+    query: { offset: `-${shownMax}`, limit: shownMax, value_format: "base64" },
     accept: "application/x-ndjson",
     signal,
   });
@@ -35,12 +34,11 @@ export function deadLetter(topic: string, line: string): DeadLetter {
     readonly p: number;
     readonly o: number;
     readonly h?: readonly Header[];
-    readonly v?: unknown;
+    readonly v?: string | null;
   };
   const errorHeaders = new Map((record.h ?? []).map(([name, value]) => [name, value ?? ""]));
   const errorHeader = (name: string) => errorHeaders.get(errorHeaderPrefix + name);
   const [from, partition, offset] = [errorHeader("topic"), errorHeader("partition"), errorHeader("offset")];
-  const value = typeof record.v === "string" ? record.v : JSON.stringify(record.v ?? null);
   return {
     topic,
     partition: record.p,
@@ -48,7 +46,7 @@ export function deadLetter(topic: string, line: string): DeadLetter {
     from:
       from === undefined || partition === undefined || offset === undefined ? null : { topic: from, partition, offset },
     reason: errorHeader("exception.message") ?? null,
-    value: value.slice(0, valueShownMax),
+    value: record.v ?? null,
   };
 }
 

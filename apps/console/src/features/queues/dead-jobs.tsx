@@ -1,6 +1,7 @@
 import { Link } from "@tanstack/react-router";
 import type { QueueDetail } from "@vitrine/api";
 import { useMemo } from "react";
+import { visibleText } from "../../format/stored-part.ts";
 import { Permitted } from "../../access/permitted.tsx";
 import { formatInteger, unknown } from "../../format/numbers.ts";
 import { prettyJson } from "../../format/pretty-json.ts";
@@ -19,6 +20,7 @@ import { Tag } from "../../ui/status.tsx";
 import type { Column } from "../../ui/table/data-table.tsx";
 import { MapTable } from "../../ui/table/map-table.tsx";
 import { useViewState } from "../../url/use-search.ts";
+import { KeyText, useValueText, ValuePreview } from "../topic/record/stored-part-text.tsx";
 import { ValueText } from "../topic/record/value-text.tsx";
 import { recordRoute } from "../../shell/links.tsx";
 import { DeadJobActions } from "./job-actions.tsx";
@@ -29,7 +31,6 @@ import { useQueueRequirements } from "./queue-access.ts";
 import { LISTED_MAX, queuePath, QUEUES_KEY } from "./queue-http.ts";
 import { usePolled } from "../../rest/use-polled.ts";
 
-const CELL_CHARACTERS = 200;
 const DRAWER_CHARACTERS = 65_536;
 
 const columns: readonly Column<DeadJobRow>[] = [
@@ -47,8 +48,8 @@ const columns: readonly Column<DeadJobRow>[] = [
     min: 120,
     grow: 1.5,
     priority: 1,
-    cell: ({ value }) =>
-      value === null ? <Tag>no value</Tag> : <span className="mono">{value.slice(0, CELL_CHARACTERS)}</span>,
+    cell: ({ value, source }) =>
+      value === null ? <Tag>no value</Tag> : <ValuePreview topic={source.topic} base64={value} />,
   },
   { id: "deliveries", header: "Deliveries", min: 72, align: "end", priority: 3, cell: (job) => job.delivery_count },
   {
@@ -83,7 +84,10 @@ function useDeadJobs({ queue, dead, failed }: QueueDetail, topic: string) {
   // Further failures do not change a full list, but a redrive does.
   const revision = dead !== null && failed !== null && dead >= LISTED_MAX ? `${failed - dead}` : `${failed} ${dead}`;
   const read = async (signal: AbortSignal) => {
-    const text = await liveHttp.text("GET", `${queuePath(queue)}/dead`, { query: { max: LISTED_MAX }, signal });
+    const text = await liveHttp.text("GET", `${queuePath(queue)}/dead`, {
+      query: { max: LISTED_MAX, value_format: "base64" },
+      signal,
+    });
     return { jobs: parseDeadJobs(text), revision };
   };
   return usePolled([...QUEUES_KEY, "dead", queue, topic], read, (data) => data.revision === revision);
@@ -140,7 +144,8 @@ interface DrawerProps {
 function DeadJobDrawer({ detail, job, topic, onClose }: DrawerProps) {
   const id = useClusterId();
   const zone = usePreference("zone");
-  const { value, encoding } = job;
+  const { text, encoding } = useValueText(job.source.topic, job.value ?? "");
+  const value = job.value === null ? null : text;
   const isTruncated = value !== null && value.length > DRAWER_CHARACTERS;
   const link = (record: DeadJobRow["source"]) => (
     <Link {...recordRoute(id, record)} className="link">
@@ -151,7 +156,7 @@ function DeadJobDrawer({ detail, job, topic, onClose }: DrawerProps) {
     ["Reason", job.reason ?? unknown],
     ["Deliveries", job.delivery_count],
     ["Failed at", formatDateTime(job.timestamp, zone)],
-    ["Key", job.key ?? <span className="text-ink-3">none</span>],
+    ["Key", job.key ? <KeyText topic={job.source.topic} bytes={job.key} /> : <span className="text-ink-3">none</span>],
     ["Source record", link(job.source)],
     ["Dead letter", link({ ...job, topic })],
   ] as const;
@@ -177,7 +182,7 @@ function DeadJobDrawer({ detail, job, topic, onClose }: DrawerProps) {
           {encoding === "json" && !isTruncated ? (
             <JsonView text={prettyJson(value)} />
           ) : (
-            value.slice(0, DRAWER_CHARACTERS)
+            visibleText(value.slice(0, DRAWER_CHARACTERS))
           )}
         </ValueText>
       )}

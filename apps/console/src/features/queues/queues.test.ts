@@ -1,5 +1,6 @@
 import type { QueueSettings } from "@vitrine/api";
 import { expect, test } from "vitest";
+import { partText, storedBytes } from "../../format/stored-part.ts";
 import { parseDuration } from "../../format/quantities.ts";
 import { parseDeadJobs } from "./parse-dead-jobs.ts";
 import { type QueueSample, withSample } from "./queue-samples.ts";
@@ -49,15 +50,19 @@ test("the chart has a gap where nothing was measured, and drops old samples", ()
 
 test("dead jobs keep their digits, and a JSON null differs from a missing value", () => {
   const jobs = [
-    '{"key_b64":"AA==","key_json":9223372036854775807,"value":{"n":1.10},"encoding":"json"}',
-    '{"key":"","value":"a \\"b\\"","encoding":"text"}',
-    '{"key_b64":"/w==","value":null}',
-    '{"key":null,"value":null,"tombstone":true}',
+    { key_b64: "f/////////8=", value: btoa('{"n":\r\n1.10}') },
+    { key: "", value: btoa('a "b"') },
+    { key_b64: "/w==", value: btoa("null") },
+    { key: null, value: null, tombstone: true },
   ];
-  expect(parseDeadJobs(`{"jobs":[${jobs.join(",")}]}\n`).map(({ key, value }) => [key, value])).toEqual([
-    ["9223372036854775807", '{"n":1.10}'],
+  const shown = parseDeadJobs(JSON.stringify({ jobs })).map(({ key, value }) => [
+    key && partText(key, "long").text,
+    value && partText(storedBytes(value, true), "auto").text,
+  ]);
+  expect(shown).toEqual([
+    ["9223372036854775807", '{"n":\r\n1.10}'],
     ["", 'a "b"'],
-    ["/w== (base64)", "null"],
+    ["/w==", "null"],
     [null, null],
   ]);
 });

@@ -1,7 +1,8 @@
-import { FilteredRecord, parseRecordFilter } from "@vitrine/api";
+import { FilteredRecord, parseRecordFilter, type TopicSerdes } from "@vitrine/api";
 import { upperFirst } from "@vitrine/core";
 import { ArrowDownToLine, CircleX, Inbox, Pause, Play, Search } from "lucide-react";
 import { useDeferredValue, useEffect, useMemo, useState, useSyncExternalStore } from "react";
+import { useSerdes } from "../../../rest/use-serdes.ts";
 import { formatInteger, plural } from "../../../format/numbers.ts";
 import { useFreshness } from "../../../live/selectors.ts";
 import { recordKey, type TailRecord } from "../../../live/tail-record.ts";
@@ -20,6 +21,7 @@ import { ColumnPicker } from "./column-picker.tsx";
 import { RecordDrawer } from "../record/record-drawer.tsx";
 import { cursorOf, parseStart, rangeOf, type Start } from "./start-choice.ts";
 import { SearchResults } from "./search-results.tsx";
+import { SerdePicker } from "./serde-picker.tsx";
 import { StartPicker, useStartForm } from "./start-picker.tsx";
 import { TailTable } from "./tail-table.tsx";
 import { useFrozenTail } from "./use-frozen-tail.ts";
@@ -44,7 +46,8 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
   const hasColumns = search["cols"] !== undefined;
   const [hasLongPreviews, setLongPreviews] = useState(hasColumns);
   const [wantsFields, setWantsFields] = useState(false);
-  const session = useTail({ topic, range, from, isMerged, previewBytes: hasLongPreviews ? 16_384 : 1_024 });
+  const serdes = useSerdes(topic);
+  const session = useTail({ topic, range, from, isMerged, serdes, previewBytes: hasLongPreviews ? 16_384 : 1_024 });
   const state = useSyncExternalStore(session?.subscribe ?? subscribeNothing, () => session?.state ?? none);
   // Fields may lie beyond a short preview. Longer ones restart the tail, so they are requested only when needed.
   if (!hasLongPreviews && (wantsFields || hasColumns) && state.records.some(({ fullBytes }) => fullBytes !== null))
@@ -66,8 +69,9 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
   const filter = useDeferredValue(typed);
   const parsed = useMemo(() => parseRecordFilter(filter), [filter]);
   const shown = useMemo(
-    () => (filter === "" || !parsed.ok ? records : records.filter((record) => parsed.matches(filtered(record)))),
-    [records, filter, parsed],
+    () =>
+      filter === "" || !parsed.ok ? records : records.filter((record) => parsed.matches(filtered(record, serdes))),
+    [records, filter, parsed, serdes],
   );
   const openRecord =
     openKey === null
@@ -131,6 +135,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
             {form.fields.kind === "time" || form.fields.kind === "offset" ? "Search range" : "Search all"}
           </Button>
         </form>
+        <SerdePicker topic={topic} serdes={serdes} />
         {find === undefined && (
           <>
             <ColumnPicker records={shown} onOpen={() => setWantsFields(true)} />
@@ -259,18 +264,21 @@ function subscribeNothing(): () => void {
 }
 
 /** One session per request; a new request closes the old session. */
-function useTail({ topic, range, from, isMerged, previewBytes }: TailRequest): TailSession | null {
+function useTail({ topic, range, from, isMerged, serdes, previewBytes }: TailRequest): TailSession | null {
   const [session, setSession] = useState<TailSession | null>(null);
   useEffect(() => {
-    const opened = new TailSession({ topic, range, from, isMerged, previewBytes });
+    const opened = new TailSession({ topic, range, from, isMerged, serdes, previewBytes });
     setSession(opened);
     return () => opened.close();
-  }, [topic, range, from, isMerged, previewBytes]);
+  }, [topic, range, from, isMerged, serdes, previewBytes]);
   return session;
 }
 
-function filtered({ partition, offset, key, keyJson, value, headers, schema }: TailRecord): FilteredRecord {
-  const isDecoded = schema !== null || keyJson !== undefined;
+function filtered(
+  { partition, offset, key, keyJson, value, headers, schema }: TailRecord,
+  serdes: TopicSerdes,
+): FilteredRecord {
+  const isDecoded = schema !== null || keyJson !== undefined || serdes.value !== "auto";
   return new FilteredRecord({
     partition,
     offset,

@@ -1,5 +1,6 @@
 import { CircleX, Play, SearchX, Send, Square, X } from "lucide-react";
 import { useMemo, useState } from "react";
+import { useSerdes } from "../../../rest/use-serdes.ts";
 import { onTopic } from "../../../access/permission.ts";
 import { formatCompact, formatInteger, plural } from "../../../format/numbers.ts";
 import { formatDuration } from "../../../format/time.ts";
@@ -39,7 +40,8 @@ export function SearchResults({
   onOpen: (key: string | undefined) => void;
   onClose: () => void;
 }) {
-  const query = useMemo(() => ({ topic, filter, ...range }), [topic, filter, range]);
+  const serdes = useSerdes(topic);
+  const query = useMemo(() => ({ topic, filter, serdes, ...range }), [topic, filter, serdes, range]);
   const scope = rangeText(range, usePreference("zone"));
   const { search, stop, resume } = useTopicSearch(query);
   const [isSending, setSending] = useState(false);

@@ -1,6 +1,7 @@
 import { formatRecordRanges } from "@vitrine/api";
 import { Send } from "lucide-react";
 import { useState } from "react";
+import { useSerdes } from "../../../rest/use-serdes.ts";
 import { onTopic } from "../../../access/permission.ts";
 import { plural } from "../../../format/numbers.ts";
 import type { TailRecord } from "../../../live/tail-record.ts";
@@ -26,7 +27,7 @@ export function SelectedRecords({
 }) {
   const [isSending, setSending] = useState(false);
   const positions = formatRecordRanges(records);
-  const search = { topic, filter: "", partition: null, positions };
+  const search = { topic, filter: "", partition: null, positions, serdes: useSerdes(topic) };
   const count = plural(records.length, "record");
   return (
     <>

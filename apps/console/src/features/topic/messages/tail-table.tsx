@@ -1,4 +1,7 @@
+import type { TopicSerdes } from "@vitrine/api";
 import { useEffect, useMemo, useRef, useState } from "react";
+import { visibleText, windowOf, windowText } from "../../../format/stored-part.ts";
+import { useSerdes } from "../../../rest/use-serdes.ts";
 import { unquoted } from "../../../format/json-fields.ts";
 import { formatBytes, formatInteger } from "../../../format/numbers.ts";
 import { formatTime } from "../../../format/time.ts";
@@ -51,11 +54,12 @@ export function TailTable({
   const hasHeaders = useMemo(() => records.some(({ headers }) => headers.length > 0), [records]);
   const hasTruncated = useMemo(() => records.some(({ fullBytes }) => fullBytes !== null), [records]);
   const [{ cols }] = useViewState();
+  const serdes = useSerdes(topic);
   const shown = useMemo(() => {
     // Empty columns would take room from the values.
     const filled = columns.filter(({ id }) => (id !== "headers" || hasHeaders) && (id !== "size" || hasTruncated));
-    return withFieldColumns(filled, parseFieldColumns(cols));
-  }, [hasHeaders, hasTruncated, cols]);
+    return withFieldColumns(withWindowColumn(filled, serdes), parseFieldColumns(cols));
+  }, [hasHeaders, hasTruncated, cols, serdes]);
   const boxRef = useRef<HTMLDivElement>(null);
   const atBottom = useRef(true);
   const { isInteracting, handlers, setScrolled } = useInteraction();
@@ -102,6 +106,24 @@ export function TailTable({
       )}
     </>
   );
+}
+
+function withWindowColumn(standard: readonly Column<TailRecord>[], serdes: TopicSerdes): readonly Column<TailRecord>[] {
+  if (serdes.window === "none") return standard;
+  const added: Column<TailRecord> = {
+    id: "window",
+    header: serdes.window === "time" ? "Window start" : "Session",
+    min: 116,
+    priority: 1,
+    cell: (record) => <WindowCell record={record} serdes={serdes} />,
+  };
+  return standard.flatMap((column) => (column.id === "key" ? [column, added] : column));
+}
+
+function WindowCell({ record, serdes }: { record: TailRecord; serdes: TopicSerdes }) {
+  const zone = usePreference("zone");
+  const window = windowOf(record, serdes);
+  return window && <span className="mono text-xs text-ink-2">{windowText(window, zone)}</span>;
 }
 
 /** Inserts the fields before the value. If the table is too narrow, the standard columns are hidden first. */
@@ -184,7 +206,7 @@ const columns: readonly Column<TailRecord>[] = [
       record.key === null ? (
         <span className="text-ink-3">none</span>
       ) : (
-        <span className="mono">{record.keyJson ?? record.key}</span>
+        <span className="mono">{record.keyJson ?? visibleText(record.key)}</span>
       ),
   },
   {
@@ -198,7 +220,7 @@ const columns: readonly Column<TailRecord>[] = [
       ) : record.value === "" ? (
         <span className="text-ink-3">empty</span>
       ) : (
-        <span className="mono">{record.value.slice(0, previewCharacters)}</span>
+        <span className="mono">{visibleText(record.value.slice(0, previewCharacters))}</span>
       ),
   },
   {
@@ -209,7 +231,7 @@ const columns: readonly Column<TailRecord>[] = [
     priority: 4,
     cell: (record) => (
       <span className="mono text-ink-2">
-        {record.headers.map(([name, value]) => `${name}=${value ?? "null"}`).join(" ")}
+        {record.headers.map(([name, value]) => `${name}=${visibleText(value ?? "null")}`).join(" ")}
       </span>
     ),
   },

@@ -1,6 +1,9 @@
 import { useQuery } from "@tanstack/react-query";
+import type { ReadRecord } from "@vitrine/api";
 import { FileText } from "lucide-react";
 import { lazy, Suspense, useState } from "react";
+import { partText, storedBytes, visibleText } from "../../../format/stored-part.ts";
+import { useSerdes } from "../../../rest/use-serdes.ts";
 import { formatBytes, formatInteger } from "../../../format/numbers.ts";
 import { formatDateTime } from "../../../format/time.ts";
 import { prettyJson } from "../../../format/pretty-json.ts";
@@ -37,8 +40,9 @@ export function RecordDrawer({
   record: TailRecord | null;
   onClose: () => void;
 }) {
-  // The list holds decoded values, so a record with a schema is read again for its raw bytes.
-  const record = listed?.schema === null ? listed : null;
+  // The list holds decoded values, so a record with a schema or a serde is read again for its raw bytes.
+  const serdes = useSerdes(topic);
+  const record = listed?.schema === null && serdes.value === "auto" ? listed : null;
   const position = /^(\d+):(\d+)$/.exec(wanted ?? "");
   const partition = Number(position?.[1] ?? -1);
   const offset = Number(position?.[2] ?? -1);
@@ -77,35 +81,39 @@ export function RecordDrawer({
 function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
   const zone = usePreference("zone");
   const [pretty, setPretty] = useState(true);
-  const path = `/topics/${encodeURIComponent(topic)}/partitions/${record.partition}/records/${record.offset}/value`;
+  const serde = useSerdes(topic).value;
+  const recordPath = `/topics/${encodeURIComponent(topic)}/partitions/${record.partition}/records/${record.offset}`;
+  const path = `${recordPath}/value`;
+  // Lists have JSON without its line breaks.
+  const isExact = record.fullBytes === null && record.encoding !== "json" && serde === "auto";
   const fullValue = useQuery({
-    queryKey: ["value", topic, record.partition, record.offset],
-    enabled: false,
-    // A binary value is loaded as base64, like its preview.
+    queryKey: ["value", recordPath, record.timestampMs, serde],
+    enabled: !isExact && record.value !== null && record.fullBytes === null,
     queryFn: async ({ signal }) => {
-      if (record.encoding !== "base64") return http.text("GET", path, { accept: "*/*", signal });
-      const { partition, offset } = record;
-      const [found] = await readRecords({ topic, partition, offset, limit: 1, signal });
-      return found?.value ?? "";
+      const { value } = await http.json<ReadRecord>("GET", recordPath, { query: { value_format: "base64" }, signal });
+      return partText(storedBytes(value as string, true), serde);
     },
   });
   const readFullValue = async () => {
     const { data, error } = await fullValue.refetch();
-    if (data === undefined) throw error ?? new Error("the value was not read");
-    return data;
+    if (data !== undefined) return data.text;
+    // The record may have been deleted since it was listed.
+    if (record.fullBytes === null) return record.value ?? "";
+    throw error ?? new Error("the value was not read");
   };
-  const text = fullValue.data ?? record.value;
-  const isJson = record.encoding === "json" || (fullValue.data !== undefined && /^\s*[[{]/.test(fullValue.data));
+  const { text, encoding } = fullValue.data ?? { text: record.value, encoding: record.encoding };
+  const isJson = encoding === "json";
   const body = text === null ? null : (isJson && pretty ? prettyJson(text) : text).slice(0, displayedMax);
   const isTruncated =
-    text !== null && (fullValue.data === undefined ? record.fullBytes !== null : fullValue.data.length > displayedMax);
+    text !== null && (fullValue.data === undefined ? record.fullBytes !== null : text.length > displayedMax);
+  const mayBeNumber = serde !== "auto" && (encoding === serde || fullValue.isPending);
   const asWritten = (written: string) =>
-    record.encoding === "base64" ? (
+    encoding === "base64" ? (
       <Suspense>
         <BytesView base64={text ?? ""} isTruncated={isTruncated} />
       </Suspense>
     ) : (
-      <ValueText>{isJson && pretty ? <JsonView text={written} /> : written}</ValueText>
+      <ValueText>{isJson && pretty ? <JsonView text={written} /> : visibleText(written)}</ValueText>
     );
   return (
     <div className="flex flex-col gap-4">
@@ -135,7 +143,7 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
             {record.headers.map(([name, value, encoding]: readonly (string | null)[], at) => (
               <div key={`${at}-${name}`} className="contents">
                 <dt className="mono text-ink-2">{name}</dt>
-                <dd className="mono break-all">
+                <dd className="mono break-all whitespace-pre-wrap">
                   {value ?? <span className="text-ink-3">null</span>} {encoding === "base64" && <Tag>base64</Tag>}
                 </dd>
               </div>
@@ -146,11 +154,10 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
       <section>
         <div className="mb-1 flex items-center gap-2">
           <h3 className="text-xs font-medium text-ink-3">Value</h3>
-          {record.value !== null && <Tag>{record.encoding}</Tag>}
+          {record.value !== null && <Tag>{encoding}</Tag>}
           {isTruncated && record.fullBytes !== null && (
             <span className="text-xs text-warn">
-              the first {formatBytes(new Blob([fullValue.data?.slice(0, displayedMax) ?? record.value ?? ""]).size)} of{" "}
-              {formatBytes(record.fullBytes)}
+              the first {formatBytes(new Blob([text.slice(0, displayedMax)]).size)} of {formatBytes(record.fullBytes)}
               {fullValue.data !== undefined && "; download the full value"}
             </span>
           )}
@@ -161,10 +168,7 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
               </Button>
             )}
             {text !== null && (
-              <CopyButton
-                text={fullValue.data === undefined && record.fullBytes !== null ? readFullValue : text}
-                label="Copy value"
-              />
+              <CopyButton text={fullValue.data === undefined && !isExact ? readFullValue : text} label="Copy value" />
             )}
           </span>
         </div>
@@ -176,12 +180,17 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
             <Tag tone="note">tombstone</Tag>{" "}
             <span className="ml-1 text-ink-2">A null value, which deletes the key on a compacted topic.</span>
           </p>
-        ) : mayHaveSchema(record, "value") ? (
+        ) : !mayBeNumber && mayHaveSchema(record, "value") ? (
           <SchemaValue topic={topic} record={record}>
             {asWritten(body)}
           </SchemaValue>
         ) : (
           asWritten(body)
+        )}
+        {fullValue.isError && (
+          <p role="status" className="mt-1 text-xs text-warn">
+            The stored value could not be read, so this is the list's preview. {explain(fullValue.error).text}
+          </p>
         )}
         {record.value !== null && (
           <div className="mt-2 flex flex-wrap gap-2">

@@ -1,6 +1,7 @@
 import { FILTER_CHARS_MAX, quoteOperand } from "@vitrine/api";
 import { ChevronDown, ChevronUp, History } from "lucide-react";
 import { useState } from "react";
+import { useSerdes } from "../../../rest/use-serdes.ts";
 import { type TailRecord, recordKey } from "../../../live/tail-record.ts";
 import { explain } from "../../../rest/problem-error.ts";
 import { nextOfKey } from "../../../rest/same-key.ts";
@@ -23,13 +24,12 @@ export function SameKey({ topic, record, text }: { topic: string; record: TailRe
   const [pending, setPending] = useState<Direction | null>(null);
   const [error, setError] = useState<string | null>(null);
   const filter = `key = ${quoteOperand(text)}`;
-  const { partition, offset } = record;
+  const serdes = useSerdes(topic);
   const go = async (direction: Direction) => {
     setPending(direction);
     setError(null);
     try {
-      const position = { topic, key: text, partition, offset };
-      const found = await nextOfKey(position, direction, AbortSignal.timeout(WAIT_TIMEOUT_MS));
+      const found = await nextOfKey({ topic, filter, serdes }, record, direction, AbortSignal.timeout(WAIT_TIMEOUT_MS));
       if (found === null) setEnds((known) => [...known, direction]);
       else change({ record: recordKey(found) });
     } catch (error) {

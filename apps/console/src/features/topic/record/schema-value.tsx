@@ -19,13 +19,13 @@ export function mayHaveSchema({ key, keyBase64, value, encoding, headers }: Tail
 }
 
 /** One request for the key and the value. */
-export function useDecodedRecord(topic: string, record: TailRecord, part: RecordPart) {
+export function useDecodedRecord(topic: string, record: TailRecord, part: RecordPart, isEnabled = true) {
   const { partition, offset } = record;
   return useQuery({
     queryKey: ["decoded", topic, partition, offset],
     queryFn: ({ signal }) => readDecoded({ topic, partition, offset }, signal),
     select: ({ key, value }) => (part === "key" ? key : value),
-    enabled: mayHaveSchema(record, part),
+    enabled: isEnabled && mayHaveSchema(record, part),
     retry: false,
   });
 }
