@@ -4,7 +4,6 @@ import type { FormEvent, KeyboardEvent } from "react";
 import { onTopic } from "../../../access/permission.ts";
 import { useDenial } from "../../../access/use-access.ts";
 import { useReadOnlyReason } from "../../../clusters/read-only.tsx";
-import { useState } from "react";
 import { curl } from "../../../rest/curl.ts";
 import { http } from "../../../rest/http.ts";
 import { explain } from "../../../rest/problem-error.ts";
@@ -17,16 +16,14 @@ import { Panel } from "../../../ui/panel.tsx";
 import { isUntouched, newPart, type Part, type PartFormat, withFormat } from "./draft-part.ts";
 import { blankDraft, checkDraft, envelopeText } from "./envelope.ts";
 import type { Draft } from "./envelope.ts";
-import { saveDraft, loadDraft } from "./stored-drafts.ts";
+import { addReceipt, saveProduceState, useProduceState } from "./produce-state.ts";
 import { FormatSelect, PartText, PartWarning, SchemaSelect } from "./part-fields.tsx";
-import { type Receipt, Receipts } from "./produce-receipts.tsx";
+import { Receipts } from "./produce-receipts.tsx";
 import { encodePart, withEncoded } from "./record-draft.ts";
 import { useEncodedPart } from "./use-encoded-part.ts";
 
 /** Shorter than Kafka's 30 s, because a user is waiting for the result. */
 const ackTimeout = "10s";
-
-const receiptsMax = 50;
 
 const kinds: readonly { id: string; format: PartFormat; label: string }[] = [
   { id: "text", format: "text", label: "Text" },
@@ -38,13 +35,8 @@ const kinds: readonly { id: string; format: PartFormat; label: string }[] = [
 
 /** Produces one record at a time, and shows the result and the equivalent curl command. */
 export function ProduceTab({ topic, partitions }: { topic: string; partitions: number }) {
-  const [draft, setTyped] = useState<Draft>(() => loadDraft(topic));
-  const setDraft = (typed: Draft) => {
-    saveDraft(topic, typed);
-    setTyped(typed);
-  };
-  const [acks, setAcks] = useState("all");
-  const [receipts, setReceipts] = useState<readonly Receipt[]>([]);
+  const { draft, acks, receipts } = useProduceState(topic);
+  const setDraft = (typed: Draft) => saveProduceState(topic, { draft: typed });
   const errors = checkDraft(draft);
   const key = useEncodedPart(topic, draft, "key");
   const value = useEncodedPart(topic, draft, "value");
@@ -71,8 +63,7 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
       );
       return { outcome, at: Date.now(), tookMs: performance.now() - started };
     },
-    onSuccess: (receipt) =>
-      setReceipts((before) => [{ n: (before[0]?.n ?? 0) + 1, ...receipt }, ...before].slice(0, receiptsMax)),
+    onSuccess: (receipt) => addReceipt(topic, receipt),
   });
   const denial = useDenial(onTopic("WRITE", topic));
   const reason =
@@ -155,7 +146,7 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
             <SelectField
               label="Acks"
               value={acks}
-              onChange={(event) => setAcks(event.target.value)}
+              onChange={(event) => saveProduceState(topic, { acks: event.target.value })}
               data-testid="produce-acks"
             >
               <option value="all">acks=all</option>

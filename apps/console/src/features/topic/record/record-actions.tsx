@@ -8,7 +8,7 @@ import { explain } from "../../../rest/problem-error.ts";
 import { useClusterId } from "../../../shell/cluster-id.ts";
 import { Button } from "../../../ui/button.tsx";
 import { useViewState } from "../../../url/use-search.ts";
-import { saveDraft } from "../produce/stored-drafts.ts";
+import { saveProduceState } from "../produce/produce-state.ts";
 import { readDraft } from "../produce/record-draft.ts";
 import { TargetTopic } from "../produce/target-topic.tsx";
 import { usePartitionCount } from "../use-partition-count.ts";
@@ -36,7 +36,7 @@ export function RecordActions({ topic, record }: { topic: string; record: TailRe
   const keepsPartition = usePartitionCount(topic) === usePartitionCount(target);
   const send = async () => {
     const draft = await readDraft(topic, partition, offset);
-    saveDraft(target, keepsPartition ? draft : { ...draft, partition: "" });
+    saveProduceState(target, { draft: keepsPartition ? draft : { ...draft, partition: "" } });
     await navigate({ to: "/c/$id/topics/$topic", params: { id, topic: target }, search: { tab: "produce" } });
   };
   return (
