@@ -12,7 +12,7 @@ import type { Picking } from "./picking.ts";
 import { tableLayout } from "./table-layout.ts";
 import type { Sort } from "./use-sorted-rows.ts";
 import { useTextWidths } from "./use-text-widths.ts";
-import { visibleColumns } from "./visible-columns.ts";
+import { visibleColumns, withNameWidth } from "./visible-columns.ts";
 
 export interface Column<T> {
   readonly id: string;
@@ -63,13 +63,15 @@ export function DataTable<T>(props: DataTableProps<T>) {
   const scrollRef = useRef<HTMLDivElement>(null);
   const width = useWidth(scrollRef, 1200);
   const canPick = picking !== undefined;
-  const shown = useMemo(() => visibleColumns(columns, canPick ? width - boxWidth : width), [columns, width, canPick]);
-  const textPx = useTextWidths(scrollRef, shown, keys);
+  const roomPx = canPick ? width - boxWidth : width;
+  const fitting = useMemo(() => visibleColumns(columns, roomPx), [columns, roomPx]);
+  const textPx = useTextWidths(scrollRef, fitting, keys);
+  const shown = useMemo(() => visibleColumns(withNameWidth(fitting, textPx), roomPx), [fitting, textPx, roomPx]);
   const { template, lines } = useMemo(() => {
-    const layout = tableLayout(shown, canPick ? width - boxWidth : width, textPx);
+    const layout = tableLayout(shown, roomPx, textPx);
     const widths = [...(canPick ? [24] : []), ...layout.widths];
     return { template: widths.map((px) => `${px}px`).join(" "), lines: layout.lines };
-  }, [shown, canPick, width, textPx]);
+  }, [shown, canPick, roomPx, textPx]);
   const rowHeight = (density === "compact" ? 28 : 36) + (lines - 1) * 12;
   const virtual = keys.length > virtualFrom;
   const virtualizer = useVirtualizer({

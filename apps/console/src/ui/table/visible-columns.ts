@@ -11,6 +11,17 @@ export function visibleColumns<C extends ColumnRoom>(columns: readonly C[], widt
   });
 }
 
+/** The first column names the row, so its measured text takes precedence over low-priority columns. */
+export function withNameWidth<C extends ColumnRoom & { readonly id: string }>(
+  columns: readonly C[],
+  textPx: ReadonlyMap<string, number>,
+): readonly C[] {
+  const [name, ...others] = columns;
+  if (name === undefined) return columns;
+  const preferred = Math.min(textPx.get(name.id) ?? 0, nameMaxPx);
+  return preferred > (name.preferred ?? name.min) ? [{ ...name, preferred }, ...others] : columns;
+}
+
 interface ColumnRoom {
   readonly min: number;
   readonly preferred?: number;
@@ -21,6 +32,7 @@ interface ColumnRoom {
 export const columnGapPx = 12;
 export const tablePaddingPx = 24;
 const priorityBelowPreferredWidths = 6;
+const nameMaxPx = 400;
 
 /** Hides columns by priority until the rest fit or no more may be hidden. */
 function without<C extends ColumnRoom>(
