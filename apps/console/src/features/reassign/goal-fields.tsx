@@ -5,12 +5,13 @@ import { InputField, SelectField } from "../../ui/field.tsx";
 import { Options } from "../../ui/options.tsx";
 import { TopicScopeFields } from "../../ui/topic-scope-fields.tsx";
 import { hiddenLast } from "../topics/hidden-topics.ts";
-import { describeThrottle, type Goal, type GoalErrors, type GoalForm } from "./goal.ts";
+import { describeThrottle, type Goal, type GoalErrors, type GoalForm, withReplica } from "./goal.ts";
 
 const goalLabels: readonly (readonly [Goal, string])[] = [
   ["spread", "Balance across all brokers"],
   ["empty", "Drain a broker"],
   ["replication", "Change the replication factor"],
+  ["move", "Move to chosen brokers"],
 ];
 
 /** The reassignment form: goal, partitions and throttle. */
@@ -63,7 +64,7 @@ export function GoalFields({
       )}
       <TopicScopeFields
         topics={topics}
-        all={"All topics, including internal"}
+        all={form.goal === "move" ? "Select" : "All topics, including internal"}
         topic={form.topic}
         partitions={form.partitions}
         error={errors.partitions}
@@ -71,6 +72,23 @@ export function GoalFields({
         onPartitions={(partitions) => onChange({ partitions })}
         testId="reassign"
       />
+      {form.goal === "move" &&
+        Array.from({ length: form.replicas.length + (form.replicas.length < brokers.length ? 1 : 0) }, (_, index) => (
+          <SelectField
+            key={index}
+            label={index === 0 ? "Replica 1 (preferred leader)" : `Replica ${index + 1}`}
+            value={form.replicas[index] ?? ""}
+            onChange={({ target: { value } }) =>
+              onChange({ replicas: withReplica(form.replicas, index, value === "" ? null : Number(value)).join() })
+            }
+            data-testid={`reassign-replica-${index}`}
+          >
+            <option value="">None</option>
+            <Options
+              of={Array.from(new Set([...brokers, ...form.replicas.map(String)]), (id) => [id, `Broker ${id}`])}
+            />
+          </SelectField>
+        ))}
       <InputField
         label="Throttle"
         error={errors.throttle}

@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
-import { checkGoal, electionCommand, goalBody, goalOf, reassignCommand, throttleOf } from "./goal.ts";
+import { checkGoal, electionCommand, goalBody, goalOf, reassignCommand, throttleOf, withReplica } from "./goal.ts";
 
 test.each([
+  ["goal=move&topic=t&partitions=2&replicas=3,x,0,3", { partitions: [{ topic: "t", partition: 2, replicas: [3, 0] }] }],
   ["", { spread: true }],
   ["goal=empty&broker=2&fewer=1", { empty: [2], fewer_replicas: true }],
   ["goal=replication&factor=2&topic=orders", { topics: ["orders"], replication: 2 }],
@@ -27,6 +28,12 @@ test("validation errors name their fields", () => {
     "partitions",
     "throttle",
   ]);
+});
+
+test("a move needs partitions and brokers, and never has a broker twice", () => {
+  expect(Object.keys(checkGoal(goalOf({ goal: "move", topic: "t" })))).toEqual(["partitions", "replicas"]);
+  expect([3, 2, null].map((broker) => withReplica([1, 2], 0, broker).join())).toEqual(["3,2", "2,1", "2"]);
+  expect([0, 1].map((broker) => withReplica([1, 2], 2, broker).join())).toEqual(["1,2,0", "2,1"]);
 });
 
 test("a throttle accepts units", () => {

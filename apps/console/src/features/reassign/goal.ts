@@ -5,7 +5,7 @@ import { parseSize } from "../../format/quantities.ts";
 import { connectionOptions } from "../../rest/kafka-tools.ts";
 import { oneOf, parseInteger, type Search } from "../../url/search.ts";
 
-export const goals = ["spread", "empty", "replication"] as const;
+export const goals = ["spread", "empty", "replication", "move"] as const;
 export type Goal = (typeof goals)[number];
 
 /** The form state, which is stored in the URL. */
@@ -18,6 +18,8 @@ export interface GoalForm {
   /** The broker to drain. */
   readonly broker: string;
   readonly factor: string;
+  /** The brokers to move to, preferred leader first. */
+  readonly replicas: readonly number[];
   /** Reduces the replication factor if too few brokers remain. */
   readonly fewer: boolean;
   /** Bytes per second, such as `10 MB`; empty for no limit. */
@@ -31,18 +33,24 @@ export function goalOf(search: Search): GoalForm {
     partitions: search["partitions"] ?? "",
     broker: search["broker"] ?? "",
     factor: search["factor"] ?? "3",
+    replicas: [...new Set(search["replicas"]?.split(",").flatMap((id) => brokerOf(id) ?? []))],
     fewer: search["fewer"] === "1",
     throttle: search["throttle"] ?? "",
   };
 }
 
-export type GoalErrors = Partial<Record<"partitions" | "broker" | "factor" | "throttle", string>>;
+export type GoalErrors = Partial<Record<"partitions" | "broker" | "factor" | "replicas" | "throttle", string>>;
 
 /** Validation errors by field; empty if the form is valid. */
 export function checkGoal(form: GoalForm): GoalErrors {
   const errors: GoalErrors = {};
   if (form.topic !== "" && form.partitions.trim() !== "" && parsePartitions(form.partitions) === null)
     errors.partitions = "Enter partition numbers separated by commas, such as 0, 2, 10-19.";
+  if (form.goal === "move") {
+    if (form.topic === "" || form.partitions.trim() === "")
+      errors.partitions = "Enter the partitions to move, such as 0, 2.";
+    if (form.replicas.length === 0) errors.replicas = "Select a broker.";
+  }
   if (form.goal === "empty" && brokerOf(form.broker) === null) errors.broker = "Select a broker.";
   if (form.goal === "replication" && factorOf(form.factor) === null) errors.factor = "Enter an integer of at least 1.";
   if (form.throttle.trim() !== "" && throttleOf(form.throttle) === null)
@@ -61,15 +69,25 @@ function scopeOf({ topic, partitions }: GoalForm): ReassignBody {
   return numbers === null ? { topics: [topic] } : { partitions: numbers.map((partition) => ({ topic, partition })) };
 }
 
-function targetOf({ goal, broker, factor }: GoalForm): ReassignBody {
+function targetOf(form: GoalForm): ReassignBody {
+  const { goal, broker, factor, replicas } = form;
   switch (goal) {
     case "spread":
       return { spread: true };
     case "empty":
       return { empty: [brokerOf(broker) ?? 0] };
+    case "move":
+      return { partitions: (scopeOf(form).partitions ?? []).map((one) => ({ ...one, replicas: [...replicas] })) };
     case "replication":
       return { replication: factorOf(factor) ?? 1 };
   }
+}
+
+/** Replaces, adds or, with null, removes a replica. A broker that already has one swaps positions with it. */
+export function withReplica(replicas: readonly number[], index: number, broker: number | null): number[] {
+  const next = replicas.map((id) => (id === broker ? replicas[index] : id));
+  next[index] = broker ?? undefined;
+  return next.filter((id) => id !== undefined);
 }
 
 /** Bytes per second; null if the text is empty or invalid. */

@@ -32,7 +32,7 @@ export function ReassignPage() {
   const moving = reassignments.data?.partitions ?? 0;
   const form = goalOf(search);
   const errors = checkGoal(form);
-  const isReady = errors.partitions === undefined && errors.broker === undefined && errors.factor === undefined;
+  const isReady = Object.keys(errors).every((field) => field === "throttle");
   const body = isReady ? goalBody(form) : null;
   const denial = useDenial(ADMINISTRATOR);
   const plan = useQuery({

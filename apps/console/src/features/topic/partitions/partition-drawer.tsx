@@ -1,9 +1,9 @@
 import { partitionColumns } from "@vitrine/api";
 import type { PartitionFields, ProducerFields } from "@vitrine/api";
 import { Link } from "@tanstack/react-router";
-import { Microscope } from "lucide-react";
+import { Microscope, Shuffle } from "lucide-react";
 import { useMemo } from "react";
-import { onTopic } from "../../../access/permission.ts";
+import { ADMINISTRATOR, onTopic } from "../../../access/permission.ts";
 import { useDenial } from "../../../access/use-access.ts";
 import { formatBytes, formatInteger, formatRate, known } from "../../../format/numbers.ts";
 import { formatAge } from "../../../format/time.ts";
@@ -32,6 +32,7 @@ export function PartitionDrawer({
   const ready = useLiveView(view);
   const row = useRow(view, String(partition));
   const info = usePartitionInfo(topic, partition);
+  const mayMove = useDenial(ADMINISTRATOR) === null;
   const servers = useBootstrapServers() || "127.0.0.1:9092";
   return (
     <Drawer
@@ -56,6 +57,22 @@ export function PartitionDrawer({
           >
             <Microscope aria-hidden size={14} /> Inspect replicas and trace a record
           </Link>
+          {mayMove && (
+            <Link
+              to="/c/$id/reassignments"
+              params={{ id }}
+              search={{
+                goal: "move",
+                topic,
+                partitions: String(partition),
+                replicas: partitionColumns.get(row, "replicas").join(),
+              }}
+              className="link inline-flex items-center gap-1.5 self-start text-sm font-medium"
+              data-testid="partition-move"
+            >
+              <Shuffle aria-hidden size={14} /> Move to other brokers
+            </Link>
+          )}
           <section aria-labelledby="producers">
             <h3 id="producers" className="mb-1 text-xs font-medium text-ink-3">
               Producers
