@@ -1,5 +1,6 @@
 import { useQuery } from "@tanstack/react-query";
 import { useDeferredValue, useMemo, useState } from "react";
+import { explain } from "../../rest/problem-error.ts";
 import { useDialogMutation } from "../../rest/use-dialog-mutation.ts";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
@@ -8,6 +9,8 @@ import { Field, InputField, SelectField } from "../../ui/field.tsx";
 import { Options } from "../../ui/options.tsx";
 import { requestConnect, connectCommand, type ConnectorPlugin, pathOf, type ValidatedSetting } from "./connect-http.ts";
 import { isSecret } from "./connector-row.ts";
+import { OtherSettings, type Setting } from "./other-settings.tsx";
+import { PasteConfig } from "./paste-config.tsx";
 import { connectorsKey } from "./use-connectors.ts";
 
 type Values = ReadonlyMap<string, string>;
@@ -30,16 +33,15 @@ export function ConnectorForm({
   const [name, setName] = useState(before?.name ?? "");
   const [values, setValues] = useState<Values>(new Map(Object.entries(before?.config ?? {})));
   const [showsAll, setShowsAll] = useState(false);
+  const [pasted, setPasted] = useState<string | null>(null);
+  const [added, setAdded] = useState<Setting>(["", ""]);
   const plugins = useQuery({
     queryKey: ["connect", "plugins"],
     queryFn: () => requestConnect<readonly ConnectorPlugin[]>("GET", "/connector-plugins"),
     retry: false,
   });
   const className = values.get("connector.class") ?? "";
-  const given = useMemo(
-    () => Object.fromEntries([...values, ["name", name]].filter(([, value]) => value !== "")),
-    [values, name],
-  );
+  const given = useMemo(() => Object.fromEntries(changed(values, "name", name || null)), [values, name]);
   const deferred = useDeferredValue(JSON.stringify(given));
   const validation = useQuery({
     queryKey: ["connect", "validate", className, deferred],
@@ -62,24 +64,36 @@ export function ConnectorForm({
       value.errors.length > 0 ||
       values.has(definition.name),
   );
+  const defined = new Set([...dedicatedFields, ...settings.map(({ definition }) => definition.name)]);
+  // Until the definitions have loaded, it is not known which settings are passwords.
+  const others = validation.isLoading ? [] : [...values].filter(([setting]) => !defined.has(setting));
+  // PUT would silently replace an existing connector with the same name.
+  const requestOf = (connector: string, config: object): [method: string, path: string, body: object] =>
+    before === null
+      ? ["POST", "/connectors", { name: connector, config }]
+      : ["PUT", `${pathOf(connector)}/config`, config];
   const save = useDialogMutation({
     refresh: connectorsKey,
-    request: () => requestConnect("PUT", `${pathOf(name)}/config`, given),
+    request: () => requestConnect(...requestOf(name, given)),
     done: () => (before === null ? `Created ${name}` : `Updated ${name}`),
     onDone: () => onDone(name),
   });
   const errorCount = validation.data?.error_count ?? 0;
-  const reason =
-    name === ""
-      ? "Enter a name."
-      : className === ""
-        ? "Select a connector class."
-        : errorCount > 0
-          ? "Fix the invalid settings first."
-          : save.isPending
-            ? "The request is in progress."
-            : null;
-  const set = (setting: string, value: string) => setValues(changed(values, setting, value));
+  const blockers = [
+    [Boolean(pasted), "Apply or discard the pasted JSON."],
+    [name === "", "Enter a name."],
+    [className === "", "Select a connector class."],
+    [added[0] !== "", `Add the setting ${added[0]}, or clear its name.`],
+    [errorCount > 0, "Fix the invalid settings first."],
+    [save.isPending, "The request is in progress."],
+  ] as const;
+  const reason = blockers.find(([applies]) => applies)?.[1] ?? null;
+  const set = (setting: string, value: string) => setValues(changed(values, setting, value || null));
+  const applyPasted = (config: Values) => {
+    if (before === null) setName(config.get("name") ?? name);
+    setValues(config.has("connector.class") ? config : changed(config, "connector.class", className || null));
+    setPasted(null);
+  };
   return (
     <FormDialog
       onClose={onClose}
@@ -94,6 +108,7 @@ export function ConnectorForm({
       }}
       onSubmit={() => save.mutate()}
     >
+      <PasteConfig text={pasted} onText={setPasted} onApply={applyPasted} />
       <div className="grid gap-4 sm:grid-cols-2">
         <InputField
           label="Name"
@@ -107,6 +122,7 @@ export function ConnectorForm({
         />
         <SelectField
           label="Connector class"
+          error={validation.isError ? explain(validation.error).text : null}
           value={className}
           onChange={(event) => set("connector.class", event.target.value)}
           data-testid="connector-class"
@@ -144,9 +160,15 @@ export function ConnectorForm({
           {showsAll ? "Show main settings only" : `Show all ${settings.length} settings`}
         </Button>
       )}
+      <OtherSettings
+        settings={others}
+        added={added}
+        onAdded={setAdded}
+        onChange={(setting, value) => setValues(changed(values, setting, value))}
+      />
       {className !== "" && (
         <CommandLine
-          command={connectCommand("PUT", `${pathOf(name || "NAME")}/config`, maskSecrets(given, settings))}
+          command={connectCommand(...requestOf(name || "NAME", maskSecrets(given, settings)))}
           testId="connector-curl"
         />
       )}
@@ -182,7 +204,15 @@ function SettingField({
             data-testid={testId}
           >
             <option value="">{definition.default_value ?? "Select"}</option>
-            <Options of={value.recommended_values.filter((word) => word !== definition.default_value)} />
+            {/* A pasted value need not be a recommended one. */}
+            <Options
+              of={
+                new Set([
+                  ...value.recommended_values.filter((word) => word !== definition.default_value),
+                  ...(typed === "" ? [] : [typed]),
+                ])
+              }
+            />
           </select>
         ) : (
           <input
@@ -202,9 +232,9 @@ function SettingField({
   );
 }
 
-function changed(values: Values, name: string, value: string): Values {
+function changed(values: Values, name: string, value: string | null): Values {
   const next = new Map(values);
-  if (value === "") next.delete(name);
+  if (value === null) next.delete(name);
   else next.set(name, value);
   return next;
 }
