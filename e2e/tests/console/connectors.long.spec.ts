@@ -65,3 +65,23 @@ test("a connector is created in the form and paused with a preview, and its dead
   await page.getByTestId("connector-group").click();
   await expect(page.getByTestId("group-name")).toHaveText("connect-archive");
 });
+
+test("a connector is created from pasted JSON, with settings that it does not define", async ({ ui }) => {
+  const { page, cluster } = ui;
+  const config = { "connector.class": "FileStreamSink", topics: "lines", file: join(files, "pasted.txt"), note: "" };
+  await ui.open("/connectors");
+  await page.getByTestId("create-connector").click();
+  await page.getByTestId("connector-paste").click();
+  await page.getByTestId("connector-json").fill(JSON.stringify({ name: "pasted", config: { ...config, extra: 1 } }));
+  await page.getByTestId("connector-json-apply").click();
+  await expect(page.getByTestId("connector-setting-topics")).toHaveValue("lines", SOON);
+  await page.getByRole("button", { name: "Remove extra" }).click();
+  await page.getByTestId("connector-new-name").fill("value.converter.schemas.enable");
+  await page.getByTestId("connector-new-value").fill("false");
+  await expect(page.getByTestId("connector-save")).toBeDisabled();
+  await page.getByTestId("connector-new-add").click();
+  await page.getByTestId("connector-save").click();
+  await expect(page.getByTestId("connector-drawer")).toBeVisible(SOON);
+  const stored = await (await cluster.fetch("/services/connect/connectors/pasted/config")).json();
+  expect(stored).toEqual({ ...config, name: "pasted", "value.converter.schemas.enable": "false" });
+});

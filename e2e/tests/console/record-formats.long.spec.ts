@@ -1,0 +1,96 @@
+import { expect, test } from "../../fixtures/browser/browser-cluster.ts";
+import { createTopic, json } from "../../fixtures/cluster/topics.ts";
+
+test.use({ clusterArgs: ["--brokers", "1"] });
+
+const BIG = "9007199254740993";
+
+test("RS3 SQL's numeric and windowed records are shown and found without a choice", async ({ ui }) => {
+  test.setTimeout(120_000);
+  const { page, cluster } = ui;
+  const body = `
+    CREATE STREAM sales (id BIGINT KEY, item STRING) WITH (KAFKA_TOPIC='sales', VALUE_FORMAT='JSON', PARTITIONS=1);
+    CREATE TABLE hourly WITH (KAFKA_TOPIC='hourly', VALUE_FORMAT='KAFKA') AS
+      SELECT id, COUNT(*) AS n FROM sales WINDOW TUMBLING (SIZE 1 HOUR) GROUP BY id;
+    CREATE TABLE visits WITH (KAFKA_TOPIC='visits', KEY_FORMAT='AVRO') AS
+      SELECT item, COUNT(*) AS n FROM sales WINDOW SESSION (1 HOUR) GROUP BY item;
+    INSERT INTO sales VALUES (42, 'lamp');
+    INSERT INTO sales VALUES (${BIG}, 'desk');`;
+  const reply = await cluster.fetch("/sql", { method: "POST", body });
+  expect(reply.status, await reply.text()).toBe(200);
+  const found = await (await cluster.fetch("/topics/sales/search?filter=key%20%3D%2042")).text();
+  expect(found.match(/lamp|desk/g)).toEqual(["lamp"]);
+
+  const rows = page.getByTestId("tail-row");
+  await ui.open("/topics/hourly?tab=messages");
+  await expect(page.getByTestId("serdes")).toHaveText("Format (SQL)");
+  await rows.filter({ hasText: BIG }).click({ timeout: 60_000 });
+  await expect(page.getByTestId("record-key")).toHaveText(BIG);
+  await expect(page.getByTestId("record-window")).toContainText(":00.000");
+  await expect(page.getByTestId("record-value")).toHaveText("1");
+  await page.getByTestId("record-same-key").click();
+  await expect(page.getByTestId("search-status")).toContainText("1 record found");
+
+  await ui.open("/topics/visits?tab=messages");
+  await rows.filter({ hasText: '"desk"' }).click({ timeout: 60_000 });
+  await expect(page.getByTestId("record-key")).toHaveText("desk");
+  await expect(page.getByTestId("record-window")).toContainText(" to ");
+});
+
+test("a chosen format applies to the list, search and record details, and survives a reload", async ({ ui }) => {
+  const { page, cluster } = ui;
+  await createTopic(cluster, "counts", { partitions: 1 });
+  const base64 = (hex: string) => Buffer.from(hex, "hex").toString("base64");
+  const records = ["0000000000000007", "0020000000000001"].map((value) => ({
+    key_b64: base64("fffffffe"),
+    value_b64: base64(value),
+  }));
+  await cluster.fetch("/topics/counts/records", json("POST", records));
+  await ui.open("/topics/counts?tab=messages");
+  const rows = page.getByTestId("tail-row");
+  await expect(rows.first()).toContainText("\\x00\\x07");
+  await page.getByTestId("serdes").click();
+  await page.getByTestId("serdes-key").selectOption("int");
+  await page.getByTestId("serdes-value").selectOption("long");
+  await expect(rows.last()).toContainText(BIG);
+
+  await ui.open(`/topics/counts?tab=messages&find=${encodeURIComponent(`value = ${BIG}`)}`);
+  await rows.click();
+  await expect(page.getByTestId("record-key")).toHaveText("-2");
+  await page.getByTestId("record-key-previous").click();
+  await expect(page.getByTestId("record-value")).toHaveText("7");
+  await page.getByTestId("dialog-close").click();
+  await page.getByTestId("serdes").click();
+  await page.getByTestId("serdes-reset").click();
+  await expect(page.getByTestId("search-none")).toBeVisible();
+});
+
+test("Raw and Copy preserve line breaks, and a receipt survives following its link", async ({ ui }) => {
+  const { page, cluster } = ui;
+  await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
+  await createTopic(cluster, "lines");
+  const value = ' {\r\n\t"a": 1\n}\n';
+  await ui.open("/topics/lines?tab=produce");
+  await page.getByTestId("produce-kind-base64").click();
+  await page.getByTestId("produce-value").fill(btoa(value));
+  await page.getByTestId("produce-send").click();
+  await page.getByTestId("receipt-offset").click();
+  await page.getByRole("button", { name: "Copy value" }).click();
+  await expect.poll(() => page.evaluate("navigator.clipboard.readText()")).toBe(value);
+  await page.getByRole("button", { name: "Raw", exact: true }).click();
+  await expect.poll(() => page.getByTestId("record-value").textContent()).toBe(value);
+  await page.getByTestId("dialog-close").click();
+  await page.getByTestId("tab-produce").click();
+  await expect(page.getByTestId("produce-receipt")).toHaveCount(1);
+});
+
+test("a long topic name is shown in full at 1280 px", async ({ ui }) => {
+  const name = "payments.eu-west.settlement-events.v2";
+  await createTopic(ui.cluster, name);
+  await ui.page.setViewportSize({ width: 1280, height: 800 });
+  await ui.open("/topics");
+  const link = ui.page.getByTestId(`topic-${name}`).getByRole("link");
+  await expect
+    .poll(() => link.evaluate((box: { scrollWidth: number; clientWidth: number }) => box.scrollWidth - box.clientWidth))
+    .toBe(0);
+});
