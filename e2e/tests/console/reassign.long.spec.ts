@@ -39,3 +39,16 @@ test("draining a broker reports too few brokers, then plans and reassigns; prefe
   await expect(page.getByTestId("leaders-away")).toHaveCount(0);
   expect((await describeTopic(cluster, "placed")).partitions[0]!.leader).toBe(replicas[0]);
 });
+
+test("a partition is moved to a chosen broker from its details", async ({ ui }) => {
+  const { page, cluster } = ui;
+  await createTopic(cluster, "chosen", { assignments: { 0: [1, 2], 1: [1, 2] } });
+  await ui.open("/topics/chosen?partition=1");
+  await page.getByTestId("partition-move").click();
+  await page.getByTestId("reassign-replica-0").selectOption("3");
+  await expect(page.getByTestId("reassign-chosen-1")).toBeVisible();
+  await page.getByTestId("reassign-start").click();
+  await expect
+    .poll(async () => (await describeTopic(cluster, "chosen")).partitions.map(({ replicas }) => replicas.join()))
+    .toEqual(["1,2", "3,2"]);
+});
