@@ -46,6 +46,8 @@ test("a chosen format applies to the list, search and record details, and surviv
     value_b64: base64(value),
   }));
   await cluster.fetch("/topics/counts/records", json("POST", records));
+  // The test above uses the WebSocket, so this one covers the SSE fallback.
+  await page.routeWebSocket(/\/ws/, (socket) => socket.close({ code: 1011 }));
   await ui.open("/topics/counts?tab=messages");
   const rows = page.getByTestId("tail-row");
   await expect(rows.first()).toContainText("\\x00\\x07");

@@ -48,13 +48,15 @@ test("RS2 a key matches in all of its windows", async () => {
   expect(await t.offsets("key_window=time&key=ann")).toEqual([0, 2]);
   expect(await t.offsets("key_window=time&filter=key.id = 7")).toEqual([1]);
   const decoded = "key_window=time&value_serde=long&value_format=schema";
+  const { json } = await t.send("GET", `/topics/t/records?offset=-1&${decoded}`);
+  expect(json["records"]).toMatchObject([{ key_json: "ann", key_window: { start: 60_000 }, value: 1 }]);
   expect(await t.search(decoded)).toContain('"k_json":"ann","k_window":{"start":60000}');
-  expect(await t.search(`${decoded}&download=csv`)).toContain("ann@1970-01-01T00:01:00.000Z,1,");
+  expect(await t.search(`${decoded}&download=csv`)).toContain('"ann@1970-01-01T00:01:00.000Z","1"');
 });
 
 test("RS3 the latest declaration applies, and lost or invalid commands do not", async () => {
   const t = await topicWith();
-  const key = async () => (await t.send("GET", "/topics/t/serdes")).json["key"];
+  const key = async () => (await t.send("GET", "/topics/t/serdes")).json["key_serde"];
   expect(await key()).toBe("auto");
   await t.command(0, create("A", "BIGINT"));
   await t.command(0, create("LOST", "DOUBLE"));
@@ -70,7 +72,7 @@ test("RS3 the latest declaration applies, and lost or invalid commands do not", 
 });
 
 test("RS4 a declaration finds numbers without hiding text keys or changing values", async () => {
-  const t = await topicWith([long(12_345_678n), long(-1n)], [Buffer.from("12345678"), long(2n)]);
+  const t = await topicWith([long(12_345_678n), long(-1n)], [Buffer.from("12345678"), long(-2n)]);
   const envelopes = await t.search("download=ndjson&value_format=schema");
   await t.command(0, create("A", "BIGINT"));
   expect(await t.offsets("filter=key = 12345678")).toEqual([0, 1]);

@@ -1,4 +1,4 @@
-import type { DeltaFrame, EventFrame, GapFrame, Problem, SnapFrame, TopicSerdes } from "@vitrine/api";
+import type { DeltaFrame, EventFrame, GapFrame, Problem, SnapFrame, SerdeParameters } from "@vitrine/api";
 import type { TailRecord } from "./tail-record.ts";
 import type { TokenSource } from "./token-source.ts";
 import type { OpenTransport } from "./transport.ts";
@@ -70,7 +70,7 @@ export interface RecordsRequest {
   /** Decodes values that have a schema id to JSON. */
   readonly valueFormat?: "schema";
   /** With `valueFormat`: also decodes numbers and windowed keys. */
-  readonly serdes?: Partial<TopicSerdes>;
+  readonly serdes?: SerdeParameters;
   readonly filter?: {
     readonly key?: string;
     readonly key_prefix?: string;

@@ -118,7 +118,7 @@ class SseTransport implements Transport {
         headers: this.#headers("application/json"),
       });
       if (!response.ok) throw new ProblemError(problemOf(response.status, await response.text()));
-      await response.arrayBuffer();
+      await response.text();
       this.#emit({ t: "welcome", session: "sse", broker: null });
     } catch (error) {
       this.#fail(error);
@@ -183,6 +183,7 @@ class SseTransport implements Transport {
         partitions: frame.partitions?.join(","),
         isolation: frame.isolation,
         value_format: frame.value_format,
+        ...frame.serdes,
       }) as Record<string, string>,
     );
     const id = JSON.stringify(frame.id);
@@ -198,7 +199,7 @@ class SseTransport implements Transport {
         else this.#emit({ ...(JSON.parse(data) as object), t: type, id: frame.id });
       },
       {
-        ...(inBody ? { body: JSON.stringify({ cursor: from }) } : {}),
+        ...(inBody && { body: JSON.stringify({ cursor: from }) }),
         ids: [frame.id],
         isFinal: isPermanent,
       },

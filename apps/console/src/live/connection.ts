@@ -3,7 +3,7 @@
  * batches, at most every 100 ms, inside an animation frame. The queue is not drained while the view is paused. A hidden
  * tab pauses its subscriptions on the server.
  */
-import type { Problem, TopicSerdes } from "@vitrine/api";
+import { type Problem, serdeParameters, type TopicSerdes } from "@vitrine/api";
 import { LiveSocket } from "@vitrine/live-client";
 import type { LiveStatus, RecordsGap, RecordsHandle } from "@vitrine/live-client";
 import { currentUser, refreshSession } from "../access/session.ts";
@@ -153,7 +153,7 @@ class Connection {
         maxWaitMs: recordsWaitMs,
         preview: request.previewBytes,
         valueFormat: "schema",
-        serdes: request.serdes,
+        serdes: serdeParameters(request.serdes),
       },
       {
         records: (batch) =>

@@ -1,4 +1,4 @@
-import { DEFAULT_SERDES, type Problem, type TopicSerdes } from "@vitrine/api";
+import { DEFAULT_SERDES, type Problem, type TopicSerdes, serdeParameters } from "@vitrine/api";
 import { parseRecordsFrame, ProblemError } from "@vitrine/live-client";
 import { sessionFetch } from "../access/session.ts";
 import type { TailRecord } from "../live/tail-record.ts";
@@ -80,9 +80,7 @@ function queryOf({
     ...(fromMs === undefined ? [] : [`timestamp=${new Date(fromMs).toISOString()}`]),
     ...(untilMs === undefined ? [] : [`until=${new Date(untilMs).toISOString()}`]),
     ...(keepsPartition === true ? ["keep_partition=1"] : []),
-    ...(serdes === DEFAULT_SERDES
-      ? []
-      : [`key_serde=${serdes.key}`, `key_window=${serdes.window}`, `value_serde=${serdes.value}`]),
+    ...(serdes === DEFAULT_SERDES ? [] : [String(new URLSearchParams(serdeParameters(serdes)))]),
   ];
 }
 

@@ -1,5 +1,5 @@
 import { useQuery } from "@tanstack/react-query";
-import { DEFAULT_SERDES, type TopicSerdes } from "@vitrine/api";
+import { DEFAULT_SERDES, type TopicSerdes, type SerdeParameters, serdesOf } from "@vitrine/api";
 import { onTopic } from "../access/permission.ts";
 import { useDenial } from "../access/use-access.ts";
 import { useChosenSerdes } from "../prefs/chosen-serdes.ts";
@@ -11,7 +11,8 @@ export function useSerdes(topic: string): TopicSerdes {
   const chosen = useChosenSerdes(useClusterId(), topic);
   const { data } = useQuery({
     queryKey: ["serdes", topic],
-    queryFn: ({ signal }) => http.json<TopicSerdes>("GET", `/topics/${encodeURIComponent(topic)}/serdes`, { signal }),
+    queryFn: async ({ signal }) =>
+      serdesOf(await http.json<SerdeParameters>("GET", `/topics/${encodeURIComponent(topic)}/serdes`, { signal })),
     enabled: useDenial(onTopic("READ", topic)) === null,
   });
   const isDeclared = data !== undefined && (data.key !== "auto" || data.window !== "none" || data.value !== "auto");

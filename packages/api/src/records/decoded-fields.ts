@@ -22,6 +22,12 @@ export const DECODED_VALUE = { schema: schemaOf("value"), schema_fault: errorOf(
 
 export const DECODED_KEY = {
   json: Type.Optional(Type.Unknown({ description: "with value_format=schema: the decoded key" })),
+  window: Type.Optional(
+    Type.Object(
+      { start: Type.Integer(), end: Type.Optional(Type.Integer()) },
+      { description: "the window of a windowed key, in milliseconds since 1970; only sessions have an end" },
+    ),
+  ),
   schema: schemaOf("key"),
   fault: errorOf("key"),
 };

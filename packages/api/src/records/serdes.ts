@@ -7,7 +7,29 @@ export type SerdeName = (typeof SERDE_NAMES)[number];
 export const KEY_WINDOWS = ["none", "time", "session"] as const;
 type WindowKind = (typeof KEY_WINDOWS)[number];
 
-export const DEFAULT_SERDES = { key: "auto", window: "none", value: "auto" } as const;
+export interface TopicSerdes {
+  readonly key: SerdeName;
+  readonly window: WindowKind;
+  readonly value: SerdeName;
+}
+
+export const DEFAULT_SERDES: TopicSerdes = { key: "auto", window: "none", value: "auto" };
+
+export function serdeParameters({ key, window, value }: TopicSerdes) {
+  return { key_serde: key, key_window: window, value_serde: value };
+}
+
+/** The parameters must have passed their schema. */
+export function serdesOf(
+  given: { readonly key_serde?: string; readonly key_window?: string; readonly value_serde?: string } = {},
+  { key, window, value } = DEFAULT_SERDES,
+): TopicSerdes {
+  return {
+    key: given.key_serde ?? key,
+    window: given.key_window ?? window,
+    value: given.value_serde ?? value,
+  } as TopicSerdes;
+}
 
 /** In milliseconds since 1970. Only the key of a session contains its end. */
 export interface WindowBounds {

@@ -103,6 +103,7 @@ export const ReadRecord = Type.Object({
   key: Type.Optional(Type.Union([Type.String(), Type.Null()], { description: "absent if the key is not text" })),
   key_b64: Type.Optional(Type.String()),
   key_json: DECODED_KEY.json,
+  key_window: DECODED_KEY.window,
   key_schema: DECODED_KEY.schema,
   key_schema_fault: DECODED_KEY.fault,
   headers: HeaderPairs,

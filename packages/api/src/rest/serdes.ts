@@ -3,14 +3,10 @@ import Type, { type Static } from "typebox";
 import { KEY_WINDOWS, SERDE_NAMES } from "../records/serdes.ts";
 import { literals, strictObject } from "./common.ts";
 
-const fields = { key: literals(SERDE_NAMES), window: literals(KEY_WINDOWS), value: literals(SERDE_NAMES) };
-
-/** Response of `GET /topics/{topic}/serdes`. */
-export const TopicSerdes = Type.Object(fields);
-export type TopicSerdes = Static<typeof TopicSerdes>;
-
-export const RequestedSerdes = strictObject({
-  key: Type.Optional(fields.key),
-  window: Type.Optional(fields.window),
-  value: Type.Optional(fields.value),
+/** The query parameters, a subscription's `serdes`, and the response of `GET /topics/{topic}/serdes`. */
+export const SerdeParameters = strictObject({
+  key_serde: Type.Optional(literals(SERDE_NAMES)),
+  key_window: Type.Optional(literals(KEY_WINDOWS)),
+  value_serde: Type.Optional(literals(SERDE_NAMES)),
 });
+export type SerdeParameters = Static<typeof SerdeParameters>;

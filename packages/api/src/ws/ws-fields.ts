@@ -2,7 +2,7 @@
 import Type from "typebox";
 import type { Static } from "typebox";
 import { literals, strictObject } from "../rest/common.ts";
-import { RequestedSerdes } from "../rest/serdes.ts";
+import { SerdeParameters } from "../rest/serdes.ts";
 
 export const strict = { additionalProperties: false } as const;
 
@@ -62,5 +62,5 @@ export const DeliveryFields = {
     }),
   ),
   value_format: Type.Optional(ValueFormat),
-  serdes: Type.Optional(RequestedSerdes),
+  serdes: Type.Optional(SerdeParameters),
 };

@@ -171,12 +171,7 @@ export const WireRecord = Type.Object({
   ),
   k_b64: Type.Optional(Type.String({ description: "a key that is not UTF-8" })),
   k_json: DECODED_KEY.json,
-  k_window: Type.Optional(
-    Type.Object(
-      { start: Type.Integer(), end: Type.Optional(Type.Integer()) },
-      { description: "the window of a windowed key, in milliseconds since 1970; only sessions have an end" },
-    ),
-  ),
+  k_window: DECODED_KEY.window,
   k_schema: DECODED_KEY.schema,
   k_schema_fault: DECODED_KEY.fault,
   h: Type.Optional(Type.Array(Type.Array(Type.Union([Type.String(), Type.Null()])))),

@@ -1,6 +1,6 @@
 /** Query parameters of the read routes, and their interpretation. */
 import { isInTopic } from "@vitrine/core";
-import { parseCursor } from "@vitrine/api";
+import { parseCursor, KEY_WINDOWS, SERDE_NAMES, serdesOf, type TopicSerdes } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
@@ -13,6 +13,13 @@ import type { KeyFilter } from "../shared-tail/state/key-index.ts";
 import { VALUE_FORMATS } from "./format.ts";
 import type { ValueFormat } from "./format.ts";
 import { decodeCompactCursor } from "./compact-cursor.ts";
+
+const APPLIES = "in searches and with value_format=schema";
+export const SERDE_PARAMETERS = {
+  key_serde: Type.String({ enum: SERDE_NAMES, description: `read keys as binary numbers, ${APPLIES}` }),
+  key_window: Type.String({ enum: KEY_WINDOWS, description: `read keys as windowed keys, ${APPLIES}` }),
+  value_serde: Type.String({ enum: SERDE_NAMES, description: `read values as binary numbers, ${APPLIES}` }),
+};
 
 export const ReadQuery = querySchema({
   offset: Type.String({
@@ -42,6 +49,7 @@ export const ReadQuery = querySchema({
     pattern: "^\\d{1,9}(,\\d{1,9})*$",
     errorMessage: "must be comma-separated partition numbers",
   }),
+  ...SERDE_PARAMETERS,
   value_format: Type.String({
     enum: [...VALUE_FORMATS],
     description:
@@ -85,6 +93,7 @@ export interface ReadOptions {
   readonly waitMs: number;
   readonly isolation: "committed" | "uncommitted";
   readonly format: ValueFormat;
+  readonly serdes: TopicSerdes;
   readonly filter?: KeyFilter;
 }
 
@@ -116,6 +125,7 @@ export function readOptions(
     ),
     isolation: query.isolation === "uncommitted" ? "uncommitted" : "committed",
     format: (query.value_format ?? "auto") as ValueFormat,
+    serdes: serdesOf(query),
     filter: { key: query.key, key_prefix: query.key_prefix },
   };
 }

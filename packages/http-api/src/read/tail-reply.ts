@@ -187,6 +187,6 @@ async function open(context: RequestContext, { name: topic }: TopicInfo, options
   return (await TailReader.open(context, terms, start)).reader;
 }
 
-function decoderOf(context: RequestContext, topic: TopicInfo, { format }: ReadOptions): RecordDecoder | null {
-  return format === "schema" ? new RecordDecoder(context, topic.name) : null;
+function decoderOf(context: RequestContext, topic: TopicInfo, { format, serdes }: ReadOptions): RecordDecoder | null {
+  return format === "schema" ? new RecordDecoder(context, topic.name, { serdes }) : null;
 }

@@ -1,6 +1,6 @@
 /** GET .../records?key=K: the records of one key, paginated. The search route returns the same records as a stream. */
 import type { FastifyReply } from "fastify";
-import { formatCursor } from "@vitrine/api";
+import { formatCursor, serdesOf } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
@@ -73,7 +73,7 @@ export async function recordsOfKey(
   }
   throwIfRevoked(reply);
   const format = (query.value_format ?? "auto") as ValueFormat;
-  const shown = await inFormatEach(context, topic.name, format, found);
+  const shown = await inFormatEach(context, topic.name, format, found, serdesOf(query));
   const next = formatCursor(search.positions(), topic.topicId);
   if (type === "application/x-ndjson") {
     const lines = shown.map(({ record, partition: of }) => `${wireRecord(record, { format, partition: of })}\n`);

@@ -272,7 +272,7 @@ async function boundedRead(
   if (options.format !== "schema") return result;
   const decode = async (part: ReadResult["parts"][number]) => ({
     ...part,
-    records: [...(await inFormat(context, topic.name, options.format, part.records))],
+    records: [...(await inFormat(context, topic.name, options.format, part.records, options.serdes))],
   });
   return { ...result, parts: await Promise.all(result.parts.map(decode)) };
 }

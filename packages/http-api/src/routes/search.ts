@@ -4,10 +4,10 @@ import {
   DEFAULT_SERDES,
   formatCursor,
   kafkaProblem,
-  KEY_WINDOWS,
-  SERDE_NAMES,
+  SerdeParameters,
+  serdeParameters,
   strictObject,
-  TopicSerdes,
+  type TopicSerdes,
 } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import Type from "typebox";
@@ -21,7 +21,7 @@ import { CSV_HEAD, csvRow } from "../read/csv-row.ts";
 import { envelopeLine } from "../read/envelope-line.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { inFormatEach } from "../schemas/decoded-records.ts";
-import { LIMIT_DEFAULT, ReadQuery } from "../read/read-options.ts";
+import { LIMIT_DEFAULT, ReadQuery, SERDE_PARAMETERS } from "../read/read-options.ts";
 import { type FoundRecord, problemOf, TopicSearch } from "@vitrine/operations";
 import { unreadable, findTopic } from "@vitrine/kafka-client";
 import { querySchema } from "../http/query.ts";
@@ -66,12 +66,7 @@ const SearchQuery = querySchema({
   }),
   isolation,
   value_format: valueFormat,
-  key_serde: Type.String({ enum: SERDE_NAMES, description: "read keys as binary numbers; default: as SQL declares" }),
-  key_window: Type.String({ enum: KEY_WINDOWS, description: "the window after each key; default: as SQL declares" }),
-  value_serde: Type.String({
-    enum: SERDE_NAMES,
-    description: "read values as binary numbers; the filter's default is as SQL declares",
-  }),
+  ...SERDE_PARAMETERS,
   preview: Type.Integer({
     minimum: 1,
     description: "truncate longer values to this many bytes; `size` has the full length. Does not apply to downloads",
@@ -131,10 +126,10 @@ export function searchRoutes(app: FastifyInstance, context: HttpContext, gate: T
     permission: onTopic("READ"),
     summary: "Get the serdes that SQL declares for a topic, which searches use by default",
     params: TopicParams,
-    response: replies({ 200: TopicSerdes }, [404, 422, 503]),
-    async handler(request): Promise<TopicSerdes> {
+    response: replies({ 200: SerdeParameters }, [404, 422, 503]),
+    async handler(request): Promise<SerdeParameters> {
       const { name } = await findTopic(request.engine, request.params.topic);
-      return request.context.declaredSerdes(name);
+      return serdeParameters(await request.context.declaredSerdes(name));
     },
   });
 }

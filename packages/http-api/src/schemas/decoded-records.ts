@@ -18,7 +18,7 @@ export interface DecodedRecord extends LogRecord {
 
 interface DecoderOptions {
   readonly parts?: readonly RecordPart[];
-  readonly serdes?: Partial<TopicSerdes> | undefined;
+  readonly serdes?: TopicSerdes;
   /** RS4: a key that is stored as this text is read without its serde. */
   readonly literalKey?: string | null;
 }
@@ -36,12 +36,12 @@ export class RecordDecoder implements ValueDecoder {
   constructor(
     { schemas }: Pick<RequestContext, "schemas">,
     topic: string,
-    { parts = ["key", "value"], serdes, literalKey = null }: DecoderOptions = {},
+    { parts = ["key", "value"], serdes = DEFAULT_SERDES, literalKey = null }: DecoderOptions = {},
   ) {
     this.#schemas = schemas;
     this.#topic = topic;
     this.#parts = parts;
-    this.#serdes = { ...DEFAULT_SERDES, ...serdes };
+    this.#serdes = serdes;
     this.#literalKey = literalKey === null ? null : Buffer.from(literalKey);
   }
 
@@ -133,9 +133,10 @@ export async function inFormat(
   topic: string,
   format: ValueFormat,
   records: readonly LogRecord[],
+  serdes: TopicSerdes = DEFAULT_SERDES,
 ): Promise<readonly DecodedRecord[]> {
   if (format !== "schema" || records.length === 0) return records;
-  const decoder = new RecordDecoder(context, topic);
+  const decoder = new RecordDecoder(context, topic, { serdes });
   await decoder.learn(records);
   return records.map((record) => decoder.decode(record));
 }

@@ -9,6 +9,7 @@ import {
   requiredKey,
   type TopicSerdes,
   unquoteJson,
+  serdesOf,
 } from "@vitrine/api";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { hashOfKeyText } from "@vitrine/protocol";
@@ -80,15 +81,6 @@ export async function planOf(
     fromMs: start.from === "timestamp" ? start.timestampMs : -Infinity,
     untilMs: end.from === "timestamp" ? end.timestampMs : Infinity,
   };
-}
-
-/** The route's schema has validated the names. */
-function serdesOf(query: SearchTerms, { key, window, value }: TopicSerdes): TopicSerdes {
-  return {
-    key: query.key_serde ?? key,
-    window: query.key_window ?? window,
-    value: query.value_serde ?? value,
-  } as TopicSerdes;
 }
 
 /** The set of keys seen lasts for only one request, so such a search cannot be resumed. */

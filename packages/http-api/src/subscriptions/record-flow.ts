@@ -1,4 +1,5 @@
 /** Flow control that record and group subscriptions share: one credit window over a pump for each topic. */
+import { serdesOf } from "@vitrine/api";
 import type { CreditFrame, Problem, SubGroupFrame, SubId, SubRecordsFrame } from "@vitrine/api";
 import type { TailStart } from "@vitrine/kafka-client";
 import type { RequestContext } from "../options.ts";
@@ -94,7 +95,9 @@ export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame> 
       previewBytes: frame.preview ?? Infinity,
       filter: recordFilter(frame.filter),
       decoder:
-        frame.value_format === "schema" ? new RecordDecoder(this.context, topic, { serdes: frame.serdes }) : null,
+        frame.value_format === "schema"
+          ? new RecordDecoder(this.context, topic, { serdes: serdesOf(frame.serdes) })
+          : null,
       ...hooks,
     });
     this.pumps.set(topic, pump);
