@@ -117,8 +117,8 @@ class SseTransport implements Transport {
       const response = await fetch(`${this.#baseUrl}/v1/live?view=clusters`, {
         headers: this.#headers("application/json"),
       });
-      if (!response.ok) throw new ProblemError(problemOf(response.status, await response.text()));
-      await response.text();
+      const text = await response.text();
+      if (!response.ok) throw new ProblemError(problemOf(response.status, text));
       this.#emit({ t: "welcome", session: "sse", broker: null });
     } catch (error) {
       this.#fail(error);
@@ -136,8 +136,7 @@ class SseTransport implements Transport {
   async #openViews(): Promise<void> {
     this.#viewStream?.abort();
     if (this.#closed || this.#paused || this.#views.size === 0) return;
-    const stream = new AbortController();
-    this.#viewStream = stream;
+    this.#viewStream = new AbortController();
     const subs = [...this.#views.values()];
     const params = new URLSearchParams(subs.map((sub): [string, string] => ["view", sub.view]));
     const requested = subs.flatMap((sub) => sub.hz ?? []);
@@ -146,7 +145,7 @@ class SseTransport implements Transport {
     if (from !== undefined) params.set("from", from);
     await this.#read(
       `/v1/live?${params.toString()}`,
-      stream,
+      this.#viewStream,
       (type, data) => {
         if (type === "clock") {
           this.#events.frame(`{"t":"clock",${data.slice(1)}`, 0);
@@ -186,14 +185,13 @@ class SseTransport implements Transport {
         ...frame.serdes,
       }) as Record<string, string>,
     );
-    const id = JSON.stringify(frame.id);
     await this.#read(
       `/v1/topics/${encodeURIComponent(topic)}/records${inBody ? "/read" : ""}?${params.toString()}`,
       stream,
       (type, data, cursor) => {
         if (type === "records") {
-          const wanted = frame.filter === undefined ? data : filterRecords(data, frame.filter);
-          this.#events.frame(`{"t":"records","id":${id},${wanted.slice(1)}`, data.length);
+          const wanted = frame.filter ? filterRecords(data, frame.filter) : data;
+          this.#events.frame(`{"t":"records","id":${JSON.stringify(frame.id)},${wanted.slice(1)}`, data.length);
         } else if (type === "caught_up") this.#emit({ t: "caught_up", id: frame.id, next: cursor ?? "" });
         else if (type === "error") this.#emit({ t: "error", id: frame.id, problem: JSON.parse(data) as unknown });
         else this.#emit({ ...(JSON.parse(data) as object), t: type, id: frame.id });
@@ -238,7 +236,7 @@ class SseTransport implements Transport {
         }
         onEvent(type, data, id);
       }
-      if (!stream.signal.aborted) this.#fail(new Error("the stream ended"));
+      throw new Error("the stream ended");
     } catch (error) {
       if (!stream.signal.aborted) this.#fail(error);
     }
