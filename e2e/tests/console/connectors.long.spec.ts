@@ -75,6 +75,7 @@ test("a connector is created from pasted JSON, with settings that it does not de
   await page.getByTestId("connector-json").fill(JSON.stringify({ name: "pasted", config: { ...config, extra: 1 } }));
   await page.getByTestId("connector-json-apply").click();
   await expect(page.getByTestId("connector-setting-topics")).toHaveValue("lines", SOON);
+  await expect(page.getByTestId("connector-form")).toContainText("extra has no effect");
   await page.getByRole("button", { name: "Remove extra" }).click();
   await page.getByTestId("connector-new-name").fill("value.converter.schemas.enable");
   await page.getByTestId("connector-new-value").fill("false");

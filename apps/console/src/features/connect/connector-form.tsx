@@ -43,19 +43,12 @@ export function ConnectorForm({
   const className = values.get("connector.class") ?? "";
   const given = useMemo(() => Object.fromEntries(changed(values, "name", name || null)), [values, name]);
   const deferred = useDeferredValue(JSON.stringify(given));
-  const validation = useQuery({
-    queryKey: ["connect", "validate", className, deferred],
-    queryFn: () =>
-      requestConnect<Validation>(
-        "PUT",
-        `/connector-plugins/${encodeURIComponent(className)}/config/validate`,
-        JSON.parse(deferred),
-      ),
-    enabled: className !== "",
-    placeholderData: (previous) => previous,
-    retry: false,
-  });
-  const settings = (validation.data?.configs ?? []).filter(({ definition }) => !dedicatedFields.has(definition.name));
+  const validation = useValidation(className, deferred);
+  // A validation also lists unused and invalid settings, whose fields would move while the user types.
+  const definitions = useValidation(className, JSON.stringify({ "connector.class": className }));
+  const defined = new Set([...dedicatedFields, ...(definitions.data?.configs ?? []).map(({ value }) => value.name)]);
+  const validated = validation.data?.configs ?? [];
+  const settings = validated.filter(({ value }) => defined.has(value.name) && !dedicatedFields.has(value.name));
   const shown = settings.filter(
     ({ definition, value }) =>
       showsAll ||
@@ -64,9 +57,11 @@ export function ConnectorForm({
       value.errors.length > 0 ||
       values.has(definition.name),
   );
-  const defined = new Set([...dedicatedFields, ...settings.map(({ definition }) => definition.name)]);
+  const missing = validated.flatMap(({ value }) => (value.value === null && value.errors.length > 0 ? value.name : []));
   // Until the definitions have loaded, it is not known which settings are passwords.
-  const others = validation.isLoading ? [] : [...values].filter(([setting]) => !defined.has(setting));
+  const others = definitions.isLoading
+    ? []
+    : [...new Set([...values.keys(), ...missing])].filter((setting) => !defined.has(setting));
   // PUT would silently replace an existing connector with the same name.
   const requestOf = (connector: string, config: object): [method: string, path: string, body: object] =>
     before === null
@@ -161,19 +156,31 @@ export function ConnectorForm({
         </Button>
       )}
       <OtherSettings
-        settings={others}
+        settings={others.map((setting) => [setting, values.get(setting) ?? ""])}
+        validated={validated}
         added={added}
         onAdded={setAdded}
         onChange={(setting, value) => setValues(changed(values, setting, value))}
       />
       {className !== "" && (
         <CommandLine
-          command={connectCommand(...requestOf(name || "NAME", maskSecrets(given, settings)))}
+          command={connectCommand(...requestOf(name || "NAME", maskSecrets(given, validated)))}
           testId="connector-curl"
         />
       )}
     </FormDialog>
   );
+}
+
+function useValidation(className: string, configJson: string) {
+  const path = `/connector-plugins/${encodeURIComponent(className)}/config/validate`;
+  return useQuery({
+    queryKey: ["connect", "validate", className, configJson],
+    queryFn: () => requestConnect<Validation>("PUT", path, JSON.parse(configJson)),
+    enabled: className !== "",
+    placeholderData: (previous) => previous,
+    retry: false,
+  });
 }
 
 /** Settings with dedicated form fields. */

@@ -2,6 +2,7 @@ import { Plus, X } from "lucide-react";
 import type { KeyboardEvent } from "react";
 import { Button } from "../../ui/button.tsx";
 import { Field } from "../../ui/field.tsx";
+import type { ValidatedSetting } from "./connect-http.ts";
 import { isSecret } from "./connector-row.ts";
 
 export type Setting = readonly [name: string, value: string];
@@ -16,11 +17,14 @@ const inputProps = (name: string) => ({
 /** Settings that the connector does not define, such as those of converters and clients, and a row that adds one. */
 export function OtherSettings({
   settings,
+  validated,
   added,
   onAdded,
   onChange,
 }: {
   settings: readonly Setting[];
+  /** Has their errors, and warnings about unused ones. */
+  validated: readonly ValidatedSetting[];
   /** The row that is being typed. */
   added: Setting;
   onAdded: (setting: Setting) => void;
@@ -28,6 +32,7 @@ export function OtherSettings({
   onChange: (name: string, value: string | null) => void;
 }) {
   const [newName, newValue] = added;
+  const results = new Map(validated.map((result) => [result.value.name, result]));
   const add = () => {
     if (newName === "") return;
     onChange(newName, newValue);
@@ -42,7 +47,12 @@ export function OtherSettings({
     <fieldset className="flex min-w-0 flex-col gap-2">
       <legend className="mb-2 text-sm font-semibold">Other settings</legend>
       {settings.map(([name, value]) => (
-        <Field key={name} label={<span className="mono break-all">{name}</span>}>
+        <Field
+          key={name}
+          help={results.get(name)?.definition.documentation}
+          error={results.get(name)?.value.errors[0]}
+          label={<span className="mono break-all">{name}</span>}
+        >
           {(aria) => (
             <div className="flex gap-2">
               <input
