@@ -23,7 +23,7 @@ test("RS3 SQL's numeric and windowed records are shown and found without a choic
 
   const rows = page.getByTestId("tail-row");
   await ui.open("/topics/hourly?tab=messages");
-  await expect(page.getByTestId("serdes")).toHaveText("Format (SQL)");
+  await expect(page.getByTestId("serdes").getByLabel("set")).toBeVisible();
   await rows.filter({ hasText: BIG }).click({ timeout: 60_000 });
   await expect(page.getByTestId("record-key")).toHaveText(BIG);
   await expect(page.getByTestId("record-window")).toContainText(":00.000");

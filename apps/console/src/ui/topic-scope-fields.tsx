@@ -8,6 +8,7 @@ export function TopicScopeFields({
   topic,
   partitions,
   error,
+  isRequired = false,
   onTopic,
   onPartitions,
   testId,
@@ -18,6 +19,8 @@ export function TopicScopeFields({
   topic: string;
   partitions: string;
   error: string | undefined;
+  /** The partitions must be listed. */
+  isRequired?: boolean;
   onTopic: (topic: string) => void;
   onPartitions: (partitions: string) => void;
   testId: string;
@@ -38,7 +41,7 @@ export function TopicScopeFields({
         <InputField
           label="Partitions"
           error={error}
-          help="Leave empty for all partitions"
+          help={isRequired ? undefined : "Leave empty for all partitions"}
           value={partitions}
           onChange={(event) => onPartitions(event.target.value)}
           placeholder="0, 2, 10-19"

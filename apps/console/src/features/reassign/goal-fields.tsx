@@ -68,6 +68,7 @@ export function GoalFields({
         topic={form.topic}
         partitions={form.partitions}
         error={errors.partitions}
+        isRequired={form.goal === "move"}
         onTopic={(topic) => onChange({ topic, partitions: undefined })}
         onPartitions={(partitions) => onChange({ partitions })}
         testId="reassign"

@@ -98,7 +98,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
           onChange={(next) => change({ ...next, record: undefined })}
         />
         <form
-          className="flex min-w-0 grow basis-64 gap-2 sm:max-w-md"
+          className="flex min-w-0 grow basis-44 gap-2 sm:max-w-md"
           onSubmit={(event) => {
             event.preventDefault();
             // `parsed` is deferred and may be stale, so parse the current text.

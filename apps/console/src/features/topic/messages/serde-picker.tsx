@@ -1,5 +1,5 @@
 import { DEFAULT_SERDES, type TopicSerdes } from "@vitrine/api";
-import { Binary } from "lucide-react";
+import { Check } from "lucide-react";
 import { Popover } from "radix-ui";
 import { chooseSerdes, useChosenSerdes } from "../../../prefs/chosen-serdes.ts";
 import { useClusterId } from "../../../shell/cluster-id.ts";
@@ -34,8 +34,11 @@ export function SerdePicker({ topic, serdes }: { topic: string; serdes: TopicSer
   return (
     <Popover.Root>
       <Popover.Trigger asChild>
-        <Button icon={<Binary aria-hidden size={14} />} data-testid="serdes">
-          {isChosen ? "Format (custom)" : isDeclared ? "Format (SQL)" : "Format"}
+        <Button
+          icon={serdes === DEFAULT_SERDES ? undefined : <Check aria-label="set" size={14} />}
+          data-testid="serdes"
+        >
+          Format
         </Button>
       </Popover.Trigger>
       <Popover.Portal>
