@@ -4,7 +4,7 @@ import { TopicWriters, WRITERS_MAX, WRITERS_PER_TOPIC_MAX } from "./topic-writer
 const rowsOf = (writers: TopicWriters, nowMs: number) =>
   writers.report(nowMs).map(({ topic, clientId, user, records }) => [topic, clientId, user, records]);
 
-test("FL1 records are counted by topic, client id and user, and long names are cut", () => {
+test("FW1 records are counted by topic, client id and user, and long names are cut", () => {
   const writers = new TopicWriters();
   writers.add("orders", "till", "ann", 2, 0);
   writers.add("orders", "till", "ann", 3, 0);
@@ -20,7 +20,7 @@ test("FL1 records are counted by topic, client id and user, and long names are c
 test.each([
   [1, WRITERS_PER_TOPIC_MAX],
   [200, WRITERS_MAX],
-])("FL2 changing client ids on %i topics use %i entries, and every record is counted", (topics, limit) => {
+])("FW2 changing client ids on %i topics use %i entries, and every record is counted", (topics, limit) => {
   const writers = new TopicWriters();
   for (let at = 0; at < 20_000; at++) writers.add(`t${at % topics}`, `client-${at}`, "ann", 1, 0);
   const reports = writers.report(0);
@@ -34,7 +34,7 @@ test.each([
   expect(writers.report(11_000).flatMap(({ clientId }) => clientId ?? [])).toEqual(["client-0", "late"]);
 });
 
-test("FL3 a writer is removed after 15 idle minutes, or with its topic", () => {
+test("FW3 a writer is removed after 15 idle minutes, or with its topic", () => {
   const writers = new TopicWriters();
   for (let at = 0; at < WRITERS_MAX; at++) {
     writers.add("deleted", "till", "ann", 1, 0);

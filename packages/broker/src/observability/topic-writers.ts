@@ -1,4 +1,4 @@
-/** Counts the records that each client appends to each topic, for the data-flow graph (FL1 to FL3 in http-api). */
+/** Counts the records that each client appends to each topic, for the data-flow graph (FW1 to FW3 in http-api). */
 import type { WriterReport } from "@vitrine/core";
 
 export const WRITERS_MAX = 5_000;

@@ -3,7 +3,7 @@ import { compareText } from "@vitrine/core";
 import { buildGraph, findNode, type FlowInput } from "./build-graph.ts";
 import { gapsOf } from "./gaps.ts";
 
-/** The readers of a topic, and the unread records that each would lose to a retention change (FL14). */
+/** The readers of a topic, and the unread records that each would lose to a retention change (FW14). */
 export function affectedReaders(input: FlowInput, topic: string, loss: WouldDelete): AffectedReaders {
   const graph = buildGraph(input, { internal: true });
   /** Each reader's next offset in a partition. */

@@ -79,7 +79,7 @@ class GraphBuilder {
     return { nodes: this.#nodes, edges, owners: this.#owners };
   }
 
-  /** FL8. */
+  /** FW8. */
   #addTopics(): void {
     const { topics, rates, groups, coverage } = this.#input;
     const { internal = false, focus } = this.#options;
@@ -103,7 +103,7 @@ class GraphBuilder {
     );
   }
 
-  /** FL6: declared edges exist while nothing flows, so a failed stage keeps its place. */
+  /** FW6: declared edges exist while nothing flows, so a failed stage keeps its place. */
   #addStages(): void {
     const { coverage, silentBrokers, writers } = this.#input;
     const overflowing = new Set(writers.filter((writer) => writer.client_id === null).map(({ topic }) => topic));
@@ -134,7 +134,7 @@ class GraphBuilder {
         read(this.#node("subscribers", topic, counted(count, "subscriber")).id, topic, { rate, lag: null });
   }
 
-  /** FL7. */
+  /** FW7. */
   #addWriters(): void {
     const stagesWriting = this.#writerOwners();
     const unmeasured = new Set<FlowEdge>();
@@ -182,7 +182,7 @@ class GraphBuilder {
     return Object.assign(this.#node("producer", name, "Kafka client"), { client_id: clientId });
   }
 
-  /** FL9. */
+  /** FW9. */
   #markProblems(): void {
     const rank = (status: FlowNode["status"]) => SEVERITIES.indexOf(status);
     const { problems } = this.#input;

@@ -100,7 +100,7 @@ const idsOf = (input: Partial<FlowInput>, query?: Query) => graphOf(input, query
 const edgesOf = (input?: Partial<FlowInput>) =>
   graphOf(input).edges.map(({ from, kind, to, rate, lag }) => `${from} ${kind} ${to} ${rate} ${lag}`);
 
-test("FL6 FL7 FL8 a stage's producers, group and internal topics fold into one node", () => {
+test("FW6 FW7 FW8 a stage's producers, group and internal topics fold into one node", () => {
   expect(edgesOf()).toEqual([
     "connector:shop write topic:orders 7 null",
     "producer:till (ann) write topic:orders 1 null",
@@ -116,11 +116,11 @@ test("FL6 FL7 FL8 a stage's producers, group and internal topics fold into one n
   expect(new Set(idsOf({}))).toEqual(new Set(graphOf().edges.flatMap(({ from, to }) => [from, to])));
 });
 
-test("FL5 the order of the input has no effect", () => {
+test("FW5 the order of the input has no effect", () => {
   expect(graphOf({ writers: INPUT.writers.toReversed(), groups: INPUT.groups.toReversed() })).toEqual(graphOf());
 });
 
-test("FL5 FL7 a stage's write rate is null unless it was measured", () => {
+test("FW5 FW7 a stage's write rate is null unless it was measured", () => {
   const unmeasured = "connector:shop write topic:orders null null";
   expect(edgesOf({ writers: [] })).toContain("connector:shop write topic:orders 0 null");
   expect(edgesOf({ writers: [], coverage: "attached" })).toContain(unmeasured);
@@ -130,7 +130,7 @@ test("FL5 FL7 a stage's write rate is null unless it was measured", () => {
   expect(edgesOf({ pipeline: { ...INPUT.pipeline, connectors } })).toContain(unmeasured);
 });
 
-test("FL5 a queue's rate needs two recent counts that do not decrease", () => {
+test("FW5 a queue's rate needs two recent counts that do not decrease", () => {
   const reads = new QueueReads();
   const rateAt = (atMs: number, accepted: number | null) =>
     reads.of({ ...EMPTY_PIPELINE, atMs, queues: [queue(accepted)] })[0]!.rate;
@@ -138,13 +138,13 @@ test("FL5 a queue's rate needs two recent counts that do not decrease", () => {
   expect([rateAt(8_000, null), rateAt(60_000, 500)]).toEqual([null, null]);
 });
 
-test("FL8 an internal topic appears on request, or if another node reads it", () => {
+test("FW8 an internal topic appears on request, or if another node reads it", () => {
   expect(idsOf({}, { internal: true })).toContain("topic:sums-store-changelog");
   expect(idsOf({ groups: [group("audit", "sums-store-changelog", 0)] })).toContain("topic:sums-store-changelog");
   expect(idsOf({}, { focus: "topic:_schemas" })).toEqual(["producer:registry", "topic:_schemas"]);
 });
 
-test("FL9 problems and symptoms mark their node or its owner, and a stale node is unknown", () => {
+test("FW9 problems and symptoms mark their node or its owner, and a stale node is unknown", () => {
   const problems = [
     { ...problem("query", "Q", "warning"), symptoms: [problem("group", "_vitrine-sql-q", "critical")] },
   ];
@@ -155,7 +155,7 @@ test("FL9 problems and symptoms mark their node or its owner, and a stale node i
   ]);
 });
 
-test("FL10 a focus selects upstream and downstream, but no siblings", () => {
+test("FW10 a focus selects upstream and downstream, but no siblings", () => {
   expect(idsOf({}, { focus: "group:billing", depth: 2 })).toEqual(["group:billing", "query:Q", "topic:large"]);
   expect(idsOf({}, { focus: "group:billing" })).toContain("connector:shop");
   expect(graphOf({}, { focus: "group:_vitrine-sql-q" }).focus).toBe("query:Q");
@@ -163,7 +163,7 @@ test("FL10 a focus selects upstream and downstream, but no siblings", () => {
   expect(idsOf({ writers: [writer("orders", "sums", 1)] }, { focus: "streams:sums" })).toContain("query:Q");
 });
 
-test("FL11 a cut graph keeps broken nodes and their neighbours, and counts the rest", () => {
+test("FW11 a cut graph keeps broken nodes and their neighbours, and counts the rest", () => {
   const graph = buildGraph({ ...INPUT, problems: [problem("streams", "sums", "warning")] });
   const cut = selectGraph(graph, {}, { nodes: 3, edges: 10 });
   expect(cut.nodes.map(({ id }) => id)).toEqual(["streams:sums", "topic:orders", "topic:totals"]);
@@ -171,7 +171,7 @@ test("FL11 a cut graph keeps broken nodes and their neighbours, and counts the r
   expect(selectGraph(graph, {}, { nodes: 100, edges: 2 }).edges).toHaveLength(2);
 });
 
-test("FL12 FL13 each gap has its kind and reason", () => {
+test("FW12 FW13 each gap has its kind and reason", () => {
   const gaps = (input: Partial<FlowInput>) => gapsOf({ ...INPUT, ...input }).map((gap) => `${gap.kind} ${gap.reason}`);
   expect(gaps({})).toEqual([]);
   expect(idsOf({ seesCluster: false }).join()).not.toMatch(/producer|subscribers/);
@@ -185,7 +185,7 @@ test("FL12 FL13 each gap has its kind and reason", () => {
   ]);
 });
 
-test("FL14 each reader loses the offsets between its position and the new log start", () => {
+test("FW14 each reader loses the offsets between its position and the new log start", () => {
   const partitions = [{ partition: 0, log_start: 75, would_start: 95, bytes: 1 }];
   const lost = (topic: string, unavailable: number[] = []) =>
     affectedReaders(INPUT, topic, { records: 20, bytes: 1, partitions, unavailable }).readers.map(

@@ -1,4 +1,4 @@
-/** What the graph cannot show, and why (FL13). */
+/** What the graph cannot show, and why (FW13). */
 import type { FlowGap, FlowKind, PipelineList } from "@vitrine/api";
 import { counted } from "@vitrine/core";
 import type { FlowInput } from "./build-graph.ts";

@@ -1,4 +1,4 @@
-/** Selects the requested part of the graph, within the limits of one response (FL10, FL11). */
+/** Selects the requested part of the graph, within the limits of one response (FW10, FW11). */
 import type { FlowEdge, FlowGraph, FlowNode } from "@vitrine/api";
 import { compareText } from "@vitrine/core";
 import { findNode, type Graph } from "./build-graph.ts";

@@ -6,7 +6,7 @@ export interface SubscriberCounts {
   records: number;
 }
 
-/** Counts the open tails of each topic and the records that they take, for the data-flow graph (FL4). */
+/** Counts the open tails of each topic and the records that they take, for the data-flow graph (FW4). */
 export class TopicSubscribers {
   /** Bounded by the limits on readers. */
   readonly #topics = new Map<string, SubscriberCounts & { readonly meter: RecentRate }>();

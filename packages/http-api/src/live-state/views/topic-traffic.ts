@@ -1,4 +1,4 @@
-/** The writers and groups of each topic that one viewer may see (FL12). */
+/** The writers and groups of each topic that one viewer may see (FW12). */
 import { groupColumns, nodeColumns, topicColumns, writerColumns, type WriterFields } from "@vitrine/api";
 import type { NodeId } from "@vitrine/core";
 import type { Visibility } from "@vitrine/kafka-client/engine";
