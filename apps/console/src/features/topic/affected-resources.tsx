@@ -1,19 +1,10 @@
 import { type AffectedReaders, type FlowGap, type FlowKind, flowNodeId } from "@vitrine/api";
 import { formatInteger, plural } from "../../format/numbers.ts";
 import { explain } from "../../rest/problem-error.ts";
+import { KINDS } from "../flow/flow-labels.tsx";
 import { useFlow } from "../flow/use-flow.ts";
 
 const shownMax = 8;
-const kindLabels: Readonly<Record<FlowKind, string>> = {
-  producer: "Producer",
-  connector: "Connector",
-  topic: "Topic",
-  query: "SQL query",
-  streams: "Streams application",
-  group: "Group",
-  queue: "Queue",
-  subscribers: "Subscribers of",
-};
 
 interface Affected {
   readonly kind: FlowKind;
@@ -89,7 +80,7 @@ function AffectedList({
           {rows.slice(0, shownMax).map(({ kind, name, effect }) => (
             <li key={flowNodeId(kind, name)} className="flex justify-between gap-3">
               <span className="min-w-0 wrap-anywhere">
-                <span className="text-ink-2">{kindLabels[kind]}</span> {name}
+                <span className="text-ink-2">{KINDS[kind].label}</span> {name}
               </span>{" "}
               <span className="shrink-0 text-ink-2">{effect}</span>
             </li>

@@ -2,6 +2,9 @@ import { type LiveTables, writerColumns } from "@vitrine/api";
 import type { NodeId, WriterReport } from "@vitrine/core";
 import { RecentRate } from "../recent-rate.ts";
 
+/** With more writers, rates are updated in rotation, because building and sending rows is most of the cost. */
+const UPDATES_PER_ROUND = 1_000;
+
 interface Shown {
   readonly key: string;
   readonly meter: RecentRate;
@@ -24,6 +27,7 @@ export class WriterRows {
 
   second(nowMs: number, writers: readonly WriterReport[]): void {
     const round = ++this.#round;
+    const period = Math.ceil(writers.length / UPDATES_PER_ROUND);
     for (const { id, topic, clientId, user, records } of writers) {
       let shown = this.#shown.get(id);
       if (shown === undefined) {
@@ -31,6 +35,7 @@ export class WriterRows {
         this.#shown.set(id, shown);
       }
       shown.round = round;
+      if (shown.rate !== undefined && (id + round) % period !== 0) continue;
       const rate = shown.meter.sample(records, nowMs);
       if (rate === shown.rate) continue;
       shown.rate = rate;
