@@ -132,6 +132,7 @@ export interface QueryReport extends Pick<
   ObservedQuery,
   "id" | "state" | "group" | "error" | "sourceTopics" | "sinkTopics"
 > {
+  /** The latest error for each reason. */
   readonly notices: readonly { readonly reason: string; readonly message: string }[];
 }
 

@@ -109,6 +109,16 @@ test("a swapped link is reloaded; a partial or expired certificate is reported a
   await logged("renew it");
 });
 
+test("a chain expires with its CA, and an unrelated CA does not count", async () => {
+  const expiryMs = ({ certificate }: typeof first) => new X509Certificate(certificate).validToDate.getTime();
+  const chainMs = ({ key, certificate }: typeof first, trusted: typeof first) =>
+    load({ "ssl.truststore.certificates": trusted.certificate }, key + certificate).chainExpiresMs;
+  const lasting = await issue("lasting", 5_000);
+  expect(chainMs(first, authority)).toBe(expiryMs(first));
+  expect(chainMs(lasting, authority)).toBe(expiryMs(authority));
+  expect(chainMs(lasting, await createAuthority("test CA"))).toBe(expiryMs(lasting));
+});
+
 test("a CN cannot be smuggled in through another attribute", () => {
   expect(commonNameOf("CN=node-1,O=Acme")).toBe("node-1");
   for (const name of [String.raw`O=a\,CN\=node-1`, "CN=node-1,CN=other", "CN=node-1+CN=other", ""])

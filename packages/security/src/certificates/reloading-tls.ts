@@ -56,6 +56,10 @@ export class ReloadingTls implements TlsSource {
     return this.#loaded.certificate.validToDate.getTime();
   }
 
+  get chainExpiresMs(): number {
+    return this.#loaded.chainExpiresMs;
+  }
+
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

@@ -14,6 +14,8 @@ export interface LoadedTls {
   /** `key`, `cert` and `ca` are unencrypted PEM strings. `ca` is absent without a trust store. */
   readonly options: SecureContextOptions;
   readonly certificate: X509Certificate;
+  /** When the certificate expires, or an issuer in either store if that is earlier. */
+  readonly chainExpiresMs: number;
 }
 
 type Kind = keyof StoreFiles;
@@ -31,7 +33,18 @@ export function loadTls(settings: TlsSettings, files: StoreFiles): LoadedTls {
   };
   const problem = problemWith(options);
   if (problem !== null) throw new TlsSettingError(`${own.origin} cannot be used: ${problem}`);
-  return { options, certificate };
+  const known = [...own.certificates, ...(trusted ? certificatesOf(trusted) : [])];
+  return { options, certificate, chainExpiresMs: chainExpiryMs(certificate, known) };
+}
+
+/** A store may also hold unrelated CAs, and the predecessor of a renewed one. */
+function chainExpiryMs(certificate: X509Certificate, known: readonly X509Certificate[]): number {
+  const others = known.filter((other) => other !== certificate);
+  const [issuer] = others
+    .filter((other) => certificate.checkIssued(other))
+    .toSorted((a, b) => b.validToDate.getTime() - a.validToDate.getTime());
+  const isLast = issuer === undefined || certificate.subject === certificate.issuer;
+  return Math.min(certificate.validToDate.getTime(), isLast ? Infinity : chainExpiryMs(issuer, others));
 }
 
 export function readFiles(settings: TlsSettings): StoreFiles {
@@ -54,7 +67,7 @@ export function clientIdentity(settings: TlsSettings): SecureContextOptions {
   return own === null ? {} : identityOf(own, settings).options;
 }
 
-function identityOf(own: Store, settings: TlsSettings): LoadedTls {
+function identityOf(own: Store, settings: TlsSettings): Omit<LoadedTls, "chainExpiresMs"> {
   const key = privateKeyOf(own, { name: "ssl.key.password", value: keyPassword(settings) });
   const certificate = own.certificates.find((candidate) => candidate.checkPrivateKey(key));
   if (certificate === undefined) throw new TlsSettingError(`${own.origin} has no certificate for its private key`);

@@ -70,7 +70,7 @@ export function reportQuery(query: StoredQuery, supervisor: Supervisor): QueryRe
     error,
     sourceTopics: [...new Set(sourcesOf(plan.root).map(({ topic }) => topic))],
     sinkTopics: [plan.sink.topic].concat(plan.lateTopic ?? []),
-    notices: runner?.notices ?? [],
+    notices: runner?.lastErrors ?? [],
   };
 }
 

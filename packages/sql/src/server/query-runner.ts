@@ -68,6 +68,10 @@ export class QueryRunner {
     return this.#streams?.metrics() ?? null;
   }
 
+  get lastErrors(): readonly Omit<Notice, "count">[] {
+    return this.#notices?.lastErrors() ?? [];
+  }
+
   get notices(): readonly Notice[] {
     const { operators = [], misplacedKeys = [] } = this.metrics ?? {};
     const notices = this.#notices?.list(operators) ?? [];

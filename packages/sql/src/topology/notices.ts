@@ -28,9 +28,12 @@ const PROBLEM_MESSAGES: Readonly<Record<Problem["reason"], (count: number, examp
   error: (count, example) => `The query continued after ${counted(count, "error")}. Example${example}.`,
 };
 
+function sampleOf(message: string): string {
+  return message.length > SAMPLE_CHARS_MAX ? `${message.slice(0, SAMPLE_CHARS_MAX)}...` : message;
+}
+
 export function problemNotice({ reason, message, at }: Problem, count: number): Notice {
-  const text = message.length > SAMPLE_CHARS_MAX ? `${message.slice(0, SAMPLE_CHARS_MAX)}...` : message;
-  return { reason, message: PROBLEM_MESSAGES[reason](count, `${located(at)}: ${text}`), count };
+  return { reason, message: PROBLEM_MESSAGES[reason](count, `${located(at)}: ${sampleOf(message)}`), count };
 }
 
 /** The drops that are not reported as problems. */
@@ -122,6 +125,11 @@ export class QueryNotices {
     const count = (this.#problems.get(problem.reason)?.count ?? 0) + 1;
     this.#problems.set(problem.reason, { count, last: problem });
   };
+
+  /** The latest error for each reason, without a count or location. */
+  lastErrors(): Omit<Notice, "count">[] {
+    return Array.from(this.#problems, ([reason, { last }]) => ({ reason, message: sampleOf(last.message) }));
+  }
 
   /** The notices about records and values that were skipped. `drops` are those of all operators. */
   skipped(drops: OperatorMetrics["dropped"]): Notice[] {

@@ -21,7 +21,7 @@ export interface NodeSecurity {
   readonly limiter: LoginLimiter;
   /** When the certificate of each listener in use expires, by the wall clock. */
   readonly certificates: () => readonly { readonly listener: string; readonly expiresMs: number }[];
-  /** The earliest of those times; null without TLS. */
+  /** When the first of those certificates or their CAs expires; null without TLS. */
   readonly certificateExpiryMs: () => number | null;
   /** Applies a broker's dynamic `listener.name.NAME.ssl.*` store settings to its client listeners. */
   readonly reconfigure: (dynamic: Properties) => void;
@@ -58,7 +58,7 @@ export function openNodeSecurity(properties: Properties, logger: Logger): NodeSe
     limiter: new LoginLimiter(),
     certificates: () => [...sources].map(([listener, { expiresMs }]) => ({ listener, expiresMs })),
     certificateExpiryMs: () =>
-      sources.size === 0 ? null : Math.min(...sources.values().map(({ expiresMs }) => expiresMs)),
+      sources.size === 0 ? null : Math.min(...sources.values().map(({ chainExpiresMs }) => chainExpiresMs)),
     reconfigure(dynamic) {
       for (const name of dynamic.keys()) {
         if (/(?:^|\.)(?:ssl|sasl)\./.test(name) && !(name.startsWith("listener.name.") && DYNAMIC_SETTING.test(name)))

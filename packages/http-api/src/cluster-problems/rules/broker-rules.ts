@@ -164,7 +164,8 @@ function* certificateFindings(
     severity: hasExpired ? "critical" : "warning",
     title: `A TLS certificate of ${owner} ${hasExpired ? "has expired" : "expires soon"}`,
     evidence: [hasExpired ? `It expired ${time} ago` : `It expires in ${time}`],
-    nextStep: "Replace the certificate file. It is reloaded without a restart.",
+    nextStep:
+      "Check the dates of the certificate and its CA, and renew it. Store files are reloaded without a restart.",
     audience: clusterViewers,
   };
 }

@@ -152,3 +152,28 @@ test("PB21: waiting jobs are a problem only without progress, and lost jobs stay
     expect(statuses(waiting(changes), waiting(changes))).toBe("ok ok");
   expect(statuses(queue({}), queue({ lost: 4 }), queue({ lost: 4, accepted: 9 }))).toBe("ok critical critical");
 });
+
+test("PB18: a failure does not clear when its service stops responding", () => {
+  const [before, after] = lists([
+    { connectors: [{ ...CONNECTOR, state: "FAILED" }] },
+    {
+      services: [{ name: "connect", title: "Kafka Connect", reason: null, state: "unreachable" }],
+      connectors: [{ ...CONNECTOR, state: "FAILED", isStale: true }],
+    },
+  ]);
+  expect(after!.problems).toMatchObject([
+    { kind: "service-down", symptoms: [{ id: before!.problems[0]!.id, since: 0 }, { kind: "state-unknown" }] },
+  ]);
+});
+
+test("PB18: a service that does not finish starting is unknown", () => {
+  const starting = { services: [{ name: "ksql", title: "SQL", reason: null, state: "starting" }] } as const;
+  expect(statuses(starting, starting, starting, starting)).toBe("ok ok ok unknown");
+});
+
+test("PB20: the evidence has one count, the reason and the last error", () => {
+  expect(lists([query(8, 7)])[0]!.problems[0]!.evidence).toEqual([
+    "7 records skipped as unreadable, 1 record processed",
+    "Last error: bad",
+  ]);
+});

@@ -42,10 +42,19 @@ const LISTS: Record<PipelineList, { readonly label: string; readonly causes: rea
   applications: { label: "Streams applications", causes: CLUSTER_OUTAGES },
   queues: { label: "queues", causes: CLUSTER_OUTAGES },
 };
-const ERROR_REASONS: ReadonlySet<string> = new Set(["unreadable", "invalid_timestamp", "error"]);
-/** Normal for some records, but not for all. */
-const SUSPECT_REASONS: ReadonlySet<string> = new Set(["null_key", "late"]);
+/** A suspect reason is normal for some records, but not for all. */
+const SKIP_REASONS = new Map([
+  ["unreadable", { isSuspect: false, why: " as unreadable", fix: "fix its producer or the expected format" }],
+  ["invalid_timestamp", { isSuspect: false, why: " for an invalid timestamp", fix: "fix its timestamp" }],
+  ["error", { isSuspect: false, why: " after an error", fix: "fix the cause of the error" }],
+  [
+    "null_key",
+    { isSuspect: true, why: " for a null key", fix: "fix its key, or the value it is grouped or joined by" },
+  ],
+  ["late", { isSuspect: true, why: " as late", fix: "fix its timestamp or increase the grace period" }],
+]);
 const SUSPECT_RECORDS_MIN = 10;
+const SERVICE_START_MS = 30_000;
 
 function subjectOf(type: keyof typeof LABELS, name: string, audience: Audience): Subject {
   return { resource: { type, name }, label: `${LABELS[type]} ${name}`, audience };
@@ -67,7 +76,7 @@ export class PipelineRules {
     ) => {
       const counters = this.#counters.get(subject.label) ?? new FailureCounters();
       retained.set(subject.label, counters);
-      const found = isStale ? [staleFinding(list, subject)] : [...rule(counters)];
+      const found = isStale ? staleFindings(list, subject, [...rule(counters)]) : [...rule(counters)];
       findings.push(...found);
       return found.flatMap(({ kind, resource }) => (kind === "records-skipped" ? [] : findingKey(kind, resource)));
     };
@@ -108,19 +117,33 @@ function isPaused({ state }: { readonly state: string }): boolean {
 }
 
 function serviceFindings({ name, title, state, reason }: ObservedService): Finding[] {
+  const shared = {
+    resource: { type: "service", name },
+    nextStep: "Check the service's process and its log.",
+    audience: seesServices,
+    causes: [NO_QUORUM],
+  } as const;
+  if (state === "starting")
+    return [
+      {
+        ...shared,
+        kind: "state-unknown",
+        severity: "unknown",
+        title: `${title} is still starting`,
+        evidence: ["It does no work and reports no status until it has started"],
+        pendingMs: SERVICE_START_MS,
+      },
+    ];
   // A second cluster on one host finds the default ports in use. Start-up reports that, and nothing has failed.
   if (state !== "stopped" && state !== "unreachable") return [];
   const isStopped = state === "stopped";
   return [
     {
+      ...shared,
       kind: "service-down",
-      resource: { type: "service", name },
       severity: isStopped ? "critical" : "unknown",
       title: `${title} ${isStopped ? "has stopped" : "is not responding"}`,
       evidence: reason === null ? [] : [upperFirst(reason)],
-      nextStep: "Check the service's process and its log.",
-      audience: seesServices,
-      causes: [NO_QUORUM],
     },
   ];
 }
@@ -151,6 +174,14 @@ function staleFinding(list: PipelineList, { resource, label, audience }: Subject
     nextStep: "Check the process that runs it, and the brokers.",
     causes: [...LISTS[list].causes, findingKey("state-unknown", CLUSTER, list)],
   };
+}
+
+/** Losing contact repairs nothing, so the last known failure must not clear. */
+function staleFindings(list: PipelineList, subject: Subject, lastKnown: readonly Finding[]): Finding[] {
+  const stale = staleFinding(list, subject);
+  const causes = [findingKey(stale.kind, stale.resource)];
+  const failures = lastKnown.filter(({ severity, pendingMs }) => severity !== "unknown" && pendingMs === undefined);
+  return [stale, ...failures.map((failure) => ({ ...failure, causes }))];
 }
 
 /** An error may quote the records of the topics. */
@@ -236,21 +267,28 @@ function* topologyFindings(
       title: `${label} has stopped reporting`,
       evidence: ["Its instances did not shut down cleanly, and send no status"],
     };
-  const skipped = topology.skipped.filter(({ reason }) => ERROR_REASONS.has(reason) || SUSPECT_REASONS.has(reason));
+  const skipped = topology.skipped.filter(({ reason }) => SKIP_REASONS.has(reason));
   const succeeded = skipped.reduce((rest, { count }) => rest - count, processed);
-  for (const reason of [...ERROR_REASONS, ...SUSPECT_REASONS]) {
+  for (const [reason, { isSuspect, ...wording }] of SKIP_REASONS) {
     const { count = 0, last = null, message = null } = skipped.find((one) => one.reason === reason) ?? {};
     const skips = counters.read(reason, { failed: count, succeeded }, nowMs);
     if (skips === null || state === "PAUSED" || state === "stopped") continue;
-    if (SUSPECT_REASONS.has(reason) && skips.succeeded > 0) skips.dismiss();
-    else if (ERROR_REASONS.has(reason) || skips.failed >= SUSPECT_RECORDS_MIN) {
-      const evidence = [...quoted(message, sourceTopics), `Reason: ${reason.replace("_", " ")}`];
-      yield { ...skipFinding(subject, skips, evidence), part: reason, record: last };
-    }
+    if (isSuspect && skips.succeeded > 0) skips.dismiss();
+    else if (!isSuspect || skips.failed >= SUSPECT_RECORDS_MIN)
+      yield {
+        ...skipFinding(subject, skips, quoted(message, sourceTopics, "Last error: "), wording),
+        part: reason,
+        record: last,
+      };
   }
 }
 
-function skipFinding({ resource, label, audience }: Subject, skips: Episode, evidence: readonly Evidence[]): Finding {
+function skipFinding(
+  { resource, label, audience }: Subject,
+  skips: Episode,
+  evidence: readonly Evidence[],
+  { why = "", fix = "fix its producer or the expected format" } = {},
+): Finding {
   return {
     kind: "records-skipped",
     resource,
@@ -259,10 +297,10 @@ function skipFinding({ resource, label, audience }: Subject, skips: Episode, evi
     sinceMs: skips.sinceMs,
     title: `${label} is skipping records`,
     evidence: [
-      `${amount(skips.failed, "record")} skipped, ${amount(skips.succeeded, "record")} processed`,
+      `${amount(skips.failed, "record")} skipped${why}, ${amount(skips.succeeded, "record")} processed`,
       ...evidence,
     ],
-    nextStep: "Inspect the last skipped record, then fix its producer or the expected format.",
+    nextStep: `Inspect the last skipped record, then ${fix}.`,
     dismiss: skips.dismiss,
   };
 }
