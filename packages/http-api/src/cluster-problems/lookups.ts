@@ -4,6 +4,7 @@ import { Admin } from "@vitrine/kafka-client";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { CommittedTimes, expectedProblem, partitionProducers } from "@vitrine/operations";
 import type { Wait } from "./rules/group-progress.ts";
+import { ReadBackoff } from "./rules/read-backoff.ts";
 import type { Hold } from "./rules/transaction-rules.ts";
 
 const RECORDS_PER_ROUND = 200;
@@ -19,6 +20,7 @@ export class Lookups {
   readonly #admin: Admin;
   readonly #errors: ContainedErrors;
   readonly #dueMs = new Map<string, number>();
+  readonly #backoff = new ReadBackoff();
   #round = 0;
 
   constructor(engine: Engine, errors: ContainedErrors) {
@@ -33,7 +35,8 @@ export class Lookups {
     });
   }
 
-  nextRecords(waits: readonly Wait[]): void {
+  nextRecords(all: readonly Wait[]): void {
+    const waits = all.filter((wait) => this.#backoff.isDue(this.#backoffKey(wait), performance.now()));
     if (waits.length === 0) return;
     this.#start("topic defaults", DEFAULTS_INTERVAL_MS, () => this.#readDefaults());
     this.#start("next records", 0, async () => {
@@ -45,8 +48,14 @@ export class Lookups {
       });
       const times = new CommittedTimes(this.#admin.engine, "committed");
       await times.read(queries);
-      for (const query of queries)
-        query.wait.next = { offset: times.skipMarkers(query), timestampMs: times.known(query) };
+      const results = new Map<string, boolean>();
+      for (const query of queries) {
+        const next = { offset: times.skipMarkers(query), timestampMs: times.known(query) };
+        const key = this.#backoffKey(query.wait);
+        query.wait.next = next;
+        results.set(key, results.get(key) === true || next.timestampMs !== undefined || next.offset > query.offset);
+      }
+      this.#backoff.update(results, performance.now());
     });
   }
 
@@ -62,6 +71,11 @@ export class Lookups {
         }),
       ),
     );
+  }
+
+  /** A new leader is asked at once. */
+  #backoffKey({ at: { topic, partition } }: Wait): string {
+    return `${partitionKey(topic.name, partition)}/${this.#admin.engine.topic(topic.name)?.partitions[partition]?.leaderEpoch}`;
   }
 
   /** A topic without an override reports the brokers' default, whichever of its synonyms sets it. */

@@ -27,6 +27,7 @@ const PAUSE_FACTOR = 100;
 const PAUSE_MAX_MS = 2_500;
 const IN_USE_MS = 300_000;
 const FIRST_READ_MS = 2_000;
+const PIPELINE_AGE_MAX_MS = 15_000;
 
 export class ProblemMonitor implements ProblemSource {
   readonly #live: LiveCluster;
@@ -67,7 +68,7 @@ export class ProblemMonitor implements ProblemSource {
   }
 
   async gathered(): Promise<void> {
-    if (this.#pipeline !== EMPTY_PIPELINE) return;
+    if (Date.now() - this.#pipeline.atMs < PIPELINE_AGE_MAX_MS) return;
     await waitAtMost(FIRST_READ_MS, this.#pipelineRead);
     this.#evaluate();
   }

@@ -33,7 +33,8 @@ export function serveProblems(
     }));
   };
   const ofRequest = (request: FastifyRequest) => monitorOf(sourceOf(request), request);
-  monitorOf(shared);
+  // Only regular polls can tell one slow read from a component that is unreachable (PL2).
+  if (monitorOf(shared)) context.pipeline.onPoll(() => {});
   problemRoutes(app, ofRequest);
   if (context.role === "gateway")
     context.callerMetrics.push(async (request) => {

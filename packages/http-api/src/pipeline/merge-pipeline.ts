@@ -99,11 +99,18 @@ function gapsOf({ services, groups, statuses, applications, queues }: PipelinePa
   const isUnlisted =
     groups.missing > 0 || groups.items.some(({ value, isStale }) => isStale || value.unavailable.length > 0);
   const isTruncated = statuses.items.some(({ value }) => value.isTruncated);
+  const hasUnknownWorkers =
+    statuses.items.length + statuses.missing === 0 &&
+    !runsHere(services.items[0]?.value.find(({ name }) => name === "connect")) &&
+    groups.items.some(({ value }) =>
+      value.groups.some((one) => one.protocolType === "connect" && one.state === "Stable"),
+    );
   const unread = "cannot be read, or exceeded the monitoring limit";
   const all: [PipelineList, boolean, string][] = [
     ["connectors", services.missing > 0, UNREACHABLE.reason],
     ["queries", services.missing > 0, UNREACHABLE.reason],
     ["connectors", statuses.missing > 0 || isTruncated, `the status topic of Kafka Connect ${unread}`],
+    ["connectors", hasUnknownWorkers, "Connect workers are running, but only the status topic connect-status is read"],
     ["applications", applications.missing > 0, `${applications.missing} of the status topics ${unread}`],
     ["queues", isUnlisted, "not every broker has listed its groups"],
     ["queues", !isUnlisted && queues.missing > 0, `${queues.missing} of the queues ${unread}`],

@@ -132,3 +132,10 @@ test("PL8: resources need DESCRIBE, and their errors need READ", () => {
   expect(described).toMatchObject({ connectors: [{}], queries: [{}], applications: [] });
   expect(JSON.stringify(described)).not.toMatch(/quoted record|IOException/);
 });
+
+test("PL5: workers with another status topic are a gap", () => {
+  const workers = { group: "workers", state: "Stable", type: "classic", protocolType: "connect", coordinator: 1 };
+  const groups = polled({ groups: [workers], unavailable: [] });
+  expect(merge({ groups }).gaps).toMatchObject([{ list: "connectors" }]);
+  expect(merge({ groups, statuses: polled(failedSink()) }).gaps).toEqual([]);
+});

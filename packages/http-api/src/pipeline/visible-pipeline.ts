@@ -56,9 +56,11 @@ export function visiblePipeline(viewer: Viewer, all: PipelineSnapshot): Pipeline
 
 function shownConnector(viewer: Visibility, connector: ObservedConnector): ObservedConnector {
   const { error, lastError, tasks, topics } = connector;
-  if (seesErrors(viewer, topics)) return connector;
+  const group = connector.group !== null && viewer.canSee("group", connector.group) ? connector.group : null;
+  if (seesErrors(viewer, topics)) return { ...connector, group };
   return {
     ...connector,
+    group,
     error: error && HIDDEN,
     lastError: lastError && HIDDEN,
     tasks: tasks.map((task) => ({ ...task, error: task.error && HIDDEN, retryError: task.retryError && HIDDEN })),

@@ -55,6 +55,7 @@ export interface Wait {
   readonly earlierTimestampMs: number | null | undefined;
   /** Losses are counted up to this offset. */
   lostUntil: number;
+  isLossDismissed?: boolean;
   risk: { readonly sinceMs: number; readonly lag: number } | null;
 }
 
@@ -131,6 +132,12 @@ export class GroupProgress {
 
   isAtRisk({ risk }: Wait, nowMs: number): boolean {
     return risk !== null && nowMs - risk.sinceMs >= (this.#mayBeReading() ? this.#allowedMs() : BRIEF_MS);
+  }
+
+  /** Retention keeps overtaking an abandoned group, so this holds until the group has members or commits. */
+  dismissLoss(topicId: string): void {
+    this.losses.delete(topicId);
+    for (const wait of this.#waits.get(topicId)?.values() ?? []) wait.isLossDismissed = true;
   }
 
   markFinished(): void {
@@ -226,6 +233,7 @@ export class GroupProgress {
       : nowMs - wait.sinceMs >= BRIEF_MS || committed === wait.at.committed;
     if (!isIdle && count <= OVERRUN_STEPS * wait.backlogStep) return;
     wait.lostUntil = logStart;
+    if (wait.isLossDismissed && this.#last?.members === 0) return;
     if (known) known.count += count;
     else this.losses.set(topic.topicId, { topic: topic.name, count, sinceMs: nowMs, seenMs: nowMs });
   }

@@ -1,8 +1,10 @@
 import type { ClusterProblem } from "@vitrine/api";
 import { expect, test } from "vitest";
+import { unreachableCluster } from "./broker-rules.ts";
 import type { Position } from "./group-progress.ts";
 import { type GroupOwner, GroupRules } from "./group-rules.ts";
 import { ProblemTracker } from "./problem-tracker.ts";
+import { ReadBackoff } from "./read-backoff.ts";
 import { TransactionRules } from "./transaction-rules.ts";
 
 /** One group on one partition, evaluated every second. */
@@ -28,6 +30,7 @@ class Scene {
   committed = 0;
   commitMs = 0;
   logStart = 0;
+  isReadable = true;
   heldAt: number | null = null;
 
   get problems(): ClusterProblem[] {
@@ -73,7 +76,7 @@ class Scene {
     for (const { event } of this.tracker.update(findings, nowMs))
       if (event.change === "raised") this.raised.push(event.kind);
     for (const hold of this.transactions.unidentified()) hold.transactionalId = "tx";
-    for (const wait of this.rules.unread(nowMs)) {
+    for (const wait of this.isReadable ? this.rules.unread(nowMs) : []) {
       let offset = Math.max(committed, logStart);
       while (offset < end && log[offset] === undefined) offset++;
       wait.next = { offset, timestampMs: log[offset] };
@@ -214,4 +217,46 @@ test("PB17: regular long transactions are learned", () => {
   const scene = Object.assign(new Scene(), { members: 0 });
   const results = [1, 2, 3, 4].map(() => Object.assign(scene, { heldAt: scene.log.length }).run(30));
   expect(results.slice(2)).toEqual([[], []]);
+});
+
+test("PB4: a problem does not clear while the cluster is unreachable", () => {
+  const scene = caughtUp();
+  scene.run(11);
+  const outage = [unreachableCluster({ sinceMs: 0, reason: "refused" })];
+  expect(scene.tracker.update(outage, scene.nowMs)).toMatchObject([{ event: { change: "raised" } }]);
+  expect([scene.tracker.update(outage, scene.nowMs), scene.tracker.list(undefined).status]).toEqual([[], "unknown"]);
+  expect([scene.run(1), scene.raised]).toEqual([["group-stalled"], ["group-stalled"]]);
+});
+
+test("PB12: a stall is reported later if its records cannot be read", () => {
+  const scene = caughtUp({ isReadable: false });
+  expect([scene.run(60), scene.run(80)]).toEqual([[], ["group-stalled"]]);
+  const idle = caughtUp({ isReadable: false });
+  idle.log.push(undefined);
+  expect(idle.run(300, { produce: 0 })).toEqual([]);
+});
+
+test("PB12: failed reads back off until one succeeds", () => {
+  const backoff = new ReadBackoff();
+  const reads: number[] = [];
+  for (let second = 0; second <= 17; second++) {
+    if (!backoff.isDue("p", second * 1_000)) continue;
+    reads.push(second);
+    backoff.update(new Map([["p", second > 10]]), second * 1_000);
+  }
+  expect(reads).toEqual([0, 1, 3, 7, 15, 16, 17]);
+});
+
+test("PB14: the dismissed loss of an abandoned group returns only after the group has committed", () => {
+  const scene = Object.assign(new Scene(), { members: 0 });
+  const overtake = () => {
+    scene.run(130);
+    scene.logStart = scene.log.length;
+    return scene.run(1);
+  };
+  overtake();
+  scene.dismiss();
+  expect(overtake()).toEqual([]);
+  scene.run(1, { commitEveryS: 1 });
+  expect(overtake()).toEqual(["records-lost"]);
 });

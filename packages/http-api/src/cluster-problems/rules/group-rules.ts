@@ -116,17 +116,20 @@ function* stuck({ group, progress, subject, owner }: Context, topic: string, all
   const readable = overdue.filter(({ next }) => next?.timestampMs !== undefined);
   const waits = readable.length > 0 ? readable : overdue;
   const first = waits.reduce((oldest, wait) => (wait.sinceMs < oldest.sinceMs ? wait : oldest));
-  const isOnlySymptom = readable.length === 0 || owner?.progress === "self-reported";
+  const isUnconfirmed = readable.length === 0 && overdue.some(mayHaveRecords);
+  const isOnlySymptom = (readable.length === 0 && !isUnconfirmed) || owner?.progress === "self-reported";
   const unreadable = readable.length > 0 ? [] : (["transaction-blocking", "replica-damaged"] as const);
   yield {
     ...onTopic(subject, topic),
     sinceMs: first.sinceMs,
-    evidence: waits.map(
-      ({ at }) =>
-        `${topic}-${at.partition} stays at offset ${at.committed}, with a lag of ${amount(lagAt(at), "record")}`,
-    ),
+    evidence: waits
+      .map(
+        ({ at }) =>
+          `${topic}-${at.partition} stays at offset ${at.committed}, with a lag of ${amount(lagAt(at), "record")}`,
+      )
+      .concat(isUnconfirmed ? "These offsets could not be read to confirm that they hold records" : []),
     record: readable.length > 0 ? nextRecord(first) : null,
-    pendingMs: isOnlySymptom ? Infinity : owner && !isEmpty ? PROLONGED_MS : 0,
+    pendingMs: isOnlySymptom ? Infinity : isUnconfirmed || (owner && !isEmpty) ? PROLONGED_MS : 0,
     causes: [
       ...(owner?.failures ?? []),
       ...unreadable.map((kind) => findingKey(kind, { type: "topic", name: topic })),
@@ -151,6 +154,11 @@ function* stuck({ group, progress, subject, owner }: Context, topic: string, all
             : "Check the consumer's log and the next record. To skip the record, reset the group's offset.",
         }),
   };
+}
+
+/** A single offset may be the marker that ends a transaction. */
+function mayHaveRecords({ at, next }: Wait): boolean {
+  return at.lastStable - Math.max(at.committed, at.logStart, next?.offset ?? 0) > 1;
 }
 
 function nextRecord({ at, next }: Wait) {
@@ -194,7 +202,7 @@ function* expiring(
   };
 }
 
-function* losses({ progress, subject }: Context): Generator<Finding> {
+function* losses({ group, progress, subject }: Context): Generator<Finding> {
   for (const [topicId, { topic, count, sinceMs }] of progress.losses)
     yield {
       ...onTopic(subject, topic),
@@ -203,7 +211,9 @@ function* losses({ progress, subject }: Context): Generator<Finding> {
       sinceMs,
       title: `${subject.label} lost ${amount(count, "unread record")} of ${topic}`,
       evidence: [`Retention or a record deletion removed ${amount(count, "offset")} that the group had not committed`],
-      nextStep: "Extend the topic's retention and produce the records again if you need them, then dismiss this.",
-      dismiss: () => void progress.losses.delete(topicId),
+      nextStep:
+        "Extend the topic's retention and produce the records again if you need them, then dismiss this." +
+        (group.members === 0 ? " Delete the group if it is no longer used." : ""),
+      dismiss: () => progress.dismissLoss(topicId),
     };
 }

@@ -177,3 +177,7 @@ test("PB20: the evidence has one count, the reason and the last error", () => {
     "Last error: bad",
   ]);
 });
+
+test("PB20: dead letters are only a warning where successes are not counted", () => {
+  expect(statuses(queue({ accepted: null, failed: null, dead: 1 }))).toBe("warning");
+});

@@ -2,7 +2,7 @@
 import type { ClusterProblem, ProblemEvent, ProblemList, ProblemSeverity, ProblemSymptom } from "@vitrine/api";
 import { compareText } from "@vitrine/core";
 import type { Visibility } from "@vitrine/kafka-client/engine";
-import { type Audience, type Finding, findingKey } from "./finding.ts";
+import { type Audience, CLUSTER, type Finding, findingKey } from "./finding.ts";
 
 interface Entry {
   finding: Finding;
@@ -28,6 +28,8 @@ const RANKS: Record<ProblemSeverity, number> = { critical: 0, warning: 1, unknow
 export class ProblemTracker {
   readonly #idOf: (key: string) => string;
   #entries = new Map<string, Entry>();
+  /** What was raised before the cluster became unreachable. It is not listed, but has not cleared either. */
+  readonly #suspended = new Map<string, Entry>();
 
   constructor(idOf = (key: string) => key) {
     this.#idOf = idOf;
@@ -35,7 +37,8 @@ export class ProblemTracker {
 
   /** Replaces the findings, and returns the resulting events. */
   update(findings: Iterable<Finding>, nowMs: number): Announcement[] {
-    const before = this.#entries;
+    const before = new Map([...this.#suspended, ...this.#entries]);
+    this.#suspended.clear();
     const entries = new Map<string, Entry>();
     for (const finding of findings) {
       const key = findingKey(finding.kind, finding.resource, finding.part);
@@ -54,8 +57,12 @@ export class ProblemTracker {
     }
     this.#entries = entries;
     const events: Announcement[] = [];
-    for (const [key, { id, announced }] of before)
-      if (announced && !entries.has(key)) events.push(announcement("cleared", id, announced));
+    const isUnreachable = entries.has(findingKey("cluster-unreachable", CLUSTER));
+    for (const [key, entry] of before) {
+      if (entry.announced === null || entries.has(key)) continue;
+      if (isUnreachable) this.#suspended.set(key, entry);
+      else events.push(announcement("cleared", entry.id, entry.announced));
+    }
     for (const cause of this.#grouped(undefined).keys()) {
       if (cause.announced !== null || cause.finding.isQuiet || events.length >= PROBLEMS_MAX) continue;
       cause.announced = cause.finding;
