@@ -22,6 +22,7 @@ import { thisMachine } from "./machine.ts";
 import { nodeClients } from "./node-clients.ts";
 import { keepResults } from "./page.ts";
 import { partitions } from "./partitions.ts";
+import { problemDetection } from "./problem-detection.ts";
 import { produceHttp } from "./produce-http.ts";
 import { producerTracking } from "./producer-tracking.ts";
 import { type Bench, type BenchResult, PEERS } from "./result.ts";
@@ -51,6 +52,7 @@ const BENCHES: readonly Bench[] = [
   append,
   failover,
   diskStall,
+  problemDetection,
   scrub,
   producerTracking,
   growingGroup,
