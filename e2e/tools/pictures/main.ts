@@ -61,17 +61,24 @@ const PAGES: readonly (readonly [name: string, path: string])[] = [
 const RUN_IN_MS = 90_000;
 /** Time for the killed broker's replicas to fall visibly behind. */
 const FALL_BEHIND_MS = 15_000;
+const FLOW_SIZE = { width: 1360, height: 680 };
 
-const USAGE = `Usage: pnpm pictures [--all DIR [--only PAGE,PAGE]]
+const USAGE = `Usage: pnpm pictures [--demo | --all DIR [--only PAGE,PAGE]]
 
 Retakes the manual's screenshots of the console, on a temporary cluster with traffic.
 
+  --demo              retake only the data flow of the demo pipeline
   --all DIR           save every page to DIR instead: both themes, ${WIDTHS.join(", ")} px wide, healthy and with a failed broker
   --only PAGE,PAGE    only these pages: ${PAGES.map(([name]) => name).join(", ")}
 `;
 
 const { values } = parseArgs({
-  options: { all: { type: "string" }, only: { type: "string" }, help: { type: "boolean", short: "h" } },
+  options: {
+    demo: { type: "boolean" },
+    all: { type: "string" },
+    only: { type: "string" },
+    help: { type: "boolean", short: "h" },
+  },
 });
 if (values.help) {
   console.log(USAGE);
@@ -85,6 +92,27 @@ const browser = await chromium.launch({
   env: { ...(process.env as Record<string, string>), ...withSystemFonts(scratch) },
 });
 try {
+  if (values.all === undefined) await takeDemoPipeline();
+  if (!values.demo) await takeScene();
+} finally {
+  await browser.close();
+  rmSync(scratch, { recursive: true, force: true });
+}
+
+/** The demo is offered only on an empty cluster. */
+async function takeDemoPipeline(): Promise<void> {
+  await using cluster = await startCluster();
+  const camera = await Camera.enter(browser, cluster);
+  await using page = camera.page;
+  await page.setViewportSize(FLOW_SIZE);
+  await page.getByTestId("demo-open").click();
+  await page.getByTestId("demo-start").click();
+  await page.waitForURL(/\/flow$/, { timeout: 120_000 });
+  await page.waitForTimeout(RUN_IN_MS);
+  for (const theme of THEMES) await camera.take(join(IMAGES, `data-flow-${theme}.png`), theme);
+}
+
+async function takeScene(): Promise<void> {
   await using cluster = await startCluster();
   const scene = new Scene(cluster);
   try {
@@ -100,9 +128,6 @@ try {
   } finally {
     await scene.stop();
   }
-} finally {
-  await browser.close();
-  rmSync(scratch, { recursive: true, force: true });
 }
 
 async function takeForManual(cluster: RunningCluster, scene: Scene, camera: Camera): Promise<void> {
