@@ -2,16 +2,19 @@ import { useParams } from "@tanstack/react-router";
 import type { QueueDetail } from "@vitrine/api";
 import { ListTodo } from "lucide-react";
 import { Fragment, lazy, Suspense } from "react";
+import { useProblemList } from "../../live/selectors.ts";
 import { curl } from "../../rest/curl.ts";
 import { liveHttp } from "../../rest/http.ts";
 import { Breadcrumb } from "../../shell/breadcrumb.tsx";
 import { TopicLink } from "../../shell/links.tsx";
 import { Page } from "../../shell/page.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
+import { Notice } from "../../ui/notice.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { TabBar } from "../../ui/tab-bar.tsx";
 import { useViewState } from "../../url/use-search.ts";
 import { FlowLinks } from "../flow/flow-links.tsx";
+import { problemsByName } from "../problems/health-summary.ts";
 import { DeadJobs } from "./dead-jobs.tsx";
 import { QueuePartitions, ShareConsumers } from "./detail-tables.tsx";
 import { HttpWorkers } from "./http-workers.tsx";
@@ -64,6 +67,7 @@ export function QueuePage() {
         <PolledContent polled={polled} testId="queue-error">
           {(detail, atMs) => (
             <>
+              <StalledNotice queue={queue} />
               <QueueSummaryPanel detail={detail} />
               <FlowLinks kind="queue" name={queue} />
               <Suspense fallback={<div className="h-[456px] md:h-[222px]" />}>
@@ -75,6 +79,19 @@ export function QueuePage() {
         </PolledContent>
       )}
     </Page>
+  );
+}
+
+/** The counts alone do not distinguish a stalled queue from a busy one. */
+function StalledNotice({ queue }: { queue: string }) {
+  const problem = problemsByName(useProblemList(), "queue")
+    .get(queue)
+    ?.find(({ kind }) => kind === "queue-stalled");
+  if (problem === undefined) return null;
+  return (
+    <Notice tone="warn" testId="queue-stalled">
+      {problem.title}. {problem.next_step}
+    </Notice>
   );
 }
 
