@@ -129,3 +129,9 @@ test("a rebalance and an unreachable coordinator take precedence over lag", () =
     level: "warning",
   });
 });
+
+test("a new group's rate is measured from its first commit", () => {
+  const commits = [-1, 9_000, 9_050].map((committed, at) => ({ atMs: at * 5_000, committed, lag: 0 }));
+  expect(evaluatePartition(commits, "member").rate).toBe(10);
+  expect(evaluatePartition(commits.slice(0, 2), "member").rate).toBe(0);
+});

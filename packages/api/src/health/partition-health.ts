@@ -40,8 +40,10 @@ export function evaluatePartition(samples: readonly LagSample[], reader: Partiti
   const last = samples.at(-1);
   if (first === undefined || last === undefined) return { verdict: "unknown", rate: 0, lagRate: 0 };
   const spanMs = last.atMs - first.atMs;
-  const committed = first.committed < 0 ? 0 : last.committed - first.committed;
-  const rate = spanMs <= 0 ? 0 : Math.max(0, (committed * 1_000) / spanMs);
+  // A new group's starting offset is unknown, so its rate is measured from its first commit.
+  const start = samples.find(({ committed }) => committed >= 0) ?? last;
+  const measuredMs = last.atMs - start.atMs;
+  const rate = measuredMs <= 0 ? 0 : Math.max(0, ((last.committed - start.committed) * 1_000) / measuredMs);
   const trend = trendOf(samples);
   const commits = commitsIn(samples);
   const isRead = reader !== "unassigned" || isCommitting(commits, last.atMs);
