@@ -69,7 +69,10 @@ export class MapAnimation {
     const draw = () => this.#schedule();
     scroller.addEventListener("scroll", draw, { passive: true });
     this.#reduced.addEventListener("change", draw);
+    const theme = new MutationObserver(draw);
+    theme.observe(document.documentElement, { attributeFilter: ["data-theme"] });
     this.#stops.push(
+      () => theme.disconnect(),
       liveStore.subscribe(draw),
       () => scroller.removeEventListener("scroll", draw),
       () => this.#reduced.removeEventListener("change", draw),
