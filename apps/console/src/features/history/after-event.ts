@@ -34,10 +34,8 @@ export function pointAfter(
         one.ts >= ts - recordedBeforeMs && one.ts <= ts + recordedAfterMs && one.events.some((of) => isEffect(of.e)),
     );
   // Nothing is committed without a quorum, so only a time can select that state.
-  const duringLoss = (startsByMs: number) => {
-    const loss = history.quorum_losses.find(
-      ({ at, from, to }) => at === offset && from <= startsByMs && (to ?? Infinity) > ts,
-    );
+  const duringLoss = (startsByMs: number, losses = history.quorum_losses) => {
+    const loss = losses.find(({ at, from, to }) => at >= offset && from <= startsByMs && (to ?? Infinity) > ts);
     if (loss === undefined) return undefined;
     return new Date(Math.min(Math.max(ts, loss.from + electionMs), (loss.to ?? Infinity) - 1)).toISOString();
   };
@@ -55,13 +53,12 @@ export function pointAfter(
     const changes = brokerChanges[e.state];
     const recorded = step((one) => one.type === "broker" && one.broker === e.node && changes.includes(one.change));
     if (!changes.includes("fenced")) return point(recorded ?? duringLoss(ts));
-    // After a long loss, the fencing is recorded only when the cluster has recovered.
-    const isLongLoss = history.quorum_losses.some(
-      ({ at, from, to }) => at === offset && (to ?? Infinity) - from > electionMs,
+    const effect = recorded ?? step((one) => one.type === "controller" && one.from === e.node);
+    // After a long loss, the effect is recorded only when the cluster has recovered.
+    const longLosses = history.quorum_losses.filter(
+      ({ at, from, to }) => at < (effect?.at ?? Infinity) && (to ?? Infinity) - from > electionMs,
     );
-    const loss = isLongLoss ? duringLoss(ts + recordedAfterMs) : undefined;
-    if (recorded !== undefined && recorded.at <= offset) return point(recorded);
-    return point(loss ?? recorded ?? step((one) => one.type === "controller" && one.from === e.node));
+    return point(duringLoss(ts + recordedAfterMs, longLosses) ?? effect);
   }
   if (e.type === "group" || e.type === "repair" || e.type === "problem")
     return { ...point(duringLoss(ts)), showsEffect: false };
