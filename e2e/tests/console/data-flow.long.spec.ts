@@ -74,7 +74,7 @@ test("a pipeline appears with rates and lag, and can be searched, focused and fo
   });
 
   await test.step("a failed request keeps the graph and marks it as old", async () => {
-    await page.route(/\/v1\/flow/, (route) => route.abort());
+    await page.route(/\/v1\/cluster\/flow/, (route) => route.abort());
     await expect(page.getByTestId("flow-error")).toContainText("The values below are from");
     await expect(nodeOf(page, "topic:orders")).toBeVisible();
     await page.unrouteAll();

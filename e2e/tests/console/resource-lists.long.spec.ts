@@ -27,7 +27,9 @@ test("internal topics keep the onboarding, a query is listed once, and the palet
   await expect(page.locator("main")).toContainText("The applications that run SQL queries are shown under SQL");
   await expect(page.getByTestId("no-streams")).toBeVisible();
 
-  await expect.poll(async () => (await cluster.fetch("/flow")).text()).toMatch(/connector:generator.*query:CSAS/s);
+  await expect
+    .poll(async () => (await cluster.fetch("/cluster/flow")).text())
+    .toMatch(/connector:generator.*query:CSAS/s);
   for (const [typed, kind, url] of [
     ["generator", "connector", /connectors\?connector=generator$/],
     ["invoice", "schema subject", /schemas\/invoice$/],

@@ -71,7 +71,7 @@ let admin: UserClient;
 let stranger: UserClient;
 let planter: UserClient;
 
-async function send(user: UserClient, method: string, url: string, body: object): Promise<string> {
+async function send(user: UserClient, method: string, url: string, body?: object): Promise<string> {
   const response = await user.fetch(url, {
     method,
     headers: { "content-type": "application/json" },
@@ -241,7 +241,7 @@ test("the administrator does see the planted names", async () => {
     ..."/topics /metadata /groups /transactions /actions /users /acls /tokens /metrics /cluster/events".split(" "),
     ..."/cluster/history /topics/planted-topic/records /live?view=topics /live?view=groups /streams".split(" "),
     "/queues",
-    "/flow",
+    "/cluster/flow",
     "/sql/catalog",
     "/sql/status",
     ...["/subjects", "/schemas/ids/1"].map((path) => cluster.ready.schema_registry + path),
@@ -269,7 +269,7 @@ test("a limited token sees no other topic of its group, and DESCRIBE on the clus
   const acl = { resource_type: "CLUSTER", resource_name: "kafka-cluster", operation: "DESCRIBE" } as const;
   const monitor = await cluster.createUser("monitor", { acls: [acl] });
   const lists = [
-    ..."/topics /metadata /flow /groups /queues /transactions /cluster/events /cluster/history".split(" "),
+    ..."/topics /metadata /cluster/flow /groups /queues /transactions /cluster/events /cluster/history".split(" "),
     ..."/cluster/problems /live?view=groups /live?view=problems".split(" "),
   ];
   const ofGroup = ["", "/members", "/lag", "/offsets"].map((path) => `/groups/mixed${path}`);

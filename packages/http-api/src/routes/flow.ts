@@ -22,7 +22,7 @@ const FlowQuery = querySchema({
 
 export function flowRoutes(app: FastifyInstance, prefix: string): void {
   const queues = new QueueReads();
-  addRoute(app, "GET", `${prefix}/flow`, {
+  addRoute(app, "GET", `${prefix}/cluster/flow`, {
     hide: prefix === "",
     tags: ["cluster"],
     operationId: "describeFlow",
