@@ -188,6 +188,10 @@ test("the reset dialog rejects an active group and applies exactly its dry run, 
   for (const [p, text] of ["4", "10", "4"].entries())
     await expect(page.getByTestId(`group-partition-again-${p}-committed`)).toHaveText(text);
   await expect(page.getByTestId("group-verdict")).toHaveAttribute("data-level", /warning|critical/);
+  await page.getByTestId("nav-overview").click();
+  await expect(page.getByTestId("worst-group-text")).toContainText("lag of 12 records on 2 partitions");
+  await page.getByTestId("worst-group-link").click();
+  await expect(page).toHaveURL(/groups\/rereader/);
   await page.getByTestId("nav-groups").click();
   await expect(page.getByTestId("group-rereader-verdict")).toHaveAttribute(
     "title",

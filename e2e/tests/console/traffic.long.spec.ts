@@ -37,8 +37,10 @@ test("one button generates traffic on an empty cluster, with a fast group and a 
   }
   for (const group of ["demo-slow", "billing"])
     await expect(page.getByTestId(`group-${group}-verdict`)).toHaveAttribute("data-level", /warning|critical/);
-  expect((await cluster.fetch("/topics/demo-orders/records", { method: "DELETE" })).ok).toBe(true);
   await page.getByTestId("nav-overview").click();
+  await expect(page.getByTestId("worst-group")).toContainText("2 need attention");
+  await expect(page.getByTestId("worst-group-link")).toHaveText("billing");
+  expect((await cluster.fetch("/topics/demo-orders/records", { method: "DELETE" })).ok).toBe(true);
   for (const group of ["demo-slow", "billing"])
     await expect(page.getByTestId("problem-title").filter({ hasText: `Group ${group} lost` })).toBeVisible();
 });

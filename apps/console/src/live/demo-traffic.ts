@@ -13,7 +13,7 @@ import { address } from "../url/root.ts";
 
 export const trafficTopic = "demo-orders";
 const [fastGroup, slowGroup] = ["demo-fast", "demo-slow"];
-const trafficGroups: readonly string[] = [fastGroup, slowGroup];
+export const trafficGroups: readonly string[] = [fastGroup, slowGroup];
 export const trafficRequirement: Requirement = [
   ...(["CREATE", "WRITE", "READ"] as const).map((operation) => onTopic(operation, trafficTopic)),
   ...trafficGroups.map((group) => onGroup("READ", group)),

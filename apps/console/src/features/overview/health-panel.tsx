@@ -6,6 +6,7 @@ import { useClusterId } from "../../shell/cluster-id.ts";
 import { HealthFrame, HealthPending } from "../../ui/health-frame.tsx";
 import { summarizeHealth } from "../problems/health-summary.ts";
 import { ProblemItems } from "../problems/problem-items.tsx";
+import { WorstGroup } from "./worst-group.tsx";
 
 /** The cluster's health status and the server's problem list. */
 export function HealthPanel() {
@@ -35,6 +36,7 @@ export function HealthPanel() {
           <ProblemItems problems={list.problems} omitted={list.omitted} />
         </>
       )}
+      <WorstGroup />
     </HealthFrame>
   );
 }
