@@ -48,7 +48,7 @@ test.each([
     lag: 7,
     commitMs: 0,
     nowMs: 0,
-    partitions: [{ name, lag: 7, verdict: "stalled", lagRate: 0 }],
+    partitions: [{ name, lag: 7, verdict: "stalled", rate: 0, lagRate: 0 }],
   });
   const tables = new LiveTables();
   tables.set("groups", "g", groupColumns.patch([], { id: "g", topics: [], worst: name, verdict_text: text }));
