@@ -4,9 +4,9 @@ import { usePointInTime } from "../../live/point-in-time.ts";
 import { useClusterInfo, useProblemList } from "../../live/selectors.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { HealthFrame, HealthPending } from "../../ui/health-frame.tsx";
-import { summarizeHealth } from "../problems/health-summary.ts";
+import { summarizeHealth, withoutHealthy } from "../problems/health-summary.ts";
 import { ProblemItems } from "../problems/problem-items.tsx";
-import { WorstGroup } from "./worst-group.tsx";
+import { useLaggingGroups, WorstGroup } from "./worst-group.tsx";
 
 /** The cluster's health status and the server's problem list. */
 export function HealthPanel() {
@@ -15,11 +15,17 @@ export function HealthPanel() {
   const list = useProblemList();
   const state = useDataState();
   const isHistorical = usePointInTime() !== null;
+  const groups = useLaggingGroups();
   if (!info) return <HealthPending>Waiting for the cluster status.</HealthPending>;
   const { level, text } = summarizeHealth(info.verdict, list, state);
   const note = "mt-1 text-sm text-ink-2";
   return (
-    <HealthFrame label="Health" level={level} text={text} testId="verdict">
+    <HealthFrame
+      label="Health"
+      level={level}
+      text={groups.lagging.length > 0 ? withoutHealthy(text) : text}
+      testId="verdict"
+    >
       {isHistorical ? (
         <p className={note} data-testid="problems-not-kept">
           The history covers only brokers and replicas. Recent problems are listed under{" "}
@@ -36,7 +42,7 @@ export function HealthPanel() {
           <ProblemItems problems={list.problems} omitted={list.omitted} />
         </>
       )}
-      <WorstGroup />
+      <WorstGroup {...groups} />
     </HealthFrame>
   );
 }

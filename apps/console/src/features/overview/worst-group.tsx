@@ -15,18 +15,19 @@ import { levelTones } from "../problems/health-summary.ts";
 
 const colours = { ok: "text-good", warning: "text-warn", critical: "text-bad" } as const;
 
-/**
- * The group with the worst consumer lag, if any needs attention. The problem list omits a group that is merely slow, or
- * that it never saw running. A demo or redrive group never hides another one.
- */
-export function WorstGroup() {
-  const id = useClusterId();
+/** Worst first. The problem list omits a group that is merely slow, or that it never saw running. */
+export function useLaggingGroups() {
   const rows = useRows("groups");
-  const { total, lagging } = useMemo(() => {
+  return useMemo(() => {
     const groups = rows.map((row) => groupColumns.fields(row)).filter((group) => !isHiddenGroup(group.id));
     const unhealthy = groups.filter((group) => group.level !== "ok" && !hasHiddenTotals(group));
     return { total: groups.length, lagging: unhealthy.toSorted((a, b) => severityRank(b) - severityRank(a)) };
   }, [rows]);
+}
+
+/** The group with the worst consumer lag. A demo or redrive group never hides another one. */
+export function WorstGroup({ total, lagging }: ReturnType<typeof useLaggingGroups>) {
+  const id = useClusterId();
   const worst =
     lagging.find((group) => !trafficGroups.includes(group.id) && !group.id.endsWith(".redrive")) ?? lagging[0];
   if (worst === undefined) return null;

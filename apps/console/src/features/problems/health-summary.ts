@@ -33,10 +33,14 @@ export function summarizeHealth(
   if (level === "ok") return { level, label: "Healthy", text: verdict.text };
   const count = current === null ? 0 : current.problems.length + current.omitted;
   const label = level === "unknown" ? "Unknown" : count > 0 ? plural(count, "problem") : "Degraded";
-  const brokers = upperFirst(verdict.text.replace(/^Healthy: /, ""));
+  const brokers = withoutHealthy(verdict.text);
   if (count === 0 || (count === 1 && verdict.level === level)) return { level, label, text: brokers };
   const lead = level === "unknown" ? `The state of ${plural(count, "component")} is unknown` : label;
   return { level, label, text: `${lead}. ${brokers}` };
+}
+
+export function withoutHealthy(text: string): string {
+  return upperFirst(text.replace(/^Healthy: /, ""));
 }
 
 /** The causes and symptoms of each resource of a type, by its name, the most severe first. */
