@@ -50,10 +50,16 @@ export function RetentionLossNote({ found }: { found: RetentionLoss }) {
   const { records, bytes, partitions, unavailable } = found.loss;
   const missing =
     unavailable.length === 0 ? null : `The count excludes ${plural(unavailable.length, "unavailable partition")}.`;
+  if (records === 0 && unavailable.length > 0)
+    return (
+      <p className="rounded-md bg-warn-soft px-3 py-2.5 text-sm" data-testid="retention-loss" data-records="">
+        This change may delete records. They could not be counted in {plural(unavailable.length, "partition")}.
+      </p>
+    );
   if (records === 0)
     return (
       <p className="text-sm text-ink-2" data-testid="retention-loss" data-records="0">
-        This change deletes no records now. {missing}
+        This change deletes no records now.
       </p>
     );
   return (
