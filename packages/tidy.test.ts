@@ -14,7 +14,7 @@ const ROOT = fileURLToPath(new URL("..", import.meta.url));
  * `protocol/types` and `protocol/batch` need no Node API.
  */
 const MAY_IMPORT: Readonly<Record<string, string>> = {
-  "apps/console": "api core formats/csv live-client security/acl sql/language",
+  "apps/console": "api core formats/csv live-client live-client/queues security/acl sql/language",
   "packages/api": "core formats/decimal formats/json",
   "packages/broker": `api coordinators/group coordinators/share-partition coordinators/transaction core metadata
     protocol protocol/batch protocol/copy-into protocol/types raft replication security storage/log`,
