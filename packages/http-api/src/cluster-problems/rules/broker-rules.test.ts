@@ -42,7 +42,9 @@ test.each<[string, Partial<NodeFacts>, string, string]>([
   ["PB6", { state: "starting" }, "ok", "warning"],
   ["PB6", { isSilent: true }, "ok", "unknown"],
   ["PB8", { diskFault: "stalled" }, "critical", "critical"],
-  ["PB8", { disk_used: 1e13 }, "warning", "warning"],
+  ["PB8", { disk_used: 1e13 }, "ok", "ok"],
+  ["PB8", { disk_used: 1e13, disk_free: 4e9 }, "warning", "warning"],
+  ["PB8", { disk_free: 4e9 }, "ok", "ok"],
   ["PB9", { certificate_expiry: 15 * 86_400_000 }, "ok", "ok"],
   ["PB9", { certificate_expiry: 5_000 }, "warning", "critical"],
 ])("%s: a broker with %o is %s at first, and %s after 10 s", (_rule, changes, ...expected) => {

@@ -39,6 +39,8 @@ export interface BrokerFacts {
 /** Twice the free space at which a broker rejects writes. */
 const DISK_LOW_BYTES = 1024 ** 3;
 const DISK_LOW_SHARE = 0.05;
+/** That share of a large disk is still plenty. */
+const DISK_AMPLE_BYTES = 5 * 1024 ** 3;
 /** Automatic renewal usually happens 30 days ahead or earlier. */
 const CERTIFICATE_WARNING_MS = 14 * 86_400_000;
 
@@ -137,7 +139,11 @@ function* diskFindings({ id, diskFault, disk_free: free, disk_used: used }: Node
       nextStep: diskFault === "full" ? freeSpace : "Check the device and the broker's log.",
       audience: everyViewer,
     };
-  else if (free !== null && free < Math.max(DISK_LOW_BYTES, DISK_LOW_SHARE * (free + (used ?? 0))))
+  else if (
+    free !== null &&
+    free < DISK_AMPLE_BYTES &&
+    free < Math.max(DISK_LOW_BYTES, DISK_LOW_SHARE * (free + (used ?? 0)))
+  )
     yield {
       kind: "disk-low",
       resource,

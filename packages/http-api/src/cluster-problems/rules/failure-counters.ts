@@ -16,6 +16,10 @@ export interface Episode {
   succeeded: number;
   lastFailureMs: number;
   hasRecovered: boolean;
+  /** Nothing has succeeded since the first failure. */
+  isTotal: boolean;
+  /** The successes of the first reading, which may have preceded the first failure. */
+  readonly initialSucceeded: number;
   readonly dismiss: () => void;
 }
 
@@ -45,12 +49,16 @@ export class FailureCounters {
         succeeded: 0,
         lastFailureMs: nowMs,
         hasRecovered: false,
+        isTotal: succeeded === 0,
+        initialSucceeded: succeeded,
         dismiss,
       };
     const { episode } = counter;
     if (episode === null) return null;
     episode.failed += failed;
     episode.succeeded += succeeded;
+    if (succeeded > 0) episode.isTotal = false;
+    else if (failed > 0) episode.isTotal = episode.succeeded === episode.initialSucceeded;
     episode.hasRecovered = failed === 0 && (episode.hasRecovered || succeeded > 0);
     if (failed > 0) episode.lastFailureMs = nowMs;
     if (nowMs - episode.lastFailureMs >= (episode.hasRecovered ? SUSTAINED_MS : (reading.retainedMs ?? RETAINED_MS)))

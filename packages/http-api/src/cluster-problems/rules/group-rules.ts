@@ -98,7 +98,7 @@ function unknownGroup({ resource, label, audience }: Subject): Finding {
     part: "coordinator",
     severity: "unknown",
     audience,
-    title: `${label} cannot be checked`,
+    title: `${label} has an unknown lag`,
     evidence: ["Its group coordinator is unreachable"],
     nextStep: "Restore the unavailable brokers.",
     pendingMs: SUSTAINED_MS,

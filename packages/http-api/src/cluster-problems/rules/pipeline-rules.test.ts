@@ -181,3 +181,7 @@ test("PB20: the evidence has one count, the reason and the last error", () => {
 test("PB20: dead letters are only a warning where successes are not counted", () => {
   expect(statuses(queue({ accepted: null, failed: null, dead: 1 }))).toBe("warning");
 });
+
+test("PB20: a busy query that begins to skip every record is critical", () => {
+  expect(statuses(query(5, 0), query(10, 3), query(20, 13), query(30, 14))).toBe("ok warning critical warning");
+});

@@ -293,7 +293,7 @@ function skipFinding(
     kind: "records-skipped",
     resource,
     audience,
-    severity: skips.succeeded === 0 ? "critical" : "warning",
+    severity: skips.isTotal ? "critical" : "warning",
     sinceMs: skips.sinceMs,
     title: `${label} is skipping records`,
     evidence: [

@@ -39,7 +39,7 @@ export function* queueFindings(
       kind: "jobs-failing",
       resource,
       audience,
-      severity: accepted !== null && failing.succeeded === 0 ? "critical" : "warning",
+      severity: accepted !== null && failing.isTotal ? "critical" : "warning",
       sinceMs: failing.sinceMs,
       title: `${label} has failing jobs`,
       evidence: [
