@@ -19,7 +19,7 @@ describe("a subscription to several topics over SSE opens one stream per topic",
     const streams: string[] = [];
     vi.stubGlobal("fetch", (url: string) => {
       const topic = /\/topics\/(\w+)\/records/.exec(url)?.[1];
-      if (topic === undefined) return Promise.resolve({ ok: true, arrayBuffer: () => new ArrayBuffer(0) });
+      if (topic === undefined) return Promise.resolve({ ok: true, text: () => "" });
       streams.push(topic);
       return new Promise(() => {});
     });
