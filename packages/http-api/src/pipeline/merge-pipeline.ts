@@ -110,7 +110,11 @@ function gapsOf({ services, groups, statuses, applications, queues }: PipelinePa
     ["connectors", services.missing > 0, UNREACHABLE.reason],
     ["queries", services.missing > 0, UNREACHABLE.reason],
     ["connectors", statuses.missing > 0 || isTruncated, `the status topic of Kafka Connect ${unread}`],
-    ["connectors", hasUnknownWorkers, "Connect workers are running, but only the status topic connect-status is read"],
+    [
+      "connectors",
+      hasUnknownWorkers,
+      "Connect workers are running, but their status topic was not found or cannot be read",
+    ],
     ["applications", applications.missing > 0, `${applications.missing} of the status topics ${unread}`],
     ["queues", isUnlisted, "not every broker has listed its groups"],
     ["queues", !isUnlisted && queues.missing > 0, `${queues.missing} of the queues ${unread}`],

@@ -8,12 +8,11 @@ import type { HttpContext } from "../options.ts";
 import { withDeadLetterError } from "../queues/dead-letter-error.ts";
 import { mergeReports } from "../streams/merge-reports.ts";
 import { StatusReader } from "../streams/status-reader.ts";
-import { ConnectStatusReader } from "./connect-status-reader.ts";
+import { ConnectStatusReader, findStatusTopic } from "./connect-status-reader.ts";
 import { mergePipeline, runsHere } from "./merge-pipeline.ts";
 import { applicationOf, SQL_PREFIX, STATUS_SUFFIX } from "./observed-topologies.ts";
 import { PolledItems } from "./polled-items.ts";
 
-const CONNECT_STATUS_TOPIC = "connect-status";
 /** The name of the item in a list that has only one. */
 const ALL = ["all"];
 const LISTING_MS = 700;
@@ -64,10 +63,7 @@ export class PipelineReader {
       .map((name) => name.slice(0, -"commands".length))
       .toSorted((a, b) => b.length - a.length);
     await Promise.all([
-      this.#pollServices(
-        topics.filter((name) => name === CONNECT_STATUS_TOPIC && mayRead(name)),
-        nowMs,
-      ),
+      this.#pollServices(findStatusTopic(topics).filter(mayRead), nowMs),
       this.#applications.poll(
         topics.filter((name) => name.endsWith(STATUS_SUFFIX) && name !== STATUS_SUFFIX && mayRead(name)),
         nowMs,

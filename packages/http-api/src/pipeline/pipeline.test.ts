@@ -1,6 +1,7 @@
 import type { ObservedApplication, ServiceReport } from "@vitrine/api";
 import type { Visibility } from "@vitrine/kafka-client/engine";
 import { expect, test } from "vitest";
+import { findStatusTopic } from "./connect-status-reader.ts";
 import { ConnectStatuses } from "./connect-statuses.ts";
 import { mergePipeline, type PipelineParts } from "./merge-pipeline.ts";
 import { PolledItems } from "./polled-items.ts";
@@ -138,4 +139,12 @@ test("PL5: workers with another status topic are a gap", () => {
   const groups = polled({ groups: [workers], unavailable: [] });
   expect(merge({ groups }).gaps).toMatchObject([{ list: "connectors" }]);
   expect(merge({ groups, statuses: polled(failedSink()) }).gaps).toEqual([]);
+});
+
+test("PL5 the status topic is found under the common variants of its name, unless that is ambiguous", () => {
+  const variants = ["docker-connect-status", "_connect-status", "connect-cluster-status", "my_connect_statuses"];
+  for (const name of variants)
+    expect(findStatusTopic(["connection-status", "disconnect-status", name])).toEqual([name]);
+  expect(findStatusTopic(variants)).toEqual([]);
+  expect(findStatusTopic([...variants, "connect-status"])).toEqual(["connect-status"]);
 });
