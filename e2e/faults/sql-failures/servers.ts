@@ -14,7 +14,7 @@ const SERVICE_ID = "failures";
 export const COMMAND_TOPIC = `_vitrine-sql-${SERVICE_ID}-commands`;
 const WAIT_MS = 120_000;
 /** A takeover waits this long. With less, a server on a starved machine loses its transactions before it commits. */
-const FAILURE_TIMEOUT_MS = 6_000;
+const FAILURE_TIMEOUT_MS = 15_000;
 const OUTPUT_CHARS_MAX = 3_000;
 
 const PROPERTIES = `
@@ -139,7 +139,9 @@ export class Servers {
       const committed = await this.#admin.fetchOffsets(group);
       const offsets = new Map(committed.map(({ topic, partition, offset }) => [`${topic}-${partition}`, offset]));
       first ??= offsets;
-      return offsets.size === inputCount && [...offsets].every(([input, offset]) => offset > (first!.get(input) ?? 0));
+      const stalled = [...offsets].filter(([input, offset]) => offset <= (first!.get(input) ?? 0));
+      if (stalled.length > 0) throw new Error(`no new commit for ${stalled.map((at) => at.join("@")).join(", ")}`);
+      return offsets.size === inputCount;
     });
   }
 }
