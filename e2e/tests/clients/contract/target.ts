@@ -1,4 +1,5 @@
 /** The three-broker cluster that the client's contract tests run against: Vitrine or Apache Kafka. */
+import { Admin } from "@vitrine/kafka-client";
 import { type KafkaEngine, type KafkaEngineOptions, openKafkaEngine } from "@vitrine/kafka-client/network-engine";
 import { ApiKey, newFindCoordinatorRequest } from "@vitrine/protocol/types";
 import { Kafka, logLevel } from "kafkajs";
@@ -24,6 +25,7 @@ const KAFKA_SETTINGS = {
   "broker.session.timeout.ms": "3000",
 };
 const KEY_TYPES = { group: 0, transaction: 1 } as const;
+const COORDINATOR_TOPICS = { group: "__consumer_offsets", transaction: "__transaction_state" } as const;
 
 export interface TopicOptions {
   /** Default 1. */
@@ -93,7 +95,16 @@ export class Target {
       const request = newFindCoordinatorRequest({ keyType: KEY_TYPES[kind], coordinatorKeys: [id] });
       const result = await engine.call(ApiKey.FindCoordinator, request, { to: { node: brokerId }, timeoutMs: 5_000 });
       const found = result.ok ? result.body.coordinators[0] : undefined;
-      return found?.errorCode === 0 && found.nodeId === brokerId ? id : null;
+      if (found?.errorCode !== 0) return null;
+      if (found.nodeId === brokerId) return id;
+      // A broker that a loaded machine has briefly fenced leads nothing until Kafka rebalances, up to 5 minutes later.
+      const name = COORDINATOR_TOPICS[kind];
+      await engine.loadTopics?.([name]);
+      engine.refreshMetadata?.([name], "retry");
+      const topic = engine.topic(name);
+      if (topic?.partitions.every(({ leader }) => leader !== brokerId))
+        await new Admin(engine).electPreferredLeaders([topic]);
+      return null;
     };
     return waitFor(find, { what: `a ${kind} id that broker ${brokerId} coordinates` });
   }
