@@ -34,7 +34,7 @@ export function serveProblems(
   };
   const ofRequest = (request: FastifyRequest) => monitorOf(sourceOf(request), request);
   // Only regular polls can tell one slow read from a component that is unreachable (PL2).
-  if (monitorOf(shared)) context.pipeline.onPoll(() => {});
+  if (monitorOf(shared)) context.pipeline.startPolling();
   problemRoutes(app, ofRequest);
   if (context.role === "gateway")
     context.callerMetrics.push(async (request) => {

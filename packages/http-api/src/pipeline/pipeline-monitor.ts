@@ -15,7 +15,6 @@ export class PipelineMonitor implements PipelineSource {
   readonly #options: ReaderOptions;
   readonly #reader: PipelineReader | null;
   readonly #isGateway: boolean;
-  readonly #listeners = new Set<(snapshot: PipelineSnapshot) => void>();
   #snapshot = EMPTY_PIPELINE;
   #polledMs = -Infinity;
   #polling: Promise<void> | null = null;
@@ -29,21 +28,10 @@ export class PipelineMonitor implements PipelineSource {
     options.closing.addEventListener("abort", () => clearInterval(this.#timer));
   }
 
-  snapshot(): PipelineSnapshot {
-    return this.#snapshot;
-  }
-
-  onPoll(listener: (snapshot: PipelineSnapshot) => void): () => void {
+  startPolling(): void {
     const reader = this.#reader;
-    this.#listeners.add(listener);
     if (reader !== null && this.#isGateway)
       this.#timer ??= setInterval(() => void this.#poll(reader), POLL_INTERVAL_MS).unref();
-    return () => {
-      this.#listeners.delete(listener);
-      if (this.#listeners.size > 0) return;
-      clearInterval(this.#timer);
-      this.#timer = undefined;
-    };
   }
 
   async read(engine: Engine): Promise<PipelineSnapshot> {
@@ -71,7 +59,6 @@ export class PipelineMonitor implements PipelineSource {
       .then((snapshot) => {
         this.#snapshot = snapshot;
         this.#polledMs = performance.now();
-        for (const listener of this.#listeners) listener(snapshot);
       })
       .catch((error: unknown) => this.#options.errors.take("callback", "polling the pipeline's state", error))
       .finally(() => (this.#polling = null)));

@@ -3,10 +3,8 @@ import type { PipelineSnapshot } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
 
 export interface PipelineSource {
-  /** The last poll, unfiltered. */
-  snapshot(): PipelineSnapshot;
-  /** Calls the listener after each poll. Returns a function that unsubscribes. */
-  onPoll(listener: (snapshot: PipelineSnapshot) => void): () => void;
+  /** Makes a gateway poll in the background until it closes. */
+  startPolling(): void;
   /** What the engine's caller may see. It polls first if there is no recent snapshot. */
   read(engine: Engine): Promise<PipelineSnapshot>;
 }
