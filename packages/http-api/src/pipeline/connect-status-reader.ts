@@ -7,7 +7,7 @@ const TIMEOUT_MS = 2_000;
 const TERMS = { waitMs: 0, bytes: 1 << 20, recordsMax: 5_000, isolation: "uncommitted" } as const;
 const UTF8 = new TextDecoder();
 
-/** Kafka does not record which topic the workers use, so this goes by its name. Returns at most one (PL5). */
+/** Matches by name, because Kafka does not record which topic the workers use. Returns at most one (PL5). */
 export function findStatusTopic(topics: readonly string[]): string[] {
   if (topics.includes("connect-status")) return ["connect-status"];
   const candidates = topics.filter((name) => /(?:^|[._-])connect[._-](?:cluster[._-])?status(?:es)?$/.test(name));
