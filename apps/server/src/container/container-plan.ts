@@ -1,29 +1,15 @@
 /** Translates the settings of the `apache/kafka` image into a one-broker `vitrine up`. No I/O. */
 import { checkSetting } from "../node/config.ts";
 import { type Outcome, failure } from "../outcome.ts";
-import { dataDirOf, type ImageSettings } from "./image-settings.ts";
+import type { ImageSettings } from "./image-settings.ts";
+import { NODE_SETTINGS, type NodePlan, planNode } from "./node-plan.ts";
 
-export interface ContainerPlan {
-  readonly dataDir: string;
-  /** null: the data directory's ID, or a new one. */
-  readonly clusterId: string | null;
-  readonly nodeId: number | null;
+export interface ContainerPlan extends NodePlan {
   /** Settings for the broker, by Kafka's names. */
   readonly properties: ReadonlyMap<string, string>;
   /** The variables that have no effect. */
   readonly ignored: readonly string[];
 }
-
-/** Settings that describe the node. They are checked here and applied through the data directory. */
-const NODE_SETTINGS: ReadonlySet<string> = new Set([
-  "cluster.id",
-  "node.id",
-  "broker.id",
-  "process.roles",
-  "controller.quorum.voters",
-  "log.dirs",
-  "log.dir",
-]);
 
 /** Ignoring one of these would remove a protection that the user asked for. */
 const UNSUPPORTED: ReadonlyMap<string, string> = new Map([
@@ -31,16 +17,9 @@ const UNSUPPORTED: ReadonlyMap<string, string> = new Map([
   ["alter.config.policy.class.name", "Vitrine cannot run Java plugins"],
 ]);
 
-const ONE_NODE = "the container runs one node that is both broker and controller";
-const NODE_ID_MAX = 1_999_999_999;
-
 export function planContainer(settings: ImageSettings, hasAdvertisedHost: boolean): Outcome<ContainerPlan> {
-  const id = settings.get("node.id") ?? settings.get("broker.id");
-  if (id !== undefined && !(/^\d+$/.test(id.value) && Number(id.value) <= NODE_ID_MAX))
-    return failure(`${id.source} must be an integer from 0 to ${NODE_ID_MAX}, not ${id.value}.`);
-  const nodeId = id === undefined ? null : Number(id.value);
-  const problem = nodeProblem(settings, nodeId);
-  if (problem !== null) return failure(problem);
+  const node = planNode(settings);
+  if (!node.ok) return node;
 
   const properties = new Map<string, string>();
   const ignored: string[] = [];
@@ -56,33 +35,7 @@ export function planContainer(settings: ImageSettings, hasAdvertisedHost: boolea
     if (checked.effect !== "applied") ignored.push(source);
   }
   addDefaultListeners(properties, hasAdvertisedHost);
-  const clusterId = settings.get("cluster.id")?.value ?? null;
-  return { ok: true, value: { dataDir: dataDirOf(settings), clusterId, nodeId, properties, ignored } };
-}
-
-function nodeProblem(settings: ImageSettings, nodeId: number | null): string | null {
-  const roles = settings.get("process.roles");
-  if (roles !== undefined && listOf(roles.value).toSorted().join() !== "broker,controller")
-    return `${roles.source} is ${roles.value}, but ${ONE_NODE}; set it to broker,controller.`;
-  const brokerId = settings.get("broker.id");
-  if (brokerId !== undefined && Number(brokerId.value) !== nodeId)
-    return `${brokerId.source} is ${brokerId.value}, but the node ID is ${nodeId}; they must be equal.`;
-  for (const quorum of [
-    settings.get("controller.quorum.voters"),
-    settings.get("controller.quorum.bootstrap.servers"),
-  ]) {
-    if (quorum !== undefined && listOf(quorum.value).length > 1)
-      return `${quorum.source} lists several controllers, but ${ONE_NODE}; list only this node.`;
-  }
-  const voter = settings.get("controller.quorum.voters");
-  if (voter !== undefined && !voter.value.startsWith(`${nodeId ?? 1}@`))
-    return `${voter.source} is ${voter.value}, but ${ONE_NODE}; it must start with ${nodeId ?? 1}@.`;
-  const dirs = settings.get("log.dirs") ?? settings.get("log.dir");
-  if (dirs?.value.includes(",")) return `${dirs.source} lists several directories; Vitrine supports one.`;
-  const clusterId = settings.get("cluster.id");
-  if (clusterId !== undefined && !/^[\w-]{1,64}$/.test(clusterId.value))
-    return `${clusterId.source} must be 1 to 64 letters, digits, hyphens or underscores, not ${clusterId.value}.`;
-  return null;
+  return { ok: true, value: { ...node.value, properties, ignored } };
 }
 
 /** Without `listeners`, each advertised listener binds its port on every interface. Without either, that is 9092. */
@@ -93,5 +46,3 @@ function addDefaultListeners(properties: Map<string, string>, hasAdvertisedHost:
   if (advertised === undefined && !hasAdvertisedHost)
     properties.set("advertised.listeners", "PLAINTEXT://localhost:9092");
 }
-
-const listOf = (text: string) => text.split(",").map((item) => item.trim());
