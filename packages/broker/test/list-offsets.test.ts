@@ -40,6 +40,21 @@ test("B74 while the high watermark lags after an election, a timestamp search re
   expect([LATEST, T0 + 1, T0 + 11].map((timestamp) => send(client, timestamp, { replicaId: 3 }))).toEqual([2, 1, -1]);
 });
 
+test("the earliest offset has the leader epoch that wrote it", () => {
+  const cluster = new SmallCluster();
+  const client = new TestClient(cluster);
+  client.createTopic("t", { replicas: [1, 2, 3] });
+  const partitions = [{ partitionIndex: 0, currentLeaderEpoch: -1, timestamp: EARLIEST }];
+  const request = newListOffsetsRequest({ replicaId: -1, topics: [{ name: "t", partitions }] });
+  const earliest = () => client.call(client.leaderOf("t"), ApiKey.ListOffsets, 7, request).topics[0]!.partitions[0]!;
+  expect(earliest()).toMatchObject({ offset: 0, leaderEpoch: 0 });
+  client.produce("t", at(T0));
+  cluster.kill(1);
+  cluster.until(() => client.leaderOf("t") === 2, "the follower to lead");
+  client.produce("t", at(T0));
+  expect(earliest()).toMatchObject({ offset: 0, leaderEpoch: 0 });
+});
+
 test("each special timestamp is supported from the version that introduced it", () => {
   const client = new TestClient(new SmallCluster());
   client.createTopic("t");

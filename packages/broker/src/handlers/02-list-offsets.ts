@@ -134,7 +134,7 @@ function find(
       return latest.ok ? settle(latest.offset, -1, partition.leaderEpoch) : fail(latest.error);
     case EARLIEST:
     case EARLIEST_LOCAL:
-      return settle(log.logStartOffset, -1, partition.endOffsetForEpoch(partition.leaderEpoch).epoch);
+      return settle(log.logStartOffset, -1, log.epochs.epochAt(log.logStartOffset));
     case LATEST_TIERED:
     case EARLIEST_PENDING_UPLOAD:
       return settle(-1, -1, -1);
