@@ -1,5 +1,6 @@
 /** `pnpm test`: runs test suites. The last line of its output is `N passed, N failed, N skipped`. */
 import { parseArgs } from "node:util";
+import { measureCpuUse } from "./runner/cpu-use.ts";
 import { SUITES } from "./runner/suites.ts";
 import {
   applySkipPolicy,
@@ -59,10 +60,12 @@ async function runSuite(name: string): Promise<readonly TestResult[]> {
 const { background = [], serial = [] } = Object.groupBy(positionals.length > 0 ? positionals : DEFAULT_SUITES, (name) =>
   SUITES.get(name)!.runsInBackground ? "background" : "serial",
 );
+const cpuUse = measureCpuUse();
 const inBackground = Promise.all(background.map(runSuite));
 const results: TestResult[] = [];
 for (const name of serial) results.push(...(await runSuite(name)));
 results.push(...(await inBackground).flat());
+print(`== CPU time: ${cpuUse()}`);
 print(formatFileTimes(results, flags.times ? Infinity : SLOWEST_FILES));
 const counts = countResults(results);
 console.log(flags.json ? JSON.stringify({ ...counts, results }) : formatSummary(results));

@@ -1,0 +1,24 @@
+import { cpus } from "node:os";
+
+function totalTimes(): { busyMs: number; idleMs: number } {
+  const total = { busyMs: 0, idleMs: 0 };
+  for (const { times } of cpus()) {
+    total.busyMs += times.user + times.nice + times.sys + times.irq;
+    total.idleMs += times.idle;
+  }
+  return total;
+}
+
+/**
+ * Returns a function that describes the CPU use since this call. It covers the whole machine, because detached clusters
+ * are not counted as child processes. Near 100%, running more files at once cannot shorten a run.
+ */
+export function measureCpuUse(): () => string {
+  const start = totalTimes();
+  return () => {
+    const end = totalTimes();
+    const busyMs = end.busyMs - start.busyMs;
+    const percent = Math.round((100 * busyMs) / Math.max(1, busyMs + end.idleMs - start.idleMs));
+    return `${Math.round(busyMs / 1000)} s, ${percent}% of this machine's ${cpus().length} cores`;
+  };
+}
