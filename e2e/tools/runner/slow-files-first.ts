@@ -1,21 +1,29 @@
 import { basename } from "node:path";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 
-/** From the top of `pnpm test long --times`. The order alternates files that compute with files that wait. */
+/**
+ * From the top of `pnpm test long --times`. The order alternates files that compute with files that wait. It keeps
+ * sql-failures, client-contract and attach apart, because their Apache Kafka clusters starve each other of CPU time.
+ */
 const SLOW_FILES = [
-  "connect-outages",
   "package",
-  "streams-recovery",
-  "streams-failures",
-  "librdkafka-suite",
-  "attach",
-  "lab",
-  "damaged-files",
+  "connect-outages",
   "sql-failures",
+  "damaged-files",
+  "streams-failures",
+  "three-hosts",
+  "streams-recovery",
   "client-contract",
+  "librdkafka-suite",
+  "lab",
   "compare-sql-history",
   "queue-failures",
   "exactly-once",
+  "secure-up",
+  "attach",
+  "durability",
+  "restarts",
+  "move",
 ];
 
 /** In a fresh clone vitest sorts by file size, so a short file with long tests would run last, and alone. */
