@@ -27,7 +27,7 @@ export function defineComponentCommands(program: Command): void {
     .command("bundle")
     .summary("write the configuration and certificates of a secured cluster on several hosts")
     .description(
-      "Write one directory per host for `vitrine broker` and `vitrine gateway`, and one for the operator. Run it " +
+      "Write one directory per host for `vitrine host`, and one for the operator. Run it " +
         "again with the same --out to renew the certificates.",
     )
     .option(
@@ -41,12 +41,21 @@ export function defineComponentCommands(program: Command): void {
     .option("--admin-password-file <file>", ADMIN_PASSWORD_FILE)
     .action(async (options) => (await import("@vitrine/app-server/bundle")).bundle(options));
 
+  const host = program
+    .command("host")
+    .summary("run one host of a bundle")
+    .description("Run a host's broker, gateway, Schema Registry, Connect and SQL, and restart them if they crash.")
+    .argument("<dir>", "the host's directory from `vitrine bundle`");
+  withGatewayOptions(withServiceOptions(host)).action(async (dir, options) =>
+    (await import("@vitrine/app-server/run-host")).runHost(dir, options),
+  );
+
   program
     .command("broker")
     .summary("run one broker or controller")
     .description("Run one node as a broker, a controller or both, according to its configuration file.")
     .requiredOption("--config <file>", "JSON file of settings, using Kafka's setting names")
-    .action(async (options) => (await import("../commands/broker.ts")).startNode(options.config));
+    .action(async (options) => (await import("@vitrine/app-server/run-node")).runNode(options.config));
 
   const gateway = program
     .command("gateway")

@@ -32,6 +32,7 @@ const NO_SERVICES: Omit<OpenServices, "stopWorkers"> = {
   addresses: {},
   reports: async () => [],
   resumeWork: async () => {},
+  watchForWork: async () => {},
   close: async () => {},
 };
 

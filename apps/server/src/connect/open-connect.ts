@@ -13,6 +13,7 @@ export interface ConnectStart {
   readonly client: Pick<KafkaEngineOptions, "auth" | "tls">;
   /** The REST API's port. With the host name, it forms the worker id. */
   readonly port: number;
+  readonly hostName?: string | undefined;
   readonly access: AccessOptions;
   /** With it, connector secrets are masked too. */
   readonly security?: HttpSecurity | undefined;
@@ -35,7 +36,7 @@ export async function openConnect(start: ConnectStart): Promise<HttpInstance> {
   });
   const worker = await openConnectWorker({
     engine,
-    workerId: `${hostname()}:${start.port}`,
+    workerId: `${start.hostName ?? hostname()}:${start.port}`,
     settings: start.settings,
     modules: [CONNECTORS_MODULE.href, CONVERTERS_MODULE.href],
     log,

@@ -4,6 +4,7 @@ import type { ServiceReport } from "@vitrine/api";
 import type { GatewayStart, ToGateway } from "../supervisor/control-messages.ts";
 import { errorCodeOf } from "../outcome.ts";
 import { portErrorMessage } from "../layout/ports.ts";
+import { onParentExit } from "../supervisor/parent-exit.ts";
 import { RemoteProcessControl } from "../supervisor/remote-process-control.ts";
 import type { RunningGateway } from "./wire.ts";
 
@@ -46,7 +47,7 @@ async function begin(start: GatewayStart, awaitQuorum: boolean): Promise<void> {
   try {
     // Imported lazily, so that the IPC handlers are installed first.
     const { openGateway } = await import("./wire.ts");
-    control = new RemoteProcessControl(send, start.rows);
+    control = start.rows && new RemoteProcessControl(send, start.rows);
     const onAdminPassword = (password: string | null) => send({ type: "admin-password", password });
     gateway = await openGateway({
       start,
@@ -101,7 +102,7 @@ process.on("message", (message: ToGateway) => {
   }
 });
 
-process.on("disconnect", () => {
+onParentExit(() => {
   // The supervisor died. Frozen processes must be resumed to notice that and exit.
   for (const pid of frozen) {
     try {

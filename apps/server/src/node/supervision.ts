@@ -3,6 +3,7 @@
  * signals itself. When the channel closes, the node resumes any frozen siblings and exits.
  */
 import type { ToNode } from "../supervisor/control-messages.ts";
+import { onParentExit } from "../supervisor/parent-exit.ts";
 
 type ControlMessage = Exclude<ToNode, { type: "frozen" }>;
 
@@ -13,18 +14,16 @@ export interface SupervisionHandlers {
 }
 
 export interface Supervision {
-  readonly isSupervised: boolean;
   ready(): void;
   /** Reports why the node cannot start; resolves when the message is sent. */
   failed(message: string): Promise<void>;
   isolation(isolated: boolean): void;
 }
 
-export function joinSupervision(handlers: SupervisionHandlers): Supervision {
-  const isSupervised = process.send !== undefined;
+export function joinSupervision(isSupervised: boolean, handlers: SupervisionHandlers): Supervision {
   const send = (message: object) =>
     new Promise<void>((resolve) => {
-      if (process.connected && process.send) process.send(message, () => resolve());
+      if (isSupervised && process.connected && process.send) process.send(message, () => resolve());
       else resolve();
     });
   let frozen: readonly number[] = [];
@@ -35,7 +34,7 @@ export function joinSupervision(handlers: SupervisionHandlers): Supervision {
       const message = readControl(raw);
       if (message) handlers.onControl(message);
     });
-    process.on("disconnect", () => {
+    onParentExit(() => {
       resumeProcesses(frozen);
       handlers.onOrphaned();
     });
@@ -45,7 +44,6 @@ export function joinSupervision(handlers: SupervisionHandlers): Supervision {
     }
   }
   return {
-    isSupervised,
     ready: () => void send({ type: "ready" }),
     failed: (message) => send({ type: "failed", message }),
     isolation: (isolated) => void send({ type: "isolation", isolated }),

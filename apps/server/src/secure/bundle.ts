@@ -7,6 +7,7 @@ import { readAdminFile } from "../node/security/admin-file.ts";
 import { ignoreInGit } from "../node/git-ignore.ts";
 import { newClusterFile } from "../data-directory/cluster-file.ts";
 import { randomIdentity } from "../data-directory/data-directory.ts";
+import { SYSTEMD_UNIT, UNIT_FILE } from "../host/systemd-unit.ts";
 import { hostPort } from "../layout/layout.ts";
 import { failCommand, type Outcome } from "../outcome.ts";
 import { BROKERS_MAX, isAdvertisable, parseUpOptions } from "../up/up-options.ts";
@@ -69,10 +70,12 @@ async function writeBundle(raw: RawBundleOptions): Promise<string> {
     for (const name of [`node-${index + 1}`, GATEWAY_NAME])
       writePrivate(own.keyStoreOf(name), await issueKeyStore(authority, name, [host, ...plan.allowedHosts]));
     writePrivate(join(directory, SECRET_FILE), `${plan.secret}\n`);
-    for (const [name, config] of Object.entries(hostConfigs(plan, index + 1, settings))) {
-      const path = join(directory, `${name}.json`);
+    const { broker, gateway } = hostConfigs(plan, index + 1, settings);
+    const texts = { "broker.json": jsonOf(broker), "gateway.json": jsonOf(gateway), [UNIT_FILE]: SYSTEMD_UNIT };
+    for (const [name, text] of Object.entries(texts)) {
+      const path = join(directory, name);
       // The user may have added settings.
-      if (!existsSync(path)) writePrivate(path, jsonOf(config));
+      if (!existsSync(path)) writePrivate(path, text);
     }
   }
   return known === null ? instructions(plan, raw.out) : renewalInstructions(raw.out);
@@ -125,12 +128,12 @@ function instructions(plan: Bundle, out: string): string {
     ),
     ...(tolerated === 0 ? ["With fewer than three hosts, the cluster stops when the first host fails."] : []),
     "",
-    "On every host, in any order:",
-    "  vitrine broker --config DIR/broker.json",
-    "On one or more hosts, for the console, Schema Registry, Kafka Connect and SQL:",
-    "  vitrine gateway --config DIR/gateway.json",
+    "On every host, in any order; the cluster forms once all voters are running:",
+    "  vitrine host DIR",
+    `With systemd, use /var/lib/vitrine as DIR, create the user vitrine, and install DIR/${UNIT_FILE}.`,
     "",
-    `Clients use ports ${ports.kafka} (Kafka), ${plan.port} (console), ${plan.port + 1} and ${plan.port + 3}.`,
+    `Clients use ports ${ports.kafka} (Kafka), ${plan.port} (console), ${plan.port + 1}, ${plan.port + 3} and ` +
+      `${plan.port + 8}.`,
     `The hosts also use ${ports.peer}, ${ports.internal} and ${ports.http} between each other.`,
     "",
     `Keep ${join(out, OPERATOR)} private. It has the CA's key, and the password of admin in ${files.admin}.`,

@@ -17,6 +17,7 @@ runService(async (start, onWork, setReporter) => {
     bootstrap,
     client,
     port,
+    hostName: start.hostName,
     settings: new Map([...own, ...settings.value]),
     access,
     security,

@@ -3,6 +3,7 @@ import { randomUUID } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import type { ServiceReport } from "@vitrine/api";
 import { childEnv } from "../supervisor/child-env.ts";
 import { hostPort, reachable } from "../layout/layout.ts";
@@ -13,10 +14,16 @@ import type { ServiceContext } from "./service-messages.ts";
 import { ServicePort } from "./service-port.ts";
 import { logNameOf, type Service, type ServiceAddresses, SERVICES } from "./services.ts";
 
+const WORK_POLL_INTERVAL_MS = 3_000;
+
+type TopicCheck = (name: string) => Promise<boolean>;
+
 export interface OpenServices {
   readonly addresses: ServiceAddresses;
   /** Starts the services whose work topic exists. Call it once the cluster is ready. */
-  resumeWork(hasTopic: (name: string) => Promise<boolean>): Promise<void>;
+  resumeWork(hasTopic: TopicCheck): Promise<void>;
+  /** Repeats `resumeWork` until closed, so that this host shares, and can take over, work created on another one. */
+  watchForWork(hasTopic: TopicCheck): Promise<void>;
   /** For a reset: stops the Connect worker and the SQL server, and deletes the SQL state. Requests restart them. */
   stopWorkers(): Promise<void>;
   /** The state and work of each service. It starts none. */
@@ -64,25 +71,35 @@ export async function openServices(context: ServiceContext, warn: (message: stri
       return { name, title, state: "unavailable", reason: "its port was unavailable at start-up" };
     return { name, title, mayResume, ...(await port.report()) };
   };
+  const resume = async (hasTopic: TopicCheck, candidates: readonly (readonly [Service, ServicePort])[]) => {
+    if (readOnly) return;
+    await Promise.all(
+      candidates.map(async ([{ title, configFile, workTopic }, port]) => {
+        if (workTopic === undefined) return;
+        const config = readPropertiesFile(configFile?.(options) ?? null, title);
+        if (await hasTopic(workTopic(config.ok ? config.value : new Map()))) await port.startProcess();
+      }),
+    );
+    mayResume = false;
+  };
+  const closed = new AbortController();
   return {
     addresses,
     reports: () => Promise.all(SERVICES.filter(({ name }) => addresses[name] !== undefined).map(reportOf)),
-    async resumeWork(hasTopic) {
-      if (readOnly) return;
-      await Promise.all(
-        Array.from(ports, async ([{ title, configFile, workTopic }, port]) => {
-          if (workTopic === undefined) return;
-          const config = readPropertiesFile(configFile?.(options) ?? null, title);
-          if (await hasTopic(workTopic(config.ok ? config.value : new Map()))) await port.startProcess();
-        }),
-      );
-      mayResume = false;
+    resumeWork: (hasTopic) => resume(hasTopic, [...ports]),
+    async watchForWork(hasTopic) {
+      while (!closed.signal.aborted) {
+        const idle = [...ports].filter(([, port]) => port.isIdle);
+        await resume(hasTopic, idle);
+        await delay(WORK_POLL_INTERVAL_MS, undefined, { ref: false });
+      }
     },
     async stopWorkers() {
       await Promise.all(Array.from(ports, async ([{ workTopic }, port]) => workTopic && port.stopProcess()));
       await deleteState();
     },
     async close() {
+      closed.abort();
       await Promise.all(Array.from(ports.values(), (port) => port.close()));
       if (dataDir === null) await deleteState();
       certificates?.close();

@@ -4,6 +4,7 @@ import type { Socket } from "node:net";
 import type { ServiceWork } from "@vitrine/api";
 import { CONNECTIONS_MAX, type HttpInstance } from "@vitrine/http-server";
 import { KafkaError } from "@vitrine/kafka-client";
+import { onParentExit } from "../supervisor/parent-exit.ts";
 import type { FromService, RelayedClient, ServiceStart, ToService } from "./service-messages.ts";
 
 enableCompileCache();
@@ -98,7 +99,7 @@ export function runService(
         return;
     }
   });
-  process.once("disconnect", stop);
+  onParentExit(stop);
   // On a full disk the log cannot be written, but the service keeps running.
   for (const out of [process.stdout, process.stderr]) out.on("error", () => {});
   // Ctrl-C in a terminal signals the whole process group, but the parent decides when the service stops.

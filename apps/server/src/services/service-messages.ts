@@ -9,6 +9,8 @@ import type { ServiceAddresses } from "./services.ts";
 export interface ServiceContext {
   readonly options: ServerOptions;
   readonly bootstrap: readonly KafkaAddress[];
+  /** This host's name in the cluster. Unlike the system's host name, which is the default, it is unique. */
+  readonly hostName?: string | undefined;
   /** The Kafka client properties file of an attached cluster. */
   readonly commandConfig: string | null;
   /** The cluster must not be changed, so services that need to write are not opened. */

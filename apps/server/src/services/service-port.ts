@@ -21,6 +21,7 @@ export class ServicePort {
   #closed = false;
   #port = 0;
   #hasWork = false;
+  #hasDeclined = false;
   #backoffMs = RESTART_BACKOFF_MS;
   #work: ServiceWork = {};
   /** Why the last process ended, unless it was stopped or its exit affects nothing. */
@@ -46,6 +47,11 @@ export class ServicePort {
   /** null while the service is not running. */
   get pid(): number | null {
     return this.#process?.pid ?? null;
+  }
+
+  /** Whether the service is not running, is not due to restart, and has not left its work to other software. */
+  get isIdle(): boolean {
+    return this.#process?.ended !== false && !this.#hasWork && !this.#hasDeclined;
   }
 
   /** It never starts the service. */
@@ -114,6 +120,7 @@ export class ServicePort {
     void process.exited().then((hasWork) => {
       // A process that failed to start, for example because the brokers are down, leaves the earlier value unchanged.
       this.#hasWork = hasWork ?? this.#hasWork;
+      this.#hasDeclined = !process.wasReady && hasWork === false;
       this.#backoffMs = hasWork === null ? Math.min(2 * this.#backoffMs, RESTART_BACKOFF_MAX_MS) : RESTART_BACKOFF_MS;
       if (this.#process === process && !this.#closed) this.#noteExit(process, hasWork);
       for (const socket of process.reclaimSockets())

@@ -48,7 +48,8 @@ export interface GatewayStart {
   readonly logFile: string | null;
   /** The file that stores a day of chart data; null keeps it in memory. */
   readonly chartsFile: string | null;
-  readonly rows: readonly ProcessRow[];
+  /** null without process control. */
+  readonly rows: readonly ProcessRow[] | null;
 }
 
 export type ToGateway =

@@ -1,47 +1,53 @@
 /** Supervises the gateway process: restarts it when it exits, and receives the console's process commands from it. */
-import { type ChildProcess, fork } from "node:child_process";
-import { closeSync, fstatSync, openSync } from "node:fs";
+import type { ChildProcess } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import type { ProcessRow, ServiceReport } from "@vitrine/api";
+import { errorMessageOf } from "@vitrine/core";
 import type { ProcessCommand, ProcessResult } from "@vitrine/operations";
 import { type GatewayStart, readFromChild, type ToGateway } from "./control-messages.ts";
 import { exitReason } from "./exit-reason.ts";
-import { heapFlags } from "./heap-flags.ts";
+import { forkChild } from "./fork-child.ts";
+import { RestartBackoff } from "./restart-backoff.ts";
 
 export interface GatewayPlan {
   /** gateway-main.ts */
   readonly entry: string;
-  /** Standard output and error. */
-  readonly outputFile: string;
+  /** Standard output and error; null shares the supervisor's. */
+  readonly outputFile: string | null;
   readonly start: Omit<GatewayStart, "ticket" | "rows">;
   /** One-time ticket for the first console URL. */
-  readonly ticket: string;
+  readonly ticket: string | null;
   readonly stopWorkers: () => Promise<void>;
   readonly serviceReports: () => Promise<readonly ServiceReport[]>;
   readonly onAdminPassword: (password: string | null) => void;
 }
 
-export interface GatewayHooks {
+interface ControlHooks {
   rows(): readonly ProcessRow[];
   run(command: ProcessCommand): Promise<ProcessResult>;
   playFullDisk(broker: number, forMs: number): void;
   damageLabReplica(broker: number): void;
-  onExit(): void;
-  onRestart(ticket: string): void;
 }
 
-const RESTART_AFTER_MS = 200;
+export interface GatewayHooks {
+  /** Absent if the console has no process control. */
+  readonly control?: ControlHooks;
+  onExit(): void;
+  onCrash?(reason: string, restartDelayMs: number): void;
+  onRestart(ticket: string): void;
+}
 
 export class GatewayProcess {
   readonly #plan: GatewayPlan;
   readonly #env: NodeJS.ProcessEnv;
   readonly #hooks: GatewayHooks;
   #child: ChildProcess | null = null;
-  #ready = false;
+  readonly #backoff = new RestartBackoff();
+  #startedAtMs = 0;
+  #wasReady = false;
   #failure: string | null = null;
   #stopping = false;
-  /** Resolves when the first start has succeeded or failed. */
-  readonly #started = Promise.withResolvers<void>();
+  readonly #started = Promise.withResolvers<string | null>();
 
   constructor(plan: GatewayPlan, env: NodeJS.ProcessEnv, hooks: GatewayHooks) {
     this.#plan = plan;
@@ -53,22 +59,26 @@ export class GatewayProcess {
     return this.#child?.pid ?? null;
   }
 
-  start(ticket: string = this.#plan.ticket): void {
-    const output = openSync(this.#plan.outputFile, "a", 0o600);
-    const log = { file: this.#plan.outputFile, startByte: fstatSync(output).size };
-    const child = fork(this.#plan.entry, [], {
-      stdio: ["ignore", output, output, "ipc"],
-      env: this.#env,
-      execArgv: [...heapFlags(this.#env)],
-    });
-    closeSync(output);
-    this.#child = child;
-    this.#ready = false;
-    child.on("message", (message) => this.#onMessage(child, message));
-    child.on("exit", (code, signal) => this.#onExit(child, exitReason(log, code, signal)));
-    child.on("error", () => {});
-    const start = { ...this.#plan.start, ticket, rows: this.#hooks.rows() };
-    this.send({ type: "start", start, awaitQuorum: ticket === this.#plan.ticket });
+  /** Resolves with null when the first start has succeeded, or with an error message. */
+  get started(): Promise<string | null> {
+    return this.#started.promise;
+  }
+
+  start(ticket = this.#plan.ticket): void {
+    this.#startedAtMs = performance.now();
+    this.#failure = null;
+    try {
+      const { child, output } = forkChild(this.#plan.entry, [], this.#env, this.#plan.outputFile);
+      this.#child = child;
+      child.on("message", (message) => this.#onMessage(child, message));
+      child.on("exit", (code, signal) => this.#onExit(child, exitReason(output, code, signal)));
+      // A process that failed to spawn has no exit event.
+      child.on("error", (error) => child.pid === undefined && this.#onExit(child, error.message));
+    } catch (error) {
+      return this.#onExit(null, errorMessageOf(error));
+    }
+    const start = { ...this.#plan.start, ticket, rows: this.#hooks.control?.rows() ?? null };
+    this.send({ type: "start", start, awaitQuorum: !this.#wasReady });
   }
 
   send(message: ToGateway): void {
@@ -76,12 +86,10 @@ export class GatewayProcess {
   }
 
   /** Resolves with null when the gateway is ready, or with an error message. */
-  async waitUntilReady(withinMs: number): Promise<string | null> {
-    const timer = setTimeout(this.#started.resolve, withinMs);
-    await this.#started.promise;
-    clearTimeout(timer);
-    if (this.#ready) return null;
-    return this.#failure ?? `the gateway is not ready after ${withinMs / 1000} s; see ${this.#plan.outputFile}`;
+  waitUntilReady(withinMs: number): Promise<string | null> {
+    const message = `the gateway is not ready after ${withinMs / 1000} s; see ${this.#outputName}`;
+    const timer = setTimeout(() => this.#started.resolve(message), withinMs);
+    return this.started.finally(() => clearTimeout(timer));
   }
 
   async stop(withinMs: number): Promise<void> {
@@ -100,21 +108,25 @@ export class GatewayProcess {
     this.#child?.kill("SIGKILL");
   }
 
+  get #outputName(): string {
+    return this.#plan.outputFile ?? "its output";
+  }
+
   #onMessage(child: ChildProcess, raw: unknown): void {
     const message = readFromChild(raw);
     if (!message || child !== this.#child) return;
     switch (message.type) {
       case "ready":
-        this.#ready = true;
-        this.#started.resolve();
+        this.#wasReady = true;
+        this.#started.resolve(null);
         return;
       case "failed":
         this.#failure = message.message;
-        this.#started.resolve();
+        this.#started.resolve(message.message);
         return;
       case "command": {
         const { requestId, command } = message;
-        void this.#hooks.run(command).then((result) => this.send({ type: "result", requestId, result }));
+        void this.#hooks.control?.run(command).then((result) => this.send({ type: "result", requestId, result }));
         return;
       }
       case "stop-workers":
@@ -127,10 +139,10 @@ export class GatewayProcess {
         this.#plan.onAdminPassword(message.password);
         return;
       case "damage-lab-replica":
-        this.#hooks.damageLabReplica(message.broker);
+        this.#hooks.control?.damageLabReplica(message.broker);
         return;
       case "full-disk":
-        this.#hooks.playFullDisk(message.broker, message.forMs);
+        this.#hooks.control?.playFullDisk(message.broker, message.forMs);
         return;
       case "signal":
       case "isolation":
@@ -138,24 +150,21 @@ export class GatewayProcess {
     }
   }
 
-  #onExit(child: ChildProcess, reason: string): void {
+  #onExit(child: ChildProcess | null, reason: string): void {
     if (child !== this.#child) return;
     this.#child = null;
     this.#hooks.onExit();
-    const wasReady = this.#ready;
-    this.#ready = false;
     if (this.#stopping) return;
-    if (!wasReady) {
-      this.#failure ??= `the gateway exited during start-up: ${reason}; see ${this.#plan.outputFile}`;
-      this.#started.resolve();
-      return;
-    }
+    if (!this.#wasReady)
+      return this.#started.resolve(`the gateway exited during start-up: ${reason}; see ${this.#outputName}`);
+    const delayMs = this.#backoff.delayMs(performance.now() - this.#startedAtMs);
+    this.#hooks.onCrash?.(this.#failure ?? reason, delayMs);
     // Browser sessions end with the process, so users need a new ticket to sign in.
     const ticket = randomBytes(24).toString("base64url");
     setTimeout(() => {
       if (this.#stopping) return;
-      this.start(ticket);
+      this.start(this.#plan.ticket && ticket);
       this.#hooks.onRestart(ticket);
-    }, RESTART_AFTER_MS);
+    }, delayMs);
   }
 }

@@ -7,23 +7,26 @@
  *                 |       isolated
  *                 `-> stopping -> exited          (kill, crash: any -> exited)
  */
-import { type ChildProcess, fork } from "node:child_process";
-import { closeSync, fstatSync, mkdirSync, openSync, readFileSync, writeFileSync } from "node:fs";
+import type { ChildProcess } from "node:child_process";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { ProcessRow, ProcessState } from "@vitrine/api";
 import { errorMessageOf } from "@vitrine/core";
 import { removeFile } from "../data-directory/atomic-file.ts";
 import { readFromChild, type ToGateway, type ToNode } from "./control-messages.ts";
-import { exitReason } from "./exit-reason.ts";
-import { heapFlags } from "./heap-flags.ts";
+import { exitReason, type ProcessOutput } from "./exit-reason.ts";
+import { forkChild } from "./fork-child.ts";
 import type { NodeSpec } from "../layout/layout.ts";
 import { unsupportedOn, actionsAllowedIn } from "./process-actions.ts";
+import { RestartBackoff } from "./restart-backoff.ts";
 
-export interface ManagedProcessHooks {
+export type NodeIdentity = Pick<NodeSpec, "kind" | "id" | "roles">;
+
+export interface ManagedProcessHooks<Spec extends NodeIdentity> {
   onChange(): void;
-  onExit(process: ManagedProcess): void;
+  onExit(process: ManagedProcess<Spec>): void;
   /** The child received a signal directly. */
-  onSignal(process: ManagedProcess, signal: string): void;
+  onSignal(process: ManagedProcess<Spec>, signal: string): void;
 }
 
 export interface NodeLaunch {
@@ -32,27 +35,38 @@ export interface NodeLaunch {
   readonly env: NodeJS.ProcessEnv;
 }
 
+interface NodeFiles {
+  /** Returns the path of the configuration file. Called before each start. */
+  readonly prepareConfig: () => string;
+  /** Standard output and error; null shares the supervisor's. */
+  readonly outputFile: string | null;
+}
+
+/** Time for a process to exit after its own deadline, or after SIGKILL. */
+const EXIT_WITHIN_MS = 2_000;
+
 /** How the supervisor ended the process; null if it did not. The API reports these values. */
 type ExitReason = "asked" | "killed" | null;
 
-export class ManagedProcess {
-  readonly spec: NodeSpec;
+export class ManagedProcess<Spec extends NodeIdentity = NodeSpec> {
+  readonly spec: Spec;
   readonly name: string;
-  readonly #launch: NodeLaunch;
-  readonly #hooks: ManagedProcessHooks;
+  readonly #launch: NodeLaunch & NodeFiles;
+  readonly #hooks: ManagedProcessHooks<Spec>;
+  readonly #backoff = new RestartBackoff();
   #child: ChildProcess | null = null;
   #current: ProcessState = "exited";
   #sinceMs = Date.now();
   #exit: ProcessRow["exit"] = null;
   #reason: ExitReason = null;
-  #outputStartByte = 0;
+  #output: ProcessOutput | null = null;
   #failure: string | null = null;
   #startedAtMs = 0;
   /** The state to restore when the process is unfrozen. */
   #beforeFreeze: ProcessState = "running";
   #waiters: { done: (state: ProcessState) => boolean; resolve: () => void }[] = [];
 
-  constructor(spec: NodeSpec, launch: NodeLaunch, hooks: ManagedProcessHooks) {
+  constructor(spec: Spec, launch: NodeLaunch & NodeFiles, hooks: ManagedProcessHooks<Spec>) {
     this.spec = spec;
     this.name = `${spec.kind} ${spec.id}`;
     this.#launch = launch;
@@ -76,6 +90,11 @@ export class ManagedProcess {
     return performance.now() - this.#startedAtMs;
   }
 
+  /** Call it once after each crash. */
+  restartDelayMs(): number {
+    return this.#backoff.delayMs(this.uptimeMs);
+  }
+
   row(): ProcessRow {
     return {
       kind: this.spec.kind,
@@ -96,22 +115,14 @@ export class ManagedProcess {
     this.#exit = null;
     this.#reason = null;
     this.#failure = null;
-    const config = join(this.spec.dir, "broker.json");
-    let output: number;
+    const { entry, env, prepareConfig, outputFile } = this.#launch;
+    let child: ChildProcess;
     try {
-      writeConfig(config, this.spec);
-      output = openSync(this.#outputFile, "a", 0o600);
+      ({ child, output: this.#output } = forkChild(entry, ["--config", prepareConfig()], env, outputFile));
     } catch (error) {
       this.#failure = `${this.name} could not be started: ${errorMessageOf(error)}`;
       return this.#onExit(null, null, null);
     }
-    this.#outputStartByte = fstatSync(output).size;
-    const child = fork(this.#launch.entry, ["--config", config], {
-      stdio: ["ignore", output, output, "ipc"],
-      env: this.#launch.env,
-      execArgv: [...heapFlags(this.#launch.env)],
-    });
-    closeSync(output);
     this.#child = child;
     child.on("message", (message) => this.#onMessage(child, message));
     child.on("exit", (code, signal) => this.#onExit(child, code, signal));
@@ -132,6 +143,15 @@ export class ManagedProcess {
     this.#reason = "asked";
     this.#enter("stopping");
     this.send({ type: "stop", transferLeadership, withinMs });
+  }
+
+  /** A controlled shutdown. The process is killed if it does not exit in time. */
+  async stop(withinMs: number): Promise<void> {
+    if (this.#current === "exited") return;
+    this.requestStop(true, withinMs);
+    if (await this.waitFor((state) => state === "exited", withinMs + EXIT_WITHIN_MS)) return;
+    this.kill("asked");
+    await this.waitFor((state) => state === "exited", EXIT_WITHIN_MS);
   }
 
   kill(reason: "asked" | "killed"): void {
@@ -169,11 +189,6 @@ export class ManagedProcess {
     });
   }
 
-  get #outputFile(): string {
-    const dataDir = dirname(this.spec.dir);
-    return join(dataDir, "logs", `${this.spec.kind}-${this.spec.id}.out`);
-  }
-
   #onMessage(child: ChildProcess, raw: unknown): void {
     const message = readFromChild(raw);
     if (!message || child !== this.#child) return;
@@ -204,11 +219,10 @@ export class ManagedProcess {
   #onExit(child: ChildProcess | null, code: number | null, signal: NodeJS.Signals | null): void {
     if (child !== this.#child) return;
     this.#child = null;
-    const output = { file: this.#outputFile, startByte: this.#outputStartByte };
     this.#exit = {
       code,
       signal,
-      reason: this.#reason ?? `crashed: ${this.#failure ?? exitReason(output, code, signal)}`,
+      reason: this.#reason ?? `crashed: ${this.#failure ?? exitReason(this.#output, code, signal)}`,
     };
     this.#enter("exited");
     this.#hooks.onExit(this);
@@ -229,6 +243,18 @@ export class ManagedProcess {
     this.#waiters = this.#waiters.filter((waiter) => !reached.includes(waiter));
     for (const waiter of reached) waiter.resolve();
   }
+}
+
+/** The files of a node of `vitrine up`. */
+export function nodeFilesOf(spec: NodeSpec): NodeFiles {
+  const config = join(spec.dir, "broker.json");
+  return {
+    prepareConfig() {
+      writeConfig(config, spec);
+      return config;
+    },
+    outputFile: join(dirname(spec.dir), "logs", `${spec.kind}-${spec.id}.out`),
+  };
 }
 
 /** Replaces an outdated or damaged file. A current one is left alone, because the disk may be full. */

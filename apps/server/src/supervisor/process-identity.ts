@@ -78,3 +78,11 @@ export function processSpace(): string {
     return hostname();
   }
 }
+
+/** How long to wait for the children of a recently killed supervisor to exit. */
+const LEFTOVERS_WITHIN_MS = 5_000;
+
+export async function waitForLeftovers(pids: readonly number[]): Promise<void> {
+  const deadlineMs = performance.now() + LEFTOVERS_WITHIN_MS;
+  while (pids.some(isAlive) && performance.now() < deadlineMs) await new Promise((next) => setTimeout(next, 20));
+}

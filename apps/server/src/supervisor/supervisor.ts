@@ -6,7 +6,7 @@ import type { ProcessRow, ProcessAction } from "@vitrine/api";
 import type { ProcessCommand, ProcessResult } from "@vitrine/operations";
 import { GatewayProcess, type GatewayPlan } from "./gateway-process.ts";
 import type { Layout } from "../layout/layout.ts";
-import { ManagedProcess, type NodeLaunch } from "./managed-process.ts";
+import { ManagedProcess, nodeFilesOf, type NodeLaunch } from "./managed-process.ts";
 import { unsupportedOn, actionConflict } from "./process-actions.ts";
 
 export interface SupervisorOptions {
@@ -28,10 +28,6 @@ const STOP_WITHIN_MS = 10_000;
 const STOP_ALL_WITHIN_MS = 5_000;
 const READY_WITHIN_MS = 60_000;
 const ISOLATE_WITHIN_MS = 5_000;
-/** The restart backoff doubles with each crash, and is reset once a process has run for a minute. */
-const RESTART_BACKOFF_MIN_MS = 500;
-const RESTART_BACKOFF_MAX_MS = 30_000;
-const QUIET_MS = 60_000;
 
 const RECOVERY_ACTIONS: ReadonlyMap<ManagedProcess["state"], ProcessAction> = new Map([
   ["frozen", "unfreeze"],
@@ -45,7 +41,6 @@ export class Supervisor {
   /** The nodes that the cluster started without, each with its error message. */
   readonly startFailures = new Map<ManagedProcess, string>();
   readonly #options: SupervisorOptions;
-  readonly #backoffs = new Map<ManagedProcess, number>();
   readonly #restarts = new Set<NodeJS.Timeout>();
   /** Processes that a lab scenario has frozen, isolated or stopped. They are restored if the gateway exits. */
   readonly #faulted = new Set<ManagedProcess>();
@@ -58,13 +53,17 @@ export class Supervisor {
       onExit: (process: ManagedProcess) => this.#onExit(process),
       onSignal: (process: ManagedProcess) => this.#onChildSignal(process),
     };
-    this.processes = options.layout.nodes.map((spec) => new ManagedProcess(spec, options.launch, hooks));
+    this.processes = options.layout.nodes.map(
+      (spec) => new ManagedProcess(spec, { ...options.launch, ...nodeFilesOf(spec) }, hooks),
+    );
     const brokerOf = (id: number) => this.processes.find(({ spec }) => spec.kind === "broker" && spec.id === id);
     this.gateway = new GatewayProcess(options.gateway, options.launch.env, {
-      rows: () => this.rows(),
-      run: (command) => this.run(command),
-      playFullDisk: (broker, forMs) => brokerOf(broker)?.send({ type: "full-disk", forMs }),
-      damageLabReplica: (broker) => brokerOf(broker)?.send({ type: "damage-lab-replica" }),
+      control: {
+        rows: () => this.rows(),
+        run: (command) => this.run(command),
+        playFullDisk: (broker, forMs) => brokerOf(broker)?.send({ type: "full-disk", forMs }),
+        damageLabReplica: (broker) => brokerOf(broker)?.send({ type: "damage-lab-replica" }),
+      },
       onExit: () => {
         this.#changed(null);
         void this.#revertFaults();
@@ -180,10 +179,8 @@ export class Supervisor {
   }
 
   async #stopOne(process: ManagedProcess): Promise<string | null> {
-    process.requestStop(true, STOP_WITHIN_MS);
-    if (await process.waitFor((state) => state === "exited", STOP_WITHIN_MS + 2_000)) return null;
-    process.kill("asked");
-    return this.#waitForState(process, "exited", 2_000);
+    await process.stop(STOP_WITHIN_MS);
+    return process.state === "exited" ? null : `${process.name} did not exit`;
   }
 
   async #restart(process: ManagedProcess): Promise<string | null> {
@@ -228,13 +225,10 @@ export class Supervisor {
 
   #onExit(process: ManagedProcess): void {
     if (!this.#options.restartOnCrash || this.#stopping || process.row().exit?.reason === "asked") return;
-    const quiet = process.uptimeMs > QUIET_MS;
-    const backoff = quiet ? RESTART_BACKOFF_MIN_MS : (this.#backoffs.get(process) ?? RESTART_BACKOFF_MIN_MS);
-    this.#backoffs.set(process, Math.min(backoff * 2, RESTART_BACKOFF_MAX_MS));
     const timer = setTimeout(() => {
       this.#restarts.delete(timer);
       if (!this.#stopping && process.state === "exited") process.start();
-    }, backoff);
+    }, process.restartDelayMs());
     this.#restarts.add(timer);
   }
 

@@ -1,13 +1,10 @@
-/** Stops the cluster of `vitrine up` on a signal, or when its parent process or package manager exits. */
+/** Stops a foreground command on a signal, or when its parent process or package manager exits. */
+import { onParentExit } from "../supervisor/parent-exit.ts";
 import { onPackageManagerGone } from "./package-manager.ts";
 
 /** Shuts the cluster down, then exits with the code. Only the first call has an effect. */
 export type Stop = ((exitCode: number) => Promise<void>) & { begun: boolean };
 
-/** Checked at load time, because `process.channel` is cleared when the parent disconnects. */
-const hadParentChannel = process.channel !== undefined && process.channel !== null;
-
-/** Stops the cluster on a signal, or when the package manager or the IPC parent that started it exits. */
 export function onShutdown(stopAll: () => Promise<void>): Stop {
   const stop: Stop = Object.assign(
     async (exitCode: number) => {
@@ -18,13 +15,15 @@ export function onShutdown(stopAll: () => Promise<void>): Stop {
     },
     { begun: false },
   );
-  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => void stop(0));
-  onPackageManagerGone(() => void stop(0));
+  onShutdownRequest(() => void stop(0));
+  return stop;
+}
+
+/** Calls back on each signal, and when the package manager or the IPC parent that started this process exits. */
+export function onShutdownRequest(callback: () => void): void {
+  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, callback);
+  onPackageManagerGone(callback);
   // The terminal or pipe may close with the parent. Write errors must not interrupt the shutdown.
   for (const out of [process.stdout, process.stderr]) out.on("error", () => {});
-  if (hadParentChannel) {
-    process.once("disconnect", () => void stop(0));
-    if (!process.connected) void stop(0);
-  }
-  return stop;
+  if (process.send !== undefined) onParentExit(callback);
 }

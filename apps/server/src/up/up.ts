@@ -14,7 +14,7 @@ import { createDeclared, declaredStateOf } from "../init/init-hooks.ts";
 import { INSTALLATION } from "../installation.ts";
 import type { ManagedProcess } from "../supervisor/managed-process.ts";
 import { choosePorts, type ClusterPorts, isPortTaken } from "../layout/ports.ts";
-import { isAlive } from "../supervisor/process-identity.ts";
+import { waitForLeftovers } from "../supervisor/process-identity.ts";
 import { type NetworkPlan, planNetwork } from "./network-plan.ts";
 import type { Outcome } from "../outcome.ts";
 import { createProgress, type Progress } from "./progress.ts";
@@ -23,8 +23,6 @@ import { topicCheck } from "../secure/node-access.ts";
 import { Supervisor } from "../supervisor/supervisor.ts";
 import { parseUpOptions, type RawUpOptions, type UpOptions } from "./up-options.ts";
 
-/** How long to wait for the children of a recently killed supervisor to exit. */
-const LEFTOVERS_WITHIN_MS = 5_000;
 /** With `--port 0`, another program can take a port between our check and the start of its listener. */
 const START_ATTEMPTS = 5;
 
@@ -159,11 +157,6 @@ function portsFor(
 ): Promise<Outcome<ClusterPorts>> {
   const counts = { brokers: brokers.length, controllers: controllers.length };
   return choosePorts({ port, host, ...counts, sharesHttp, listeners, isSecured });
-}
-
-async function waitForLeftovers(pids: readonly number[]): Promise<void> {
-  const deadlineMs = performance.now() + LEFTOVERS_WITHIN_MS;
-  while (pids.some(isAlive) && performance.now() < deadlineMs) await new Promise((next) => setTimeout(next, 20));
 }
 
 async function run(plan: Run): Promise<StartFailure | null> {

@@ -1,0 +1,147 @@
+/** Keeps the processes of one host running: a node, and optionally a gateway with its services. */
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { type GatewayLaunch, openGatewayServices } from "../gateway/gateway-plan.ts";
+import { INSTALLATION } from "../installation.ts";
+import type { NodeKind } from "../layout/layout.ts";
+import { topicCheck } from "../secure/node-access.ts";
+import type { OpenServices } from "../services/open-services.ts";
+import type { ServiceAddresses } from "../services/services.ts";
+import { GatewayProcess } from "../supervisor/gateway-process.ts";
+import { ManagedProcess, type NodeIdentity } from "../supervisor/managed-process.ts";
+
+export interface HostPlan {
+  readonly node: { readonly id: number; readonly roles: readonly NodeKind[]; readonly configFile: string };
+  readonly gateway: GatewayLaunch | null;
+  /** Holds the logs, the chart data and the SQL state. */
+  readonly dataDir: string;
+  /** The node and the gateway write to this process's output instead of files. */
+  readonly inheritsOutput: boolean;
+  readonly env: NodeJS.ProcessEnv;
+  /** Receives exits, restarts and warnings. */
+  readonly onLine: (text: string) => void;
+  /** `pids` or `adminPassword` may have changed. */
+  readonly onChange: () => void;
+}
+
+const NODE_STOP_WITHIN_MS = 10_000;
+const GATEWAY_STOP_WITHIN_MS = 5_000;
+/** Lets a signal to the whole process group reach this process, which then stops its children in order. */
+const SIGNAL_DELAY_MS = 100;
+
+export class HostSupervisor {
+  readonly node: ManagedProcess<NodeIdentity>;
+  /** The password in the administrator file; null if there is none, or it has been changed. */
+  adminPassword: string | null = null;
+  readonly #plan: HostPlan;
+  readonly #nodeStarted = Promise.withResolvers<string | null>();
+  #gateway: GatewayProcess | null = null;
+  #services: OpenServices | undefined;
+  #wasNodeReady = false;
+  #stopping = false;
+
+  constructor(plan: HostPlan) {
+    this.#plan = plan;
+    const { id, roles, configFile } = plan.node;
+    const kind = roles.includes("broker") ? "broker" : "controller";
+    const files = { prepareConfig: () => configFile, outputFile: this.#logFile(`${kind}-${id}.out`) };
+    this.node = new ManagedProcess<NodeIdentity>(
+      { kind, id, roles },
+      { entry: INSTALLATION.brokerEntry, env: plan.env, ...files },
+      {
+        onChange: () => this.#onNodeChange(),
+        onExit: () => this.#onNodeExit(),
+        onSignal: () => void setTimeout(() => this.#stopping || this.node.stop(NODE_STOP_WITHIN_MS), SIGNAL_DELAY_MS),
+      },
+    );
+  }
+
+  get pids(): number[] {
+    return [this.node.pid, this.#gateway?.pid ?? null].filter((pid) => pid !== null);
+  }
+
+  get services(): ServiceAddresses {
+    return this.#services?.addresses ?? {};
+  }
+
+  /**
+   * Resolves with null when the node and the gateway are ready, or with the error of a first start; the caller must then
+   * call `stop`. It has no time limit, because the other hosts may start much later.
+   */
+  async start(): Promise<string | null> {
+    const { dataDir, gateway } = this.#plan;
+    mkdirSync(join(dataDir, "logs"), { recursive: true, mode: 0o700 });
+    this.node.start();
+    const starts = [this.#nodeStarted.promise, ...(gateway === null ? [] : [this.#startGateway(gateway)])];
+    return (await Promise.race(starts)) ?? (await Promise.all(starts)).find((one) => one !== null) ?? null;
+  }
+
+  /** The services stop first, while they can still commit and leave their groups. */
+  async stop(): Promise<void> {
+    this.#stopping = true;
+    await this.#services?.close();
+    await this.#gateway?.stop(GATEWAY_STOP_WITHIN_MS);
+    await this.node.stop(NODE_STOP_WITHIN_MS);
+  }
+
+  async #startGateway(launch: GatewayLaunch): Promise<string | null> {
+    const { dataDir, env, onLine, onChange } = this.#plan;
+    const services = await openGatewayServices(launch, dataDir, onLine);
+    this.#services = services;
+    if (this.#stopping) return null;
+    const files = { logFile: this.#logFile("gateway.log"), chartsFile: join(dataDir, "charts.ndjson") };
+    this.#gateway = new GatewayProcess(
+      {
+        entry: INSTALLATION.gatewayEntry,
+        outputFile: this.#logFile("gateway.out"),
+        start: { ...launch.start, ...files, services: this.services },
+        ticket: launch.start.ticket,
+        stopWorkers: async () => services?.stopWorkers(),
+        serviceReports: async () => services?.reports() ?? [],
+        onAdminPassword: (password) => {
+          this.adminPassword = password;
+          onChange();
+        },
+      },
+      env,
+      {
+        onExit: onChange,
+        onCrash: (reason, delayMs) => this.#reportRestart("the gateway", reason, delayMs),
+        onRestart: onChange,
+      },
+    );
+    this.#gateway.start();
+    onChange();
+    const error = await this.#gateway.started;
+    if (error === null) void services?.watchForWork(topicCheck(launch.url, launch.start));
+    return error;
+  }
+
+  #onNodeChange(): void {
+    if (this.node.state === "running") {
+      if (this.#wasNodeReady) this.#plan.onLine(`Restarted ${this.node.name}.`);
+      this.#wasNodeReady = true;
+      this.#nodeStarted.resolve(null);
+    }
+    this.#plan.onChange();
+  }
+
+  #onNodeExit(): void {
+    if (this.#stopping) return;
+    const { node } = this;
+    const { reason } = node.row().exit!;
+    if (!this.#wasNodeReady)
+      return this.#nodeStarted.resolve(node.failedWith ?? `${node.name} exited during start-up (${reason})`);
+    const delayMs = node.restartDelayMs();
+    this.#reportRestart(node.name, reason === "asked" ? "it received a signal" : reason, delayMs);
+    setTimeout(() => this.#stopping || node.start(), delayMs);
+  }
+
+  #reportRestart(name: string, reason: string, delayMs: number): void {
+    this.#plan.onLine(`Restarting ${name} in ${delayMs / 1000} s (${reason}).`);
+  }
+
+  #logFile(name: string): string | null {
+    return this.#plan.inheritsOutput ? null : join(this.#plan.dataDir, "logs", name);
+  }
+}

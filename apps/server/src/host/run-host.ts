@@ -1,0 +1,108 @@
+/** `vitrine host`: runs one host's directory from `vitrine bundle`. */
+import { existsSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { errorMessageOf, objectOf } from "@vitrine/core";
+import { readIfExists } from "../data-directory/atomic-file.ts";
+import { takeLock } from "../data-directory/cluster-lock.ts";
+import { planGateway } from "../gateway/gateway-plan.ts";
+import { isListenerVariable } from "../layout/broker-listeners.ts";
+import { hostPort } from "../layout/layout.ts";
+import { type NodeConfig, parseNodeConfig } from "../node/config.ts";
+import { readAdminFile } from "../node/security/admin-file.ts";
+import { failCommand } from "../outcome.ts";
+import { writeClientFiles } from "../secure/administrator.ts";
+import { securityFiles } from "../secure/security-files.ts";
+import type { RawServerOptions } from "../server-options.ts";
+import { childEnv } from "../supervisor/child-env.ts";
+import { waitForLeftovers } from "../supervisor/process-identity.ts";
+import { onShutdown } from "../up/shutdown-triggers.ts";
+import { serviceLines } from "../up/summary.ts";
+import { hostReport } from "./host-report.ts";
+import { HostSupervisor } from "./host-supervisor.ts";
+
+const WAITING_NOTICE_MS = 15_000;
+
+const print = (text: string) => void process.stdout.write(`${text}\n`);
+
+export async function runHost(directory: string, raw: RawServerOptions): Promise<void> {
+  await superviseDirectory(resolve(directory), raw).catch((error: unknown) => failCommand(errorMessageOf(error)));
+}
+
+async function superviseDirectory(dataDir: string, raw: RawServerOptions): Promise<void> {
+  const configFile = join(dataDir, "broker.json");
+  const text = readIfExists(configFile);
+  if (text === null)
+    return failCommand(`${dataDir} has no broker.json; pass one host's directory from \`vitrine bundle\`.`);
+  const parsed = parseNodeConfig(text, process.env, configFile);
+  if (!parsed.ok) return failCommand(parsed.message);
+  const { config } = parsed;
+  const gateway = planGateway({ ...raw, config: join(dataDir, "gateway.json") });
+  if (!gateway.ok) return failCommand(gateway.message);
+  const lock = takeLock(dataDir);
+  if ("heldBy" in lock) return failCommand(`${dataDir} is in use by process ${lock.heldBy}; stop that process first.`);
+
+  let isReady = false;
+  const report = () => hostReport(supervisor, config, gateway.value, dataDir);
+  const record = () => lock.recordProcesses(supervisor.pids, isReady ? report() : null);
+  const roles = (["broker", "controller"] as const).filter((role) => config.roles[role]);
+  const supervisor = new HostSupervisor({
+    node: { id: config.nodeId, roles, configFile },
+    gateway: { ...gateway.value, hostName: config.advertised.peer.host },
+    dataDir,
+    inheritsOutput: false,
+    env: nodeEnv(config, join(dataDir, "logs", `${roles[0]}-${config.nodeId}.log`)),
+    onLine: print,
+    onChange: record,
+  });
+  await waitForLeftovers(lock.leftovers);
+  const stop = onShutdown(async () => {
+    print("Shutting down ...");
+    await supervisor.stop();
+    lock.release();
+  });
+  print(`Vitrine: starting ${supervisor.node.name} and a gateway; the logs are in ${join(dataDir, "logs")}`);
+  refreshClientFiles(dataDir);
+  const notice = setTimeout(() => print(waitingNotice(config)), WAITING_NOTICE_MS);
+  const error = await supervisor.start().catch(errorMessageOf);
+  clearTimeout(notice);
+  if (stop.begun) return;
+  if (error !== null) {
+    failCommand(error);
+    return stop(1);
+  }
+  isReady = true;
+  record();
+  const ready = report();
+  const kafka = ready.brokers.map((broker) => `  Kafka      ${broker.kafka}`);
+  print(["The host is ready.", `  Console    ${ready.gateway}`, ...kafka, ...serviceLines(ready)].join("\n"));
+}
+
+/** The defaults are variables, so that they also apply to the files of earlier releases. */
+function nodeEnv({ properties, logFile }: NodeConfig, defaultLogFile: string): NodeJS.ProcessEnv {
+  return {
+    // Unlike in `vitrine up`, the listener variables describe this one node.
+    ...objectOf(Object.entries(process.env).filter(([name]) => isListenerVariable(name))),
+    ...childEnv(),
+    VITRINE_SET_VITRINE_LOG_FILE: logFile ?? defaultLogFile,
+    // A replaced host looks like a new one. Without this, two of them could elect an empty log over the survivor's.
+    VITRINE_SET_VITRINE_QUORUM_ESTABLISHED: properties.get("vitrine.quorum.established") ?? "true",
+  };
+}
+
+/** The files contain absolute paths, so `vitrine bundle` cannot write them for another host. */
+function refreshClientFiles(dataDir: string): void {
+  const files = securityFiles(dataDir);
+  try {
+    if (existsSync(files.admin)) writeClientFiles(files, readAdminFile(files.admin));
+  } catch (error) {
+    print(`The client files in ${files.directory} were not updated: ${errorMessageOf(error)}`);
+  }
+}
+
+function waitingNotice({ voters }: NodeConfig): string {
+  const addresses = voters.map(({ host, port }) => hostPort(host, port)).join(", ");
+  return (
+    `The host is not ready yet. It needs a majority of the voters (${addresses}), and all of them if its data ` +
+    "directory was empty; check that they are running and reachable."
+  );
+}

@@ -1,0 +1,22 @@
+import { type ChildProcess, fork } from "node:child_process";
+import { closeSync, fstatSync, openSync } from "node:fs";
+import type { ProcessOutput } from "./exit-reason.ts";
+import { heapFlags } from "./heap-flags.ts";
+
+/** Forks a node or gateway. Without a file, it shares this process's output. Throws if the file cannot be opened. */
+export function forkChild(
+  entry: string,
+  args: readonly string[],
+  env: NodeJS.ProcessEnv,
+  file: string | null,
+): { readonly child: ChildProcess; readonly output: ProcessOutput | null } {
+  const forkTo = (out: number | "inherit") =>
+    fork(entry, args, { stdio: ["ignore", out, out, "ipc"], env, execArgv: [...heapFlags(env)] });
+  if (file === null) return { child: forkTo("inherit"), output: null };
+  const descriptor = openSync(file, "a", 0o600);
+  try {
+    return { output: { file, startByte: fstatSync(descriptor).size }, child: forkTo(descriptor) };
+  } finally {
+    closeSync(descriptor);
+  }
+}
