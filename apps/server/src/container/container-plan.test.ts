@@ -67,7 +67,7 @@ test.each([
   [{ KAFKA_LOG_DIRS: "/a,/b" }, "KAFKA_LOG_DIRS lists several directories"],
   [{ CLUSTER_ID: "a b" }, "CLUSTER_ID must be 1 to 64 letters"],
   [{ KAFKA_CREATE_TOPIC_POLICY_CLASS_NAME: "com.example.Policy" }, "cannot run Java plugins"],
-  [{ KAFKA_CFG_LISTENERS: "PLAINTEXT://:9092" }, "rename it to KAFKA_LISTENERS"],
+  [{ KAFKA_CFG_ALTER_CONFIG_POLICY_CLASS_NAME: "com.example.Policy" }, "cannot run Java plugins"],
   [{ KAFKA_NUM_PARTITIONS: "many" }, "KAFKA_NUM_PARTITIONS: Invalid value many"],
 ])("%j is rejected", (env, message) => {
   expect(() => planned(env)).toThrow(message);

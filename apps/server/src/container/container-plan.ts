@@ -27,8 +27,6 @@ export function planContainer(settings: ImageSettings, hasAdvertisedHost: boolea
     if (NODE_SETTINGS.has(name)) continue;
     const reason = UNSUPPORTED.get(name);
     if (reason !== undefined) return failure(`${source} is not supported: ${reason}. Remove it to start without it.`);
-    if (source.startsWith("KAFKA_CFG_"))
-      return failure(`${source} is a variable of Bitnami's image; rename it to ${source.replace("_CFG_", "_")}.`);
     const checked = checkSetting(name, value);
     if (!checked.ok) return failure(`${source}: ${checked.message}.`);
     if (checked.effect !== "unknown") properties.set(name, value);
@@ -39,7 +37,7 @@ export function planContainer(settings: ImageSettings, hasAdvertisedHost: boolea
 }
 
 /** Without `listeners`, each advertised listener binds its port on every interface. Without either, that is 9092. */
-function addDefaultListeners(properties: Map<string, string>, hasAdvertisedHost: boolean): void {
+export function addDefaultListeners(properties: Map<string, string>, hasAdvertisedHost: boolean): void {
   if (properties.has("listeners")) return;
   const advertised = properties.get("advertised.listeners");
   properties.set("listeners", advertised?.replaceAll(/:\/\/[^,]*:/g, "://:") ?? "PLAINTEXT://:9092");

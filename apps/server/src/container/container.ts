@@ -6,11 +6,11 @@ import { createProgress } from "../up/progress.ts";
 import type { RawUpOptions } from "../up/up-options.ts";
 import { up } from "../up/up.ts";
 import { planContainer } from "./container-plan.ts";
-import { readImageSettings, withSecretFiles } from "./image-settings.ts";
+import { readVariables } from "./variables/read-variables.ts";
 import { lockVolume } from "./volume-lock.ts";
 
-export async function runContainer(raw: RawUpOptions): Promise<void> {
-  const progress = createProgress(process.stdout, process.stderr, raw.json ?? false);
+export async function runContainer(given: RawUpOptions): Promise<void> {
+  const progress = createProgress(process.stdout, process.stderr, given.json ?? false);
   const fail = (message: string) => {
     progress.fail(message);
     process.exitCode = 1;
@@ -18,10 +18,10 @@ export async function runContainer(raw: RawUpOptions): Promise<void> {
   const variable = process.env["VITRINE_SECURE"]?.trim().toLowerCase() || "false";
   if (variable !== "true" && variable !== "false")
     return fail(`VITRINE_SECURE must be true or false, not ${variable}.`);
-  const read = readImageSettings(process.env);
-  const settings = read.ok ? withSecretFiles(read.value) : read;
-  if (!settings.ok) return fail(settings.message);
-  const plan = planContainer(settings.value, raw.advertisedHost !== undefined);
+  const read = readVariables(given, variable === "true");
+  if (!read.ok) return fail(read.message);
+  const { settings, options: raw, warnings } = read.value;
+  const plan = planContainer(settings, raw.advertisedHost !== undefined);
   if (!plan.ok) return fail(plan.message);
   const { dataDir, clusterId, nodeId, properties, ignored } = plan.value;
   // Starting empty beside Kafka's files would look like data loss.
@@ -33,6 +33,7 @@ export async function runContainer(raw: RawUpOptions): Promise<void> {
   }
   const locked = lockVolume(dataDir);
   if (!locked.ok) return fail(locked.message);
+  for (const warning of warnings) progress.warn(warning);
   if (ignored.length > 0) progress.warn(`These settings have no effect in Vitrine: ${ignored.join(", ")}.`);
   // Variables that are already set take precedence.
   const variables = objectOf([...properties].map(([name, value]) => [variableOf(name), value] as const));

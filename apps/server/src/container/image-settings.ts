@@ -1,8 +1,9 @@
-/** Collects broker settings as the `apache/kafka` image does: a mounted file, overridden by `KAFKA_*` variables. */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { parseProperties, compareText } from "@vitrine/core";
+/** Collects broker settings as Kafka's images do: a mounted file, overridden by `KAFKA_*` variables. */
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { parseProperties, compareText, errorMessageOf } from "@vitrine/core";
 import { errorCodeOf, type Outcome, failure } from "../outcome.ts";
+import { chooseDataDir, type Mount, mountOf, parseMounts, VOLUME } from "./variables/mounts.ts";
 
 export interface ImageSetting {
   readonly value: string;
@@ -13,10 +14,15 @@ export interface ImageSetting {
 /** By Kafka's setting name. */
 export type ImageSettings = ReadonlyMap<string, ImageSetting>;
 
-type Environment = Readonly<Record<string, string | undefined>>;
+export type Environment = Readonly<Record<string, string | undefined>>;
 
 const MOUNTED_FILE = "/mnt/shared/config/server.properties";
-const VOLUME = "/var/lib/kafka/data";
+export const BITNAMI_CONFIG_DIRS = ["/bitnami/kafka/config", "/opt/bitnami/kafka/config"];
+/** Read only if they are mounted, because the image may have a sample file there. */
+const OTHER_FILES = [...BITNAMI_CONFIG_DIRS, "/opt/kafka/config"].map((dir) => `${dir}/server.properties`);
+/** CV1: the settings for which `KAFKA_X` overrides `KAFKA_CFG_X`. */
+const PREFERS_SHORT_NAME =
+  /\.id$|listeners$|listener\.name$|protocol\.map$|quorum\.voters$|^process\.roles$|^log\.dirs$/;
 /** One underscore is a period, two are an underscore, three are a hyphen. */
 const SEPARATORS = [".", "_", "-"];
 const SECRETS = "/etc/kafka/secrets";
@@ -47,11 +53,46 @@ export function withSecretFiles(settings: ImageSettings): Outcome<ImageSettings>
 }
 
 export function readImageSettings(env: Environment): Outcome<ImageSettings> {
+  const mounts = readMounts();
+  const file = [MOUNTED_FILE, ...OTHER_FILES.filter((path) => mountOf(mounts, path))].find(existsSync) ?? MOUNTED_FILE;
+  let text = "";
   try {
-    return { ok: true, value: imageSettings(env, readFileSync(MOUNTED_FILE, "utf8")) };
+    text = readFileSync(file, "utf8");
   } catch (error) {
-    if (errorCodeOf(error) === "ENOENT") return { ok: true, value: imageSettings(env, "") };
-    return failure(`Cannot read ${MOUNTED_FILE}: ${error instanceof Error ? error.message : String(error)}`);
+    if (errorCodeOf(error) !== "ENOENT") return failure(`Cannot read ${file}: ${errorMessageOf(error)}`);
+  }
+  const settings = new Map(imageSettings(env, text));
+  // Earlier releases did not read the other files, so a cluster that they created stays in use.
+  if (file !== MOUNTED_FILE && hasCluster(VOLUME))
+    for (const name of ["log.dirs", "log.dir"]) if (settings.get(name)?.source.startsWith(name)) settings.delete(name);
+  if (!settings.has("log.dirs") && !settings.has("log.dir"))
+    settings.set("log.dirs", { value: defaultDataDir(mounts), source: "the mounted volume" });
+  return { ok: true, value: settings };
+}
+
+export function hasCluster(dataDir: string): boolean {
+  return existsSync(join(dataDir, "cluster.json"));
+}
+
+export function readMounts(): Mount[] {
+  const file = "/proc/self/mountinfo";
+  return existsSync(file) ? parseMounts(readFileSync(file, "utf8")) : [];
+}
+
+function defaultDataDir(mounts: readonly Mount[]): string {
+  const dir = chooseDataDir(mounts, hasCluster);
+  // wurstmeister's image appends the host name. Choosing that directory makes the start report Kafka's data.
+  const [kafkaFile] = hasCluster(dir) ? [] : kafkaFilesBeside(dir);
+  return kafkaFile === undefined ? dir : dirname(kafkaFile);
+}
+
+function kafkaFilesBeside(dir: string): string[] {
+  try {
+    const files = readdirSync(dirname(dir)).map((name) => join(dirname(dir), name, "meta.properties"));
+    return files.filter((file) => file.startsWith(`${dir}-`) && existsSync(file));
+  } catch {
+    // Locking the data directory reports the cause.
+    return [];
   }
 }
 
@@ -64,14 +105,14 @@ export function imageSettings(env: Environment, mountedFile: string): ImageSetti
   for (const [name, value] of parseProperties(mountedFile)) set(name, `${name} (server.properties)`, value);
   for (const [variable, value] of Object.entries(env).toSorted(([a], [b]) => compareText(a, b))) {
     if (!variable.startsWith("KAFKA_")) continue;
-    const name = variable.slice("KAFKA_".length).toLowerCase();
-    set(
-      name.replaceAll(/_{1,3}/g, (run) => SEPARATORS[run.length - 1]!),
-      variable,
-      value,
-    );
+    const suffix = variable.replace(/^KAFKA_(?:CFG_)?/, "");
+    const name = suffix.toLowerCase().replaceAll(/_{1,3}/g, (run) => SEPARATORS[run.length - 1]!);
+    const preferred = `${PREFERS_SHORT_NAME.test(name) ? "KAFKA_" : "KAFKA_CFG_"}${suffix}`;
+    if (variable === preferred || !env[preferred]?.trim()) set(name, variable, value);
   }
   set("cluster.id", "CLUSTER_ID", env["CLUSTER_ID"]);
+  // With ZooKeeper, -1 requests a generated ID.
+  if (settings.get("broker.id")?.value === "-1") settings.delete("broker.id");
   return settings;
 }
 

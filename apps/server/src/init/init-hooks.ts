@@ -7,7 +7,7 @@ import type { InitOptions } from "./load-declared.ts";
 
 /** null: nothing is declared. */
 export async function declaredStateOf(options: InitOptions): Promise<Outcome<DeclaredState | null>> {
-  if (options.topic === undefined && options.init === undefined && !process.env.VITRINE_INIT)
+  if (options.topic === undefined && options.init === undefined && !options.declared && !process.env.VITRINE_INIT)
     return { ok: true, value: null };
   return (await import("./load-declared.ts")).loadDeclared(options);
 }

@@ -12,19 +12,24 @@ import { parseTopicFlag } from "./topic-flag.ts";
 export interface InitOptions {
   readonly topic?: readonly string[];
   readonly init?: string;
+  /** From a container's variables. The other declarations of a name take precedence. */
+  readonly declared?: Pick<DeclaredState, "topics" | "users">;
 }
 
 const FILE_BYTES_MAX = 8 * 1024 * 1024;
 const TOO_LARGE = "it is larger than 8 MiB; load bulk data with `vitrine produce`";
 const ERRORS_SHOWN_MAX = 20;
 
-export async function loadDeclared({ topic = [], init }: InitOptions): Promise<Outcome<DeclaredState>> {
+export async function loadDeclared({ topic = [], init, declared }: InitOptions): Promise<Outcome<DeclaredState>> {
   const source = await sourceOf(init, process.env.VITRINE_INIT);
   if (!source.ok) return source;
   const errors: string[] = [];
   const file = source.value === null ? null : (await import("./parse-init.ts")).parseInit(source.value, errors);
   const topics = [...(file?.topics ?? []), ...topic.map((text) => parseTopicFlag(text, errors))];
-  const { schemas = [], connectors = [], users = [], acls = [] } = file ?? {};
+  const { schemas = [], connectors = [], acls = [] } = file ?? {};
+  const users = [...(file?.users ?? [])];
+  topics.push(...(declared?.topics.filter(isNotIn(topics)) ?? []));
+  users.push(...(declared?.users.filter(isNotIn(users)) ?? []));
   for (const list of [topics, connectors, users]) {
     const names = new Set<string>();
     for (const { name, at } of list) {
@@ -36,6 +41,10 @@ export async function loadDeclared({ topic = [], init }: InitOptions): Promise<O
   const shown = errors.slice(0, ERRORS_SHOWN_MAX).map(escapeText);
   if (errors.length > shown.length) shown.push(`and ${errors.length - shown.length} more`);
   return failure(["The declared state is invalid, so the cluster was not started:", ...shown].join("\n  "));
+}
+
+function isNotIn(list: readonly { readonly name: string }[]) {
+  return (item: { readonly name: string }) => !list.some(({ name }) => name === item.name);
 }
 
 async function sourceOf(option: string | undefined, variable = ""): Promise<Outcome<InitSource | null>> {

@@ -6,7 +6,7 @@ import { ROLES } from "@vitrine/security";
 import type { DeclaredAcl, DeclaredUser } from "./declared-state.ts";
 import type { YamlValue } from "./yaml-value.ts";
 
-const PASSWORD_CHARACTERS_MIN = 8;
+export const PASSWORD_CHARACTERS_MIN = 8;
 
 export function parseUser(item: YamlValue): DeclaredUser {
   const fields = item.fields(["name", "password"], ["role"]);

@@ -6,8 +6,7 @@ import type { DeclaredTopic } from "./declared-state.ts";
 export const PARTITIONS_MAX = 10_000;
 export const REPLICATION_MAX = 32_767;
 
-export function parseTopicFlag(text: string, errors: string[]): DeclaredTopic {
-  const at = `--topic ${text}`;
+export function parseTopicFlag(text: string, errors: string[], at = `--topic ${text}`): DeclaredTopic {
   const [name = "", ...counts] = text.split(":");
   const [partitions = null, replication = null] = counts.map((count) => (/^\d+$/.test(count) ? Number(count) : 0));
   const invalid = isInternalTopic(name) ? `${name} is an internal topic` : checkTopicName(name);
