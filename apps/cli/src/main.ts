@@ -8,6 +8,7 @@ import { defineClusterCommands } from "./definitions/cluster.ts";
 import { defineComponentCommands } from "./definitions/components.ts";
 import { defineContainerCommand } from "./definitions/container.ts";
 import { defineDataCommands } from "./definitions/data.ts";
+import { defineKafkaToolCommand, shieldToolArguments } from "./definitions/kafka-tool.ts";
 import { defineOperationCommands } from "./definitions/operations.ts";
 import { defineSecurityCommands } from "./definitions/security.ts";
 import { defineSqlCommands } from "./definitions/sql.ts";
@@ -24,6 +25,7 @@ defineClusterCommands(program.commandsGroup("Run a local cluster:"));
 defineContainerCommand(program);
 defineDataCommands(program.commandsGroup("Work with topics, records and groups:"));
 defineSqlCommands(program);
+defineKafkaToolCommand(program);
 defineSecurityCommands(program.commandsGroup("Manage access to a secured cluster:"));
 defineOperationCommands(program.commandsGroup("Operate clusters:"));
 defineComponentCommands(program.commandsGroup("Run a single component:"));
@@ -33,7 +35,7 @@ program.commandsGroup("Help:").helpCommand("help [command]", "print help for a c
 program.showHelpAfterError(`Run \`${commandFor("--help", "data")}\` for usage.`);
 for (const command of program.commands) pointToHelp(command, command.name());
 
-await program.parseAsync();
+await program.parseAsync(shieldToolArguments(process.argv));
 
 function pointToHelp(command: Command, path: string): void {
   const note = path === "exec" ? "; put the command to run and its options after --" : "";

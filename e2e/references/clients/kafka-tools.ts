@@ -78,7 +78,7 @@ export class KafkaTools {
 
   /** Returns the tool's output. Throws if it fails. */
   async run(tool: ToolName, args: readonly string[], input = ""): Promise<string> {
-    const reply = await this.#request(tool, args, input);
+    const reply = await this.outcomeOf(tool, args, input);
     if (reply.exitCode !== 0)
       throw new Error(`${tool} ${args.join(" ")} ended with ${reply.exitCode}:\n${reply.output}\n${reply.errors}`);
     return reply.output;
@@ -86,7 +86,7 @@ export class KafkaTools {
 
   /** Returns the output of a tool that is expected to fail. Throws if it succeeds. */
   async runFailing(tool: ToolName, args: readonly string[]): Promise<string> {
-    const reply = await this.#request(tool, args, "");
+    const reply = await this.outcomeOf(tool, args, "");
     if (reply.exitCode === 0) throw new Error(`${tool} ${args.join(" ")} unexpectedly succeeded:\n${reply.output}`);
     return reply.output + reply.errors;
   }
@@ -95,7 +95,8 @@ export class KafkaTools {
     this.#child.kill("SIGKILL");
   }
 
-  #request(tool: ToolName, args: readonly string[], input: string): Promise<Outcome> {
+  /** Runs a tool that may succeed or fail. */
+  outcomeOf(tool: ToolName, args: readonly string[], input: string): Promise<Outcome> {
     const option = tool === "transactional-message-copier" ? "--broker-list" : "--bootstrap-server";
     const servers = [option, this.#bootstrapServers];
     // kafka-cluster accepts the servers only after its subcommand.

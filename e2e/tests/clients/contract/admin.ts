@@ -1,7 +1,7 @@
 /** The contract of `Admin`. kafkajs prepares the data and checks the results. */
 import { partitionKey } from "@vitrine/core";
 import { Admin, EARLIEST, KafkaError, LATEST, retry } from "@vitrine/kafka-client";
-import { ApiKey, newAlterClientQuotasRequest, newAlterUserScramCredentialsRequest } from "@vitrine/protocol/types";
+import { ApiKey, newAlterUserScramCredentialsRequest } from "@vitrine/protocol/types";
 import kafkajsModule, { type Admin as KafkajsAdmin, type Producer } from "kafkajs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { eventually, failure, testAdminOfGroups, testAdminOfTransactions } from "./admin-coordinators.ts";
@@ -142,7 +142,7 @@ export function testAdmin(target: () => Target): void {
     const expected = { value: "1000", source: "STATIC_BROKER_CONFIG" };
     expect((await admin.brokerConfigs(names)).get(names[0]!)).toMatchObject(expected);
     const [config] = await admin.describeConfigs({ type: "broker", name: "1" }, { names, includeSynonyms: true });
-    expect(config?.synonyms).toContainEqual({ source: "DEFAULT_CONFIG", value: "6000" });
+    expect(config?.synonyms).toContainEqual({ name: names[0], source: "DEFAULT_CONFIG", value: "6000" });
     const sourceAt = async (node: string) =>
       (await admin.describeConfigs({ type: "broker", name: node }, { names: [name] }))[0]?.source;
     expect(await admin.alterBrokerConfigs(3, [[name, "77777777"]], "cannot alter")).toBe(true);
@@ -237,12 +237,21 @@ export function testAdmin(target: () => Target): void {
     expect(quorum?.highWatermark).toBeGreaterThan(0);
   });
 
+  test.concurrent("lists a broker's API versions and a topic's eligible leader replicas", async () => {
+    const api = { key: ApiKey.SaslHandshake, name: "SaslHandshake", max: 1, usable: 1 };
+    expect(await admin.apiVersions(1, TIMEOUT_MS)).toContainEqual(expect.objectContaining(api));
+    const name = await target().createTopic("eligible", { partitions: 1 });
+    await eventually(async () =>
+      expect([...(await admin.eligibleLeaders(name))]).toEqual([[0, { elr: [], lastKnownElr: [] }]]),
+    );
+  });
+
   test.concurrent("lists and deletes client quotas and SCRAM credentials", async () => {
     const name = target().uniqueName("user");
     const options = { to: "controller", timeoutMs: TIMEOUT_MS } as const;
     const entity = [{ entityType: "client-id", entityName: name }];
     const entries = [{ entity, ops: [{ key: "producer_byte_rate", value: 1024, remove: false }] }];
-    await admin.engine.call(ApiKey.AlterClientQuotas, newAlterClientQuotasRequest({ entries }), options);
+    await admin.alterClientQuotas(entries);
     const secret = new Uint8Array(32).fill(1);
     const upsertions = [{ name, mechanism: 1, iterations: 4096, salt: secret, saltedPassword: secret }];
     const upsert = newAlterUserScramCredentialsRequest({ upsertions });

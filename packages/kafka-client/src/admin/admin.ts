@@ -11,6 +11,7 @@ import { committedOffsets, stableOffsets, type StableOffsetsQuery } from "../gro
 import { listOffsets, type OffsetsQuery } from "../read/list-offsets.ts";
 import { type LeaderQuery, offsetsOfLeader } from "../read/offsets-of-leader.ts";
 import * as acls from "./acls.ts";
+import { apiVersions } from "./api-versions.ts";
 import * as clients from "./clients.ts";
 import * as configs from "./configs.ts";
 import type { GroupDescription, ListedGroup, MemberDescription } from "./group-description.ts";
@@ -44,6 +45,16 @@ export class Admin {
   async brokerCount(): Promise<number> {
     await this.engine.loadTopics?.(null);
     return this.engine.brokers().length;
+  }
+
+  /** One request to one broker. `usable` is the newest version of an API that `protocol` defines too. */
+  apiVersions(node: NodeId, timeoutMs: number) {
+    return apiVersions(this.engine, node, timeoutMs);
+  }
+
+  /** The eligible leader replicas (KIP-966) by partition. Empty if the brokers are too old to report them. */
+  eligibleLeaders(topic: string) {
+    return topics.eligibleLeaders(this.engine, topic);
   }
 
   /**
@@ -300,6 +311,10 @@ export class Admin {
 
   listClientQuotas() {
     return clients.listClientQuotas(this.engine);
+  }
+
+  alterClientQuotas(alterations: readonly clients.QuotaAlteration[]) {
+    return clients.alterClientQuotas(this.engine, alterations);
   }
 
   deleteClientQuotas(quotas: readonly clients.ClientQuota[]) {

@@ -1,6 +1,7 @@
 /** Lists and changes client quotas and SCRAM credentials. */
 import type { Engine } from "@vitrine/kafka-client/engine";
 import {
+  type AlterClientQuotasRequest,
   ApiKey,
   type DescribeClientQuotasResponse,
   newAlterClientQuotasRequest,
@@ -11,6 +12,8 @@ import {
 import { anyBroker, brokerCall, check, controllerCall } from "../requests/admin-call.ts";
 
 export type ClientQuota = NonNullable<DescribeClientQuotasResponse["entries"]>[number];
+
+export type QuotaAlteration = AlterClientQuotasRequest["entries"][number];
 
 export interface ScramCredential {
   readonly name: string;
@@ -26,7 +29,9 @@ export interface ScramUpsertion extends ScramCredential {
 
 export async function listClientQuotas(engine: Engine): Promise<readonly ClientQuota[]> {
   const request = newDescribeClientQuotasRequest({});
-  return (await brokerCall(engine, ApiKey.DescribeClientQuotas, request, anyBroker(engine))).entries ?? [];
+  const response = await brokerCall(engine, ApiKey.DescribeClientQuotas, request, anyBroker(engine));
+  check(response.errorCode, response.errorMessage, "the quotas cannot be listed");
+  return response.entries ?? [];
 }
 
 export async function deleteClientQuotas(engine: Engine, quotas: readonly ClientQuota[]): Promise<void> {
@@ -35,17 +40,21 @@ export async function deleteClientQuotas(engine: Engine, quotas: readonly Client
     entity,
     ops: values.map(({ key }) => ({ key, value: 0, remove: true })),
   }));
-  const request = newAlterClientQuotasRequest({ entries });
-  const response = await controllerCall(engine, ApiKey.AlterClientQuotas, request, (body) => body.entries[0]);
-  for (const row of response.entries) check(row.errorCode, row.errorMessage, "a quota cannot be removed");
+  await alterClientQuotas(engine, entries);
 }
 
-export async function listScramCredentials(engine: Engine): Promise<ScramCredential[]> {
+export async function alterClientQuotas(engine: Engine, entries: readonly QuotaAlteration[]): Promise<void> {
+  const request = newAlterClientQuotasRequest({ entries });
+  const response = await controllerCall(engine, ApiKey.AlterClientQuotas, request, (body) => body.entries[0]);
+  for (const row of response.entries) check(row.errorCode, row.errorMessage, "a quota cannot be changed");
+}
+
+export async function listScramCredentials(engine: Engine) {
   const request = newDescribeUserScramCredentialsRequest({ users: null });
   const response = await brokerCall(engine, ApiKey.DescribeUserScramCredentials, request, anyBroker(engine));
   check(response.errorCode, response.errorMessage, "the users cannot be listed");
   return response.results.flatMap(({ user, credentialInfos }) =>
-    credentialInfos.map(({ mechanism }) => ({ name: user, mechanism })),
+    credentialInfos.map(({ mechanism, iterations }) => ({ name: user, mechanism, iterations })),
   );
 }
 

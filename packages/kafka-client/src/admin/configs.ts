@@ -54,7 +54,7 @@ export interface Config {
   readonly isSensitive: boolean;
   readonly documentation: string | null;
   /** The value at each source, in order of precedence. Empty without `includeSynonyms`. */
-  readonly synonyms: readonly { readonly source: ConfigSource; readonly value: string | null }[];
+  readonly synonyms: readonly { readonly name: string; readonly source: ConfigSource; readonly value: string | null }[];
 }
 
 /** A null value removes the override. */
@@ -87,7 +87,7 @@ function configsOf({ results }: Pick<DescribeConfigsResponse, "results">): Confi
     isReadOnly: row.readOnly,
     isSensitive: row.isSensitive,
     documentation: row.documentation === "" ? null : row.documentation,
-    synonyms: row.synonyms.map(({ source, value }) => ({ source: SOURCES[source] ?? "UNKNOWN", value })),
+    synonyms: row.synonyms.map(({ name, source, value }) => ({ name, source: SOURCES[source] ?? "UNKNOWN", value })),
   }));
 }
 

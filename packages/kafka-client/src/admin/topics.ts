@@ -8,6 +8,7 @@ import {
   newCreatePartitionsRequest,
   newCreateTopicsRequest,
   newDeleteTopicsRequest,
+  newDescribeTopicPartitionsRequest,
   newMetadataRequest,
 } from "@vitrine/protocol/types";
 import {
@@ -20,7 +21,7 @@ import {
   isRetriableControllerError,
 } from "../requests/admin-call.ts";
 import { Attempts } from "../requests/attempts.ts";
-import { fail, failureOf } from "../failure.ts";
+import { fail, failureOf, KafkaError } from "../failure.ts";
 import { informativeMessage } from "../metadata/authorization.ts";
 import { findTopic } from "../metadata/topic-lookup.ts";
 
@@ -38,6 +39,22 @@ export async function topicError(engine: Engine, name: string, allowAutoTopicCre
   const request = newMetadataRequest({ topics: [{ name, topicId: ZERO_UUID }], allowAutoTopicCreation });
   const { topics } = await brokerCall(engine, ApiKey.Metadata, request, null);
   return errorFromCode(topics[0]?.errorCode ?? 0).name;
+}
+
+export async function eligibleLeaders(engine: Engine, name: string) {
+  const found = new Map<number, Record<"elr" | "lastKnownElr", readonly number[] | null>>();
+  let request = newDescribeTopicPartitionsRequest({ topics: [{ name }], cursor: null });
+  try {
+    do {
+      const { topics, nextCursor } = await brokerCall(engine, ApiKey.DescribeTopicPartitions, request, null);
+      for (const { partitionIndex, eligibleLeaderReplicas: elr, lastKnownElr } of topics[0]?.partitions ?? [])
+        found.set(partitionIndex, { elr, lastKnownElr });
+      request = { ...request, cursor: nextCursor };
+    } while (request.cursor !== null && !found.has(request.cursor.partitionIndex));
+  } catch (error) {
+    if (!(error instanceof KafkaError && error.failure.error === "UNSUPPORTED_VERSION")) throw error;
+  }
+  return found;
 }
 
 function creatableTopic({ name, partitions, replicationFactor, assignments = {}, configs }: TopicSpec) {
