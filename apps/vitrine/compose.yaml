@@ -13,9 +13,9 @@ services:
       # - "127.0.0.1:8081:8081" # Schema Registry
       # - "127.0.0.1:8083:8083" # Kafka Connect
       # - "127.0.0.1:8088:8088" # SQL
-    # Opens those three ports, without authentication, to the Compose network.
-    # command: ["--host", "0.0.0.0", "--insecure", "--allowed-host", "kafka"]
     environment:
+      # Opens those four ports, without authentication, to the Compose network.
+      # VITRINE_CONSOLE: "true"
       KAFKA_LISTENERS: HOST://:9092,DOCKER://:19092
       KAFKA_ADVERTISED_LISTENERS: HOST://localhost:9092,DOCKER://kafka:19092
       KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: HOST:PLAINTEXT,DOCKER:PLAINTEXT

@@ -28,7 +28,7 @@ const EXAMPLE = readFileSync(join(ROOT, "apps/vitrine/compose.yaml"), "utf8");
 const EXAMPLE_ENV = Object.fromEntries(
   [...EXAMPLE.matchAll(/^ +(KAFKA_\w+): (.*)$/gm)].map(([, name, value]) => [name!, value!]),
 );
-const EXAMPLE_COMMAND = JSON.parse(/# command: (.*)/.exec(EXAMPLE)![1]!) as string[];
+const OPEN_HTTP = ["--host", "0.0.0.0", "--insecure", "--allowed-host", "kafka"];
 
 describeWith(namespaces(), "the container entry point", () => {
   let host: ContainerHost;
@@ -79,7 +79,7 @@ describeWith(namespaces(), "the container entry point", () => {
     expect(JSON.parse(readFileSync(lock, "utf8"))).toMatchObject({ pid: 1 });
 
     const init = { VITRINE_INIT: "{topics: [{name: declared, partitions: 2}]}" };
-    await using second = host.start({ ...EXAMPLE_ENV, ...init }, volume, EXAMPLE_COMMAND);
+    await using second = host.start({ ...EXAMPLE_ENV, ...init }, volume, OPEN_HTTP);
     await second.ready();
     expect((await second.exec(["vitrine", "topics", "list"])).output).toContain("declared");
     expect((await host.run(consumeInGroup("localhost:9092"))).output).toBe("kept\n");
@@ -113,6 +113,51 @@ describeWith(namespaces(), "the container entry point", () => {
     const anonymous = await host.run(["curl", "-s", "--cacert", `${security}/ca.pem`, "https://kafka:8080/topics"]);
     expect(anonymous.output).toContain('"status":401');
     expect((await container.exec(["vitrine", "consume", "orders", "--exit-at-end"])).output).toBe("secured\nsecured\n");
+  });
+
+  test("of two ZooKeeper-based brokers, the first creates its topics and opens the console, and the second exits", async () => {
+    const env = {
+      KAFKA_ZOOKEEPER_CONNECT: "zookeeper:2181",
+      KAFKA_ADVERTISED_HOST_NAME: "kafka",
+      KAFKA_CREATE_TOPICS: "parcels:4:1,depots:1:1:compact",
+      VITRINE_CONSOLE: "true",
+    };
+    await using first = host.start({ ...env, KAFKA_BROKER_ID: "1" }, host.newVolume());
+    await first.ready();
+    expect((await host.run(["kcat", "-L", "-b", "kafka:9092"])).output).toContain('"parcels" with 4 partitions');
+    expect((await host.run(["curl", "-s", "kafka:8080/topics/depots"])).output).toContain("compact");
+    expect((await host.run(["curl", "-s", `${CONTAINER_IP}:8080/topics`])).output).toContain("wrong-host");
+    await using second = host.start({ ...env, KAFKA_BROKER_ID: "2" }, host.newVolume());
+    expect(await second.exited).toEqual({ exitCode: 1, output: expect.stringContaining("indicates several brokers") });
+  });
+
+  test("authenticates the users of a JAAS file and of Bitnami's variables, and enforces AclAuthorizer", async () => {
+    const volume = host.newVolume();
+    const module = "org.apache.kafka.common.security.plain.PlainLoginModule";
+    writeFileSync(join(volume, "jaas.conf"), `KafkaServer { ${module} required user_ann="a" user_eve="e"; };`);
+    const env = {
+      KAFKA_CFG_ADVERTISED_LISTENERS: "SASL_PLAINTEXT://kafka:9092",
+      KAFKA_CFG_AUTHORIZER_CLASS_NAME: "kafka.security.authorizer.AclAuthorizer",
+      KAFKA_CFG_SUPER_USERS: "User:ann;User:bob",
+      KAFKA_CLIENT_USERS: "bob,joe",
+      KAFKA_CLIENT_PASSWORDS: "bob-password,joe-password",
+      KAFKA_OPTS: "-Djava.security.auth.login.config=/var/lib/kafka/data/jaas.conf",
+    };
+    await using container = host.start(env, volume);
+    await container.ready();
+    const send = (mechanism: string, user: string, password: string) => {
+      const login = [
+        "security.protocol=SASL_PLAINTEXT",
+        `sasl.mechanism=${mechanism}`,
+        `sasl.username=${user}`,
+        `sasl.password=${password}`,
+      ];
+      return host.run([...produce("kafka:9092"), ...login.flatMap((setting) => ["-X", setting])], "one\n");
+    };
+    expect(await send("PLAIN", "ann", "a")).toMatchObject({ exitCode: 0 });
+    expect(await send("SCRAM-SHA-512", "bob", "bob-password")).toMatchObject({ exitCode: 0 });
+    expect((await send("PLAIN", "eve", "e")).output).toContain("authorization failed");
+    expect((await send("SCRAM-SHA-256", "joe", "joe-password")).output).toContain("authorization failed");
   });
 
   test("rejects a TLS listener without a certificate, and a volume with Apache Kafka's data", async () => {

@@ -11,7 +11,9 @@ export function applyBitnamiDefaults(translation: Translation): void {
   const { settings, facts } = translation;
   const hasPrefix = Object.keys(facts.env).some((name) => name.startsWith("KAFKA_CFG_") && facts.env[name]);
   const hasSasl = /SASL_/i.test(
-    ["listeners", "listener.security.protocol.map"].map((name) => translation.value(name)).join(),
+    ["listeners", "advertised.listeners", "listener.security.protocol.map"]
+      .map((name) => translation.value(name))
+      .join(),
   );
   if (hasSasl && (hasPrefix || settings.has("client.users")))
     translation.setDefault("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512", DEFAULT);

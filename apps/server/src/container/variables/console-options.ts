@@ -1,5 +1,6 @@
 /** CV8: the options that `VITRINE_CONSOLE` stands for. */
 import { readHostName } from "@vitrine/api";
+import { isLoopback } from "@vitrine/core";
 import { securesAnything } from "../../secure/secure-settings.ts";
 import type { RawUpOptions } from "../../up/up-options.ts";
 import { type Translation, VariableError } from "./translation.ts";
@@ -16,5 +17,6 @@ export function consoleOptions(translation: Translation, raw: RawUpOptions): Raw
   // An empty list would accept every Host header, and so DNS rebinding.
   const names = ["localhost", hostname, raw.advertisedHost ?? "", ...translation.advertisedHosts()];
   const allowedHost = [...new Set([...(raw.allowedHost ?? []), ...names.flatMap((name) => readHostName(name) ?? [])])];
-  return { host: raw.host ?? "0.0.0.0", allowedHost, ...(!isSecured && { insecure: true }) };
+  const host = raw.host === undefined || isLoopback(raw.host) ? "0.0.0.0" : raw.host;
+  return { host, allowedHost, ...(!isSecured && { insecure: true }) };
 }

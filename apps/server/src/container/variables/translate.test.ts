@@ -179,6 +179,7 @@ describe("ZooKeeper", () => {
   ])("CV7 %j needs the override or existing data", (signal) => {
     const env = { ...ZOOKEEPER, ...signal };
     expect(() => start(env)).toThrow(/several brokers.*KAFKA_CONTROLLER_QUORUM_VOTERS.*VITRINE_SINGLE_BROKER=true/s);
+    expect(start(signal).warnings).toContain("This broker is a cluster of its own");
     expect(start(env, { hasCluster: true }).warnings).toContain("several brokers");
     const { warnings, properties } = start({ ...env, VITRINE_SINGLE_BROKER: "true" });
     expect(warnings).not.toContain("several brokers");
@@ -194,7 +195,7 @@ describe("ZooKeeper", () => {
 test("CV8 VITRINE_CONSOLE opens HTTP for the container's names", () => {
   const env = { VITRINE_CONSOLE: "true", KAFKA_ADVERTISED_LISTENERS: "PLAINTEXT://kafka:9092" };
   const opened = { host: "0.0.0.0", allowedHost: ["localhost", "c0ffee", "kafka"] };
-  expect(start(env).options).toEqual({ ...opened, insecure: true });
+  expect(start(env, { raw: { host: "127.0.0.1" } }).options).toEqual({ ...opened, insecure: true });
   expect(start(env, { isSecured: true }).options).toEqual(opened);
   expect(start({ ...env, VITRINE_CONSOLE: "false" }).options).toEqual({});
 });

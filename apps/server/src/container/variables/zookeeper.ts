@@ -9,23 +9,27 @@ const LATER_HOST = /^[\w-]*(?:kafka|broker)[-_]?0?[2-9](?:\.|$)/i;
 const SEPARATE = "Vitrine does not use ZooKeeper, so each broker would be a separate cluster with part of the records.";
 
 export function checkSingleBroker(translation: Translation): void {
-  const { settings, facts, warnings } = translation;
+  const { settings } = translation;
   const isOverridden = translation.isTrue(OVERRIDE);
+  if (settings.has("controller.quorum.voters") || settings.has("controller.quorum.bootstrap.servers")) return;
+  if (!isOverridden && !settings.has("process.roles")) checkSignals(translation);
+  useOneReplica(translation, isOverridden);
+}
+
+function checkSignals(translation: Translation): void {
+  const { settings, facts, warnings } = translation;
   const zookeeper = settings.get("zookeeper.connect");
-  const quorum =
-    translation.value("controller.quorum.voters") ?? translation.value("controller.quorum.bootstrap.servers");
-  if (zookeeper !== undefined && quorum === undefined && !settings.has("process.roles") && !isOverridden) {
-    const signal = signalOf(translation);
+  const signal = signalOf(translation);
+  if (zookeeper !== undefined && signal !== null) {
     const problem = `${zookeeper.source} is set and ${signal}, which indicates several brokers. ${SEPARATE}`;
-    if (signal !== null && !facts.hasCluster) throw new VariableError(`${problem}\n${remedy(translation)}`);
+    if (!facts.hasCluster) throw new VariableError(`${problem}\n${remedy(translation)}`);
+    warnings.push(`${problem} This one starts because it already has data.\n${remedy(translation)}`);
+  } else if (zookeeper !== undefined || signal !== null) {
     warnings.push(
-      signal === null
-        ? "This broker is a cluster of its own, because Vitrine does not use ZooKeeper. For several brokers, set " +
-            `KAFKA_CONTROLLER_QUORUM_VOTERS. ${OVERRIDE}=true hides this warning.`
-        : `${problem} This one starts because it already has data.\n${remedy(translation)}`,
+      "This broker is a cluster of its own. Brokers join each other through KAFKA_CONTROLLER_QUORUM_VOTERS, " +
+        `not through ZooKeeper. ${OVERRIDE}=true hides this warning.`,
     );
   }
-  if (quorum === undefined) useOneReplica(translation, isOverridden);
 }
 
 function signalOf(translation: Translation): string | null {
