@@ -8,12 +8,16 @@ export type JsonValue =
   | { readonly [name: string]: JsonValue | undefined };
 
 type Settings = Readonly<Record<string, string | number | boolean>>;
+type SqlScript = string | { readonly file: string };
 
 export interface VitrineInit {
   readonly topics?: readonly InitTopic[];
   readonly schemas?: readonly InitSchema[];
+  /** CREATE, INSERT, SET and DEFINE statements. Paths are relative to the working directory. */
+  readonly sql?: SqlScript | readonly SqlScript[];
+  readonly queues?: readonly InitQueue[];
   readonly connectors?: readonly { readonly name: string; readonly config: Settings }[];
-  readonly users?: readonly InitUser[];
+  readonly users?: readonly (InitUser | (Omit<InitUser, "password"> & { readonly password_env: string }))[];
   /** Requires `secure`. */
   readonly acls?: readonly InitAcl[];
 }
@@ -59,7 +63,7 @@ export interface InitTopic {
   /** Protobuf message name. */
   readonly message?: string;
   readonly key_message?: string;
-  readonly records?: readonly InitRecord[];
+  readonly records?: readonly (InitRecord | InitSeedFile)[];
 }
 
 export interface InitRecord {
@@ -71,6 +75,34 @@ export interface InitRecord {
   readonly headers?: Readonly<Record<string, string | null>>;
   readonly partition?: number;
   readonly timestamp?: number | string;
+}
+
+export interface InitSeedFile {
+  /** Relative to the working directory. */
+  readonly file: string;
+  /** Default: by the file's extension. */
+  readonly format?: "csv" | "json" | "ndjson";
+  /** The column or top-level field that holds the key. */
+  readonly key_field?: string;
+  /** JSON: whether each item is a value, or has the fields of an `InitRecord`. */
+  readonly contains?: "values" | "records";
+  /** CSV: `infer` converts cells to numbers and booleans if that is lossless. */
+  readonly types?: "text" | "infer";
+  readonly separator?: "comma" | "semicolon" | "tab" | "pipe";
+  readonly header_line?: number;
+}
+
+export interface InitQueue {
+  readonly name: string;
+  /** Default: the queue's name. */
+  readonly topic?: string;
+  readonly lock_ms?: number;
+  readonly max_deliveries?: number;
+  readonly max_in_flight?: number;
+  readonly backoff_ms?: number;
+  readonly backoff_max_ms?: number;
+  readonly dead_letter_topic?: string | null;
+  readonly paused?: boolean;
 }
 
 export interface InitSchema {

@@ -3,7 +3,8 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { afterAll, expect, test } from "vitest";
+import { tlsFetch } from "@vitrine/security/authentication";
+import { afterAll, expect, test, vi } from "vitest";
 import type * as Library from "../../../apps/vitrine/src/index.ts";
 import { startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { codeBlocks, commandLine } from "../../fixtures/cluster/command-line.ts";
@@ -159,3 +160,60 @@ test.each([Number.NaN, Buffer.from("a")])(
     await expect(startVitrine({ init })).rejects.toThrow('"value" in init is not a JSON value');
   },
 );
+
+test("IN11 IN13 IN14 a failed start, a kill and an edit neither repeat nor lose SQL statements", async () => {
+  const dataDir = join(dir, "sql");
+  const args = ["--brokers", "1", "--init", initFile("pipeline.yaml", codeBlocks("init.md", "yaml")[1]!)];
+  const up = ["up", "--port", "0", "--data-dir", dataDir, ...args];
+  const declare = (filter: string, rows: readonly (number | string)[], late = "") =>
+    initFile(
+      "more.sql",
+      `CREATE TYPE amount AS INT;
+      CREATE STREAM copies (id STRING KEY, total amount) WITH (KAFKA_TOPIC='copies', VALUE_FORMAT='JSON', PARTITIONS=1);
+      INSERT INTO copies SELECT * FROM large ${filter};
+      CREATE OR REPLACE STREAM numbers (n INT) WITH (KAFKA_TOPIC='numbers', VALUE_FORMAT='DELIMITED', PARTITIONS=1);
+      ${late} INSERT INTO numbers VALUES ${rows.map((row) => `(${row})`).join(",\n")};`,
+    );
+  initFile("orders.csv", "id,total\na,250\nb,40\n");
+  declare("", [1, "'two'"]);
+  expect(await run(up)).toMatchObject({ code: 1, stderr: expect.stringContaining("more.sql:6: ") });
+
+  const rows = [1, ...Array.from({ length: 30 }, (_, n) => n + 1)];
+  declare("", rows, "CREATE STREAM late (n INT) WITH (KAFKA_TOPIC='numbers', VALUE_FORMAT='DELIMITED');");
+  const killed = start(up);
+  await waitFor(() => killed.stdout().includes("Created LATE"), { what: killed.stdout, everyMs: 100 });
+  killed.child.kill("SIGKILL");
+  expect((await killed.finished).stderr).not.toContain("differs");
+
+  declare("WHERE total > 0", rows);
+  await using cluster = await startCluster({ dataDir, args });
+  expect(await values(cluster.url, "numbers")).toBe(`${rows.join("\n")}\n`);
+  const listed = await text(`${cluster.url}/sql`, { method: "POST", body: "SHOW QUERIES;" });
+  expect(JSON.parse(listed).queries).toHaveLength(2);
+  expect(JSON.parse(await text(`${cluster.url}/queues/review`))).toMatchObject({ settings: { max_deliveries: 3 } });
+});
+
+test("IN10 IN11 on a secured cluster, a query and a queue see seeded CSV rows, also after reset()", async () => {
+  vi.stubEnv("ANN_PASSWORD", "from the environment");
+  const schema = { type: "record", name: "Row", fields: [{ name: "id", type: "long" }] };
+  await using vitrine = await startVitrine({
+    secure: true,
+    init: {
+      schemas: [{ subject: "ids-value", schema }],
+      topics: [{ name: "ids", records: [{ file: initFile("ids.csv", "id\n9007199254740993\n") }] }],
+      sql: [
+        "CREATE STREAM ids WITH (KAFKA_TOPIC='ids', VALUE_FORMAT='AVRO')",
+        "CREATE STREAM plain WITH (VALUE_FORMAT='JSON') AS SELECT * FROM ids",
+      ],
+      queues: [{ name: "ids" }],
+      users: [{ name: "ann", password_env: "ANN_PASSWORD", role: "admin" }],
+    },
+  });
+  await vitrine.reset();
+  const send = tlsFetch({ ca: vitrine.security.ca }, () => ({
+    authorization: `Basic ${btoa("ann:from the environment")}`,
+  }));
+  const read = async (path: string) => (await send(`${vitrine.url}${path}`)).text();
+  await expect.poll(() => read("/topics/PLAIN/values"), { timeout: 60_000 }).toBe('{"ID":9007199254740993}\n');
+  expect(JSON.parse(await read("/queues/ids"))).toMatchObject({ lag: 1 });
+});

@@ -14,7 +14,7 @@ import {
 const PORT = "HTTP port; the Kafka and other ports shift by the same amount; 0 picks free ports";
 const TOPIC = "create this topic if it is missing, as NAME[:PARTITIONS[:REPLICATION]]; repeatable";
 const INIT =
-  "YAML or JSON file of topics, schemas, records, connectors, users and ACLs to create (default: $VITRINE_INIT)";
+  "YAML or JSON file of topics, schemas, records, SQL, queues, connectors, users and ACLs (default: $VITRINE_INIT)";
 
 export function defineClusterCommands(program: Command): void {
   const up = program

@@ -1,14 +1,17 @@
-/** Creates the declared topics, schemas, seed records, connectors, users and ACLs through the HTTP API (SPEC.md). */
+/** Creates the declared state through the HTTP API (SPEC.md). */
+import type { QueueDetail } from "@vitrine/api";
 import { counted, objectOf, ownValue } from "@vitrine/core";
 import { ClusterApi, hasStatus, pathSegment, retrying, topicPath } from "../api-client/cluster-api.ts";
 import { escapeText } from "../terminal-text.ts";
 import { fetchAsNode, type NodeAccess } from "../secure/node-access.ts";
 import type {
   DeclaredConnector,
+  DeclaredQueue,
   DeclaredSchema,
   DeclaredState,
   DeclaredTopic,
   DeclaredUser,
+  Reporter,
 } from "./declared-state.ts";
 import { LocatedError, located } from "./located-error.ts";
 import { seedTopic } from "./seed-topic.ts";
@@ -18,10 +21,8 @@ export interface InitTarget {
   readonly access: NodeAccess;
   /** null: the cluster is ephemeral. */
   readonly dataDir: string | null;
-  readonly progress: { line(text: string): void; warn(message: string): void };
+  readonly progress: Reporter;
 }
-
-type Reporter = InitTarget["progress"];
 
 const REGISTRY = "/services/schema_registry";
 const CONNECT = "/services/connect";
@@ -49,6 +50,11 @@ export async function applyDeclared(state: DeclaredState, target: InitTarget): P
       const count = await located(topic.at, () => seedTopic(context, topic, created.has(topic)));
       if (count > 0) progress.line(`Wrote ${counted(count, "seed record")} to ${topic.name}`);
     }
+    if (state.sql.length > 0) {
+      const { SqlRun } = await import("./apply-sql.ts");
+      await new SqlRun(api, state.sql, progress, target.dataDir === null).apply();
+    }
+    for (const queue of state.queues) await located(queue.at, () => retrying(() => ensureQueue(api, queue, progress)));
     for (const connector of state.connectors)
       await located(connector.at, () => retrying(() => ensureConnector(api, connector, progress), DURING_REBALANCE));
     // ACLs come before users, so that no user can sign in before a DENY applies.
@@ -100,6 +106,23 @@ async function ensureSchema(api: ClusterApi, declared: DeclaredSchema, progress:
   const { id } = await api.json<{ id: number }>("POST", versions, { json: { schemaType, schema, references } });
   if ((await countVersions()) > before) progress.line(`Registered schema ${id} for ${subject}`);
   return id;
+}
+
+/** IN3. PUT would undo what an operator has changed since, such as a pause. */
+async function ensureQueue(api: ClusterApi, queue: DeclaredQueue, progress: Reporter): Promise<void> {
+  const { at, name, topic, settings } = queue;
+  const path = `/queues/${pathSegment(name, "queue")}`;
+  const current = await api.find<QueueDetail>(path);
+  if (current === null || current.topics.length === 0) {
+    await api.text("PUT", path, { json: { topic, ...settings } });
+    return progress.line(`Created queue ${name}`);
+  }
+  const differing = Object.entries(settings).flatMap(([key, value]) =>
+    ownValue(current.settings, key) === value ? [] : key,
+  );
+  if (!current.topics.includes(topic)) differing.unshift("topic");
+  if (differing.length > 0)
+    progress.warn(`${at}: queue ${name} exists and differs in ${differing.join(", ")}. It was left unchanged.`);
 }
 
 /** IN9. */

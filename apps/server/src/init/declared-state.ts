@@ -1,9 +1,27 @@
 /** The validated contents of `--init` and `--topic`. Plain JSON, so that it can be sent to the gateway's process. */
-import type { AclBody } from "@vitrine/api";
+import type { AclBody, ChangeQueueBody } from "@vitrine/api";
+import type { Outcome } from "../outcome.ts";
+
+export interface InitSource {
+  readonly text: string;
+  /** For messages. null: the text was generated from an object. */
+  readonly name: string | null;
+  /** Reads a file that the document refers to. */
+  readonly readFile: (path: string) => Outcome<string>;
+  readonly readBytes: (path: string) => Outcome<Buffer>;
+  readonly env: Readonly<Record<string, string | undefined>>;
+}
+
+export interface Reporter {
+  line(text: string): void;
+  warn(message: string): void;
+}
 
 export interface DeclaredState {
   readonly schemas: readonly DeclaredSchema[];
   readonly topics: readonly DeclaredTopic[];
+  readonly sql: readonly SqlStep[];
+  readonly queues: readonly DeclaredQueue[];
   readonly connectors: readonly DeclaredConnector[];
   readonly users: readonly DeclaredUser[];
   readonly acls: readonly DeclaredAcl[];
@@ -41,8 +59,11 @@ export interface Encoding {
   readonly message: string | null;
 }
 
-/** Bytes, or JSON that is still to be encoded with the topic's schema. */
-export type Payload = { readonly base64: string } | { readonly json: string } | null;
+/** Bytes, or JSON that is still to be encoded with the topic's schema. With `cellTypes`, it holds CSV cells. */
+export type Payload =
+  | { readonly base64: string }
+  | { readonly json: string; readonly cellTypes?: "text" | "infer" }
+  | null;
 
 export interface SeedRecord extends Located {
   readonly key: Payload;
@@ -50,6 +71,29 @@ export interface SeedRecord extends Located {
   readonly headers: readonly (readonly [name: string, value: string | null])[];
   readonly partition: number | null;
   readonly timestampMs: number | null;
+}
+
+/** `name` is the stream or table that is created or written. */
+export type SqlAction =
+  | { readonly kind: "session" | "repeatable" }
+  | { readonly kind: "source"; readonly name: string; readonly replaces: boolean }
+  | { readonly kind: "row"; readonly name: string }
+  | { readonly kind: "query"; readonly name: string; readonly sources: readonly string[] };
+
+export type SqlStep = SqlAction & {
+  readonly text: string;
+  readonly identity: string;
+  /** Counts the steps with this identity, from 1. */
+  readonly occurrence: number;
+  /** Precedes a line number in messages, such as `setup.sql:`. */
+  readonly prefix: string;
+  readonly line: number;
+};
+
+export interface DeclaredQueue extends Located {
+  readonly name: string;
+  readonly topic: string;
+  readonly settings: ChangeQueueBody;
 }
 
 export interface DeclaredConnector extends Located {

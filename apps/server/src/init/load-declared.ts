@@ -5,8 +5,7 @@ import { dirname, resolve } from "node:path";
 import { escapeText } from "../terminal-text.ts";
 import { errorMessageOf } from "@vitrine/core";
 import { type Outcome, failure } from "../outcome.ts";
-import type { DeclaredState } from "./declared-state.ts";
-import type { InitSource } from "./parse-init.ts";
+import type { DeclaredState, InitSource } from "./declared-state.ts";
 import { parseTopicFlag } from "./topic-flag.ts";
 
 export interface InitOptions {
@@ -18,26 +17,28 @@ export interface InitOptions {
 
 const FILE_BYTES_MAX = 8 * 1024 * 1024;
 const TOO_LARGE = "it is larger than 8 MiB; load bulk data with `vitrine produce`";
+const REFERENCED_BYTES_MAX = 32 * 1024 * 1024;
+const TOO_MANY = "the seed and SQL files exceed 32 MiB together; load bulk data with `vitrine produce`";
 const ERRORS_SHOWN_MAX = 20;
 
 export async function loadDeclared({ topic = [], init, declared }: InitOptions): Promise<Outcome<DeclaredState>> {
   const source = await sourceOf(init, process.env.VITRINE_INIT);
   if (!source.ok) return source;
   const errors: string[] = [];
-  const file = source.value === null ? null : (await import("./parse-init.ts")).parseInit(source.value, errors);
+  const file = source.value === null ? null : await (await import("./parse-init.ts")).parseInit(source.value, errors);
   const topics = [...(file?.topics ?? []), ...topic.map((text) => parseTopicFlag(text, errors))];
-  const { schemas = [], connectors = [], acls = [] } = file ?? {};
+  const { schemas = [], sql = [], queues = [], connectors = [], acls = [] } = file ?? {};
   const users = [...(file?.users ?? [])];
   topics.push(...(declared?.topics.filter(isNotIn(topics)) ?? []));
   users.push(...(declared?.users.filter(isNotIn(users)) ?? []));
-  for (const list of [topics, connectors, users]) {
+  for (const list of [topics, queues, connectors, users]) {
     const names = new Set<string>();
     for (const { name, at } of list) {
       if (name !== "" && names.has(name)) errors.push(`${at}: ${name} is declared twice`);
       names.add(name);
     }
   }
-  if (errors.length === 0) return { ok: true, value: { schemas, topics, connectors, users, acls } };
+  if (errors.length === 0) return { ok: true, value: { schemas, topics, sql, queues, connectors, users, acls } };
   const shown = errors.slice(0, ERRORS_SHOWN_MAX).map(escapeText);
   if (errors.length > shown.length) shown.push(`and ${errors.length - shown.length} more`);
   return failure(["The declared state is invalid, so the cluster was not started:", ...shown].join("\n  "));
@@ -55,7 +56,16 @@ async function sourceOf(option: string | undefined, variable = ""): Promise<Outc
   if (!read.ok) return read;
   const directory = isInline ? "." : dirname(path);
   const name = isInline ? "VITRINE_INIT" : path !== "-" ? path : read.value.trim().includes("\n") ? "stdin" : null;
-  return { ok: true, value: { text: read.value, name, readFile: (file) => readText(resolve(directory, file)) } };
+  const readFile = (file: string) => readText(resolve(directory, file));
+  let totalBytes = 0;
+  const readBytes = (file: string): Outcome<Buffer> => {
+    const bytes = readLimited(resolve(directory, file));
+    if (!bytes.ok) return bytes;
+    if (bytes.value.length > FILE_BYTES_MAX) return failure(`Cannot read ${file}: ${TOO_LARGE}.`);
+    totalBytes += bytes.value.length;
+    return totalBytes > REFERENCED_BYTES_MAX ? failure(`Cannot read ${file}: ${TOO_MANY}.`) : bytes;
+  };
+  return { ok: true, value: { text: read.value, name, readFile, readBytes, env: process.env } };
 }
 
 async function readInput(): Promise<Outcome<string>> {
@@ -70,7 +80,7 @@ async function readInput(): Promise<Outcome<string>> {
 }
 
 /** Reads up to the limit only, because the path may be a pipe or a device. */
-function readText(path: string): Outcome<string> {
+function readLimited(path: string): Outcome<Buffer> {
   const bytes = Buffer.allocUnsafe(FILE_BYTES_MAX + 1);
   let size = 0;
   try {
@@ -84,7 +94,12 @@ function readText(path: string): Outcome<string> {
   } catch (error) {
     return failure(`Cannot read ${path}: ${errorMessageOf(error)}.`);
   }
-  return decode(bytes.subarray(0, size), path);
+  return { ok: true, value: bytes.subarray(0, size) };
+}
+
+function readText(path: string): Outcome<string> {
+  const bytes = readLimited(path);
+  return bytes.ok ? decode(bytes.value, path) : bytes;
 }
 
 function decode(bytes: Buffer, name: string): Outcome<string> {

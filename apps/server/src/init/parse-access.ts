@@ -1,18 +1,25 @@
 /** Validates the `users` and `acls` of an init document. Messages never quote a password. */
 import type { AclBody } from "@vitrine/api";
 import { ACL_OPERATION_CODES, ACL_PATTERN_CODES, ACL_PERMISSION_CODES, ACL_RESOURCE_CODES } from "@vitrine/core";
-import { aclNames } from "@vitrine/core";
+import { aclNames, ownValue } from "@vitrine/core";
 import { ROLES } from "@vitrine/security";
-import type { DeclaredAcl, DeclaredUser } from "./declared-state.ts";
+import type { DeclaredAcl, DeclaredUser, InitSource } from "./declared-state.ts";
 import type { YamlValue } from "./yaml-value.ts";
 
 export const PASSWORD_CHARACTERS_MIN = 8;
 
-export function parseUser(item: YamlValue): DeclaredUser {
-  const fields = item.fields(["name", "password"], ["role"]);
-  const password = fields.get("password")?.text() ?? "";
-  if (password.length < PASSWORD_CHARACTERS_MIN)
-    fields.get("password")?.fail(`must have at least ${PASSWORD_CHARACTERS_MIN} characters`);
+export function parseUser(item: YamlValue, env: InitSource["env"]): DeclaredUser {
+  const fields = item.fields(["name"], ["password", "password_env", "role"]);
+  const [inline, variable] = [fields.get("password"), fields.get("password_env")];
+  if (item.isMapping && (inline === undefined) === (variable === undefined))
+    item.fail("needs either password or password_env");
+  const name = variable?.text() ?? "";
+  const password = inline?.text() ?? ownValue(env, name) ?? "";
+  if (password.length < PASSWORD_CHARACTERS_MIN) {
+    const rule = `must have at least ${PASSWORD_CHARACTERS_MIN} characters`;
+    inline?.fail(rule);
+    variable?.fail(`names the environment variable ${name}, which ${password === "" ? "is not set or empty" : rule}`);
+  }
   const given = fields.get("role")?.text();
   const role = ROLES.find((known) => known === given) ?? null;
   if (role === null) fields.get("role")?.fail(`must be one of ${ROLES.join(", ")}, not ${given}`);

@@ -1,38 +1,35 @@
 /** Validates an init document and collects all its errors, each with its position. Performs no I/O of its own. */
 import { errorMessageOf } from "@vitrine/core";
-import type { Outcome } from "../outcome.ts";
-import type { DeclaredConnector, DeclaredSchema, DeclaredState } from "./declared-state.ts";
+import type { DeclaredConnector, DeclaredSchema, DeclaredState, DeclaredTopic, InitSource } from "./declared-state.ts";
 import { parseAcl, parseUser } from "./parse-access.ts";
+import { parseQueue } from "./parse-queue.ts";
 import { parseTopic } from "./parse-topics.ts";
 import { ExpansionError, parseYaml, type YamlValue } from "./yaml-value.ts";
 
-export interface InitSource {
-  readonly text: string;
-  /** For messages. null: the text was generated from an object. */
-  readonly name: string | null;
-  /** Reads a file that the document refers to. */
-  readonly readFile: (path: string) => Outcome<string>;
-}
-
-const SECTIONS = ["topics", "schemas", "connectors", "users", "acls"];
+const SECTIONS = ["topics", "schemas", "sql", "queues", "connectors", "users", "acls"];
 const SCHEMA_TYPES = ["AVRO", "JSON", "PROTOBUF"];
 const COMPATIBILITIES = ["NONE", ...["BACKWARD", "FORWARD", "FULL"].flatMap((level) => [level, `${level}_TRANSITIVE`])];
 const VERSION_MAX = 2 ** 31 - 1;
 
 /** The result is meaningful only if nothing was added to `errors`. */
-export function parseInit(source: InitSource, errors: string[]): DeclaredState {
+export async function parseInit(source: InitSource, errors: string[]): Promise<DeclaredState> {
   try {
-    const fields = parseYaml(source.text, source.name, errors)?.fields([], SECTIONS);
+    const fields = parseYaml(source.text, source.name ?? { at: "init" }, errors)?.fields([], SECTIONS);
     const list = (name: string) => fields?.get(name)?.items() ?? [];
     const schemas = list("schemas").map((item) => parseSchema(item, source));
     const subjects = new Set(schemas.map(({ subject }) => subject));
-    const topics = list("topics").map((item) => parseTopic(item, subjects));
+    const topics: DeclaredTopic[] = [];
+    for (const item of list("topics")) topics.push(await parseTopic(item, subjects, source, errors));
+    const script = fields?.get("sql");
+    const sql = script === undefined ? [] : (await import("./parse-sql.ts")).parseSql(script, source, errors);
+    const queues = list("queues").map(parseQueue);
     const connectors = list("connectors").map(parseConnector);
-    return { schemas, topics, connectors, users: list("users").map(parseUser), acls: list("acls").map(parseAcl) };
+    const users = list("users").map((item) => parseUser(item, source.env));
+    return { schemas, topics, sql, queues, connectors, users, acls: list("acls").map(parseAcl) };
   } catch (error) {
     if (!(error instanceof ExpansionError)) throw error;
     errors.push(error.message);
-    return { schemas: [], topics: [], connectors: [], users: [], acls: [] };
+    return { schemas: [], topics: [], sql: [], queues: [], connectors: [], users: [], acls: [] };
   }
 }
 

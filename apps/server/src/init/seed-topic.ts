@@ -61,7 +61,10 @@ export async function seedTopic(context: SeedContext, topic: DeclaredTopic, isNe
 }
 
 /** Listing offsets waits for leaders, and for a new leader's high watermark to catch up with its log. */
-async function endOffsets(api: ClusterApi, path: string): Promise<{ readonly id: string; readonly ends: number[] }> {
+export async function endOffsets(
+  api: ClusterApi,
+  path: string,
+): Promise<{ readonly id: string; readonly ends: number[] }> {
   const query = { offset: "latest", limit: 1, isolation: "uncommitted" };
   const { next } = await retrying(() => api.json<ReadReply>("GET", `${path}/records`, { query }));
   const { topic_id: id } = await retrying(() => api.json<TopicDetail>("GET", path));
@@ -94,12 +97,15 @@ async function encodePart(
   const payloadOf = (record: SeedRecord) => (part === "key" ? record.key : record.value);
   const pending = topic.records.flatMap((record) => {
     const payload = payloadOf(record);
-    return payload !== null && "json" in payload ? [{ record, text: payload.json }] : [];
+    return payload !== null && "json" in payload ? [{ record, text: payload.json, cellTypes: payload.cellTypes }] : [];
   });
   const encoded = new Map<SeedRecord, string>();
   for (let from = 0; from < pending.length; from += ENCODE_ITEMS_MAX) {
     const page = pending.slice(from, from + ENCODE_ITEMS_MAX);
-    const json = { part, items: page.map(({ text }) => ({ schema, message: encoding?.message, text })) };
+    const json = {
+      part,
+      items: page.map(({ text, cellTypes }) => ({ schema, message: encoding?.message, text, cell_types: cellTypes })),
+    };
     const { items } = await retrying(() => api.json<EncodeReply>("POST", `${topicPath(topic.name)}/encode`, { json }));
     for (const [index, item] of items.entries()) {
       const { record } = page[index]!;

@@ -22,13 +22,13 @@ interface Source {
   expandedSize: number;
 }
 
-/** `name` null: the text was generated, so positions in it would not help. Returns null after a syntax error. */
-export function parseYaml(text: string, name: string | null, errors: string[]): YamlValue | null {
+/** `name` is a file's name, or one position for a text whose lines would not help. Returns null after a syntax error. */
+export function parseYaml(text: string, name: string | { readonly at: string }, errors: string[]): YamlValue | null {
   const lineCounter = new LineCounter();
   const document = parseDocument(blankJsonComments(text), { lineCounter, prettyErrors: false });
   const position = (offset: number) => {
     const { line, col } = lineCounter.linePos(offset);
-    return name === null ? "init" : `${name}:${line}:${col}`;
+    return typeof name === "string" ? `${name}:${line}:${col}` : name.at;
   };
   const problems = [...document.errors, ...document.warnings];
   for (const { pos, message, code } of problems)
@@ -71,6 +71,15 @@ export class YamlValue {
     return `${this.#source.position(this.#offset)}: ${this.#path || "the document"}`;
   }
 
+  /** How messages name the lines of a string. Only a literal block (`|`) keeps the lines of the file. */
+  get lines(): { readonly prefix: string; readonly firstLine: number } {
+    const node = this.#node;
+    const isLiteral = isScalar(node) && node.type === "BLOCK_LITERAL";
+    const header = isLiteral ? /^(.*:)(\d+):\d+$/.exec(this.#source.position(node.range![0])) : null;
+    if (header === null) return { prefix: `${this.at}, line `, firstLine: 1 };
+    return { prefix: header[1]!, firstLine: Number(header[2]) + 1 };
+  }
+
   get isNull(): boolean {
     return this.#node === null || this.#node === undefined || (isScalar(this.#node) && this.#node.value === null);
   }
@@ -81,6 +90,11 @@ export class YamlValue {
 
   get isMapping(): boolean {
     return isMap(this.#node);
+  }
+
+  /** Ignores merge keys. */
+  has(field: string): boolean {
+    return isMap(this.#node) && this.#node.has(field);
   }
 
   fail(message: string): void {

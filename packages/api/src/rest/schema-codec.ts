@@ -57,6 +57,11 @@ export const EncodeBody = strictObject({
         }),
       ),
       text: Type.String({ description: "JSON text" }),
+      cell_types: Type.Optional(
+        Type.Union([Type.Literal("text"), Type.Literal("infer")], {
+          description: "`text` is a CSV row or cell, whose strings take the schema's types; as `?types=` of an upload",
+        }),
+      ),
       in_header: Type.Optional(
         Type.Boolean({ description: "return the schema id in `schema_header` instead of a prefix" }),
       ),

@@ -1,7 +1,7 @@
 /** POST /topics/{topic}/decode and /encode: edit a key or value by its schema. Neither reads nor writes the topic. */
 import { DecodeBody, DecodeReply, EncodeBody, EncodeReply } from "@vitrine/api";
 import type { FastifyInstance } from "fastify";
-import { throwProblem } from "@vitrine/operations";
+import { rejectRequest, throwProblem } from "@vitrine/operations";
 import { onTopic } from "../access/permissions.ts";
 import { readJson } from "../body/read-json.ts";
 import type { HttpContext } from "../options.ts";
@@ -43,13 +43,31 @@ export function schemaCodecRoutes(app: FastifyInstance, context: HttpContext): v
     options: { config: { allowedWhenReadOnly: true } },
     async handler(request): Promise<EncodeReply> {
       const { items, part = "value" } = await readJson(request.raw, EncodeBody, limits);
+      const invalid = items.findIndex((item) => item.cell_types !== undefined && !isCells(item.text));
+      if (invalid !== -1)
+        rejectRequest({
+          status: 422,
+          slug: "invalid-csv",
+          title: "Invalid CSV",
+          detail: `item ${invalid} has cell_types, so its text must be a JSON string, or an object or array of strings`,
+        });
       const results: EncodeReply["items"] = [];
-      for (const [schema, group] of Map.groupBy(items.entries(), ([, item]) => item.schema)) {
+      // Cells are encoded with the writer's message, and other items with their own.
+      const groups = Map.groupBy(items.entries(), ([, item]) =>
+        JSON.stringify([item.schema, item.cell_types && [item.cell_types, item.message]]),
+      );
+      for (const group of groups.values()) {
+        const [, { schema, cell_types: cellTypes, message: cellMessage = null }] = group[0]!;
         const writer = await writerOf(request.context.schemas, request.params.topic, schema, `schema ${schema}`, {
           part,
-          message: null,
+          message: cellTypes ? cellMessage : null,
         });
-        const encoded = await writer.encodeEdited(group.map(([, { text, message = null }]) => ({ text, message })));
+        const encoded = cellTypes
+          ? await writer.encodeCells(
+              group.map(([, { text }]) => text),
+              cellTypes === "infer",
+            )
+          : await writer.encodeEdited(group.map(([, { text, message = null }]) => ({ text, message })));
         for (const [at, one] of encoded.entries()) {
           if ("fault" in one && one.unfinished === "busy") throwProblem(encodingProblem(one));
           const [index, { in_header: isInHeader }] = group[at]!;
@@ -64,4 +82,15 @@ export function schemaCodecRoutes(app: FastifyInstance, context: HttpContext): v
       return { items: results };
     },
   });
+}
+
+function isCells(text: string): boolean {
+  try {
+    const cells: unknown = JSON.parse(text);
+    return (typeof cells === "object" && cells !== null ? Object.values(cells) : [cells]).every(
+      (cell) => typeof cell === "string",
+    );
+  } catch {
+    return false;
+  }
 }

@@ -6,3 +6,4 @@ export * from "./types.ts";
 export { type Token, tokenize } from "./lexer.ts";
 export { isScriptComplete, parseStatement, splitScript } from "./parse.ts";
 export { TYPE_NAMES } from "./parse-type.ts";
+export { substituteVariables } from "./variables.ts";
