@@ -1,4 +1,5 @@
 /** Reads a tool's client properties, and connects to a cluster that may still be starting. */
+import { readFileSync } from "node:fs";
 import { errorMessageOf } from "@vitrine/core";
 import { Admin, Backoff } from "@vitrine/kafka-client";
 import {
@@ -55,7 +56,7 @@ export async function openEngine(
   const bootstrap = parseBootstrap(
     args.get("bootstrap-server") ?? properties.get("bootstrap.servers") ?? args.required("bootstrap-server"),
   );
-  const security = clientPropertiesOf(properties);
+  const security = clientPropertiesOf(await withJaasFile(properties));
   if (!security.ok) throw new CommandError(security.message);
   const backoff = new Backoff({ timeoutMs, backoffMs: 100, backoffMaxMs: 500 });
   for (let isFirst = true; ; isFirst = false) {
@@ -72,6 +73,19 @@ export async function openEngine(
         throw new CommandError(`The cluster is not available: ${reason}.`);
       if (isFirst) warn(`Waiting for the cluster: ${reason}.`);
     }
+  }
+}
+
+/** A health check inherits the broker's `KAFKA_OPTS`, whose JAAS file may have the tool's credentials. */
+async function withJaasFile(properties: Properties): Promise<Properties> {
+  const usesSasl = /^SASL_/i.test(properties.get("security.protocol") ?? "");
+  if (!usesSasl || properties.has("sasl.jaas.config") || properties.has("sasl.username")) return properties;
+  const { clientJaasEntry } = await import("@vitrine/app-server/jaas-file");
+  try {
+    const entry = clientJaasEntry(process.env["KAFKA_OPTS"] ?? "", (path) => readFileSync(path, "utf8"));
+    return entry === undefined ? properties : new Map(properties).set("sasl.jaas.config", entry);
+  } catch (error) {
+    throw new CommandError(`Cannot read the JAAS file in KAFKA_OPTS: ${errorMessageOf(error)}.`);
   }
 }
 

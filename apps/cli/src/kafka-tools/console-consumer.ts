@@ -50,6 +50,7 @@ class ConsoleConsumer {
   /** The selected topics and their partition counts; null before the first lookup. */
   #selection: string | null = null;
   #count = 0;
+  #lastWarning = "";
 
   constructor(context: ToolContext, admin: Admin, settings: ConsumerSettings, formatter: Formatter) {
     this.#context = context;
@@ -82,8 +83,14 @@ class ConsoleConsumer {
       const maxRecords = Math.min(POLL_RECORDS_MAX, maxMessages - this.#count);
       const batches = await this.#consumer
         .poll({ timeoutMs: POLL_MS, maxRecords, signal: this.#signal })
-        .catch((error: unknown) => (isRetriable(error) ? [] : Promise.reject(error as Error)));
+        .catch((error: unknown) => {
+          if (!isRetriable(error)) throw error;
+          this.#warnOnce(errorMessageOf(error));
+          return [];
+        });
       await (this.#printing = this.#print(batches));
+      const outage = this.#admin.engine.outage?.();
+      if (outage) this.#warnOnce(outage.reason);
       const nowMs = performance.now();
       if (batches.length > 0) lastRecordMs = nowMs;
       else if (this.#hasTimedOut(nowMs - lastRecordMs))
@@ -196,7 +203,12 @@ class ConsoleConsumer {
   }
 
   #commitOrWarn(): Promise<void> {
-    return this.#commit().catch((error: unknown) => this.#context.warn(`WARN: ${errorMessageOf(error)}`));
+    return this.#commit().catch((error: unknown) => this.#warnOnce(errorMessageOf(error)));
+  }
+
+  #warnOnce(message: string): void {
+    if (message !== this.#lastWarning) this.#context.warn(`WARN: ${message}.`);
+    this.#lastWarning = message;
   }
 }
 

@@ -17,6 +17,8 @@ import type { Tool } from "./tool.ts";
 import { requestTopic } from "./topic-selection.ts";
 
 const DELIVERY_TIMEOUT_MS = 120_000;
+/** Records that were just typed get this long to arrive, but an outage must not hold up Ctrl-C. */
+const INTERRUPT_GRACE_MS = 5_000;
 /** Further failures are only counted. */
 const PRINTED_FAILURES_MAX = 100;
 
@@ -48,8 +50,7 @@ export const producerTool: Tool = {
     const admin = await connect({ properties, timeoutMs, clientId: "console-producer" });
     const producer = new Producer(admin.engine, options);
     const signal = interruption();
-    // Records that were just typed get a moment to arrive, but an outage must not hold up Ctrl-C.
-    signal.addEventListener("abort", () => setTimeout(() => producer.cancel(), 5_000).unref());
+    signal.addEventListener("abort", () => setTimeout(() => producer.cancel(), INTERRUPT_GRACE_MS).unref());
     const isSync = args.has("sync");
     let sentCount = 0;
     let failedCount = 0;

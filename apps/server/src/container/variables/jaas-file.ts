@@ -55,6 +55,12 @@ export function setPlainEntry(translation: Translation, listener: string, entry:
   translation.setDefault(`listener.name.${listener.toLowerCase()}.plain.sasl.jaas.config`, entry, source);
 }
 
+/** The `KafkaClient` entry, which Java clients use if `sasl.jaas.config` is not set. */
+export function clientJaasEntry(jvmOptions: string, readFile: (path: string) => string): string | undefined {
+  const path = [...jvmOptions.matchAll(OPTION)].at(-1)?.[1];
+  return path === undefined ? undefined : parseJaas(readFile(path), path).get("KafkaClient")?.[0];
+}
+
 /** The login module entries of each section, without comments. */
 function parseJaas(text: string, source: string): Map<string, string[]> {
   const invalid = (index: number, fix = 'expected NAME { MODULE required OPTION="VALUE"; };') =>
