@@ -1,3 +1,4 @@
+import { lookup } from "node:dns";
 import { connect, isIP, type Socket } from "node:net";
 import { connect as connectTls, type ConnectionOptions, type SecureContextOptions } from "node:tls";
 import { attachFrame, errorMessageOf } from "@vitrine/core";
@@ -14,6 +15,9 @@ import {
 } from "@vitrine/protocol";
 import { FrameDecoder, FrameError, type FrameMemory } from "./frame-decoder.ts";
 import { type SaslClient, saslClient, type SaslCredentials } from "./sasl-client.ts";
+import { sharedLookup } from "./shared-lookup.ts";
+
+const lookupHost = sharedLookup(lookup);
 
 /** Credentials for a peer listener or a SASL listener; null for listeners without authentication. */
 export type ChannelAuth = SaslCredentials | null;
@@ -102,6 +106,7 @@ export class RequestChannel {
     const to = {
       host: options.host,
       port: options.port,
+      lookup: lookupHost,
       noDelay: true,
       keepAlive: true,
       keepAliveInitialDelay: 5_000,
