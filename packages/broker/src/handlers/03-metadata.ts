@@ -91,10 +91,12 @@ function createThen(
   respond: () => void,
 ): void {
   const { runtime, purgatory, channel } = parts;
+  // As in Kafka, the broker's own settings apply. A dedicated controller may not have them.
+  const configured = (setting: string) => Number(runtime.config.properties.get(setting) ?? -1);
   const topics = names.map((name) => ({
     name,
-    numPartitions: -1,
-    replicationFactor: -1,
+    numPartitions: configured("num.partitions"),
+    replicationFactor: configured("default.replication.factor"),
     assignments: [],
     configs: [],
   }));
