@@ -51,6 +51,16 @@ test("M40 -1 selects the cluster's defaults", () => {
   expect(cluster.create(T).result).toMatchObject({ numPartitions: 4, replicationFactor: 3 });
 });
 
+test.each([
+  [1, 1],
+  [2, 2],
+  [4, 3],
+])("M40 with a maximum of 3, %i brokers give %i replicas by default", (brokers, replicationFactor) => {
+  const staticConfigs = new Map([["vitrine.default.replication.factor.max", "3"]]);
+  const cluster = TestCluster.of(brokers, { defaultReplicationFactor: 1, staticConfigs });
+  expect(cluster.create(T).result).toMatchObject({ replicationFactor });
+});
+
 test("M41 an invalid topic is rejected with Kafka's error and writes nothing", () => {
   const cluster = TestCluster.of(3);
   cluster.create("a.b");

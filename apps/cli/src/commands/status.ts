@@ -44,13 +44,16 @@ export async function status(options: { readonly dataDir: string; readonly json?
   process.exitCode = state === "running" ? 0 : 1;
   const print = (text: string) => process.stdout.write(`${text}\n`);
   const expiry = lock?.ready?.security ? readExpiry(dataDir, Date.now()) : null;
-  const health = state === "running" ? await readHealth(dataDir) : undefined;
+  const isController = lock?.ready?.gateway === "";
+  const health = state === "running" && !isController ? await readHealth(dataDir) : undefined;
   if (options.json)
     return void print(
       JSON.stringify({ state, dataDir, ...(lock?.ready && withoutSecrets(lock.ready)), ...expiry, health }),
     );
   if (lock === null) return void print(`No cluster is running in ${dataDir}.`);
   if (lock.ready === null) return void print(`The cluster in ${dataDir} is starting (supervisor process ${lock.pid}).`);
+  if (isController)
+    return void print(`The controller in ${dataDir} is running. For the cluster's status, run this on a broker.`);
   const { gateway, brokers, security } = lock.ready;
   print(`The cluster in ${dataDir} is running (supervisor process ${lock.pid}).`);
   print(`  Console    ${gateway}`);

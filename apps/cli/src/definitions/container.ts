@@ -18,7 +18,7 @@ export function defineContainerCommand(program: Command): void {
     .command("container")
     .summary("run one broker, configured by KAFKA_* variables")
     .description(
-      "Run a one-broker cluster from the KAFKA_* and CLUSTER_ID variables of the apache/kafka image. This is the " +
+      "Run one node of a cluster from the KAFKA_* and CLUSTER_ID variables of the apache/kafka image. This is the " +
         "container image's entry point: Kafka listeners accept connections from the network.",
     )
     .option("--health-check", "check the running cluster instead; exit with 0 if it is ready, otherwise 1")

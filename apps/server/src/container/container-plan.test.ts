@@ -58,8 +58,8 @@ test("JVM, ZooKeeper and unknown variables are reported and not passed on", () =
 });
 
 test.each([
-  [{ KAFKA_PROCESS_ROLES: "broker" }, "KAFKA_PROCESS_ROLES is broker, but the container runs one node"],
-  [{ KAFKA_CONTROLLER_QUORUM_VOTERS: "1@a:9093,2@b:9093" }, "lists several controllers"],
+  [{ KAFKA_PROCESS_ROLES: "broker" }, "KAFKA_PROCESS_ROLES is broker, but no voters are listed"],
+  [{ KAFKA_CONTROLLER_QUORUM_VOTERS: "1@a:9093,2@b:9093" }, "KAFKA_NODE_ID is missing"],
   [{ KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: "a:9093,b:9093" }, "lists several controllers"],
   [{ KAFKA_NODE_ID: "2", KAFKA_CONTROLLER_QUORUM_VOTERS: "1@a:9093" }, "it must start with 2@"],
   [{ KAFKA_NODE_ID: "one" }, "KAFKA_NODE_ID must be an integer"],

@@ -1,11 +1,16 @@
-/** `vitrine container`: the container image's entry point. Runs one broker, configured like `apache/kafka`. */
+/** `vitrine container`: the container image's entry point. Runs one node, configured like `apache/kafka`. */
 import { existsSync } from "node:fs";
+import { hostname } from "node:os";
 import { join } from "node:path";
 import { objectOf } from "@vitrine/core";
+import { environmentSettings } from "../node/config.ts";
 import { createProgress } from "../up/progress.ts";
 import type { RawUpOptions } from "../up/up-options.ts";
 import { up } from "../up/up.ts";
 import { planContainer } from "./container-plan.ts";
+import { planMember } from "./member/member-plan.ts";
+import { SECRET_VARIABLE } from "./member/member-security.ts";
+import { readVolume } from "./member/member-volume.ts";
 import { readVariables } from "./variables/read-variables.ts";
 import { lockVolume } from "./volume-lock.ts";
 
@@ -35,11 +40,27 @@ export async function runContainer(given: RawUpOptions): Promise<void> {
   if (!locked.ok) return fail(locked.message);
   for (const warning of warnings) progress.warn(warning);
   if (ignored.length > 0) progress.warn(`These settings have no effect in Vitrine: ${ignored.join(", ")}.`);
+  // "false" does not turn off the security of a secured volume; only --no-secure does.
+  const secure = variable === "true" ? { secure: true } : {};
+  const volume = readVolume(dataDir);
+  if (!volume.ok) return fail(volume.message);
+  const member = planMember({
+    ...plan.value,
+    properties: new Map([...properties, ...environmentSettings(process.env)]),
+    raw: { ...secure, ...raw },
+    secret: process.env[SECRET_VARIABLE]?.trim() || null,
+    hostname: hostname(),
+    volume: volume.value,
+  });
+  if (!member.ok) return fail(member.message);
+  if (member.value !== null) {
+    const started = await (await import("./member/run-member.ts")).runMember(member.value, raw, progress);
+    if (!started.ok) fail(started.message);
+    return;
+  }
   // Variables that are already set take precedence.
   const variables = objectOf([...properties].map(([name, value]) => [variableOf(name), value] as const));
   Object.assign(process.env, { ...variables, ...process.env });
-  // "false" does not turn off the security of a secured volume; only --no-secure does.
-  const secure = variable === "true" ? { secure: true } : {};
   // A container runtime restarts only the supervisor, so the supervisor has to restart a crashed broker.
   await up({ ...secure, ...raw, dataDir, brokers: "1", restart: "on-crash" }, { clusterId, firstBrokerId: nodeId });
 }

@@ -1,4 +1,4 @@
-/** `vitrine container --health-check`: exits with 0 if the container's broker and gateway are ready, otherwise 1. */
+/** `vitrine container --health-check`: exits with 0 if the container's node and gateway are ready, otherwise 1. */
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
@@ -7,6 +7,7 @@ import { INTERNAL_SERVER_NAME } from "@vitrine/core";
 import { runningPids, readLock } from "../data-directory/cluster-lock.ts";
 import { hostPort, reachable } from "../layout/layout.ts";
 import { dataDirOf, readImageSettings } from "./image-settings.ts";
+import { dedicatedControllerIn } from "./member/member-volume.ts";
 
 const TIMEOUT_MS = 3_000;
 
@@ -22,6 +23,11 @@ async function findProblem(): Promise<string | null> {
   const dataDir = dataDirOf(settings.value);
   const lock = readLock(dataDir);
   if (lock === null || runningPids([lock]).length === 0) return `no cluster is running in ${dataDir}`;
+  if (!lock.ready?.brokers.length) {
+    const controller = dedicatedControllerIn(dataDir);
+    if (controller)
+      return (await import("./member/voter-probe.ts")).voterProblem(controller.address, controller.secret);
+  }
   if (lock.ready === null) return "the cluster is starting";
   const { brokers, gateway, security } = lock.ready;
   // The URLs of a secured cluster may have a name that resolves only outside the container.

@@ -102,6 +102,8 @@ export function parseClusterFile(text: string, path: string): Outcome<ClusterFil
     return failure(`${path} does not describe a cluster; choose another --data-dir.`);
   if ("incompleteBackup" in parsed)
     return failure(`${path} belongs to a backup that is still running or was interrupted; use a completed backup.`);
+  if ("member" in parsed)
+    return failure(`${path} belongs to one node of a cluster of containers; only \`vitrine container\` can use it.`);
   const formatVersion = "formatVersion" in parsed ? parsed.formatVersion : undefined;
   if (typeof formatVersion !== "number") return failure(`${path} has no format version; choose another --data-dir.`);
   if (formatVersion > FORMAT_VERSION) {

@@ -160,7 +160,7 @@ function decideCluster(path: string, file: string, wanted: WantedCluster): Outco
   return { ok: true, value: { cluster: fitted.value, isNew: false, wasSecured: isSecured === true, isChanged } };
 }
 
-function lockOf(path: string): Outcome<Lock> {
+export function lockOf(path: string): Outcome<Lock> {
   let taken: ReturnType<typeof takeLock>;
   try {
     taken = takeLock(path);

@@ -45,11 +45,13 @@ const OWN_NAMES: ReadonlySet<string> = new Set([
   "vitrine.admin.file",
   "vitrine.admin.resources",
   "vitrine.cluster.secret.file",
+  "vitrine.default.replication.factor.max",
   "vitrine.durability",
   "vitrine.ephemeral",
   "vitrine.http.allowed.hosts",
   "vitrine.http.allowed.origins",
   "vitrine.http.authentication.enable",
+  "vitrine.http.nodes.only",
   "vitrine.http.path.prefix",
   "vitrine.key.index.enable",
   "vitrine.log.file",
@@ -192,8 +194,10 @@ function build(properties: ReadonlyMap<string, string>, path: string): ConfigRes
   if (durability !== "fsync" && durability !== "os")
     return invalid(`${path}: vitrine.durability must be fsync or os, not ${durability}.`);
   const scrubRate = properties.get("vitrine.scrub.bytes.per.second");
-  if (scrubRate !== undefined && !/^\d+$/.test(scrubRate))
-    return invalid(`${path}: vitrine.scrub.bytes.per.second must be a non-negative integer, not ${scrubRate}.`);
+  for (const name of ["vitrine.scrub.bytes.per.second", "vitrine.default.replication.factor.max"]) {
+    if (properties.has(name) && !/^\d+$/.test(text(name)))
+      return invalid(`${path}: ${name} must be a non-negative integer, not ${text(name)}.`);
+  }
   const pathPrefix = readPathPrefix(text("vitrine.http.path.prefix"));
   if (pathPrefix === null)
     return invalid(

@@ -73,9 +73,10 @@ export function summaryText(summary: Summary, paint: Paint, isTerminal = false):
     "  Try:",
     `    ${curl} -d 'hello' ${gateway}/topics/orders/values`,
     `    ${curl} '${gateway}/topics/orders/records?offset=earliest'`,
-    hasProcessControl
-      ? `    ${curl} -X POST${authorization} ${gateway}/brokers/${brokers.at(-1)?.id ?? 1}/kill`
-      : `    ${curl} -X POST ${gateway}/v1/reset`,
+    ...(hasProcessControl
+      ? [`    ${curl} -X POST${authorization} ${gateway}/brokers/${brokers.at(-1)?.id ?? 1}/kill`]
+      : []),
+    ...(!hasProcessControl && summary.ephemeral ? [`    ${curl} -X POST ${gateway}/v1/reset`] : []),
     ...(security ? clientLines(security, brokers[0]!.kafka) : []),
     "",
   ];

@@ -19,12 +19,14 @@ import {
   type AuthenticatorOptions,
   clientAddress,
 } from "./authenticator.ts";
-import { INVALID_TOKEN, NOT_LOADED, unavailable } from "./rejections.ts";
+import { INVALID_TOKEN, NODES_ONLY, NOT_LOADED, unavailable } from "./rejections.ts";
 
 export interface ApiSecurityOptions
   extends Omit<AuthenticatorOptions, "isHttps">, Pick<HttpSecurity, "tls" | "nodeTls"> {
   /** If false, every caller is `User:ANONYMOUS`, except the cluster's own processes. */
   readonly requiresAuthentication: boolean;
+  /** Rejects the callers that would otherwise be `User:ANONYMOUS`. */
+  readonly servesNodesOnly?: boolean;
   readonly local?: LocalAuthorizer | undefined;
 }
 
@@ -38,7 +40,9 @@ export function createApiSecurity(options: ApiSecurityOptions): ApiSecurity {
       ? { ...UNSECURED, principal, method, permissions: accounts.permissionsOf(principal) }
       : NOT_LOADED;
   const anonymous = (request: AuthenticatedRequest) =>
-    unverified({ ...ANONYMOUS, host: clientAddress(secret, request) }, "none");
+    options.servesNodesOnly === true
+      ? NODES_ONLY
+      : unverified({ ...ANONYMOUS, host: clientAddress(secret, request) }, "none");
   const identify = (request: AuthenticatedRequest) => {
     // Without its address, a caller would escape the ACLs that deny a host.
     if (request.socket.remoteAddress === undefined) return unavailable("the connection is closed");

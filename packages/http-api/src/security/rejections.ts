@@ -15,6 +15,13 @@ export const NO_CREDENTIALS = unauthenticated(
   HOW,
 );
 
+export const NODES_ONLY = unauthenticated(
+  "authentication-required",
+  "Authentication required",
+  "this port serves only the cluster's own processes",
+  "send the request to a gateway",
+);
+
 export const MALFORMED_CREDENTIALS = unauthenticated(
   "authentication-failed",
   "Authentication failed",

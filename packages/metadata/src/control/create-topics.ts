@@ -168,7 +168,7 @@ function assign(
   if (requested.assignments.length > 0) return manualAssignment(image, requested);
   const partitions = requested.numPartitions === -1 ? control.settings.numPartitions : requested.numPartitions;
   const replicationFactor =
-    requested.replicationFactor === -1 ? control.settings.defaultReplicationFactor : requested.replicationFactor;
+    requested.replicationFactor === -1 ? defaultReplicationFactor(control, image) : requested.replicationFactor;
   const placed = placeReplicas(placementBrokers(image), { partitions, replicationFactor }, control.random);
   if (placed.ok) return placed.assignments;
   return reject(
@@ -221,4 +221,10 @@ function errorResult(name: string, rejection: Rejection): CreateTopicsResponseCr
     replicationFactor: -1,
     configs: [],
   };
+}
+
+/** M40. */
+function defaultReplicationFactor({ settings }: Control, image: MetadataImage): number {
+  const max = Number(settings.staticConfigs.get("vitrine.default.replication.factor.max") ?? 1);
+  return Math.max(settings.defaultReplicationFactor, Math.min(max, image.brokers.size));
 }

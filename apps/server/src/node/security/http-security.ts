@@ -23,17 +23,18 @@ export interface HttpSecurityParts {
 }
 
 const ENABLE = "vitrine.http.authentication.enable";
+const NODES_ONLY = "vitrine.http.nodes.only";
 const SECRET_CHARACTERS_MIN = 16;
 
 /** undefined without TLS, authentication and ACLs. Throws ListenerSettingError. */
 export async function openHttpSecurity(parts: HttpSecurityParts): Promise<ApiSecurity | undefined> {
   const { properties, nodeSecurity, broker, cluster, host, ticket, logger } = parts;
-  const enable = properties.get(ENABLE) ?? "false";
-  if (enable !== "true" && enable !== "false")
-    throw new ListenerSettingError(`${ENABLE} must be true or false, not ${enable}`);
-  const requiresAuthentication = enable === "true";
+  // A gateway with this setting serves its users as usual, and identifies itself to the brokers.
+  const identifiesNodes = isEnabled(properties, NODES_ONLY);
+  const servesNodesOnly = identifiesNodes && broker.config.roles.broker;
+  const requiresAuthentication = isEnabled(properties, ENABLE) && !servesNodesOnly;
   const tls = nodeSecurity.tlsOf(HTTP_LISTENER);
-  if (!requiresAuthentication && tls === undefined && !broker.access.isEnabled) return undefined;
+  if (!requiresAuthentication && !identifiesNodes && tls === undefined && !broker.access.isEnabled) return undefined;
   // Any holder of a page token can test guesses offline, and the secret lets an HTTP caller act as a node.
   if (parts.secret.length < SECRET_CHARACTERS_MIN) {
     throw new ListenerSettingError(
@@ -54,6 +55,7 @@ export async function openHttpSecurity(parts: HttpSecurityParts): Promise<ApiSec
   const user = ticket === null ? null : await firstAdministrator(properties.get("vitrine.admin.file"));
   return createApiSecurity({
     requiresAuthentication,
+    servesNodesOnly,
     accounts: nodeAccounts(broker, cluster),
     local: broker.access,
     tls,
@@ -67,6 +69,13 @@ export async function openHttpSecurity(parts: HttpSecurityParts): Promise<ApiSec
     pathPrefix: parts.pathPrefix,
     logger,
   });
+}
+
+function isEnabled(properties: Properties, name: string): boolean {
+  const value = properties.get(name) ?? "false";
+  if (value !== "true" && value !== "false")
+    throw new ListenerSettingError(`${name} must be true or false, not ${value}`);
+  return value === "true";
 }
 
 /** null if the file is missing or invalid. The start-up ticket then signs no one in. */

@@ -45,7 +45,10 @@ export function secureListeners(parts: SecurityParts): SecuredListeners {
   });
   const authenticates = ({ security }: (typeof clients)[number]) =>
     security !== peer && (security.sasl !== null || security.tls?.clientAuth === "required");
-  if (listen.http && clients.some(authenticates) && properties.get("vitrine.http.authentication.enable") !== "true") {
+  const isHttpOpen = ["vitrine.http.authentication.enable", "vitrine.http.nodes.only"].every(
+    (name) => properties.get(name) !== "true",
+  );
+  if (listen.http && clients.some(authenticates) && isHttpOpen) {
     logger(
       "warn",
       `Kafka clients must authenticate, but HTTP port ${listen.http.port} serves the same topics without ` +

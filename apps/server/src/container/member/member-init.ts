@@ -1,0 +1,47 @@
+/** Creates a member's declared state, while other brokers are still starting and may declare the same. */
+import { setTimeout as delay } from "node:timers/promises";
+import { ClusterApi, retrying } from "../../api-client/cluster-api.ts";
+import type { GatewayLaunch } from "../../gateway/gateway-plan.ts";
+import type { DeclaredState } from "../../init/declared-state.ts";
+import { createDeclared } from "../../init/init-hooks.ts";
+import { fetchAsNode } from "../../secure/node-access.ts";
+import type { Progress } from "../../up/progress.ts";
+import type { MemberPlan } from "./member-plan.ts";
+
+/** Short, because the missing broker's container may be waiting for this one to become healthy. */
+const BROKERS_WITHIN_MS = 15_000;
+/** Declared topics cannot be created without the brokers. */
+const NEEDED_BROKERS_WITHIN_MS = 300_000;
+const POLL_INTERVAL_MS = 250;
+
+/** Returns the reason if the state could not be created. */
+export async function initialiseCluster(
+  { node, options: { dataDir } }: MemberPlan,
+  declared: DeclaredState | null,
+  { url, start: access }: GatewayLaunch,
+  progress: Progress,
+): Promise<string | null> {
+  const api = new ClusterApi({ url, token: null }, fetchAsNode(access));
+  const byDefault = Number(node["default.replication.factor"] ?? 1);
+  const needed = Math.max(1, ...(declared?.topics.map(({ replication }) => replication ?? byDefault) ?? []));
+  await awaitBrokers(api, needed, NEEDED_BROKERS_WITHIN_MS, progress);
+  await awaitBrokers(api, byDefault, BROKERS_WITHIN_MS, progress);
+  return createDeclared(declared, { url, access, dataDir, progress });
+}
+
+/** Stopped brokers stay registered, so only a new cluster waits. */
+async function awaitBrokers(api: ClusterApi, count: number, withinMs: number, progress: Progress): Promise<void> {
+  const deadlineMs = performance.now() + withinMs;
+  for (let polls = 0; ; polls++) {
+    const { length } = await retrying(() => api.list("/brokers"));
+    if (length >= count) return;
+    if (polls === 0) progress.line(`Waiting for ${count} brokers, because topics have ${count} replicas ...`);
+    if (performance.now() > deadlineMs) {
+      return progress.warn(
+        `Only ${length} of ${count} brokers have joined, so topics with ${count} replicas cannot be created; start ` +
+          "the others, or lower the topics' replication or KAFKA_DEFAULT_REPLICATION_FACTOR.",
+      );
+    }
+    await delay(POLL_INTERVAL_MS);
+  }
+}

@@ -1,0 +1,84 @@
+/** CM6: adds the listeners that Vitrine's nodes need among themselves to those of a Kafka configuration. No I/O. */
+import type { NamedEndpoint } from "@vitrine/broker";
+import { HTTP_LISTENER, INTERNAL_LISTENER, isLoopback, PEER_LISTENER } from "@vitrine/core";
+import { portBlock } from "../../layout/ports.ts";
+import { advertisedAddress, isClientListener, isWildcard, readListenerSettings } from "../../node/listener-settings.ts";
+import { ListenerSettingError, type Properties } from "../../node/security/protocols.ts";
+import type { QuorumPlan } from "../node-plan.ts";
+
+export interface MemberListener {
+  readonly bound: NamedEndpoint;
+  readonly advertised: NamedEndpoint;
+}
+
+export interface MemberListeners {
+  readonly peer: MemberListener;
+  /** null on a dedicated controller. */
+  readonly broker: {
+    readonly clients: readonly MemberListener[];
+    readonly internal: MemberListener;
+    readonly http: MemberListener;
+  } | null;
+}
+
+interface Network {
+  readonly hostname: string;
+  readonly advertisedHost: string | null;
+  /** The gateway's port, from which the others follow. */
+  readonly port: number;
+}
+
+/** Throws ListenerSettingError. */
+export function memberListeners(properties: Properties, quorum: QuorumPlan, network: Network): MemberListeners {
+  const { hostname, advertisedHost } = network;
+  const settings = readListenerSettings(properties);
+  const voter = quorum.voters.find(({ nodeId }) => nodeId === quorum.nodeId);
+  const controller = settings.listeners.find(({ name }) => name === settings.controllerNames[0]);
+  const controllerPeer = voter && {
+    bound: { name: PEER_LISTENER, host: controller?.host ?? "", port: controller?.port ?? voter.port },
+    advertised: { name: PEER_LISTENER, host: directHost(voter.host, quorum, hostname), port: voter.port },
+  };
+  if (controllerPeer && !quorum.roles.includes("broker")) return { peer: controllerPeer, broker: null };
+
+  const clients = settings.listeners
+    .filter(({ name }) => isClientListener(settings, name))
+    .map((bound) => {
+      const unlisted = advertisedHost === null ? bound : { ...bound, host: advertisedHost };
+      return { bound, advertised: { ...bound, ...advertisedAddress(settings, unlisted, advertisedHost ?? hostname) } };
+    });
+  const interBroker =
+    clients.find(({ bound }) => bound.name === (settings.interBrokerName ?? "PLAINTEXT")) ?? clients[0];
+  if (interBroker === undefined)
+    throw new ListenerSettingError("a broker needs a client listener; add PLAINTEXT://:9092 to listeners");
+  const { host } = interBroker.bound;
+  const ownName = controllerPeer?.advertised.host ?? directHost(interBroker.advertised.host, quorum, hostname);
+  const taken = new Set([...settings.listeners.map(({ port }) => port), controllerPeer?.bound.port]);
+  const own = (name: string, usualPort: number): MemberListener => {
+    let port = usualPort;
+    while (taken.has(port)) port++;
+    const bound = settings.listeners.find((listener) => listener.name === name) ?? { name, host, port };
+    const advertised = settings.advertised.find((listener) => listener.name === name) ?? bound;
+    return { bound, advertised: isWildcard(advertised.host) ? { ...advertised, host: ownName } : advertised };
+  };
+  const ports = portBlock(network.port, 1, 0, true).brokers[0]!;
+  return {
+    peer: controllerPeer ?? own(PEER_LISTENER, ports.peer),
+    broker: { clients, internal: own(INTERNAL_LISTENER, ports.internal!), http: own(HTTP_LISTENER, ports.http) },
+  };
+}
+
+/** Whether the containers use the host's network, and therefore need different ports. */
+export function sharesNetwork({ voters }: QuorumPlan): boolean {
+  return voters.every(({ host }) => isLoopback(host));
+}
+
+/**
+ * Where the voters have Compose service names, any other address may be that of the Docker host, which forwards only
+ * the published ports. The container's host name resolves on such a network.
+ */
+function directHost(host: string, quorum: QuorumPlan, hostname: string): string {
+  if (sharesNetwork(quorum)) return host;
+  const isServiceName = (name: string) => !/[.:]/.test(name);
+  const isIndirect = !isServiceName(host) && quorum.voters.every((voter) => isServiceName(voter.host));
+  return isLoopback(host) || isWildcard(host) || isIndirect ? hostname : host;
+}
