@@ -1,11 +1,15 @@
 /** Creates a member's declared state, while other brokers are still starting and may declare the same. */
+import { existsSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { errorMessageOf } from "@vitrine/core";
 import { ClusterApi, retrying } from "../../api-client/cluster-api.ts";
 import type { GatewayLaunch } from "../../gateway/gateway-plan.ts";
 import type { DeclaredState } from "../../init/declared-state.ts";
 import { createDeclared } from "../../init/init-hooks.ts";
 import { fetchAsNode } from "../../secure/node-access.ts";
 import type { Progress } from "../../up/progress.ts";
+import { withInitLock } from "./init-lock.ts";
 import type { MemberPlan } from "./member-plan.ts";
 
 /** Short, because the missing broker's container may be waiting for this one to become healthy. */
@@ -16,7 +20,7 @@ const POLL_INTERVAL_MS = 250;
 
 /** Returns the reason if the state could not be created. */
 export async function initialiseCluster(
-  { node, options: { dataDir } }: MemberPlan,
+  { node, identity, options: { dataDir } }: MemberPlan,
   declared: DeclaredState | null,
   { url, start: access }: GatewayLaunch,
   progress: Progress,
@@ -24,9 +28,26 @@ export async function initialiseCluster(
   const api = new ClusterApi({ url, token: null }, fetchAsNode(access));
   const byDefault = Number(node["default.replication.factor"] ?? 1);
   const needed = Math.max(1, ...(declared?.topics.map(({ replication }) => replication ?? byDefault) ?? []));
-  await awaitBrokers(api, needed, NEEDED_BROKERS_WITHIN_MS, progress);
+  const isExclusive = declared !== null && needsLock(declared);
+  await awaitBrokers(api, Math.max(needed, isExclusive ? byDefault : 1), NEEDED_BROKERS_WITHIN_MS, progress);
   await awaitBrokers(api, byDefault, BROKERS_WITHIN_MS, progress);
-  return createDeclared(declared, { url, access, dataDir, progress });
+  const create = () => createDeclared(declared, { url, access, dataDir, progress });
+  const error = await (isExclusive ? withInitLock(api, identity.nodeId, progress, create) : create()).catch(
+    (thrown: unknown) => `Cannot create the declared state: ${errorMessageOf(thrown)}`,
+  );
+  // CM10
+  const marker = join(dataDir, "has-been-ready");
+  if (existsSync(marker)) {
+    if (error !== null) progress.warn(error);
+    return null;
+  }
+  if (error === null) writeFileSync(marker, "");
+  return error;
+}
+
+/** The controller already orders the creation of topics, users and ACLs. */
+function needsLock({ topics, schemas, sql, queues, connectors }: DeclaredState): boolean {
+  return [schemas, sql, queues, connectors, ...topics.map(({ records }) => records)].some(({ length }) => length > 0);
 }
 
 /** Stopped brokers stay registered, so only a new cluster waits. */
