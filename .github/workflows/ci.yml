@@ -44,6 +44,28 @@ jobs:
       - name: Make the test cache readable for saving
         run: sudo chown -R "$USER" "$RUNNER_TEMP/vitrine-tests"
 
+  image:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - name: Build on the official base images, and run under Docker
+        run: |
+          docker compose -f apps/vitrine/compose.yaml up --build --wait
+          docker compose -f apps/vitrine/compose.yaml run --rm kafka \
+            kafka-topics --bootstrap-server kafka:19092 --create --topic orders
+          docker compose -f apps/vitrine/compose.yaml down --volumes
+      - name: Check the start scripts, and replay Testcontainers
+        run: |
+          sudo apt-get update
+          sudo apt-get install --yes buildah debootstrap debian-archive-keyring
+          sudo env "PATH=$PATH" npx -y pnpm@12 image
+
   platforms:
     strategy:
       fail-fast: false

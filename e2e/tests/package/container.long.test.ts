@@ -7,6 +7,7 @@ import { COMPOSE_ENVIRONMENTS } from "../../fixtures/cluster/compose-environment
 import { CONTAINER_IP, ContainerHost, namespaces } from "../../fixtures/cluster/container.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
 import { vitrineEntry } from "../../fixtures/cluster/vitrine-entry.ts";
+import { REPLAYS } from "../../tools/image/testcontainers.ts";
 import { ROOT } from "../../tools/run-command.ts";
 
 const HEALTHY = { exitCode: 0, output: "healthy\n" };
@@ -75,8 +76,9 @@ describeWith(namespaces(), "the container entry point", () => {
     expect(await host.run(upOnHost)).toEqual(inUse);
     expect(readFileSync(lock, "utf8")).toBe(firstLock);
 
+    const supervisor = Number((await first.exec(["ps", "-o", "pid=", "--ppid", "1"])).output);
     await first.stop("SIGKILL");
-    expect(JSON.parse(readFileSync(lock, "utf8"))).toMatchObject({ pid: 1 });
+    expect(JSON.parse(readFileSync(lock, "utf8"))).toMatchObject({ pid: supervisor });
 
     const init = { VITRINE_INIT: "{topics: [{name: declared, partitions: 2}]}" };
     await using second = host.start({ ...EXAMPLE_ENV, ...init }, volume, OPEN_HTTP);
@@ -158,6 +160,33 @@ describeWith(namespaces(), "the container entry point", () => {
     expect(await send("SCRAM-SHA-512", "bob", "bob-password")).toMatchObject({ exitCode: 0 });
     expect((await send("PLAIN", "eve", "e")).output).toContain("authorization failed");
     expect((await send("SCRAM-SHA-256", "joe", "joe-password")).output).toContain("authorization failed");
+  });
+
+  test("edited start scripts configure the broker, print Kafka's ready lines, and stop it cleanly behind a shell", async () => {
+    const scripts = `${host.imageRoot}/etc/confluent/docker`;
+    const command = `
+      sed -i '/KAFKA_ZOOKEEPER_CONNECT/d' ${scripts}/configure
+      echo 'kafka-storage format -g -t formatted-id -S "SCRAM-SHA-512=[name=app,password=app-secret]"' >> ${scripts}/configure
+      echo '' > ${scripts}/ensure
+      printf 'node.id=6\\r\\nlog.dirs=/var/lib/kafka/data/other' >> ${host.imageRoot}/etc/kafka/kafka.properties
+      sed -i 's/launch$/launch --override node.id=7/' ${scripts}/run
+      ${scripts}/run &
+      wait`;
+    const volume = host.newVolume();
+    await using container = host.start({ KAFKA_NODE_ID: "5" }, volume, ["sh", "-ec", command]);
+    await container.ready();
+    for (const { ready } of REPLAYS)
+      if (ready instanceof RegExp) await waitFor(() => ready.test(container.output()), { what: container.output });
+    expect((await host.run(["kcat", "-L", "-b", "localhost:9092"])).output).toContain("broker 7 at localhost:9092");
+    expect(await container.healthCheck()).toEqual(HEALTHY);
+    expect(readFileSync(join(volume, "other/cluster.json"), "utf8")).toContain("formatted-id");
+    expect((await container.exec(["curl", "-s", "localhost:8080/v1/users"])).output).toContain('"app"');
+    expect((await container.exec(["start-kafka.sh"])).output).toContain("a broker is already running");
+
+    const orphan = Number((await container.exec(["sh", "-c", "sleep 0.1 & echo $!"])).output);
+    const isReaped = async () => (await container.exec(["test", "-e", `/proc/${orphan}`])).exitCode === 1;
+    await waitFor(isReaped, { what: "the orphan to be reaped" });
+    expect(await container.stop("SIGTERM")).toEqual({ exitCode: 143, output: expect.stringMatching(/Stopped\.\n$/) });
   });
 
   test("rejects a TLS listener without a certificate, and a volume with Apache Kafka's data", async () => {

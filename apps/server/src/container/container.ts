@@ -11,11 +11,13 @@ import { planContainer } from "./container-plan.ts";
 import { planMember } from "./member/member-plan.ts";
 import { SECRET_VARIABLE } from "./member/member-security.ts";
 import { readVolume } from "./member/member-volume.ts";
+import { withReadyLines } from "./ready-lines.ts";
 import { readVariables } from "./variables/read-variables.ts";
 import { lockVolume } from "./volume-lock.ts";
 
 export async function runContainer(given: RawUpOptions): Promise<void> {
-  const progress = createProgress(process.stdout, process.stderr, given.json ?? false);
+  const output = createProgress(process.stdout, process.stderr, given.json ?? false);
+  const progress = given.json ? output : withReadyLines(output);
   const fail = (message: string) => {
     progress.fail(message);
     process.exitCode = 1;
@@ -62,7 +64,11 @@ export async function runContainer(given: RawUpOptions): Promise<void> {
   const variables = objectOf([...properties].map(([name, value]) => [variableOf(name), value] as const));
   Object.assign(process.env, { ...variables, ...process.env });
   // A container runtime restarts only the supervisor, so the supervisor has to restart a crashed broker.
-  await up({ ...secure, ...raw, dataDir, brokers: "1", restart: "on-crash" }, { clusterId, firstBrokerId: nodeId });
+  await up(
+    { ...secure, ...raw, dataDir, brokers: "1", restart: "on-crash" },
+    { clusterId, firstBrokerId: nodeId },
+    progress,
+  );
 }
 
 function variableOf(setting: string): string {

@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { parseProperties, compareText, errorMessageOf } from "@vitrine/core";
 import { errorCodeOf, type Outcome, failure } from "../outcome.ts";
+import { readStartScriptState } from "./start-scripts.ts";
 import { chooseDataDir, type Mount, mountOf, parseMounts, VOLUME } from "./variables/mounts.ts";
 
 export interface ImageSetting {
@@ -65,8 +66,15 @@ export function readImageSettings(env: Environment): Outcome<ImageSettings> {
   // Earlier releases did not read the other files, so a cluster that they created stays in use.
   if (file !== MOUNTED_FILE && hasCluster(VOLUME))
     for (const name of ["log.dirs", "log.dir"]) if (settings.get(name)?.source.startsWith(name)) settings.delete(name);
+  const scripts = readStartScriptState();
+  if (!scripts.ok) return scripts;
+  const { properties, clusterId } = scripts.value;
+  for (const [name, setting] of imageSettings({}, properties)) settings.set(name, setting);
   if (!settings.has("log.dirs") && !settings.has("log.dir"))
     settings.set("log.dirs", { value: defaultDataDir(mounts), source: "the mounted volume" });
+  // Start commands often format with a new random ID at every start.
+  if (clusterId !== null && !settings.has("cluster.id") && !hasCluster(dataDirOf(settings)))
+    settings.set("cluster.id", { value: clusterId, source: "kafka-storage format --cluster-id" });
   return { ok: true, value: settings };
 }
 

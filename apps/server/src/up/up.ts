@@ -26,9 +26,12 @@ import { parseUpOptions, type RawUpOptions, type UpOptions } from "./up-options.
 /** With `--port 0`, another program can take a port between our check and the start of its listener. */
 const START_ATTEMPTS = 5;
 
-export async function up(raw: RawUpOptions, identity: ClusterIdentity = {}): Promise<void> {
+export async function up(
+  raw: RawUpOptions,
+  identity: ClusterIdentity = {},
+  progress = createProgress(process.stdout, process.stderr, raw.json ?? false),
+): Promise<void> {
   const startedAtMs = performance.now();
-  const progress = createProgress(process.stdout, process.stderr, raw.json ?? false);
   const options = parseUpOptions(raw, isSecuredDirectory);
   if (!options.ok) return fail(progress, options.message);
   const attached = await attachedSpecsOf(raw);

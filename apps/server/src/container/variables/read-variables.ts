@@ -5,6 +5,7 @@ import { isSecuredDirectory } from "../../data-directory/data-directory.ts";
 import { errorCodeOf, type Outcome } from "../../outcome.ts";
 import type { RawUpOptions } from "../../up/up-options.ts";
 import { dataDirOf, hasCluster, readImageSettings, readMounts, withSecretFiles } from "../image-settings.ts";
+import { readStartScriptState } from "../start-scripts.ts";
 import { unusedVolumeWarning } from "./mounts.ts";
 import { type TranslatedVariables, translateVariables } from "./translate.ts";
 import { VariableError } from "./translation.ts";
@@ -14,6 +15,8 @@ export function readVariables(raw: RawUpOptions, secures: boolean): Outcome<Tran
   const read = readImageSettings(process.env);
   const settings = read.ok ? withSecretFiles(read.value) : read;
   if (!settings.ok) return settings;
+  const scripts = readStartScriptState();
+  if (!scripts.ok) return scripts;
   const dataDir = dataDirOf(settings.value);
   const translated = translateVariables(settings.value, raw, {
     env: process.env,
@@ -21,6 +24,7 @@ export function readVariables(raw: RawUpOptions, secures: boolean): Outcome<Tran
     hasCluster: hasCluster(dataDir),
     isSecured: raw.secure ?? (secures || isSecuredDirectory(dataDir)),
     readFile,
+    formattedUsers: scripts.value.users,
   });
   const warning = unusedVolumeWarning(readMounts(), dataDir);
   if (!translated.ok || warning === null) return translated;

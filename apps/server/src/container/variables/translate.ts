@@ -36,6 +36,7 @@ export function translateVariables(
     applyCreateTopics(translation);
     checkSingleBroker(translation);
     applyBitnamiSecurity(translation, applyJaasFile(translation));
+    for (const user of facts.formattedUsers ?? []) if (!users.some(({ name }) => name === user.name)) users.push(user);
     const declared = topics.length + users.length > 0 && { declared: { topics, users } };
     const options = { ...raw, ...consoleOptions(translation, raw), ...declared };
     return { ok: true, value: { settings, options, warnings } };

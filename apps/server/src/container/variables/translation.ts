@@ -16,6 +16,8 @@ export interface ContainerFacts {
   readonly hasCluster: boolean;
   /** Whether `--secure` applies, from the option, the variable or the data directory. */
   readonly isSecured: boolean;
+  /** From `kafka-storage format --add-scram`. */
+  readonly formattedUsers?: readonly DeclaredUser[];
   /** null if the file does not exist. */
   readFile(path: string): string | null;
 }
