@@ -36,6 +36,7 @@ import { IsrChannel } from "./replicas/isr-channel.ts";
 import { Lifecycle } from "./controller/lifecycle.ts";
 import { type CleanerReport, LogCleaner } from "./log/log-cleaner.ts";
 import type { MetadataHistory } from "./quorum/metadata-history.ts";
+import { LineageGuard } from "./quorum/lineage-guard.ts";
 import { MetadataLog } from "./quorum/metadata-log.ts";
 import { MetadataRepair } from "./quorum/metadata-repair.ts";
 import { EventListeners } from "./runtime/event-listeners.ts";
@@ -141,7 +142,8 @@ export class Broker {
       onUnreadable: (offset) => this.#metadataRepair.onUnreadable(offset),
       recordsPerTurn: options.metadataRecordsPerTurn,
     });
-    this.#quorum = new Quorum(runtime, {
+    const guard = new LineageGuard(runtime, this.#metadata, (reason) => this.#die(reason));
+    this.#quorum = new Quorum(runtime, guard, {
       onLeaderChanged: (leaderId, epoch) => this.#onLeaderChanged(leaderId, epoch),
       onLeaderReady: (epoch, epochStartOffset) => this.#active?.onLeaderReady(epoch, epochStartOffset),
       onLostLeadership: () => this.#active?.onLostLeadership(),

@@ -16,3 +16,5 @@ export { hasNoEffect, parseStaticProperties } from "./config/static-properties.t
 export { decodeDeadLetterPrincipal, encodeDeadLetterPrincipal } from "./authorization/dead-letter-principal.ts";
 export { apiTokenRequest, userChangeRequest } from "./controller/account-requests.ts";
 export { authorizerSettings } from "./authorization/authorizer-settings.ts";
+export { lineagesConflict } from "./quorum/lineage.ts";
+export { replaceMetadata, replayMetadata, type StoredMetadata } from "./quorum/stored-metadata.ts";

@@ -40,6 +40,9 @@ export const FIRST_ADMIN_TAG = FIRST_PRIVATE_TAG + 12;
 /** On a NoOpRecord and on PartitionRecords of a metadata snapshot: deleted topics and removed replicas. */
 export const DELETIONS_TAG = FIRST_PRIVATE_TAG + 24;
 
+/** On quorum messages, and on a NoOpRecord of a metadata snapshot: the history that the metadata log belongs to. */
+export const LINEAGE_TAG = FIRST_PRIVATE_TAG + 26;
+
 /** On a Vote response: the voter abstains, but its log is not ahead of the candidate's. */
 export const ENDORSEMENT_TAG = FIRST_PRIVATE_TAG + 25;
 

@@ -71,8 +71,15 @@ function requestVotes(core: RaftCore): void {
 
 /** Ends an election that has timed out, or retries its failed vote requests. */
 export function tickElection(core: RaftCore, state: Prospective | Candidate, nowMs: number): void {
-  if (nowMs >= state.ballot.endsAtMs) loseElection(core, state, nowMs);
-  else if (nowMs >= state.ballot.retryAtMs) requestVotes(core);
+  if (nowMs < state.ballot.endsAtMs) {
+    if (nowMs >= state.ballot.retryAtMs) requestVotes(core);
+  } else if (startsNewCluster(core) && state.ballot.granted.size >= core.majority) startVote(core, nowMs);
+  else loseElection(core, state, nowMs);
+}
+
+/** A majority of empty voters may have lost its disks, so this pre-vote waits for the other voters too (R66). */
+function startsNewCluster(core: RaftCore): boolean {
+  return core.state.role === "prospective" && core.recovery === null && core.isEmpty();
 }
 
 /** Handles the response to a vote request that this node sent in `sentInEpoch`. */
@@ -123,6 +130,13 @@ function tallyVotes(core: RaftCore, nowMs: number): boolean {
   if (state.role !== "prospective" && state.role !== "candidate") return true;
   const { granted, endorsed, rejected, unreachable } = state.ballot;
   const voterCount = core.config.voters.length;
+  if (startsNewCluster(core)) {
+    if (rejected.size > 0) {
+      loseElection(core, state, nowMs);
+      return true;
+    }
+    if (new Set([...granted, ...endorsed, ...unreachable]).size < voterCount) return false;
+  }
   // An abstaining candidate may have led this epoch before, so a majority is not enough for it.
   const needsAll = endorsed.has(core.selfId);
   if ((granted.size >= core.majority && !needsAll) || granted.size + endorsed.size === voterCount) {

@@ -168,7 +168,8 @@ function truncateToEpoch(core: RaftCore, diverging: { readonly epoch: number; re
   invariant(target < log.logEndOffset, `cannot truncate to ${target}: the log ends at ${log.logEndOffset}`);
   invariant(
     target >= log.highWatermark,
-    `cannot truncate to ${target}, below the high watermark ${log.highWatermark}: committed records would be lost`,
+    `cannot truncate to ${target}, below the high watermark ${log.highWatermark}: committed records would be lost; ` +
+ "if the other voters have lost their directories, stop all nodes and run `vitrine recover` on this one",
   );
   log.truncateTo(target, { unclean: target < log.highWatermark });
   core.writtenTicket = core.store.nextTicket;

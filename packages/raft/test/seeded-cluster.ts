@@ -192,7 +192,7 @@ class SeededCluster implements Wire {
     this.#at(this.#nowMs + 2500 + this.#below(1000), () => this.#start(node));
   }
 
-  #crash(node: TestNode): void {
+  #crash(node: TestNode, downMs?: number): void {
     if (!node.isUp) return;
     const surviving = this.#below(node.disk.pending + 1);
     this.#trace(`${node.id} crashes, keeps ${surviving} of ${node.disk.pending}`);
@@ -200,7 +200,7 @@ class SeededCluster implements Wire {
     this.#paused.delete(node.id);
     this.#ledger.crashed(node);
     if (this.#below(3) > 0) this.#reportConnectionRefused(node.id);
-    this.#at(this.#nowMs + 20 + this.#below(this.#below(3) === 0 ? 6000 : 600), () => this.#start(node));
+    this.#at(this.#nowMs + 20 + (downMs ?? this.#below(this.#below(3) === 0 ? 6000 : 600)), () => this.#start(node));
   }
 
   #reportConnectionRefused(nodeId: NodeId): void {
@@ -223,6 +223,8 @@ class SeededCluster implements Wire {
     const aimed = this.#options.profile === "leader" && leader && this.#below(2) === 0;
     const node = aimed ? leader : all[this.#below(all.length)]!;
     if (this.#options.profile === "disks" && this.#below(2) === 0) return this.#loseDisk(node);
+    // Voters that start together compete, which the first election rarely does (R66).
+    if (aimed && this.#below(3) === 0) return all.forEach((one) => this.#crash(one, this.#below(60)));
     switch (this.#below(6)) {
       case 0:
       case 1:

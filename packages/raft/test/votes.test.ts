@@ -126,6 +126,9 @@ describe("votes", () => {
     scripted.tick();
     const preVoteId = scripted.lastSent("vote")!.requestId;
     scripted.respond(2, vote({ granted: true, epoch: 0 }));
+    // R66: the pre-vote waits for node 3 until it times out.
+    expect(scripted.view.role).toBe("prospective");
+    scripted.tick(2_000);
     expect(scripted.view).toMatchObject({ role: "candidate", epoch: 1 });
     scripted.node.step(
       { type: "response", from: 3, requestId: preVoteId, response: vote({ granted: true, epoch: 0 }) },

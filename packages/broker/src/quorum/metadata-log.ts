@@ -18,6 +18,7 @@ import {
   type MetadataImage,
 } from "@vitrine/metadata";
 import { iterateMetadataBatch } from "@vitrine/protocol";
+import { type Lineage, lineageOfBatch, lineageOfSnapshot, lineageRecords } from "./lineage.ts";
 import { buildSnapshot, readSnapshot, snapshotTimeMs } from "./metadata-batches.ts";
 import { MetadataHistory } from "./metadata-history.ts";
 import type { Runtime } from "../runtime/runtime.ts";
@@ -35,6 +36,9 @@ const RETRY_MS = 100;
 
 /** Records of one batch that a turn replays: a few milliseconds of work. */
 const RECORDS_PER_TURN = 500;
+
+/** Only a read that hangs lets this many callbacks accumulate. Further ones run without waiting. */
+const AWAITING_READ_MAX = 1_000;
 
 /** A batch whose replay has begun. */
 interface Replay {
@@ -72,6 +76,9 @@ export class MetadataLog {
   #replay: Replay | null = null;
   /** Callbacks of `afterReplay`. They wait for one batch, and the requests in flight bound their number. */
   readonly #waiting: (() => void)[] = [];
+  readonly #awaitingRead: (() => void)[] = [];
+  #lineage: Lineage | null = null;
+  readonly #hadCommitted: boolean;
   #reading = false;
   /** The offset of the last failed read, which is logged only once. */
   #failedAt = -1;
@@ -85,6 +92,7 @@ export class MetadataLog {
     this.#onUnreadable = onUnreadable;
     this.#recordsPerTurn = recordsPerTurn;
     this.#runtime = runtime;
+    this.#hadCommitted = (runtime.store.logs.get(METADATA_LOG)?.highWatermark ?? 0) > 0;
     this.#onDelta = onDelta;
     this.#onAdvanced = onAdvanced;
     this.#loader = new MetadataLoader(emptyImage(runtime.config.clusterId));
@@ -97,6 +105,18 @@ export class MetadataLog {
 
   get image(): MetadataImage {
     return this.#image;
+  }
+
+  /** null until a committed batch or a snapshot is applied. */
+  get lineage(): Lineage | null {
+    return this.#lineage;
+  }
+
+  /** Runs `run` once the read that yields the lineage has ended; immediately if none is needed, or one has failed. */
+  afterFirstRead(run: () => void): void {
+    const isPending = this.#lineage === null && this.#failedAt === -1 && this.#hadCommitted;
+    if (isPending && this.#awaitingRead.length < AWAITING_READ_MAX) this.#awaitingRead.push(run);
+    else run();
   }
 
   /** When a failed read is retried; Infinity if none has failed. */
@@ -147,6 +167,7 @@ export class MetadataLog {
             if (this.#failedAt !== spec.from)
               this.#runtime.logger("error", `the metadata log cannot be read at offset ${spec.from}: ${result.reason}`);
             this.#failedAt = spec.from;
+            this.#endFirstRead(this.#lineage);
             // A snapshot may have replaced the batch during the read.
             if (result.error === "CORRUPT_MESSAGE" && spec.from === this.#loadedOffset) {
               this.#onUnreadable(spec.from);
@@ -188,7 +209,7 @@ export class MetadataLog {
     if (this.#position === 0 || this.#loadedOffset !== this.#position || this.image.offset !== this.#position)
       return null;
     return buildSnapshot(
-      snapshotRecords(this.image),
+      [...lineageRecords(this.#lineage), ...snapshotRecords(this.image)],
       { endOffset: this.#position, epoch: this.#epoch },
       this.#runtime.clock.wallMs(),
     );
@@ -206,6 +227,7 @@ export class MetadataLog {
   #applyAll(batches: readonly Batch[]): void {
     for (const batch of batches) {
       if (batch.meta.lastOffset < this.#loadedOffset) continue;
+      if (this.#lineage === null) this.#endFirstRead(lineageOfBatch(batch));
       if (batch.meta.isControl) {
         this.#loader.skipTo(this.#pass(batch));
         this.history.add(batch, this.#loader.image);
@@ -254,6 +276,11 @@ export class MetadataLog {
     if (applied) this.#unpublished = this.#unpublished === null ? applied.delta : "several";
   }
 
+  #endFirstRead(lineage: Lineage | null): void {
+    this.#lineage = lineage;
+    for (const run of this.#awaitingRead.splice(0)) this.#runtime.enqueue(run);
+  }
+
   #publish(): void {
     const { image } = this.#loader;
     const before = this.#image;
@@ -269,6 +296,7 @@ export class MetadataLog {
 
   #install(snapshot: SnapshotFile): void {
     const records = readSnapshot(snapshot.bytes);
+    this.#endFirstRead(lineageOfSnapshot(records));
     const position = { offset: snapshot.endOffset, epoch: snapshot.epoch };
     this.#replay = null;
     this.#loadedOffset = snapshot.endOffset;

@@ -1,7 +1,7 @@
 /**
  * Drives raft: delivers its incoming messages, and sends its outgoing ones once the writes they depend on are durable.
  */
-import { METADATA_LOG, type LogEvent, type PartitionLog } from "@vitrine/storage/log";
+import type { LogEvent, PartitionLog } from "@vitrine/storage/log";
 import type { NodeId, Offset } from "@vitrine/core";
 import {
   DEFAULT_RAFT_LIMITS,
@@ -12,7 +12,8 @@ import {
   type RaftEvent,
 } from "@vitrine/raft";
 import { buildLeaderChange, checkSnapshotBytes } from "./metadata-batches.ts";
-import { METADATA_TOPIC, METADATA_TOPIC_ID } from "./metadata-topic.ts";
+import type { LineageGuard } from "./lineage-guard.ts";
+import { METADATA_DESCRIPTOR } from "./metadata-topic.ts";
 import type { PeerEvent } from "../ports.ts";
 import { raftRequestFromWire, raftRequestToWire } from "./raft-wire/requests.ts";
 import { raftResponseFromWire, raftResponseToWire } from "./raft-wire/responses.ts";
@@ -32,22 +33,18 @@ export class Quorum {
   readonly log: PartitionLog;
   readonly #runtime: Runtime;
   readonly #listener: QuorumListener;
+  readonly #guard: LineageGuard;
   #draining = false;
   /** Stays set until the next `committed` event, because the store advances before that event is handled. */
   #awaitsDisk = true;
   #revision = 0;
 
-  constructor(runtime: Runtime, listener: QuorumListener) {
+  constructor(runtime: Runtime, guard: LineageGuard, listener: QuorumListener) {
+    this.#guard = guard;
     this.#runtime = runtime;
     this.#listener = listener;
     const { config, settings, store } = runtime;
-    this.log = store.create({
-      key: METADATA_LOG,
-      topicId: METADATA_TOPIC_ID,
-      partition: 0,
-      topicName: METADATA_TOPIC,
-      retentionClass: "metadata",
-    });
+    this.log = store.create(METADATA_DESCRIPTOR);
     const raftConfig: RaftConfig = {
       nodeId: config.nodeId,
       directoryId: store.directoryId,
@@ -93,7 +90,11 @@ export class Quorum {
   onRequest(apiKey: number, body: unknown, reply: (body: unknown) => void): boolean {
     const request = raftRequestFromWire(apiKey, body);
     if (!request) return false;
-    this.step({ type: "request", replyTo: reply, request });
+    this.#guard.whenReady(() => {
+      // Raft rejects another cluster's request without changing its state.
+      const checked = this.#guard.accepts(body) ? request : { ...request, clusterId: "another history" };
+      this.step({ type: "request", replyTo: reply, request: checked });
+    });
     return true;
   }
 
@@ -147,30 +148,32 @@ export class Quorum {
     switch (effect.type) {
       case "send": {
         const { to, requestId, request, timeoutMs } = effect;
-        runtime.afterTicket(effect.gate, () => {
+        const send = () => {
           const wire = raftRequestToWire(request);
           const connectionKind = request.type === "fetch" || request.type === "fetchSnapshot" ? "raft" : "vote";
           const apiRequest = {
             apiKey: wire.apiKey,
             apiVersion: -1,
             clientId: `node-${runtime.config.nodeId}`,
-            body: wire.body,
+            body: this.#guard.tag(wire.body),
           };
           runtime.network.request(to, connectionKind, apiRequest, timeoutMs, (result) => {
             runtime.enqueue(() => {
-              const response = result.ok ? raftResponseFromWire(wire.apiKey, result.body) : null;
+              const isAccepted = result.ok && this.#guard.acceptsResponse(to, result.body);
+              const response = isAccepted ? raftResponseFromWire(wire.apiKey, result.body) : null;
               if (response) this.step({ type: "response", from: to, requestId, response });
               else
                 this.step({ type: "requestFailed", to, requestId, reason: result.ok ? "disconnected" : result.reason });
             });
           });
-        });
+        };
+        runtime.afterTicket(effect.gate, () => this.#guard.whenReady(send));
         return;
       }
       case "reply": {
         const reply = effect.replyTo as (body: unknown) => void;
         const { response } = effect;
-        runtime.afterTicket(effect.gate, () => reply(raftResponseToWire(response)));
+        runtime.afterTicket(effect.gate, () => reply(this.#guard.tag(raftResponseToWire(response))));
         return;
       }
       case "leaderChanged":

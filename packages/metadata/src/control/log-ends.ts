@@ -28,11 +28,17 @@ export class LogEnds {
     const reports = partition.replicas
       .flatMap((id) => this.#reports.get(partition)?.get(id) ?? [])
       .filter(({ brokerId: id, brokerEpoch }) => isActive(image, id) && image.brokers.get(id)?.epoch === brokerEpoch);
-    // A leader may have recorded a newer epoch without ever receiving records that were committed afterwards.
-    const committed = Math.max(0, ...reports.map(({ highWatermark }) => highWatermark));
-    const missing = ({ logEndOffset }: ReportedEnd) => Math.max(0, committed - logEndOffset);
-    return reports
-      .toSorted((a, b) => missing(a) - missing(b) || b.latestEpoch - a.latestEpoch || b.logEndOffset - a.logEndOffset)
-      .map(({ brokerId }) => brokerId);
+    return mostCompleteFirst(reports).map(({ brokerId }) => brokerId);
   }
+}
+
+export type LogEnd = Pick<LogEndReport, "latestEpoch" | "logEndOffset" | "highWatermark">;
+
+export function mostCompleteFirst<End extends LogEnd>(reports: readonly End[]): End[] {
+  // A leader may have recorded a newer epoch without ever receiving records that were committed afterwards.
+  const committed = Math.max(0, ...reports.map(({ highWatermark }) => highWatermark));
+  const missing = ({ logEndOffset }: End) => Math.max(0, committed - logEndOffset);
+  return reports.toSorted(
+    (a, b) => missing(a) - missing(b) || b.latestEpoch - a.latestEpoch || b.logEndOffset - a.logEndOffset,
+  );
 }
