@@ -42,6 +42,7 @@ interface SmallClusterOptions {
 }
 
 export class SmallCluster {
+  readonly fatalErrors = new Map<NodeId, string>();
   readonly nodes = new Map<NodeId, Node>();
   readonly logger: string[] = [];
   nowMs = 0;
@@ -233,6 +234,7 @@ export class SmallCluster {
       },
       logger: (level, message) => void this.logger.push(`${this.nowMs.toFixed(2)} [${id}] ${level} ${message}`),
       onFatal: (reason) => {
+        this.fatalErrors.set(id, reason);
         throw new Error(`node ${id}: ${reason}`);
       },
     });

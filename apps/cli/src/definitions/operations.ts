@@ -73,6 +73,22 @@ export function defineOperationCommands(program: Command): void {
     );
 
   program
+    .command("recover")
+    .summary("rebuild a cluster from a surviving node")
+    .description(
+      "Rebuild a stopped cluster that has lost a majority of its voters' directories. Lists what may be lost, and " +
+        "then waits for confirmation.",
+    )
+    .argument("[path]", "data directory, host directory, volume or node configuration file (default: --data-dir)")
+    .option("--data-dir <dir>", "the same as the argument", "data")
+    .option("--dry-run", "only list what may be lost")
+    .option("--yes", "accept the losses without a prompt")
+    .option("--json", JSON_PROGRESS)
+    .action(async (path, options) =>
+      (await import("@vitrine/app-server/recover")).recover(path ?? options.dataDir, options),
+    );
+
+  program
     .command("move")
     .summary("copy topics and group offsets to another cluster")
     .description("Copy topics, their configs and consumer group offsets to another Vitrine or Apache Kafka cluster.")

@@ -19,8 +19,10 @@ export interface ClusterFile {
   readonly brokers: readonly number[];
   /** IDs of dedicated controllers, from 101. Empty if the brokers are the voters. */
   readonly controllers: readonly number[];
-  /** The quorum's voters. Fixed at the first start, because a voter unknown to the others could split the quorum. */
+  /** The quorum's voters. They change only offline (QV2), because a voter unknown to the others could split it. */
   readonly voters: readonly number[];
+  /** The cluster has grown, and its internal topics may still have too few replicas (QV5). */
+  readonly raisesReplication?: true;
 }
 
 /** IDs that the user chose. They apply to a new cluster, and must match an existing one. */
@@ -38,6 +40,7 @@ export interface WantedCluster extends ClusterIdentity {
 
 const DEFAULT_BROKERS = 3;
 const FIRST_CONTROLLER = 101;
+const RAISES_REPLICATION = { raisesReplication: true } as const;
 
 export function newClusterFile(wanted: WantedCluster, random: { clusterId: string; secret: string }): ClusterFile {
   const brokers = sequence(wanted.firstBrokerId ?? 1, wanted.brokers ?? DEFAULT_BROKERS);
@@ -73,8 +76,15 @@ export function fitClusterFile(known: ClusterFile, wanted: WantedCluster, dataDi
         `(${describeQuorum(known)}); omit --controllers, or choose another --data-dir.`,
     );
   }
-  const fitted = { ...known, brokers: sequence(firstBrokerId, brokers) };
+  const growth = known.brokers.length < 3 && brokers >= 3 ? RAISES_REPLICATION : {};
+  const fitted = { ...known, brokers: sequence(firstBrokerId, brokers), ...growth };
   return { ok: true, value: withSecurity(fitted, wanted.secure ?? known.isSecured ?? false) };
+}
+
+/** The voters that the cluster should have (QV1); the same array if it has them. */
+export function grownVoters({ brokers, voters }: ClusterFile): readonly number[] {
+  const hasOutgrown = voters.length === 1 && voters[0] === brokers[0] && brokers.length >= 3;
+  return hasOutgrown ? brokers.slice(0, voterCount(brokers.length)) : voters;
 }
 
 function withSecurity({ isSecured: _was, ...cluster }: ClusterFile, isSecured: boolean): ClusterFile {
@@ -129,7 +139,8 @@ export function parseClusterFile(text: string, path: string): Outcome<ClusterFil
   ) {
     return failure(`${path} is incomplete; restore it from a backup, or choose another --data-dir.`);
   }
-  return { ok: true, value: withSecurity({ clusterId, secret, brokers, controllers, voters }, isSecured) };
+  const growth = "raisesReplication" in parsed ? RAISES_REPLICATION : {};
+  return { ok: true, value: withSecurity({ clusterId, secret, brokers, controllers, voters, ...growth }, isSecured) };
 }
 
 /** An odd number, at most five: an even number of voters tolerates no more failures than one voter fewer. */

@@ -33,7 +33,7 @@ export interface DataDirectory {
   /** Records this run's processes, for the next start's `leftovers`, and the cluster's addresses once it is ready. */
   recordProcesses(pids: readonly number[], ready: ReadyReport | null): void;
   /** Creates or updates `.gitignore` and `cluster.json`. Until then, a failed start changes nothing. */
-  save(): Outcome<void>;
+  save(changed?: ClusterFile): Outcome<void>;
   /** Removes the files of a new cluster that never served. Whatever was there before this start stays. */
   discard(options: { readonly keepLogs: boolean }): void;
   /** Releases the lock, and removes the directory if this start created it and it is empty. */
@@ -92,9 +92,10 @@ export function openDataDirectory(given: string, wanted: WantedCluster): Outcome
     return opened;
   }
   const { cluster, isNew, wasSecured, isChanged } = opened.value;
-  const save = () => {
+  const save = (changed?: ClusterFile) => {
     ignoreClusterFiles(path);
-    return isChanged ? attempt(path, () => writeAtomically(file, storedClusterFile(cluster))) : DONE;
+    if (!isChanged && !changed) return DONE;
+    return attempt(path, () => writeAtomically(file, storedClusterFile(changed ?? cluster)));
   };
   const { leftovers, recordProcesses } = lock.value;
   const before = attempt(path, () => new Set([...entriesOf(path), ...entriesOf(logs)]));
@@ -124,6 +125,12 @@ export function isSecuredDirectory(path: string): boolean {
 /** The directories of a cluster's brokers and controllers. */
 export function nodeDirectories(path: string): string[] {
   return entriesOf(path, /^(?:broker|controller)-\d+$/);
+}
+
+/** The nodes that the cluster declares, whether or not their directories exist. */
+export function nodesOf(path: string, { controllers, brokers }: ClusterFile): { id: number; dir: string }[] {
+  const ofKind = (kind: string, ids: readonly number[]) => ids.map((id) => ({ id, dir: join(path, `${kind}-${id}`) }));
+  return [...ofKind("controller", controllers), ...ofKind("broker", brokers)];
 }
 
 function entriesOf(directory: string, pattern = /./): string[] {

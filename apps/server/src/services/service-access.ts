@@ -29,7 +29,10 @@ export const logProblems: Logger = (level, message) => {
 };
 
 /** Throws if a setting or file is invalid. */
-export async function openServiceAccess(service: string, start: ServiceStart): Promise<ServiceAccess> {
+export async function openServiceAccess(
+  service: string,
+  start: Pick<ServiceStart, "commandConfig" | "security" | "secret" | "apiUrls">,
+): Promise<ServiceAccess> {
   const { commandConfig, security: settings, secret, apiUrls } = start;
   const properties = readProperties(commandConfig);
   if (!properties.ok) throw new Error(properties.message);

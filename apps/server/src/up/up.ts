@@ -18,6 +18,7 @@ import { waitForLeftovers } from "../supervisor/process-identity.ts";
 import { type NetworkPlan, planNetwork } from "./network-plan.ts";
 import type { Outcome } from "../outcome.ts";
 import { createProgress, type Progress } from "./progress.ts";
+import { finishGrowth, prepareQuorum } from "../quorum/up-hooks.ts";
 import { removeReadyFile } from "./ready-file.ts";
 import { topicCheck } from "../secure/node-access.ts";
 import { Supervisor } from "../supervisor/supervisor.ts";
@@ -66,13 +67,15 @@ export async function up(
   const saved = directory.value.save();
   if (!saved.ok) return failAndRelease(saved.message);
   removeReadyFile(options.value.readyFile);
+  const quorum = await prepareQuorum(directory.value, progress);
+  if (!quorum.ok) return failAndRelease(quorum.message);
   const diskWarning = checkDiskSpace(directory.value, ephemeral);
   if (diskWarning !== null) progress.line(diskWarning);
   await warnOfUnknownSettings(progress);
   for (const note of listeners?.notes ?? []) progress.warn(note);
   reportSecurityChange(directory.value, raw, progress);
   const start = inOneProcess ? (await import("./one-process.ts")).runInOneProcess : run;
-  const plan = { options: options.value, attached: attached.value, directory: directory.value, progress, startedAtMs };
+  const plan = { options: options.value, attached: attached.value, directory: quorum.value, progress, startedAtMs };
   await startWithRetries(
     start,
     { ...plan, declared: declared.value, ports: ports.value, listeners, security: security.value },
@@ -173,11 +176,13 @@ async function run(plan: Run): Promise<StartFailure | null> {
   let isReady = false;
   let hasServed = false;
   const states = new Map<ManagedProcess, string>();
+  const env = childEnv(cluster.isSecured);
   // A node cannot distinguish a lost directory from a new cluster.
-  const established = directory.isNew ? {} : { VITRINE_SET_VITRINE_QUORUM_ESTABLISHED: "true" };
+  const markEstablished = () => (env["VITRINE_SET_VITRINE_QUORUM_ESTABLISHED"] ??= "true");
+  if (!directory.isNew) markEstablished();
   const supervisor = new Supervisor({
     layout,
-    launch: { entry: INSTALLATION.brokerEntry, env: { ...established, ...childEnv(cluster.isSecured) } },
+    launch: { entry: INSTALLATION.brokerEntry, env },
     gateway: {
       entry: INSTALLATION.gatewayEntry,
       outputFile: join(directory.path, "logs", "gateway.out"),
@@ -243,6 +248,8 @@ async function run(plan: Run): Promise<StartFailure | null> {
       `The cluster is running without ${name}: ${message.replace(/\.$/, "")}. Fix the cause, then restart it in the ` +
         `console or with POST /${spec.kind}s/${spec.id}/restart.`,
     );
+  markEstablished();
+  await finishGrowth({ directory, bootstrap: layout.internalBootstrap, access, progress, stop });
   const dataDir = options.ephemeral ? null : directory.path;
   const initError = await createDeclared(plan.declared, { url: gateway, access, dataDir, progress });
   if (stop.begun) return null;

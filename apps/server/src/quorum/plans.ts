@@ -1,0 +1,102 @@
+/** Plans offline changes of the quorum (SPEC.md). No I/O. */
+import { lineagesConflict, type StoredMetadata } from "@vitrine/broker";
+import { partitionKey } from "@vitrine/core";
+import { type LogEnd, type PartitionLoss, rebuildImage } from "@vitrine/metadata";
+import { failure, type Outcome } from "../outcome.ts";
+
+export interface NodeLocation {
+  readonly id: number;
+  readonly dir: string;
+}
+
+export interface StoppedNode extends NodeLocation {
+  /** null: its metadata log is empty. */
+  readonly metadata: StoredMetadata | null;
+  readonly highWatermark: number;
+  /** The time of the last metadata batch; null if there is none after the snapshot. */
+  readonly lastChangeMs: number | null;
+  /** By `partitionKey` of the topic id. */
+  readonly logs: ReadonlyMap<string, LogEnd>;
+}
+
+type Survivor = StoppedNode & { readonly metadata: StoredMetadata };
+
+export type Step =
+  | { readonly type: "set-aside"; readonly dir: string; readonly to: string }
+  | { readonly type: "install"; readonly dir: string; readonly endOffset: number; readonly metadata: StoredMetadata };
+
+export interface Rebuild {
+  readonly source: Survivor;
+  readonly losses: readonly PartitionLoss[];
+  readonly steps: readonly Step[];
+}
+
+/** The steps that precede the change of `cluster.json` (QV2, QV3). */
+export function planGrowth(voter: StoppedNode, added: readonly StoppedNode[]): Outcome<readonly Step[]> {
+  const ahead = added
+    .filter(hasMetadata)
+    .find((node) => !hasMetadata(voter) || !sharesHistory(voter, node) || node.highWatermark > endOffsetOf(voter));
+  if (ahead) return failure(`broker ${ahead.id} has metadata that broker ${voter.id} lacks; see \`vitrine recover\``);
+  return { ok: true, value: hasMetadata(voter) ? added.map((node) => install(node, voter.metadata)) : [] };
+}
+
+/** `nodes` are those on this machine. */
+export function planRebuild(
+  nodes: readonly StoppedNode[],
+  voters: readonly number[],
+  wallMs: number,
+): Outcome<Rebuild> {
+  const candidates = nodes.filter(hasMetadata);
+  const [oldest] = candidates.toSorted(
+    ({ metadata: { lineage: a } }, { metadata: { lineage: b } }) =>
+      b.generation - a.generation || a.createdMs - b.createdMs,
+  );
+  if (!oldest) return failure("no metadata has survived here; use another node's directory, or restore a backup");
+  const survivors = candidates
+    .filter((node) => sharesHistory(oldest, node))
+    .toSorted(({ metadata: { image: a } }, { metadata: { image: b } }) => b.epoch - a.epoch || b.offset - a.offset);
+  const source = survivors[0]!;
+  const isRepeated = isUnusedRebuild(source);
+  if (!isRepeated && survivors.filter(({ id }) => voters.includes(id)).length > voters.length / 2)
+    return failure(
+      "a majority of the voters has its metadata, so no rebuild is needed; start the cluster, with an empty " +
+        "directory for each lost node",
+    );
+  const { generation } = source.metadata.lineage;
+  const foreign: readonly StoppedNode[] = candidates.filter(
+    (node) => !survivors.includes(node) && !(isRepeated && node.metadata.lineage.generation < generation),
+  );
+  const kept = new Map([source, ...nodes].filter((node) => !foreign.includes(node)).map((node) => [node.id, node]));
+  const { image, losses } = rebuildImage(
+    source.metadata.image,
+    (id, topicId, partition) => kept.get(id)?.logs.get(partitionKey(topicId, partition)) ?? null,
+  );
+  const metadata = { image, lineage: { generation: generation + 1, createdMs: wallMs } };
+  const steps = [
+    ...foreign.map(({ dir }): Step => ({ type: "set-aside", dir, to: `${dir}.${wallMs}.orphan` })),
+    ...kept.values().map((node) => install(node, metadata)),
+    ...foreign.map((node) => install({ ...node, metadata: null }, metadata)),
+  ];
+  return { ok: true, value: { source, losses, steps } };
+}
+
+function install(node: StoppedNode, metadata: StoredMetadata): Step {
+  return { type: "install", dir: node.dir, endOffset: endOffsetOf(node), metadata };
+}
+
+function isUnusedRebuild({ metadata: { lineage, image }, lastChangeMs }: Survivor): boolean {
+  return lineage.generation > 0 && lastChangeMs === null && image.brokers.values().every(({ fenced }) => fenced);
+}
+
+/** A snapshot of an earlier release has no creation time, but topic ids and incarnation ids are random too. */
+function sharesHistory({ metadata: a }: Survivor, { metadata: b }: Survivor): boolean {
+  if (lineagesConflict(a.lineage, b.lineage)) return false;
+  return (
+    a.lineage.createdMs === b.lineage.createdMs ||
+    a.image.topicsById.keys().some((id) => b.image.topicsById.has(id)) ||
+    a.image.brokers.values().some(({ id, incarnationId }) => b.image.brokers.get(id)?.incarnationId === incarnationId)
+  );
+}
+
+const hasMetadata = (node: StoppedNode): node is Survivor => node.metadata !== null;
+const endOffsetOf = ({ metadata }: StoppedNode) => metadata?.image.offset ?? 0;

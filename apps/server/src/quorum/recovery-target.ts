@@ -1,0 +1,55 @@
+/** Finds the nodes in a data directory, a host directory or a container's volume. Throws messages for the user. */
+import { existsSync, statSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { readIfExists } from "../data-directory/atomic-file.ts";
+import { parseClusterFile } from "../data-directory/cluster-file.ts";
+import { nodeDirectories, nodesOf } from "../data-directory/data-directory.ts";
+import { parseNodeConfig } from "../node/config.ts";
+import type { NodeLocation } from "./plans.ts";
+
+export interface RecoveryTarget {
+  readonly nodes: readonly NodeLocation[];
+  readonly voters: readonly number[];
+  /** A data directory of `vitrine up`. Otherwise the other nodes are out of reach. */
+  readonly isWholeCluster: boolean;
+}
+
+export function findRecoveryTarget(path: string): RecoveryTarget {
+  if (!existsSync(path)) throw new Error("it does not exist");
+  if (statSync(path).isFile()) return separateNode(path, null);
+  const cluster = clusterIn(path);
+  if (cluster) return { nodes: nodesOf(path, cluster), voters: cluster.voters, isWholeCluster: true };
+  const [dir, ...others] = [path, ...nodeDirectories(path)].filter((one) => existsSync(join(one, "broker.json")));
+  if (dir === undefined || others.length > 0)
+    throw new Error(
+      "it has neither a valid cluster.json nor one node's broker.json; specify a data directory, a host directory, " +
+        "a container's volume or a node's configuration file",
+    );
+  // A volume may be mounted at another path than the one in its configuration.
+  return separateNode(join(dir, "broker.json"), dir !== path || existsSync(join(dir, "metadata.db")) ? dir : null);
+}
+
+function clusterIn(dir: string) {
+  const file = join(dir, "cluster.json");
+  const parsed = parseClusterFile(readIfExists(file) ?? "", file);
+  return parsed.ok ? parsed.value : null;
+}
+
+function separateNode(file: string, logDir: string | null): RecoveryTarget {
+  const parsed = parseNodeConfig(readIfExists(file) ?? "", process.env, file);
+  if (!parsed.ok) throw new Error(parsed.message);
+  const { nodeId: id, roles, voters, dataDir } = parsed.config;
+  const dir = logDir ?? resolve(dataDir);
+  if (clusterIn(dirname(dir))) throw new Error(`it is one node of a data directory; specify ${dirname(dir)}`);
+  if (!roles.broker)
+    throw new Error(
+      `node ${id} stores no partitions, so a rebuild from it would give up all records; instead, start all ` +
+        "controllers with vitrine.quorum.established=true, and the empty ones copy its metadata",
+    );
+  if (!roles.controller)
+    throw new Error(
+      `node ${id} is not a voter, so the other nodes would not copy its metadata; use a voter's directory, or first ` +
+        "add this node to controller.quorum.voters on every node, and controller to its process.roles",
+    );
+  return { nodes: [{ id, dir }], voters: voters.map(({ nodeId }) => nodeId), isWholeCluster: false };
+}
