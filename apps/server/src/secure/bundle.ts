@@ -90,7 +90,8 @@ function planBundle(raw: RawBundleOptions, known: Bundle | null): Bundle {
     if (JSON.stringify({ ...known, ...fixed }) === JSON.stringify(known)) return known;
     throw new Error(
       `The bundle in ${raw.out} is for ${known.hosts.join(", ")} on port ${known.port}, and its hosts, names and ` +
-        "ports cannot change; pass only --out to renew its certificates, or choose another --out for a new cluster.",
+        "ports cannot change; pass only --out to renew its certificates, or choose another --out for a new cluster " +
+        "and copy the data with `vitrine move`.",
     );
   }
   if (hosts.length === 0 || hosts.length > BROKERS_MAX)
@@ -126,7 +127,9 @@ function instructions(plan: Bundle, out: string): string {
       (host, at) =>
         `  ${join(out, directoryOf(host))}  (node ${at + 1}${plan.voters.includes(at + 1) ? ", voter" : ""})`,
     ),
-    ...(tolerated === 0 ? ["With fewer than three hosts, the cluster stops when the first host fails."] : []),
+    ...(tolerated === 0
+      ? ["With fewer than three hosts, the cluster stops when the first host fails. Hosts cannot be added later."]
+      : []),
     "",
     "On every host, in any order; the cluster forms once all voters are running:",
     "  vitrine host DIR",
