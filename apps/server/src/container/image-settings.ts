@@ -1,7 +1,7 @@
 /** Collects broker settings as Kafka's images do: a mounted file, overridden by `KAFKA_*` variables. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { parseProperties, compareText, errorMessageOf } from "@vitrine/core";
+import { parseProperties, compareText, errorMessageOf, ownValue } from "@vitrine/core";
 import { errorCodeOf, type Outcome, failure } from "../outcome.ts";
 import { readStartScriptState } from "./start-scripts.ts";
 import { chooseDataDir, type Mount, mountOf, parseMounts, VOLUME } from "./variables/mounts.ts";
@@ -116,7 +116,7 @@ export function imageSettings(env: Environment, mountedFile: string): ImageSetti
     const suffix = variable.replace(/^KAFKA_(?:CFG_)?/, "");
     const name = suffix.toLowerCase().replaceAll(/_{1,3}/g, (run) => SEPARATORS[run.length - 1]!);
     const preferred = `${PREFERS_SHORT_NAME.test(name) ? "KAFKA_" : "KAFKA_CFG_"}${suffix}`;
-    if (variable === preferred || !env[preferred]?.trim()) set(name, variable, value);
+    if (variable === preferred || !ownValue(env, preferred)?.trim()) set(name, variable, value);
   }
   set("cluster.id", "CLUSTER_ID", env["CLUSTER_ID"]);
   // With ZooKeeper, -1 requests a generated ID.

@@ -1,4 +1,5 @@
 /** The defaults, users and certificates of `bitnami/kafka`. */
+import { ownValue } from "@vitrine/core";
 import { PASSWORD_CHARACTERS_MIN } from "../../init/parse-access.ts";
 import { usesSasl, usesTls } from "../../node/security/protocols.ts";
 import { BITNAMI_CONFIG_DIRS, type ImageSetting } from "../image-settings.ts";
@@ -9,7 +10,7 @@ const DEFAULT = "the default of Bitnami's image";
 
 export function applyBitnamiDefaults(translation: Translation): void {
   const { settings, facts } = translation;
-  const hasPrefix = Object.keys(facts.env).some((name) => name.startsWith("KAFKA_CFG_") && facts.env[name]);
+  const hasPrefix = Object.keys(facts.env).some((name) => name.startsWith("KAFKA_CFG_") && ownValue(facts.env, name));
   const hasSasl = /SASL_/i.test(
     ["listeners", "advertised.listeners", "listener.security.protocol.map"]
       .map((name) => translation.value(name))
@@ -24,7 +25,8 @@ export function applyBitnamiDefaults(translation: Translation): void {
   if (!hasPrefix) return;
   for (const { value, source } of settings.values()) {
     const other = source.replace(/^KAFKA_(CFG_)?/, (_, prefix) => (prefix ? "KAFKA_" : "KAFKA_CFG_"));
-    if ((facts.env[other]?.trim() || value) !== value) translation.warnings.push(`${source} overrides ${other}.`);
+    if ((ownValue(facts.env, other)?.trim() || value) !== value)
+      translation.warnings.push(`${source} overrides ${other}.`);
   }
   // Unlike Confluent's image, this one binds 9092 whichever port it advertises.
   if (/^(?:PLAINTEXT:[^,]*)?$/.test(translation.value("advertised.listeners") ?? ""))

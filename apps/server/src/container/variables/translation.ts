@@ -1,4 +1,5 @@
 /** The state that the steps of `translateVariables` share. */
+import { ownValue } from "@vitrine/core";
 import type { DeclaredTopic, DeclaredUser } from "../../init/declared-state.ts";
 import { isClientListener, readListenerSettings } from "../../node/listener-settings.ts";
 import { protocolOf, type SecurityProtocol } from "../../node/security/protocols.ts";
@@ -50,7 +51,7 @@ export class Translation {
   }
 
   isTrue(variable: string): boolean {
-    const value = this.facts.env[variable]?.trim().toLowerCase() || "false";
+    const value = ownValue(this.facts.env, variable)?.trim().toLowerCase() || "false";
     if (value !== "true" && value !== "false")
       throw new VariableError(`${variable} must be true or false, not ${value}.`);
     return value === "true";

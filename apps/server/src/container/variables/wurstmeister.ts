@@ -1,4 +1,5 @@
 /** The variables of `wurstmeister/kafka`, and the listener settings that Kafka 3 removed. */
+import { ownValue } from "@vitrine/core";
 import { parseTopicFlag } from "../../init/topic-flag.ts";
 import { type Translation, VariableError } from "./translation.ts";
 
@@ -40,7 +41,8 @@ function rejectCommands({ settings, facts, warnings }: Translation): void {
       throw new VariableError(
         `${dependent.source} uses ${command}, which Vitrine does not run; write the value instead.`,
       );
-    if (facts.env[command]) warnings.push(`${command} is not run; set the KAFKA_* variables that it provides.`);
+    if (ownValue(facts.env, command))
+      warnings.push(`${command} is not run; set the KAFKA_* variables that it provides.`);
   }
 }
 

@@ -1,4 +1,5 @@
 /** CV7: keeps the brokers of a ZooKeeper-based Compose file from starting as separate clusters. */
+import { ownValue } from "@vitrine/core";
 import { type Translation, VariableError } from "./translation.ts";
 
 const OVERRIDE = "VITRINE_SINGLE_BROKER";
@@ -43,7 +44,9 @@ function signalOf(translation: Translation): string | null {
   if (topic !== undefined) return `${topic.at} has ${topic.replication} replicas`;
   const host = translation.advertisedHosts().find((name) => LATER_HOST.test(name));
   if (host !== undefined) return `the advertised host is ${host}`;
-  const command = ["BROKER_ID_COMMAND", "KAFKA_BROKER_ID_COMMAND", "PORT_COMMAND"].find((name) => facts.env[name]);
+  const command = ["BROKER_ID_COMMAND", "KAFKA_BROKER_ID_COMMAND", "PORT_COMMAND"].find((name) =>
+    ownValue(facts.env, name),
+  );
   return command === undefined ? null : `so is ${command}`;
 }
 
