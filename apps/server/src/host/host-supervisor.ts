@@ -65,8 +65,8 @@ export class HostSupervisor {
   }
 
   /**
-   * Resolves with null when the node and the gateway are ready, or with the error of a first start; the caller must then
-   * call `stop`. It has no time limit, because the other hosts may start much later.
+   * Resolves with null when the node and the gateway are ready, or with the error of a first start; the caller must
+   * then call `stop`. It has no time limit, because the other hosts may start much later.
    */
   async start(): Promise<string | null> {
     const { dataDir, gateway } = this.#plan;

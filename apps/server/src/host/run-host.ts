@@ -1,5 +1,5 @@
 /** `vitrine host`: runs one host's directory from `vitrine bundle`. */
-import { existsSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { errorMessageOf, objectOf } from "@vitrine/core";
 import { readIfExists } from "../data-directory/atomic-file.ts";
@@ -7,6 +7,7 @@ import { takeLock } from "../data-directory/cluster-lock.ts";
 import { planGateway } from "../gateway/gateway-plan.ts";
 import { isListenerVariable } from "../layout/broker-listeners.ts";
 import { hostPort } from "../layout/layout.ts";
+import { withoutPortAdvice } from "../layout/ports.ts";
 import { type NodeConfig, parseNodeConfig } from "../node/config.ts";
 import { readAdminFile } from "../node/security/admin-file.ts";
 import { failCommand } from "../outcome.ts";
@@ -30,9 +31,11 @@ export async function runHost(directory: string, raw: RawServerOptions): Promise
 
 async function superviseDirectory(dataDir: string, raw: RawServerOptions): Promise<void> {
   const configFile = join(dataDir, "broker.json");
-  const text = readIfExists(configFile);
+  const text = statSync(dataDir, { throwIfNoEntry: false })?.isDirectory() ? readIfExists(configFile) : null;
   if (text === null)
-    return failCommand(`${dataDir} has no broker.json; pass one host's directory from \`vitrine bundle\`.`);
+    return failCommand(
+      `${dataDir} is not a directory with a broker.json; pass a host's directory from \`vitrine bundle\`.`,
+    );
   const parsed = parseNodeConfig(text, process.env, configFile);
   if (!parsed.ok) return failCommand(parsed.message);
   const { config } = parsed;
@@ -51,7 +54,7 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions): Promi
     dataDir,
     inheritsOutput: false,
     env: nodeEnv(config, join(dataDir, "logs", `${roles[0]}-${config.nodeId}.log`)),
-    onLine: print,
+    onLine: (line) => print(withoutPortAdvice(line)),
     onChange: record,
   });
   await waitForLeftovers(lock.leftovers);
@@ -67,7 +70,7 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions): Promi
   clearTimeout(notice);
   if (stop.begun) return;
   if (error !== null) {
-    failCommand(error);
+    failCommand(withoutPortAdvice(error));
     return stop(1);
   }
   isReady = true;

@@ -122,8 +122,8 @@ export function portErrorMessage(
   switch (code) {
     case "EADDRINUSE":
       return (
-        `Port ${listener.port} (${listener.name}) on ${host} is in use by another process; stop that process, or move all ` +
-        "ports with --port P (--port 0 picks free ports)."
+        `Port ${listener.port} (${listener.name}) on ${host} is in use by another process; ` +
+        `stop that process${MOVE_PORTS_ADVICE}.`
       );
     case "EADDRNOTAVAIL":
     case "ENOTFOUND":
@@ -237,3 +237,8 @@ function withPorts(block: ClusterPorts, portOf: (port: number, kind: string) => 
     controllers: block.controllers.map((port) => portOf(port, "controller")),
   };
 }
+
+const MOVE_PORTS_ADVICE = ", or move all ports with --port P (--port 0 picks free ports)";
+
+/** For a command whose ports are fixed. */
+export const withoutPortAdvice = (message: string): string => message.replace(MOVE_PORTS_ADVICE, "");
