@@ -1,5 +1,5 @@
 /** `kafka-console-producer`. Unlike Kafka's, it exits with 0 only if every record was acknowledged. */
-import { addAbortSignal } from "node:stream";
+import { PassThrough, pipeline } from "node:stream";
 import {
   type Admin,
   checkName,
@@ -16,6 +16,7 @@ import { lineParser, readLines } from "./line-reader.ts";
 import type { Tool } from "./tool.ts";
 import { requestTopic } from "./topic-selection.ts";
 
+const READ_AHEAD_BYTES = 512 * 1024;
 const DELIVERY_TIMEOUT_MS = 120_000;
 /** Records that were just typed get this long to arrive, but an outage must not hold up Ctrl-C. */
 const INTERRUPT_GRACE_MS = 5_000;
@@ -68,8 +69,9 @@ export const producerTool: Tool = {
     };
 
     if (isTerminal) await write(">");
-    // Each chunk is acknowledged before the next is read, which bounds memory.
-    for await (const lines of readLines(addAbortSignal(signal, input()))) {
+    // Input accumulates here while the previous chunk awaits its acknowledgement. The loop receives any read error.
+    const buffered = pipeline(input(), new PassThrough({ readableHighWaterMark: READ_AHEAD_BYTES, signal }), () => {});
+    for await (const lines of readLines(buffered)) {
       const records: ProducerRecord[] = [];
       try {
         for (const line of lines) {
