@@ -238,7 +238,7 @@ export function testAdmin(target: () => Target): void {
   });
 
   test.concurrent("lists a broker's API versions and a topic's eligible leader replicas", async () => {
-    const api = { key: ApiKey.SaslHandshake, name: "SaslHandshake", max: 1, usable: 1 };
+    const api = { key: ApiKey.ApiVersions, name: "ApiVersions", max: 4, usable: 4 };
     expect(await admin.apiVersions(1, TIMEOUT_MS)).toContainEqual(expect.objectContaining(api));
     const name = await target().createTopic("eligible", { partitions: 1 });
     await eventually(async () =>
