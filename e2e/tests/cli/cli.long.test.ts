@@ -1,6 +1,6 @@
 /** The commands for topics, records and groups, checked against kafkajs and Kafka's own tools. */
 import { randomBytes } from "node:crypto";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Kafka, type KafkaMessage, logLevel, Partitioners } from "kafkajs";
@@ -311,4 +311,41 @@ test("the commands work through vitrine attach", async () => {
   } finally {
     await attached.stop();
   }
+});
+
+test("topics alter applies all changes or none", async () => {
+  await createTopic("altered", { partitions: 2, config: { "retention.bytes": 1e9 } });
+  const alter = async (...args: string[]) => (await run(["topics", "alter", "altered", ...args])).code;
+  expect(await alter("-p", "1", "-c", "segment.ms=60000")).toBe(1);
+  expect(await alter("-p", "5", "-c", "retention.ms=soon")).toBe(1);
+  expect(await alter("-p", "5", "-c", "segment.ms=60000", "--dry-run")).toBe(0);
+  expect(await alter("-p", "3", "-c", "retention.ms=-1", "--delete-config", "retention.bytes")).toBe(0);
+  const { partitions, config } = await cluster.json<{ partitions: unknown[]; config: object }>("/topics/altered");
+  expect([partitions.length, config]).toEqual([3, { "retention.ms": "-1" }]);
+});
+
+test("groups delete continues after a missing group, and deletes a queue", async () => {
+  await cluster.fetch("/queues/old-queue", { method: "PUT" });
+  await cluster.fetch("/groups/old-group/offsets", { method: "PUT", body: '{"old-queue":{"0":0}}' });
+  const args = ["groups", "delete", "never", "old-group", "old-queue"];
+  expect(await run(args)).toMatchObject({ code: 2, stdout: "Deleted group old-group.\nDeleted queue old-queue.\n" });
+  const again = await run([...args, "--if-exists", "--json"]);
+  expect([again.code, again.stdout.match(/"missing"/g)?.length]).toEqual([0, 3]);
+});
+
+test("logs merges the chosen processes of a container's directory, and follows one that starts later", async () => {
+  const env = { KAFKA_LOG_DIRS: join(dir, "volume") };
+  const logs = join(env.KAFKA_LOG_DIRS, "logs");
+  mkdirSync(logs, { recursive: true });
+  const line = (n: number) => `${JSON.stringify({ level: 30, time: new Date(n), msg: `m${n}` })}\n`;
+  for (const [name, times] of Object.entries({ "broker-1": [1, 3], "broker-2": [2, 4], gateway: [5] }))
+    writeFileSync(join(logs, `${name}.log`), times.map(line).join(""));
+  expect((await run(["logs", "broker-3"], "", { cwd: logs, env })).code).toBe(2);
+  const follower = start(["logs", "broker", "connect", "-f", "-n", "3", "--json"], { cwd: logs, env });
+  await waitFor(() => follower.stdout().includes("m4"), { what: follower.stderr });
+  writeFileSync(join(logs, "connect.out"), "m6\n");
+  await waitFor(() => follower.stdout().includes("m6"), { what: follower.stderr });
+  follower.child.kill("SIGINT");
+  const { code, stdout } = await follower.finished;
+  expect([code, stdout.match(/m\d/g)]).toEqual([130, ["m2", "m3", "m4", "m6"]]);
 });

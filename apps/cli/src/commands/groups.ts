@@ -1,11 +1,12 @@
-/** `vitrine groups list|describe|reset`. */
+/** `vitrine groups list|describe|reset|delete`. */
 import type { GroupDetail, GroupLagReply, GroupSummary, ResetOffsetsBody, ResetOffsetsReply } from "@vitrine/api";
 import { objectOf } from "@vitrine/core";
-import { type ClusterApi, groupPath } from "@vitrine/app-server/cluster-api";
+import { type ClusterApi, groupPath, hasStatus, pathSegment } from "@vitrine/app-server/cluster-api";
 import { CommandError, EXIT } from "@vitrine/app-server/command-error";
 import { parseIsoTime } from "@vitrine/app-server/iso-time";
 import { table } from "@vitrine/app-server/terminal-text";
 import { describeQueue } from "./describe-queue.ts";
+import { forEachName } from "./for-each-name.ts";
 import { type CommonOptions, print, warn } from "./run-command.ts";
 
 export async function listGroups(api: ClusterApi, options: CommonOptions): Promise<void> {
@@ -52,6 +53,24 @@ export async function describeGroup(api: ClusterApi, name: string, options: Comm
   ];
   const text = sections.filter((rows) => rows.length > 1).map(table);
   await print(options, { ...group, lag, lag_seconds, partitions }, text.join("\n\n"));
+}
+
+export function deleteGroups(
+  api: ClusterApi,
+  names: readonly string[],
+  options: CommonOptions & { ifExists?: boolean },
+): Promise<void> {
+  return forEachName(names, options, async (name) => {
+    try {
+      // The route of a queue also removes its settings.
+      const isQueue = (await api.find<GroupDetail>(groupPath(name)))?.type === "share";
+      await api.text("DELETE", isQueue ? `/queues/${pathSegment(name, "group")}` : groupPath(name));
+      return { status: "deleted", text: `Deleted ${isQueue ? "queue" : "group"} ${name}.` };
+    } catch (error) {
+      if (!options.ifExists || !hasStatus(error, 404) || error.exitCode !== EXIT.notFound) throw error;
+      return { status: "missing", text: `Group ${name} does not exist.` };
+    }
+  });
 }
 
 interface ResetOptions extends CommonOptions {

@@ -8,9 +8,9 @@ import {
 } from "@vitrine/api";
 import { counted, objectOf } from "@vitrine/core";
 import { type ClusterApi, topicPath } from "@vitrine/app-server/cluster-api";
-import { CommandError } from "@vitrine/app-server/command-error";
-import { escapeText, table } from "@vitrine/app-server/terminal-text";
-import { type CommonOptions, print, warn } from "./run-command.ts";
+import { table } from "@vitrine/app-server/terminal-text";
+import { forEachName } from "./for-each-name.ts";
+import { type CommonOptions, print } from "./run-command.ts";
 
 export async function listTopics(api: ClusterApi, options: CommonOptions & { internal?: boolean }): Promise<void> {
   const topics = await api.list<TopicSummary>("/topics", { internal: options.internal });
@@ -86,7 +86,7 @@ export function createTopics(api: ClusterApi, names: readonly string[], options:
     replication: options.replication,
     config: objectOf(options.config ?? []),
   };
-  return forEachTopic(names, options, async (name) => {
+  return forEachName(names, options, async (name) => {
     const existed = (await api.find(topicPath(name))) !== null;
     const { partitions, replication } = await api.json<TopicDetail>("PUT", topicPath(name), { json });
     const shape = `${counted(partitions.length, "partition")}, replication factor ${replication}`;
@@ -101,33 +101,10 @@ export function deleteTopics(
   names: readonly string[],
   options: CommonOptions & { ifExists?: boolean },
 ): Promise<void> {
-  return forEachTopic(names, options, async (name) => {
+  return forEachName(names, options, async (name) => {
     if (options.ifExists && (await api.find(topicPath(name))) === null)
       return { status: "missing", text: `Topic ${name} does not exist.` };
     await api.text("DELETE", topicPath(name), { query: { missing_ok: options.ifExists } });
     return { status: "deleted", text: `Deleted topic ${name}.` };
   });
-}
-
-/** A failure does not stop the remaining topics. Printing comes last, so a closed pipe does not stop them either. */
-async function forEachTopic(
-  names: readonly string[],
-  options: CommonOptions,
-  change: (name: string) => Promise<{ readonly status: string; readonly text: string }>,
-): Promise<void> {
-  const results: object[] = [];
-  const lines: string[] = [];
-  for (const name of names) {
-    try {
-      const { status, text } = await change(name);
-      results.push({ name, status });
-      lines.push(escapeText(text));
-    } catch (error) {
-      if (!(error instanceof CommandError)) throw error;
-      results.push({ name, status: "failed", error: error.message });
-      warn(error.message);
-      process.exitCode ??= error.exitCode;
-    }
-  }
-  if (options.json || lines.length > 0) await print(options, results, lines.join("\n"));
 }

@@ -1,5 +1,6 @@
 /** Defines the commands that run a local cluster. Implementations are imported when a command runs. */
 import type { Command } from "commander";
+import { integer } from "./data-command.ts";
 import {
   ADMIN_PASSWORD_FILE,
   collect,
@@ -86,6 +87,21 @@ export function defineClusterCommands(program: Command): void {
     .option("--data-dir <dir>", "the cluster's data directory", "data")
     .option("--json", "print one JSON object")
     .action(async (options) => (await import("../commands/status.ts")).status(options));
+
+  program
+    .command("logs")
+    .summary("print the logs of a cluster's processes")
+    .description("Print the logs of a running or stopped cluster on this machine, merged by time.")
+    .argument(
+      "[processes...]",
+      "broker, broker-ID, controller, controller-ID, gateway, schema-registry, connect, ksql or up (default: all)",
+    )
+    .option("--data-dir <dir>", "the cluster's data directory, or a host's (default: \"data\", or the container's)")
+    .option("-f, --follow", "keep printing new lines, across rotations and restarts")
+    .option("-n, --tail <n>", "start with the last n lines (default: all)", integer(0))
+    .option("--json", "print one JSON object per line: process, time, level, message and fields")
+    .addHelpText("after", "\nExit codes: 0 success, 1 failure, 2 no logs or unknown process, 130 Ctrl-C.")
+    .action(async (names, options) => (await import("../commands/logs/logs.ts")).logs(names, options));
 
   program
     .command("down")

@@ -4,10 +4,12 @@ import { dataCommand, integer, run } from "./data-command.ts";
 import { collect } from "./shared-options.ts";
 
 export function defineDataCommands(program: Command): void {
-  defineTopics(program.command("topics").alias("topic").description("list, describe, create and delete topics"));
+  defineTopics(program.command("topics").alias("topic").description("list, describe, create, alter and delete topics"));
   defineProduce(program);
   defineConsume(program);
-  defineGroups(program.command("groups").alias("group").description("list, describe and reset consumer groups"));
+  defineGroups(
+    program.command("groups").alias("group").description("list, describe, reset and delete consumer groups"),
+  );
   defineStreams(program.command("streams").description("inspect and reset vitrine/streams applications"));
   dataCommand(program, "open", "print a console sign-in link and open it in a browser")
     .option("--no-browser", "only print the link")
@@ -28,6 +30,14 @@ function defineTopics(topics: Command): void {
     .option("-r, --replication <n>", "replication factor (default: the cluster's)", integer(1))
     .option("-c, --config <name=value>", "topic config, such as cleanup.policy=compact; repeatable", pairs(/=/))
     .action((names, options) => run(options, async (api) => (await load()).createTopics(api, names, options)));
+  dataCommand(topics, "alter <topic>", "add partitions to a topic, or change its configs")
+    .option("-p, --partitions <n>", "new number of partitions; it cannot decrease", integer(1))
+    .option("-c, --config <name=value>", "set a topic config; repeatable", pairs(/=/))
+    .option("--delete-config <name>", "restore a config's default; repeatable", collect)
+    .option("--dry-run", "only validate the changes, and count the records that retention would delete")
+    .action((topic, options) =>
+      run(options, async (api) => (await import("../commands/alter-topic.ts")).alterTopic(api, topic, options)),
+    );
   dataCommand(topics, "delete <topics...>", "delete topics and their records")
     .option("--if-exists", "succeed if a topic does not exist")
     .action((names, options) => run(options, async (api) => (await load()).deleteTopics(api, names, options)));
@@ -126,6 +136,9 @@ function defineGroups(groups: Command): void {
     .option("-t, --topic <topic>", "orders or orders:0,2; repeatable (default: all with committed offsets)", collect)
     .option("--dry-run", "show the new offsets without committing them")
     .action((group, options) => run(options, async (api) => (await load()).resetGroup(api, group, options)));
+  dataCommand(groups, "delete <groups...>", "delete empty groups or queues, with their offsets; topics are kept")
+    .option("--if-exists", "succeed if a group does not exist")
+    .action((names, options) => run(options, async (api) => (await load()).deleteGroups(api, names, options)));
 }
 
 function defineStreams(streams: Command): void {
