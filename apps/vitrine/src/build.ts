@@ -23,6 +23,7 @@ const ENTRIES = {
   "registry-converters": "packages/connectors/src/registry-converters/index.ts",
   "schema-registry-main": "apps/server/src/services/schema-registry-main.ts",
   "sql-main": "apps/server/src/services/sql-main.ts",
+  "snapshot-main": "apps/server/src/backup/snapshot-main.ts",
   "check-thread": "apps/server/src/node/batch-checks/check-thread.ts",
   "schema-thread": "packages/schema-registry/src/budget/schema-thread.ts",
   "storage-thread": "packages/storage/src/sqlite/storage-thread.ts",

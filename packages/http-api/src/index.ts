@@ -1,7 +1,7 @@
 export { listenHttp } from "./http/listen.ts";
 export { createHttpServer } from "./server.ts";
 export type { BrokerReading, BrokerTraffic, LedPartition } from "./metrics/broker-metrics.ts";
-export type { HealthCheck, HttpApiOptions } from "./options.ts";
+export type { BackupSource, HealthCheck, HttpApiOptions } from "./options.ts";
 export type { ServedClusters } from "./clusters/dispatch.ts";
 export { servedCluster } from "./routes/clusters.ts";
 export { liveEndpoints } from "./live/live-endpoints.ts";

@@ -106,6 +106,14 @@ export type RouteOptions = Omit<HttpApiOptions, "cluster" | "schemas">;
 /** Registers additional routes, such as the WebSocket and the views. Called once. */
 export type HttpExtension = (app: FastifyInstance, context: HttpContext, gate: TailGate) => void | Promise<void>;
 
+/** A host's files, for `vitrine backup`. Rejections are messages for its user. */
+export interface BackupSource {
+  /** Returns the ID of a new snapshot. */
+  open(): Promise<string>;
+  /** Returns JSON or a stream. */
+  run(id: string, step: string): Promise<unknown>;
+}
+
 export interface HttpApiOptions {
   readonly cluster: Cluster;
   /** Absent: every caller is `User:ANONYMOUS` and may do everything. */
@@ -157,6 +165,8 @@ export interface HttpApiOptions {
   readonly ephemeral?: boolean;
   /** Runs a reset and restores the state declared at start-up. Resolves with the reason if restoring failed. */
   readonly aroundReset?: (reset: () => Promise<void>) => Promise<string | null>;
+  /** Only the brokers of a bundle have it. */
+  readonly backups?: BackupSource;
   /** AsyncAPI document of the live endpoints, served at /asyncapi.json. */
   readonly asyncapi?: () => unknown;
 }

@@ -24,6 +24,7 @@ import { addPrefix } from "./http/path-prefix.ts";
 import { parameterParser, type ParameterLocation } from "./http/query.ts";
 import { rejectWrite } from "./access/read-only.ts";
 import { preventSharedCaching } from "./read/caching.ts";
+import { backupRoutes } from "./routes/backups.ts";
 import { clientFileRoutes } from "./routes/client-file.ts";
 import { consoleRoutes } from "./routes/console.ts";
 import { documentRoutes } from "./routes/documents.ts";
@@ -159,6 +160,7 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
     },
     { prefix: "/v1" },
   );
+  if (options.backups !== undefined) backupRoutes(app, options.backups);
   documentRoutes(app, options);
   if (options.clientFile !== undefined) clientFileRoutes(app, options.clientFile);
   if (options.live !== undefined) await options.live(app, context, gate);

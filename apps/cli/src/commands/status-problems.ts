@@ -7,22 +7,23 @@ import { locateCluster } from "./locate-cluster.ts";
 const TIMEOUT_MS = 5_000;
 
 /** `error` says why the list could not be read. */
-type Health = ProblemList & { readonly error?: string };
+export type Health = ProblemList & { readonly error?: string };
+
+export const unknownHealth = (error: string): Health => ({ status: "unknown", problems: [], omitted: 0, error });
 
 /** Never rejects or prompts, because scripts rely on the command's exit code. */
 export async function readHealth(dataDir: string): Promise<Health> {
-  const unknown = (error: string): Health => ({ status: "unknown", problems: [], omitted: 0, error });
   const found = locateCluster({ dataDir });
-  if (!found.ok) return unknown(found.message);
+  if (!found.ok) return unknownHealth(found.message);
   const { url, login } = found.value;
-  if (login?.password === null) return unknown(`no password for ${login.username}; set VITRINE_PASSWORD`);
+  if (login?.password === null) return unknownHealth(`no password for ${login.username}; set VITRINE_PASSWORD`);
   try {
     const send = await fetchFor(found.value);
     const response = await send(`${url}/v1/cluster/problems`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
     const body = await response.text();
-    return response.ok ? (JSON.parse(body) as ProblemList) : unknown(`${url} responded with ${response.status}`);
+    return response.ok ? (JSON.parse(body) as ProblemList) : unknownHealth(`${url} responded with ${response.status}`);
   } catch (error) {
-    return unknown(`no response from ${url}: ${errorMessageOf(error)}`);
+    return unknownHealth(`no response from ${url}: ${errorMessageOf(error)}`);
   }
 }
 

@@ -5,6 +5,7 @@ import { inspectLock, runningPids, type LockFile } from "@vitrine/app-server/clu
 import { commandFor } from "@vitrine/app-server/command-name";
 import { errorCodeOf, failCommand, type Outcome } from "@vitrine/app-server/outcome";
 import { expiryLines, readExpiry } from "@vitrine/app-server/certificate-expiry";
+import { isBundleDirectory } from "@vitrine/app-server/is-bundle-directory";
 import { isAlive } from "@vitrine/app-server/process-identity";
 import { withoutSecrets } from "@vitrine/app-server/ready-file";
 import { serviceLines } from "@vitrine/app-server/summary";
@@ -41,6 +42,8 @@ export async function status(options: { readonly dataDir: string; readonly json?
   const found = findCluster(options.dataDir);
   if (!found.ok) return failCommand(found.message);
   const { dataDir, state, lock } = found.value;
+  if (isBundleDirectory(dataDir))
+    return (await import("./bundle-status.ts")).bundleStatus(dataDir, lock, options.json === true);
   process.exitCode = state === "running" ? 0 : 1;
   const print = (text: string) => process.stdout.write(`${text}\n`);
   const expiry = lock?.ready?.security ? readExpiry(dataDir, Date.now()) : null;

@@ -48,10 +48,15 @@ export function defineOperationCommands(program: Command): void {
     .summary("copy a running cluster's data to a new data directory")
     .description(
       "Copy a local cluster's data, consistently and while it runs. The copy holds everything acknowledged before the " +
-        "command began. To restore it, run `vitrine up --data-dir <dir>`.",
+        "command began. To restore it, run `vitrine up --data-dir <dir>`. For a bundle, it copies the " +
+        "running hosts over the network into a new bundle.",
     )
     .argument("<dir>", "new or empty directory for the backup")
-    .option("--data-dir <dir>", "data directory of the cluster to back up, running or stopped", "data")
+    .option(
+      "--data-dir <dir>",
+      "data directory of a running or stopped cluster, or a bundle's operator or host directory",
+      "data",
+    )
     .option("--json", JSON_PROGRESS)
     .addHelpText("after", "\nExit codes: 0 the backup is complete, 1 it failed and its files were removed.")
     .action(async (dir, options) => (await import("@vitrine/app-server/backup")).backup(dir, options));

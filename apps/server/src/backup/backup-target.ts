@@ -77,6 +77,17 @@ export class BackupTarget {
     for (const path of [...this.#nodes, this.#path]) syncDirectory(path);
     writeAtomically(this.#clusterFile, storedClusterFile(cluster));
     chmodSync(this.#clusterFile, mode & 0o777);
+    this.#removeNotice();
+  }
+
+  /** A bundle has no `cluster.json`. */
+  completeBundle(): void {
+    for (const path of [...this.#nodes, this.#path]) syncDirectory(path);
+    rmSync(this.#clusterFile);
+    this.#removeNotice();
+  }
+
+  #removeNotice(): void {
     rmSync(join(this.#path, NOTICE_FILE));
     syncDirectory(this.#path);
     if (this.#created !== null) syncDirectory(dirname(this.#path));

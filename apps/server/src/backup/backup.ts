@@ -3,6 +3,7 @@ import { resolve } from "node:path";
 import { byteProgress, megabytes } from "../byte-progress.ts";
 import { commandFor } from "../command-name.ts";
 import { errorMessageOf } from "@vitrine/core";
+import { isBundleDirectory } from "../secure/is-bundle-directory.ts";
 import { type BackupProgress, type BackupResult, writeBackup } from "./write-backup.ts";
 
 export async function backup(
@@ -19,8 +20,13 @@ export async function backup(
   const [from, to] = [resolve(dataDir), resolve(target)];
   try {
     if (!json) process.stderr.write(`Backing up ${from} to ${to}\n`);
-    const result = await writeBackup({ from, to, signal: cancel.signal, onProgress, onWarning });
-    print(doneEvent(to, result), doneText(to, result), process.stdout);
+    const isBundle = isBundleDirectory(from);
+    const write = isBundle ? (await import("./write-bundle-backup.ts")).writeBundleBackup : writeBackup;
+    const result = await write({ from, to, signal: cancel.signal, onProgress, onWarning });
+    const next = isBundle
+      ? `It is a bundle with data. To restore it, stop all hosts and replace their directories with those in ${to}.`
+      : `Start it with: ${commandFor("up", to)} --port 0`;
+    print(doneEvent(to, result), `${doneText(result)}${next}\n`, process.stdout);
   } catch (error) {
     fail(`The backup failed: ${errorMessageOf(error)}.`);
   }
@@ -31,10 +37,7 @@ function doneEvent(dir: string, { clusterId, timeMs, sizeBytes, pausedMs }: Back
   return { event: "done", dir, cluster_id: clusterId, time, bytes: sizeBytes, paused_ms: Math.ceil(pausedMs) };
 }
 
-function doneText(dir: string, { timeMs, sizeBytes, pausedMs }: BackupResult): string {
+function doneText({ timeMs, sizeBytes, pausedMs }: BackupResult): string {
   const pause = pausedMs === 0 ? "" : ` Writes were paused for ${Math.ceil(pausedMs)} ms.`;
-  return (
-    `Backup complete: ${megabytes(sizeBytes)}, as of ${new Date(timeMs).toISOString()}.${pause}\n` +
-    `Start it with: ${commandFor("up", dir)} --port 0\n`
-  );
+  return `Backup complete: ${megabytes(sizeBytes)}, as of ${new Date(timeMs).toISOString()}.${pause}\n`;
 }

@@ -71,12 +71,15 @@ export async function writeBackup(request: BackupRequest): Promise<BackupResult>
     return { clusterId: cluster.clusterId, timeMs: cut.timeMs, sizeBytes, pausedMs: cut.pausedMs };
   } catch (error) {
     target.discard();
-    if (["ENOSPC", "EDQUOT", "SQLITE_FULL"].includes(errorCodeOf(error)))
-      throw new Error(`the disk that holds ${to} is full; free some space or choose another disk`, { cause: error });
-    throw error;
+    throw explained(error, to);
   } finally {
     for (const files of cut?.files.values() ?? []) for (const file of files) file.release();
   }
+}
+
+export function explained(error: unknown, to: string): unknown {
+  if (!["ENOSPC", "EDQUOT", "SQLITE_FULL"].includes(errorCodeOf(error))) return error;
+  return new Error(`the disk that holds ${to} is full; free some space or choose another disk`, { cause: error });
 }
 
 /** Returns the number of bytes copied. */
@@ -130,9 +133,13 @@ function readCluster(dataDir: string): ClusterFile {
   return parsed.value;
 }
 
-function laggingWarning(partitions: readonly string[]): string {
+export function partitionList(partitions: readonly string[]): string {
   const more = partitions.length - LISTED_PARTITIONS_MAX;
-  const names = partitions.slice(0, LISTED_PARTITIONS_MAX).join(", ") + (more > 0 ? ` and ${more} more` : "");
+  return partitions.slice(0, LISTED_PARTITIONS_MAX).join(", ") + (more > 0 ? ` and ${more} more` : "");
+}
+
+export function laggingWarning(partitions: readonly string[]): string {
+  const names = partitionList(partitions);
   return (
     `A replica is lagging in ${names}. The restored cluster may drop the newest records that were produced there ` +
     "with acks=1. Records produced with acks=all are not affected."

@@ -1,6 +1,6 @@
 /** A broker's HTTP listener: the engine over the in-process broker, and live views of its partitions. Loaded lazily. */
 import { randomBytes } from "node:crypto";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { VERSION, type ConnectedClient } from "@vitrine/core";
 import type { Broker, HostPort } from "@vitrine/broker";
 import { type SharedEngine, sharedCluster } from "@vitrine/kafka-client/engine";
@@ -15,6 +15,8 @@ import {
 } from "@vitrine/http-api";
 import type { SchemaValues } from "@vitrine/schema-registry/on-demand";
 import type { openSqliteLogStore } from "@vitrine/storage/sqlite";
+import { HostSnapshots } from "../backup/host-snapshots.ts";
+import { isBundleDirectory } from "../secure/is-bundle-directory.ts";
 import type { NodeConfig } from "./config.ts";
 import type { NodeLogger } from "./logger.ts";
 import { brokerReading, nodeMetricsReader } from "./node-metrics.ts";
@@ -87,6 +89,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
   };
   live.setFeed(new BrokerPositionFeed(live, config.nodeId, positions));
   live.start();
+  const hostDir = [config.secretFile, config.dataDir].map(dirname).find(isBundleDirectory);
   const app = await createHttpServer({
     cluster,
     security,
@@ -101,6 +104,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
     errors: broker.errors,
     asyncapi: () => asyncApiDocument(VERSION, config.pathPrefix),
     ...(config.roles.broker ? { followRecords: broker.observer } : {}),
+    ...(hostDir !== undefined && { backups: new HostSnapshots(config.dataDir, hostDir) }),
     health: () => healthOf(broker),
     brokerMetrics: () => ({
       ...brokerReading({ broker, engine, store, connections, stats: () => store.stats() }),

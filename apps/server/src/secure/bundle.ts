@@ -18,7 +18,7 @@ import { planSecureSettings } from "./secure-settings.ts";
 import { GATEWAY_NAME, makePrivateDirectory, securityFiles, writePrivate } from "./security-files.ts";
 import { parseHttpAccessOptions } from "../server-options.ts";
 
-const OPERATOR = "operator";
+export const OPERATOR = "operator";
 
 export interface RawBundleOptions {
   readonly host?: readonly string[];
@@ -37,7 +37,7 @@ export async function bundle(raw: RawBundleOptions): Promise<void> {
 }
 
 /** Returns the instructions for the user. */
-async function writeBundle(raw: RawBundleOptions): Promise<string> {
+export async function writeBundle(raw: RawBundleOptions): Promise<string> {
   const operator = resolve(raw.out, OPERATOR);
   const bundleFile = join(operator, "bundle.json");
   const stored = readIfExists(bundleFile);
@@ -106,7 +106,7 @@ function planBundle(raw: RawBundleOptions, known: Bundle | null): Bundle {
   return { clusterId, secret, voters, ...fixed };
 }
 
-function parseBundle(text: string, path: string): Bundle {
+export function parseBundle(text: string, path: string): Bundle {
   try {
     const parsed = JSON.parse(text) as Bundle;
     if (parsed.clusterId && parsed.secret && parsed.hosts.length > 0 && parsed.voters.length > 0) return parsed;
@@ -160,5 +160,5 @@ function valueOf<Value>(outcome: Outcome<Value>): Value {
 }
 
 /** Windows does not allow the colons of an IPv6 address. */
-const directoryOf = (host: string) => host.replaceAll(":", "-");
-const jsonOf = (value: object) => `${JSON.stringify(value, null, 2)}\n`;
+export const directoryOf = (host: string) => host.replaceAll(":", "-");
+export const jsonOf = (value: object) => `${JSON.stringify(value, null, 2)}\n`;

@@ -14,6 +14,8 @@ const NOT_ADMINISTRATIVE = [
   "POST /tickets",
   "POST /page-tokens",
   "POST /denials",
+  // POST /backups records the backup once.
+  "POST /backups/:id/:step",
 ];
 
 /** The controller, the handler or the service behind the route records the values that changed. */

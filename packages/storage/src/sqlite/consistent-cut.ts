@@ -2,24 +2,15 @@
  * Captures the log directories of all nodes at one instant (L85 to L87). The result is the state that killing every
  * node at that instant would leave, and a cluster recovers from that state without losing an acknowledged write.
  */
-import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import {
-  BACKUP_REPLY_FILE,
-  BACKUP_REQUEST_FILE,
-  type BackupMessage,
-  PAUSE_MS_MAX,
-  readBackupMessage,
-  writeBackupMessage,
-} from "./backup/backup-pause.ts";
-import { DirectorySnapshot, type HeldFile, readLogEnds } from "./backup/directory-snapshot.ts";
+import { type CutNode, LocalCutNode } from "./backup/cut-node.ts";
+import type { HeldFile } from "./backup/directory-snapshot.ts";
 
+export { type CutNode, LocalCutNode };
 export { syncDirectory } from "./recovery/synced-files.ts";
 
 const ATTEMPTS = 8;
-/** A running node checks for a request every 500 ms. */
-const PREPARE_MS = 2_000;
 const REPLICATION_MS = 3_000;
 const REPLICATION_POLL_MS = 20;
 
@@ -46,40 +37,48 @@ export interface CutOptions {
 
 /** Rejects if the directories keep changing or cannot be read. */
 export async function takeConsistentCut(dirs: readonly string[], options: CutOptions): Promise<ConsistentCut> {
-  const snapshots = dirs.map((dir) => new DirectorySnapshot(dir));
+  const nodes = dirs.map((dir) => new LocalCutNode(dir));
+  return {
+    ...(await cutNodes(nodes, options)),
+    files: new Map(nodes.map(({ dir, snapshot }) => [dir, snapshot.files])),
+    unreadable: nodes.flatMap(({ dir, snapshot }) => Array.from(snapshot.unreadable, (name) => join(dir, name))),
+  };
+}
+
+/** On success, the nodes hold their files. */
+export async function cutNodes(
+  nodes: readonly CutNode[],
+  options: CutOptions,
+): Promise<Omit<ConsistentCut, "files" | "unreadable">> {
   let pausedMs = 0;
   let failure: unknown;
   for (let attempt = 0; attempt < ATTEMPTS && !options.signal.aborted; attempt++) {
-    const id = randomUUID();
     let pausedAtMs: number | null = null;
     try {
-      const running = await request(dirs, { id, step: "prepare" }, options.isRunning || attempt > 0 ? PREPARE_MS : 0);
+      const responded = await onEach(nodes, (node) => node.prepare(options.isRunning || attempt > 0));
+      const running = nodes.filter((_, at) => responded[at]);
       const lagging = await awaitReplication(running);
-      for (const snapshot of snapshots) snapshot.holdSealed();
+      await onEach(nodes, (node) => node.holdSealed());
       options.signal.throwIfAborted();
       pausedAtMs = performance.now();
-      await request(running, { id, step: "pause" }, PAUSE_MS_MAX);
-      for (const snapshot of snapshots) snapshot.capture({ isRunning: running.includes(snapshot.dir) });
+      await onEach(nodes, (node) => node.capture());
       const timeMs = Date.now();
-      const changed = snapshots.find((snapshot) => !snapshot.isCurrent());
+      const changed = nodes[(await onEach(nodes, (node) => node.isCurrent())).indexOf(false)];
       if (changed !== undefined) throw new Error(`the node in ${changed.dir} did not pause its writes in time`);
       return {
-        files: new Map(snapshots.map(({ dir, files }) => [dir, files])),
         timeMs,
         pausedMs: running.length === 0 ? 0 : pausedMs + performance.now() - pausedAtMs,
-        unresponsive: dirs.filter((dir) => !running.includes(dir)),
-        unreadable: snapshots.flatMap(({ dir, unreadable }) => Array.from(unreadable, (name) => join(dir, name))),
+        unresponsive: nodes.filter((node) => !running.includes(node)).map(({ dir }) => dir),
         lagging,
       };
     } catch (error) {
       // Files also appear, disappear and are locked in normal operation.
       failure = error;
     } finally {
-      for (const path of dirs.map((dir) => join(dir, BACKUP_REQUEST_FILE)))
-        if (readBackupMessage(path)?.id === id) writeBackupMessage(path, null);
+      await Promise.allSettled(nodes.map((node) => node.resume()));
     }
     if (pausedAtMs !== null) pausedMs += performance.now() - pausedAtMs;
-    for (const snapshot of snapshots) snapshot.release();
+    await Promise.allSettled(nodes.map((node) => node.release()));
     // Random, so that two concurrent backups stop replacing each other's requests.
     await delay(Math.random() * 100 * (attempt + 1));
   }
@@ -88,27 +87,21 @@ export async function takeConsistentCut(dirs: readonly string[], options: CutOpt
   throw new Error(`no consistent snapshot after ${ATTEMPTS} attempts: ${reason}`, { cause: failure });
 }
 
-/** Returns the directories whose node confirmed the step in time. */
-async function request(dirs: readonly string[], message: BackupMessage, withinMs: number): Promise<string[]> {
-  const requested = dirs.filter((dir) => writeBackupMessage(join(dir, BACKUP_REQUEST_FILE), message));
-  const deadlineMs = performance.now() + withinMs;
-  for (;;) {
-    const confirmed = requested.filter((dir) => {
-      const reply = readBackupMessage(join(dir, BACKUP_REPLY_FILE));
-      return reply?.id === message.id && reply.step === message.step;
-    });
-    if (confirmed.length === requested.length || performance.now() >= deadlineMs) return confirmed;
-    await delay(1);
-  }
+/** Waits for all nodes even if one fails, so that no step overlaps the next. */
+async function onEach<Result>(nodes: readonly CutNode[], step: (node: CutNode) => Promise<Result>): Promise<Result[]> {
+  const results = nodes.map(step);
+  await Promise.allSettled(results);
+  return Promise.all(results);
 }
 
 /**
  * A record acknowledged with acks=1 may exist only on its leader, and the copy may elect another one. Waits until every
  * replica has reached the log end offsets of this moment, and returns the partitions for which that took too long.
  */
-async function awaitReplication(dirs: readonly string[]): Promise<string[]> {
+async function awaitReplication(nodes: readonly CutNode[]): Promise<string[]> {
+  const logEnds = async () => (await onEach(nodes, (node) => node.logEnds())).flat();
   const deadlineMs = performance.now() + REPLICATION_MS;
-  let replicas = dirs.flatMap((dir) => [...readLogEnds(dir)]);
+  let replicas = await logEnds();
   const targets = new Map<string, number>();
   for (const [key, end] of replicas) targets.set(key, Math.max(end, targets.get(key) ?? 0));
   for (;;) {
@@ -116,6 +109,6 @@ async function awaitReplication(dirs: readonly string[]): Promise<string[]> {
     if (behind.length === 0 || performance.now() >= deadlineMs)
       return [...new Set(behind.map(([key]) => key.split(" ")[0]!))];
     await delay(REPLICATION_POLL_MS);
-    replicas = dirs.flatMap((dir) => [...readLogEnds(dir)]);
+    replicas = await logEnds();
   }
 }

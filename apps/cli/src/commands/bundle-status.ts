@@ -1,0 +1,93 @@
+/** `vitrine status` for a bundle, which queries every host. */
+import type { ClusterReply } from "@vitrine/api";
+import { errorMessageOf } from "@vitrine/core";
+import { type BundleDirectory, type BundleHost, openBundleDirectory } from "@vitrine/app-server/bundle-directory";
+import { expiryLines, readExpiry } from "@vitrine/app-server/certificate-expiry";
+import type { LockFile } from "@vitrine/app-server/cluster-lock";
+import { failCommand } from "@vitrine/app-server/outcome";
+import { withoutSecrets } from "@vitrine/app-server/ready-file";
+import { escapeText, table } from "@vitrine/app-server/terminal-text";
+import { type Health, healthLines, unknownHealth } from "./status-problems.ts";
+
+const TIMEOUT_MS = 5_000;
+
+/** Exits with 0 if a ready broker has a quorum. In a host's directory, it must be that host's broker. */
+export async function bundleStatus(dataDir: string, lock: LockFile | null, isJson: boolean): Promise<void> {
+  let source: BundleDirectory;
+  try {
+    source = openBundleDirectory(dataDir);
+  } catch (error) {
+    return failCommand(`Cannot read the bundle in ${dataDir}: ${errorMessageOf(error)}`);
+  }
+  const probes = await Promise.all(source.hosts.map((host) => probe(source, host)));
+  // A host without a quorum has an outdated view.
+  const serving = probes.filter(({ brokerError }) => brokerError === null);
+  const isOwnReady =
+    source.own === undefined || (lock?.ready !== null && serving.some(({ host }) => host === source.own));
+  process.exitCode = serving.length > 0 && isOwnReady ? 0 : 1;
+  const state = serving.length > 0 ? "running" : "unavailable";
+  const health =
+    (serving.length > 0 ? serving : probes).find((one) => one.health !== null)?.health ??
+    unknownHealth("no gateway responded");
+  const cluster = serving[0]?.cluster;
+  const partitions = cluster && {
+    total: cluster.partitions,
+    under_replicated: cluster.under_replicated,
+    leaderless: cluster.leaderless,
+  };
+  const found = readExpiry(source.path, Date.now());
+  // Only `vitrine bundle` renews them.
+  const expiry = { ...found, certificates: found.certificates.map((one) => ({ ...one, auto_renewed: false })) };
+  const hosts = probes.map(({ host, brokerError, gatewayError }) => ({
+    id: host.id,
+    host: host.name,
+    controller: host.id === cluster?.controller,
+    broker: { address: host.kafka, ready: brokerError === null, error: brokerError },
+    gateway: { address: host.gatewayUrl, ready: gatewayError === null, error: gatewayError },
+  }));
+  const report = {
+    state,
+    dataDir,
+    ...(lock?.ready && withoutSecrets(lock.ready)),
+    hosts,
+    partitions,
+    ...expiry,
+    health,
+  };
+  if (isJson) return void process.stdout.write(`${JSON.stringify(report)}\n`);
+
+  const rows = hosts.flatMap(({ id, controller, broker, gateway }) => [
+    [`  Broker ${id}`, broker.address, broker.error ?? (controller ? "ready, active controller" : "ready")],
+    [`  Gateway ${id}`, gateway.address, gateway.error ?? "ready"],
+  ]);
+  const lines = [
+    `The cluster of ${dataDir} is ${state}: ${serving.length} of ${hosts.length} brokers are ready.`,
+    ...(isOwnReady ? [] : [`This host, ${source.own?.name}, is not ready.`]),
+    table(rows),
+    ...(partitions
+      ? [
+          `  Partitions ${partitions.total}: ${partitions.under_replicated} under-replicated, ${partitions.leaderless} offline`,
+        ]
+      : []),
+    ...expiryLines(expiry).map((line) => `  Expires    ${escapeText(line)}`),
+    ...healthLines(health),
+  ];
+  process.stdout.write(`${lines.join("\n")}\n`);
+}
+
+async function probe({ send }: BundleDirectory, host: BundleHost) {
+  const read = async (url: string) => (await send(url, { signal: AbortSignal.timeout(TIMEOUT_MS) })).text();
+  const errorOf = (url: string) => read(`${url}/readyz`).then(() => null, errorMessageOf);
+  const [notReady, gatewayError, cluster, health] = await Promise.all([
+    errorOf(host.brokerUrl),
+    errorOf(host.gatewayUrl),
+    read(`${host.brokerUrl}/v1/cluster`)
+      .then((text) => JSON.parse(text) as ClusterReply)
+      .catch(errorMessageOf),
+    read(`${host.gatewayUrl}/v1/cluster/problems`)
+      .then((text) => JSON.parse(text) as Health)
+      .catch(() => null),
+  ]);
+  if (typeof cluster === "string") return { host, brokerError: notReady ?? cluster, gatewayError, health };
+  return { host, brokerError: cluster.quorum ? notReady : "no controller quorum", gatewayError, health, cluster };
+}
