@@ -104,7 +104,9 @@ test("BK1 BK3 a backup under load restores partitions, offsets and settings afte
   const counts: number[] = [];
   for (const target of targets) {
     expect(await call("POST", target, ["end"])).toMatchObject({ status: 201 });
-    const values = (await until(`${target}&limit=10000`, /\["end"\]/)).split("\n").slice(0, -2);
+    const values = (await until(`${target.replace("partition", "partitions")}&limit=10000`, /\["end"\]/))
+      .split("\n")
+      .slice(0, -2);
     expect(values).toEqual(values.map((_, n) => `[${n}]`));
     counts.push(values.length);
   }
@@ -142,6 +144,7 @@ test("BK2 BK4 with a host down, status names it, and a backup fails only if it w
   });
   expect(existsSync(join(dir, "tuesday"))).toBe(false);
   await call("DELETE", "/topics/single");
+  await until("/cluster", /"leaderless":0/);
   expect(await backup()).toMatchObject({ code: 0, stderr: expect.stringMatching(/restored empty.*new CA/s) });
   expect((await run(["verify", join("tuesday", first, "data")])).code).toBe(0);
 }, 400_000);

@@ -1,4 +1,4 @@
-/** `snapshot-main.ts LOG_DIR HOST_DIR`: holds a host's files during a backup. It exits with the broker that forks it. */
+/** `snapshot-main.ts LOG_DIR HOST_DIR`: holds a host's files during a backup. It exits with the broker. */
 import { mkdirSync, rmSync, statfsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { errorMessageOf } from "@vitrine/core";

@@ -22,7 +22,7 @@ interface Source {
   expandedSize: number;
 }
 
-/** `name` is a file's name, or one position for a text whose lines would not help. Returns null after a syntax error. */
+/** `name` is a file, or one position for a text whose lines would not help. Returns null after a syntax error. */
 export function parseYaml(text: string, name: string | { readonly at: string }, errors: string[]): YamlValue | null {
   const lineCounter = new LineCounter();
   const document = parseDocument(blankJsonComments(text), { lineCounter, prettyErrors: false });
