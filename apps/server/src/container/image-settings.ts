@@ -64,8 +64,10 @@ export function readImageSettings(env: Environment): Outcome<ImageSettings> {
   }
   const settings = new Map(imageSettings(env, text));
   // Earlier releases did not read the other files, so a cluster that they created stays in use.
-  if (file !== MOUNTED_FILE && hasCluster(VOLUME))
-    for (const name of ["log.dirs", "log.dir"]) if (settings.get(name)?.source.startsWith(name)) settings.delete(name);
+  if (file !== MOUNTED_FILE && hasCluster(VOLUME)) {
+    const stored = ["log.dirs", "log.dir", ...(settings.has("process.roles") ? [] : ["broker.id"])];
+    for (const name of stored) if (settings.get(name)?.source.startsWith(name)) settings.delete(name);
+  }
   const scripts = readStartScriptState();
   if (!scripts.ok) return scripts;
   const { properties, clusterId } = scripts.value;
