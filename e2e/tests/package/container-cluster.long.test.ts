@@ -112,6 +112,8 @@ describeWith(namespaces(), "a cluster of containers", () => {
     await broker.ready();
     await healthy(controller);
     await healthy(broker);
+    await until(controller, () => controller.output().includes("Controller 0 is ready."));
+    expect((await controller.exec(["vitrine", "topics", "list"])).output).toContain("Run the command on a broker");
     const login = [
       "security.protocol=SASL_PLAINTEXT",
       "sasl.mechanism=PLAIN",

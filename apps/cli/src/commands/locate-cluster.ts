@@ -52,6 +52,10 @@ function locateLocal(dataDir: string, options: ClusterOptions, env: Environment)
     );
   const { ready } = lock.value;
   if (ready === null) return failure(`The cluster in ${resolve(dataDir)} is still starting. Retry when it is ready.`);
+  if (ready.gateway === "")
+    return failure(
+      `${resolve(dataDir)} belongs to a dedicated controller. Run the command on a broker, or pass --url.`,
+    );
   if (ready.security === undefined)
     return { ok: true, value: { url: ready.gateway, token: options.token ?? ready.token } };
   const token = options.token ?? (env.VITRINE_TOKEN || ready.token);

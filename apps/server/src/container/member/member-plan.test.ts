@@ -17,7 +17,7 @@ const CONTROLLER = {
   KAFKA_LISTENERS: "CONTROLLER://a:9093",
   KAFKA_INTER_BROKER_LISTENER_NAME: "PLAINTEXT",
 };
-const SOLE = { KAFKA_CONTROLLER_QUORUM_VOTERS: "0@a:9093" };
+const SOLE = { KAFKA_CONTROLLER_QUORUM_VOTERS: "0@own:9093" };
 const secret = "0123456789abcdef";
 const protocols = (client: string, controller: string) => ({
   KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: `PLAINTEXT:${client},CONTROLLER:${controller}`,
@@ -37,6 +37,7 @@ function planned(env: Record<string, string>, request: Partial<MemberRequest> = 
 test("CM1 a sole voter with both roles is a member only on evidence of other brokers", () => {
   const replicated = { ...SOLE, KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: "3" };
   expect(planned(SOLE)).toBeNull();
+  expect(planned(replicated, { hostname: "other" })).toBeNull();
   expect(planned(replicated, { volume: "single" })).toBeNull();
   expect(planned(replicated, { raw: { secure: true } })).toBeNull();
   expect(planned(SOLE, { secret })).not.toBeNull();

@@ -64,7 +64,13 @@ export function planMember(request: MemberRequest): Outcome<MemberPlan | null> {
     return checkedPlan(request, quorum);
   const expectsBrokers = [DEFAULT_REPLICAS, OFFSETS_REPLICAS].some((name) => Number(properties.get(name)) > 1);
   const plan = expectsBrokers && !sharesNetwork(quorum) ? checkedPlan(request, quorum) : single;
-  return plan.ok ? plan : single;
+  return plan.ok && isOwnVoterAddress(plan.value, request.hostname) ? plan : single;
+}
+
+/** A single container starts with any voter address, whereas a member's gateway connects to it. */
+function isOwnVoterAddress({ listeners: { peer, broker } }: MemberPlan, hostname: string): boolean {
+  const names = [hostname, ...broker!.clients.map(({ advertised }) => advertised.host)];
+  return names.includes(peer.advertised.host) && peer.advertised.port === peer.bound.port;
 }
 
 function checkedPlan(request: MemberRequest, quorum: QuorumPlan): Outcome<MemberPlan> {
