@@ -161,7 +161,7 @@ test.each([Number.NaN, Buffer.from("a")])(
   },
 );
 
-test("IN11 IN13 IN14 a failed start, a kill and an edit neither repeat nor lose SQL statements", async () => {
+test("IN11 IN13 IN14 IN15 a failed start, a kill and an edit neither repeat nor lose SQL statements", async () => {
   const dataDir = join(dir, "sql");
   const args = ["--brokers", "1", "--init", initFile("pipeline.yaml", codeBlocks("init.md", "yaml")[1]!)];
   const up = ["up", "--port", "0", "--data-dir", dataDir, ...args];
@@ -185,7 +185,8 @@ test("IN11 IN13 IN14 a failed start, a kill and an edit neither repeat nor lose 
   killed.child.kill("SIGKILL");
   expect((await killed.finished).stderr).not.toContain("differs");
 
-  declare("WHERE total > 0", rows);
+  const widened = "CREATE STREAM late (n INT, m INT) WITH (KAFKA_TOPIC='numbers', VALUE_FORMAT='DELIMITED');";
+  declare("WHERE total > 0", rows, `${widened} INSERT INTO late (m) VALUES (1);`);
   await using cluster = await startCluster({ dataDir, args });
   expect(await values(cluster.url, "numbers")).toBe(`${rows.join("\n")}\n`);
   const listed = await text(`${cluster.url}/sql`, { method: "POST", body: "SHOW QUERIES;" });

@@ -60,6 +60,11 @@ export async function bundleStatus(dataDir: string, lock: LockFile | null, isJso
     [`  Broker ${id}`, broker.address, broker.error ?? (controller ? "ready, active controller" : "ready")],
     [`  Gateway ${id}`, gateway.address, gateway.error ?? "ready"],
   ]);
+  // The problem list reports a failure only once it has lasted.
+  const isDegraded =
+    serving.length < hosts.length ||
+    hosts.some(({ gateway }) => !gateway.ready) ||
+    (partitions?.under_replicated ?? 0) > 0;
   const lines = [
     `The cluster of ${dataDir} is ${state}: ${serving.length} of ${hosts.length} brokers are ready.`,
     ...(isOwnReady ? [] : [`This host, ${source.own?.name}, is not ready.`]),
@@ -70,7 +75,7 @@ export async function bundleStatus(dataDir: string, lock: LockFile | null, isJso
         ]
       : []),
     ...expiryLines(expiry).map((line) => `  Expires    ${escapeText(line)}`),
-    ...healthLines(health),
+    ...healthLines(health, isDegraded ? "No other problems." : undefined),
   ];
   process.stdout.write(`${lines.join("\n")}\n`);
 }

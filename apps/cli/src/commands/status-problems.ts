@@ -27,9 +27,9 @@ export async function readHealth(dataDir: string): Promise<Health> {
   }
 }
 
-export function healthLines({ problems, omitted, error }: Health): string[] {
+export function healthLines({ problems, omitted, error }: Health, ifNone = "No problems."): string[] {
   if (error !== undefined) return [`Problems are unknown: ${error}`];
-  if (problems.length === 0) return ["No problems."];
+  if (problems.length === 0) return [ifNone];
   const more = (count: number) => (count > 0 ? [`and ${count} more`] : []);
   const lines = problems.flatMap((problem) => [
     `${problem.severity.padEnd(11)}${problem.title} (since ${new Date(problem.since).toISOString()})`,

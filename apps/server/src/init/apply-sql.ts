@@ -1,7 +1,7 @@
 /** Runs the declared SQL statements that have not run yet (IN11 to IN14). */
 import type { TopicDetail } from "@vitrine/api";
 import { counted } from "@vitrine/core";
-import { formatName } from "@vitrine/sql/language";
+import { formatName, tokenize } from "@vitrine/sql/language";
 import { ApiError, type ClusterApi, hasStatus, retrying, topicPath } from "../api-client/cluster-api.ts";
 import { CommandError } from "../api-client/command-error.ts";
 import type { Reporter, SqlStep } from "./declared-state.ts";
@@ -32,6 +32,8 @@ export class SqlRun {
   readonly #log: InsertLog | null;
   readonly #targets = new Map<string, TopicDetail>();
   readonly #insertedRows = new Map<string, number>();
+  /** The streams and tables that are not as the file declares them (IN15). */
+  readonly #outdated = new Set<string>();
   /** The server keeps no session, so these statements precede every step. */
   #session = "SET 'auto.offset.reset' = 'earliest';\n";
 
@@ -50,6 +52,7 @@ export class SqlRun {
         await this.#applyStep(step);
       } catch (error) {
         if (!(error instanceof CommandError)) throw error;
+        if (this.#skips(step, error)) continue;
         const { line = 0 } = (error instanceof ApiError ? error.problem : {}) as { readonly line?: number };
         const linesBefore = Math.max(0, line - this.#session.split(/\r\n?|\n/).length);
         throw new LocatedError(`${step.prefix}${step.line + linesBefore}`, reasonOf(error));
@@ -57,6 +60,16 @@ export class SqlRun {
     }
     for (const [name, count] of this.#insertedRows)
       this.#progress.line(`Inserted ${counted(count, "row")} into ${name}`);
+  }
+
+  /** IN15 */
+  #skips(step: SqlStep, error: CommandError): boolean {
+    if (!("name" in step) || (error instanceof ApiError && !hasStatus(error, 400, 404))) return false;
+    const cause = tokenize(step.text).find(({ kind, value }) => kind !== "string" && this.#outdated.has(value));
+    if (cause === undefined) return false;
+    this.#warn(step, `${reasonOf(error)}. It was skipped, because ${formatName(cause.value)} is not as declared.`);
+    if (step.kind === "source") this.#outdated.add(step.name);
+    return true;
   }
 
   async #applyStep(step: SqlStep): Promise<void> {
@@ -86,10 +99,12 @@ export class SqlRun {
     if (later.some((other) => other.kind === "source" && other.name === step.name && other.replaces)) return;
     const [described] = await this.#send(`DESCRIBE \`${step.name.replaceAll("`", "``")}\`;`);
     if (sqlIdentity(described!.sourceDescription!.statement) === step.identity) return;
+    this.#outdated.add(step.name);
     if (!step.replaces)
       return this.#warn(step, `${name} exists and differs. It was left unchanged; drop it, or use CREATE OR REPLACE.`);
     try {
       await this.#run(step);
+      this.#outdated.delete(step.name);
       this.#progress.line(`Replaced ${name} in SQL`);
     } catch (error) {
       if (!hasStatus(error, 400)) throw error;
@@ -147,7 +162,12 @@ export class SqlRun {
       const source = await this.#findSource(name);
       if (source === undefined)
         throw new CommandError(`${formatName(name)} is not a stream or table; create it before the INSERT`);
-      this.#targets.set(name, await this.#api.json<TopicDetail>("GET", topicPath(source.topic)));
+      const found = await this.#api.find<TopicDetail>(topicPath(source.topic));
+      if (found === null) {
+        this.#outdated.add(name);
+        throw new CommandError(`topic ${source.topic} was deleted; create it, or drop ${formatName(name)}`);
+      }
+      this.#targets.set(name, found);
     }
     const topic = this.#targets.get(name)!;
     return { key: `${topic.topic_id} ${identity} ${occurrence}`, topic: topic.name };
