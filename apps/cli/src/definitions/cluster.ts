@@ -89,6 +89,14 @@ export function defineClusterCommands(program: Command): void {
     .action(async (options) => (await import("../commands/status.ts")).status(options));
 
   program
+    .command("down")
+    .alias("stop")
+    .summary("stop a cluster and keep its data")
+    .description("Shut a cluster down cleanly and wait until all its processes have exited. Its data is kept.")
+    .option("--data-dir <dir>", "the cluster's data directory", "data")
+    .action(async (options) => (await import("../commands/status.ts")).down(options));
+
+  program
     .command("logs")
     .summary("print the logs of a cluster's processes")
     .description("Print the logs of a running or stopped cluster on this machine, merged by time.")
@@ -102,14 +110,6 @@ export function defineClusterCommands(program: Command): void {
     .option("--json", "print one JSON object per line: process, time, level, message and fields")
     .addHelpText("after", "\nExit codes: 0 success, 1 failure, 2 no logs or unknown process, 130 Ctrl-C.")
     .action(async (names, options) => (await import("../commands/logs/logs.ts")).logs(names, options));
-
-  program
-    .command("down")
-    .alias("stop")
-    .summary("stop a cluster and keep its data")
-    .description("Shut a cluster down cleanly and wait until all its processes have exited. Its data is kept.")
-    .option("--data-dir <dir>", "the cluster's data directory", "data")
-    .action(async (options) => (await import("../commands/status.ts")).down(options));
 
   program
     .command("reset-password")
