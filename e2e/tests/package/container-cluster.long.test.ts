@@ -84,6 +84,7 @@ describeWith(namespaces(), "a cluster of containers", () => {
       output: expect.stringContaining("kafka-2:9092"),
     });
 
+    expect(await host.start({}, volume, ["vitrine", "verify"]).exited).toMatchObject({ exitCode: 0 });
     const alone = await start("kafka-3", {}, volume);
     expect(await alone.exited).toEqual({ exitCode: 1, output: expect.stringContaining("belongs to node 3") });
   });

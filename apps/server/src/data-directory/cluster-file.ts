@@ -113,7 +113,9 @@ export function parseClusterFile(text: string, path: string): Outcome<ClusterFil
   if ("incompleteBackup" in parsed)
     return failure(`${path} belongs to a backup that is still running or was interrupted; use a completed backup.`);
   if ("member" in parsed)
-    return failure(`${path} belongs to one node of a cluster of containers; only \`vitrine container\` can use it.`);
+    return failure(
+      `${path} belongs to one node of a cluster of containers, but this command needs a whole cluster's directory.`,
+    );
   const formatVersion = "formatVersion" in parsed ? parsed.formatVersion : undefined;
   if (typeof formatVersion !== "number") return failure(`${path} has no format version; choose another --data-dir.`);
   if (formatVersion > FORMAT_VERSION) {
