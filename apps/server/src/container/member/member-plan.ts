@@ -63,7 +63,8 @@ export function planMember(request: MemberRequest): Outcome<MemberPlan | null> {
   if (quorum.voters.length > 1 || quorum.roles.length === 1 || secret !== null || typeof volume === "object")
     return checkedPlan(request, quorum);
   const expectsBrokers = [DEFAULT_REPLICAS, OFFSETS_REPLICAS].some((name) => Number(properties.get(name)) > 1);
-  const plan = expectsBrokers && !sharesNetwork(quorum) ? checkedPlan(request, quorum) : single;
+  if (!expectsBrokers || sharesNetwork(quorum)) return single;
+  const plan = checkedPlan(request, quorum);
   return plan.ok && isOwnVoterAddress(plan.value, request.hostname) ? plan : single;
 }
 
