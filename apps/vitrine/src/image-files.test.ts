@@ -36,7 +36,7 @@ test("another command gets the input and all variables, and sets the exit code",
 });
 
 test.each(["TERM", "INT", "HUP"])("the entry point forwards SIG%s and waits for the command", (signal) => {
-  const script = `trap 'exit 5' ${signal}; while kill -${signal} $PPID; do sleep 0.05; done`;
+  const script = `trap 'exit 5' ${signal}; kill -${signal} $PPID; while kill -0 $PPID; do sleep 0.05; done`;
   expect(run(["sh", "-c", script]).status).toBe(5);
 });
 
