@@ -10,7 +10,7 @@ export interface Replay extends ContainerSpec {
   readonly port: number;
   readonly scriptPath: string;
   readonly script: readonly string[];
-  /** A log line, or the ports that must be open. Node waits for the health check, and its older versions for ports. */
+  /** A log line, or the ports that must be open. Depending on its version, Node waits for health, ports or nothing. */
   readonly ready: RegExp | readonly number[];
 }
 
