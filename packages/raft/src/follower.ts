@@ -169,7 +169,7 @@ function truncateToEpoch(core: RaftCore, diverging: { readonly epoch: number; re
   invariant(
     target >= log.highWatermark,
     `cannot truncate to ${target}, below the high watermark ${log.highWatermark}: committed records would be lost; ` +
- "if the other voters have lost their directories, stop all nodes and run `vitrine recover` on this one",
+      "if the other voters have lost their directories, stop all nodes and run `vitrine recover` on this one",
   );
   log.truncateTo(target, { unclean: target < log.highWatermark });
   core.writtenTicket = core.store.nextTicket;
