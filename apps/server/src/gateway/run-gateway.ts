@@ -33,7 +33,7 @@ export async function startGateway(raw: RawGatewayOptions): Promise<void> {
     onShutdown(async () => {
       setTimeout(() => process.exit(0), STOP_WITHIN_MS).unref();
       await Promise.all([services?.close(), gateway.close()]);
-    });
+    }, "npx");
     process.stdout.write(`The gateway is listening on ${gateway.url}\n`);
     void gateway.following.then(() => services?.watchForWork(topicCheck(url, start)));
   } catch (error) {

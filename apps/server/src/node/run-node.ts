@@ -43,7 +43,7 @@ export async function runNode(path: string | undefined, { isSupervised = false }
     },
     onOrphaned: () => end({ transferLeadership: false, withinMs: ORPHAN_STOP_WITHIN_MS }),
   });
-  if (!isSupervised) onShutdownRequest(() => end({ transferLeadership: true, withinMs: SIGNAL_STOP_WITHIN_MS }));
+  if (!isSupervised) onShutdownRequest(() => end({ transferLeadership: true, withinMs: SIGNAL_STOP_WITHIN_MS }), "npx");
   const fail = async (message: string) => {
     process.stderr.write(`vitrine: ${message}\n`);
     await supervision.failed(message);

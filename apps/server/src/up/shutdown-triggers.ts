@@ -5,7 +5,10 @@ import { onPackageManagerGone } from "./package-manager.ts";
 /** Shuts the cluster down, then exits with the code. Only the first call has an effect. */
 export type Stop = ((exitCode: number) => Promise<void>) & { begun: boolean };
 
-export function onShutdown(stopAll: () => Promise<void>): Stop {
+/** `broker` and `gateway` follow only npx: they have no `--detach`, so package scripts start them with `&`. */
+type Launcher = "any package manager" | "npx";
+
+export function onShutdown(stopAll: () => Promise<void>, launcher: Launcher = "any package manager"): Stop {
   const stop: Stop = Object.assign(
     async (exitCode: number) => {
       if (stop.begun) return;
@@ -15,14 +18,14 @@ export function onShutdown(stopAll: () => Promise<void>): Stop {
     },
     { begun: false },
   );
-  onShutdownRequest(() => void stop(0));
+  onShutdownRequest(() => void stop(0), launcher);
   return stop;
 }
 
 /** Calls back on each signal, and when the package manager or the IPC parent that started this process exits. */
-export function onShutdownRequest(callback: () => void): void {
+export function onShutdownRequest(callback: () => void, launcher: Launcher): void {
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, callback);
-  onPackageManagerGone(callback);
+  if (launcher !== "npx" || process.env["npm_command"] === "exec") onPackageManagerGone(callback);
   // The terminal or pipe may close with the parent. Write errors must not interrupt the shutdown.
   for (const out of [process.stdout, process.stderr]) out.on("error", () => {});
   if (process.send !== undefined) onParentExit(callback);
