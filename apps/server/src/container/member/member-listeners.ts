@@ -1,6 +1,7 @@
 /** CM6: adds the listeners that Vitrine's nodes need among themselves to those of a Kafka configuration. No I/O. */
-import type { NamedEndpoint } from "@vitrine/broker";
+import type { HostPort, NamedEndpoint } from "@vitrine/broker";
 import { HTTP_LISTENER, INTERNAL_LISTENER, isLoopback, PEER_LISTENER } from "@vitrine/core";
+import { hostPort } from "../../layout/layout.ts";
 import { portBlock } from "../../layout/ports.ts";
 import { advertisedAddress, isClientListener, isWildcard, readListenerSettings } from "../../node/listener-settings.ts";
 import { ListenerSettingError, type Properties } from "../../node/security/protocols.ts";
@@ -19,6 +20,7 @@ export interface MemberListeners {
     readonly internal: MemberListener;
     readonly http: MemberListener;
   } | null;
+  readonly warnings: readonly string[];
 }
 
 interface Network {
@@ -28,17 +30,24 @@ interface Network {
   readonly port: number;
 }
 
+const isServiceName = (name: string) => !/[.:]/.test(name);
+
 /** Throws ListenerSettingError. */
 export function memberListeners(properties: Properties, quorum: QuorumPlan, network: Network): MemberListeners {
   const { hostname, advertisedHost } = network;
   const settings = readListenerSettings(properties);
   const voter = quorum.voters.find(({ nodeId }) => nodeId === quorum.nodeId);
   const controller = settings.listeners.find(({ name }) => name === settings.controllerNames[0]);
+  const warnings: string[] = [];
   const controllerPeer = voter && {
-    bound: { name: PEER_LISTENER, host: controller?.host ?? "", port: controller?.port ?? voter.port },
+    bound: {
+      name: PEER_LISTENER,
+      host: controller?.host ?? "",
+      port: controllerPort(voter, controller, settings.listeners, warnings),
+    },
     advertised: { name: PEER_LISTENER, host: directHost(voter.host, quorum, hostname), port: voter.port },
   };
-  if (controllerPeer && !quorum.roles.includes("broker")) return { peer: controllerPeer, broker: null };
+  if (controllerPeer && !quorum.roles.includes("broker")) return { peer: controllerPeer, broker: null, warnings };
 
   const clients = settings.listeners
     .filter(({ name }) => isClientListener(settings, name))
@@ -64,7 +73,28 @@ export function memberListeners(properties: Properties, quorum: QuorumPlan, netw
   return {
     peer: controllerPeer ?? own(PEER_LISTENER, ports.peer),
     broker: { clients, internal: own(INTERNAL_LISTENER, ports.internal!), http: own(HTTP_LISTENER, ports.http) },
+    warnings,
   };
+}
+
+/** Kafka tolerates a voter entry with the wrong port, but here followers replicate through it too. */
+function controllerPort(
+  voter: HostPort,
+  controller: NamedEndpoint | undefined,
+  listeners: readonly NamedEndpoint[],
+  warnings: string[],
+): number {
+  if (controller === undefined || controller.port === voter.port) return voter.port;
+  const entry = hostPort(voter.host, voter.port);
+  const mismatch = `${controller.name} has port ${controller.port}, but this node's voter address is ${entry}`;
+  if (!isServiceName(voter.host) && !isLoopback(voter.host) && voter.host !== controller.host) {
+    warnings.push(`Listener ${mismatch}. Replication stalls unless that address is forwarded to the listener.`);
+    return controller.port;
+  }
+  if (listeners.some(({ port }) => port === voter.port))
+    throw new ListenerSettingError(`listener ${mismatch}; use port ${controller.port} in controller.quorum.voters`);
+  warnings.push(`Listener ${mismatch}, so it uses port ${voter.port}.`);
+  return voter.port;
 }
 
 /** Whether the containers use the host's network, and therefore need different ports. */
@@ -78,7 +108,6 @@ export function sharesNetwork({ voters }: QuorumPlan): boolean {
  */
 function directHost(host: string, quorum: QuorumPlan, hostname: string): string {
   if (sharesNetwork(quorum)) return host;
-  const isServiceName = (name: string) => !/[.:]/.test(name);
   const isIndirect = !isServiceName(host) && quorum.voters.every((voter) => isServiceName(voter.host));
   return isLoopback(host) || isWildcard(host) || isIndirect ? hostname : host;
 }

@@ -102,6 +102,14 @@ test.each([
   expect(planned(env)!.node["advertised.listeners"]).toContain(expected);
 });
 
+test("CM6 a controller listens on the port of its voter entry, unless that may be forwarded", () => {
+  const at = (address: string) => planned({ KAFKA_CONTROLLER_QUORUM_VOTERS: `0@${address},1@b:9093` })!;
+  expect(at("a:19093").listeners.peer.bound.port).toBe(19093);
+  expect(at("10.0.0.1:19093").listeners.peer.bound.port).toBe(9093);
+  expect(at("10.0.0.1:19093").warnings[0]).toContain("unless that address is forwarded");
+  expect(() => at("a:9092")).toThrow("use port 9093 in controller.quorum.voters");
+});
+
 test.each([
   [{}, ["3", "2", "3"]],
   [{ KAFKA_CONTROLLER_QUORUM_VOTERS: "0@a:9093,1@b:9093" }, ["2", "1", "3"]],

@@ -171,7 +171,8 @@ function configure(
     "bootstrap.servers": hostPort(reachable(broker.internal.bound.host), broker.internal.bound.port),
     "min.insync.replicas": node["min.insync.replicas"]!,
   };
-  const { secret, warnings } = security.value;
+  const { secret } = security.value;
+  const warnings = [...listeners.warnings, ...security.value.warnings];
   return { ok: true, value: { identity, voters: quorum.voters, options, secret, listeners, node, gateway, warnings } };
 }
 
