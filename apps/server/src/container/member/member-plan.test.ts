@@ -34,14 +34,12 @@ function planned(env: Record<string, string>, request: Partial<MemberRequest> = 
   return plan.value;
 }
 
-test("CM1 a sole voter with both roles is a member only on evidence of other brokers", () => {
+test("CM1 a sole voter with both roles is a member only with a secret or a member's volume", () => {
   const replicated = { ...SOLE, KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: "3" };
   expect(planned(SOLE)).toBeNull();
-  expect(planned(replicated, { hostname: "other" })).toBeNull();
-  expect(planned(replicated, { volume: "single" })).toBeNull();
-  expect(planned(replicated, { raw: { secure: true } })).toBeNull();
+  expect(planned(replicated)).toBeNull();
   expect(planned(SOLE, { secret })).not.toBeNull();
-  expect(planned(SOLE, { volume: planned(replicated)!.identity })).not.toBeNull();
+  expect(planned(SOLE, { volume: planned(SOLE, { secret })!.identity })).not.toBeNull();
 });
 
 test.each([

@@ -51,7 +51,7 @@ const OFFSETS_REPLICAS = "offsets.topic.replication.factor";
 
 /** CM1. null: the container runs a cluster of its own. */
 export function planMember(request: MemberRequest): Outcome<MemberPlan | null> {
-  const { quorum, volume, secret, properties, dataDir } = request;
+  const { quorum, volume, secret, dataDir } = request;
   const single = { ok: true, value: null } as const;
   if (quorum === undefined) {
     if (typeof volume === "string") return single;
@@ -62,16 +62,7 @@ export function planMember(request: MemberRequest): Outcome<MemberPlan | null> {
   }
   if (quorum.voters.length > 1 || quorum.roles.length === 1 || secret !== null || typeof volume === "object")
     return checkedPlan(request, quorum);
-  const expectsBrokers = [DEFAULT_REPLICAS, OFFSETS_REPLICAS].some((name) => Number(properties.get(name)) > 1);
-  if (!expectsBrokers || sharesNetwork(quorum)) return single;
-  const plan = checkedPlan(request, quorum);
-  return plan.ok && isOwnVoterAddress(plan.value, request.hostname) ? plan : single;
-}
-
-/** A single container starts with any voter address, whereas a member's gateway connects to it. */
-function isOwnVoterAddress({ listeners: { peer, broker } }: MemberPlan, hostname: string): boolean {
-  const names = [hostname, ...broker!.clients.map(({ advertised }) => advertised.host)];
-  return names.includes(peer.advertised.host) && peer.advertised.port === peer.bound.port;
+  return single;
 }
 
 function checkedPlan(request: MemberRequest, quorum: QuorumPlan): Outcome<MemberPlan> {

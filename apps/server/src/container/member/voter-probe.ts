@@ -25,7 +25,7 @@ export function reportWaiting({ voters, secret, node, identity }: MemberPlan, pr
   let isStopped = false;
   const hint =
     voters.length === 1 && !identity.roles.includes("controller")
-      ? ` If that controller is also a broker, set ${SECRET_VARIABLE} in every container, so that it accepts others.`
+      ? ` If that controller is also a broker, set ${SECRET_VARIABLE} in every container, and give it a new volume.`
       : "";
   const report = async () => {
     const problems = (await Promise.all(voters.map((voter) => voterProblem(voter, secret)))).filter(Boolean);
