@@ -202,6 +202,7 @@ test("CV8 VITRINE_CONSOLE opens HTTP for the container's names", () => {
 
 test.each<[Variables, string]>([
   [{ ...SASL, VITRINE_CONSOLE: "true" }, "would open the HTTP API without"],
+  [{ VITRINE_SET_LISTENERS: "SASL_PLAINTEXT://:9092", VITRINE_CONSOLE: "true" }, "would open the HTTP API without"],
   [{ VITRINE_CONSOLE: "on" }, "VITRINE_CONSOLE must be true or false, not on"],
   [{ ALLOW_PLAINTEXT_LISTENER: "no" }, "listener PLAINTEXT uses PLAINTEXT"],
   [{ KAFKA_AUTHORIZER_CLASS_NAME: "com.example.AclAuthorizer" }, "is not supported"],
