@@ -142,6 +142,11 @@ describe("wurstmeister", () => {
     });
   });
 
+  test("CV3 --advertised-host takes precedence", () => {
+    const { properties } = start({ KAFKA_ADVERTISED_HOST_NAME: "a" }, { raw: { advertisedHost: "b" } });
+    expect(properties["advertised.listeners"]).toBe("PLAINTEXT://b:9092");
+  });
+
   test.each<Variables>([
     { KAFKA_CREATE_TOPICS: "a:4:1,b:1:1:compact" },
     { KAFKA_CREATE_TOPICS: '"a:4:3, b:1:1 --config=cleanup.policy=compact,a:1:1,"' },

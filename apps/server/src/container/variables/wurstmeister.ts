@@ -4,7 +4,7 @@ import { parseTopicFlag } from "../../init/topic-flag.ts";
 import { type Translation, VariableError } from "./translation.ts";
 
 /** CV3. */
-export function applyHostAndPort(translation: Translation, advertisedHost = "localhost"): void {
+export function applyHostAndPort(translation: Translation, advertisedHost: string | undefined): void {
   rejectCommands(translation);
   if (translation.settings.has("advertised.listeners")) return;
   const listeners = translation.value("listeners");
@@ -19,10 +19,10 @@ export function applyHostAndPort(translation: Translation, advertisedHost = "loc
   const source = (publicHost ?? publicPort)?.source;
   if (source === undefined) return;
   translation.setDefault("listeners", `PLAINTEXT://${host?.value ?? ""}:${port?.value ?? 9092}`, source);
-  const name = publicHost === undefined || publicHost.value === "0.0.0.0" ? advertisedHost : publicHost.value;
+  const name = publicHost === undefined || publicHost.value === "0.0.0.0" ? "localhost" : publicHost.value;
   translation.setDefault(
     "advertised.listeners",
-    `PLAINTEXT://${name}:${publicPort?.value ?? boundPort ?? 9092}`,
+    `PLAINTEXT://${advertisedHost ?? name}:${publicPort?.value ?? boundPort ?? 9092}`,
     source,
   );
 }
