@@ -21,7 +21,12 @@ export function applyJaasFile(translation: Translation): boolean {
   if (listeners.length === 0) return true;
   const source = `The JAAS file ${path}`;
   const text = facts.readFile(path);
-  if (text === null) throw new VariableError(`${source} does not exist; mount it there.`);
+  if (text === null) {
+    if (!facts.hasCluster && !facts.isSecured) throw new VariableError(`${source} does not exist; mount it there.`);
+    // Earlier releases ignored the option, and PLAIN also accepts the cluster's stored users.
+    warnings.push(`${source} does not exist, so its users cannot authenticate; mount it there.`);
+    return true;
+  }
   const sections = parseJaas(text, source);
   for (const listener of listeners) {
     const own = `${listener.toLowerCase()}.KafkaServer`;

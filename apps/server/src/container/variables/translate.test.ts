@@ -114,6 +114,7 @@ describe("a JAAS file", () => {
 
   test("CV4 is needed only for PLAIN", () => {
     expect(() => start(env)).toThrow("The JAAS file /j does not exist");
+    expect(start(env, { hasCluster: true }).warnings).toContain("its users cannot authenticate");
     expect(start({ KAFKA_OPTS: env.KAFKA_OPTS }).ignored).toEqual(["KAFKA_OPTS"]);
   });
 
