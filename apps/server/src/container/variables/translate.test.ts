@@ -192,6 +192,12 @@ describe("ZooKeeper", () => {
     expect(properties["offsets.topic.replication.factor"] ?? "1").toBe("1");
   });
 
+  test("CV7 a node of a dynamic quorum reports that it joins no cluster", () => {
+    const env = { KAFKA_NODE_ID: "2", KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: "kafka-1:9093" };
+    expect(start(env).warnings).toContain("This broker is a cluster of its own");
+    expect(start({ ...env, VITRINE_SINGLE_BROKER: "true" }).warnings).toBe("");
+  });
+
   test("CV5 AclAuthorizer enforces ACLs", () => {
     const { properties } = start({ KAFKA_AUTHORIZER_CLASS_NAME: "kafka.security.authorizer.AclAuthorizer" });
     expect(properties["authorizer.class.name"]).toMatch(/\.StandardAuthorizer$/);

@@ -12,7 +12,15 @@ const SEPARATE = "Vitrine does not use ZooKeeper, so each broker would be a sepa
 export function checkSingleBroker(translation: Translation): void {
   const { settings } = translation;
   const isOverridden = translation.isTrue(OVERRIDE);
-  if (settings.has("controller.quorum.voters") || settings.has("controller.quorum.bootstrap.servers")) return;
+  if (settings.has("controller.quorum.voters")) return;
+  // With a dynamic quorum, every node may list only the first controller.
+  if (!isOverridden && settings.has("controller.quorum.bootstrap.servers")) {
+    translation.warnings.push(
+      "This broker is a cluster of its own, because Vitrine has no dynamic quorum. Brokers join each other through " +
+        `KAFKA_CONTROLLER_QUORUM_VOTERS. ${OVERRIDE}=true hides this warning.`,
+    );
+    return;
+  }
   if (!isOverridden && !settings.has("process.roles")) checkSignals(translation);
   useOneReplica(translation, isOverridden);
 }
