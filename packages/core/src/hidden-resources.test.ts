@@ -7,6 +7,7 @@ test("the topics of the cluster, its services and Streams applications are hidde
   const names = [
     "__consumer_offsets",
     "_schemas",
+    "_vitrine-init",
     "connect-status",
     "_vitrine-sql-default-commands",
     "word-count-streams-status",

@@ -4,9 +4,11 @@
  */
 import { isInternalTopic } from "./topic-name.ts";
 
-/** The default names of the topics of the Schema Registry and Kafka Connect. */
+/** The default names of the topics of the Schema Registry, Kafka Connect and init files. */
 const SERVICE_TOPICS: ReadonlySet<string> = new Set([
   "_schemas",
+  "_vitrine-init",
+  "_vitrine-init-lock",
   "connect-configs",
   "connect-offsets",
   "connect-status",
