@@ -144,6 +144,10 @@ test.each([
   ["a.csv", "", 'a,b\n"1\n",2\n3', "a.csv:4: line 4 has 1 cell"],
   ["a.csv", "", "Title\na,b\n1,2", "header_line: 2"],
   ["a.csv", "", Buffer.from("name\nZoë\n", "latin1"), "a.csv:2: it is not valid UTF-8"],
+  ["a.csv", "", "", "a.csv: the file has no records"],
+  ["a.csv", "", "a,b\n", "a.csv: the file has no records"],
+  ["a.json", "", "[]", "a.json: the file has no records"],
+  ["a.jsonl", "", "\n", "a.jsonl: the file has no records"],
   ["a.txt", "", "", "needs format"],
 ])("IN10 %s %s %j is rejected", async (file, options, content, message) => {
   expect((await parseSeeds(file, options, content)).errors).toEqual([expect.stringContaining(message)]);

@@ -43,12 +43,19 @@ export async function parseSeedFile(
   if (text === null) return [];
   const file = { path, bytes: Buffer.from(text), fields, keyField: fields.get("key_field")?.text() ?? null, shape };
   try {
-    return format === "CSV" ? await csvRecords(file) : jsonRecords(file, jsonItems(file, format === "JSON"), errors);
+    if (format === "CSV") return nonEmpty(path, await csvRecords(file));
+    return jsonRecords(file, nonEmpty(path, jsonItems(file, format === "JSON")), errors);
   } catch (error) {
     if (!(error instanceof LocatedError)) throw error;
     errors.push(error.message);
     return [];
   }
+}
+
+/** A topic is seeded only once, so the records of a failed export could not be added at a later start. */
+function nonEmpty<Item>(path: string, items: Item[]): Item[] {
+  if (items.length > 0) return items;
+  throw new LocatedError(path, "the file has no records; add some, or remove it from the topic's records");
 }
 
 const stored = (data: string | Uint8Array): Payload => ({ base64: Buffer.from(data).toString("base64") });
@@ -131,7 +138,7 @@ function jsonRecords({ fields, keyField, shape }: SeedFile, items: readonly Json
       return record === null ? [] : { ...parseRecord(record, shape), at };
     });
   }
-  if (contains === undefined && items.length > 0 && items.every(resemblesRecord))
+  if (contains === undefined && items.every(resemblesRecord))
     throw new LocatedError(
       items[0]!.at,
       "the items have the fields of a record; set contains: records to use those fields, or contains: values to " +
