@@ -318,6 +318,7 @@ test("topics alter applies all changes or none", async () => {
   const alter = async (...args: string[]) => (await run(["topics", "alter", "altered", ...args])).code;
   expect(await alter("-p", "1", "-c", "segment.ms=60000")).toBe(1);
   expect(await alter("-p", "5", "-c", "retention.ms=soon")).toBe(1);
+  expect(await alter("-p", "5", "--delete-config", "retention.byte")).toBe(1);
   expect(await alter("-p", "5", "-c", "segment.ms=60000", "--dry-run")).toBe(0);
   expect(await alter("-p", "3", "-c", "retention.ms=-1", "--delete-config", "retention.bytes")).toBe(0);
   const { partitions, config } = await cluster.json<{ partitions: unknown[]; config: object }>("/topics/altered");

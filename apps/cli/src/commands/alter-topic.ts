@@ -1,5 +1,5 @@
 /** `vitrine topics alter`. */
-import type { TopicDetail, WouldChangeConfig } from "@vitrine/api";
+import type { ConfigEntry, TopicDetail, WouldChangeConfig } from "@vitrine/api";
 import { counted, objectOf } from "@vitrine/core";
 import { type ClusterApi, topicPath } from "@vitrine/app-server/cluster-api";
 import { CommandError } from "@vitrine/app-server/command-error";
@@ -22,6 +22,11 @@ export async function alterTopic(api: ClusterApi, name: string, options: AlterOp
   if (both !== undefined) throw new CommandError(`${both[0]} is given to --config and --delete-config; choose one.`);
   const path = topicPath(name);
   const before = (await api.json<TopicDetail>("GET", path)).partitions.length;
+  // The cluster accepts the deletion of any name, so a typo would leave the intended config in force.
+  const known = deleteConfig.length === 0 ? [] : await api.list<ConfigEntry>(`${path}/config`);
+  const unknown = deleteConfig.find((key) => !known.some((entry) => entry.name === key));
+  if (unknown !== undefined)
+    throw new CommandError(`${unknown} is not a topic config; \`vitrine topics describe\` lists those that are set.`);
   const { partitions = before } = options;
   const grow = (query = {}) => api.text("PATCH", path, { json: { partitions }, query });
   // Validated first and applied last, so that an invalid count or config changes nothing.
