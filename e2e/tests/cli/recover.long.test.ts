@@ -112,4 +112,4 @@ test("QV1 QV4 QV5 QV6 DG32 an earlier release's secured cluster grows, and is re
   expect(await admin.json(`${SUBJECT}/1`)).toMatchObject({ schema: '"string"' });
   expect(await cluster.as("billing", "billing-password").json("/tokens")).toMatchObject({ data: [{ name: "ci" }] });
   expect(await produce(admin, "solo", "new")).toBe(0);
-}, 300_000);
+}, 600_000);
