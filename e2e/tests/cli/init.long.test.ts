@@ -5,6 +5,9 @@ import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { tlsFetch } from "@vitrine/security/authentication";
 import { afterAll, expect, test, vi } from "vitest";
+import { ClusterApi } from "../../../apps/server/src/api-client/cluster-api.ts";
+import { SqlRun } from "../../../apps/server/src/init/apply-sql.ts";
+import { loadDeclared } from "../../../apps/server/src/init/load-declared.ts";
 import type * as Library from "../../../apps/vitrine/src/index.ts";
 import { startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { codeBlocks, commandLine } from "../../fixtures/cluster/command-line.ts";
@@ -161,6 +164,15 @@ test.each([Number.NaN, Buffer.from("a")])(
   },
 );
 
+async function sqlWarnings(url: string, send = fetch): Promise<string[]> {
+  const declared = await loadDeclared({ init: join(dir, "pipeline.yaml") });
+  if (!declared.ok) throw new Error(declared.message);
+  const warnings: string[] = [];
+  const progress = { line() {}, warn: (message: string) => void warnings.push(message) };
+  await new SqlRun(new ClusterApi({ url, token: null }, send), declared.value.sql, progress, false).apply();
+  return warnings;
+}
+
 test("IN11 IN13 IN14 IN15 a failed start, a kill and an edit neither repeat nor lose SQL statements", async () => {
   const dataDir = join(dir, "sql");
   const args = ["--brokers", "1", "--init", initFile("pipeline.yaml", codeBlocks("init.md", "yaml")[1]!)];
@@ -192,6 +204,19 @@ test("IN11 IN13 IN14 IN15 a failed start, a kill and an edit neither repeat nor 
   const listed = await text(`${cluster.url}/sql`, { method: "POST", body: "SHOW QUERIES;" });
   expect(JSON.parse(listed).queries).toHaveLength(2);
   expect(JSON.parse(await text(`${cluster.url}/queues/review`))).toMatchObject({ settings: { max_deliveries: 3 } });
+  await expect.poll(() => cluster.output).toMatch(/same source and target.*LATE exists and differs.*It was skipped/s);
+
+  // Further starts run in this process, which can fail at an exact request.
+  declare("", [31]);
+  expect(await sqlWarnings(cluster.url)).toEqual([]);
+  declare("", [32]);
+  const crashing: typeof fetch = (url, init) =>
+    JSON.stringify(init).includes("(32)") ? Promise.reject(new Error("crash")) : fetch(url, init);
+  await expect(sqlWarnings(cluster.url, crashing)).rejects.toThrow("crash");
+  await text(`${cluster.url}/topics/numbers/values`, { method: "POST", body: "0" });
+  expect(await sqlWarnings(cluster.url)).toEqual([expect.stringMatching(/^more\.sql:5: .* interrupted at this row/)]);
+  await text(`${cluster.url}/sql`, { method: "POST", body: "DROP STREAM copies CASCADE;" });
+  expect(await sqlWarnings(cluster.url)).toEqual([expect.stringContaining("more.sql:3: this query was terminated")]);
 });
 
 test("IN10 IN11 on a secured cluster, a query and a queue see seeded CSV rows, also after reset()", async () => {

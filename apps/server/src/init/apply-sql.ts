@@ -115,7 +115,7 @@ export class SqlRun {
   /** IN14 */
   async #ensureQuery(step: StepOf<"query">): Promise<void> {
     const { key } = await this.#targetOf(step);
-    if (this.#log?.isDone(key)) return;
+    const hasRun = this.#log?.stateOf(key) === "done";
     const [listed] = await this.#send("SHOW QUERIES EXTENDED;");
     const running = listed!
       .queryDescriptions!.filter(
@@ -123,6 +123,12 @@ export class SqlRun {
       )
       .map((query) => ({ ...query, identity: sqlIdentity(query.statementText) }));
     if (running.filter(({ identity }) => identity === step.identity).length < step.occurrence) {
+      if (hasRun)
+        return this.#warn(
+          step,
+          "this query was terminated, and is not restarted because it would repeat its output. Run it with " +
+            "`vitrine sql`, or remove it from the file.",
+        );
       const earlier = running.find(
         ({ identity, sources }) =>
           sources.some((name) => step.sources.includes(name)) && !this.#steps.some((one) => one.identity === identity),
@@ -139,13 +145,22 @@ export class SqlRun {
       }
       this.#progress.line(`Started a query that inserts into ${formatName(step.name)}`);
     }
-    await this.#log?.finish(key, "done");
+    if (!hasRun) await this.#log?.finish(key, "done");
   }
 
   /** IN13. The row is not retried, because a request without a response may have written it. */
   async #insertRow(step: StepOf<"row">): Promise<void> {
     const { key, topic } = await retrying(() => this.#targetOf(step));
-    if (this.#log?.isDone(key)) return;
+    const state = this.#log?.stateOf(key);
+    if (state === "done") return;
+    if (state === "unconfirmed") {
+      this.#warn(
+        step,
+        `an earlier start was interrupted at this row. It is not sent again, because topic ${topic} has grown since; ` +
+          "if the row is missing there, insert it with `vitrine sql`.",
+      );
+      return this.#log?.finish(key, "done");
+    }
     await this.#log?.begin(key, topic);
     try {
       await this.#run(step);

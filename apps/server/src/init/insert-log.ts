@@ -5,8 +5,11 @@ import { endOffsets } from "./seed-topic.ts";
 
 const PATH = topicPath("_vitrine-init");
 
+/** `unconfirmed`: the topic has grown since an interrupted row was sent, but another writer may be the cause. */
+type Result = "done" | "failed" | "unconfirmed";
+
 type Entry =
-  | { readonly state: "done" | "failed" }
+  | { readonly state: Result }
   /** `end` is the sum of the topic's end offsets before the row was sent. */
   | { readonly state: "sending"; readonly topic: string; readonly end: number };
 
@@ -33,19 +36,19 @@ export class InsertLog {
     for (const [key, entry] of this.#entries) {
       if (entry.state !== "sending") continue;
       const exists = (await retrying(() => api.find(topicPath(entry.topic)))) !== null;
-      await this.finish(key, exists && (await this.#endOf(entry.topic)) > entry.end ? "done" : "failed");
+      await this.finish(key, exists && (await this.#endOf(entry.topic)) > entry.end ? "unconfirmed" : "failed");
     }
   }
 
-  isDone(key: string): boolean {
-    return this.#entries.get(key)?.state === "done";
+  stateOf(key: string): Entry["state"] | undefined {
+    return this.#entries.get(key)?.state;
   }
 
   async begin(key: string, topic: string): Promise<void> {
     await this.#write(key, { state: "sending", topic, end: await this.#endOf(topic) });
   }
 
-  finish(key: string, state: "done" | "failed"): Promise<void> {
+  finish(key: string, state: Result): Promise<void> {
     return this.#write(key, { state });
   }
 
