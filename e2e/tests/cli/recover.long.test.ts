@@ -1,8 +1,9 @@
 /** Growing a cluster to three voters, and rebuilding one that has lost its majority. */
-import { cpSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, globSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TopicSummary } from "@vitrine/api";
+import Database from "better-sqlite3";
 import { expect, onTestFinished, test } from "vitest";
 import { type RunningCluster, startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { commandLine } from "../../fixtures/cluster/command-line.ts";
@@ -30,7 +31,7 @@ function adminOf(cluster: RunningCluster) {
   return { ...admin, send, topics, untilInSync: () => waitFor(isInSync, { what: "all replicas to be in sync" }) };
 }
 
-test("QV1 QV4 QV5 QV6 DG32 an earlier release's secured cluster grows, and is rebuilt from one survivor", async () => {
+test("QV1 QV4 QV5 QV6 QV15 DG32 an earlier release's secured cluster grows, and is rebuilt from one node", async () => {
   const root = mkdtempSync(join(tmpdir(), "vitrine-recover-"));
   onTestFinished(() => rmSync(root, { recursive: true, force: true }));
   const dataDir = join(root, "data");
@@ -87,6 +88,15 @@ test("QV1 QV4 QV5 QV6 DG32 an earlier release's secured cluster grows, and is re
   const preview = await run(["recover", join(root, "volume")]);
   expect(preview).toMatchObject({ code: 1, stderr: expect.stringContaining("--yes") });
   expect(preview.stdout).toContain("at offset 0:\n  solo: 0\n");
+  // A node with peers would drop these logs, and fetch them again.
+  const dataFiles = () => globSync(join(root, "volume/broker-3/data-*.db"));
+  const damaged = dataFiles();
+  for (const file of damaged) new Database(file).exec("UPDATE leader_epochs SET epoch = epoch + 1792").close();
+  expect((await run(["recover", join(root, "volume"), "--dry-run"])).stderr).toContain("Put the file back");
+  expect(dataFiles()).toEqual(damaged);
+  const salvaged = await run(["recover", join(root, "volume"), "--yes"]);
+  expect(salvaged).toMatchObject({ code: 0, stdout: expect.stringContaining("at offset 0:\n  solo: 0\n\nDamaged:") });
+
   const { stdout } = await run(["recover", dataDir, "--yes", "--json"]);
   const events = stdout.trim().split("\n").slice(-2);
   expect(events.map((line) => JSON.parse(line) as unknown)).toMatchObject([

@@ -2,7 +2,7 @@
 import { resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
 import { errorMessageOf } from "@vitrine/core";
-import { DirectoryVerifier } from "@vitrine/storage/sqlite/verify";
+import { acceptDirectoryLoss, DirectoryVerifier } from "@vitrine/storage/sqlite/verify";
 import { byteProgress } from "../byte-progress.ts";
 import { commandFor } from "../command-name.ts";
 import { type Lock, takeLock } from "../data-directory/cluster-lock.ts";
@@ -18,7 +18,7 @@ interface RecoverOptions {
 }
 
 export async function recover(given: string, { dryRun, yes, json = false }: RecoverOptions): Promise<void> {
-  const { print, progress, fail } = byteProgress(json);
+  const { print, progress, warn, fail } = byteProgress(json);
   const path = resolve(given);
   let lock: Lock | undefined;
   try {
@@ -28,19 +28,30 @@ export async function recover(given: string, { dryRun, yes, json = false }: Reco
       if ("heldBy" in taken) throw new Error(`it is in use by process ${taken.heldBy}; stop the cluster first`);
       lock = taken;
     }
-    const damage: string[] = [];
-    const stopped: StoppedNode[] = [];
-    for (const node of nodes) {
-      const hasPeers = voters.some((id) => id !== node.id);
-      if (hasLogDirectory(node)) damage.push(...findDamage(node.dir, !hasPeers && nodes.length > 1, progress));
-      stopped.push(await readNode(node, hasPeers));
+    const isConfirmed = async (notice = "") => yes === true || (!json && (await confirm(notice)));
+    const verified = nodes.filter(hasLogDirectory).map((node) => ({ ...node, ...findDamage(node.dir, progress) }));
+    const damage = verified.flatMap(({ findings }) => findings);
+    const hasMajority = verified.filter(({ id }) => voters.includes(id)).length > voters.length / 2;
+    // QV15. For a cluster of one node, opening the directory fails with its own advice.
+    for (const { dir, loss } of nodes.length > 1 || voters.length > 1 ? verified : []) {
+      if (loss === null) continue;
+      if (hasMajority)
+        throw new Error(
+          `${loss} A majority of the voters has a directory, so try to start the cluster. To rebuild it instead, ` +
+            "first move away the directories that you give up",
+        );
+      if (dryRun || !(await isConfirmed(`${loss} The rebuild continues with what is readable.\n`)))
+        throw new Error(`${loss} Put the file back, or rebuild from what is readable with --yes and without --dry-run`);
+      await acceptDirectoryLoss(dir, (_level, message) => warn(message));
     }
+    const stopped: StoppedNode[] = [];
+    for (const node of nodes) stopped.push(await readNode(node, false));
     const plan = planRebuild(stopped, voters, Date.now());
     if (!plan.ok) throw new Error(plan.message);
     const report = recoveryReport(plan.value, damage);
     print({ event: "plan", ...report.json }, report.text, process.stdout);
     if (dryRun) return;
-    if (!yes && (json || !(await confirm())))
+    if (!(await isConfirmed()))
       return fail("The cluster was not rebuilt. To accept these losses, run the command again with --yes.");
     for (const step of plan.value.steps) await applyStep(step);
     const next = isWholeCluster
@@ -54,16 +65,13 @@ export async function recover(given: string, { dryRun, yes, json = false }: Reco
   }
 }
 
+/** `loss` describes the files that the directory cannot be opened without (DF9). */
 function findDamage(
   dir: string,
-  isSoleVoter: boolean,
   progress: ReturnType<typeof byteProgress>["progress"],
-): string[] {
+): { readonly findings: string[]; readonly loss: string | null } {
   const verifier = new DirectoryVerifier(dir);
   try {
-    // Opening it would accept the loss before the user has confirmed anything.
-    if (isSoleVoter && verifier.needsDecision)
-      throw new Error(`${verifier.problems.join(" ")} To rebuild from the other nodes, first move ${dir} away`);
     let doneBytes = 0;
     const logs = verifier.verifyLogs((bytes) => {
       doneBytes += bytes;
@@ -72,14 +80,16 @@ function findDamage(
     const ranges = logs.flatMap(({ descriptor: { topicName, partition }, damage }) =>
       damage.map(({ range }) => `${dir}: ${topicName}-${partition}, offsets ${range.from} to ${range.upTo - 1}`),
     );
-    return [...verifier.problems, ...ranges];
+    const { problems, needsDecision } = verifier;
+    return { findings: [...problems, ...ranges], loss: needsDecision ? problems.join(" ") : null };
   } finally {
     verifier.close();
   }
 }
 
-async function confirm(): Promise<boolean> {
+async function confirm(notice: string): Promise<boolean> {
   if (!process.stdin.isTTY) return false;
+  process.stderr.write(notice);
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
   const closed = new Promise<string>((end) => terminal.once("close", () => end("")));
   const typed = terminal.question('This cannot be undone. Type "rebuild" to continue: ').catch(() => "");

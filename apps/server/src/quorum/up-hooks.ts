@@ -18,7 +18,7 @@ export async function prepareQuorum(directory: DataDirectory, progress: Progress
   if (used.length > 0 && !used.some(({ id }) => cluster.voters.includes(id))) {
     const { readNode } = await import("./steps.ts");
     for (const node of used) {
-      if ((await readNode(node, true).catch(() => null))?.metadata === null) continue;
+      if ((await readNode(node, false).catch(() => null))?.metadata === null) continue;
       return failure(
         `Every voter (node ${cluster.voters.join(", ")}) has lost its directory, but ${node.dir} has data. Put the ` +
           `directory back, restore a backup, or rebuild the cluster from what remains: ${commandFor("recover", path)}`,
