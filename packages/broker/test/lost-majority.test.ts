@@ -83,3 +83,25 @@ test("M130 M131 M132 DG32 a rebuild from a stale survivor reuses no epoch, and k
   cluster.pass(10_000);
   expect([...cluster.fatalErrors]).toEqual([[1, expect.stringContaining("the cluster was rebuilt")]]);
 });
+
+test.each([
+  [1, 2, 3],
+  [2, 3, 1],
+  [3, 1, 2],
+])("R40 the empty voter %i and the lagging voter %i wait for voter %i", (empty, lagging, complete) => {
+  const cluster = new SmallCluster();
+  const admin = new AdminClient(cluster, complete);
+  admin.createTopic("t", [NODES]);
+  cluster.kill(lagging);
+  cluster.pass(10_000);
+  admin.createTopic("late", [[empty, complete]]);
+  expect([admin.produce("t", "a"), admin.produce("late", "b")]).toEqual([0, 0]);
+  for (const id of [empty, complete]) cluster.kill(id);
+  cluster.restart(empty, { wiped: true });
+  cluster.restart(lagging);
+  cluster.pass(15_000);
+  expect(cluster.controllerId).toBe(-1);
+  cluster.restart(complete);
+  cluster.pass(15_000);
+  expect([admin.read("t"), admin.read("late"), admin.partition("t").isr.length]).toEqual([["a"], ["b"], 3]);
+});
