@@ -158,6 +158,37 @@ test("B31 ApiVersions returns the cluster's features, and older versions omit ra
   });
 });
 
+test("P4 a partition with one replica stays writable until a copy is in sync, and then needs the minimum", () => {
+  const leader = cluster.controllerId;
+  const [added, other] = [1, 2, 3].filter((id) => id !== leader) as [number, number];
+  admin.createTopic("t", [[leader]]);
+  cluster.kill(added);
+  expect(admin.reassign("t", [leader, added], other)).toBe("NONE");
+  cluster.pass(5_000);
+  expect([admin.produce("t", "a"), admin.read("t")]).toEqual([0, ["a"]]);
+  cluster.restart(added);
+  cluster.until(() => admin.partition("t").isr.length === 2, "the copy to be in sync");
+  cluster.kill(added);
+  cluster.pass(5_000);
+  expect(admin.produce("t", "b")).toBe("NOT_ENOUGH_REPLICAS");
+});
+
+test("P4 a sole replica commits nothing that an eligible copy of an unfinished reassignment lacks", () => {
+  admin.createTopic("t", [[1]]);
+  cluster.kill(3);
+  cluster.pass(5_000);
+  expect(admin.reassign("t", [1, 2, 3])).toBe("NONE");
+  cluster.until(() => admin.partition("t").isr.length === 2, "the first copy to be in sync");
+  for (let n = 0; n < 30; n++) admin.produce("t", "x".repeat(100_000));
+  admin.setOnBroker("", { "follower.replication.throttled.rate": "1000" });
+  admin.setOnTopic("t", { "follower.replication.throttled.replicas": "*" });
+  cluster.restart(3);
+  cluster.kill(2);
+  cluster.pass(10_000);
+  expect(admin.partition("t")).toMatchObject({ isr: [1], elr: [2], addingReplicas: [2, 3] });
+  expect(admin.produce("t", "a")).toBe("NOT_ENOUGH_REPLICAS");
+});
+
 for (const side of ["leader", "follower"] as const)
   test(`Q11 Q12 a reassignment that the ${side} throttles obeys its rate, and finishes once the throttle is lifted`, () => {
     admin.createTopic("t", [[1]], { "min.insync.replicas": "1" });

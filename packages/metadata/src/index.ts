@@ -15,7 +15,7 @@ export * from "./features.ts";
 export * from "./configs/group-configs.ts";
 export { clientEndpointOf, internalEndpointOf } from "./image/client-endpoint.ts";
 export * from "./image/image.ts";
-export type { LeaderRecoveryState, PartitionImage } from "./image/partition-map.ts";
+export { awaitsSecondReplica, type LeaderRecoveryState, type PartitionImage } from "./image/partition-map.ts";
 export * from "./image/loader.ts";
 export * from "./partitions/placement.ts";
 export * from "./image/records.ts";

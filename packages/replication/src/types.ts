@@ -13,6 +13,8 @@ export interface PartitionAssignment {
   readonly elr: readonly NodeId[];
   /** 0 = recovered, 1 = recovering from an unclean election. */
   readonly leaderRecoveryState: number;
+  /** A reassignment is copying the only replica, and no copy is in the ISR or the ELR. */
+  readonly awaitsSecondReplica?: boolean;
 }
 
 /** A broker's state in the metadata image, which determines whether it may join an ISR (KIP-841, KIP-903). */

@@ -130,10 +130,11 @@ function ledPartitions(broker: Broker, engine: Engine): LedPartition[] {
     if (!assigned) continue;
     const end = replicas.find(({ node }) => node === config.nodeId)?.logEnd ?? 0;
     const followers = replicas.filter(({ node, logEnd }) => node !== config.nodeId && logEnd >= 0);
+    const info = engine.topic(topic);
     led.push({
       isr: assigned.isr.length,
       replicas: assigned.replicas.length,
-      minIsr: engine.topic(topic)?.minInsyncReplicas ?? 1,
+      minIsr: info?.partitions[partition]?.awaitsSecondReplica ? 1 : (info?.minInsyncReplicas ?? 1),
       lag: new Map(followers.map(({ node, logEnd }) => [node, lagOf(logEnd, { logStart, end }) ?? 0])),
     });
   }

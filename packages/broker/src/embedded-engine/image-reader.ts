@@ -1,6 +1,7 @@
 /** Converts a metadata image to the engine's types. An unchanged item is returned as the same object. */
 import { isInternalTopic, type NodeId, type Uuid } from "@vitrine/core";
 import {
+  awaitsSecondReplica,
   clientEndpointOf,
   effectiveTopicValue,
   endpointOf,
@@ -78,6 +79,7 @@ export class ImageReader {
       replicas: state.replicas,
       isr: state.isr,
       elr: state.elr,
+      ...(awaitsSecondReplica(state) && { awaitsSecondReplica: true }),
     }));
     const internal = isInternalTopic(topic.name);
     const info = {

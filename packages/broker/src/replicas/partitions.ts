@@ -5,6 +5,7 @@
 import { Offset, type PartitionIndex, type Uuid } from "@vitrine/core";
 import type { CommitSpan, LogKey } from "@vitrine/storage/log";
 import {
+  awaitsSecondReplica,
   configOf,
   effectiveBrokerValue,
   effectiveTopicConfig,
@@ -366,7 +367,11 @@ export function retentionClassOf(config: TopicConfig): string {
 }
 
 function assignmentOf(image: PartitionImage) {
-  return { ...image, leaderRecoveryState: image.leaderRecoveryState === "RECOVERING" ? 1 : 0 };
+  return {
+    ...image,
+    leaderRecoveryState: image.leaderRecoveryState === "RECOVERING" ? 1 : 0,
+    awaitsSecondReplica: awaitsSecondReplica(image),
+  };
 }
 
 function livenessOf(image: MetadataImage): Liveness {

@@ -11,6 +11,8 @@ export interface PartitionInfo {
   readonly isr: readonly NodeId[];
   /** Eligible leader replicas (KIP-966). */
   readonly elr: readonly NodeId[];
+  /** Its only replica is being copied, and still satisfies min.insync.replicas. Only the embedded engine reports it. */
+  readonly awaitsSecondReplica?: true;
 }
 
 export interface TopicInfo {

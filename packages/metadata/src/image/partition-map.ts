@@ -105,3 +105,9 @@ export interface PartitionImage {
    */
   readonly formerReplicas?: ReadonlyMap<NodeId, number>;
 }
+
+/** A reassignment is copying the partition's only replica, and no copy could be elected yet. */
+export function awaitsSecondReplica({ replicas, addingReplicas: adding, isr, elr }: PartitionImage): boolean {
+  const hadOneReplica = adding.length > 0 && replicas.length === adding.length + 1;
+  return hadOneReplica && isr.length === 1 && elr.length === 0 && !adding.includes(isr[0]!);
+}

@@ -48,6 +48,8 @@ export class Leader {
   #expandNotBeforeMs: number | null = null;
   /** A retry repeats these broker epochs, because a replica that has restarted since may have lost its log (P16). */
   #proposed: AlterPartitionItem["newIsrWithEpochs"] = [];
+  /** The partition epoch in which no added replica can be elected (P4). Any ISR change ends it at once. */
+  #soleReplicaEpoch: number | null = null;
 
   constructor(context: PartitionContext, assignment: PartitionAssignment, nowMs: number) {
     this.#context = context;
@@ -244,6 +246,7 @@ export class Leader {
 
   /** `min.insync.replicas`, capped at the number of replicas. */
   get minIsr(): number {
+    if (this.#soleReplicaEpoch === this.isr.partitionEpoch) return 1;
     return Math.min(this.#context.minIsr, this.#followers.size + 1);
   }
 
@@ -275,6 +278,7 @@ export class Leader {
   }
 
   #setReplicas(assignment: PartitionAssignment, nowMs: number): void {
+    this.#soleReplicaEpoch = assignment.awaitsSecondReplica ? assignment.partitionEpoch : null;
     for (const id of this.#followers.keys()) if (!assignment.replicas.includes(id)) this.#followers.delete(id);
     for (const id of assignment.replicas) {
       if (id === this.#context.localId || this.#followers.has(id)) continue;

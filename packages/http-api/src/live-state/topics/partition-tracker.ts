@@ -116,7 +116,7 @@ function rowOf({ topic, info, minIsr, positions }: Entry): Row {
     replicas: info.replicas,
     elr: maskOf(info.elr, info.replicas),
     partition_epoch: info.partitionEpoch,
-    min_isr: Math.min(minIsr, info.replicas.length),
+    min_isr: info.awaitsSecondReplica ? 1 : Math.min(minIsr, info.replicas.length),
     positions_epoch: positions?.leaderEpoch ?? -1,
     topic,
   });
