@@ -159,6 +159,7 @@ for (const bench of BENCHES.filter(({ name }) => positionals.length === 0 || pos
   const result: BenchResult = { name: bench.name, command, startedAt, tookSeconds, machine, ...measured };
   results.push(result);
   console.log(values.json ? JSON.stringify(result) : JSON.stringify(result, null, 2));
-  if (values.write) keepResults([result]);
+  // A benchmark that lacks a prerequisite has no rows, and must not erase the stored ones.
+  if (values.write && result.rows.length > 0) keepResults([result]);
 }
 process.exit(results.some((result) => result.rows.some((row) => Number(row.figures["wrong"] ?? 0) > 0)) ? 1 : 0);
