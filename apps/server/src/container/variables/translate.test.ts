@@ -192,9 +192,18 @@ describe("ZooKeeper", () => {
     expect(properties["offsets.topic.replication.factor"] ?? "1").toBe("1");
   });
 
-  test("CV7 a node of a dynamic quorum reports that it joins no cluster", () => {
+  test("CV7 a node of a dynamic quorum needs the override or existing data if it lists another host", () => {
     const env = { KAFKA_NODE_ID: "2", KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: "kafka-1:9093" };
-    expect(start(env).warnings).toContain("This broker is a cluster of its own");
+    expect(() => start(env)).toThrow(/several brokers.*KAFKA_CONTROLLER_QUORUM_VOTERS.*VITRINE_SINGLE_BROKER=true/s);
+    for (const started of [
+      start(env, { hasCluster: true }),
+      start(env, { hostname: "kafka-1" }),
+      start({ ...env, KAFKA_NODE_ID: "1" }),
+      start({ ...env, KAFKA_ADVERTISED_LISTENERS: "PLAINTEXT://kafka-1:9092" }),
+      start({ ...env, KAFKA_LISTENERS: "PLAINTEXT://:9092,CONTROLLER://kafka-1:9093" }),
+      start({ ...env, KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: "localhost:9093" }),
+    ])
+      expect(started.warnings).toContain("This broker is a cluster of its own");
     expect(start({ ...env, VITRINE_SINGLE_BROKER: "true" }).warnings).toBe("");
   });
 

@@ -8,7 +8,7 @@ import { consoleOptions } from "./console-options.ts";
 import { applyJaasFile } from "./jaas-file.ts";
 import { type ContainerFacts, Translation, VariableError } from "./translation.ts";
 import { applyCreateTopics, applyHostAndPort } from "./wurstmeister.ts";
-import { checkSingleBroker } from "./zookeeper.ts";
+import { checkSingleBroker } from "./single-broker.ts";
 
 export interface TranslatedVariables {
   readonly settings: ImageSettings;

@@ -1,4 +1,4 @@
-/** CV7: keeps the brokers of a ZooKeeper-based Compose file from starting as separate clusters. */
+/** CV7: keeps the brokers of a Compose file with ZooKeeper or a dynamic quorum from starting as separate clusters. */
 import { ownValue } from "@vitrine/core";
 import { type Translation, VariableError } from "./translation.ts";
 
@@ -7,22 +7,34 @@ const OVERRIDE = "VITRINE_SINGLE_BROKER";
 const REPLICA_COUNTS = ["offsets.topic.replication.factor", "default.replication.factor", "min.insync.replicas"];
 const FIRST_ID = /^(?:0|10*1?)$/;
 const LATER_HOST = /^[\w-]*(?:kafka|broker)[-_]?0?[2-9](?:\.|$)/i;
+const LOOPBACK_HOSTS = ["localhost", "127.0.0.1", "[::1]"];
 const SEPARATE = "Vitrine does not use ZooKeeper, so each broker would be a separate cluster with part of the records.";
 
 export function checkSingleBroker(translation: Translation): void {
   const { settings } = translation;
   const isOverridden = translation.isTrue(OVERRIDE);
   if (settings.has("controller.quorum.voters")) return;
-  // With a dynamic quorum, every node may list only the first controller.
-  if (!isOverridden && settings.has("controller.quorum.bootstrap.servers")) {
-    translation.warnings.push(
-      "This broker is a cluster of its own, because Vitrine has no dynamic quorum. Brokers join each other through " +
-        `KAFKA_CONTROLLER_QUORUM_VOTERS. ${OVERRIDE}=true hides this warning.`,
-    );
-    return;
-  }
+  if (!isOverridden && settings.has("controller.quorum.bootstrap.servers")) return checkDynamicQuorum(translation);
   if (!isOverridden && !settings.has("process.roles")) checkSignals(translation);
   useOneReplica(translation, isOverridden);
+}
+
+/** Every node may list only the first controller. `planNode` rejects a list of several. */
+function checkDynamicQuorum(translation: Translation): void {
+  const { settings, facts, warnings } = translation;
+  const { source, value } = settings.get("controller.quorum.bootstrap.servers")!;
+  const ownHosts = [...LOOPBACK_HOSTS, facts.hostname, ...translation.advertisedHosts()];
+  const isOwn = ownHosts.includes(value.replace(/:\d+$/, "")) || translation.value("listeners")?.includes(`//${value}`);
+  // An unknown host alone proves nothing: a container does not know its own service name.
+  const signal = isOwn ? null : signalOf(translation);
+  const fix = "Vitrine has no dynamic quorum. Brokers join each other through KAFKA_CONTROLLER_QUORUM_VOTERS.";
+  if (signal !== null && !facts.hasCluster) {
+    throw new VariableError(
+      `${source} is set and ${signal}, which indicates several brokers. ${fix} List every controller there, ` +
+        `as ID@HOST:PORT with commas between them. If this is the only broker, set ${OVERRIDE}=true.`,
+    );
+  }
+  warnings.push(`This broker is a cluster of its own, because ${fix} ${OVERRIDE}=true hides this warning.`);
 }
 
 function checkSignals(translation: Translation): void {
