@@ -1,4 +1,5 @@
 /** Persistent queries beside the equivalent topologies of application.ts. */
+import { heapGrowthFlags } from "../../../apps/server/src/supervisor/heap-flags.ts";
 import { childrenOf } from "../../fixtures/system/process-memory.ts";
 import { cpuSecondsOf } from "../cpu-seconds.ts";
 import { median } from "../percentiles.ts";
@@ -63,7 +64,7 @@ export async function compare(stage: Stage, query: Query, inputs: number, option
   const [node, ...program] = stage.node;
   const heapFlags = service.command.split(" ").filter((word) => word.startsWith("--"));
   const args = stage.argsOf(query.name, { topology: query.topology, guarantee: GUARANTEE });
-  await using instance = new Instance([node!, ...heapFlags, ...program, ...args]);
+  await using instance = new Instance([node!, ...heapFlags, ...heapGrowthFlags(), ...program, ...args]);
   const results = (name: string, side: Side) => ({ name, side, rates: [0], cpuUs: [0], digest: "" });
   const sql = results("sql", sqlSide(stage, query, service.pid));
   const written = results("written", writtenSide(instance));

@@ -4,6 +4,7 @@ import type { ServiceReport } from "@vitrine/api";
 import type { GatewayStart, ToGateway } from "../supervisor/control-messages.ts";
 import { errorCodeOf } from "../outcome.ts";
 import { portErrorMessage } from "../layout/ports.ts";
+import { limitHeapGrowth } from "../supervisor/heap-flags.ts";
 import { onParentExit } from "../supervisor/parent-exit.ts";
 import { RemoteProcessControl } from "../supervisor/remote-process-control.ts";
 import type { RunningGateway } from "./wire.ts";
@@ -58,6 +59,7 @@ async function begin(start: GatewayStart, awaitQuorum: boolean): Promise<void> {
       onFatal: fail,
     });
     if (awaitQuorum) await gateway.following;
+    limitHeapGrowth();
     send({ type: "ready" });
   } catch (error) {
     const code = errorCodeOf(error);

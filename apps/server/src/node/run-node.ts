@@ -3,6 +3,7 @@
  * start, 2 fatal error (a disk failure or a bug).
  */
 import { readFileSync } from "node:fs";
+import { limitHeapGrowth } from "../supervisor/heap-flags.ts";
 import { onShutdownRequest } from "../up/shutdown-triggers.ts";
 import { parseNodeConfig, secretFrom } from "./config.ts";
 import { joinSupervision } from "./supervision.ts";
@@ -77,6 +78,7 @@ export async function runNode(path: string | undefined, { isSupervised = false }
   });
   if (!started.ok) return fail(started.message);
   node = started.node;
+  limitHeapGrowth();
 }
 
 function readText(path: string): string | null {

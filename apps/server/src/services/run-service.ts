@@ -4,6 +4,7 @@ import type { Socket } from "node:net";
 import type { ServiceWork } from "@vitrine/api";
 import { CONNECTIONS_MAX, type HttpInstance } from "@vitrine/http-server";
 import { KafkaError } from "@vitrine/kafka-client";
+import { limitHeapGrowth } from "../supervisor/heap-flags.ts";
 import { onParentExit } from "../supervisor/parent-exit.ts";
 import type { FromService, RelayedClient, ServiceStart, ToService } from "./service-messages.ts";
 
@@ -44,6 +45,7 @@ export function runService(
       isTls = "setSecureContext" in app.server;
       // Node starts to enforce the header timeout at this event, which a server without its own port never gets.
       if (options.security !== undefined) app.server.emit("listening");
+      limitHeapGrowth();
       send({ type: "ready" });
     } catch (error) {
       // An error from the cluster is not a bug, so its stack trace is omitted.

@@ -53,7 +53,7 @@ export class ServiceProcess {
       // The service must not write to this process's standard output, which may carry `--json` events.
       stdio: output === null ? ["ignore", "ignore", "inherit", "ipc"] : ["ignore", output, output, "ipc"],
       env: plan.env,
-      execArgv: [...heapFlags(plan.env, process.versions.node, plan.semiSpaceMib)],
+      execArgv: [...heapFlags(plan.env, plan.semiSpaceMib)],
     });
     if (output !== null) closeSync(output);
     this.#child = child;

@@ -1,15 +1,25 @@
 import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
-import { heapFlags } from "./heap-flags.ts";
+import { heapFlags, heapGrowthFlags } from "./heap-flags.ts";
 
 test("the heap is bounded, and NODE_OPTIONS overrides the young generation size", () => {
-  const [young, growth] = ["--max-semi-space-size=16", "--heap-growing-percent=50"];
-  expect(heapFlags({}, "24.1.0")).toEqual([young, growth]);
-  expect(heapFlags({ NODE_OPTIONS: "--max_semi_space_size=64" }, "24.1.0")).toEqual([growth]);
-  expect(heapFlags({}, "99.0.0")).toEqual([young]);
+  expect(heapFlags({})).toEqual(["--max-semi-space-size=16"]);
+  expect(heapFlags({ NODE_OPTIONS: "--max_semi_space_size=64" })).toEqual([]);
+  expect(heapGrowthFlags("24.1.0")).toEqual(["--heap-growing-percent=50"]);
+  expect(heapGrowthFlags("99.0.0")).toEqual([]);
 });
 
-test("the current Node accepts the flags", () => {
-  const { status, stderr } = spawnSync(process.execPath, [...heapFlags({}), "--eval", "0"], { encoding: "utf8" });
+/** The hash of V8's version and flags that precompiled code must match. */
+function codeCacheTag(flags: readonly string[], setUp = ""): string {
+  const args = [...flags, "--print", `${setUp}; v8.cachedDataVersionTag()`];
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: "utf8" });
   expect({ status, stderr }).toEqual({ status: 0, stderr: "" });
+  return stdout;
+}
+
+test("the current Node accepts the flags, and starts with its precompiled code", () => {
+  const byDefault = codeCacheTag([]);
+  expect(codeCacheTag(heapFlags({}))).toBe(byDefault);
+  const limit = `require(${JSON.stringify(`${import.meta.dirname}/heap-flags.ts`)}).limitHeapGrowth()`;
+  expect(codeCacheTag([], limit)).not.toBe(byDefault);
 });
