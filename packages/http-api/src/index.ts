@@ -5,6 +5,7 @@ export type { BackupSource, HealthCheck, HttpApiOptions } from "./options.ts";
 export type { ServedClusters } from "./clusters/dispatch.ts";
 export { servedCluster } from "./routes/clusters.ts";
 export { liveEndpoints } from "./live/live-endpoints.ts";
+export { nodeSocket } from "./live/node-socket.ts";
 export type { LiveEndpointsOptions } from "./live/ws.ts";
 export { asyncApiDocument } from "./docs/asyncapi.ts";
 export type * from "./security/api-security.ts";

@@ -35,7 +35,7 @@ export function socketTransport(socket: WebSocket, events: TransportEvents): Tra
     if (!opened) finish(1006, "cannot connect");
   });
   const send = (message: ClientFrame | readonly ClientFrame[]) => {
-    if (socket.readyState === WebSocket.OPEN) socket.send(JSON.stringify(message));
+    if (socket.readyState === socket.OPEN) socket.send(JSON.stringify(message));
   };
   return {
     kind: "websocket",

@@ -15,6 +15,7 @@ import {
   type HttpApiOptions,
   listenHttp,
   liveEndpoints,
+  nodeSocket,
 } from "@vitrine/http-api";
 import { schemaValuesOnDemand } from "@vitrine/schema-registry/on-demand";
 import { TcpPeerNetwork } from "@vitrine/kafka-connections";
@@ -131,7 +132,8 @@ export async function openGateway({
   const merge = new GatewayMerge({
     cluster: live,
     engine: cluster.internal,
-    openConnection: await nodeLines(security),
+    openConnection: (baseUrl, handlers) =>
+      openNodeConnection(baseUrl, handlers, (url, protocols) => nodeSocket(security?.nodeCalls, url, protocols)),
   });
   if (processControl) {
     live.applyProcesses(processControl.rows());
@@ -195,15 +197,6 @@ export async function openGateway({
 function anonymousClients(logger: Logger): TcpPeerNetwork {
   const software = { name: "vitrine-http", version: VERSION };
   return new TcpPeerNetwork({ clientId: "gateway", auth: null, software, advertised: GATEWAY_VERSIONS, logger });
-}
-
-/** On a secured cluster, the gateway reads the brokers' live feeds as the node. */
-async function nodeLines(security: ApiSecurity | undefined): Promise<typeof openNodeConnection> {
-  const calls = security?.nodeCalls;
-  if (calls === undefined) return openNodeConnection;
-  const { nodeSocket } = await import("@vitrine/http-api/security");
-  return (baseUrl, handlers) =>
-    openNodeConnection(baseUrl, handlers, (url, protocols) => nodeSocket(calls, url, protocols));
 }
 
 /** Serves each attached cluster at `/clusters/NAME`. One that is down becomes available once it responds. */

@@ -1,6 +1,9 @@
 /** HTTP requests from the supervisor or the gateway to the cluster's own API. */
 import { readFileSync } from "node:fs";
+import type { RequestOptions } from "node:https";
 import { httpSchemeOf, type Settings } from "./secure-settings.ts";
+
+const CHECK_TIMEOUT_MS = 120_000;
 
 export interface NodeAccess {
   readonly secret: string;
@@ -20,13 +23,26 @@ export function fetchAsNode({ secret, security }: NodeAccess): typeof fetch {
   };
 }
 
-/** Returns a function that reports whether a topic exists; false if the API does not respond. */
+/**
+ * Returns a function that reports whether a topic exists; false if the API does not respond. It avoids `fetch`, which
+ * costs as much to load as the rest of a supervisor.
+ */
 export function topicCheck(url: string, access: NodeAccess): (topic: string) => Promise<boolean> {
-  return async (topic) => {
-    const response = await fetchAsNode(access)(`${url}/v1/topics/${topic}`).catch(() => null);
-    await response?.arrayBuffer().catch(() => {});
-    return response?.ok === true;
-  };
+  return async (topic) => (await statusOf(`${url}/v1/topics/${topic}`, access).catch(() => null)) === 200;
+}
+
+async function statusOf(url: string, { secret, security }: NodeAccess): Promise<number | undefined> {
+  const isHttps = url.startsWith("https:");
+  const options: RequestOptions = { signal: AbortSignal.timeout(CHECK_TIMEOUT_MS) };
+  if (security !== undefined) {
+    const { nodeAuthorization, nodeTlsOptions } = await import("@vitrine/security/authentication");
+    options.headers = { authorization: nodeAuthorization(secret) };
+    if (isHttps) Object.assign(options, nodeTlsOptions({ ca: authorityOf(security) }));
+  }
+  const { get } = isHttps ? process.getBuiltinModule("node:https") : process.getBuiltinModule("node:http");
+  return new Promise((resolve, reject) => {
+    get(url, options, (response) => resolve(response.resume().statusCode)).on("error", reject);
+  });
 }
 
 function authorityOf(security: Settings): string {
