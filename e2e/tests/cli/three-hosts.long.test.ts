@@ -1,5 +1,6 @@
 /** A cluster from `vitrine bundle` on three hosts, which are network namespaces. */
-import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { hash } from "node:crypto";
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -14,6 +15,7 @@ import type { PipelineEvent, Sale } from "../../fixtures/workloads/sales-pipelin
 const PARTITIONS = [0, 1, 2];
 const STAGES = ["producer", "connector", "query", "queue", "dead letters", "browser"] as const;
 const SLOWLY = { everyMs: 250, timeoutMs: 240_000 };
+const BACKLOG_RECORDS = 100_000;
 const STATEMENTS = [
   "CREATE STREAM IF NOT EXISTS sales (shop INT, atMs BIGINT, amount INT) WITH (KAFKA_TOPIC='sales', FORMAT='JSON');",
   `CREATE TABLE IF NOT EXISTS totals AS
@@ -21,6 +23,7 @@ const STATEMENTS = [
 ];
 
 const idsOf = (sales: readonly Sale[]) => sales.map(({ shop, atMs }) => `${shop}:${atMs}`).toSorted();
+const digestOf = (values: readonly string[]) => `${values.length} values, ${hash("sha256", values.toSorted().join())}`;
 const jsonLines = <Line>(text: string) =>
   text
     .split("\n")
@@ -226,7 +229,31 @@ describeWith(namespaces(), "three hosts", async () => {
     return network.start(CLIENT_ADDRESS, ["env", trust, process.execPath, script, token, CLIENT_ADDRESS, ...hosts]);
   }
 
+  /** Records that each new host must copy. Resolves with their digest. */
+  async function writeBacklog(): Promise<string> {
+    const body = JSON.stringify({ partitions: PARTITIONS.length });
+    await untilResponse(/"leader"/, "-X", "PUT", "--json", body, `https://${first}:8080/topics/backlog`);
+    const values = Array.from({ length: BACKLOG_RECORDS }, (_, index) => String(index).padStart(100, "0"));
+    const file = join(dir, "backlog.txt");
+    writeFileSync(file, values.map((value, index) => `${index}:${value}\n`).join(""));
+    const written = await kcat(
+      "-b",
+      servers,
+      "-P",
+      "-t",
+      "backlog",
+      "-K:",
+      "-X",
+      "enable.idempotence=true",
+      "-l",
+      file,
+    );
+    expect(written.code, written.stderr).toBe(0);
+    return digestOf(values);
+  }
+
   test("a pipeline loses nothing while each host in turn is killed and replaced", { timeout: 900_000 }, async () => {
+    const backlog = await writeBacklog();
     const pipeline = await startPipeline();
     const seenBy = (stage: PipelineEvent["stage"]) =>
       jsonLines<PipelineEvent>(pipeline.stdout()).filter((event) => event.stage === stage);
@@ -290,6 +317,8 @@ describeWith(namespaces(), "three hosts", async () => {
       deadLetters: idsOf(stored.filter(({ amount }) => amount === 1)),
       totals: PARTITIONS.map((shop) => stored.reduce((sum, sale) => sum + (sale.shop === shop ? sale.amount : 0), 0)),
     });
+    const copied = await kcat("-b", servers, "-C", "-t", "backlog", "-e", "-q");
+    expect(digestOf(copied.stdout.split("\n").slice(0, -1))).toBe(backlog);
 
     expect((await commandOn(first, "down")).code).toBe(0);
     expect((await supervisors.get(first)!.finished).code).toBe(0);
