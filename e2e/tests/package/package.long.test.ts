@@ -52,22 +52,30 @@ const projects = new Map<string, UserProject>();
 let dir: string;
 let firstRunOnNode20: string;
 
-beforeAll(async () => {
-  dir = mkdtempSync(join(tmpdir(), "vitrine-package-"));
-  await installFromGitUrl();
-  await installBuiltPackages();
-}, INSTALL_TIMEOUT_MS);
+beforeAll(() => void (dir = mkdtempSync(join(tmpdir(), "vitrine-package-"))));
+beforeAll(installFromGitUrl, INSTALL_TIMEOUT_MS);
+beforeAll(installBuiltPackages, INSTALL_TIMEOUT_MS);
 afterEach(async () => {
   for (const project of projects.values()) {
     await project.stopAll();
     rmSync(join(project.dir, "data"), { recursive: true, force: true });
   }
 });
-afterAll(() => rmSync(dir, { recursive: true, force: true, maxRetries: 20, retryDelay: 100 }));
+afterAll(async () => {
+  const unfinished = [...projects.values()].flatMap((project) => project.describeRunning());
+  for (const project of projects.values()) await project.stopAll();
+  rmSync(dir, { recursive: true, force: true, maxRetries: 20, retryDelay: 100 });
+  if (unfinished.length > 0) throw new Error(`These commands did not finish:\n${unfinished.join("\n")}`);
+});
+
+function createProject(name: string, nodeDir: string): UserProject {
+  const project = new UserProject(join(dir, `project-${projects.size}`), nodeDir);
+  projects.set(name, project);
+  return project;
+}
 
 async function install(source: string, nodeDir: string, script: string): Promise<UserProject> {
-  const project = new UserProject(join(dir, `project-${projects.size}`), nodeDir);
-  projects.set(source, project);
+  const project = createProject(source, nodeDir);
   await project.run(script);
   project.env["XDG_CACHE_HOME"] = join(project.dir, ".cache");
   return project;
@@ -84,11 +92,11 @@ async function installFromGitUrl(): Promise<void> {
 }
 
 async function installBuiltPackages(): Promise<void> {
-  const packed = await runCommand("node", ["apps/vitrine/src/package.ts"]);
-  expect(packed.exitCode, packed.output).toBe(0);
-  const tarball = /^(.+\.tgz) \(/m.exec(packed.output)![1]!;
-  const gitUrl = /^git\+.+/m.exec(packed.output)![0];
   const nodeDir = dirname(process.execPath);
+  const builder = createProject("the build", nodeDir);
+  const packed = await builder.run(`cd '${ROOT}'; node apps/vitrine/src/package.ts`);
+  const tarball = /^(.+\.tgz) \(/m.exec(packed.stdout)![1]!;
+  const gitUrl = /^git\+.+/m.exec(packed.stdout)![0];
   const fromTarball = printedCommands("install.md", ".tgz").replace(/\S+\.tgz/, tarball);
   await install(TARBALL, nodeDir, `npm init -y\n${fromTarball}`);
   await install(PNPM, nodeDir, `npm init -y\nnpx -y pnpm@12 add ${gitUrl}`);
