@@ -2,6 +2,9 @@ import { type ClientFrame, WS_BEARER_PREFIX, WS_SUBPROTOCOL } from "@vitrine/api
 import { itemSlices } from "./json-slices.ts";
 import type { Transport, TransportEvents } from "./transport.ts";
 
+/** Reading `WebSocket.OPEN` makes Node load its HTTP client, and substitutes often lack `socket.OPEN`. */
+const OPEN = 1;
+
 /** Uses the global WebSocket of the browser or Node. */
 export function openWebSocket(baseUrl: string, events: TransportEvents, token?: string): Transport {
   const protocols = token === undefined ? [WS_SUBPROTOCOL] : [WS_SUBPROTOCOL, WS_BEARER_PREFIX + token];
@@ -35,7 +38,7 @@ export function socketTransport(socket: WebSocket, events: TransportEvents): Tra
     if (!opened) finish(1006, "cannot connect");
   });
   const send = (message: ClientFrame | readonly ClientFrame[]) => {
-    if (socket.readyState === socket.OPEN) socket.send(JSON.stringify(message));
+    if (socket.readyState === OPEN) socket.send(JSON.stringify(message));
   };
   return {
     kind: "websocket",
