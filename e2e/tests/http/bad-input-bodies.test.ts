@@ -11,7 +11,7 @@ import { createTopic, json, topicNames, valuesOf } from "../../fixtures/cluster/
 let cluster: RunningCluster;
 
 beforeAll(async () => {
-  cluster = await startCluster();
+  cluster = await startCluster({ args: ["--brokers", "1"] });
   await createTopic(cluster, "orders", { partitions: 3 });
   await createTopic(cluster, "compacted", { config: { "cleanup.policy": "compact" } });
   await createTopic(cluster, "small", { config: { "max.message.bytes": "1000" } });

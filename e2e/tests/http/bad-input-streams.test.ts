@@ -8,7 +8,7 @@ import { createTopic, valuesOf } from "../../fixtures/cluster/topics.ts";
 
 let cluster: RunningCluster;
 beforeAll(async () => {
-  cluster = await startCluster();
+  cluster = await startCluster({ args: ["--brokers", "1"] });
 });
 afterAll(() => cluster?.stop());
 

@@ -10,7 +10,10 @@ import { LiveClient } from "../../fixtures/http/live-client.ts";
 
 let cluster: RunningCluster;
 beforeAll(async () => {
-  cluster = await startCluster({ env: { VITRINE_SET_GROUP_CONSUMER_ASSIGNMENT_INTERVAL_MS: "0" } });
+  cluster = await startCluster({
+    args: ["--brokers", "1"],
+    env: { VITRINE_SET_GROUP_CONSUMER_ASSIGNMENT_INTERVAL_MS: "0" },
+  });
 });
 afterAll(async () => {
   await cluster?.stop();

@@ -9,7 +9,7 @@ import { ROOT, runCommand } from "../../tools/run-command.ts";
 
 let cluster: RunningCluster;
 beforeAll(async () => {
-  cluster = await startCluster();
+  cluster = await startCluster({ args: ["--brokers", "1"] });
 });
 afterAll(() => cluster?.stop());
 
