@@ -131,7 +131,10 @@ test("a write waits for a starting leader to load its topics", async () => {
   h.engine.create("t");
   h.engine.faults.set("t-0", { error: "UNKNOWN_TOPIC_OR_PARTITION" });
   // Longer than a topic may be missing from the metadata.
-  expect(await h.send("POST", "/topics/t/values?timeout=2300ms", "x")).toMatchObject({
+  const response = h.send("POST", "/topics/t/values?timeout=2300ms", "x");
+  await expect.poll(() => h.engine.calls.length, { timeout: 10_000 }).toBeGreaterThan(0);
+  await vi.advanceTimersByTimeAsync(2_300);
+  expect(await response).toMatchObject({
     status: 504,
     json: {
       retriable: true,

@@ -1,7 +1,7 @@
 import { buildBatch } from "@vitrine/protocol";
 import { errorCode } from "@vitrine/core";
 import { ApiKey, newFetchResponse, newFetchResponsePartitionData, type FetchRequest } from "@vitrine/protocol/types";
-import { beforeAll, expect, test } from "vitest";
+import { beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { serve } from "./harness.ts";
 import type { Harness } from "./harness.ts";
 import { noRecords } from "./memory-engine.ts";
@@ -60,7 +60,8 @@ test.each([
 
 test("one response reads up to the limit from three leaders, even with small batches", async () => {
   h.engine.create("wide", 3);
-  for (let i = 0; i < 360; i++) await h.send("POST", `/topics/wide/partitions/${i % 3}/values`, "x".repeat(900));
+  const batch = buildBatch([{ key: null, value: Buffer.alloc(900, "x"), timestampMs: 1 }]);
+  for (let i = 0; i < 360; i++) h.engine.store("wide", batch, i % 3);
   const leaders = new Set(h.engine.topic("wide")!.partitions.map(({ leader }) => leader));
   expect(leaders.size).toBe(3);
   const all = await read("/topics/wide/records?offset=earliest&limit=1000");
@@ -157,11 +158,15 @@ test("cursor reads and single-record reads wait for a new leader's high watermar
 });
 
 test("a starting leader that has not loaded its topics does not cause a 404", async () => {
+  vi.useFakeTimers({ toFake: ["performance"] });
+  onTestFinished(() => void vi.useRealTimers());
   const own = await serve();
   own.engine.create("there");
   const call = own.engine.call.bind(own.engine);
   own.engine.call = async (apiKey, body, options) => {
     if (apiKey !== ApiKey.Fetch) return call(apiKey, body, options);
+    // A few attempts use up the retry timeout.
+    vi.advanceTimersByTime(2_000);
     const { topicId, partitions } = (body as FetchRequest).topics[0]!;
     const unknown = partitions.map(({ partition: partitionIndex }) =>
       newFetchResponsePartitionData({ partitionIndex, errorCode: errorCode("UNKNOWN_TOPIC_ID") }),

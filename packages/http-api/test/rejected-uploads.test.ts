@@ -58,7 +58,9 @@ test("an oversized Content-Length gets its error response, even if the whole bod
 
 test("a body that exceeds the limit after decompression", async () => {
   const h = await serve({ limits: { bufferedBodyBytes: 1_000 } });
-  const bomb = gzipSync(Buffer.alloc(300 << 20, "x"), { level: 1 });
+  // Concatenated gzip members decompress as one stream, here of 300 MiB.
+  const member = gzipSync(Buffer.alloc(1 << 20, "x"), { level: 1 });
+  const bomb = Buffer.concat(Array.from({ length: 300 }, () => member));
   const response = await upload(
     h,
     ["POST /topics/t/values HTTP/1.1", "Content-Encoding: gzip", `Content-Length: ${bomb.length}`],
@@ -92,13 +94,15 @@ test.each([["receipts"], ["return=minimal"]])(
 
 test("an endless upload is disconnected after the response", async () => {
   const h = await serve({ limits: { recordBytes: 100 } });
+  // `upload` pauses after each chunk, so large chunks reach the server's discard limit sooner.
+  const [chunk] = chunked(blocks(1, 1 << 20));
   function* endless() {
-    for (;;) yield* blocks(1);
+    for (;;) yield chunk!;
   }
   const response = await upload(
     h,
     ["POST /topics/t/values HTTP/1.1", "Content-Type: application/x-ndjson", "Transfer-Encoding: chunked"],
-    chunked(endless()),
+    endless(),
   );
   // The connection may be reset, so a client that does not read may miss the response.
   expect(response.error === null || /ECONNRESET|EPIPE/.test(response.error)).toBe(true);

@@ -1,8 +1,8 @@
 /** The server's cost for a stalled WebSocket client. A second client that does read marks the progress. */
-import { ApiKey, type FetchRequest } from "@vitrine/protocol";
+import { ApiKey, buildBatch, type FetchRequest } from "@vitrine/protocol";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { RECORDS_BUFFER, VIEWS_BUFFER } from "../src/subscriptions/session-subscriptions.ts";
-import { type Frame, TestSocket, liveServer, type LiveServer, produce, until } from "./live-server.ts";
+import { type Frame, TestSocket, liveServer, type LiveServer, until } from "./live-server.ts";
 import { MemoryEngine } from "./memory-engine.ts";
 
 let engine: MemoryEngine;
@@ -33,9 +33,10 @@ async function readOffsets(client: TestSocket, count: number): Promise<number[]>
 test("a client that does not read costs the socket's limit and one fetch, and gets every record when it resumes", async () => {
   const count = 80;
   const value = "y".repeat(500_000);
+  const batch = buildBatch([{ key: null, value: Buffer.from(JSON.stringify(value)), timestampMs: 1 }]);
   for (const topic of ["stalled", "read"]) {
     engine.create(topic);
-    for (let i = 0; i < count; i++) await produce(server, topic, [value]);
+    for (let i = 0; i < count; i++) engine.store(topic, batch);
   }
   const lastFetchOffset = () =>
     engine.calls
