@@ -2,9 +2,15 @@ import { mkdtempSync, mkdirSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { ProcessRow, ProcessAction } from "@vitrine/api";
-import { expect, test } from "vitest";
+import { beforeAll, expect, test } from "vitest";
 import type { ProcessCommand, ProcessControl } from "@vitrine/operations";
-import { TOKEN, serve } from "./harness.ts";
+import { type Harness, TOKEN, serve } from "./harness.ts";
+
+/** A server without topics, for the tests that change nothing. */
+let empty: Harness;
+beforeAll(async () => {
+  empty = await serve();
+});
 
 test("a topic can be created, verified, described, expanded and deleted, and a conflicting PUT is rejected", async () => {
   const h = await serve();
@@ -61,8 +67,7 @@ test.each([
   ["PUT", "/topics/c", { replication: 4 }, 422, "INVALID_REPLICATION_FACTOR"],
   ["GET", "/topics/c", undefined, 404, "UNKNOWN_TOPIC_OR_PARTITION"],
 ] as const)("%s %s %j is %d", async (method, url, body, status, error) => {
-  const h = await serve();
-  expect(await h.send(method, url, body)).toMatchObject({ status, json: { kafka_error: error } });
+  expect(await empty.send(method, url, body)).toMatchObject({ status, json: { kafka_error: error } });
 });
 
 test("bodies are validated without stripping or coercion, and errors have positions", async () => {
@@ -164,7 +169,7 @@ test("without a quorum, the response reports that nothing was changed", async ()
 });
 
 test("paths: 404 with a hint, 405 with Allow, the same under /v1, an index for programs", async () => {
-  const h = await serve();
+  const h = empty;
   expect((await h.send("GET", "/topcs")).json).toMatchObject({ status: 404, hint: "did you mean /topics?" });
   expect(await h.send("POST", "/v1/topics")).toMatchObject({ status: 405, headers: { allow: "GET, HEAD" } });
   expect((await h.send("POST", "/topics")).json).toMatchObject({ hint: "PUT /topics/NAME creates one" });

@@ -13,7 +13,7 @@ import {
   sseEvents,
   watchView,
 } from "@vitrine/live-client";
-import { afterEach, describe, expect, test } from "vitest";
+import { afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { LiveCluster } from "@vitrine/http-api/live-state";
 import { liveServer, type LiveServer, produce, until } from "./live-server.ts";
 import { MemoryEngine } from "./memory-engine.ts";
@@ -270,6 +270,8 @@ describe("the client", () => {
     ["a long server outage", 1006, 2, ["websocket", "websocket", "sse", "websocket"]],
     ["a proxy that ends every WebSocket", 1011, 9, ["websocket", "websocket", "sse", "websocket", "sse"]],
   ])("one more WebSocket attempt identifies %s", async (_name, code, endedUntil, ways) => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
     const tried: string[] = [];
     const open =
       (kind: "websocket" | "sse"): OpenTransport =>
@@ -286,7 +288,7 @@ describe("the client", () => {
     });
     toClose.push(() => socket.stop());
     socket.start();
-    await until(() => socket.status.state === "live");
+    while (socket.status.state !== "live") await vi.advanceTimersByTimeAsync(50);
     expect(tried).toEqual(ways);
   });
 
@@ -327,6 +329,13 @@ describe("the client", () => {
 });
 
 describe("SSE", () => {
+  /** Shared by the invalid requests, which change nothing. */
+  let rejecting: LiveServer;
+  beforeAll(async () => {
+    rejecting = await liveServer(new ViewEngine());
+    return () => rejecting.close();
+  });
+
   test("a JSON request gets one snapshot", async () => {
     const engine = new ViewEngine();
     const server = await serve(engine);
@@ -348,8 +357,7 @@ describe("SSE", () => {
     ["/v1/live?view=cluster&speed=1", 422],
     ["/v1/cluster/events?from=junk", 422],
   ])("GET %s is %i", async (path, status) => {
-    const server = await serve(new ViewEngine());
-    const response = await fetch(server.url + path);
+    const response = await fetch(rejecting.url + path);
     expect([response.status, response.headers.get("content-type")]).toEqual([status, "application/problem+json"]);
     await response.text();
   });
