@@ -1,5 +1,5 @@
 import { writeFileSync } from "node:fs";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { statusRecord, topicRecord } from "../src/cluster/status-table.ts";
 import { ConnectorOffsets } from "../src/index.ts";
 import { create, startWorker, statusOf, type TestWorker, testFile, until, untilTasks, valuesOf } from "./harness.ts";
@@ -7,16 +7,32 @@ import { type OneBroker, startBroker } from "./one-broker.ts";
 
 let cluster: OneBroker;
 let one: TestWorker;
+/** The callback of the worker's progress timer. */
+let reportProgress: () => void;
+
+const PROGRESS_INTERVAL_MS = 2_000;
+const SHORT_BACKOFF = { "errors.retry.delay.max.ms": "10" };
 
 beforeAll(async () => {
   cluster = await startBroker();
+  const intervals = vi.spyOn(globalThis, "setInterval");
   one = await startWorker(cluster.engine, { "config.providers": "env,file" });
+  reportProgress = intervals.mock.calls.find(([, delayMs]) => delayMs === PROGRESS_INTERVAL_MS)![0];
+  intervals.mockRestore();
 });
 
 afterAll(async () => {
   await one.worker.close();
   await cluster.stop();
 });
+
+/** Like `until`, but does not wait for the progress timer. */
+function untilProgress<Value>(check: () => Value): Promise<NonNullable<Value>> {
+  return until(() => {
+    reportProgress();
+    return check();
+  });
+}
 
 const numbers = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, at) => ({ number: from + at }));
 
@@ -31,7 +47,7 @@ test("CN31 a source writes in order, and resumes from its offset after reconfigu
   expect(await one.connectors.patch("numbers", new Map([["upTo", "300"]]))).toMatchObject({ ok: true });
   expect(await valuesOf(cluster.engine, "numbers", 300)).toEqual(numbers(1, 300));
   expect(one.connectors.topics("numbers")).toEqual({ ok: true, value: ["numbers"] });
-  const progress = await until(() => {
+  const progress = await untilProgress(() => {
     const task = statusOf(one, "numbers").tasks[0]?.progress;
     return task?.written === 50 ? task : null;
   });
@@ -47,7 +63,7 @@ test("CN33 a source can be paused during an outage, and resumes afterwards", asy
   await until(() => away.lines().includes("nobody waits any more"));
   away.remove();
   await one.connectors.setTarget("away", "RUNNING");
-  const reported = await until(() => {
+  const reported = await untilProgress(() => {
     const { tasks } = statusOf(one, "away");
     return tasks[0]?.state === "FAILED" || tasks[0]?.progress?.written === 200 ? tasks : null;
   });
@@ -112,6 +128,7 @@ test("CN33 a sink survives an outage during a commit", async () => {
     topics: "kept",
     file: file.path,
     "commit.failures": "2",
+    ...SHORT_BACKOFF,
   });
   const offsets = new ConnectorOffsets(one.worker);
   const state = await until(async () => {
@@ -178,7 +195,7 @@ test("CN35 a task that cannot start reports its error and no counters", async ()
   const secrets = testFile();
   writeFileSync(secrets.path, "upTo=1\n");
   await create(one, "lost", { "connector.class": "Counting", topic: "lost", upTo: `\${file:${secrets.path}:upTo}` });
-  await until(() => statusOf(one, "lost").tasks[0]?.progress?.written === 1);
+  await untilProgress(() => statusOf(one, "lost").tasks[0]?.progress?.written === 1);
   secrets.remove();
   await one.connectors.restart("lost", { includeTasks: true, onlyFailed: false });
   const { tasks } = await untilTasks(one, "lost", ["FAILED"]);
