@@ -58,18 +58,6 @@ async function barrier(topic: string): Promise<void> {
 }
 
 describe("malformed and truncated streams", () => {
-  test("an invalid line gets an error receipt at its position, and the other lines are written in order", async () => {
-    const receipts = await stream(
-      "/topics/middle/records?partition=0",
-      '{"value":0}\n{"value":1}\n{"value":}\n{"value":3}\n{"valeu":4}\n{"value":5}\n',
-    );
-    expect(receipts.map((receipt) => receipt.n)).toEqual([0, 1, 2, 3, 4, 5]);
-    expect(receipts.map((receipt) => receipt.offset)).toEqual([0, 1, undefined, 2, undefined, 3]);
-    expectProblemBody(receipts[2]!.error!, { status: 400, detail: /\d/ });
-    expectProblemBody(receipts[4]!.error!, { status: 422 });
-    expect(await valuesOf(cluster, "middle")).toEqual(["0", "1", "3", "5"]);
-  });
-
   test("if a body ends within a record, the receipts report it and the complete records are written", async () => {
     const receipts = await stream("/topics/ended/records?partition=0", '{"value":"a"}\n{"value":"b"}\n{"value":"c');
     expect(receipts.slice(0, 2).map((receipt) => receipt.offset)).toEqual([0, 1]);

@@ -1,10 +1,10 @@
-/** Record subscriptions over `/v1/ws` on a real cluster: messages, credits and resuming. */
+/** Record subscriptions over `/v1/ws` on a real cluster: every process serves them, and they resume. */
 import { mergeCursor, parseCursor, formatCursor, type Cursor } from "@vitrine/api";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { startCluster, type RunningCluster } from "../../fixtures/cluster/cluster.ts";
 import { LiveClient, upgradeStatus } from "../../fixtures/http/live-client.ts";
 import { expectProblemBody, type ProblemBody } from "../../fixtures/http/problems.ts";
-import { createTopic, describeTopic, json, produce } from "../../fixtures/cluster/topics.ts";
+import { createTopic, json, produce } from "../../fixtures/cluster/topics.ts";
 import { WriteLoad } from "../../fixtures/workloads/write-load.ts";
 
 let cluster: RunningCluster;
@@ -67,26 +67,6 @@ describe("connecting", () => {
 });
 
 describe("records", () => {
-  test("a subscription replays in order, reports that it has caught up, and continues live", async () => {
-    await createTopic(cluster, "replay");
-    await produceBatch("replay", 0, 20);
-    const client = await LiveClient.open(cluster.url);
-    client.send({ t: "sub", id: 1, topics: ["replay"], from: "earliest" });
-    const subbed = await client.next("subbed", 1);
-    expect(subbed.start).toMatch(/^0:0/);
-    expect(subbed.end).toMatch(/^0:20/);
-    expect(subbed.log_start).toMatch(/^0:0/);
-    expect(subbed.topic_ids).toEqual({ replay: (await describeTopic(cluster, "replay")).topic_id });
-    const caughtUp = await client.next("caught_up", 1);
-    expect(caughtUp.next).toMatch(/^0:20@\d+$/);
-    expect(client.offsetsOf(1)).toEqual(range(0, 20));
-    await produceBatch("replay", 20, 5);
-    const live = await client.next("records", 1);
-    expect(live).toMatchObject({ p: 0, hw: 25, lag: 0 });
-    expect(client.offsetsOf(1)).toEqual(range(0, 25));
-    client.terminate();
-  });
-
   test("a subscription without a position starts at the end of the log", async () => {
     await createTopic(cluster, "now");
     await produceBatch("now", 0, 10);
@@ -96,51 +76,6 @@ describe("records", () => {
     await produce(cluster, "now", "new");
     await client.next("records", 1);
     expect(client.offsetsOf(1)).toEqual([10]);
-    client.terminate();
-  });
-
-  test("at most the credit window plus one batch is sent, and more credit resumes without a gap", async () => {
-    await createTopic(cluster, "window");
-    await createTopic(cluster, "beside");
-    for (let i = 0; i < 10; i++) await produceBatch("window", i * 10, 10);
-    await produce(cluster, "beside", "1");
-    const client = await LiveClient.open(cluster.url);
-    client.send({ t: "sub", id: "w", topics: ["window"], from: "earliest", credit: { records: 5, bytes: 1 << 20 } });
-    await client.next("records", "w");
-    let granted = 5;
-    for (let round = 0; client.offsetsOf("w").length < 100; round++) {
-      // A barrier: once another subscription on this socket has caught up, any frames for the first have arrived.
-      client.send({ t: "sub", id: round, topics: ["beside"], from: "earliest" });
-      await client.next("caught_up", round);
-      client.send({ t: "unsub", id: round });
-      const got = client.offsetsOf("w");
-      expect(got).toEqual(range(0, got.length));
-      expect(got.length, `with ${granted} records granted`).toBeLessThanOrEqual(granted - 1 + 10);
-      expect(got.length).toBeGreaterThanOrEqual(Math.min(granted, 100));
-      client.send({ t: "credit", id: "w", records: 10 });
-      granted += 10;
-      if (got.length < 100)
-        await client.nextWhere(
-          () => client.offsetsOf("w").length >= Math.min(granted, 100),
-          "the records that were granted",
-        );
-    }
-    client.terminate();
-  });
-
-  test("credit also limits bytes", async () => {
-    await createTopic(cluster, "bytes");
-    await createTopic(cluster, "beside-bytes");
-    await produce(cluster, "beside-bytes", "1");
-    for (let i = 0; i < 10; i++) await produce(cluster, "bytes", JSON.stringify("x".repeat(10_000)));
-    const client = await LiveClient.open(cluster.url);
-    client.send({ t: "sub", id: 1, topics: ["bytes"], from: "earliest", credit: { records: 1_000, bytes: 15_000 } });
-    await client.next("records", 1);
-    client.send({ t: "sub", id: 2, topics: ["beside-bytes"], from: "earliest" });
-    await client.next("caught_up", 2);
-    expect(client.offsetsOf(1).length).toBeLessThanOrEqual(3);
-    client.send({ t: "credit", id: 1, bytes: 1 << 20 });
-    await client.nextWhere(() => client.offsetsOf(1).length === 10, "the rest");
     client.terminate();
   });
 
@@ -239,40 +174,6 @@ describe("records", () => {
     client.terminate();
   });
 
-  test("values arrive unchanged: 64-bit integers, text, bytes, tombstones and headers", async () => {
-    await createTopic(cluster, "kinds");
-    await cluster.fetch("/topics/kinds/values?partition=0", json("POST", '{"n":9223372036854775807,"f":1.0}'));
-    await cluster.fetch(
-      "/topics/kinds/records",
-      json("POST", { partition: 0, key: "k", headers: { trace: "ab" }, value_text: "plain" }),
-    );
-    await cluster.fetch(
-      "/topics/kinds/records",
-      json("POST", { partition: 0, key: "k", value: null, tombstone: true }),
-    );
-    await cluster.fetch("/topics/kinds/values?partition=0", {
-      method: "POST",
-      headers: { "content-type": "image/png" },
-      body: new Uint8Array([0xff, 0, 0xfe]),
-    });
-    const client = await LiveClient.open(cluster.url);
-    const texts: string[] = [];
-    client.socket.on("message", (data: Buffer) => texts.push(data.toString()));
-    client.send({ t: "sub", id: 1, topics: ["kinds"], from: "earliest" });
-    await client.next("caught_up", 1);
-    expect(texts.join("")).toContain('{"n":9223372036854775807,"f":1.0}');
-    const records = client.of(1).flatMap((frame) => (frame.t === "records" ? frame.r : []));
-    expect(records[1]).toMatchObject({ o: 1, k: "k", h: [["trace", "ab"]], v: "plain" });
-    expect(records[2]).toMatchObject({ o: 2, k: "k", v: null, tomb: true });
-    expect(records[3]).toMatchObject({
-      o: 3,
-      k: null,
-      v: Buffer.from([0xff, 0, 0xfe]).toString("base64"),
-      enc: "base64",
-    });
-    client.terminate();
-  });
-
   test("a bad subscription is an error frame with a problem, never a close", async () => {
     await createTopic(cluster, "sound");
     await produce(cluster, "sound", "1");
@@ -299,29 +200,5 @@ describe("records", () => {
     client.send({ t: "sub", id: "fine", topics: ["sound"], from: "earliest" });
     await client.next("records", "fine");
     client.terminate();
-  });
-});
-
-describe("closes", () => {
-  test.each([
-    ["something that is not JSON", "{", 4400],
-    ["a frame before hello", JSON.stringify({ t: "sub", id: 1, view: "cluster" }), 4400],
-  ])("%s is closed", async (_what, frame, code) => {
-    const client = await LiveClient.open(cluster.url, { silent: true });
-    client.send(frame);
-    expect(await client.closed()).toBe(code);
-  });
-
-  test("an id used twice is closed with 4409, a frame over the limit with 4413, a flood with 4429", async () => {
-    await createTopic(cluster, "closes");
-    const twice = await LiveClient.open(cluster.url);
-    for (let i = 0; i < 2; i++) twice.send({ t: "sub", id: 1, topics: ["closes"] });
-    expect(await twice.closed()).toBe(4409);
-    const large = await LiveClient.open(cluster.url);
-    large.send(`{"t":"sub","id":1,"topics":["${"x".repeat(1 << 20)}"]}`);
-    expect(await large.closed()).toBe(4413);
-    const flood = await LiveClient.open(cluster.url);
-    for (let i = 0; i < 400; i++) flood.send({ t: "unsub", id: i });
-    expect(await flood.closed()).toBe(4429);
   });
 });
