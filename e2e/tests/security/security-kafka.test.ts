@@ -40,8 +40,9 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.stop());
 
-/** After each test, every broker must still respond to ApiVersions without having restarted. */
+/** A check must reject each request, not an exception, and every broker must still respond without having restarted. */
 afterEach(async () => {
+  expect(await containedErrors(cluster)).toEqual([]);
   const { data } = await cluster.json<{ data: { id: number; state: string; process: { pid: number } }[] }>("/brokers");
   for (const broker of cluster.ready.brokers) {
     expect(data.find((row) => row.id === broker.id)).toMatchObject({ state: "active", process: { pid: broker.pid } });
@@ -238,15 +239,13 @@ describe("record batches", () => {
     ["format 3", corrupt((batch) => batch.writeInt8(3, BATCH_AT.magic), false), CORRUPT_MESSAGE],
     ["no bytes at all", Buffer.alloc(0), INVALID_RECORD],
     ["noise", Buffer.from(Array.from({ length: 200 }, (_, i) => (i * 73) % 256)), CORRUPT_MESSAGE],
-  ])("%s is rejected", async (_what, records, code) => {
+  ])("%s is rejected, and nothing is appended", async (_what, records, code) => {
+    const before = await valuesOf(cluster, "victim");
     expect(await produceCode(records)).toBe(code);
-  });
-
-  test("a valid batch is accepted, and no malformed one is in the log", async () => {
     expect(await produceCode(batchOf("good"))).toBe(0);
-    expect(await valuesOf(cluster, "victim")).toEqual(["good"]);
-    for (const { high_watermark } of (await describeTopic(cluster, "victim")).partitions)
-      expect(high_watermark).toBe(1);
+    expect(await valuesOf(cluster, "victim")).toEqual([...before, "good"]);
+    const [partition] = (await describeTopic(cluster, "victim")).partitions;
+    expect(partition!.high_watermark).toBe(before.length + 1);
   });
 
   test("a direct write to an internal topic is denied", async () => {
@@ -300,6 +299,7 @@ describe("peers", () => {
   }
 
   test("a client that claims to be a replica gets CLUSTER_AUTHORIZATION_FAILED and no records", async () => {
+    expect(await produceCode(batchOf("good"))).toBe(0);
     const fetchAs = (replicaId: number) => responseTo(leader.kafka, KEY.fetch, 4, fetchV4(replicaId, "victim", 0));
     const asReplica = await fetchAs(1);
     // The topic, one partition, its index and its error code.
@@ -324,8 +324,4 @@ describe("peers", () => {
     await expectNotServed(leader.controller, KEY.metadata, 1, newMetadataRequest());
     await expectNotServed(leader.controller, KEY.vote, 0, newVoteRequest());
   });
-});
-
-test("every request above was rejected by a check, none by an unexpected exception", async () => {
-  expect(await containedErrors(cluster)).toEqual([]);
 });
