@@ -18,18 +18,16 @@ const SETTINGS = {
   "transaction.state.log.num.partitions": "1",
 };
 
-test("Vitrine rejects an abort without a partition, unless the last transaction was aborted too", async () => {
-  await using cluster = await startCluster({ args: ["--brokers", "1"] });
-  expect(await playAbortSequences(cluster.bootstrapServers)).toEqual(ABORT_RESULTS);
-});
-
 describeWith(kafkaJars(), "Apache Kafka", ({ classPath }) => {
   let kafka: RunningKafka;
   beforeAll(async () => void (kafka = await startKafka(classPath, { brokers: 1, settings: SETTINGS })));
   afterAll(() => kafka?.stop());
 
-  test("responds to aborts without a partition as Vitrine does", async () => {
-    expect(await playAbortSequences(kafka.bootstrapServers)).toEqual(ABORT_RESULTS);
+  test("like Vitrine, rejects an abort without a partition, unless the last transaction was aborted too", async () => {
+    await using cluster = await startCluster({ args: ["--brokers", "1"] });
+    const vitrine = await playAbortSequences(cluster.bootstrapServers);
+    expect(vitrine).toEqual(await playAbortSequences(kafka.bootstrapServers));
+    expect(vitrine).toEqual(ABORT_RESULTS);
   });
 
   describe("the attached HTTP API", () => {
