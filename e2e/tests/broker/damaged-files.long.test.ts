@@ -5,17 +5,15 @@
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { crc32 } from "node:zlib";
 import type { TopicSummary } from "@vitrine/api";
 import { randomBelow, seededRandom } from "@vitrine/core";
 import fc from "fast-check";
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { openSqliteLogStore } from "../../../packages/storage/src/sqlite/index.ts";
 import { type RunningCluster, startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { commandLine } from "../../fixtures/cluster/command-line.ts";
 import { DamageWorkload, TOPICS } from "../../fixtures/storage/damage-workload.ts";
 import { damageFile, DAMAGES } from "../../fixtures/storage/file-damage.ts";
-import { unpackDirectory } from "../../fixtures/storage/packed-directory.ts";
 import { repairEvents } from "../../fixtures/storage/repair-events.ts";
 
 const SEED = fc.readConfigureGlobal().seed ?? 1;
@@ -250,22 +248,3 @@ describe("a sole broker destroys nothing further", () => {
       .toEqual(new Set([workload.values.length]));
   });
 });
-
-test.each(["2026-11-26-killed", "2026-12-25-stopped", "2026-12-27-queues"])(
-  "verify accepts %s and changes no data",
-  async (stored) => {
-    const dataDir = mkdtempSync(join(tmpdir(), "vitrine-verify-"));
-    onTestFinished(() => rmSync(dataDir, { recursive: true }));
-    unpackDirectory(join(import.meta.dirname, `../../fixtures/earlier-data/${stored}.br`), dataDir);
-    const dir = join(dataDir, "broker-1");
-    const checksums = () =>
-      readdirSync(dir)
-        .filter((name) => !/(?:-shm|\.lock)$/.test(name))
-        .map((name) => [name, crc32(readFileSync(join(dir, name)))]);
-    const before = checksums();
-    const { code, stdout } = await vitrine.run(["verify", dataDir, "--json"]);
-    expect(code, stdout).toBe(0);
-    expect(stdout).toMatch(/"event":"progress".*"event":"done","ok":true/s);
-    expect(checksums()).toEqual(before);
-  },
-);

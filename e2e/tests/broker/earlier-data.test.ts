@@ -3,14 +3,21 @@
  * the same content: one after a clean shutdown and one after `kill -9`. 2026-11-26 is commit fb089a0; 2026-12-25 is
  * commit 4804077c. 2026-12-27 has only a queue, in the first format of share state, after a clean shutdown.
  */
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { crc32 } from "node:zlib";
 import type { TopicDetail } from "@vitrine/api";
-import { expect, test } from "vitest";
-import { type RunningCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
+import { expect, onTestFinished, test } from "vitest";
+import { type RunningCluster, startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
+import { commandLine } from "../../fixtures/cluster/command-line.ts";
 import { ConnectClient } from "../../fixtures/connect/connect.ts";
 import { callJson } from "../../fixtures/http/json-call.ts";
 import { eventuallyMatches, QueueClient } from "../../fixtures/http/queue-client.ts";
 import { withStoredCluster } from "../../fixtures/cluster/stored-cluster.ts";
+import { unpackDirectory } from "../../fixtures/storage/packed-directory.ts";
 
+const vitrine = await commandLine(() => ({}));
 const ENDINGS = ["stopped", "killed"];
 
 interface Records {
@@ -143,3 +150,40 @@ test.concurrent("share state, receipts and dead letters of 2026-12-27", () =>
     ]);
     await queue.expectState({ accepted: 3, dead: 2, in_flight: 2, waiting: 0 });
   }));
+
+function unpack(name: string): string {
+  const dataDir = mkdtempSync(join(tmpdir(), "vitrine-earlier-"));
+  onTestFinished(() => rmSync(dataDir, { recursive: true, force: true, maxRetries: 20, retryDelay: 100 }));
+  unpackDirectory(join(import.meta.dirname, `../../fixtures/earlier-data/${name}.br`), dataDir);
+  return dataDir;
+}
+
+/** The archive has no certificates, which would expire; the start issues new ones. */
+test("the users, ACLs and API tokens of a secured directory from 2026-12-26 still apply", async () => {
+  await using cluster = await startCluster({ dataDir: unpack("2026-12-26-secured") });
+  expect(cluster.ready.security).not.toHaveProperty("password");
+  expect(await cluster.as("admin", "changed-password").json("/users")).toMatchObject({
+    data: [{ name: "admin" }, { name: "billing" }],
+  });
+  const billing = cluster.as("billing", "billing-password");
+  expect(await (await billing.fetch("/topics/orders/values")).text()).toContain("stored");
+  expect(await billing.json("/tokens")).toMatchObject({ data: [{ name: "ci" }] });
+  expect((await billing.fetch("/topics/orders/values", { method: "POST", body: "x" })).status).toBe(403);
+});
+
+test.each(["2026-11-26-killed", "2026-12-25-stopped", "2026-12-27-queues"])(
+  "verify accepts %s and changes no data",
+  async (stored) => {
+    const dataDir = unpack(stored);
+    const dir = join(dataDir, "broker-1");
+    const checksums = () =>
+      readdirSync(dir)
+        .filter((name) => !/(?:-shm|\.lock)$/.test(name))
+        .map((name) => [name, crc32(readFileSync(join(dir, name)))]);
+    const before = checksums();
+    const { code, stdout } = await vitrine.run(["verify", dataDir, "--json"]);
+    expect(code, stdout).toBe(0);
+    expect(stdout).toMatch(/"event":"progress".*"event":"done","ok":true/s);
+    expect(checksums()).toEqual(before);
+  },
+);

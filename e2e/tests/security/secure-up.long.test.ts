@@ -10,7 +10,6 @@ import { type RunningCluster, startCluster, waitFor } from "../../fixtures/clust
 import { commandLine, startProgram } from "../../fixtures/cluster/command-line.ts";
 import { installed } from "../../fixtures/manual/installed.ts";
 import { kafkaJars, SHORT_LIVED_JVM_FLAGS } from "../../fixtures/kafka/kafka-jars.ts";
-import { unpackDirectory } from "../../fixtures/storage/packed-directory.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
 import { vitrineEntry } from "../../fixtures/cluster/vitrine-entry.ts";
 
@@ -87,21 +86,6 @@ test("an existing directory is secured, stays secured, and keeps its password ac
   }
   await using reopened = await startCluster({ dataDir, args: ["--no-secure"] });
   expect(await (await fetch(`${reopened.url}/topics/orders/values`)).text()).toContain("before");
-});
-
-/** The archive has no certificates, which would expire; the start issues new ones. */
-test("the users, ACLs and API tokens of a secured directory from 2026-12-26 still apply", async () => {
-  const dataDir = join(dir, "stored");
-  unpackDirectory(join(import.meta.dirname, "../../fixtures/earlier-data/2026-12-26-secured.br"), dataDir);
-  await using cluster = await startCluster({ dataDir });
-  expect(cluster.ready.security).not.toHaveProperty("password");
-  expect(await cluster.as("admin", "changed-password").json("/users")).toMatchObject({
-    data: [{ name: "admin" }, { name: "billing" }],
-  });
-  const billing = cluster.as("billing", "billing-password");
-  expect(await (await billing.fetch("/topics/orders/values")).text()).toContain("stored");
-  expect(await billing.json("/tokens")).toMatchObject({ data: [{ name: "ci" }] });
-  expect((await billing.fetch("/topics/orders/values", { method: "POST", body: "x" })).status).toBe(403);
 });
 
 test("settings alone secure the gateway and the services too", async () => {

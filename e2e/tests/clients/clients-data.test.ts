@@ -26,7 +26,7 @@ reportMissingClients();
 
 let harness: ClientHarness;
 beforeAll(async () => {
-  harness = await ClientHarness.start("clients-data.long.test.ts");
+  harness = await ClientHarness.start("clients-data.test.ts");
 });
 afterAll(async () => {
   await harness?.stop();

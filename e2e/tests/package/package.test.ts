@@ -18,17 +18,19 @@ import { waitFor } from "../../fixtures/cluster/cluster.ts";
 import { followPage } from "../../fixtures/browser/follow-page.ts";
 import { codeBlocks, printedCommands } from "../../fixtures/manual/manual-blocks.ts";
 import { writeExample } from "../../fixtures/manual/testing-example.ts";
-import { snapshotRepository, UserProject } from "../../fixtures/manual/user-project.ts";
+import {
+  INSTALL_TIMEOUT_MS,
+  packCheckout,
+  snapshotRepository,
+  UserProject,
+} from "../../fixtures/manual/user-project.ts";
 import { nodeDirectory } from "./platforms/downloads.ts";
-import { testPlatforms } from "./platforms/package-tests.ts";
 import { ROOT, runCommand } from "../../tools/run-command.ts";
 import { testStreamsPackage } from "./streams-tests.ts";
 
 const { Kafka, logLevel } = kafkajs;
 /** Excluding better-sqlite3, which contains SQLite for every platform. */
 const INSTALLED_BYTES_MAX = 25e6;
-/** A cold npm cache downloads the build tools and Node. */
-const INSTALL_TIMEOUT_MS = 900_000;
 const NODE_20_VERSION = "20.20.2";
 const NPM_10_VERSION = "10.9.11";
 const PRINTED_URL = "git+file:///path/to/vitrine";
@@ -93,10 +95,7 @@ async function installFromGitUrl(): Promise<void> {
 
 async function installBuiltPackages(): Promise<void> {
   const nodeDir = dirname(process.execPath);
-  const builder = createProject("the build", nodeDir);
-  const packed = await builder.run(`cd '${ROOT}'; node apps/vitrine/src/package.ts`);
-  const tarball = /^(.+\.tgz) \(/m.exec(packed.stdout)![1]!;
-  const gitUrl = /^git\+.+/m.exec(packed.stdout)![0];
+  const { tarball, gitUrl } = await packCheckout(createProject("the build", nodeDir));
   const fromTarball = printedCommands("install.md", ".tgz").replace(/\S+\.tgz/, tarball);
   await install(TARBALL, nodeDir, `npm init -y\n${fromTarball}`);
   await install(PNPM, nodeDir, `npm init -y\nnpx -y pnpm@12 add ${gitUrl}`);
@@ -270,10 +269,6 @@ test("the build has LF line endings although git is set to convert them, and lis
     readFileSync(join(projects.get(GIT_URL)!.dir, "node_modules/vitrine/dist", file), "utf8");
   expect(read("examples/pub-sub.sh")).not.toContain("\r");
   expect(read("THIRD-PARTY-NOTICES.txt")).toMatch(/^fastify \d/m);
-});
-
-describe("platforms", { timeout: INSTALL_TIMEOUT_MS }, () => {
-  testPlatforms({ current: () => projects.get(TARBALL)!, node20: () => projects.get(GIT_URL)! });
 });
 
 describe("vitrine/streams", () => {
