@@ -24,7 +24,7 @@ const ISOLATED_FILES = [...TIMER_COUNTING_FILES, "packages/http-api/src/access/a
 /** Node loads the sources itself. Vite's runner turns each use of an import into getter calls, which slows hot code. */
 const experimental = { viteModuleRunner: false, nodeLoader: false };
 
-/** Unit and property tests, which need no cluster process. `pnpm test` adds the slower suites. */
+/** Unit and property tests, which need no cluster process. `e2e/tools/runner/tiers.ts` assigns their tiers. */
 export default defineConfig({
   test: {
     projects: [

@@ -89,10 +89,10 @@ export function planted(
   return [{ a: 1, b: 2 }[column], rows[at]?.[at], byTopic["orders"]];
 }
 
-// It type-checks the whole repository while `pnpm test` runs the compiler and the linter, so its hang limit is longer.
+// It type-checks the whole repository at the lowest CPU priority, beside the other tests, so its hang limit is longer.
 test("no object is accessed with an arbitrary string key, except in the four planted cases", () => {
   const found = accessesByAnyName();
   const own = found.filter((access) => access.startsWith(THIS_FILE)).map((access) => access.replace(/^\S+ /, ""));
   expect(own).toEqual(["byTopic[topic]", "topic in byTopic", "byTopic[`${topic}-1`]", "byTopic[topic]"]);
   expect(found.filter((access) => !access.startsWith(THIS_FILE))).toEqual([]);
-}, 300_000);
+}, 3_600_000);

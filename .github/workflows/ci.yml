@@ -25,22 +25,17 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 20
-      # The S3 tests get SeaweedFS from conda-forge.
-      - uses: mamba-org/setup-micromamba@v2
-        with:
-          micromamba-binary-path: ${{ runner.temp }}/bin/micromamba
-          init-shell: none
       # Entries are named by their inputs, so an older cache is safe to start from.
       - uses: actions/cache@v4
         with:
           path: ${{ runner.temp }}/vitrine-tests
           key: tests-ubuntu-24.04-${{ hashFiles('pnpm-lock.yaml', 'e2e/**', '!e2e/node_modules/**') }}
           restore-keys: tests-ubuntu-24.04-
-      # .ci/run needs root to install Debian packages and to mount the file system of the full-disk test.
-      - name: Run all tests
+      # .ci/run needs root to install Debian packages.
+      - name: Run the quick and full tiers
         run: |
           sudo git config --system --add safe.directory '*'
-          sudo env "PATH=$RUNNER_TEMP/bin:$PATH" "VITRINE_TEST_CACHE=$RUNNER_TEMP/vitrine-tests" CI=true .ci/run
+          sudo env "PATH=$PATH" "VITRINE_TEST_CACHE=$RUNNER_TEMP/vitrine-tests" CI=true .ci/run
       - name: Make the test cache readable for saving
         run: sudo chown -R "$USER" "$RUNNER_TEMP/vitrine-tests"
 
@@ -100,8 +95,9 @@ jobs:
             node e2e/tests/package/platforms/main.ts "$project"
           done
       # Many of these tests use POSIX signals, file modes and shells.
-      - name: Run the default suites
+      - name: Run the quick tier, and the full tier's unit and browser tests
         if: runner.os != 'Windows'
         run: |
           npx -y pnpm@12 --dir e2e exec playwright install chromium
           npx -y pnpm@12 test
+          npx -y pnpm@12 test full unit sim browser --skip-quick

@@ -1,8 +1,9 @@
-/** `pnpm check`: checks types (three projects), lint, formatting and dead code. Exits with 1 if any check fails. */
+/** `pnpm check`: checks types, lint, formatting, dead code and object keys. Exits with 1 if any check fails. */
 import { pathToFileURL } from "node:url";
 import { GO_RUNTIME_ENV } from "../fixtures/system/go-env.ts";
 import { runCommand } from "./run-command.ts";
 import type { TestResult } from "./runner/test-result.ts";
+import { STATIC_CHECK_FILES } from "./runner/tiers.ts";
 
 const CHECKS: readonly (readonly [name: string, program: string, args: readonly string[]])[] = [
   // Each additional checker repeats most of the work on shared types.
@@ -12,9 +13,10 @@ const CHECKS: readonly (readonly [name: string, program: string, args: readonly 
   ["lint", "oxlint", ["--type-aware", "--quiet", "."]],
   ["format", "oxfmt", ["--check", "."]],
   ["dead code", "knip", ["--no-config-hints"]],
+  ["user-chosen names as object keys", "vitest", ["run", ...STATIC_CHECK_FILES]],
 ];
 
-/** `pnpm test` runs the checks in the CPU time that the tests leave idle. */
+/** `pnpm test full` runs the checks in the CPU time that the tests leave idle. */
 const OPTIONS = { niceness: 19, timeoutMs: 60 * 60_000, env: GO_RUNTIME_ENV };
 
 /** Runs the checks sequentially. `echo` prints each outcome, and the output of a failed check. */

@@ -1,72 +1,68 @@
-/** `pnpm test`: runs test suites. The last line of its output is `N passed, N failed, N skipped`. */
+/** `pnpm test`: runs a tier of tests. The last line of its output is `N passed, N failed, N skipped`. */
 import { parseArgs } from "node:util";
 import { measureCpuUse } from "./runner/cpu-use.ts";
-import { SUITES } from "./runner/suites.ts";
-import {
-  applySkipPolicy,
-  countResults,
-  formatCounts,
-  formatFileTimes,
-  formatSummary,
-  type TestResult,
-} from "./runner/test-result.ts";
+import { runSuites } from "./runner/suites.ts";
+import { applySkipPolicy, countResults, formatFileTimes, formatSummary } from "./runner/test-result.ts";
+import { findTestFiles, subjectsOf, type Tier, tierOf } from "./runner/tiers.ts";
 
 const SLOWEST_FILES = 10;
-const DEFAULT_SUITES = [...SUITES].filter(([, suite]) => suite.isDefault).map(([name]) => name);
+const ALL_FILES = findTestFiles();
+const LONG_FOLDERS = new Set(ALL_FILES.filter((path) => tierOf(path) === "long").map((path) => subjectsOf(path)[1]));
 
-const USAGE = `pnpm test [SUITE ...] [--no-skips] [--times] [--json]
+const USAGE = `pnpm test [full | long] [SUBJECT ...] [--skip-quick] [--no-skips] [--times] [--json]
 
-${[...SUITES].map(([name, { description }]) => `  ${name.padEnd(12)}${description}`).join("\n")}
+  pnpm test       fast unit tests, the curl tour, a Kafka client, and a browser that kills a broker
+  pnpm test full  also static checks, slow unit tests, real clusters, earlier data, the package and other clients
+  pnpm test long  everything else: Apache Kafka, connector servers and longer fault runs
 
-  --no-skips  fail when a test is skipped because a prerequisite is missing
-  --times     list the time of every file, not only of the slowest ${SLOWEST_FILES}
-  --json      print only one JSON object with the counts and every result
+A subject is a suite (check, unit, sim, processes, browser), a package, a file's name without its extensions, or a
+folder of e2e/tests: ${[...LONG_FOLDERS].join(", ")}.
+Subjects without a tier are taken from full.
 
-Default suites: ${DEFAULT_SUITES.join(", ")}. Exit code: 0 passed, 1 failed, 2 invalid arguments.`;
+  --skip-quick  leave out the tests of plain \`pnpm test\`
+  --no-skips    fail when a test is skipped because a prerequisite is missing
+  --times       list the time of every file, not only of the slowest ${SLOWEST_FILES}
+  --json        print only one JSON object with the counts and every result
+
+Exit code: 0 passed, 1 failed, 2 invalid arguments.`;
 
 function readArguments() {
-  try {
-    const flag = { type: "boolean", default: false } as const;
-    const parsed = parseArgs({
-      allowPositionals: true,
-      options: { "no-skips": flag, times: flag, json: flag, help: flag },
-    });
-    const unknown = parsed.positionals.find((name) => !SUITES.has(name));
-    if (unknown !== undefined) throw new Error(`Unknown suite '${unknown}'`);
-    return parsed;
-  } catch (error) {
-    console.error(`${(error as Error).message}\n\n${USAGE}`);
-    process.exit(2);
-  }
+  const flag = { type: "boolean", default: false } as const;
+  const { values: flags, positionals } = parseArgs({
+    allowPositionals: true,
+    options: { "skip-quick": flag, "no-skips": flag, times: flag, json: flag, help: flag },
+  });
+  const [first] = positionals;
+  const subjects = first === "full" || first === "long" ? positionals.slice(1) : positionals;
+  const named: Tier[] = first === undefined ? ["quick"] : first === "long" ? ["long"] : ["quick", "full"];
+  const tiers = named.filter((tier) => tier !== "quick" || !flags["skip-quick"]);
+  if (tiers.length === 0) throw new Error("--skip-quick needs the tier full");
+  const isSelected = (names: readonly string[]) => subjects.length === 0 || names.some((it) => subjects.includes(it));
+  const files = ALL_FILES.filter((path) => tiers.includes(tierOf(path)) && isSelected(subjectsOf(path)));
+  const unknown = subjects.find((name) => name !== "sim" && !files.some((path) => subjectsOf(path).includes(name)));
+  if (unknown !== undefined) throw new Error(`The tier ${tiers.at(-1)} has no subject '${unknown}'`);
+  return { flags, selection: { tiers, files, simulates: first !== undefined && isSelected(["sim"]) } };
 }
 
-const { values: flags, positionals } = readArguments();
+function exitWithUsage(error: unknown): never {
+  console.error(`${(error as Error).message}\n\n${USAGE}`);
+  process.exit(2);
+}
+
+const { flags, selection } = await Promise.try(readArguments).catch(exitWithUsage);
 if (flags.help) {
   console.log(USAGE);
   process.exit(0);
 }
-const print = flags.json ? () => {} : console.log;
 
-async function runSuite(name: string): Promise<readonly TestResult[]> {
-  print(`\n== ${name} ==`);
-  const startedMs = performance.now();
-  const reported = await SUITES.get(name)!.run(!flags.json);
-  const ofSuite = reported.map((result) => applySkipPolicy(result, !flags["no-skips"]));
-  const seconds = Math.round((performance.now() - startedMs) / 1000);
-  print(`== ${name}: ${formatCounts(countResults(ofSuite))} in ${seconds} s`);
-  return ofSuite;
-}
-
-const { background = [], serial = [] } = Object.groupBy(positionals.length > 0 ? positionals : DEFAULT_SUITES, (name) =>
-  SUITES.get(name)!.runsInBackground ? "background" : "serial",
-);
 const cpuUse = measureCpuUse();
-const inBackground = Promise.all(background.map(runSuite));
-const results: TestResult[] = [];
-for (const name of serial) results.push(...(await runSuite(name)));
-results.push(...(await inBackground).flat());
-print(`== CPU time: ${cpuUse()}`);
-print(formatFileTimes(results, flags.times ? Infinity : SLOWEST_FILES));
+const reported = await runSuites({ ...selection, echo: !flags.json });
+const results = reported.map((result) => applySkipPolicy(result, !flags["no-skips"]));
 const counts = countResults(results);
-console.log(flags.json ? JSON.stringify({ ...counts, results }) : formatSummary(results));
+if (flags.json) console.log(JSON.stringify({ ...counts, results }));
+else {
+  console.log(`== CPU time: ${cpuUse()}`);
+  console.log(formatFileTimes(results, flags.times ? Infinity : SLOWEST_FILES));
+  console.log(formatSummary(results));
+}
 process.exitCode = counts.failed === 0 ? 0 : 1;

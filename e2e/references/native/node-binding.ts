@@ -30,7 +30,7 @@ export type NodeBinding =
     }
   | { readonly ok: false; readonly reason: string };
 
-/** Set by `pnpm test long` to allow compiling, which takes minutes on a slow machine. */
+/** Set by `pnpm test full` and `long` to allow compiling, which takes minutes on a slow machine. */
 export const MAY_COMPILE = "VITRINE_COMPILE_CLIENTS";
 
 /** Returns the cached binding, or builds it if compiling is allowed. */
@@ -48,7 +48,7 @@ export async function nodeBinding(): Promise<NodeBinding> {
   const env = { NODE_BINDINGS_COMPILED_DIR: relative(packageDir, compiled) };
   if (existsSync(file)) return { ok: true, version, env };
   if (process.env[MAY_COMPILE] === undefined)
-    return { ok: false, reason: "it has to be compiled first, which `pnpm test long` does" };
+    return { ok: false, reason: "it has to be compiled first, which `pnpm test full` does" };
   const librdkafka = await buildRunner((line) => console.log(line));
   if (!librdkafka.ok) return librdkafka;
   mkdirSync(directory, { recursive: true });

@@ -7,6 +7,7 @@ import { BaseSequencer, type TestSpecification } from "vitest/node";
  */
 const SLOW_FILES = [
   "package",
+  "platforms",
   "connect-outages",
   "sql-failures",
   "damaged-files",
@@ -34,6 +35,6 @@ export class SlowFilesFirst extends BaseSequencer {
 }
 
 function rankOf({ moduleId }: TestSpecification): number {
-  const index = SLOW_FILES.indexOf(basename(moduleId, ".long.test.ts"));
+  const index = SLOW_FILES.indexOf(basename(moduleId).split(".")[0]!);
   return index === -1 ? SLOW_FILES.length : index;
 }

@@ -7,6 +7,7 @@ import {
   NOT_RUN,
   type TestResult,
   withExitStatus,
+  withFileCheck,
 } from "./test-result.ts";
 
 const passed: TestResult = { name: "a", status: "passed" };
@@ -67,4 +68,13 @@ test("file times list each file once, the slowest first, up to the limit", () =>
   const of = (path: string, seconds: number): TestResult => ({ ...passed, file: { path, seconds } });
   const text = formatFileTimes([of("a", 1), of("b", 30), of("b", 30), passed, of("c", 4)], 2);
   expect(text.split("\n").slice(2)).toEqual(["   30.0 s  b", "    4.0 s  c"]);
+});
+
+test("a selected file that did not run fails the suite, and so does one that was not selected", () => {
+  const ran = (path: string): TestResult => ({ name: path, status: "passed", file: { path, seconds: 1 } });
+  expect(withFileCheck([ran("a"), ran("a")], ["a"])).toEqual([ran("a"), ran("a")]);
+  expect(withFileCheck([ran("a"), ran("b")], ["a", "c"]).at(-1)).toMatchObject({
+    status: "failed",
+    detail: "b ran, but was not selected\n  c did not run",
+  });
 });

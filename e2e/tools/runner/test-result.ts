@@ -52,6 +52,15 @@ export function withExitStatus(
   return [...results, { name: program, status: "failed", detail }];
 }
 
+/** Adds a failure if the test program left out a selected file, or ran one that belongs to another tier. */
+export function withFileCheck(results: readonly TestResult[], selected: readonly string[]): readonly TestResult[] {
+  const reported = new Set(results.flatMap(({ file }) => file?.path ?? []));
+  const paths = [...reported.symmetricDifference(new Set(selected))];
+  if (paths.length === 0) return results;
+  const detail = paths.map((path) => `${path} ${reported.has(path) ? "ran, but was not selected" : "did not run"}`);
+  return [...results, { name: "the selection of test files", status: "failed", detail: detail.join("\n  ") }];
+}
+
 /** The slowest files first. Files run side by side, so their times add up to more than the run's. */
 export function formatFileTimes(results: readonly TestResult[], filesMax: number): string {
   const secondsByPath = new Map(results.flatMap(({ file }) => (file === undefined ? [] : [[file.path, file.seconds]])));

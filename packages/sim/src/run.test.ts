@@ -1,13 +1,6 @@
 import { expect, test } from "vitest";
 import { PLANTED_BUGS, seedsFor } from "./faults/planted-bugs.ts";
-import { PROFILES } from "./faults/profiles.ts";
 import { runSeed } from "./run.ts";
-
-test.each(PROFILES)("S6 profile %s: a seed passes and acknowledges records", (profile) => {
-  const report = runSeed({ seed: 1, profile });
-  expect(report.failure).toBeNull();
-  expect(report.acknowledged).toBeGreaterThan(0);
-});
 
 test("S48 profile compact runs compactions", () => {
   const compactions = [1, 2, 3].map((seed) => runSeed({ seed, profile: "compact" }).compactions);

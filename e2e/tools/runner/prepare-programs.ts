@@ -1,5 +1,5 @@
 /**
- * Downloads and compiles what the long tests need, before they start: test files that run in parallel would race to
+ * Downloads and compiles what a tier's tests need, before they start: test files that run in parallel would race to
  * fill the same cache directories, and compile within each other's timeouts. The tests report what is still missing.
  */
 import { findClients, franzGo, javaProgram } from "../../references/clients/available.ts";
@@ -10,14 +10,14 @@ import { USER_CACHE } from "./user-cache.ts";
 import { buildClassArchive } from "../../fixtures/kafka/kafka-class-archive.ts";
 
 process.env[MAY_COMPILE] = "yes";
-console.log(
-  `Preparing Kafka clients, Apache Kafka and connector servers in ${USER_CACHE}; the first time takes minutes.`,
-);
+console.log(`Preparing the programs that the tests use in ${USER_CACHE}; the first time takes minutes.`);
 await findClients();
-franzGo();
-javaProgram("debezium/CaptureChanges.java");
-const kafka = kafkaJars();
-if (kafka.ok) await buildClassArchive(kafka.classPath);
-for (const release of OLDER_KAFKA_RELEASES) kafkaJars(release);
-streamsJars();
-for (const server of SERVER_PACKAGES.keys()) findProgram(server);
+if (process.argv[2] === "long") {
+  franzGo();
+  javaProgram("debezium/CaptureChanges.java");
+  const kafka = kafkaJars();
+  if (kafka.ok) await buildClassArchive(kafka.classPath);
+  for (const release of OLDER_KAFKA_RELEASES) kafkaJars(release);
+  streamsJars();
+  for (const server of SERVER_PACKAGES.keys()) findProgram(server);
+}

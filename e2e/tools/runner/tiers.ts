@@ -1,0 +1,126 @@
+/** Which tier and suite run each test file. The choice depends only on the file's path. */
+import { globSync } from "node:fs";
+import { basename } from "node:path";
+import { ROOT } from "../run-command.ts";
+
+/** `pnpm test` runs `quick`, and `pnpm test full` runs `quick` and `full`. */
+export const TIERS = ["quick", "full", "long"] as const;
+export type Tier = (typeof TIERS)[number];
+
+export type SuiteName = "check" | "unit" | "sim" | "processes" | "browser";
+
+/** The curl tour, a Kafka client, and a browser that kills a broker. */
+export const MAIN_JOB_FILES: readonly string[] = [
+  "e2e/tests/console/kill-leader.spec.ts",
+  "e2e/tests/http/curl-tour.test.ts",
+  "e2e/tests/package/ephemeral.test.ts",
+];
+
+/** They analyse the whole repository, so `pnpm check` runs them. */
+export const STATIC_CHECK_FILES: readonly string[] = ["packages/chosen-names.test.ts"];
+
+/** Unit test files that need seconds for their work: many seeds, real files, threads or a compiler. */
+export const SLOW_UNIT_FILES: readonly string[] = [
+  "apps/console/src/features/flow/flow.test.ts",
+  "apps/console/src/features/group/group.test.ts",
+  "apps/server/src/node/security/user-removal.test.ts",
+  "apps/server/src/quorum/steps.test.ts",
+  "apps/server/src/secure/own-certificate.test.ts",
+  "apps/server/src/services/service-port.test.ts",
+  "apps/vitrine/src/image-files.test.ts",
+  "e2e/faults/queue-defaults/simulated.test.ts",
+  "packages/broker/test/compaction.test.ts",
+  "packages/broker/test/list-offsets.test.ts",
+  "packages/broker/test/listener/sasl.test.ts",
+  "packages/broker/test/listener/tls.test.ts",
+  "packages/broker/test/setting-ranges.test.ts",
+  "packages/broker/test/share-queue-safety.test.ts",
+  "packages/connect/test/tasks.test.ts",
+  "packages/connect/test/topics.test.ts",
+  "packages/connect/test/worker.test.ts",
+  "packages/connect/test/workers.test.ts",
+  "packages/connectors/src/registry-converters/registry-converters.test.ts",
+  "packages/coordinators/test/group/model.test.ts",
+  "packages/coordinators/test/share-partition/model.test.ts",
+  "packages/formats/src/json-schema/readable.test.ts",
+  "packages/http-api/test/admin.test.ts",
+  "packages/http-api/test/attached-acls.test.ts",
+  "packages/http-api/test/authentication.test.ts",
+  "packages/http-api/test/catching-up.test.ts",
+  "packages/http-api/test/live-client.test.ts",
+  "packages/http-api/test/manual.test.ts",
+  "packages/http-api/test/openapi.test.ts",
+  "packages/http-api/test/page-client.test.ts",
+  "packages/http-api/test/principals.test.ts",
+  "packages/http-api/test/produce-faults.test.ts",
+  "packages/http-api/test/read.test.ts",
+  "packages/http-api/test/recreated.test.ts",
+  "packages/http-api/test/rejected-uploads.test.ts",
+  "packages/http-api/test/search-order.test.ts",
+  "packages/http-api/test/search.test.ts",
+  "packages/http-api/test/shared-tail-model.test.ts",
+  "packages/http-api/test/shared-tail.test.ts",
+  "packages/http-api/test/text-as-saved.test.ts",
+  "packages/http-api/test/unread-receipts.test.ts",
+  "packages/http-api/test/ws-backpressure.test.ts",
+  "packages/metadata/src/model.test.ts",
+  "packages/operations/src/move/move-model.test.ts",
+  "packages/protocol/test/fuzz.test.ts",
+  "packages/protocol/test/rebuild-batch.test.ts",
+  "packages/raft/test/seeded.test.ts",
+  "packages/replication/src/harness.test.ts",
+  "packages/schema-registry/test/schema-registry.test.ts",
+  "packages/sim/src/run.test.ts",
+  "packages/sim/test/write-latency.test.ts",
+  "packages/sql/src/language/parse.test.ts",
+  "packages/sql/src/topology/topology.test.ts",
+  "packages/sql/src/views/views.test.ts",
+  "packages/sql/test/service.test.ts",
+  "packages/storage/src/log/memory/memory-log.test.ts",
+  "packages/storage/src/sqlite/compaction.test.ts",
+  "packages/storage/src/sqlite/consistent-cut.test.ts",
+  "packages/storage/src/sqlite/contract.test.ts",
+  "packages/storage/src/sqlite/damage/damage.test.ts",
+  "packages/storage/src/sqlite/damaged-file.test.ts",
+  "packages/storage/src/sqlite/files.test.ts",
+  "packages/storage/src/sqlite/files/space-reclaimer.test.ts",
+  "packages/storage/src/sqlite/key-index/key-index.test.ts",
+  "packages/storage/src/sqlite/large-commits.test.ts",
+  "packages/storage/src/sqlite/recovery.test.ts",
+  "packages/storage/src/sqlite/recovery/interrupted-commit.test.ts",
+  "packages/storage/src/sqlite/recovery/open-directory.test.ts",
+  "packages/storage/src/sqlite/staging/crash-steps.test.ts",
+  "packages/storage/src/sqlite/staging/staging.test.ts",
+  "packages/storage/src/sqlite/stored-formats.test.ts",
+  "packages/storage/src/sqlite/transfer/light-load-memory.test.ts",
+  "packages/storage/src/sqlite/transfer/shared-garbage.test.ts",
+  "packages/storage/src/sqlite/transfer/slab-reuse.test.ts",
+  "packages/storage/src/sqlite/transient-errors.test.ts",
+  "packages/storage/src/sqlite/written-bytes.test.ts",
+  "packages/streams/src/dsl/batch-model.test.ts",
+  "packages/streams/src/watermarks/replay.test.ts",
+];
+
+export function findTestFiles(): string[] {
+  const exclude = (path: string) => ["node_modules", "dist"].includes(basename(path));
+  const paths = globSync("{apps,e2e,packages}/**/*.{test,spec}.*", { cwd: ROOT, exclude });
+  return paths.map((path) => path.replaceAll("\\", "/")).toSorted();
+}
+
+export function suiteOf(path: string): SuiteName {
+  if (STATIC_CHECK_FILES.includes(path)) return "check";
+  if (path.endsWith(".spec.ts")) return "browser";
+  return path.startsWith("e2e/tests/") ? "processes" : "unit";
+}
+
+export function tierOf(path: string): Tier {
+  if (path.includes(".long.")) return "long";
+  const isQuick = suiteOf(path) === "unit" ? !SLOW_UNIT_FILES.includes(path) : MAIN_JOB_FILES.includes(path);
+  return isQuick ? "quick" : "full";
+}
+
+/** The names that select a file: its suite, its folder in `e2e/tests` or its package, and its own name. */
+export function subjectsOf(path: string): string[] {
+  const folder = path.replace(/^(?:e2e\/tests|e2e|apps|packages)\//, "").split("/")[0]!;
+  return [suiteOf(path), folder, basename(path).split(".")[0]!];
+}
