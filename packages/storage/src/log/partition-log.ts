@@ -308,6 +308,8 @@ export interface LogStore {
   readonly cleanShutdown: boolean;
   /** Determined at startup: this node may have lost its vote, or metadata records that it acknowledged. */
   readonly lostMetadata: boolean;
+  /** The incarnation ids of the last processes that opened this directory, without this one. */
+  readonly earlierIncarnations: readonly Uuid[];
   readonly health: StoreHealth;
 
   /**
@@ -315,6 +317,10 @@ export interface LogStore {
    * registered, and for `metadata` (`lostMetadata`) once the recovered log and vote are durable.
    */
   acknowledgeLoss(kind: LossKind): void;
+  /** The name of a file that was set aside at start-up and may hold records that this log lacks; null if none does. */
+  setAsideFileOf(descriptor: LogDescriptor): string | null;
+  /** The partition has a leader again, so nothing from such a file may be added to this log any more. */
+  releaseSetAside(key: LogKey): void;
   /** Creates the log, empty, or returns the existing one. */
   create(descriptor: LogDescriptor): PartitionLog;
   /** Removes the log of a deleted topic or stray replica. Disk space is freed later. */

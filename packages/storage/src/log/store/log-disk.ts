@@ -10,6 +10,7 @@ import type { KeySearch } from "./key-search.ts";
 import type { WriteBatch, LoadedLog, SizeReport } from "./log-op.ts";
 import type {
   CommitSpan,
+  LogDescriptor,
   LogEvent,
   LogKey,
   LossKind,
@@ -31,6 +32,8 @@ export interface LoadedDisk {
   readonly cleanShutdown: boolean;
   /** See `LogStore.lostMetadata`. Default false. */
   readonly lostMetadata?: boolean;
+  /** See `LogStore.earlierIncarnations`. Default: none. */
+  readonly earlierIncarnations?: readonly Uuid[];
 }
 
 export type DiskReport =
@@ -90,6 +93,9 @@ export interface LogDisk {
   clean(id: number, key: LogKey, request: CleanRequest): void;
   /** See `LogStore.acknowledgeLoss`. A disk that never reports a loss can omit it. */
   acknowledgeLoss?(kind: LossKind): void;
+  /** See `LogStore`. A disk that never sets a file aside can omit both. */
+  setAsideFileOf?(descriptor: LogDescriptor): string | null;
+  releaseSetAside?(key: LogKey): void;
   /** Set once, before the first write. */
   onReport(listener: (report: DiskReport) => void): void;
   /** The directory's health, without the pending bytes. */

@@ -72,6 +72,7 @@ interface PendingWriteBatch {
 export class QueuedStore implements LogStore {
   readonly directoryId: Uuid;
   readonly cleanShutdown: boolean;
+  readonly earlierIncarnations: readonly Uuid[];
   readonly lostMetadata: boolean;
   readonly #disk: LogDisk;
   readonly #tails: TailBudget;
@@ -126,6 +127,7 @@ export class QueuedStore implements LogStore {
     const { loaded } = disk;
     this.directoryId = loaded.directoryId;
     this.cleanShutdown = loaded.cleanShutdown;
+    this.earlierIncarnations = loaded.earlierIncarnations ?? [];
     this.lostMetadata = loaded.lostMetadata ?? false;
     this.#quorumState = loaded.quorumState;
     this.#snapshot = loaded.snapshot;
@@ -205,6 +207,14 @@ export class QueuedStore implements LogStore {
 
   acknowledgeLoss(kind: LossKind): void {
     this.#disk.acknowledgeLoss?.(kind);
+  }
+
+  setAsideFileOf(descriptor: LogDescriptor): string | null {
+    return this.#disk.setAsideFileOf?.(descriptor) ?? null;
+  }
+
+  releaseSetAside(key: LogKey): void {
+    this.#disk.releaseSetAside?.(key);
   }
 
   saveQuorumState(state: QuorumStateRecord): void {
