@@ -14,7 +14,7 @@ export type { RecordMark } from "./write-stages/record-traces.ts";
 export { readSettings } from "./config/settings.ts";
 export { hasNoEffect, parseStaticProperties } from "./config/static-properties.ts";
 export { decodeDeadLetterPrincipal, encodeDeadLetterPrincipal } from "./authorization/dead-letter-principal.ts";
-export { apiTokenRequest, userChangeRequest } from "./controller/account-requests.ts";
+export { apiTokenRequest, dismissLossesRequest, userChangeRequest } from "./controller/account-requests.ts";
 export { authorizerSettings } from "./authorization/authorizer-settings.ts";
 export { lineagesConflict } from "./quorum/lineage.ts";
 export { replaceMetadata, replayMetadata, type StoredMetadata } from "./quorum/stored-metadata.ts";

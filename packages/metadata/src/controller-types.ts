@@ -13,6 +13,7 @@ import type {
 import type { ApiTokenChange } from "./api-tokens.ts";
 import type { MetadataRecord } from "./image/records.ts";
 import type * as wire from "@vitrine/protocol/types";
+import type { RecordLoss } from "./record-losses.ts";
 import type { UserChange } from "./user-states.ts";
 
 /** Settings of a controller; names of Kafka's settings in the comments, defaults in `controller-settings.ts`. */
@@ -49,6 +50,8 @@ export interface At {
    * broker that registers.
    */
   readonly nextOffset: Offset;
+  /** Only dates the losses that the decision records. */
+  readonly wallMs?: number;
 }
 
 /** Events whose cause only the active controller knows, for logs and the event timeline. */
@@ -69,6 +72,12 @@ export type ControllerEvent =
       readonly topicId: Uuid;
       readonly partition: PartitionIndex;
       readonly leader: NodeId;
+    }
+  | {
+      readonly type: "records-lost";
+      readonly topicName: string;
+      readonly partition: PartitionIndex;
+      readonly loss: RecordLoss;
     }
   | { readonly type: "leaders-rebalanced"; readonly partitions: number };
 
@@ -142,6 +151,7 @@ export interface CommandTable {
   deleteAcls: { input: { request: wire.DeleteAclsRequest }; reply: wire.DeleteAclsResponse };
   alterUser: { input: { change: UserChange }; reply: { errorCode: number; errorMessage: string | null } };
   alterApiToken: { input: ApiTokenChange; reply: { errorCode: number; errorMessage: string | null } };
+  dismissLosses: { input: { topicId: Uuid }; reply: { errorCode: number; errorMessage: string | null } };
   updateFeatures: { input: { request: wire.UpdateFeaturesRequest }; reply: wire.UpdateFeaturesResponse };
   allocateProducerIds: { input: { request: wire.AllocateProducerIdsRequest }; reply: wire.AllocateProducerIdsResponse };
   /** An action on records, groups or processes that another node performed, for the audit log. */

@@ -23,6 +23,7 @@ import { type Control, Draft } from "./control/draft.ts";
 import { electLeaders, rebalanceLeaders } from "./control/elections.ts";
 import { updateFeatures } from "./control/features.ts";
 import { brokerHeartbeat } from "./control/heartbeats.ts";
+import { dismissLosses } from "./control/losses.ts";
 import { allocateProducerIds } from "./control/producer-ids.ts";
 import { alterPartitionReassignments, listPartitionReassignments } from "./control/reassignments.ts";
 import { alterUserScramCredentials } from "./control/scram-credentials.ts";
@@ -124,6 +125,7 @@ export class Controller {
     deleteAcls,
     alterApiToken,
     alterUser,
+    dismissLosses,
     updateFeatures,
     electLeaders,
     allocateProducerIds,

@@ -28,3 +28,4 @@ export { type PartitionLoss, rebuildImage } from "./rebuild.ts";
 export { type LogEnd, needsLogEnds } from "./control/log-ends.ts";
 export { type DiskHealthReport, diskReportTag } from "./disk-report.ts";
 export { storedUserStates, type UserChange, userStateOf } from "./user-states.ts";
+export type { LossCause, PartitionLosses, RecordLoss } from "./record-losses.ts";

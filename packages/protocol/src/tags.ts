@@ -43,6 +43,9 @@ export const DELETIONS_TAG = FIRST_PRIVATE_TAG + 24;
 /** On quorum messages, and on a NoOpRecord of a metadata snapshot: the history that the metadata log belongs to. */
 export const LINEAGE_TAG = FIRST_PRIVATE_TAG + 26;
 
+/** On a NoOpRecord of the metadata log: losses of records. On a request that alters no configs: their dismissal. */
+export const RECORD_LOSS_TAG = FIRST_PRIVATE_TAG + 27;
+
 /** On a Vote response: the voter abstains, but its log is not ahead of the candidate's. */
 export const ENDORSEMENT_TAG = FIRST_PRIVATE_TAG + 25;
 

@@ -1,7 +1,8 @@
 /**
- * Kafka has no request for API tokens or user states, so a node sends a change to the controller in a request that
- * alters no configs and carries a private tag. The response has one row with the result.
+ * Kafka has no request for API tokens, user states or losses, so a node sends a change to the controller in a request
+ * that alters no configs and carries a private tag. The response has one row with the result.
  */
+import type { Uuid } from "@vitrine/core";
 import type { ApiTokenChange, UserChange } from "@vitrine/metadata";
 import {
   API_TOKEN_TAG,
@@ -9,6 +10,7 @@ import {
   type IncrementalAlterConfigsRequest,
   jsonTag,
   newIncrementalAlterConfigsRequest,
+  RECORD_LOSS_TAG,
   tagJson,
   USER_CHANGE_TAG,
 } from "@vitrine/protocol/types";
@@ -21,6 +23,10 @@ export function userChangeRequest(change: UserChange): IncrementalAlterConfigsRe
   return newIncrementalAlterConfigsRequest({ unknownTags: [jsonTag(USER_CHANGE_TAG, change)] });
 }
 
+export function dismissLossesRequest(topicId: Uuid): IncrementalAlterConfigsRequest {
+  return newIncrementalAlterConfigsRequest({ unknownTags: [jsonTag(RECORD_LOSS_TAG, topicId)] });
+}
+
 /** null for an ordinary request. Call it only for requests that one of the cluster's own nodes built. */
 export function accountCommandIn(apiKey: number, body: unknown) {
   if (apiKey !== ApiKey.IncrementalAlterConfigs) return null;
@@ -28,6 +34,8 @@ export function accountCommandIn(apiKey: number, body: unknown) {
   if (request.resources.length > 0) return null;
   const token = tagJson(request, API_TOKEN_TAG) as ApiTokenChange | null;
   if (token !== null) return { type: "alterApiToken", ...token } as const;
+  const topicId = tagJson(request, RECORD_LOSS_TAG) as Uuid | null;
+  if (topicId !== null) return { type: "dismissLosses", topicId } as const;
   const change = tagJson(request, USER_CHANGE_TAG) as UserChange | null;
   return change && ({ type: "alterUser", change } as const);
 }

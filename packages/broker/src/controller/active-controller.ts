@@ -165,13 +165,14 @@ export class ActiveController {
       return;
     }
     const nextOffset = this.#quorum.log.logEndOffset;
-    const decision = controller.decide(command, { nowMs: this.#runtime.nowMs, nextOffset });
+    const wallMs = this.#runtime.clock.wallMs();
+    const decision = controller.decide(command, { nowMs: this.#runtime.nowMs, wallMs, nextOffset });
     for (const event of decision.events) this.#logEvent(event);
     if (decision.records.length > 0) {
       const batch = buildMetadataBatch(decision.records, {
         baseOffset: nextOffset,
         epoch: this.#epoch,
-        nowMs: this.#runtime.clock.wallMs(),
+        nowMs: wallMs,
       });
       const proposed = this.#quorum.raft.propose([batch], this.#runtime.nowMs);
       if (!proposed.ok) {
@@ -259,6 +260,13 @@ export class ActiveController {
             "records may be lost",
         );
         return;
+      case "records-lost": {
+        const { cause, brokerId, fromOffset, toOffset, isCertain } = event.loss;
+        const offsets = toOffset === null ? `from offset ${fromOffset}` : `at offsets ${fromOffset} to ${toOffset - 1}`;
+        const message = `${event.topicName}-${event.partition} ${isCertain ? "has" : "may have"} lost records ${offsets}`;
+        logger("error", message, { cause, brokerId });
+        return;
+      }
       case "leaders-rebalanced":
         logger("info", `${event.partitions} partitions moved back to their preferred leaders`);
         return;

@@ -17,6 +17,7 @@ import type { LeaderRecoveryState, PartitionImage } from "./partition-map.ts";
 import { type MetadataRecord, NO_LEADER_CHANGE, type RecordOf, resourceTypeOf } from "./records.ts";
 import { sharedDirectories, sharedNodes } from "./shared-lists.ts";
 import { diskFaultAfter } from "../disk-report.ts";
+import { lossChangeOf } from "../record-losses.ts";
 
 /** The log position after a list of records. */
 export interface AppliedTo {
@@ -108,7 +109,9 @@ export function applyRecord(draft: ImageDraft, record: MetadataRecord): void {
       if (change !== null) draft.setApiToken(change.id, change.token);
       const deletions = deletionsOf(record);
       if (deletions !== null) draft.setDeletions(deletions.since, deletions.topics);
-      return;
+      const loss = lossChangeOf(record);
+      if (loss === null) return;
+      return "dismissedTopicId" in loss ? draft.removeLosses(loss.dismissedTopicId) : draft.setLosses(loss);
     }
     case "BeginTransactionRecord":
     case "EndTransactionRecord":

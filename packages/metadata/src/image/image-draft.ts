@@ -3,7 +3,7 @@
  * delta.
  */
 import type { Acl, Action, ApiToken, NodeId, Offset, PartitionIndex, Uuid } from "@vitrine/core";
-import { invariant } from "@vitrine/core";
+import { invariant, partitionKey } from "@vitrine/core";
 import { AUTOMATIC_FEATURES } from "../features.ts";
 import type {
   BrokerRegistration,
@@ -17,6 +17,7 @@ import type {
 } from "./image.ts";
 import { ACTIONS_MAX, DELETED_TOPICS_MAX, quotaKey, scramKey } from "./image.ts";
 import { type PartitionImage, PartitionMap } from "./partition-map.ts";
+import type { PartitionLosses } from "../record-losses.ts";
 
 interface TopicDraft extends TopicImage {
   readonly partitions: PartitionMap;
@@ -42,6 +43,7 @@ export class ImageDraft {
   #scramCredentials: Map<string, ScramCredential> | null = null;
   #acls: Map<Uuid, Acl> | null = null;
   #apiTokens: Map<string, ApiToken> | null = null;
+  #losses: Map<string, PartitionLosses> | null = null;
   #nextProducerId: number;
   #actions: Action[] | null = null;
   readonly #topicDrafts = new Map<Uuid, TopicDraft>();
@@ -74,6 +76,7 @@ export class ImageDraft {
       scramCredentials: this.#scramCredentials ?? this.#base.scramCredentials,
       acls: this.#acls ?? this.#base.acls,
       apiTokens: this.#apiTokens ?? this.#base.apiTokens,
+      losses: this.#losses ?? this.#base.losses,
       nextProducerId: this.#nextProducerId,
       actions: this.#actions ?? this.#base.actions,
     };
@@ -113,6 +116,7 @@ export class ImageDraft {
     this.#topicsById.delete(id);
     this.#topicsByName.delete(topic.name);
     this.setConfigs("topic", topic.name, null);
+    this.removeLosses(id);
     const deleted = (this.#deletedTopics ??= new Map(this.#base.deletedTopics));
     deleted.set(id, topic.name);
     if (deleted.size > DELETED_TOPICS_MAX) deleted.delete(deleted.keys().next().value!);
@@ -203,6 +207,16 @@ export class ImageDraft {
     this.#apiTokens ??= new Map(this.#base.apiTokens);
     if (token === null) this.#apiTokens.delete(id);
     else this.#apiTokens.set(id, token);
+  }
+
+  setLosses(entry: PartitionLosses): void {
+    this.#losses ??= new Map(this.#base.losses);
+    this.#losses.set(partitionKey(entry.topicId, entry.partition), entry);
+  }
+
+  removeLosses(topicId: Uuid): void {
+    for (const [key, entry] of this.#losses ?? this.#base.losses)
+      if (entry.topicId === topicId) (this.#losses ??= new Map(this.#base.losses)).delete(key);
   }
 
   setNextProducerId(next: number): void {

@@ -5,6 +5,7 @@
 import type { Acl, Action, ApiToken, NodeId, Offset, PartitionIndex, Uuid, DiskFault } from "@vitrine/core";
 import { Offset as offset } from "@vitrine/core";
 import type { PartitionImage, PartitionMap } from "./partition-map.ts";
+import type { PartitionLosses } from "../record-losses.ts";
 
 /** One of a broker's listener endpoints. */
 export interface Endpoint {
@@ -97,6 +98,8 @@ export interface MetadataImage {
   readonly acls: ReadonlyMap<Uuid, Acl>;
   /** By id. */
   readonly apiTokens: ReadonlyMap<string, ApiToken>;
+  /** The losses that are not dismissed, by `partitionKey` of the topic id. Replaced only when they change. */
+  readonly losses: ReadonlyMap<string, PartitionLosses>;
   /** The first unallocated producer id. */
   readonly nextProducerId: number;
   /** The audit log: at most ACTIONS_MAX entries, oldest first. */
@@ -131,6 +134,7 @@ export function emptyImage(clusterId: string): MetadataImage {
     scramCredentials: new Map(),
     acls: new Map(),
     apiTokens: new Map(),
+    losses: new Map(),
     nextProducerId: 0,
     actions: [],
   };

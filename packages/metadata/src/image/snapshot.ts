@@ -19,6 +19,7 @@ import {
   userScramCredentialRecord,
 } from "./records.ts";
 import { diskFaultTag } from "../disk-report.ts";
+import { lossRecord } from "../record-losses.ts";
 
 /** Everything the image holds, in an order that can be replayed. */
 export function snapshotRecords(image: MetadataImage): MetadataRecord[] {
@@ -38,6 +39,7 @@ export function snapshotRecords(image: MetadataImage): MetadataRecord[] {
     records.push(userScramCredentialRecord({ name: user, ...credential }));
   for (const [id, acl] of image.acls) records.push(aclRecord(id, acl));
   for (const [id, token] of image.apiTokens) records.push(apiTokenRecord({ id, token }));
+  for (const entry of image.losses.values()) records.push(lossRecord(entry));
   if (image.nextProducerId > 0)
     records.push(producerIdsRecord({ brokerId: -1, brokerEpoch: -1, nextProducerId: image.nextProducerId }));
   for (const action of image.actions) records.push(actionRecord(action));
