@@ -8,6 +8,8 @@ export interface RaftTimings {
    * before starting one. Random jitter extends it to at most twice this value.
    */
   readonly electionTimeoutMs: number;
+  /** How long the first pre-votes after a start wait for every voter (R67). Default: the election timeout. */
+  readonly startWaitMs?: number;
   /**
    * `controller.quorum.fetch.timeout.ms`: a follower starts a pre-vote after this long without a successful fetch. A
    * leader resigns if a majority has not fetched for 1.5 times this value.

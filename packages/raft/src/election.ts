@@ -16,6 +16,8 @@ export function startPreVote(core: RaftCore, nowMs: number): void {
   if (core.config.voters.length === 1) return startVote(core, nowMs);
   const leaderId = core.state.role === "follower" ? core.state.leaderId : -1;
   core.electionAttempts += 1;
+  const { electionTimeoutMs, startWaitMs = electionTimeoutMs } = core.config.timings;
+  core.awaitsAllUntilMs ??= nowMs + startWaitMs;
   core.enter({ role: "prospective", epoch: core.epoch, leaderId, ballot: newBallot(core, nowMs) });
   requestVotes(core);
 }
@@ -72,9 +74,22 @@ function requestVotes(core: RaftCore): void {
 /** Ends an election that has timed out, or retries its failed vote requests. */
 export function tickElection(core: RaftCore, state: Prospective | Candidate, nowMs: number): void {
   if (nowMs < state.ballot.endsAtMs) {
-    if (nowMs >= state.ballot.retryAtMs) requestVotes(core);
-  } else if (startsNewCluster(core) && state.ballot.granted.size >= core.majority) startVote(core, nowMs);
+    if (nowMs >= state.ballot.retryAtMs && !tallyVotes(core, nowMs)) requestVotes(core);
+  } else if (state.role === "prospective" && hasMajority(core, state.ballot)) startVote(core, nowMs);
   else loseElection(core, state, nowMs);
+}
+
+/** An abstaining candidate may have led this epoch before, so a majority is not enough for it. */
+function hasMajority(core: RaftCore, { granted, endorsed }: Ballot): boolean {
+  return granted.size >= core.majority && !endorsed.has(core.selfId);
+}
+
+/**
+ * A voter whose directory is an older copy does not know that. Together with one that lags, it would outvote the only
+ * complete log, so the first pre-votes after a start give every voter time to object (R67).
+ */
+function awaitsAllVoters(core: RaftCore, nowMs: number): boolean {
+  return core.state.role === "prospective" && !core.isEmpty() && nowMs < (core.awaitsAllUntilMs ?? -Infinity);
 }
 
 /** A majority of empty voters may have lost its disks, so this pre-vote waits for the other voters too (R66). */
@@ -111,10 +126,9 @@ export function voteRequestFailed(core: RaftCore, to: NodeId, isUnreachable: boo
   if (state.role !== "prospective" && state.role !== "candidate") return;
   if (isUnreachable) {
     state.ballot.unreachable.add(to);
-    tallyVotes(core, nowMs);
-  } else {
-    state.ballot.retryAtMs = Math.min(state.ballot.retryAtMs, nowMs + core.config.timings.retryBackoffMs);
+    if (tallyVotes(core, nowMs) || !awaitsAllVoters(core, nowMs)) return;
   }
+  state.ballot.retryAtMs = Math.min(state.ballot.retryAtMs, nowMs + core.config.timings.retryBackoffMs);
 }
 
 /** Requests the vote of a previously unreachable voter that has just connected. */
@@ -130,16 +144,16 @@ function tallyVotes(core: RaftCore, nowMs: number): boolean {
   if (state.role !== "prospective" && state.role !== "candidate") return true;
   const { granted, endorsed, rejected, unreachable } = state.ballot;
   const voterCount = core.config.voters.length;
-  if (startsNewCluster(core)) {
+  const isNew = startsNewCluster(core);
+  if (isNew || awaitsAllVoters(core, nowMs)) {
     if (rejected.size > 0) {
       loseElection(core, state, nowMs);
       return true;
     }
-    if (new Set([...granted, ...endorsed, ...unreachable]).size < voterCount) return false;
+    if (new Set([...granted, ...endorsed, ...(isNew ? unreachable : [])]).size < voterCount) return false;
   }
-  // An abstaining candidate may have led this epoch before, so a majority is not enough for it.
   const needsAll = endorsed.has(core.selfId);
-  if ((granted.size >= core.majority && !needsAll) || granted.size + endorsed.size === voterCount) {
+  if (hasMajority(core, state.ballot) || granted.size + endorsed.size === voterCount) {
     if (state.role === "prospective") startVote(core, nowMs);
     else becomeLeader(core, state, nowMs);
     return true;

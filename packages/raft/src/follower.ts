@@ -101,6 +101,7 @@ export function resetFetchTimeout(core: RaftCore, state: Follower, nowMs: number
   state.leaderAliveUntilMs = nowMs + core.config.timings.fetchTimeoutMs;
   state.electionAtMs = state.leaderAliveUntilMs + core.staggerMs(state.leaderId);
   core.electionAttempts = 0;
+  core.awaitsAllUntilMs = -Infinity;
 }
 
 function applyFetchResponse(core: RaftCore, state: Follower, response: FetchResponse, nowMs: number): void {

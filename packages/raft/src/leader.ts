@@ -16,6 +16,7 @@ export function becomeLeader(core: RaftCore, won: Candidate, nowMs: number): voi
   const { config, log } = core;
   const epochStartOffset = log.logEndOffset;
   core.electionAttempts = 0;
+  core.awaitsAllUntilMs = -Infinity;
   core.endAbstention();
   core.enter({
     role: "leader",

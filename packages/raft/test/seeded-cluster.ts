@@ -9,6 +9,8 @@ import { Ledger } from "./ledger.ts";
 import type { RaftBug } from "./planted-bugs.ts";
 import { type Reply, type Envelope, TestNode, type Wire } from "./test-node.ts";
 
+const NO_START_WAIT = { startWaitMs: 0 };
+
 export interface RunOptions {
   readonly seed: number;
   readonly bugs?: ReadonlySet<RaftBug>;
@@ -79,7 +81,14 @@ class SeededCluster implements Wire {
     for (const id of [...this.#voters, ...observers]) {
       const random = seededRandom(options.seed * 31 + id);
       const node = new TestNode(
-        { id, voters: this.#voters, random, limits, ...(options.bugs ? { bugs: options.bugs } : {}) },
+        // The wait for every voter after a start would hide bugs in the counting of votes.
+        {
+          id,
+          voters: this.#voters,
+          random,
+          limits,
+          ...(options.bugs && { bugs: options.bugs, timings: NO_START_WAIT }),
+        },
         this,
       );
       this.#nodes.set(id, node);
