@@ -188,7 +188,9 @@ export class Broker {
       options,
     );
     this.#parts = parts;
+    const reporter = new ReplicaReporter({ ...parts, image, brokerEpoch });
     this.#effects = new PartitionEffects(runtime, {
+      reporter,
       partitions: this.#partitions,
       coordinators,
       isr: this.#isr,
@@ -211,7 +213,7 @@ export class Broker {
       ...list,
       parts.shares,
       parts.repairs,
-      new ReplicaReporter({ ...parts, image, brokerEpoch }),
+      reporter,
       this.#retention,
       this.#cleaner,
       this.#metadata,

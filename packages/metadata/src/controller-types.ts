@@ -62,6 +62,16 @@ export type ControllerEvent =
       readonly brokerEpoch: number;
       readonly cleanShutdown: boolean;
     }
+  /** Its directory has lost data, is an older copy or is another one. */
+  | { readonly type: "directory-incomplete"; readonly brokerId: NodeId }
+  | {
+      readonly type: "replicas-behind";
+      readonly brokerId: NodeId;
+      readonly partitions: number;
+      /** One of these partitions, and the broker that holds more of it. */
+      readonly example: string;
+      readonly peerId: NodeId;
+    }
   | { readonly type: "broker-fenced"; readonly brokerId: NodeId; readonly reason: string }
   | { readonly type: "broker-unfenced"; readonly brokerId: NodeId }
   | { readonly type: "broker-disk"; readonly brokerId: NodeId; readonly fault: DiskFault | null }

@@ -32,6 +32,7 @@ import { alterUser } from "./control/users.ts";
 import type { At, Command, CommandType, ControllerSettings, Decision, ReplyOf } from "./controller-types.ts";
 import type { MetadataImage } from "./image/image.ts";
 import { LogEnds } from "./control/log-ends.ts";
+import { StartReports } from "./control/start-reports.ts";
 import { DiskWitnesses } from "./control/disk-witnesses.ts";
 
 export interface ControllerOptions {
@@ -59,6 +60,7 @@ export class Controller {
       sessions: new BrokerSessions(),
       disks,
       logEnds: new LogEnds(),
+      starts: new StartReports(),
     };
     this.#image = options.image;
     this.#epoch = options.epoch;

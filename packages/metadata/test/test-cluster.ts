@@ -16,6 +16,8 @@ import {
   type LogEndReport,
   REPLICA_REPORTS_TAG,
   type ReplicaReport,
+  START_REPORT_TAG,
+  type StartReport,
 } from "@vitrine/protocol/types";
 import { applyRecords } from "../src/image/apply.ts";
 import type {
@@ -40,6 +42,8 @@ interface RegisterOptions {
   readonly rack?: string;
   readonly previousBrokerEpoch?: number;
   readonly logDirs?: Uuid[];
+  readonly incarnationId?: Uuid;
+  readonly report?: StartReport;
 }
 
 export class TestCluster {
@@ -111,12 +115,13 @@ export class TestCluster {
       request: newBrokerRegistrationRequest({
         brokerId: id,
         clusterId: CLUSTER_ID,
-        incarnationId: randomUuid(this.random),
+        incarnationId: options.incarnationId ?? randomUuid(this.random),
         listeners: [{ name: "CLIENT", host: "127.0.0.1", port: 9_091 + id, securityProtocol: 0 }],
         features: supportedFeatures(),
         rack: options.rack ?? null,
         previousBrokerEpoch: options.previousBrokerEpoch ?? -1,
         logDirs: options.logDirs ?? [],
+        ...(options.report && { unknownTags: [jsonTag(START_REPORT_TAG, options.report)] }),
       }),
     });
   }
@@ -125,6 +130,10 @@ export class TestCluster {
   report(id: NodeId, topic: string, state: LogEndReport | "damaged", leaderEpoch = this.partition(topic).leaderEpoch) {
     const at = { topicId: this.image.topicsByName.get(topic)!.id, partition: 0, leaderEpoch };
     const report: ReplicaReport = state === "damaged" ? { ...at, type: state } : { ...at, type: "log-end", ...state };
+    return this.send(id, report);
+  }
+
+  send(id: NodeId, report: ReplicaReport) {
     const broker = { brokerId: id, brokerEpoch: this.image.brokers.get(id)!.epoch };
     const request = { ...broker, topics: [], unknownTags: [jsonTag(REPLICA_REPORTS_TAG, [report])] };
     return this.run({ type: "alterPartition", request });

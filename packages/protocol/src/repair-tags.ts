@@ -1,4 +1,4 @@
-/** The private tags with which brokers report damaged replicas and copy batches between them. */
+/** The private tags with which brokers report the state of their replicas and copy batches between them. */
 import { FIRST_PRIVATE_TAG } from "./tags.ts";
 
 /** On a peer's Fetch without topics, and on its response: a range of a replica, in any role. */
@@ -30,4 +30,36 @@ export type ReplicaReport = {
   readonly topicId: string;
   readonly partition: number;
   readonly leaderEpoch: number;
-} & ({ readonly type: "damaged" } | ({ readonly type: "log-end" } & LogEndReport));
+} & (
+  | { readonly type: "damaged" }
+  /** `hasSetAsideFile`: a file that was set aside may hold more of this log. */
+  | ({ readonly type: "log-end"; readonly hasSetAsideFile?: boolean } & LogEndReport)
+  /** This leader came from an unclean election, and its epoch starts at this offset. */
+  | { readonly type: "recovered"; readonly fromOffset: number }
+  /** This follower holds offsets that the leader lacks, and that were or may have been committed. */
+  | { readonly type: "diverged"; readonly fromOffset: number; readonly toOffset: number; readonly isCertain: boolean }
+  | { readonly type: "loss-accepted"; readonly fromOffset: number; readonly toOffset: number }
+);
+
+/** On BrokerRegistration: a `StartReport`. On its response: a `StartVerdict`. Both are JSON. */
+export const START_REPORT_TAG = FIRST_PRIVATE_TAG + 28;
+
+export type StartedLog = readonly [
+  partition: number,
+  logEndOffset: number,
+  highWatermark: number,
+  newestEpochs: readonly (readonly [epoch: number, startOffset: number])[],
+];
+
+export interface StartReport {
+  /** The earlier processes of this directory. Empty if it has lost data. */
+  readonly earlierIncarnations: readonly string[];
+  /** The logs that have records. null in a retry, after the controller has accepted them. */
+  readonly logs: readonly (readonly [topicId: string, logs: readonly StartedLog[]])[] | null;
+}
+
+export type StartVerdict =
+  /** The broker is not registered yet, and must retry. */
+  | { readonly awaitedPeers: readonly number[] }
+  /** `isIntact`: its directory is that of its previous registration. `logsBehind` counts logs that a peer exceeds. */
+  | { readonly isIntact: boolean; readonly logsBehind: number };

@@ -39,10 +39,10 @@ export type PartitionEffect =
   /** The log start advanced, following the leader or because of a local DeleteRecords. */
   | { readonly type: "logStart"; readonly logStartOffset: Offset }
   /**
-   * This replica stopped following, because the leader's log contradicts its committed records. An operator must
-   * intervene.
+   * This replica stopped following, because the leader's log lacks its records from `fromOffset` on, which were
+   * or may have been committed. Report that to the controller.
    */
-  | { readonly type: "failed"; readonly reason: string };
+  | { readonly type: "failed"; readonly reason: string; readonly fromOffset: Offset };
 
 /** Receives effects, each with the partition that produced it. A plain array suffices. */
 export interface EffectSink<Owner> {

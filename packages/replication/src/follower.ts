@@ -65,7 +65,7 @@ export class Follower {
     if (this.#inFlight !== forFetch || forFetch.fetchOffset !== this.#context.log.logEndOffset)
       return { kind: "stale" };
     this.#inFlight = null;
-    if (data.error === "OFFSET_OUT_OF_RANGE") return this.#handleOutOfRange(data.logStartOffset);
+    if (data.error === "OFFSET_OUT_OF_RANGE") return this.#handleOutOfRange(data);
     if (data.error !== "NONE") return { kind: "retry", error: data.error };
     // Ignore the rest of a diverging response: its high watermark covers records that this replica lacks (KAFKA-14704).
     if (data.divergingEpoch && data.divergingEpoch.epoch >= 0) {
@@ -100,8 +100,13 @@ export class Follower {
 
   #truncateTo(offset: Offset): FetchOutcome {
     const { log } = this.#context;
+    // A leader never truncates its own epoch, so it has lost these records, which it may have acknowledged.
+    if (offset < log.logEndOffset && log.epochs.epochAt(log.logEndOffset - 1) === this.leaderEpoch) {
+      return this.#fail(offset, `leader ${this.leader} has lost its own records of epoch ${this.leaderEpoch}`);
+    }
     if (offset < log.highWatermark && !this.unclean) {
       return this.#fail(
+        offset,
         `the log of leader ${this.leader} (epoch ${this.leaderEpoch}) diverges from this replica at offset ` +
           `${offset}, but this replica has committed everything below ${log.highWatermark}`,
       );
@@ -114,13 +119,14 @@ export class Follower {
   }
 
   /** Handles OFFSET_OUT_OF_RANGE by restarting at the leader's log start offset, if that is safe. */
-  #handleOutOfRange(leaderLogStart: number): FetchOutcome {
+  #handleOutOfRange({ logStartOffset: leaderLogStart, highWatermark }: FetchedData): FetchOutcome {
     const { log } = this.#context;
     const belowLeader = log.logEndOffset < leaderLogStart;
     const empty = log.logStartOffset === log.logEndOffset;
     if (leaderLogStart < 0) return { kind: "retry", error: "OFFSET_OUT_OF_RANGE" };
     if (!belowLeader && !empty && !this.unclean) {
       return this.#fail(
+        Offset(Math.max(highWatermark, log.logStartOffset)),
         `the log of leader ${this.leader} (epoch ${this.leaderEpoch}) ends before this replica's log end ` +
           `offset ${log.logEndOffset}`,
       );
@@ -186,9 +192,9 @@ export class Follower {
     );
   }
 
-  #fail(reason: string): FetchOutcome {
+  #fail(fromOffset: Offset, reason: string): FetchOutcome {
     this.failedReason = reason;
-    this.#context.push({ type: "failed", reason });
+    this.#context.push({ type: "failed", reason, fromOffset });
     return { kind: "failed", reason };
   }
 }

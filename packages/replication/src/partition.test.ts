@@ -1,8 +1,8 @@
-import { Uuid } from "@vitrine/core";
+import { Offset, Uuid } from "@vitrine/core";
 import type { LogKey } from "@vitrine/storage/log";
 import { expect, test } from "vitest";
 import { Disk } from "../test/disk.ts";
-import { makeMarker } from "../test/test-batch.ts";
+import { makeBatch, makeMarker } from "../test/test-batch.ts";
 import type { ReplicationEffect } from "./partition.ts";
 import { Partition } from "./partition.ts";
 import { DEFAULT_REPLICATION_SETTINGS as settings } from "./settings.ts";
@@ -33,4 +33,19 @@ test("P1 removing a leader's replica emits a role change, so that its coordinato
   effects.length = 0;
   partition.close();
   expect(effects).toMatchObject([{ type: "roleChanged", role: "offline" }]);
+});
+
+test("F21 a follower keeps records of the current epoch that its leader has lost, and reports them", () => {
+  const descriptor = { topicId: TOPIC, partition: 0, topicName: "t", retentionClass: "d" };
+  const log = new Disk(1).open().create({ ...descriptor, key: `${TOPIC}-0` as LogKey });
+  for (const baseOffset of [0, 1]) log.append(makeBatch({ value: 1, baseOffset, leaderEpoch: 4 }));
+  const own = { topicId: TOPIC, topicName: "t", index: 0, localId: 1, log, settings, markerBatch: makeMarker };
+  const effects: ReplicationEffect[] = [];
+  const partition = new Partition({ ...own, effects });
+  const assignment = { leader: 2, leaderEpoch: 4, partitionEpoch: 4, replicas: [1, 2], isr: [1, 2], elr: [] };
+  partition.applyMetadata({ ...assignment, leaderRecoveryState: 0 }, { minIsr: 2, nowMs: 0, liveness: new Map() });
+  const divergingEpoch = { epoch: 4, endOffset: Offset(1) };
+  const response = { error: "NONE", highWatermark: 1, logStartOffset: 0, divergingEpoch, records: null } as const;
+  expect(partition.onFetchResponse(response, partition.nextFetch()!, () => true).kind).toBe("failed");
+  expect([log.logEndOffset, effects.at(-1)]).toMatchObject([2, { type: "failed", fromOffset: 1 }]);
 });

@@ -6,7 +6,7 @@
  * leadership ends it is discarded, never rolled back: the outcome of its uncommitted decisions is unknown, and their
  * callers receive NOT_CONTROLLER.
  */
-import { invariant, type NodeId, type Offset, describeDiskFault } from "@vitrine/core";
+import { counted, invariant, type NodeId, type Offset, describeDiskFault } from "@vitrine/core";
 import {
   Controller,
   controllerSettings,
@@ -239,6 +239,16 @@ export class ActiveController {
         logger("info", `broker ${event.brokerId} registered with epoch ${event.brokerEpoch}`, {
           cleanShutdown: event.cleanShutdown,
         });
+        return;
+      case "directory-incomplete":
+        logger("warn", `broker ${event.brokerId} has returned without all its data, and must fetch it before it leads`);
+        return;
+      case "replicas-behind":
+        logger(
+          "warn",
+          `broker ${event.brokerId} has fewer records than its peers in ${counted(event.partitions, "partition")}, ` +
+            `and must fetch them before it leads; for example, broker ${event.peerId} has more of ${event.example}`,
+        );
         return;
       case "broker-fenced":
         logger("warn", `broker ${event.brokerId} is fenced: ${event.reason}`);

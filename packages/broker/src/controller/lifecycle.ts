@@ -8,9 +8,10 @@
  * Registration requests a new broker epoch. Heartbeats keep the session alive and request unfencing or shutdown. The
  * broker registers only after it has applied the metadata that it knew to be committed, so that it can report its
  * previous broker epoch (KIP-966). A killed process whose disk kept everything it had acknowledged is equivalent to one
- * that shut down cleanly.
+ * that shut down cleanly. An older copy of a directory looks intact too, so the first registration also reports where
+ * the logs end, and the controller may hold it back until it can compare them with the peers'.
  */
-import { HTTP_LISTENER, INTERNAL_LISTENER, PEER_LISTENER, errorFromCode, type Offset } from "@vitrine/core";
+import { HTTP_LISTENER, INTERNAL_LISTENER, PEER_LISTENER, counted, errorFromCode, type Offset } from "@vitrine/core";
 import { METADATA_LOG } from "@vitrine/storage/log";
 import { type MetadataImage, supportedFeatures, diskReportTag } from "@vitrine/metadata";
 import {
@@ -20,11 +21,17 @@ import {
   type BrokerHeartbeatResponse,
   type BrokerRegistrationResponse,
   DISK_HEALTH_TAG,
+  jsonTag,
+  START_REPORT_TAG,
+  type StartReport,
+  type StartVerdict,
+  tagJson,
   tagNumber,
 } from "@vitrine/protocol/types";
 import type { ControllerChannel } from "./controller-channel.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import type { DiskHealth } from "../disk-health/disk-health.ts";
+import { startedLogs } from "./start-report.ts";
 
 export type LifecycleState = "starting" | "recovering" | "running" | "draining" | "stopped";
 
@@ -34,6 +41,8 @@ const RETRY_MS = 15;
 const DRAIN_HEARTBEAT_MS = 20;
 /** The longest heartbeat interval of a broker that has a disk fault or is probing its disk (DH5). */
 const DISK_HEARTBEAT_MS = 250;
+/** Peers that start together report within this time, so a shorter wait is not worth a log line. */
+const QUIET_WAIT_MS = 1_000;
 
 export interface LifecycleMetadata {
   image(): MetadataImage;
@@ -50,10 +59,15 @@ export class Lifecycle {
   readonly #disk: DiskHealth;
   readonly #onStopped: () => void;
   /**
-   * Whether the store still had every acknowledged write when it was opened. False for an empty disk, even if the
-   * fetched metadata shows an earlier registration of this broker (KIP-966).
+   * The end of the metadata log when the store was opened; 0 if the store has lost data. A registration beyond it was
+   * fetched from a peer, and proves nothing about this disk.
    */
-  readonly #hasIntactDisk: boolean;
+  readonly #ownMetadataEnd: number;
+  /** Since when the controller has had this broker's log ends and waits for those of its peers. */
+  #awaitsPeersSinceMs: number | null = null;
+  #hasLoggedWait = false;
+  /** Registration is retried many times a second, so an error is logged only when it changes. */
+  #lastRejection = "";
   #state: LifecycleState = "starting";
   #brokerEpoch = -1;
   #nextMs = 0;
@@ -76,7 +90,7 @@ export class Lifecycle {
     this.#disk = disk;
     this.#onStopped = onStopped;
     const { store } = runtime;
-    this.#hasIntactDisk = store.cleanShutdown && (store.logs.get(METADATA_LOG)?.logEndOffset ?? 0) > 0;
+    this.#ownMetadataEnd = store.cleanShutdown ? (store.logs.get(METADATA_LOG)?.logEndOffset ?? 0) : 0;
   }
 
   get state(): LifecycleState {
@@ -155,9 +169,11 @@ export class Lifecycle {
     const listeners = [...clients.map((client) => endpoint(client.name, client)), endpoint(PEER_LISTENER, peer)];
     if (http) listeners.push(endpoint(HTTP_LISTENER, http));
     if (internal) listeners.push(endpoint(INTERNAL_LISTENER, internal));
-    const previousBrokerEpoch = this.#hasIntactDisk
-      ? (this.#metadata.image().brokers.get(config.nodeId)?.epoch ?? -1)
-      : -1;
+    const knownEpoch = this.#metadata.image().brokers.get(config.nodeId)?.epoch ?? -1;
+    const report: StartReport = {
+      earlierIncarnations: store.cleanShutdown ? store.earlierIncarnations : [],
+      logs: this.#awaitsPeersSinceMs === null ? startedLogs(store) : null,
+    };
     const request = newBrokerRegistrationRequest({
       brokerId: config.nodeId,
       clusterId: config.clusterId,
@@ -166,22 +182,54 @@ export class Lifecycle {
       features: supportedFeatures(),
       rack: config.rack,
       logDirs: [store.directoryId],
-      previousBrokerEpoch,
+      previousBrokerEpoch: knownEpoch < this.#ownMetadataEnd ? knownEpoch : -1,
+      // After the first registration, the logs have roles and keep changing.
+      ...(this.#brokerEpoch < 0 && { unknownTags: [jsonTag(START_REPORT_TAG, report)] }),
     });
-    this.#send(ApiKey.BrokerRegistration, request, settings.heartbeatIntervalMs * 2, (body) => {
-      const reply = body as BrokerRegistrationResponse;
-      const error = errorFromCode(reply.errorCode).name;
-      if (error !== "NONE") {
-        if (error !== "NOT_CONTROLLER")
-          this.#runtime.logger("warn", `the controller did not register this broker: ${error}`);
-        return RETRY_MS;
-      }
-      this.#brokerEpoch = reply.brokerEpoch;
-      store.acknowledgeLoss("records");
-      this.#state = "recovering";
-      this.#runtime.logger("info", `registered with broker epoch ${reply.brokerEpoch}`);
-      return 0;
-    });
+    this.#send(ApiKey.BrokerRegistration, request, settings.heartbeatIntervalMs * 2, (body) =>
+      this.#onRegistration(body as BrokerRegistrationResponse),
+    );
+  }
+
+  /** Returns the delay before the next request. */
+  #onRegistration(reply: BrokerRegistrationResponse): number {
+    const { store, logger } = this.#runtime;
+    const verdict = tagJson(reply, START_REPORT_TAG) as StartVerdict | null;
+    if (verdict !== null && "awaitedPeers" in verdict) return this.#awaitPeers(verdict.awaitedPeers);
+    this.#awaitsPeersSinceMs = null;
+    const error = errorFromCode(reply.errorCode).name;
+    if (error !== "NONE") {
+      if (error !== "NOT_CONTROLLER" && error !== this.#lastRejection)
+        logger("warn", `the controller did not register this broker: ${error}; retrying`);
+      this.#lastRejection = error;
+      return RETRY_MS;
+    }
+    this.#brokerEpoch = reply.brokerEpoch;
+    store.acknowledgeLoss("records");
+    this.#state = "recovering";
+    logger("info", `registered with broker epoch ${reply.brokerEpoch}`);
+    if (verdict?.isIntact === false && this.#ownMetadataEnd > 0)
+      logger(
+        "warn",
+        "this directory is not the one that this broker last ran on; it fetches the records that it lacks",
+      );
+    else if (verdict && verdict.logsBehind > 0)
+      logger(
+        "warn",
+        `this broker has fewer records than its peers in ${counted(verdict.logsBehind, "partition")}, and fetches ` +
+          "them. That is normal after a crash during writes; otherwise, this directory is an older copy",
+      );
+    return 0;
+  }
+
+  #awaitPeers(peers: readonly number[]): number {
+    const { nowMs, logger } = this.#runtime;
+    this.#awaitsPeersSinceMs ??= nowMs;
+    if (!this.#hasLoggedWait && nowMs - this.#awaitsPeersSinceMs >= QUIET_WAIT_MS) {
+      this.#hasLoggedWait = true;
+      logger("info", `waiting briefly for brokers [${peers.join(", ")}], whose logs may be more complete`);
+    }
+    return RETRY_MS;
   }
 
   #heartbeat(): void {

@@ -1,10 +1,14 @@
 /**
  * Reports to the controller which replicas are damaged (DR6), and the log end offsets of partitions without an eligible
- * replica (DR9). Reports are repeated until the metadata shows their effect, so their responses are ignored.
+ * replica (DR9). These reports are repeated until the metadata shows their effect. Losses (DR10) are repeated until the
+ * controller has responded, because the metadata no longer shows one that was dismissed.
  */
+import type { Offset } from "@vitrine/core";
+import type { Partition } from "@vitrine/replication";
 import type { LogKey } from "@vitrine/storage/log";
 import { type MetadataDelta, type MetadataImage, needsLogEnds } from "@vitrine/metadata";
 import {
+  type AlterPartitionResponse,
   ApiKey,
   jsonTag,
   newAlterPartitionRequest,
@@ -14,7 +18,7 @@ import {
 import type { ControllerChannel } from "../controller/controller-channel.ts";
 import { partitionLogKey, type Partitions } from "../replicas/partitions.ts";
 import type { Runtime } from "../runtime/runtime.ts";
-import type { Repairs } from "./repairs.ts";
+import type { RepairEvent, Repairs } from "./repairs.ts";
 
 const INTERVAL_MS = 200;
 /** Per request, so that no turn of the controller is long. */
@@ -33,6 +37,8 @@ export interface ReporterParts {
 export class ReplicaReporter {
   readonly #parts: ReporterParts;
   readonly #leaderless = new Set<LogKey>();
+  /** By partition, type and first offset, so that a long outage of the controller adds no duplicates. */
+  readonly #losses = new Map<string, ReplicaReport>();
   #isInFlight = false;
   /** Infinity: there is nothing to report. */
   #nextMs = Infinity;
@@ -40,7 +46,26 @@ export class ReplicaReporter {
 
   constructor(parts: ReporterParts) {
     this.#parts = parts;
-    parts.repairs.events.listen(() => this.#wake());
+    parts.repairs.events.listen((event) => this.#onRepairEvent(event));
+  }
+
+  /** This follower has stopped, because the leader lacks its records from this offset on. */
+  onDiverged({ topicId, index: partition, leaderEpoch, log }: Partition, fromOffset: Offset): void {
+    const offsets = { fromOffset, toOffset: log.logEndOffset, isCertain: fromOffset < log.highWatermark };
+    this.#addLoss({ type: "diverged", topicId, partition, leaderEpoch, ...offsets });
+  }
+
+  #onRepairEvent({ type, topic, partition, ranges }: RepairEvent): void {
+    this.#wake();
+    const topicId = this.#parts.image().topicsByName.get(topic)?.id;
+    if (type !== "loss-accepted" || topicId === undefined) return;
+    for (const { from: fromOffset, upTo: toOffset } of ranges)
+      this.#addLoss({ type, topicId, partition, leaderEpoch: -1, fromOffset, toOffset });
+  }
+
+  #addLoss(report: ReplicaReport & { readonly fromOffset: number }): void {
+    this.#losses.set(`${report.topicId} ${report.partition} ${report.type} ${report.fromOffset}`, report);
+    this.#wake();
   }
 
   applyDelta({ partitions }: MetadataDelta): void {
@@ -60,14 +85,20 @@ export class ReplicaReporter {
     const { runtime, channel, brokerEpoch, repairs } = this.#parts;
     if (runtime.nowMs < this.nextDeadlineMs()) return;
     const [repairing] = repairs.repairing();
-    this.#nextMs = repairing || this.#leaderless.size > 0 ? runtime.nowMs + INTERVAL_MS : Infinity;
+    const hasMore = repairing !== undefined || this.#leaderless.size > 0 || this.#losses.size > 0;
+    this.#nextMs = hasMore ? runtime.nowMs + INTERVAL_MS : Infinity;
     this.#warnIfWaiting();
     const reports = this.#reports().take(REPORTS_MAX).toArray();
     if (reports.length === 0) return;
     const request = newAlterPartitionRequest({ brokerId: runtime.config.nodeId, brokerEpoch: brokerEpoch() });
     const body = { ...request, unknownTags: [jsonTag(REPLICA_REPORTS_TAG, reports)] };
     this.#isInFlight = true;
-    channel.call(ApiKey.AlterPartition, body, runtime.settings.sessionTimeoutMs, () => (this.#isInFlight = false));
+    channel.call(ApiKey.AlterPartition, body, runtime.settings.sessionTimeoutMs, (result) => {
+      this.#isInFlight = false;
+      if (!result.ok || (result.body as AlterPartitionResponse).errorCode !== 0) return;
+      const sent = new Set(reports);
+      for (const [key, report] of this.#losses) if (sent.has(report)) this.#losses.delete(key);
+    });
   }
 
   #wake(): void {
@@ -75,7 +106,8 @@ export class ReplicaReporter {
   }
 
   *#reports(): Generator<ReplicaReport> {
-    const { repairs, partitions, image } = this.#parts;
+    const { runtime, repairs, partitions, image } = this.#parts;
+    yield* this.#losses.values();
     for (const { topicId, index, leaderEpoch, localId } of repairs.repairing()) {
       const { isr = [], elr = [] } = image().topicsById.get(topicId)?.partitions.get(index) ?? {};
       if ((isr.includes(localId) || elr.includes(localId)) && isr.some((id) => id !== localId))
@@ -90,7 +122,9 @@ export class ReplicaReporter {
       const { topicId, index, leaderEpoch, log } = partition;
       const { logEndOffset, highWatermark } = log;
       const { latestEpoch } = log.epochs;
-      yield { type: "log-end", topicId, partition: index, leaderEpoch, latestEpoch, logEndOffset, highWatermark };
+      const hasSetAsideFile = runtime.store.setAsideFileOf(log.descriptor) !== null;
+      const end = { latestEpoch, logEndOffset, highWatermark, hasSetAsideFile };
+      yield { type: "log-end", topicId, partition: index, leaderEpoch, ...end };
     }
   }
 
@@ -101,11 +135,17 @@ export class ReplicaReporter {
     this.#warnAtMs = partition ? Math.min(this.#warnAtMs, runtime.nowMs + WARNING_INTERVAL_MS) : Infinity;
     if (!partition || runtime.nowMs < this.#warnAtMs) return;
     this.#warnAtMs = Infinity;
+    const file = runtime.store.setAsideFileOf(partition.log.descriptor);
+    const fix =
+      file === null
+        ? `The longest log is elected once brokers [${partition.replicas.join(", ")}] all run. If one is permanently ` +
+          "lost, request an unclean election"
+        : `${file} may hold the only copy of some. Put a good copy of it back and restart this broker, or run: ` +
+          `vitrine topics accept-loss ${partition.topicName} --partition ${partition.index}`;
     runtime.logger(
       "warn",
       `${partition.label} has no leader, because every eligible replica may have lost records (partitions in this ` +
-        `state: ${this.#leaderless.size}). The longest log is elected once brokers [${partition.replicas.join(", ")}] ` +
-        "all run. If one is permanently lost, request an unclean election",
+        `state: ${this.#leaderless.size}). ${fix}`,
     );
   }
 }

@@ -3,8 +3,8 @@
  * only one is in flight.
  */
 import type { LogKey } from "@vitrine/storage/log";
-import type { AlterPartitionResponse } from "@vitrine/protocol/types";
-import { ApiKey } from "@vitrine/protocol/types";
+import type { AlterPartitionResponse, ReplicaReport } from "@vitrine/protocol/types";
+import { ApiKey, jsonTag, REPLICA_REPORTS_TAG } from "@vitrine/protocol/types";
 import { alterPartitionOutcomes, toAlterPartitionRequest, type ReplicationEffect } from "@vitrine/replication";
 import type { ControllerChannel } from "../controller/controller-channel.ts";
 import { partitionLogKey } from "./partitions.ts";
@@ -51,6 +51,9 @@ export class IsrChannel {
       broker,
       sent.map((effect) => effect.item),
     );
+    const recoveries = sent.flatMap(recoveryReport);
+    const body =
+      recoveries.length === 0 ? request : { ...request, unknownTags: [jsonTag(REPLICA_REPORTS_TAG, recoveries)] };
     const number = ++this.#lastRequest;
     this.#inFlight = number;
     const settle = (response: AlterPartitionResponse | null) => {
@@ -62,7 +65,7 @@ export class IsrChannel {
         partition.onAlterPartition(requestId, outcomeOf(item), this.#runtime.nowMs);
     };
     this.#abandon = () => settle(null);
-    this.#channel.call(ApiKey.AlterPartition, request, this.#runtime.settings.sessionTimeoutMs, (result) =>
+    this.#channel.call(ApiKey.AlterPartition, body, this.#runtime.settings.sessionTimeoutMs, (result) =>
       settle(result.ok ? (result.body as AlterPartitionResponse) : null),
     );
   }
@@ -71,4 +74,11 @@ export class IsrChannel {
   onLeaderChanged(): void {
     this.#abandon?.();
   }
+}
+
+/** The request that ends the recovery from an unclean election also records its possible loss, so neither is skipped. */
+function recoveryReport({ partition: { state }, item }: AlterPartitionEffect): ReplicaReport[] {
+  if (state.role !== "leader" || state.isr.recoveryState !== 1) return [];
+  const { topicId, partitionIndex: partition, leaderEpoch } = item;
+  return [{ type: "recovered", topicId, partition, leaderEpoch, fromOffset: state.epochStartOffset }];
 }

@@ -8,6 +8,7 @@ import type { CoordinatorHost } from "../coordinators/coordinators.ts";
 import type { IsrChannel } from "./isr-channel.ts";
 import type { Partitions } from "./partitions.ts";
 import type { ReplicaFetcher } from "./replica-fetcher.ts";
+import type { ReplicaReporter } from "../repair/replica-reporter.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 
 /** A turn normally needs a few rounds. At this limit the broker stops instead of looping forever. */
@@ -18,6 +19,7 @@ export interface EffectReceivers {
   readonly coordinators: readonly CoordinatorHost[];
   readonly isr: IsrChannel;
   readonly fetcher: ReplicaFetcher;
+  readonly reporter: ReplicaReporter;
 }
 
 export class PartitionEffects {
@@ -51,7 +53,7 @@ export class PartitionEffects {
   }
 
   #execute(effect: ReplicationEffect): void {
-    const { partitions, coordinators, isr } = this.#receivers;
+    const { partitions, coordinators, isr, reporter } = this.#receivers;
     const { partition } = effect;
     switch (effect.type) {
       case "alterPartition":
@@ -60,9 +62,11 @@ export class PartitionEffects {
       case "failed":
         this.#runtime.logger(
           "error",
-          `replica ${partition.label} stopped following: ${effect.reason}. Its log is left unchanged. If the ` +
-            "leader's records are correct, reassign the replica to another broker and back to copy it again",
+          `replica ${partition.label} stopped following: ${effect.reason}. Its log is left unchanged, and it takes ` +
+            "over if it is in sync. If it is not, and the leader's records are correct, reassign the replica to " +
+            "another broker and back to copy it again",
         );
+        reporter.onDiverged(partition, effect.fromOffset);
         return;
       case "truncated":
         this.#runtime.logger(

@@ -91,7 +91,7 @@ export class Partitions {
       change: (key: LogKey, changed: ChangedPartition) => this.#change(key, changed),
       review: (partition: Partition) => {
         partition.updateView(this.#viewFor(partition));
-        this.#reportRollback(partition);
+        this.#afterMetadata(partition);
         this.#updateRetentionClass(partition);
       },
     };
@@ -227,7 +227,7 @@ export class Partitions {
     const isNew = !this.#runtime.store.logs.has(key);
     const partition = this.#byKey.get(key) ?? this.#open(topicId, topicName, index);
     partition.applyMetadata(assignmentOf(assigned), this.#viewFor(partition));
-    this.#reportRollback(partition);
+    this.#afterMetadata(partition);
     this.plans.sync(partition);
     return isNew;
   }
@@ -320,6 +320,15 @@ export class Partitions {
     ofTopic?.delete(partition.index);
     if (ofTopic?.size === 0) this.#byTopic.delete(partition.topicId);
     this.#runtime.touch(key);
+  }
+
+  #afterMetadata(partition: Partition): void {
+    this.#reportRollback(partition);
+    const { store } = this.#runtime;
+    const { state, isr, localId, log } = partition;
+    // Following is not enough, because the leader may lose its own copy before this replica has caught up.
+    if (state.role !== "offline" && isr.includes(localId) && store.setAsideFileOf(log.descriptor) !== null)
+      store.releaseSetAside(log.descriptor.key);
   }
 
   /** A partition never leads in an epoch that its log already has. Only rolled-back metadata assigns one (DG6). */

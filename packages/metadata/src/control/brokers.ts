@@ -2,15 +2,25 @@
  * Broker registration, fencing, unfencing and unregistration. A registration starts fenced, unless it resumes an
  * incarnation that was never fenced (M97). The broker epoch is the offset of the registration record.
  */
-import { errorCode, type NodeId, type Rejection } from "@vitrine/core";
+import { errorCode, type ErrorName, type NodeId, type Rejection } from "@vitrine/core";
 import type { Command, ReplyOf } from "../controller-types.ts";
 import { featureRanges, supportedBy } from "../features.ts";
 import { enableAutomaticFeatures } from "./features.ts";
-import type { BrokerRegistration, MetadataImage } from "../image/image.ts";
+import { type BrokerRegistration, elrEnabled, type MetadataImage } from "../image/image.ts";
 import { brokerRegistrationChangeRecord, registerBrokerRecord, unregisterBrokerRecord } from "../image/records.ts";
-import type { BrokerRegistrationRequest } from "@vitrine/protocol/types";
+import {
+  type BrokerRegistrationRequest,
+  jsonTag,
+  START_REPORT_TAG,
+  type StartReport,
+  type StartVerdict,
+  tagJson,
+} from "@vitrine/protocol/types";
 import { type Control, type Draft, errorFields, reject } from "./draft.ts";
+import { addLoss, incompleteLeader } from "./losses.ts";
 import { updatePartitions } from "./partition-updates.ts";
+import { ReturningBroker } from "./returning-broker.ts";
+import { Start } from "./start-reports.ts";
 
 export function registerBroker(
   control: Control,
@@ -19,13 +29,23 @@ export function registerBroker(
 ): ReplyOf<"registerBroker"> {
   const known = draft.image.brokers.get(request.brokerId);
   const rejection = checkRegistration(control, draft, request, known);
-  if (rejection) return { throttleTimeMs: 0, errorCode: errorCode(rejection.error), brokerEpoch: -1 };
+  if (rejection) return registrationReply(rejection.error, -1);
   // A retried registration of the same incarnation keeps its epoch (KAFKA-16952).
   const repeated = known !== undefined && known.incarnationId === request.incarnationId;
+  const report = tagJson(request, START_REPORT_TAG) as StartReport | null;
+  const cleanShutdown = known !== undefined && hasIntactDirectory(known, request, report);
+  let logsBehind = 0;
+  if (report !== null && !repeated) {
+    const start = startOf(control, draft, request, report, cleanShutdown);
+    // An earlier controller received the logs, so the broker must send them again.
+    if (start === null) return registrationReply("NOT_CONTROLLER", -1);
+    const returning = cleanShutdown ? new ReturningBroker(control, draft, request.brokerId, start) : null;
+    const awaitedPeers = returning?.awaitedPeers() ?? [];
+    if (awaitedPeers.length > 0) return registrationReply("REPLICA_NOT_AVAILABLE", -1, { awaitedPeers });
+    logsBehind = returning?.compareLogs() ?? 0;
+    start.registeredAtMs = draft.at.nowMs;
+  }
   const brokerEpoch = repeated ? known.epoch : draft.endOffset;
-  // By sending its previous epoch, a broker asserts that it has lost no data. Any other broker may have (KIP-966).
-  const cleanShutdown =
-    known !== undefined && request.previousBrokerEpoch === known.epoch && hasSameLogDirs(known, request);
   // After a full cluster restart, the old incarnation was never fenced. Resuming it avoids three changes per partition
   // to leave and rejoin the ISR.
   const resumes = !repeated && cleanShutdown && !known.fenced && !known.inControlledShutdown;
@@ -51,7 +71,7 @@ export function registerBroker(
     }),
   ]);
   enableAutomaticFeatures(draft);
-  if (repeated) return { throttleTimeMs: 0, errorCode: 0, brokerEpoch };
+  if (repeated) return registrationReply("NONE", brokerEpoch);
 
   control.sessions.begin(request.brokerId, draft.at.nowMs);
   control.disks.forget(request.brokerId);
@@ -59,13 +79,66 @@ export function registerBroker(
     const leaving = new Set([request.brokerId]);
     updatePartitions(control, draft, { leaving, ...(cleanShutdown ? {} : { lossy: leaving }) });
   }
+  if (!cleanShutdown && !elrEnabled(draft.image)) reportLastIsrMember(control, draft, request.brokerId);
   draft.emit({ type: "broker-registered", brokerId: request.brokerId, brokerEpoch, cleanShutdown });
-  return { throttleTimeMs: 0, errorCode: 0, brokerEpoch };
+  const isIntact = cleanShutdown || known === undefined;
+  if (!isIntact) draft.emit({ type: "directory-incomplete", brokerId: request.brokerId });
+  return registrationReply("NONE", brokerEpoch, report && { isIntact, logsBehind });
 }
 
-/** A broker on a new disk can learn its previous epoch from the metadata log, so its directory ids must match too. */
-function hasSameLogDirs(known: BrokerRegistration, { logDirs }: BrokerRegistrationRequest): boolean {
-  return known.logDirs.every((id) => logDirs.includes(id));
+function registrationReply(
+  error: ErrorName,
+  brokerEpoch: number,
+  verdict: StartVerdict | null = null,
+): ReplyOf<"registerBroker"> {
+  const tags = verdict && { unknownTags: [jsonTag(START_REPORT_TAG, verdict)] };
+  return { throttleTimeMs: 0, errorCode: errorCode(error), brokerEpoch, ...tags };
+}
+
+/**
+ * A broker asserts that it has lost no data by naming its previous epoch (KIP-966). One that crashed before it had
+ * stored that epoch names the previous incarnation instead. Either may be on a copy of another node's directory.
+ */
+function hasIntactDirectory(
+  known: BrokerRegistration,
+  { previousBrokerEpoch, logDirs }: BrokerRegistrationRequest,
+  report: StartReport | null,
+): boolean {
+  const isLatest = previousBrokerEpoch === known.epoch || report?.earlierIncarnations.includes(known.incarnationId);
+  return isLatest === true && known.logDirs.every((id) => logDirs.includes(id));
+}
+
+/** Returns null if the request is a retry without logs, and this controller does not have them. */
+function startOf(
+  { starts, sessions }: Control,
+  { at: { nowMs }, image }: Draft,
+  { brokerId, incarnationId }: BrokerRegistrationRequest,
+  { logs }: StartReport,
+  isIntact: boolean,
+): Start | null {
+  const earlier = starts.byBroker.get(brokerId);
+  // While it waits, the previous incarnation must stay unfenced to be resumed.
+  if (sessions.metadataOffset(brokerId) < 0) sessions.recordContact(brokerId, nowMs);
+  if (earlier?.incarnationId === incarnationId && earlier.registeredAtMs === null) {
+    earlier.lastRequestMs = nowMs;
+    return earlier;
+  }
+  if (logs === null) return null;
+  // A broker that this controller has not fenced itself was fenced before its time.
+  const downSinceMs = image.brokers.get(brokerId)?.fenced ? (starts.fencedAtMs.get(brokerId) ?? -Infinity) : nowMs;
+  const start = new Start(logs, { incarnationId, reportedAtMs: nowMs, downSinceMs, isIntact });
+  starts.byBroker.set(brokerId, start);
+  return start;
+}
+
+/** Without eligible leader replicas, the last ISR member leads again in a clean election, whatever it has lost. */
+function reportLastIsrMember({ starts }: Control, draft: Draft, brokerId: NodeId): void {
+  for (const topic of draft.image.topicsById.values())
+    for (const [partitionId, partition] of topic.partitions) {
+      if (!partition.isr.includes(brokerId)) continue;
+      const fromOffset = starts.byBroker.get(brokerId)?.endOf(topic.id, partitionId).logEndOffset ?? 0;
+      addLoss(draft, { topic, partitionId, partition }, incompleteLeader(partition, brokerId, fromOffset));
+    }
 }
 
 function checkRegistration(
@@ -119,6 +192,7 @@ export function fenceBrokers(control: Control, draft: Draft, reasons: ReadonlyMa
   draft.add(fenced.map((broker) => brokerRegistrationChangeRecord(broker, { fenced: true })));
   for (const { id } of fenced) {
     control.sessions.forgetShutdown(id);
+    control.starts.fencedAtMs.set(id, draft.at.nowMs);
     control.disks.forget(id);
     draft.emit({ type: "broker-fenced", brokerId: id, reason: reasons.get(id) ?? "" });
   }
@@ -165,6 +239,7 @@ export function unregisterBroker(
   updatePartitions(control, draft, { leaving: new Set([broker.id]) });
   draft.add([unregisterBrokerRecord({ brokerId: broker.id, brokerEpoch: broker.epoch })]);
   control.sessions.end(broker.id);
+  control.starts.byBroker.delete(broker.id);
   control.disks.forget(broker.id);
   enableAutomaticFeatures(draft);
   return { throttleTimeMs: 0, ...errorFields(null) };

@@ -9,6 +9,7 @@ import { ImageDraft } from "../image/image-draft.ts";
 import type { MetadataRecord } from "../image/records.ts";
 import type { BrokerSessions } from "./broker-sessions.ts";
 import type { LogEnds } from "./log-ends.ts";
+import type { StartReports } from "./start-reports.ts";
 import type { DiskWitnesses } from "./disk-witnesses.ts";
 
 /** The controller's context besides the image: settings, randomness, and soft state that a failover discards. */
@@ -17,6 +18,7 @@ export interface Control {
   readonly random: Random;
   readonly sessions: BrokerSessions;
   readonly logEnds: LogEnds;
+  readonly starts: StartReports;
   readonly disks: DiskWitnesses;
 }
 

@@ -7,6 +7,7 @@ import type { PartitionImage } from "../image/partition-map.ts";
 interface ReportedEnd extends LogEndReport {
   readonly brokerId: NodeId;
   readonly brokerEpoch: number;
+  readonly hasSetAsideFile?: boolean;
 }
 
 /** Whether no replica is known to have all committed records, so that their logs must be compared. */
@@ -21,6 +22,10 @@ export class LogEnds {
   add(partition: PartitionImage, report: ReportedEnd): void {
     const reports = this.#reports.get(partition) ?? new Map<NodeId, ReportedEnd>();
     this.#reports.set(partition, reports.set(report.brokerId, report));
+  }
+
+  hasSetAsideFile(partition: PartitionImage): boolean {
+    return [...(this.#reports.get(partition)?.values() ?? [])].some((report) => report.hasSetAsideFile === true);
   }
 
   /** The active replicas that have reported since their last start, most complete first. */

@@ -1,5 +1,7 @@
 /** Records and dismisses losses of records (M140 to M142). */
+import type { NodeId } from "@vitrine/core";
 import type { Command, ReplyOf } from "../controller-types.ts";
+import type { PartitionImage } from "../image/partition-map.ts";
 import { lossRecord, type RecordLoss, withLoss } from "../record-losses.ts";
 import { type Control, type Draft, errorFields } from "./draft.ts";
 import type { PartitionRef } from "./partition-updates.ts";
@@ -10,6 +12,16 @@ export function addLoss(draft: Draft, { topic, partitionId }: PartitionRef, foun
   if (change === null) return;
   draft.add([lossRecord(change)]);
   draft.emit({ type: "records-lost", topicName: topic.name, partition: partitionId, loss });
+}
+
+/** The loss when a replica leads that may lack records. What it lacks is unknown, so the range has no end. */
+export function incompleteLeader(
+  { replicas }: PartitionImage,
+  brokerId: NodeId,
+  fromOffset: number,
+): Omit<RecordLoss, "timeMs"> {
+  const cause = replicas.length === 1 ? "sole-replica" : "unclean-election";
+  return { cause, brokerId, fromOffset, toOffset: null, isCertain: false };
 }
 
 /** The node that sends the command has already authorized the caller. */

@@ -47,6 +47,17 @@ export function proposeChange(
   });
 }
 
+export function isEligible({ isr, elr }: PartitionImage, id: NodeId): boolean {
+  return isr.includes(id) || elr.includes(id);
+}
+
+/** For an eligible replica that holds records which the leader lacks. The others may have copied the leader's log. */
+export function makeOnlyEligible(control: Control, draft: Draft, ref: PartitionRef, id: NodeId): void {
+  const lossy = new Set(ref.partition.replicas.filter((other) => other !== id));
+  const outcome = proposeChange(control, draft, ref, { isr: ref.partition.isr.includes(id) ? [id] : [], lossy });
+  if (outcome) draft.add([outcome.record]);
+}
+
 export function emitUncleanElection(draft: Draft, topic: TopicImage, partition: number, leader: NodeId): void {
   draft.emit({ type: "unclean-election", topicName: topic.name, topicId: topic.id, partition, leader });
 }

@@ -1,24 +1,57 @@
-/** Acts on what replicas report about their own logs: damage (M120), or where they end (M32). */
+/** Acts on what replicas report about their own logs: damage (M120), where they end (M32), and losses (M141). */
 import type { NodeId, Uuid } from "@vitrine/core";
 import { type AlterPartitionRequest, REPLICA_REPORTS_TAG, type ReplicaReport, tagJson } from "@vitrine/protocol/types";
 import { isActive } from "../image/image.ts";
 import type { Control, Draft } from "./draft.ts";
 import { needsLogEnds } from "./log-ends.ts";
-import { emitUncleanElection, type PartitionRef, proposeChange } from "./partition-updates.ts";
+import { addLoss, incompleteLeader } from "./losses.ts";
+import {
+  emitUncleanElection,
+  isEligible,
+  makeOnlyEligible,
+  type PartitionRef,
+  proposeChange,
+} from "./partition-updates.ts";
 
 export function applyReplicaReports(control: Control, draft: Draft, request: AlterPartitionRequest): void {
   const { brokerId, brokerEpoch } = request;
   for (const report of (tagJson(request, REPLICA_REPORTS_TAG) as ReplicaReport[] | null) ?? []) {
     const topic = draft.image.topicsById.get(report.topicId as Uuid);
     const partition = topic?.partitions.get(report.partition);
-    if (!topic || partition?.leaderEpoch !== report.leaderEpoch) continue;
+    if (!topic || !partition) continue;
     const ref = { topic, partitionId: report.partition, partition };
-    if (report.type === "damaged") removeDamaged(control, draft, ref, brokerId);
-    else if (needsLogEnds(partition)) {
+    if (report.type === "loss-accepted") {
+      const { fromOffset, toOffset } = report;
+      addLoss(draft, ref, { cause: "accepted", brokerId, fromOffset, toOffset, isCertain: true });
+    } else if (partition.leaderEpoch !== report.leaderEpoch) continue;
+    else if (report.type === "damaged") removeDamaged(control, draft, ref, brokerId);
+    else if (report.type === "diverged") onDiverged(control, draft, ref, brokerId, report);
+    else if (report.type === "recovered") {
+      if (partition.leaderRecoveryState === "RECOVERING")
+        addLoss(draft, ref, incompleteLeader(partition, brokerId, report.fromOffset));
+    } else if (needsLogEnds(partition)) {
       control.logEnds.add(partition, { ...report, brokerId, brokerEpoch });
+      const offsets = { fromOffset: report.logEndOffset, toOffset: null, isCertain: false };
+      if (report.hasSetAsideFile) addLoss(draft, ref, { cause: "set-aside", brokerId, ...offsets });
       electLongestLog(control, draft, ref);
     }
   }
+}
+
+/** An eligible follower has every committed record, so the stale leader can have committed nothing that it lacks. */
+function onDiverged(
+  control: Control,
+  draft: Draft,
+  ref: PartitionRef,
+  brokerId: NodeId,
+  { fromOffset, toOffset, isCertain }: Extract<ReplicaReport, { type: "diverged" }>,
+): void {
+  const { topic, partitionId, partition } = ref;
+  if (!isEligible(partition, brokerId))
+    return addLoss(draft, ref, { cause: "diverged", brokerId, fromOffset, toOffset, isCertain });
+  makeOnlyEligible(control, draft, ref, brokerId);
+  const example = `${topic.name}-${partitionId}`;
+  draft.emit({ type: "replicas-behind", brokerId: partition.leader, peerId: brokerId, example, partitions: 1 });
 }
 
 function removeDamaged(control: Control, draft: Draft, ref: PartitionRef, damaged: NodeId): void {
@@ -31,6 +64,7 @@ function removeDamaged(control: Control, draft: Draft, ref: PartitionRef, damage
 }
 
 function electLongestLog(control: Control, draft: Draft, ref: PartitionRef): void {
+  if (control.logEnds.hasSetAsideFile(ref.partition)) return;
   const ranked = control.logEnds.ranked(draft.image, ref.partition);
   if (ref.partition.replicas.some((id) => draft.image.brokers.has(id) && !ranked.includes(id))) return;
   const outcome = proposeChange(control, draft, ref, { election: "unclean", mayLead: (id) => id === ranked[0] });

@@ -4,8 +4,8 @@
  * disjoint, and the ELR is empty while the ISR has min.insync.replicas members (KIP-966).
  *
  * Election order: the current leader, if it is still acceptable; the first live replica in the ISR; if the ISR is
- * empty, the first live replica in the ELR; the only replica; in an unclean election (data may be lost), the last known
- * leader or else any live replica; otherwise no leader.
+ * empty, the first live replica in the ELR; in an unclean election (data may be lost), the last known leader or else
+ * any live replica; otherwise no leader.
  */
 import { type NodeId, type PartitionIndex, sameItems, type Uuid, ZERO_UUID } from "@vitrine/core";
 import type { LeaderRecoveryState, PartitionImage } from "../image/partition-map.ts";
@@ -35,6 +35,8 @@ export interface PartitionChange {
   readonly recoveryState?: LeaderRecoveryState;
   /** Replicas that may have lost data: they leave the ELR too. */
   readonly lossy?: ReadonlySet<NodeId>;
+  /** A replica outside the ISR that has all the records of an eligible one, and so joins the ELR. */
+  readonly heir?: NodeId;
   /** Starts a new leader epoch even if the leader stays. */
   readonly startsEpoch?: boolean;
   /** The target lists, when a reassignment starts, changes or is cancelled. */
@@ -120,7 +122,11 @@ function completeReassignment(change: PartitionChange, target: Target): void {
  */
 function eligible(change: PartitionChange, target: Target): readonly NodeId[] {
   if (!change.elr || hasMinIsr(change, target)) return [];
-  const candidates = new Set([...target.elr, ...change.partition.isr]);
+  const candidates = new Set([
+    ...target.elr,
+    ...change.partition.isr,
+    ...(change.heir === undefined ? [] : [change.heir]),
+  ]);
   return [...candidates].filter(
     (id) => target.replicas.includes(id) && !target.isr.includes(id) && !change.lossy?.has(id),
   );
@@ -154,8 +160,8 @@ function lastLeader(change: PartitionChange, target: Target): NodeId | null {
   const [last, ...others] = change.partition.lastKnownElr;
   if (!change.elr || last === undefined || others.length > 0) return null;
   if (target.isr.length > 0 || target.elr.length > 0) return null;
-  // The last leader may have lost records that the other replicas still have, and they would truncate them (M32).
-  if (target.replicas.length > 1 && change.election !== "unclean") return null;
+  // The last leader may have lost records that another replica or a file that it has set aside still holds (M32).
+  if (change.election !== "unclean") return null;
   return target.replicas.includes(last) && change.mayLead(last) ? last : null;
 }
 

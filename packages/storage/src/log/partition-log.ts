@@ -319,7 +319,7 @@ export interface LogStore {
   acknowledgeLoss(kind: LossKind): void;
   /** The name of a file that was set aside at start-up and may hold records that this log lacks; null if none does. */
   setAsideFileOf(descriptor: LogDescriptor): string | null;
-  /** The partition has a leader again, so nothing from such a file may be added to this log any more. */
+  /** The replica is in the ISR again, so nothing from such a file may be added to this log any more. */
   releaseSetAside(key: LogKey): void;
   /** Creates the log, empty, or returns the existing one. */
   create(descriptor: LogDescriptor): PartitionLog;

@@ -186,6 +186,11 @@ export class MemoryDisk implements LogDisk {
     return this.#pending.map((writeBatch) => writeBatch.ticket);
   }
 
+  /** What a snapshot of the running disk would hold. */
+  get committed(): DurableState {
+    return this.#state;
+  }
+
   get pendingReads(): number {
     return this.#reads.length;
   }
