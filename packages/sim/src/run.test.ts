@@ -13,6 +13,12 @@ test("S80 profile disk-faults damages logs, and all are repaired", () => {
   expect(Math.max(...reports.map(({ damagedLogs }) => damagedLogs))).toBeGreaterThan(1);
 });
 
+test("S87 S88 S89 profile returning-disk injects its faults, and nothing is lost", () => {
+  const reports = [2, 3, 4].map((seed) => runSeed({ seed, profile: "returning-disk" }));
+  expect(reports.map(({ failure }) => failure)).toEqual([null, null, null]);
+  expect(Math.max(...reports.map(({ returnedDisks }) => returnedDisks))).toBeGreaterThan(1);
+});
+
 test.each(["swarm", "disk"] as const)("S1 profile %s: the same seed gives the same run", (profile) => {
   expect(runSeed({ seed: 3, profile })).toEqual(runSeed({ seed: 3, profile }));
 });
@@ -25,6 +31,7 @@ test.each(PLANTED_BUGS)("S7 planted bug $bug is caught within $seeds seeds", { t
 });
 
 test.each([
+  [192, "returning-disk", "M150 a report from before a broker was fenced does not vouch for it"],
   [1334, "new-disk", "a second disk is not lost before the first broker has registered again"],
   [4282, "hangs", "healing ends a disk's hang"],
   [9325, "disk-faults", "R64 a voter discards its corrupt log while its acknowledgement is being committed"],

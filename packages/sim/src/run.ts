@@ -42,10 +42,13 @@ export interface RunReport {
   readonly compactions: number;
   /** Logs that a fault damaged or rolled back. */
   readonly damagedLogs: number;
+  /** Directories that were rolled back or swapped, and spells of read errors. */
+  readonly returnedDisks: number;
   /** The last trace lines before a failure. */
   readonly trace: readonly string[];
 }
 
+const DAMAGING_PROFILES: readonly Profile[] = ["new-disk", "disk-faults", "returning-disk"];
 const HEAL_MS = 20_000;
 /** Must match the cluster's `broker.session.timeout.ms`. */
 const SESSION_MS = 1500;
@@ -128,6 +131,7 @@ class Run {
       elections: this.#checkers.elections,
       compactions: this.#checkers.compactions,
       damagedLogs: this.#faults.files.count,
+      returnedDisks: this.#faults.returning.count,
       trace: this.#failure === null ? [] : this.#traceLines,
     };
   }
@@ -136,7 +140,8 @@ class Run {
     for (const node of this.#cluster.nodes) node.start();
     this.#workload.start();
     if (!this.#workload.isReadyForFaults) this.#until(HEAL_MS, () => this.#workload.isReadyForFaults);
-    if (this.#options.profile === "disk-faults") this.#until(HEAL_MS, () => this.#workload.acknowledged > 0);
+    if (["disk-faults", "returning-disk"].includes(this.#options.profile))
+      this.#until(HEAL_MS, () => this.#workload.acknowledged > 0);
     this.#faults.start();
     this.#until(this.#faultMs, () => false);
     this.#faults.heal();
@@ -162,6 +167,7 @@ class Run {
     invariant(this.#workload.acknowledgedSince > 0, "liveness: nothing was acknowledged after healing");
     this.#workload.checkQueue();
     this.#checkers.checkFinalState();
+    this.#checkers.checkRecordedLosses(DAMAGING_PROFILES.includes(this.#options.profile));
     this.#readBack();
   }
 

@@ -61,7 +61,8 @@ export class Checkers {
       invariant(registered && !registered.fenced, `liveness: broker ${node.id} did not recover after healing`);
       invariant(!node.options.disk.isDamaged, `S80 the damage on broker ${node.id} was not repaired`);
       invariant(!node.options.disk.losses.has("metadata"), `S85 broker ${node.id} has not recovered its metadata`);
-      invariant(!node.broker?.safeguards().strayLogs, `S85 broker ${node.id} has a stray log`);
+      const hasStray = !this.world.swapped.has(node.id) && node.broker?.safeguards().strayLogs;
+      invariant(!hasStray, `S85 broker ${node.id} has a stray log`);
     }
     for (const { name, index, key, partition } of this.world.partitions()) {
       const missing = partition.replicas.filter((id) => !partition.isr.includes(id));
@@ -70,6 +71,13 @@ export class Checkers {
       this.#sameEverywhere(key, `${name}-${index}`, partition.replicas);
     }
     this.#sameMetadata();
+  }
+
+  /** No run loses an acknowledged record. Only after damage may the cluster be unable to rule that out. */
+  checkRecordedLosses(hadDamage: boolean): void {
+    const recorded = [...(this.world.newest?.losses.values() ?? [])].flatMap(({ losses }) => losses);
+    const wrong = recorded.find(({ isCertain }) => isCertain || !hadDamage);
+    invariant(!wrong, `S94 a loss was recorded, although there was none: ${JSON.stringify(wrong)}`);
   }
 
   #sameEverywhere(key: typeof METADATA_LOG, name: string, replicas: readonly number[]): void {

@@ -67,7 +67,8 @@ export class QuorumRules {
     invariant(saved === epoch, `S12 node ${node.id} is in epoch ${epoch} but persisted epoch ${saved}`);
     const { directoryId, losses } = node.options.disk;
     // The epoch from before the loss applies again once the node has recovered.
-    if (losses.has("metadata")) return;
+    const isStale = this.#world.hasNewDisk(node.id) && this.#world.rolledBack.has(node.id);
+    if (losses.has("metadata") || isStale) return;
     const before = this.#durableEpoch.get(directoryId) ?? 0;
     invariant(epoch >= before, `S12 the epoch of node ${node.id} decreased from ${before} to ${epoch}`);
     if (node.options.disk.pending === 0) this.#durableEpoch.set(directoryId, epoch);

@@ -17,6 +17,8 @@ export class World {
   readonly #lostDisks = new Map<NodeId, number>();
   /** The nodes that have lost the end of a partition during this run. */
   readonly rolledBack = new Set<NodeId>();
+  /** The nodes that have run on another node's directory, and keep its logs as strays. */
+  readonly swapped = new Set<NodeId>();
   /** The image with the highest offset that any node has had. */
   newest: Image | null = null;
 
@@ -44,6 +46,12 @@ export class World {
 
   lostDisk(nodeId: NodeId): void {
     this.#lostDisks.set(nodeId, this.newest?.brokers.get(nodeId)?.epoch ?? -1);
+  }
+
+  /** The node's directory was replaced by an older copy or another node's. */
+  returnedStale(nodeId: NodeId): void {
+    this.lostDisk(nodeId);
+    this.rolledBack.add(nodeId);
   }
 
   /** Whether the node has lost data that the metadata still relies on. This lasts until its broker registers again. */

@@ -59,6 +59,13 @@ export interface MetadataFile {
   readonly snapshot: SnapshotFile | null;
 }
 
+/** A whole log directory. */
+export interface DiskContents extends Omit<MetadataFile, "log"> {
+  readonly directoryId: Uuid;
+  readonly logs: ReadonlyMap<LogKey, StoredLog>;
+  readonly incarnations: readonly Uuid[];
+}
+
 export class SimDisk {
   directoryId: Uuid;
   readonly logs = new Map<LogKey, StoredLog>();
@@ -70,11 +77,15 @@ export class SimDisk {
   readonly #rng: SeededRandom;
   #quorumState: QuorumStateRecord | null = null;
   #snapshot: SnapshotFile | null = null;
+  #incarnations: readonly Uuid[] = [];
+  /** The logs of a data file that could not be read at a start. */
+  readonly #setAside = new Map<LogKey, StoredLog>();
   #session: Session | null = null;
   /** A planted bug: a crash loses writes that were reported as committed. */
   readonly #lies: boolean;
   faults: DiskFaults;
   nearlyFull = false;
+  failsReadsAtStart = false;
   /** The disk completes no operation until this time. */
   hangsUntilMs = 0;
 
@@ -108,8 +119,9 @@ export class SimDisk {
     return this.logs.get(key)?.logEndOffset ?? 0;
   }
 
-  open(): LogDisk {
+  open(incarnationId?: Uuid): LogDisk {
     invariant(this.#session === null, "the disk is in use");
+    this.#examineDataFile();
     const session = new Session(this.#loaded(), {
       time: this.#time,
       rng: this.#rng,
@@ -119,7 +131,9 @@ export class SimDisk {
       apply: (writeBatch) => this.#apply(writeBatch),
       acknowledgeLoss: (kind) => void this.losses.delete(kind),
       log: (key) => this.logs.get(key),
+      setAside: this.#setAside,
     });
+    if (incarnationId) this.#incarnations = [...this.#incarnations, incarnationId];
     this.#session = session;
     return session;
   }
@@ -144,6 +158,33 @@ export class SimDisk {
     this.logs.clear();
     this.#quorumState = null;
     this.#snapshot = null;
+    this.#incarnations = [];
+  }
+
+  copyContents(): DiskContents {
+    const logs = new Map(
+      this.logs.entries().map(([key, log]) => {
+        const copy = { ...log, batches: [...log.batches], producers: new Map(log.producers), damaged: [] };
+        return [key, copy] as const;
+      }),
+    );
+    const { directoryId } = this;
+    return {
+      directoryId,
+      logs,
+      quorumState: this.#quorumState,
+      snapshot: this.#snapshot,
+      incarnations: this.#incarnations,
+    };
+  }
+
+  /** The next start detects nothing. */
+  replaceContents({ directoryId, logs, quorumState, snapshot, incarnations }: DiskContents): void {
+    this.replace(directoryId);
+    for (const [key, log] of logs) this.logs.set(key, log);
+    this.#quorumState = quorumState;
+    this.#snapshot = snapshot;
+    this.#incarnations = incarnations;
   }
 
   copyMetadata(): MetadataFile {
@@ -163,6 +204,15 @@ export class SimDisk {
     this.#quorumState = quorumState;
     this.#snapshot = snapshot;
     this.losses.add("metadata").add("records");
+  }
+
+  #examineDataFile(): void {
+    for (const [key, log] of this.#setAside) if (log.logEndOffset > this.durableEnd(key)) this.logs.set(key, log);
+    this.#setAside.clear();
+    if (!this.failsReadsAtStart) return;
+    for (const [key, log] of this.logs) if (key !== METADATA_LOG) this.#setAside.set(key, log);
+    for (const key of this.#setAside.keys()) this.logs.delete(key);
+    this.losses.add("records");
   }
 
   #loseReported(): void {
@@ -186,6 +236,7 @@ export class SimDisk {
       snapshot: this.#snapshot,
       cleanShutdown: !this.losses.has("records"),
       lostMetadata: this.losses.has("metadata"),
+      earlierIncarnations: this.#incarnations,
     };
   }
 
@@ -226,6 +277,7 @@ interface SessionPorts {
   readonly apply: (writeBatch: WriteBatch) => SizeReport[];
   readonly acknowledgeLoss: (kind: LossKind) => void;
   readonly log: (key: LogKey) => StoredLog | undefined;
+  readonly setAside: Map<LogKey, StoredLog>;
 }
 
 /** One process incarnation's access to the disk. */
@@ -322,6 +374,14 @@ class Session implements LogDisk {
 
   acknowledgeLoss(kind: LossKind): void {
     this.#ports.acknowledgeLoss(kind);
+  }
+
+  setAsideFileOf({ key }: LogDescriptor): string | null {
+    return this.#ports.setAside.has(key) ? "data.db.orphan" : null;
+  }
+
+  releaseSetAside(key: LogKey): void {
+    this.#ports.setAside.delete(key);
   }
 
   onReport(listener: (report: DiskReport) => void): void {

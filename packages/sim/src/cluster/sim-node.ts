@@ -72,7 +72,10 @@ export class SimNode {
     this.incarnation += 1;
     this.#paused = false;
     const { nodeId, disk, net, rng } = options;
-    const store = plantInStore(new QueuedStore(this.#guarded(disk.open()), options.store), options.bugs);
+    const own = rng.stream(`life ${this.incarnation}`);
+    const config = this.#config(own);
+    const opened = this.#guarded(disk.open(config.incarnationId));
+    const store = plantInStore(new QueuedStore(opened, options.store), options.bugs);
     this.store = store;
     this.network = net.join(nodeId, {
       incarnation: this.incarnation,
@@ -83,9 +86,8 @@ export class SimNode {
           reply,
         ),
     });
-    const own = rng.stream(`life ${this.incarnation}`);
     const broker = new Broker({
-      config: this.#config(own),
+      config,
       clock: this.#clock(),
       scheduler: this.#scheduler(),
       network: this.network,
@@ -240,6 +242,8 @@ export class SimNode {
           if (this.incarnation === incarnation) this.#runOrDefer(() => listener(report));
         }),
       acknowledgeLoss: (kind) => disk.acknowledgeLoss?.(kind),
+      setAsideFileOf: (descriptor) => disk.setAsideFileOf?.(descriptor) ?? null,
+      releaseSetAside: (key) => disk.releaseSetAside?.(key),
       health: () => disk.health(),
       close: (brokerEpoch) => disk.close(brokerEpoch),
     };

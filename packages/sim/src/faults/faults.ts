@@ -9,6 +9,7 @@ import { damageMetadata } from "./damaged-metadata.ts";
 import { CALM_DISK, CALM_NET, type FaultKind, type RunPlan } from "./profiles.ts";
 import type { VirtualTime } from "../cluster/scheduler.ts";
 import type { SimNode } from "../cluster/sim-node.ts";
+import { ReturningDisks } from "./returning-disks.ts";
 import { setSick, SICK_MS } from "./sick-disks.ts";
 
 const HOUR_MS = 3_600_000;
@@ -17,6 +18,7 @@ const CLOCK_ERROR_MS = 6 * HOUR_MS;
 
 export class Faults {
   readonly files: DamagedFiles;
+  readonly returning: ReturningDisks;
   readonly #cluster: Cluster;
   readonly #world: World;
   readonly #plan: RunPlan;
@@ -35,12 +37,13 @@ export class Faults {
     this.#time = ports.time;
     this.#rng = ports.rng.stream("faults");
     this.#trace = ports.trace;
-    this.files = new DamagedFiles({
+    const damagePorts = {
       ...ports,
-      rng: ports.rng.stream("files"),
-      crash: (node, downMs) => this.crash(node, downMs),
+      crash: (node: SimNode, downMs: number) => this.crash(node, downMs),
       isHealed: () => this.#healed,
-    });
+    };
+    this.files = new DamagedFiles({ ...damagePorts, rng: ports.rng.stream("files") });
+    this.returning = new ReturningDisks({ ...damagePorts, rng: ports.rng.stream("returning disks") });
   }
 
   start(): void {
@@ -88,7 +91,7 @@ export class Faults {
     const { everyMs, faults } = this.#plan;
     this.#time.after(this.#rng.between(everyMs[0], everyMs[1]), () => {
       if (this.#healed) return;
-      this.#inject(this.#rng.pick(faults));
+      if (!this.returning.isRecovering) this.#inject(this.#rng.pick(faults));
       this.#next();
     });
   }
@@ -133,6 +136,13 @@ export class Faults {
       case "newest-file-missing":
       case "stale-file":
         return this.files.inject(kind);
+      case "rollback":
+      case "rollback-in-full-restart":
+      case "swap":
+      case "swap-in-full-restart":
+      case "read-errors":
+      case "read-errors-at-start":
+        return this.returning.inject(kind);
       case "metadata-missing":
       case "metadata-stale":
       case "metadata-corrupt":

@@ -103,6 +103,20 @@ export const PLANTED_BUGS = [
     firstSeed: 5,
     rule: "S86",
   },
+  {
+    bug: "returning-disk-is-trusted",
+    is: "a restarted broker stays eligible to lead without a comparison of its logs",
+    profile: "returning-disk",
+    seeds: 20,
+    rule: "S22",
+  },
+  {
+    bug: "unreadable-file-is-empty",
+    is: "partitions start empty after every broker has set their file aside",
+    profile: "returning-disk",
+    seeds: 20,
+    rule: "S22",
+  },
   ...PLANTED_TRANSACTION_BUGS,
   ...PLANTED_SICK_DISK_BUGS,
   ...PLANTED_GROUP_BUGS,
@@ -165,6 +179,7 @@ export function plantInStore(store: LogStore, bugs: Bugs): LogStore {
           saveQuorumState: (saved: NonNullable<typeof state>) => void (state = saved),
         }
       : {}),
+    ...(bugs.has("unreadable-file-is-empty") ? { setAsideFileOf: () => null } : {}),
     ...(bugs.has("counts-before-commit") ? { committedTicket: Number.MAX_SAFE_INTEGER as Ticket } : {}),
   });
 }
@@ -213,14 +228,16 @@ export function plantInCarrier(carrier: Carrier, bugs: Bugs): Carrier {
   if (bugs.size === 0) return carrier;
   return {
     request: (apiKey, apiVersion, body) =>
-      carrier.request(apiKey, apiVersion, corruptPeerRequest(apiKey, dropDurableEnd(apiKey, body, bugs), bugs)),
+      carrier.request(apiKey, apiVersion, corruptPeerRequest(apiKey, dropTags(apiKey, body, bugs), bugs)),
     response: (apiKey, apiVersion, body) =>
       carrier.response(apiKey, apiVersion, corruptPeerResponse(apiKey, body, bugs)),
   };
 }
 
-/** Drops the tag with the durable end offset, so that the leader uses the fetch offset instead. */
-function dropDurableEnd(apiKey: number, body: unknown, bugs: Bugs): unknown {
+/** Drops a registration's log ends, or a fetch's durable end offset, so that the leader uses the fetch offset. */
+function dropTags(apiKey: number, body: unknown, bugs: Bugs): unknown {
+  if (apiKey === ApiKey.BrokerRegistration && bugs.has("returning-disk-is-trusted"))
+    return { ...(body as object), unknownTags: [] };
   if (apiKey !== ApiKey.Fetch || !bugs.has("fetch-position-counts-as-durable")) return body;
   const fetch = body as FetchRequest;
   const topics = fetch.topics.map((topic) => ({

@@ -7,6 +7,7 @@ import type { WorkloadOptions } from "../clients/workload.ts";
 import { isSickDiskKind, SICK_DISK_PROPERTIES, type SickDiskKind } from "./sick-disks.ts";
 import type { FileDamageKind } from "./damaged-files.ts";
 import type { MetadataDamageKind } from "./damaged-metadata.ts";
+import type { ReturningDiskKind } from "./returning-disks.ts";
 
 export const PROFILES = [
   "no-fault",
@@ -26,6 +27,7 @@ export const PROFILES = [
   "shares",
   "sick-disk",
   "disk-faults",
+  "returning-disk",
 ] as const;
 export type Profile = (typeof PROFILES)[number];
 
@@ -33,6 +35,7 @@ export type FaultKind =
   | SickDiskKind
   | FileDamageKind
   | MetadataDamageKind
+  | ReturningDiskKind
   | "crash"
   | "pause"
   | "isolate"
@@ -121,12 +124,27 @@ const KINDS: Readonly<Record<Profile, readonly FaultKind[]>> = {
     "crash-many",
     "isolate",
   ],
+  "returning-disk": [
+    "rollback",
+    "rollback",
+    "rollback-in-full-restart",
+    "rollback-in-full-restart",
+    "swap",
+    "swap-in-full-restart",
+    "read-errors",
+    "read-errors-at-start",
+    "crash",
+    "crash-leader",
+    "stop",
+    "isolate",
+  ],
   moves: ["reassign", "reassign", "crash", "isolate", "crash-leader", "crash-controller"],
 };
 
 /** Chooses a run's cluster, workload and fault kinds. */
 export function planRun(profile: Profile, rng: SeededRandom): RunPlan {
   const plan = basePlan(profile, rng);
+  if (profile === "returning-disk") return withReturningDisks(withDiskFaults(plan, rng), rng);
   return profile === "disk-faults" ? withDiskFaults(plan, rng) : plan;
 }
 
@@ -147,6 +165,12 @@ function withDiskFaults(plan: RunPlan, rng: SeededRandom): RunPlan {
   };
   const readsFromDisk = rng.percent(50);
   return { ...plan, brokers: 3, controllers: 0, compacts, readsFromDisk, everyMs: [100, 800], workload };
+}
+
+/** Two copies of everything, so that one directory is never the only one. */
+function withReturningDisks(plan: RunPlan, rng: SeededRandom): RunPlan {
+  const faults: FaultKind[] = [...plan.faults, "rollback-in-full-restart"];
+  return { ...plan, faults, controllers: rng.pick([0, 0, 3]), minInsyncReplicas: 2, everyMs: [100, 600] };
 }
 
 function basePlan(profile: Profile, rng: SeededRandom): RunPlan {
