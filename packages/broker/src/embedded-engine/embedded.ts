@@ -5,6 +5,7 @@
  * request authorizes it for its caller.
  */
 import {
+  dismissLossesRequest,
   HTTP_CLIENT_ID,
   onBehalf,
   type ApiRequest,
@@ -37,6 +38,7 @@ import type {
   SharedEngine,
   MetadataPosition,
   QuotaState,
+  RecordedLosses,
   TopicInfo,
   ClusterHistory,
 } from "@vitrine/kafka-client/engine";
@@ -75,6 +77,7 @@ class EmbeddedEngine implements SharedEngine {
   readonly selfId: NodeId | null;
   readonly clusterId: string;
   readonly history: ClusterHistory;
+  readonly losses: RecordedLosses = { list: () => this.#reader.losses(), dismissalRequest: dismissLossesRequest };
   readonly #broker: Broker;
   readonly #options: EmbeddedEngineOptions;
   readonly #listeners = new Set<() => void>();

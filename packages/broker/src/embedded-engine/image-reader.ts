@@ -11,13 +11,21 @@ import {
   type MetadataImage,
   type TopicImage,
 } from "@vitrine/metadata";
-import type { BrokerInfo, MetadataPosition, PartitionInfo, TopicInfo } from "@vitrine/kafka-client/engine";
+import type {
+  BrokerInfo,
+  MetadataPosition,
+  LossInfo,
+  PartitionInfo,
+  TopicInfo,
+  TopicLosses,
+} from "@vitrine/kafka-client/engine";
 
 export class ImageReader {
   readonly #image: () => MetadataImage;
   readonly #properties: ReadonlyMap<string, string>;
   readonly #topics = new WeakMap<TopicImage, { image: MetadataImage; info: TopicInfo }>();
   readonly #brokers = new WeakMap<BrokerRegistration, BrokerInfo>();
+  readonly #losses = new WeakMap<MetadataImage, readonly TopicLosses[]>();
 
   /** `properties` are the static configs, used where no dynamic config is set. */
   constructor(image: () => MetadataImage, properties: ReadonlyMap<string, string>) {
@@ -53,6 +61,13 @@ export class ImageReader {
   metadataPosition(): MetadataPosition {
     const { offset, epoch } = this.#image();
     return { offset, epoch };
+  }
+
+  losses(): readonly TopicLosses[] {
+    const image = this.#image();
+    const losses = this.#losses.get(image) ?? [...topicLosses(image)];
+    this.#losses.set(image, losses);
+    return losses;
   }
 
   #topicInfo(topic: TopicImage): TopicInfo {
@@ -117,6 +132,24 @@ export class ImageReader {
     };
     this.#brokers.set(broker, info);
     return info;
+  }
+}
+
+function* topicLosses(image: MetadataImage): Generator<TopicLosses> {
+  for (const [topicId, entries] of Map.groupBy(image.losses.values(), (entry) => entry.topicId)) {
+    const topic = image.topicsById.get(topicId);
+    if (topic === undefined) continue;
+    const losses = entries
+      .toSorted((a, b) => a.partition - b.partition)
+      .flatMap(({ partition, losses: recorded }) =>
+        recorded.map(({ isCertain, ...loss }): LossInfo => {
+          if (loss.cause !== "set-aside") return { partition, ...loss, state: isCertain ? "certain" : "possible" };
+          // With a leader, the file may have been put back.
+          const hasLeader = (topic.partitions.get(partition)?.leader ?? -1) >= 0;
+          return { partition, ...loss, state: hasLeader ? "possible" : "offline" };
+        }),
+      );
+    yield { topicId, topic: topic.name, losses };
   }
 }
 

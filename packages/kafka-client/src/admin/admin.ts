@@ -3,7 +3,7 @@
  * then throw a `KafkaError`. Those marked "best effort" send one request per broker and omit what got no response.
  */
 import type { Acl, AclFilter, NodeId, TopicPartition, Uuid } from "@vitrine/core";
-import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
+import type { Engine, TopicInfo, TopicLosses } from "@vitrine/kafka-client/engine";
 import { awaitMetadata, type ChangeOptions } from "../requests/admin-call.ts";
 import { fail } from "../failure.ts";
 import type { OffsetToCommit } from "../groups/commit-offsets.ts";
@@ -18,6 +18,7 @@ import type { GroupDescription, ListedGroup, MemberDescription } from "./group-d
 import * as groupOffsets from "./group-offsets.ts";
 import * as groups from "./groups.ts";
 import * as logs from "./logs.ts";
+import * as losses from "./losses.ts";
 import * as replicas from "./replicas.ts";
 import * as shareGroups from "./share-groups.ts";
 import * as topics from "./topics.ts";
@@ -153,6 +154,19 @@ export class Admin {
    */
   acceptLoss(partition: TopicPartition, { force }: { readonly force: boolean }) {
     return logs.acceptLoss(this.engine, partition, force);
+  }
+
+  /**
+   * Vitrine only. Elects the most complete replica of a partition that a set-aside file keeps offline; with `force`,
+   * even if a replica's broker is down. Returns the losses that the controller reports within five seconds.
+   */
+  acceptOfflineLoss(partition: TopicPartition, { force }: { readonly force: boolean }) {
+    return losses.acceptOfflineLoss(this.engine, partition, force);
+  }
+
+  /** Vitrine only. The caller must have been authorized. Waits up to five seconds for the metadata to show it. */
+  dismissLosses(of: TopicLosses) {
+    return losses.dismissLosses(this.engine, of);
   }
 
   /** Where one leader epoch per partition ends, according to the leader `node`. Best effort. */

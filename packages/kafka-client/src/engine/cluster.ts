@@ -11,6 +11,7 @@ import {
   type Uuid,
 } from "@vitrine/core";
 import type { CallOptions, CallResult, ClusterHistory, Engine, PastCluster } from "./engine.ts";
+import type { RecordedLosses } from "./losses.ts";
 import type { TopicInfo } from "./metadata.ts";
 import { type Visibility, type VisibilitySource, visibleActions } from "./visibility.ts";
 
@@ -110,6 +111,15 @@ class BoundEngine implements Required<Omit<Engine, "isAttached" | "wasHidden" | 
           ...step,
           topics: step.topics.filter((topic) => this.#ifVisible(topic.after ?? topic.before)),
         })),
+    };
+  }
+
+  get losses(): RecordedLosses | undefined {
+    const { losses } = this.#shared;
+    if (losses === undefined || this.visibility === undefined) return losses;
+    return {
+      list: () => losses.list().filter(({ topic }) => this.visibility?.canSee("topic", topic) !== false),
+      dismissalRequest: (topicId) => losses.dismissalRequest(topicId),
     };
   }
 

@@ -6,6 +6,7 @@
 import type { Action, ActionChange, ActionType, NodeId, Offset, Uuid } from "@vitrine/core";
 import type { ApiKeyNumber, RequestOf, ResponseOf } from "@vitrine/protocol/types";
 import type { HistoryPoint, ClusterStep, QuorumLoss } from "./history.ts";
+import type { RecordedLosses } from "./losses.ts";
 import type { BrokerInfo, TopicInfo } from "./metadata.ts";
 import type { Visibility } from "./visibility.ts";
 
@@ -97,6 +98,8 @@ export interface Engine {
   metadataPosition(): MetadataPosition;
   /** Earlier cluster states; absent if they are not stored. */
   readonly history?: ClusterHistory | undefined;
+  /** Absent if the cluster does not record them, or is reached through the Kafka protocol. */
+  readonly losses?: RecordedLosses | undefined;
   /** Calls the listener after each metadata change, and causes no request. Returns a function that unsubscribes. */
   onMetadata(listener: () => void): () => void;
   /**

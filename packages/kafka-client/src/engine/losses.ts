@@ -1,0 +1,29 @@
+/** The losses of records that a Vitrine controller has recorded, and that have not been dismissed. */
+import type { NodeId, PartitionIndex, Uuid } from "@vitrine/core";
+import type { IncrementalAlterConfigsRequest } from "@vitrine/protocol/types";
+
+export interface LossInfo {
+  readonly partition: PartitionIndex;
+  /** See `LossCause` in the metadata package. */
+  readonly cause: "sole-replica" | "unclean-election" | "diverged" | "set-aside" | "accepted" | "rebuild";
+  readonly brokerId: NodeId;
+  readonly fromOffset: number;
+  /** Exclusive; null if the end is unknown. */
+  readonly toOffset: number | null;
+  /** "offline": the partition has no leader, because a file that was set aside may hold the only copy. */
+  readonly state: "certain" | "possible" | "offline";
+  readonly timeMs: number;
+}
+
+export interface TopicLosses {
+  readonly topicId: Uuid;
+  readonly topic: string;
+  /** Ordered by partition, then oldest first. Never empty. */
+  readonly losses: readonly LossInfo[];
+}
+
+export interface RecordedLosses {
+  list(): readonly TopicLosses[];
+  /** The controller request that dismisses a topic's losses. No broker authorizes it, so its sender must. */
+  dismissalRequest(topicId: Uuid): IncrementalAlterConfigsRequest;
+}
