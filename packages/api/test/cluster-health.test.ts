@@ -45,6 +45,7 @@ function node(id: number, change: Partial<NodeFields> = {}): Row {
     commit_ms: null,
     write_ms: null,
     certificate_expiry: null,
+    stray_logs: null,
     ...change,
   });
 }
@@ -90,6 +91,32 @@ describe("cluster health", () => {
       level: "ok",
       text: "Healthy: all 3 brokers are online, 1 partition is fully replicated",
       causes: [],
+    });
+  });
+
+  test("a partition with a single replica is healthy, but not fully replicated", () => {
+    const single = (p: number) => partition(p, 1, [1], { replicas: [1], min_isr: 1 });
+    expect(evaluate([node(1)], [single(0), single(1)])).toEqual({
+      level: "ok",
+      text: "Healthy: the broker is online, 2 partitions have a single replica",
+      causes: [],
+    });
+    expect(evaluate([node(1), node(2), node(3)], [single(0), partition(1, 1, [1, 2, 3])]).text).toBe(
+      "Healthy: all 3 brokers are online, 1 partition is fully replicated, 1 partition has a single replica",
+    );
+  });
+
+  test.each([
+    [[false], "warning", "1 topic may have lost records"],
+    [[true, false], "critical", "1 topic lost records, and 1 more may have"],
+  ])("a cluster with losses that are certain: %j is not healthy", (certain, level, text) => {
+    const nodes = [node(1)];
+    const health = clusterHealth([partition(0, 1, [1, 2, 3])], nodes);
+    const losses = certain.map((isCertain, at) => ({ topic: `t${at}`, isCertain }));
+    expect(evaluateCluster({ nodes, health, losses, quorum: { has: true, voters: [1] }, nowMs: NOW })).toMatchObject({
+      level,
+      text: `The broker is online, 1 partition is fully replicated. ${text}`,
+      causes: [{ kind: "data-loss" }],
     });
   });
 

@@ -40,6 +40,7 @@ export function nodeMetricsReader(parts: NodeMetricsParts): () => NodeMetrics {
       connections: connections(),
       diskUsed: disk.usedBytes,
       diskFree: health.freeBytes,
+      strayLogs: broker.safeguards().strayLogs,
       uncommittedBytes: health.uncommittedBytes,
       durability: health.durability,
       commitMs: commits === 0 ? null : Math.round(commitMs.p50 * 100) / 100,

@@ -5,7 +5,7 @@ import { nodeColumns, type NodeState, partitionColumns } from "../views/views.ts
 import type { HealthLevel } from "./health-status.ts";
 
 export interface HealthCause {
-  readonly kind: "no-quorum" | "offline" | "below-min-isr" | "under-replicated" | "node" | "catching-up";
+  readonly kind: "no-quorum" | "offline" | "below-min-isr" | "under-replicated" | "data-loss" | "node" | "catching-up";
   readonly level: HealthLevel;
   readonly text: string;
   /** The console path, relative to `/c/:id`, that shows the cause. */
@@ -19,10 +19,17 @@ export interface HealthStatus {
   readonly causes: readonly HealthCause[];
 }
 
+/** A topic with losses of records that have not been dismissed. */
+export interface LossSummary {
+  readonly topic: string;
+  readonly isCertain: boolean;
+}
+
 export interface HealthInput {
   readonly nodes: Iterable<Row>;
   readonly health: ClusterHealth;
   readonly quorum: { readonly has: boolean; readonly voters: readonly number[] };
+  readonly losses?: readonly LossSummary[];
   /** Wall clock, for "down for 41 s". */
   readonly nowMs: number;
 }
@@ -30,6 +37,7 @@ export interface HealthInput {
 /** Counts over all partitions. They depend on leaders, replicas and node states, but not on offsets. */
 export interface ClusterHealth {
   readonly partitions: number;
+  readonly singleReplica: number;
   readonly underReplicated: number;
   /** Partitions with no elected leader, or whose leader's process has exited. */
   readonly offline: number;
@@ -40,6 +48,8 @@ export interface ClusterHealth {
   readonly firstOffline: string | null;
   readonly firstBelowMinIsr: string | null;
 }
+
+const HEALTHY = "Healthy: ";
 
 /** Whether a node in this state cannot serve clients. */
 export function isUnavailable(state: NodeState): boolean {
@@ -64,11 +74,12 @@ export function isWithoutLeader(partition: Row, dead: ReadonlySet<number>): bool
 export function clusterHealth(partitions: Iterable<Row>, nodes: Iterable<Row>): ClusterHealth {
   const dead = deadNodes(nodes);
   const missing = new Map<number, number>();
-  let [count, underReplicated, offline, belowMinIsr] = [0, 0, 0, 0];
+  let [count, singleReplica, underReplicated, offline, belowMinIsr] = [0, 0, 0, 0, 0];
   let firstOffline: string | null = null;
   let firstBelowMinIsr: string | null = null;
   for (const row of partitions) {
     count++;
+    if (partitionColumns.get(row, "replicas").length === 1) singleReplica++;
     if (isWithoutLeader(row, dead)) {
       offline++;
       firstOffline ??= partitionColumns.get(row, "topic");
@@ -83,7 +94,16 @@ export function clusterHealth(partitions: Iterable<Row>, nodes: Iterable<Row>): 
       if (!inMask(isr, index)) missing.set(node, (missing.get(node) ?? 0) + 1);
     });
   }
-  return { partitions: count, underReplicated, offline, belowMinIsr, missing, firstOffline, firstBelowMinIsr };
+  return {
+    partitions: count,
+    singleReplica,
+    underReplicated,
+    offline,
+    belowMinIsr,
+    missing,
+    firstOffline,
+    firstBelowMinIsr,
+  };
 }
 
 /**
@@ -101,12 +121,15 @@ export function evaluateCluster(input: HealthInput): HealthStatus {
   if (health.offline > 0) causes.push(offlineCause(health));
   if (health.belowMinIsr > 0) causes.push(belowMinIsrCause(health));
   if (health.underReplicated > 0) causes.push(underReplicatedCause(health));
+  const loss = lossCause(input.losses ?? []);
+  if (loss !== null) causes.push(loss);
   for (const node of unhealthy) causes.push(nodeCause(node, input.nowMs));
   for (const [node, count] of health.missing) {
     if (!unhealthy.some((row) => nodeColumns.get(row, "id") === node)) causes.push(catchingUp(node, count));
   }
   const level = causes.some((cause) => cause.level === "critical") ? "critical" : causes.length > 0 ? "warning" : "ok";
-  return { level, text: statusMessage(input, nodes, unhealthy, explanation), causes };
+  const text = statusMessage(input, nodes, unhealthy, explanation);
+  return { level, text: loss === null ? text : `${upperFirst(text.replace(HEALTHY, ""))}. ${loss.text}`, causes };
 }
 
 function statusMessage(
@@ -132,8 +155,28 @@ function statusMessage(
   const brokers = nodes.filter((node) => nodeColumns.get(node, "roles").includes("broker")).length;
   if (brokers === 0) return "No brokers are known yet";
   const online = brokers === 1 ? "the broker is online" : `all ${brokers} brokers are online`;
-  if (health.partitions === 0) return `Healthy: ${online}, no topics yet`;
-  return `Healthy: ${online}, ${partitionsAre(health.partitions, "fully replicated")}`;
+  if (health.partitions === 0) return `${HEALTHY}${online}, no topics yet`;
+  return `${HEALTHY}${online}, ${replicationText(health)}`;
+}
+
+/** A single replica is a valid choice, so it does not lower the level, but it is not a replicated partition. */
+function replicationText({ partitions, singleReplica }: ClusterHealth): string {
+  const replicated = partitionsAre(partitions - singleReplica, "fully replicated");
+  if (singleReplica === 0) return replicated;
+  const single = `${counted(singleReplica, "partition")} ${singleReplica === 1 ? "has" : "have"} a single replica`;
+  return singleReplica === partitions ? single : `${replicated}, ${single}`;
+}
+
+function lossCause(losses: readonly LossSummary[]): HealthCause | null {
+  if (losses.length === 0) return null;
+  const certain = losses.filter(({ isCertain }) => isCertain).length;
+  const possible = losses.length - certain;
+  const text =
+    certain === 0
+      ? `${counted(possible, "topic")} may have lost records`
+      : `${counted(certain, "topic")} lost records${possible > 0 ? `, and ${possible} more may have` : ""}`;
+  const link = topicLink(losses.length, losses[0]!.topic);
+  return { kind: "data-loss", level: certain > 0 ? "critical" : "warning", text, link };
 }
 
 /** " because broker 2 has been down for 41 s", or "" when nothing explains it. */

@@ -159,6 +159,8 @@ export interface NodeFields {
   readonly write_ms: readonly number[] | null;
   /** When the first of its TLS certificates expires. */
   readonly certificate_expiry: number | null;
+  /** Logs on its disk that the metadata neither assigns to it nor lists as deleted. */
+  readonly stray_logs: number | null;
 }
 
 export const nodeColumns = columns<NodeFields>()([
@@ -192,6 +194,7 @@ export const nodeColumns = columns<NodeFields>()([
   "commit_ms",
   "write_ms",
   "certificate_expiry",
+  "stray_logs",
 ]);
 
 /**

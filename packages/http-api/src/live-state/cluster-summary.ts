@@ -4,6 +4,7 @@ import {
   deadNodes,
   type ClusterInfo,
   type LiveTables,
+  type LossSummary,
   METRICS_SAMPLES,
   metricsColumns,
   nodeColumns,
@@ -54,8 +55,16 @@ export class ClusterSummary {
     const rows = tables.snapshot("nodes");
     const voters = this.#parts.voters();
     const quorum = { has: this.#parts.hasQuorum(nowMs), voters };
+    const losses = (engine.losses?.list() ?? []).map(({ topic, losses: ofTopic }): LossSummary => ({
+      topic,
+      isCertain: ofTopic.some(({ state }) => state === "certain"),
+    }));
+    // No view serves it. The status of a restricted viewer is computed from it.
+    tables.setInfo("losses", losses);
     const status =
-      this.#parts.isQuorumUnknown === true ? UNKNOWN_PAST : evaluateCluster({ nodes: rows, health, quorum, nowMs });
+      this.#parts.isQuorumUnknown === true
+        ? UNKNOWN_PAST
+        : evaluateCluster({ nodes: rows, health, quorum, losses, nowMs });
     const counts = countsOf(rows, health, topics);
     const controller = engine.controllerId();
     const info: ClusterInfo = {

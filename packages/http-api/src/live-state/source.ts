@@ -69,6 +69,7 @@ export interface NodeMetrics {
   readonly diskUsed: number | null;
   readonly diskFree: number | null;
   readonly certificateExpiryMs?: number | null;
+  readonly strayLogs?: number;
   /** Bytes appended and not yet committed to disk. */
   readonly uncommittedBytes: number;
   /** The durability mode, such as "fsync". */

@@ -158,6 +158,7 @@ export class BrokerPositionFeed implements PositionFeed {
       commit_ms: metrics.commitMs,
       write_ms: this.#writes.second(metrics.writeStages),
       certificate_expiry: metrics.certificateExpiryMs ?? null,
+      stray_logs: metrics.strayLogs ?? null,
     };
   }
 }

@@ -31,6 +31,7 @@ const report = {
   commit_ms: 2,
   write_ms: null,
   certificate_expiry: null,
+  stray_logs: null,
 };
 
 test("a starting process does not show the previous process's uptime or connections", () => {

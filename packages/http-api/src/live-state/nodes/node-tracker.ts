@@ -54,6 +54,7 @@ export const NO_REPORT = {
   commit_ms: null,
   write_ms: null,
   certificate_expiry: null,
+  stray_logs: null,
 };
 
 /**

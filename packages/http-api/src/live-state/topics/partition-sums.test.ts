@@ -13,13 +13,13 @@ const row = (topic: string, p: number, { leader, isr, hw }: { leader: number; is
     log_start: 0,
     hw,
     lso: hw,
-    isr,
+    isr: p === 4 ? isr & 1 : isr,
     leo: [hw, hw, Math.max(0, hw - p)],
     durable: [hw, hw, hw],
     size: 10 * hw,
     in_msgs: hw,
     in_bytes: 2 * hw,
-    replicas: [1, 2, 3],
+    replicas: p === 4 ? [1] : [1, 2, 3],
     elr: 0,
     partition_epoch: 0,
     min_isr: 2,
@@ -68,6 +68,7 @@ test("incremental sums equal a full recomputation, whichever nodes are down", ()
       const { firstOffline, firstBelowMinIsr, ...health } = sums.health(deadNodes(tables.rows("nodes")));
       expect(health).toEqual({
         partitions: expected.partitions,
+        singleReplica: expected.singleReplica,
         underReplicated: expected.underReplicated,
         offline: expected.offline,
         belowMinIsr: expected.belowMinIsr,

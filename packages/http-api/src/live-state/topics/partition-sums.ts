@@ -31,6 +31,7 @@ interface NodeCounts {
 /** Counts are integers, so adding and later subtracting a row leaves no rounding error. */
 export class PartitionTally {
   partitions = 0;
+  singleReplica = 0;
   underReplicated = 0;
   inMsgs = 0;
   inBytes = 0;
@@ -43,6 +44,7 @@ export class PartitionTally {
   put(row: Row, sign: 1 | -1): void {
     const isUnder = isUnderReplicated(row);
     this.partitions += sign;
+    if (partitionColumns.get(row, "replicas").length === 1) this.singleReplica += sign;
     if (isUnder) this.underReplicated += sign;
     this.inMsgs += sign * partitionColumns.get(row, "in_msgs");
     this.inBytes += sign * partitionColumns.get(row, "in_bytes");
@@ -136,6 +138,7 @@ export class PartitionSums {
     };
     return {
       partitions: all.partitions,
+      singleReplica: all.singleReplica,
       underReplicated: all.underReplicated,
       offline,
       belowMinIsr,

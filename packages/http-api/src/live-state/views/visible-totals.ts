@@ -5,6 +5,7 @@ import {
   clusterHealth,
   type ClusterInfo,
   type LiveTables,
+  type LossSummary,
   nodeColumns,
   partitionColumns,
   type Row,
@@ -45,9 +46,11 @@ export function visibleClusterInfo(visibility: Visibility, tables: LiveTables, i
   if (!visibility.seesCluster) {
     const { health, topics } = totalsOf(visibility, tables);
     const nodes = tables.snapshot("nodes");
+    const recorded = (tables.info("losses").value as LossSummary[] | null) ?? [];
+    const losses = recorded.filter(({ topic }) => visibility.canSee("topic", topic));
     const status = info.health_unknown
       ? info.verdict
-      : evaluateCluster({ nodes, health, quorum: info.quorum, nowMs: Date.now() });
+      : evaluateCluster({ nodes, health, quorum: info.quorum, losses, nowMs: Date.now() });
     return { ...info, verdict: status, counts: countsOf(nodes, health, topics) };
   }
   // A cause that affects a single partition links to its topic.
