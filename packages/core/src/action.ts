@@ -6,6 +6,7 @@ export const ACTION_TYPES = [
   "create-partitions",
   "delete-records",
   "accept-loss",
+  "dismiss-loss",
   "alter-configs",
   "alter-partition-reassignments",
   "elect-leaders",

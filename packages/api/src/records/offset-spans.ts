@@ -1,5 +1,5 @@
 /** Offset ranges as users see them, with inclusive ends. */
-import type { OffsetSpan } from "../rest/damage.ts";
+import type { DataLoss, OffsetSpan } from "../rest/damage.ts";
 
 export function offsetSpanOf({ from, upTo }: { readonly from: number; readonly upTo: number }): OffsetSpan {
   return { first_offset: from, last_offset: upTo - 1 };
@@ -16,4 +16,9 @@ export function describeSpans(spans: readonly OffsetSpan[], total = countSpanOff
   );
   const omitted = total - countSpanOffsets(spans);
   return `${total === 1 ? "offset" : "offsets"} ${parts.join(", ")}${omitted > 0 ? ` and ${omitted} more` : ""}`;
+}
+
+/** "offsets 5 to 9", or "offsets 5 and later" if the end is unknown. */
+export function describeLostOffsets({ first_offset, last_offset }: DataLoss): string {
+  return last_offset === null ? `offsets ${first_offset} and later` : describeSpans([{ first_offset, last_offset }]);
 }

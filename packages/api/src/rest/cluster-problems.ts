@@ -2,6 +2,7 @@
 import Type from "typebox";
 import type { Static } from "typebox";
 import { OffsetSchema, PartitionSchema } from "./common.ts";
+import { DataLoss } from "./damage.ts";
 
 const ProblemKind = Type.Enum([
   "cluster-unreachable",
@@ -14,6 +15,8 @@ const ProblemKind = Type.Enum([
   "below-min-isr",
   "under-replicated",
   "replica-damaged",
+  "data-loss",
+  "stray-logs",
   "service-down",
   "state-unknown",
   "group-stalled",
@@ -69,6 +72,8 @@ const ProblemSymptom = Type.Object({
       { description: "the record that failed, or at which processing stopped" },
     ),
   ),
+  losses: Type.Optional(Type.Array(DataLoss, { description: "of data-loss: at most 200, or 20 in a symptom" })),
+  losses_omitted: Type.Optional(Type.Integer()),
   dismissible: Type.Optional(
     Type.Literal(true, { description: "it reports a past loss; DELETE /cluster/problems/{id} clears it" }),
   ),

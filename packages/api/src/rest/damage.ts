@@ -1,4 +1,4 @@
-/** Damaged replicas of a topic, and the response to accepting a loss. */
+/** Damaged replicas of a topic, recorded losses, and the response to accepting a loss. */
 import Type from "typebox";
 import type { Static } from "typebox";
 import { NodeIdSchema, OffsetSchema, PartitionSchema } from "./common.ts";
@@ -18,9 +18,31 @@ export const ReplicaDamage = Type.Object({
 });
 export type ReplicaDamage = Static<typeof ReplicaDamage>;
 
+export const DataLoss = Type.Object({
+  topic: Type.String(),
+  partition: PartitionSchema,
+  first_offset: OffsetSchema,
+  last_offset: Type.Union([OffsetSchema, Type.Null()], {
+    description: "null if the end is unknown. Newer records may have been written at the same offsets",
+  }),
+  state: Type.Enum(["certain", "possible", "offline"], {
+    description: "offline: the partition has no leader until its damaged file is replaced or the loss is accepted",
+  }),
+  cause: Type.Enum(["sole-replica", "unclean-election", "diverged", "set-aside", "accepted", "rebuild"]),
+  broker: NodeIdSchema,
+  time: Type.Integer({ description: "when the controller recorded it; ms since 1970" }),
+});
+export type DataLoss = Static<typeof DataLoss>;
+
 export const AcceptLossReply = Type.Object({
   topic: Type.String(),
   partition: PartitionSchema,
-  lost: Type.Array(OffsetSpan, { description: "empty if the leader knows of no damage" }),
+  lost: Type.Array(OffsetSpan, { description: "the offsets that are known to be lost; see also `losses`" }),
+  elected: Type.Optional(
+    Type.Integer({ description: "the new leader of a partition that was offline; -1 if it is not known yet" }),
+  ),
+  losses: Type.Optional(
+    Type.Array(DataLoss, { description: "after an election: its losses, including possible and open-ended ones" }),
+  ),
 });
 export type AcceptLossReply = Static<typeof AcceptLossReply>;

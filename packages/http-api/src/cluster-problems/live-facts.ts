@@ -37,6 +37,11 @@ export function brokerFacts(live: LiveCluster): Omit<BrokerFacts, "adding" | "ga
     hasQuorum: (tables.info("cluster").value as ClusterInfo | null)?.quorum.has !== false,
     isStarting: isCatchingUp(engine),
     damage: new Map(damaged.map((topic) => [topic, live.damageOf(topic)])),
+    setAside: new Set(
+      (engine.losses?.list() ?? []).flatMap(({ topic, losses }) =>
+        losses.flatMap(({ state, partition }) => (state === "offline" ? [partitionKey(topic, partition)] : [])),
+      ),
+    ),
   };
 }
 

@@ -1,5 +1,6 @@
 /** The problem list as gauges. Each scraper gets its own, because its permissions determine the grouping. */
 import type { ProblemList } from "@vitrine/api";
+import type { TopicLosses } from "@vitrine/kafka-client/engine";
 import { Gauge } from "prom-client";
 import { openMetrics } from "../metrics/caller-metrics.ts";
 
@@ -20,5 +21,20 @@ export function problemMetrics({ problems, omitted }: ProblemList): Promise<stri
     totals.inc({ severity });
     each.inc({ kind, severity, resource_type: resource.type, resource: resource.name });
   }
+  return registry.metrics();
+}
+
+/** Unlike `vitrine_problem`, it has every topic, including symptoms and those beyond the limit of the list. */
+export function lossMetrics(topics: readonly TopicLosses[]): Promise<string> {
+  const registry = openMetrics();
+  const gauge = new Gauge({
+    name: "vitrine_data_loss_partitions",
+    help: "Partitions with a loss of records that has not been dismissed: certain, possible or offline",
+    labelNames: ["topic", "state"],
+    registers: [registry],
+  });
+  for (const { topic, losses } of topics)
+    for (const [state, ofState] of Map.groupBy(losses, (loss) => loss.state))
+      gauge.set({ topic, state }, new Set(ofState.map(({ partition }) => partition)).size);
   return registry.metrics();
 }

@@ -10,6 +10,7 @@ import { Lookups } from "./lookups.ts";
 import { brokerFindings, unreachableCluster } from "./rules/broker-rules.ts";
 import { CLUSTER, everyViewer, type Finding, NO_QUORUM } from "./rules/finding.ts";
 import { GroupRules } from "./rules/group-rules.ts";
+import { lossFindings } from "./rules/loss-rules.ts";
 import { PipelineRules } from "./rules/pipeline-rules.ts";
 import { ProblemTracker } from "./rules/problem-tracker.ts";
 import { TransactionRules } from "./rules/transaction-rules.ts";
@@ -125,6 +126,7 @@ export class ProblemMonitor implements ProblemSource {
     yield* brokerFindings({ ...brokers, adding: lookups.adding, gatewayCertificateExpiryMs }, nowMs);
     if (brokers.isStarting)
       return yield unknown("starting", "The cluster's metadata has not been loaded yet", "Wait for the controllers.");
+    yield* lossFindings(live.engine.losses?.list() ?? [], nowMs);
     if (live.selfId !== null && live.engine.brokers().length > 1)
       yield unknown(
         "partial",

@@ -7,7 +7,9 @@ import Type from "typebox";
 import { authorize } from "../access/permissions.ts";
 import { addRoute } from "../routes/add-route.ts";
 import { replies } from "../routes/schemas.ts";
+import { dismissLosses } from "./dismiss-losses.ts";
 import type { ProblemMonitor } from "./problem-monitor.ts";
+import { isDismissible } from "./rules/finding.ts";
 
 export function problemRoutes(
   app: FastifyInstance,
@@ -31,14 +33,16 @@ export function problemRoutes(
       permission: { checkedBy: "needs READ on the problem's group or queue, or else ALTER on the cluster" },
       summary: "Dismiss a problem until it happens again",
       params: Type.Object({ id: Type.String({ description: "id of a dismissible problem" }) }),
-      response: replies({ 204: Type.Null() }, [404, 409]),
-      handler(request, reply) {
+      response: replies({ 204: Type.Null() }, [404, 409, 501, 503, 504]),
+      async handler(request, reply) {
         const {
           identity,
           engine,
           params: { id },
         } = request;
         const monitor = monitorOf(request);
+        // A broker evaluates the rules only while its list is in use.
+        monitor?.watch()();
         const finding =
           monitor?.find(id, engine.visibility) ??
           rejectRequest({
@@ -52,14 +56,21 @@ export function problemRoutes(
         const isGroup = type === "group" || type === "queue" || type === "streams";
         if (!isGroup || !identity.permissions.allows("READ", "GROUP", name))
           authorize(identity, "ALTER", "CLUSTER", [CLUSTER_RESOURCE]);
-        if (finding.dismiss === undefined)
+        // The finding may be seconds old, and may include topics that the caller cannot see.
+        const names = new Set(finding.losses?.map(({ topic }) => topic));
+        const topics = engine.losses?.list().filter(({ topic }) => names.has(topic)) ?? [];
+        const isOffline = topics.some(({ losses }) => losses.some(({ state }) => state === "offline"));
+        if (isOffline || !isDismissible(finding))
           rejectRequest({
             status: 409,
             slug: "not-dismissible",
             title: "Problem cannot be dismissed",
-            detail: `a problem of the kind ${finding.kind} clears only when it is repaired`,
+            detail: finding.losses
+              ? "a loss cannot be dismissed while it keeps a partition offline"
+              : `a problem of the kind ${finding.kind} clears only when it is repaired`,
             hint: finding.nextStep,
           });
+        if (topics.length > 0) await dismissLosses(request, topics);
         monitor?.dismiss(finding);
         return reply.code(204).send();
       },

@@ -2,7 +2,7 @@
 import { LiveCluster, type LiveSource } from "@vitrine/http-api/live-state";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { HttpContext } from "../options.ts";
-import { problemMetrics } from "./problem-metrics.ts";
+import { lossMetrics, problemMetrics } from "./problem-metrics.ts";
 import { ProblemMonitor } from "./problem-monitor.ts";
 import { problemRoutes } from "./problem-routes.ts";
 
@@ -42,5 +42,6 @@ export function serveProblems(
       monitor?.watch()();
       return monitor ? problemMetrics(monitor.list(request.engine.visibility)) : "";
     });
+  context.callerMetrics.push(async ({ engine }) => (engine.losses ? lossMetrics(engine.losses.list()) : ""));
   return ofRequest;
 }

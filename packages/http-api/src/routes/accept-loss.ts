@@ -1,11 +1,13 @@
-/** Accepts the loss of damaged offsets that no replica can repair. */
-import { AcceptLossReply, describeSpans, offsetSpanOf } from "@vitrine/api";
+/** Accepts the loss of damaged offsets that no replica can repair, or of a file that keeps a partition offline. */
+import { AcceptLossReply, describeLostOffsets, describeSpans, offsetSpanOf } from "@vitrine/api";
+import { CLUSTER_RESOURCE } from "@vitrine/core";
 import { fail, findTopic, noPartition } from "@vitrine/kafka-client";
 import { rejectRequest } from "@vitrine/operations";
-import type { FastifyInstance } from "fastify";
+import type { FastifyInstance, FastifyRequest } from "fastify";
 import Type from "typebox";
 import { rejectIfAttached } from "../access/attached.ts";
-import { onTopic } from "../access/permissions.ts";
+import { authorize, onTopic } from "../access/permissions.ts";
+import { dataLossOf } from "../cluster-problems/rules/loss-rules.ts";
 import { querySchema } from "../http/query.ts";
 import { addRoute } from "./add-route.ts";
 import { PartitionParams, replies } from "./schemas.ts";
@@ -20,21 +22,24 @@ export function acceptLossRoute(app: FastifyInstance): void {
     operationId: "acceptLoss",
     permission: onTopic("DELETE"),
     summary: "Permanently give up damaged offsets that have no good copy, so that readers skip them",
+    description:
+      "If a damaged file keeps the partition offline, this elects its most complete replica, " +
+      "which also needs ALTER on the cluster.",
     params: PartitionParams,
     querystring: AcceptLossQuery,
     response: replies({ 200: AcceptLossReply }, [404, 409, 422, 501, 503, 504]),
-    async handler({ engine, admin, params: { topic: name, partition }, query }) {
+    async handler(request) {
+      const { engine, admin, params, query } = request;
+      const { topic: name, partition } = params;
+      const force = query.force === true;
       rejectIfAttached(engine, "a loss cannot be accepted");
       const topic = await findTopic(engine, name);
       if (topic.partitions[partition] === undefined) fail(noPartition(topic, partition));
-      const loss = await admin.acceptLoss({ topic: name, partition }, { force: query.force === true });
-      if (!loss.ok)
-        return rejectRequest({
-          status: 409,
-          slug: "copy-may-exist",
-          title: "A good copy may exist",
-          detail: loss.message,
-        });
+      const recorded = engine.losses?.list().find((entry) => entry.topic === name)?.losses;
+      if (recorded?.some((loss) => loss.partition === partition && loss.state === "offline"))
+        return acceptOfflineLoss(request, name, partition, force);
+      const loss = await admin.acceptLoss({ topic: name, partition }, { force });
+      if (!loss.ok) return copyMayExist(loss.message);
       const lost = loss.ranges.map(offsetSpanOf);
       const field = `loss in partition ${partition}`;
       if (lost.length > 0)
@@ -42,4 +47,27 @@ export function acceptLossRoute(app: FastifyInstance): void {
       return { topic: name, partition, lost };
     },
   });
+}
+
+async function acceptOfflineLoss(
+  { engine, admin, identity }: FastifyRequest,
+  topic: string,
+  partition: number,
+  force: boolean,
+): Promise<AcceptLossReply> {
+  authorize(identity, "ALTER", "CLUSTER", [CLUSTER_RESOURCE]);
+  const decision = await admin.acceptOfflineLoss({ topic, partition }, { force });
+  if (!decision.ok) return copyMayExist(decision.message);
+  const losses = decision.losses.map((loss) => dataLossOf(topic, loss));
+  const lost = losses.flatMap(({ state, first_offset, last_offset }) =>
+    state === "certain" && last_offset !== null ? [{ first_offset, last_offset }] : [],
+  );
+  const ranges = losses.map((loss) => `${loss.state === "certain" ? "" : "possibly "}${describeLostOffsets(loss)}`);
+  const [field, after] = [`loss in partition ${partition}`, ranges.join(", ") || "no known offsets"];
+  engine.noteAction("accept-loss", [{ of: "topic", name: topic, field, before: null, after }]);
+  return { topic, partition, lost, elected: decision.leader, losses };
+}
+
+function copyMayExist(detail: string): never {
+  return rejectRequest({ status: 409, slug: "copy-may-exist", title: "A good copy may exist", detail });
 }

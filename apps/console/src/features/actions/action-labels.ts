@@ -8,6 +8,7 @@ export const actionLabels: ReadonlyMap<string, string> = new Map([
   ["create-partitions", "Partitions added"],
   ["delete-records", "Records deleted"],
   ["accept-loss", "Data loss accepted"],
+  ["dismiss-loss", "Data loss dismissed"],
   ["alter-configs", "Configs changed"],
   ["alter-partition-reassignments", "Partitions reassigned"],
   ["elect-leaders", "Leaders elected"],

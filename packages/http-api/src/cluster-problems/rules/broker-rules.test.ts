@@ -1,6 +1,8 @@
+import { ZERO_UUID } from "@vitrine/core";
 import type { Visibility } from "@vitrine/kafka-client/engine";
 import { expect, test } from "vitest";
 import { type BrokerFacts, brokerFindings, type NodeFacts } from "./broker-rules.ts";
+import { lossFindings } from "./loss-rules.ts";
 import { ProblemTracker, PROBLEMS_MAX, SYMPTOMS_MAX } from "./problem-tracker.ts";
 
 const node = (id: number, changes: Partial<NodeFacts> = {}): NodeFacts => ({
@@ -11,6 +13,7 @@ const node = (id: number, changes: Partial<NodeFacts> = {}): NodeFacts => ({
   disk_free: 1e11,
   disk_used: 0,
   certificate_expiry: null,
+  stray_logs: 0,
   diskFault: undefined,
   isSilent: false,
   ...changes,
@@ -27,6 +30,7 @@ const HEALTHY: BrokerFacts = {
   degraded: [],
   adding: new Map(),
   damage: new Map(),
+  setAside: new Set(),
   gatewayCertificateExpiryMs: null,
 };
 
@@ -47,6 +51,7 @@ test.each<[string, Partial<NodeFacts>, string, string]>([
   ["PB8", { disk_free: 4e9 }, "ok", "ok"],
   ["PB9", { certificate_expiry: 15 * 86_400_000 }, "ok", "ok"],
   ["PB9", { certificate_expiry: 5_000 }, "warning", "critical"],
+  ["PB25", { stray_logs: 2 }, "warning", "warning"],
 ])("%s: a broker with %o is %s at first, and %s after 10 s", (_rule, changes, ...expected) => {
   expect([0, 10_000].map((ms) => listAfter(ms, { nodes: [node(1, changes)] }).status)).toEqual(expected);
 });
@@ -100,4 +105,16 @@ test("PB10: a replica is out of sync unless a reassignment is adding it", () => 
 test("PB10: damage without a good copy is critical", () => {
   const replica = { partition: 0, broker: 1, state: "no-copy" as const, offsets: 3, ranges: [], unavailable: [] };
   expect(listAfter(0, { damage: new Map([["a", [replica]]]) }).status).toBe("critical");
+});
+
+test("PB22: a partition that a set-aside file keeps offline is a symptom of the loss, not of its replicas", () => {
+  const facts = { ...HEALTHY, degraded: [topic("a", [1, 2], [])], setAside: new Set(["a/0"]) };
+  const loss = { partition: 0, cause: "set-aside", brokerId: 1, fromOffset: 0, toOffset: null, timeMs: 1 } as const;
+  const losses = [{ topicId: ZERO_UUID, topic: "a", losses: [{ ...loss, state: "offline" as const }] }];
+  const tracker = new ProblemTracker();
+  for (const nowMs of [0, 10_000])
+    tracker.update([...brokerFindings(facts, nowMs), ...lossFindings(losses, nowMs)], nowMs);
+  expect(tracker.list(undefined).problems).toMatchObject([
+    { kind: "data-loss", symptoms: [{ kind: "partitions-offline" }] },
+  ]);
 });

@@ -1,4 +1,4 @@
-/** Problems of nodes, the quorum, disks, certificates and replicas (PB6 to PB10). */
+/** Problems of nodes, the quorum, disks, certificates and replicas (PB6 to PB10, PB25). */
 import { durationText, type NodeFields, type ProblemResource, type ReplicaDamage } from "@vitrine/api";
 import { describeDiskFault, type DiskFault, partitionKey, upperFirst } from "@vitrine/core";
 import type { Outage, PartitionInfo, TopicInfo } from "@vitrine/kafka-client/engine";
@@ -17,7 +17,7 @@ import {
 
 export interface NodeFacts extends Pick<
   NodeFields,
-  "id" | "roles" | "state" | "state_since" | "disk_free" | "disk_used" | "certificate_expiry"
+  "id" | "roles" | "state" | "state_since" | "disk_free" | "disk_used" | "certificate_expiry" | "stray_logs"
 > {
   readonly diskFault: DiskFault | undefined;
   /** Its reports do not reach the gateway. */
@@ -33,6 +33,8 @@ export interface BrokerFacts {
   /** The replicas that reassignments are adding, by partition key. */
   readonly adding: ReadonlyMap<string, readonly number[]>;
   readonly damage: ReadonlyMap<string, readonly ReplicaDamage[]>;
+  /** The keys of the partitions that a set-aside file keeps offline. */
+  readonly setAside: ReadonlySet<string>;
   readonly gatewayCertificateExpiryMs: number | null;
 }
 
@@ -112,6 +114,7 @@ function* nodeFindings(node: NodeFacts, nowMs: number): Generator<Finding> {
     };
   if (hasExited(node)) return;
   yield* diskFindings(node);
+  if (node.stray_logs) yield strayLogsFinding(node.id, node.stray_logs);
   yield* certificateFindings(resource, name, node.certificate_expiry, nowMs);
 }
 
@@ -155,6 +158,22 @@ function* diskFindings({ id, diskFault, disk_free: free, disk_used: used }: Node
     };
 }
 
+function strayLogsFinding(id: number, count: number): Finding {
+  return {
+    kind: "stray-logs",
+    resource: broker(id),
+    severity: "warning",
+    title: `Broker ${id} has partition logs that the metadata does not explain`,
+    evidence: [
+      `It retains ${amount(count, "log")} without serving the records. The metadata may be older than the data`,
+    ],
+    nextStep:
+      "The broker's log names the topics. Restore the current metadata.db or a backup, or delete the logs by adding " +
+      "their topic ids to the cluster setting vitrine.stray.logs.delete.",
+    audience: clusterViewers,
+  };
+}
+
 function* certificateFindings(
   resource: ProblemResource,
   owner: string,
@@ -176,13 +195,15 @@ function* certificateFindings(
   };
 }
 
-function* replicaFindings({ nodes, degraded, adding }: BrokerFacts): Generator<Finding> {
+function* replicaFindings({ nodes, degraded, adding, setAside }: BrokerFacts): Generator<Finding> {
   // Without a quorum, the metadata still names them as leaders.
   const gone = new Set(nodes.filter((node) => hasExited(node) || node.state === "fenced").map(({ id }) => id));
   const isOffline = ({ leader }: PartitionInfo) => leader < 0 || gone.has(leader);
   const outOfSync = new Map<number, Map<string, number>>();
   for (const { name, partitions, minInsyncReplicas } of degraded) {
-    for (const { partition, replicas, isr } of partitions)
+    const isSetAside = ({ partition }: PartitionInfo) => setAside.has(partitionKey(name, partition));
+    // Their replicas have no leader to catch up with, and the loss has the next step.
+    for (const { partition, replicas, isr } of partitions.filter((at) => !isSetAside(at)))
       for (const id of replicas) {
         if (isr.includes(id) || adding.get(partitionKey(name, partition))?.includes(id)) continue;
         const topics = outOfSync.get(id) ?? new Map<string, number>();
@@ -191,7 +212,8 @@ function* replicaFindings({ nodes, degraded, adding }: BrokerFacts): Generator<F
     const isBelow = (at: PartitionInfo) =>
       at.isr.length <
       Math.min(minInsyncReplicas, at.replicas.length - (adding.get(partitionKey(name, at.partition))?.length ?? 0));
-    yield* topicFindings("partitions-offline", name, partitions.filter(isOffline));
+    const loss = partitions.some(isSetAside) ? [findingKey("data-loss", { type: "topic", name })] : [];
+    yield* topicFindings("partitions-offline", name, partitions.filter(isOffline), loss);
     yield* topicFindings(
       "below-min-isr",
       name,
@@ -220,6 +242,7 @@ function* topicFindings(
   kind: "partitions-offline" | "below-min-isr",
   name: string,
   partitions: readonly PartitionInfo[],
+  directCauses: readonly string[] = [],
 ): Generator<Finding> {
   if (partitions.length === 0) return;
   const isOffline = kind === "partitions-offline";
@@ -235,7 +258,11 @@ function* topicFindings(
     nextStep: `Restore the replicas on ${brokers.length === 1 ? "broker" : "brokers"} ${brokers.join(", ")}.`,
     audience: topicViewers(name),
     pendingMs: BRIEF_MS,
-    causes: [...brokers.flatMap(faultsOf), ...brokers.map((id) => findingKey("under-replicated", broker(id)))],
+    causes: [
+      ...directCauses,
+      ...brokers.flatMap(faultsOf),
+      ...brokers.map((id) => findingKey("under-replicated", broker(id))),
+    ],
   };
 }
 

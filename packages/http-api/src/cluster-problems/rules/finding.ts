@@ -1,5 +1,5 @@
 /** What a rule reports, before it is timed, filtered for a viewer and grouped under its cause. */
-import type { ProblemKind, ProblemResource, ProblemSeverity, RecordLocation } from "@vitrine/api";
+import type { DataLoss, ProblemKind, ProblemResource, ProblemSeverity, RecordLocation } from "@vitrine/api";
 import type { Visibility } from "@vitrine/kafka-client/engine";
 
 export type Audience = (viewer: Visibility) => boolean;
@@ -19,6 +19,8 @@ export interface Finding {
   readonly nextStep: string;
   readonly audience: Audience;
   readonly record?: RecordLocation | null;
+  /** A viewer gets those of the topics that it may see. */
+  readonly losses?: readonly DataLoss[];
   readonly sinceMs?: number | null;
   /** How long it must last before it is raised, unless one of its causes is raised. */
   readonly pendingMs?: number;
@@ -58,6 +60,11 @@ export function topicOutages(topics: readonly string[]): string[] {
   return topics.flatMap((name) =>
     (["partitions-offline", "below-min-isr"] as const).map((kind) => findingKey(kind, { type: "topic", name })),
   );
+}
+
+/** Recorded losses are dismissed at the controller, except while they keep a partition offline. */
+export function isDismissible({ dismiss, losses }: Finding): boolean {
+  return dismiss !== undefined || losses?.every(({ state }) => state !== "offline") === true;
 }
 
 /** "49,700 records". */

@@ -2,7 +2,7 @@
 import type { ClusterProblem, ProblemEvent, ProblemList, ProblemSeverity, ProblemSymptom } from "@vitrine/api";
 import { compareText } from "@vitrine/core";
 import type { Visibility } from "@vitrine/kafka-client/engine";
-import { type Audience, CLUSTER, type Finding, findingKey } from "./finding.ts";
+import { type Audience, CLUSTER, type Finding, findingKey, isDismissible } from "./finding.ts";
 
 interface Entry {
   finding: Finding;
@@ -21,6 +21,8 @@ interface Announcement {
 
 export const PROBLEMS_MAX = 200;
 export const SYMPTOMS_MAX = 20;
+const LOSSES_MAX = 200;
+const SYMPTOM_LOSSES_MAX = 20;
 const EVIDENCE_MAX = 5;
 const EVIDENCE_CHARS_MAX = 500;
 const RANKS: Record<ProblemSeverity, number> = { critical: 0, warning: 1, unknown: 2 };
@@ -83,13 +85,13 @@ export class ProblemTracker {
       return { cause, symptoms, severity: RANKS[worst] < RANKS[own] ? worst : own };
     }).sort((a, b) => RANKS[a.severity] - RANKS[b.severity] || byAge(a.cause, b.cause));
     const problems = groups.slice(0, PROBLEMS_MAX).map(({ cause, symptoms, severity }): ClusterProblem => ({
-      ...shown(cause, viewer),
+      ...shown(cause, viewer, LOSSES_MAX),
       severity,
       // The nodes that cost the quorum must not be crowded out by their topics.
       symptoms: symptoms
         .toSorted((a, b) => isNode(b) - isNode(a))
         .slice(0, SYMPTOMS_MAX)
-        .map((symptom) => shown(symptom, viewer)),
+        .map((symptom) => shown(symptom, viewer, SYMPTOM_LOSSES_MAX)),
       symptoms_omitted: Math.max(0, symptoms.length - SYMPTOMS_MAX),
     }));
     return { status: problems[0]?.severity ?? "ok", problems, omitted: groups.length - problems.length };
@@ -132,7 +134,7 @@ function announcement(change: ProblemEvent["change"], id: string, finding: Findi
   return { event: { type: "problem", change, id, kind, severity, resource, title }, audience };
 }
 
-function shown({ id, sinceMs, finding }: Entry, viewer: Visibility | undefined): ProblemSymptom {
+function shown({ id, sinceMs, finding }: Entry, viewer: Visibility | undefined, lossesMax: number): ProblemSymptom {
   const { kind, severity, resource, title, record } = finding;
   const lines = finding.evidence.flatMap((line) =>
     typeof line === "string" ? line : isShown(line, viewer) ? line.text : [],
@@ -141,6 +143,7 @@ function shown({ id, sinceMs, finding }: Entry, viewer: Visibility | undefined):
     .slice(0, EVIDENCE_MAX)
     .map((line) => (line.length > EVIDENCE_CHARS_MAX ? `${line.slice(0, EVIDENCE_CHARS_MAX)}…` : line));
   if (lines.length > EVIDENCE_MAX) evidence.push(`and ${lines.length - EVIDENCE_MAX} more`);
+  const losses = finding.losses?.filter(({ topic }) => viewer?.canSee("topic", topic) !== false);
   return {
     id,
     kind,
@@ -151,6 +154,7 @@ function shown({ id, sinceMs, finding }: Entry, viewer: Visibility | undefined):
     evidence,
     next_step: finding.nextStep,
     ...(record && viewer?.canSee("topic", record.topic) !== false && { record }),
-    ...(finding.dismiss && { dismissible: true }),
+    ...(losses && { losses: losses.slice(0, lossesMax), losses_omitted: Math.max(0, losses.length - lossesMax) }),
+    ...(isDismissible(finding) && { dismissible: true }),
   };
 }

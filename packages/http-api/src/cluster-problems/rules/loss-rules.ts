@@ -1,0 +1,153 @@
+/** The losses of records that the controller has recorded (PB22 to PB24). */
+import { type DataLoss, describeLostOffsets, durationText, type ProblemResource } from "@vitrine/api";
+import { upperFirst } from "@vitrine/core";
+import type { LossInfo, TopicLosses } from "@vitrine/kafka-client/engine";
+import { amount, CLUSTER, type Finding, findingKey, topicViewers } from "./finding.ts";
+
+const RANGES_PER_LINE = 8;
+
+const STATES = {
+  offline: { rank: 0, label: "Offline, and possibly lost" },
+  certain: { rank: 1, label: "Lost" },
+  possible: { rank: 2, label: "Possibly lost" },
+} as const;
+
+const CONSEQUENCES: ReadonlyMap<string, string> = new Map([
+  ["__consumer_offsets", "It stores committed offsets: groups and queues may deliver records again, or skip them"],
+  ["__transaction_state", "It stores transactions: some may be incomplete or hang, and fenced producers may return"],
+  ["_schemas", "It stores schemas: records may be undecodable, and the ids of lost schemas may be assigned again"],
+  ["connect-configs", "It stores connector configs: connectors may be missing or outdated"],
+  ["connect-offsets", "It stores the offsets of source connectors, which may write records again"],
+]);
+
+const REPAIRS: ReadonlyMap<string, string> = new Map([
+  ["__consumer_offsets", "Check the offsets of your groups and queues"],
+  ["__transaction_state", "Restart transactional producers, and abort any hanging transaction"],
+  ["_schemas", "Import the lost schemas with their ids before any others are registered"],
+]);
+const REPAIR = "Produce the missing records again or restore a backup, and check the consumers' offsets";
+
+export function dataLossOf(topic: string, loss: LossInfo): DataLoss {
+  const { partition, fromOffset, toOffset, state, cause, brokerId, timeMs } = loss;
+  const offsets = { first_offset: fromOffset, last_offset: toOffset === null ? null : toOffset - 1 };
+  return { topic, partition, ...offsets, state, cause, broker: brokerId, time: timeMs };
+}
+
+export function* lossFindings(recorded: readonly TopicLosses[], nowMs: number): Generator<Finding> {
+  const topics = recorded.map(({ topic, losses }) =>
+    losses.map((loss) => dataLossOf(topic, loss)).sort((a, b) => STATES[a.state].rank - STATES[b.state].rank),
+  );
+  for (const [key, affected] of Map.groupBy(topics, (losses) => eventOf(latestOf(losses)).key)) {
+    const latest = affected.map(latestOf);
+    // An operator accepts each loss separately.
+    const isShared = affected.length > 1 && latest[0]!.cause !== "accepted";
+    if (isShared) yield eventFinding(latest, affected.flat());
+    for (const losses of affected) yield topicFinding(losses, isShared ? [key] : [], nowMs);
+  }
+}
+
+/** The loss that determines a topic's event: one that keeps a partition offline, or else the newest. */
+function latestOf(losses: readonly DataLoss[]): DataLoss {
+  return losses[0]!.state === "offline" ? losses[0]! : losses.reduce((a, b) => (b.time > a.time ? b : a));
+}
+
+function eventOf({ cause, broker, state }: DataLoss) {
+  const resource: ProblemResource = cause === "rebuild" ? CLUSTER : { type: "broker", name: String(broker) };
+  const part = state === "offline" ? state : cause;
+  return { resource, part, key: findingKey("data-loss", resource, part) };
+}
+
+/** Its text and severity do not depend on the topics, because a viewer may see only some of them. */
+function eventFinding(latest: readonly DataLoss[], losses: readonly DataLoss[]): Finding {
+  const first = latest[0]!;
+  const { resource, part } = eventOf(first);
+  const isOffline = first.state === "offline";
+  const event = first.cause === "rebuild" ? "the cluster was rebuilt from incomplete replicas" : causeText(first);
+  return {
+    kind: "data-loss",
+    resource,
+    part,
+    severity: isOffline ? "critical" : "warning",
+    sinceMs: earliestMs(latest),
+    title: `Several topics ${isOffline ? "are offline" : "may be missing records"}: ${event}`,
+    evidence: [],
+    nextStep: isOffline
+      ? restoreStep(first.broker, "TOPIC --partition N for each partition")
+      : `${REPAIR}. Then dismiss this problem, which dismisses the losses of all its topics.`,
+    audience: (viewer) => latest.filter(({ topic }) => viewer.canSee("topic", topic)).length > 1,
+    losses,
+  };
+}
+
+/** `losses` has the most severe first. */
+function topicFinding(losses: readonly DataLoss[], causes: readonly string[], nowMs: number): Finding {
+  const worst = losses[0]!;
+  const { topic, state } = worst;
+  const what = {
+    offline: "has a damaged file that may hold the only copy of records",
+    certain: "has lost records",
+    possible: "may have lost records",
+  }[state];
+  const more = losses.length > 1 ? `, and ${amount(losses.length - 1, "more range")}` : "";
+  const lines = Map.groupBy(losses, (loss) => `${loss.state}/${loss.cause}/${loss.broker}`);
+  const consequence = CONSEQUENCES.get(topic);
+  return {
+    kind: "data-loss",
+    resource: { type: "topic", name: topic },
+    severity: state === "possible" ? "warning" : "critical",
+    sinceMs: earliestMs(losses),
+    // A symptom may be shown by its title alone, so the title has offsets too.
+    title: `Topic ${topic} ${what}: ${rangeText(worst)}${more}`,
+    evidence: [
+      ...(consequence === undefined ? [] : [consequence]),
+      ...lines.values().map((line) => evidenceLine(line, nowMs)),
+    ],
+    nextStep:
+      state === "offline"
+        ? restoreStep(worst.broker, `${topic} --partition ${worst.partition}`)
+        : `${REPAIRS.get(topic) ?? REPAIR}. Then dismiss this problem.`,
+    audience: topicViewers(topic),
+    causes,
+    losses,
+  };
+}
+
+function evidenceLine(losses: readonly DataLoss[], nowMs: number): string {
+  const first = losses[0]!;
+  const ranges = losses.slice(0, RANGES_PER_LINE).map(rangeText);
+  if (losses.length > RANGES_PER_LINE) ranges.push(`and ${losses.length - RANGES_PER_LINE} more`);
+  const timeMs = earliestMs(losses);
+  const time = timeMs === null ? "" : ` (${durationText(nowMs - timeMs)} ago)`;
+  return `${upperFirst(causeText(first))}${time}. ${STATES[first.state].label}: ${ranges.join("; ")}`;
+}
+
+function causeText({ cause, broker }: DataLoss): string {
+  switch (cause) {
+    case "sole-replica":
+      return `broker ${broker} had the only replica, and returned without all its data`;
+    case "unclean-election":
+      return `broker ${broker} became the leader although no replica was known to be complete`;
+    case "diverged":
+      return `broker ${broker} held records that the leader lacks`;
+    case "set-aside":
+      return `broker ${broker} set a damaged file aside`;
+    case "accepted":
+      return `an operator gave up damaged offsets on broker ${broker}`;
+    case "rebuild":
+      return `the cluster was rebuilt from the replica on broker ${broker}, which was not in sync`;
+  }
+}
+
+function restoreStep(broker: number, target: string): string {
+  return (
+    `Put a good copy of the file back and restart broker ${broker}, whose log names the file. ` +
+    `To continue without its records, run vitrine topics accept-loss ${target}.`
+  );
+}
+
+const rangeText = (loss: DataLoss) => `${describeLostOffsets(loss)} of partition ${loss.partition}`;
+
+/** The time is 0 if the controller had no wall clock. */
+function earliestMs(losses: readonly DataLoss[]): number | null {
+  return losses.reduce((earliest, { time }) => Math.min(earliest, time), Infinity) || null;
+}
