@@ -4,6 +4,7 @@ import { errorMessageOf } from "@vitrine/core";
 import { type BundleDirectory, type BundleHost, openBundleDirectory } from "@vitrine/app-server/bundle-directory";
 import { expiryLines, readExpiry } from "@vitrine/app-server/certificate-expiry";
 import type { LockFile } from "@vitrine/app-server/cluster-lock";
+import { commandFor } from "@vitrine/app-server/command-name";
 import { failCommand } from "@vitrine/app-server/outcome";
 import { withoutSecrets } from "@vitrine/app-server/ready-file";
 import { escapeText, table } from "@vitrine/app-server/terminal-text";
@@ -65,6 +66,9 @@ export async function bundleStatus(dataDir: string, lock: LockFile | null, isJso
     serving.length < hosts.length ||
     hosts.some(({ gateway }) => !gateway.ready) ||
     (partitions?.under_replicated ?? 0) > 0;
+  // Data commands do not read a bundle's directory.
+  const url = (probes.find(({ gatewayError }) => gatewayError === null) ?? probes[0])?.host.gatewayUrl;
+  const dismissCommand = (id: string) => commandFor(`dismiss ${id} --url ${url}`, "data");
   const lines = [
     `The cluster of ${dataDir} is ${state}: ${serving.length} of ${hosts.length} brokers are ready.`,
     ...(isOwnReady ? [] : [`This host, ${source.own?.name}, is not ready.`]),
@@ -75,7 +79,7 @@ export async function bundleStatus(dataDir: string, lock: LockFile | null, isJso
         ]
       : []),
     ...expiryLines(expiry).map((line) => `  Expires    ${escapeText(line)}`),
-    ...healthLines(health, isDegraded ? "No other problems." : undefined),
+    ...healthLines(health, dismissCommand, isDegraded ? "No other problems." : undefined),
   ];
   process.stdout.write(`${lines.join("\n")}\n`);
 }

@@ -27,7 +27,11 @@ export async function readHealth(dataDir: string): Promise<Health> {
   }
 }
 
-export function healthLines({ problems, omitted, error }: Health, ifNone = "No problems."): string[] {
+export function healthLines(
+  { problems, omitted, error }: Health,
+  dismissCommand: (id: string) => string,
+  ifNone = "No problems.",
+): string[] {
   if (error !== undefined) return [`Problems are unknown: ${error}`];
   if (problems.length === 0) return [ifNone];
   const more = (count: number) => (count > 0 ? [`and ${count} more`] : []);
@@ -38,6 +42,7 @@ export function healthLines({ problems, omitted, error }: Health, ifNone = "No p
       ...problem.symptoms.map(({ title }) => `Symptom: ${title}`),
       ...more(problem.symptoms_omitted),
       `Next step: ${problem.next_step}`,
+      ...(problem.dismissible ? [`To dismiss: ${dismissCommand(problem.id)}`] : []),
     ].map((line) => " ".repeat(11) + line),
   ]);
   // Names and errors come from clients, and must not control the terminal.

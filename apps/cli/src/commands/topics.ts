@@ -2,6 +2,7 @@
 import {
   type AcceptLossReply,
   type ConfigEntry,
+  describeLostOffsets,
   describeSpans,
   type TopicDetail,
   type TopicSummary,
@@ -67,11 +68,20 @@ export async function acceptLoss(
   const path = `${topicPath(name)}/partitions/${options.partition}/accept-loss`;
   const reply = await api.json<AcceptLossReply>("POST", path, { query: { force: options.force } });
   const label = `${reply.topic}-${reply.partition}`;
+  if (reply.elected !== undefined) return print(options, reply, electionText(label, reply.elected, reply.losses));
   const text =
     reply.lost.length === 0
       ? `The leader of ${label} knows of no damaged offsets. Nothing was changed.`
       : `Gave up ${describeSpans(reply.lost)} of ${label}. Readers now skip the gap.`;
   await print(options, reply, text);
+}
+
+function electionText(label: string, leader: number, losses: AcceptLossReply["losses"] = []): string {
+  return [
+    leader < 0 ? `A leader was elected for ${label}.` : `Broker ${leader} now leads ${label}.`,
+    ...losses.map((loss) => `${loss.state === "certain" ? "Lost" : "Possibly lost"}: ${describeLostOffsets(loss)}.`),
+    losses.length === 0 ? "No loss was recorded." : "New records may reuse these offsets.",
+  ].join(" ");
 }
 
 interface CreateOptions extends CommonOptions {

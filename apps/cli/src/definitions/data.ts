@@ -41,7 +41,7 @@ function defineTopics(topics: Command): void {
   dataCommand(topics, "delete <topics...>", "delete topics and their records")
     .option("--if-exists", "succeed if a topic does not exist")
     .action((names, options) => run(options, async (api) => (await load()).deleteTopics(api, names, options)));
-  dataCommand(topics, "accept-loss <topic>", "permanently give up damaged offsets that have no good copy")
+  dataCommand(topics, "accept-loss <topic>", "permanently give up damaged offsets or files that have no good copy")
     .requiredOption("-p, --partition <n>", "the damaged partition", integer(0))
     .option("--force", "even if a stopped replica may have a copy, or aborted records may appear")
     .action((topic, options) => run(options, async (api) => (await load()).acceptLoss(api, topic, options)));

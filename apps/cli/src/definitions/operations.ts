@@ -1,5 +1,6 @@
 /** Defines the commands that operate on existing clusters. Implementations are imported when a command runs. */
 import type { Command } from "commander";
+import { dataCommand, run } from "./data-command.ts";
 import {
   collect,
   COLOUR,
@@ -41,6 +42,14 @@ export function defineOperationCommands(program: Command): void {
     .option("--host <h>", HOST, "127.0.0.1");
   withGatewayOptions(attach).action(async (clusters, options) =>
     (await import("@vitrine/app-server/attach")).attach(clusters, options),
+  );
+
+  dataCommand(
+    program,
+    "dismiss <ids...>",
+    "dismiss problems that report a past loss; `status` prints their ids",
+  ).action((ids, options) =>
+    run(options, async (api) => (await import("../commands/dismiss.ts")).dismissProblems(api, ids, options)),
   );
 
   program
