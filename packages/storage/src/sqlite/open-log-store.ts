@@ -2,6 +2,7 @@ import { type LogKey, type LogStore, QueuedStore, type QueuedStoreOptions } from
 import { newestTimestamp } from "@vitrine/protocol";
 import type { DiskStats } from "./writing/commit-times.ts";
 import type { SqliteDiskOptions } from "./options.ts";
+import { claimDirectory, type DirectoryOwner } from "./recovery/directory-identity.ts";
 import { openSqliteDisk } from "./sqlite-disk.ts";
 import type { ScrubStats } from "./damage/scrubber.ts";
 
@@ -16,8 +17,11 @@ export interface SqliteLogStore extends LogStore {
   allocate(sizeBytes: number): Uint8Array;
 }
 
-/** Opens a node's SQLite-backed LogStore. */
-export async function openSqliteLogStore(options: SqliteDiskOptions & QueuedStoreOptions): Promise<SqliteLogStore> {
+/** Opens a node's SQLite-backed LogStore. With `identity`, it rejects a directory that has another owner. */
+export async function openSqliteLogStore(
+  options: SqliteDiskOptions & QueuedStoreOptions & { readonly identity?: DirectoryOwner },
+): Promise<SqliteLogStore> {
+  if (options.identity) claimDirectory(options.dir, options.identity, options.logger);
   const disk = await openSqliteDisk(options);
   return Object.assign(new QueuedStore(disk, { newestTimestamp, ...options }), {
     stats: () => disk.stats(),

@@ -1,0 +1,8 @@
+/** What a supervisor needs to know about a log directory before it starts a node. Does not load SQLite. */
+export {
+  adoptDirectory,
+  type DirectoryOwner,
+  foreignDirectoryMessage,
+  peekDirectoryIdentity,
+} from "./recovery/directory-identity.ts";
+export { syncDirectory } from "./recovery/synced-files.ts";
