@@ -1,14 +1,26 @@
-/** The image from which a cluster continues after it has lost a majority of its voters (M130 to M132). */
+/** The image from which a cluster continues after a restore, or the loss of a majority of its voters (M130 to M132). */
 import { type NodeId, Offset, type PartitionIndex, type Uuid } from "@vitrine/core";
 import { type LogEnd, mostCompleteFirst } from "./control/log-ends.ts";
 import { elrEnabled, type MetadataImage } from "./image/image.ts";
 import { ImageDraft } from "./image/image-draft.ts";
 import { NO_LEADER } from "./image/records.ts";
+import { withLoss } from "./record-losses.ts";
 
 /** Far more than the lost voters can have issued unseen, yet 32-bit epochs allow two thousand rebuilds. */
 const EPOCH_GAP = 1_000_000;
 /** For producer ids, and for metadata offsets, which are the broker epochs. Both have 64 bits. */
 const ID_GAP = 1_000_000_000;
+/** Faster than a cluster issues them, so that a later rebuild of the same copy passes an earlier one's. */
+const EPOCHS_PER_SECOND = 2;
+const IDS_PER_SECOND = 100_000;
+const EPOCH_MAX = 2 ** 31 - 1;
+
+interface RebuildOptions {
+  /** The time since this history began. */
+  readonly ageMs?: number;
+  /** If set, the image records the partitions of M132 as possible losses at this time. */
+  readonly lossTimeMs?: number;
+}
 
 export interface PartitionLoss {
   readonly topic: string;
@@ -20,7 +32,13 @@ export interface PartitionLoss {
 export function rebuildImage(
   image: MetadataImage,
   logEndOf: (brokerId: NodeId, topicId: Uuid, partition: PartitionIndex) => LogEnd | null,
+  { ageMs = 0, lossTimeMs }: RebuildOptions = {},
 ): { readonly image: MetadataImage; readonly losses: readonly PartitionLoss[] } {
+  const ageSeconds = Math.max(0, ageMs / 1000);
+  const idGap = ID_GAP + Math.floor(ageSeconds * IDS_PER_SECOND);
+  // A clock that is decades ahead must not use up the epochs.
+  const advanced = (epoch: number) =>
+    epoch + Math.floor(Math.min(EPOCH_GAP + ageSeconds * EPOCHS_PER_SECOND, (EPOCH_MAX - epoch) / 2));
   const draft = new ImageDraft(image);
   const losses: PartitionLoss[] = [];
   for (const broker of image.brokers.values()) draft.setBroker({ ...broker, fenced: true });
@@ -31,18 +49,26 @@ export function rebuildImage(
         return end === null ? [] : [{ ...end, id }];
       });
       const [best] = mostCompleteFirst(survivors);
-      if (!survivors.some(({ id }) => old.isr.includes(id) || old.elr.includes(id)))
+      const brokerId = best?.id ?? old.replicas[0]!;
+      if (!survivors.some(({ id }) => old.isr.includes(id) || old.elr.includes(id))) {
         losses.push({ topic, partition, kind: best ? "out-of-sync" : "no-replica" });
-      const eligible = [best?.id ?? old.replicas[0]!];
+        const loss = { cause: "rebuild", brokerId, fromOffset: best?.logEndOffset ?? 0, toOffset: null } as const;
+        const entry =
+          lossTimeMs === undefined
+            ? null
+            : withLoss(image, { topicId, partition }, { ...loss, isCertain: false, timeMs: lossTimeMs });
+        if (entry !== null) draft.setLosses(entry);
+      }
+      const eligible = [brokerId];
       draft.setPartition(topicId, partition, {
         ...old,
         ...(elrEnabled(image) ? { isr: [], elr: eligible, lastKnownElr: eligible } : { isr: eligible }),
         leader: NO_LEADER,
-        leaderEpoch: Math.max(old.leaderEpoch, ...survivors.map(({ latestEpoch }) => latestEpoch)) + EPOCH_GAP,
-        partitionEpoch: old.partitionEpoch + EPOCH_GAP,
+        leaderEpoch: advanced(Math.max(old.leaderEpoch, ...survivors.map(({ latestEpoch }) => latestEpoch))),
+        partitionEpoch: advanced(old.partitionEpoch),
       });
     }
   }
-  draft.setNextProducerId(image.nextProducerId + ID_GAP);
-  return { image: draft.finish({ offset: Offset(image.offset + ID_GAP), epoch: image.epoch + EPOCH_GAP }), losses };
+  draft.setNextProducerId(image.nextProducerId + idGap);
+  return { image: draft.finish({ offset: Offset(image.offset + idGap), epoch: advanced(image.epoch) }), losses };
 }
