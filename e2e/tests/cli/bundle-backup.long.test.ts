@@ -55,7 +55,7 @@ async function until(path: string, expected: RegExp): Promise<string> {
 
 const untilComplete = () => until("/cluster", /"brokers_active":3,.*"under_replicated":0,"leaderless":0/);
 
-test("BK1 BK3 a backup under load restores partitions, offsets and settings after all hosts are lost", async ({
+test("BK1 BK3 BK7 a backup under load restores partitions, offsets and settings after all hosts are lost", async ({
   skip,
 }) => {
   skip(process.platform !== "linux", "needs several loopback addresses");
@@ -94,13 +94,16 @@ test("BK1 BK3 a backup under load restores partitions, offsets and settings afte
     ["security/ca.pem", "cluster-secret"].map((name) => readFileSync(join(dir, first, name), "utf8"));
   const [ca, secret = ""] = identity();
   await Promise.all(hosts.map(lose));
-  expect(await shell(restore, dir)).toMatchObject({ code: 0 });
+  expect(await shell(restore, dir)).toMatchObject({ code: 0, stdout: expect.stringContaining("Restored from") });
   hosts.forEach(install);
   expect(identity()).toEqual([ca, expect.not.stringContaining(secret)]);
   expect(readFileSync(config, "utf8")).toContain('"num.partitions": "7"');
   const isReady = () => hosts.every((host) => brokers.get(host)!.stdout().includes('"msg":"ready"'));
   await waitFor(isReady, { what: "the restored brokers", ...SLOWLY });
   await untilComplete();
+  // One new history began with the backup, and another with the restore.
+  const { partitions } = JSON.parse(await until("/topics/orders", /leader_epoch/));
+  expect(partitions[0].leader_epoch).toBeGreaterThan(2_000_000);
   const counts: number[] = [];
   for (const target of targets) {
     expect(await call("POST", target, ["end"])).toMatchObject({ status: 201 });

@@ -8,8 +8,7 @@ import { isAbandoned, readLock } from "../data-directory/cluster-lock.ts";
 import { errorCodeOf } from "../outcome.ts";
 import { SECURITY_DIRECTORY } from "../secure/security-files.ts";
 import { BackupTarget } from "./backup-target.ts";
-
-const LISTED_PARTITIONS_MAX = 5;
+import { partitionList } from "./partition-list.ts";
 
 export interface BackupProgress {
   readonly copiedBytes: number;
@@ -131,11 +130,6 @@ function readCluster(dataDir: string): ClusterFile {
   const parsed = parseClusterFile(text, path);
   if (!parsed.ok) throw new Error(parsed.message);
   return parsed.value;
-}
-
-export function partitionList(partitions: readonly string[]): string {
-  const more = partitions.length - LISTED_PARTITIONS_MAX;
-  return partitions.slice(0, LISTED_PARTITIONS_MAX).join(", ") + (more > 0 ? ` and ${more} more` : "");
 }
 
 export function laggingWarning(partitions: readonly string[]): string {

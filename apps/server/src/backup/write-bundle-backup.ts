@@ -6,14 +6,17 @@ import { errorMessageOf } from "@vitrine/core";
 import { cutNodes } from "@vitrine/storage/sqlite/backup";
 import { readIfExists } from "../data-directory/atomic-file.ts";
 import { CONFIG_DIR } from "../node/config.ts";
+import { startNewHistory } from "../quorum/restore.ts";
 import { type BundleDirectory, openBundleDirectory } from "../secure/bundle-directory.ts";
-import { SECRET_FILE } from "../secure/bundle-plan.ts";
-import { directoryOf, jsonOf, OPERATOR, writeBundle } from "../secure/bundle.ts";
+import { directoryOf, SECRET_FILE } from "../secure/bundle-plan.ts";
+import { jsonOf, OPERATOR, writeBundle } from "../secure/bundle.ts";
 import { SECURITY_DIRECTORY, securityFiles, writePrivate } from "../secure/security-files.ts";
 import { BackupTarget } from "./backup-target.ts";
+import { partitionList } from "./partition-list.ts";
 import { RemoteHost } from "./remote-host.ts";
+import { hostNodesOf } from "./restore-bundle.ts";
 import { HOST_FILES, type SnapshotListing } from "./snapshot-protocol.ts";
-import { type BackupRequest, type BackupResult, explained, laggingWarning, partitionList } from "./write-backup.ts";
+import { type BackupRequest, type BackupResult, explained, laggingWarning } from "./write-backup.ts";
 
 interface Metadata {
   readonly topics: readonly { name: string; partitions: readonly { partition: number; leader: number }[] }[];
@@ -54,6 +57,10 @@ export async function writeBundleBackup(request: BackupRequest): Promise<BackupR
       hosts.map((host, at) => copy(host, listings[at]!).catch((error: unknown) => failed.abort(error))),
     );
     signal.throwIfAborted();
+    // BK7. Opening a damaged copy would set files aside, which is left to the restore.
+    if (listings.every(({ unreadable }) => unreadable.length === 0))
+      for (const warning of await startNewHistory(hostNodesOf(to, source.bundle), source.bundle.voters))
+        onWarning(warning);
     // BK3: without certificates and a secret, no host starts from an incomplete copy.
     writeOperatorFiles(source, join(to, OPERATOR), onWarning);
     await writeBundle({ out: to });

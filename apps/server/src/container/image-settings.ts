@@ -1,6 +1,7 @@
 /** Collects broker settings as Kafka's images do: a mounted file, overridden by `KAFKA_*` variables. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { usedNodeDirectories } from "../data-directory/node-directory.ts";
 import { parseProperties, compareText, errorMessageOf, ownValue } from "@vitrine/core";
 import { errorCodeOf, type Outcome, failure } from "../outcome.ts";
 import { readStartScriptState } from "./start-scripts.ts";
@@ -80,8 +81,9 @@ export function readImageSettings(env: Environment): Outcome<ImageSettings> {
   return { ok: true, value: settings };
 }
 
+/** Node data counts too, so that a volume that has lost its `cluster.json` is rejected instead of passed over (ND4). */
 export function hasCluster(dataDir: string): boolean {
-  return existsSync(join(dataDir, "cluster.json"));
+  return existsSync(join(dataDir, "cluster.json")) || usedNodeDirectories(dataDir).length > 0;
 }
 
 export function readMounts(): Mount[] {

@@ -16,6 +16,7 @@ import { type Lock, takeLock } from "./cluster-lock.ts";
 import { errorCodeOf, type Outcome, failure } from "../outcome.ts";
 import type { ReadyReport } from "../up/ready-file.ts";
 import { writeAtomically } from "./atomic-file.ts";
+import { NODE_ENTRY, ownerOf, usedNodeDirectories } from "./node-directory.ts";
 import { CLUSTER_ENTRY, ignoreClusterFiles, LOG_ENTRY, sharingWarning } from "./own-files.ts";
 
 export interface DataDirectory {
@@ -124,7 +125,7 @@ export function isSecuredDirectory(path: string): boolean {
 
 /** The directories of a cluster's brokers and controllers. */
 export function nodeDirectories(path: string): string[] {
-  return entriesOf(path, /^(?:broker|controller)-\d+$/);
+  return entriesOf(path, NODE_ENTRY);
 }
 
 /** The nodes that the cluster declares, whether or not their directories exist. */
@@ -153,6 +154,8 @@ function decideCluster(path: string, file: string, wanted: WantedCluster): Outco
     text = readFileSync(file, "utf8");
   } catch (error) {
     if (errorCodeOf(error) !== "ENOENT") return cannotUse(path, error);
+    const unused = checkUnused(path);
+    if (!unused.ok) return unused;
     return {
       ok: true,
       value: { cluster: newClusterFile(wanted, randomIdentity()), isNew: true, wasSecured: false, isChanged: true },
@@ -165,6 +168,20 @@ function decideCluster(path: string, file: string, wanted: WantedCluster): Outco
   const { brokers, isSecured } = known.value;
   const isChanged = fitted.value.brokers.length !== brokers.length || fitted.value.isSecured !== isSecured;
   return { ok: true, value: { cluster: fitted.value, isNew: false, wasSecured: isSecured === true, isChanged } };
+}
+
+/** ND4. For a directory without `cluster.json`. */
+export function checkUnused(path: string): Outcome<void> {
+  const dirs = usedNodeDirectories(path);
+  if (dirs.length === 0) return DONE;
+  const clusterId = dirs.map((dir) => ownerOf(dir)?.clusterId).find((id) => id !== undefined);
+  const data = clusterId === undefined ? "data" : `data of cluster ${clusterId}`;
+  return failure(
+    `${join(path, "cluster.json")} is missing, but ${dirs[0]} has ${data}. ` +
+      "The file records the cluster's nodes and whether it is secured. Put it back, copy it from a backup of this " +
+      'cluster, or recreate it as the manual describes under "A lost cluster.json". To start a new cluster, use an ' +
+      "empty directory or volume.",
+  );
 }
 
 export function lockOf(path: string): Outcome<Lock> {

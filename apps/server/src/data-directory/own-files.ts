@@ -7,10 +7,19 @@ const NODES = ["broker-[0-9]*", "controller-[0-9]*"];
 const SERVICE_LOGS = SERVICES.map(logNameOf);
 const PROCESSES = [...NODES, "gateway", ...SERVICE_LOGS, "up"];
 /** Prefixes: temporary files and SQLite's rollback files add a suffix. */
-const FILES = ["cluster.json", "cluster.lock", "directory.lock", "charts.ndjson", "BACKUP-INCOMPLETE"];
+const FILES = [
+  "cluster.json",
+  "cluster.lock",
+  "directory.lock",
+  "charts.ndjson",
+  "established",
+  "BACKUP-INCOMPLETE",
+  "RESTORE-PENDING",
+];
 
 /** What a failed first start removes. */
-export const CLUSTER_ENTRY = /^(?:(?:broker|controller)-\d+|cluster\.json|charts\.ndjson|security|sql-state)$/;
+export const CLUSTER_ENTRY =
+  /^(?:(?:broker|controller)-\d+|cluster\.json|charts\.ndjson|established|security|sql-state)$/;
 export const LOG_ENTRY = new RegExp(
   String.raw`^(?:(?:broker|controller)-\d+|gateway|${SERVICE_LOGS.join("|")})\.(?:log|out)$`,
 );

@@ -1,6 +1,7 @@
 /** Keeps the processes of one host running: a node, and optionally a gateway with its services. */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { ESTABLISHED_VARIABLE, establishedFileOf } from "../data-directory/established.ts";
 import { type GatewayLaunch, openGatewayServices } from "../gateway/gateway-plan.ts";
 import { INSTALLATION } from "../installation.ts";
 import type { NodeKind } from "../layout/layout.ts";
@@ -45,9 +46,10 @@ export class HostSupervisor {
     const { id, roles, configFile } = plan.node;
     const kind = roles.includes("broker") ? "broker" : "controller";
     const files = { prepareConfig: () => configFile, outputFile: this.#logFile(`${kind}-${id}.out`) };
+    const env = { ...plan.env, [ESTABLISHED_VARIABLE]: establishedFileOf(plan.dataDir) };
     this.node = new ManagedProcess<NodeIdentity>(
       { kind, id, roles },
-      { entry: INSTALLATION.brokerEntry, env: plan.env, ...files },
+      { entry: INSTALLATION.brokerEntry, env, ...files },
       {
         onChange: () => this.#onNodeChange(),
         onExit: () => this.#onNodeExit(),

@@ -4,6 +4,7 @@ import { join, resolve } from "node:path";
 import { errorMessageOf, objectOf } from "@vitrine/core";
 import { readIfExists } from "../data-directory/atomic-file.ts";
 import { takeLock } from "../data-directory/cluster-lock.ts";
+import { lostDirectoryNotice } from "../data-directory/established.ts";
 import { planGateway } from "../gateway/gateway-plan.ts";
 import { isListenerVariable } from "../layout/broker-listeners.ts";
 import { hostPort } from "../layout/layout.ts";
@@ -64,6 +65,11 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions): Promi
     lock.release();
   });
   print(`Vitrine: starting ${supervisor.node.name} and a gateway; the logs are in ${join(dataDir, "logs")}`);
+  const lost =
+    config.roles.controller &&
+    config.voters.length > 1 &&
+    lostDirectoryNotice(dataDir, config.clusterId, config.dataDir);
+  if (lost) print(lost);
   refreshClientFiles(dataDir);
   const notice = setTimeout(() => print(waitingNotice(config)), WAITING_NOTICE_MS);
   const error = await supervisor.start().catch(errorMessageOf);

@@ -3,6 +3,7 @@
  * start, 2 fatal error (a disk failure or a bug).
  */
 import { readFileSync } from "node:fs";
+import { ESTABLISHED_VARIABLE } from "../data-directory/established.ts";
 import { limitHeapGrowth } from "../supervisor/heap-flags.ts";
 import { onShutdownRequest } from "../up/shutdown-triggers.ts";
 import { parseNodeConfig, secretFrom } from "./config.ts";
@@ -70,6 +71,7 @@ export async function runNode(path: string | undefined, { isSupervised = false }
   const started = await startNode({
     config,
     secret,
+    establishedFile: isSupervised ? process.env[ESTABLISHED_VARIABLE] : undefined,
     onReady: () => supervision.ready(),
     onFatal(reason) {
       process.stderr.write(`Error: ${reason}\n`);

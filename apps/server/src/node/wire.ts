@@ -13,6 +13,7 @@ import { checkSchemaIds } from "./batch-checks/registered-schemas.ts";
 import { schemaValuesOnDemand } from "@vitrine/schema-registry/on-demand";
 import { type ClientListener, listenOnceRegistered } from "./client-listener.ts";
 import type { NodeConfig } from "./config.ts";
+import { checkDirectory, recordMembership } from "./directory-checks.ts";
 import { ignoreInGit } from "./git-ignore.ts";
 import type { EmbeddedGateway, HttpListenerParts } from "./http-listener.ts";
 import { type NodeLogger, openLogger } from "./logger.ts";
@@ -26,6 +27,8 @@ import { compileTopicRegex } from "./topic-regex.ts";
 export interface NodeOptions {
   readonly config: NodeConfig;
   readonly secret: string;
+  /** Where a supervisor records that the cluster has run (ND5). */
+  readonly establishedFile?: string | undefined;
   /** Set if this node also acts as the gateway. */
   readonly embeddedGateway?: EmbeddedGateway;
   /** Receives the password in the administrator file, or null once it has been changed. */
@@ -60,6 +63,12 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
   for (const name of config.unknown)
     logger.write("warn", `unknown setting ${name} is ignored; GET /brokers/N/config lists the known settings`);
   for (const warning of addonWarnings()) logger.write("warn", warning);
+  const checked = await checkDirectory(config, options.establishedFile, logger.write);
+  if (!checked.ok) {
+    logger.write("error", checked.message);
+    logger.flush();
+    return checked;
+  }
   const adminFile = config.properties.get("vitrine.admin.file");
   const admin = adminFile ? await loadFirstAdmin(adminFile) : null;
   if (admin?.ok === false) return admin;
@@ -142,6 +151,7 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
   }
   if (!startsEarly) broker.start();
   const onReady = () => {
+    recordMembership(config, options.establishedFile, logger.write);
     logger.write("info", "ready");
     options.onReady();
   };
@@ -185,6 +195,7 @@ async function openStore(
 ): Promise<{ ok: true; store: LogStore } | { ok: false; message: string }> {
   try {
     const store = await openSqliteLogStore({
+      identity: { clusterId: config.clusterId, nodeId: config.nodeId },
       dir: config.dataDir,
       durability: config.durability,
       ephemeral: config.ephemeral,

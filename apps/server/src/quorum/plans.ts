@@ -4,6 +4,9 @@ import { partitionKey } from "@vitrine/core";
 import { type LogEnd, type PartitionLoss, rebuildImage } from "@vitrine/metadata";
 import { failure, type Outcome } from "../outcome.ts";
 
+/** Precedes the first release. Snapshots of earlier releases have no creation time, and a clock may have been unset. */
+const EARLIEST_CREATED_MS = Date.UTC(2026, 0);
+
 export interface NodeLocation {
   readonly id: number;
   readonly dir: string;
@@ -40,11 +43,12 @@ export function planGrowth(voter: StoppedNode, added: readonly StoppedNode[]): O
   return { ok: true, value: hasMetadata(voter) ? added.map((node) => install(node, voter.metadata)) : [] };
 }
 
-/** `nodes` are those on this machine. */
+/** `nodes` are those on this machine. A restore needs no lost majority, and records no losses (QV20). */
 export function planRebuild(
   nodes: readonly StoppedNode[],
   voters: readonly number[],
   wallMs: number,
+  { isRestore = false } = {},
 ): Outcome<Rebuild> {
   const candidates = nodes.filter(hasMetadata);
   const [oldest] = candidates.toSorted(
@@ -57,12 +61,12 @@ export function planRebuild(
     .toSorted(({ metadata: { image: a } }, { metadata: { image: b } }) => b.epoch - a.epoch || b.offset - a.offset);
   const source = survivors[0]!;
   const isRepeated = isUnusedRebuild(source);
-  if (!isRepeated && survivors.filter(({ id }) => voters.includes(id)).length > voters.length / 2)
+  if (!isRestore && !isRepeated && survivors.filter(({ id }) => voters.includes(id)).length > voters.length / 2)
     return failure(
       "a majority of the voters has its metadata, so no rebuild is needed; start the cluster, with an empty " +
         "directory for each lost node",
     );
-  const { generation } = source.metadata.lineage;
+  const { generation, createdMs } = source.metadata.lineage;
   const foreign: readonly StoppedNode[] = candidates.filter(
     (node) => !survivors.includes(node) && !(isRepeated && node.metadata.lineage.generation < generation),
   );
@@ -70,6 +74,7 @@ export function planRebuild(
   const { image, losses } = rebuildImage(
     source.metadata.image,
     (id, topicId, partition) => kept.get(id)?.logs.get(partitionKey(topicId, partition)) ?? null,
+    { ageMs: wallMs - Math.max(createdMs, EARLIEST_CREATED_MS), ...(!isRestore && { lossTimeMs: wallMs }) },
   );
   const metadata = { image, lineage: { generation: generation + 1, createdMs: wallMs } };
   const steps = [

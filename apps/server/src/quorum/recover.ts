@@ -6,6 +6,7 @@ import { acceptDirectoryLoss, DirectoryVerifier } from "@vitrine/storage/sqlite/
 import { byteProgress } from "../byte-progress.ts";
 import { commandFor } from "../command-name.ts";
 import { type Lock, takeLock } from "../data-directory/cluster-lock.ts";
+import { checkOwners } from "../data-directory/node-directory.ts";
 import { planRebuild, type StoppedNode } from "./plans.ts";
 import { recoveryReport } from "./recovery-report.ts";
 import { findRecoveryTarget } from "./recovery-target.ts";
@@ -22,12 +23,14 @@ export async function recover(given: string, { dryRun, yes, json = false }: Reco
   const path = resolve(given);
   let lock: Lock | undefined;
   try {
-    const { nodes, voters, isWholeCluster } = findRecoveryTarget(path);
+    const { clusterId, nodes, voters, isWholeCluster } = findRecoveryTarget(path);
     if (isWholeCluster) {
       const taken = takeLock(path);
       if ("heldBy" in taken) throw new Error(`it is in use by process ${taken.heldBy}; stop the cluster first`);
       lock = taken;
     }
+    const owned = await checkOwners(clusterId, nodes);
+    if (!owned.ok) throw new Error(owned.message);
     const isConfirmed = async (notice = "") => yes === true || (!json && (await confirm(notice)));
     const verified = nodes.filter(hasLogDirectory).map((node) => ({ ...node, ...findDamage(node.dir, progress) }));
     const damage = verified.flatMap(({ findings }) => findings);

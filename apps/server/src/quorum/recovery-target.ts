@@ -8,6 +8,7 @@ import { parseNodeConfig } from "../node/config.ts";
 import type { NodeLocation } from "./plans.ts";
 
 export interface RecoveryTarget {
+  readonly clusterId: string;
   readonly nodes: readonly NodeLocation[];
   readonly voters: readonly number[];
   /** A data directory of `vitrine up`. Otherwise the other nodes are out of reach. */
@@ -18,7 +19,13 @@ export function findRecoveryTarget(path: string): RecoveryTarget {
   if (!existsSync(path)) throw new Error("it does not exist");
   if (statSync(path).isFile()) return separateNode(path, null);
   const cluster = clusterIn(path);
-  if (cluster) return { nodes: nodesOf(path, cluster), voters: cluster.voters, isWholeCluster: true };
+  if (cluster)
+    return {
+      clusterId: cluster.clusterId,
+      nodes: nodesOf(path, cluster),
+      voters: cluster.voters,
+      isWholeCluster: true,
+    };
   const [dir, ...others] = [path, ...nodeDirectories(path)].filter((one) => existsSync(join(one, "broker.json")));
   if (dir === undefined || others.length > 0)
     throw new Error(
@@ -38,7 +45,7 @@ function clusterIn(dir: string) {
 function separateNode(file: string, logDir: string | null): RecoveryTarget {
   const parsed = parseNodeConfig(readIfExists(file) ?? "", process.env, file);
   if (!parsed.ok) throw new Error(parsed.message);
-  const { nodeId: id, roles, voters, dataDir } = parsed.config;
+  const { clusterId, nodeId: id, roles, voters, dataDir } = parsed.config;
   const dir = logDir ?? resolve(dataDir);
   if (clusterIn(dirname(dir))) throw new Error(`it is one node of a data directory; specify ${dirname(dir)}`);
   if (!roles.broker)
@@ -51,5 +58,5 @@ function separateNode(file: string, logDir: string | null): RecoveryTarget {
       `node ${id} is not a voter, so the other nodes would not copy its metadata; use a voter's directory, or first ` +
         "add this node to controller.quorum.voters on every node, and controller to its process.roles",
     );
-  return { nodes: [{ id, dir }], voters: voters.map(({ nodeId }) => nodeId), isWholeCluster: false };
+  return { clusterId, nodes: [{ id, dir }], voters: voters.map(({ nodeId }) => nodeId), isWholeCluster: false };
 }

@@ -1,7 +1,8 @@
 /** Reads and changes the directories of stopped nodes. Throws if one is in use or cannot be opened. */
-import { existsSync, renameSync } from "node:fs";
-import { dirname } from "node:path";
-import { replaceMetadata, replayMetadata } from "@vitrine/broker";
+import { copyFileSync, existsSync, mkdtempSync, renameSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { replaceMetadata, replayMetadata, type StoredMetadata } from "@vitrine/broker";
 import { Offset, partitionKey } from "@vitrine/core";
 import { type Batch, type LogEvent, type LogStore, METADATA_LOG } from "@vitrine/storage/log";
 import { openSqliteLogStore, syncDirectory } from "@vitrine/storage/sqlite";
@@ -33,6 +34,21 @@ export async function readNode(node: NodeLocation, hasPeers: boolean): Promise<S
       logs: new Map(logs),
     };
   });
+}
+
+/** Reads a copy, because opening the directory would change it. null if that fails. Staged commits are not included. */
+export async function peekMetadata(dir: string): Promise<StoredMetadata | null> {
+  let copy: string | undefined;
+  try {
+    copy = mkdtempSync(join(tmpdir(), "vitrine-metadata-"));
+    for (const name of ["metadata.db", "metadata.db-wal", "metadata.db-journal"])
+      if (existsSync(join(dir, name))) copyFileSync(join(dir, name), join(copy, name));
+    return (await readNode({ id: -1, dir: copy }, true)).metadata;
+  } catch {
+    return null;
+  } finally {
+    if (copy !== undefined) rmSync(copy, { recursive: true, force: true, maxRetries: 3 });
+  }
 }
 
 export async function applyStep(step: Step): Promise<void> {

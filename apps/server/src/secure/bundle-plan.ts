@@ -20,6 +20,9 @@ export interface Bundle {
   readonly allowedHosts: readonly string[];
 }
 
+/** Windows does not allow the colons of an IPv6 address. */
+export const directoryOf = (host: string) => host.replaceAll(":", "-");
+
 export const portsOf = ({ port }: Bundle) => portBlock(port, 1, 0, true).brokers[0]!;
 
 export function hostConfigs(bundle: Bundle, id: number, security: Settings): { broker: Settings; gateway: Settings } {

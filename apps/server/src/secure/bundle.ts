@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { errorMessageOf } from "@vitrine/core";
+import { restoreBundle } from "../backup/restore-bundle.ts";
 import { readIfExists } from "../data-directory/atomic-file.ts";
 import { readAdminFile } from "../node/security/admin-file.ts";
 import { ignoreInGit } from "../node/git-ignore.ts";
@@ -12,7 +13,7 @@ import { hostPort } from "../layout/layout.ts";
 import { failCommand, type Outcome } from "../outcome.ts";
 import { BROKERS_MAX, isAdvertisable, parseUpOptions } from "../up/up-options.ts";
 import { chosenPassword, newAdmin, writeAdminFile, writeClientFiles } from "./administrator.ts";
-import { type Bundle, hostConfigs, portsOf, SECRET_FILE } from "./bundle-plan.ts";
+import { type Bundle, directoryOf, hostConfigs, portsOf, SECRET_FILE } from "./bundle-plan.ts";
 import { issueKeyStore, openAuthority } from "./node-certificates.ts";
 import { planSecureSettings } from "./secure-settings.ts";
 import { GATEWAY_NAME, makePrivateDirectory, securityFiles, writePrivate } from "./security-files.ts";
@@ -50,6 +51,7 @@ export async function writeBundle(raw: RawBundleOptions): Promise<string> {
   if (raw.adminPasswordFile && existsSync(files.admin) && password !== readAdminFile(files.admin).password)
     throw new Error("--admin-password-file applies only to a new bundle; use `vitrine reset-password` to change it.");
 
+  const restored = known === null ? [] : await restoreBundle(raw.out, known, files);
   mkdirSync(raw.out, { recursive: true });
   makePrivateDirectory(files.directory);
   ignoreInGit(operator, ["*"]);
@@ -78,7 +80,7 @@ export async function writeBundle(raw: RawBundleOptions): Promise<string> {
       if (!existsSync(path)) writePrivate(path, text);
     }
   }
-  return known === null ? instructions(plan, raw.out) : renewalInstructions(raw.out);
+  return known === null ? instructions(plan, raw.out) : [...restored, renewalInstructions(raw.out)].join("\n");
 }
 
 function planBundle(raw: RawBundleOptions, known: Bundle | null): Bundle {
@@ -159,6 +161,4 @@ function valueOf<Value>(outcome: Outcome<Value>): Value {
   return outcome.value;
 }
 
-/** Windows does not allow the colons of an IPv6 address. */
-export const directoryOf = (host: string) => host.replaceAll(":", "-");
 export const jsonOf = (value: object) => `${JSON.stringify(value, null, 2)}\n`;

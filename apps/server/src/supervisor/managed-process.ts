@@ -13,6 +13,7 @@ import { dirname, join } from "node:path";
 import type { ProcessRow, ProcessState } from "@vitrine/api";
 import { errorMessageOf } from "@vitrine/core";
 import { removeFile } from "../data-directory/atomic-file.ts";
+import { assertOwner } from "../data-directory/node-directory.ts";
 import { readFromChild, type ToGateway, type ToNode } from "./control-messages.ts";
 import { exitReason, type ProcessOutput } from "./exit-reason.ts";
 import { forkChild } from "./fork-child.ts";
@@ -250,6 +251,8 @@ export function nodeFilesOf(spec: NodeSpec): NodeFiles {
   const config = join(spec.dir, "broker.json");
   return {
     prepareConfig() {
+      // ND2: the file in a foreign directory may be the only record of its owner.
+      assertOwner(spec.dir, { clusterId: spec.properties["cluster.id"]!, nodeId: spec.id });
       writeConfig(config, spec);
       return config;
     },

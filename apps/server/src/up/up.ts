@@ -6,8 +6,15 @@ import { childEnv } from "../supervisor/child-env.ts";
 import type { ClusterIdentity } from "../data-directory/cluster-file.ts";
 import { isForeign } from "../data-directory/cluster-lock.ts";
 import { prepareRun, type Run, type StartFailure } from "./cluster-run.ts";
-import { type DataDirectory, isSecuredDirectory, openDataDirectory } from "../data-directory/data-directory.ts";
+import {
+  type DataDirectory,
+  isSecuredDirectory,
+  nodesOf,
+  openDataDirectory,
+} from "../data-directory/data-directory.ts";
 import { checkDiskSpace } from "../data-directory/disk-space.ts";
+import { ESTABLISHED_VARIABLE, establishedFileOf } from "../data-directory/established.ts";
+import { checkOwners } from "../data-directory/node-directory.ts";
 import { onShutdown } from "./shutdown-triggers.ts";
 import { openEphemeralDirectory } from "../data-directory/ephemeral-directory.ts";
 import { createDeclared, declaredStateOf } from "../init/init-hooks.ts";
@@ -55,6 +62,8 @@ export async function up(
     directory.value.release();
     fail(progress, message);
   };
+  const owned = await checkOwners(cluster.clusterId, nodesOf(directory.value.path, cluster));
+  if (!owned.ok) return failAndRelease(owned.message);
   const network = await planNetwork(options.value, directory.value, progress);
   if (!network.ok) return failAndRelease(network.message);
   const { listeners } = network.value;
@@ -177,6 +186,7 @@ async function run(plan: Run): Promise<StartFailure | null> {
   let hasServed = false;
   const states = new Map<ManagedProcess, string>();
   const env = childEnv(cluster.isSecured);
+  if (!options.ephemeral) env[ESTABLISHED_VARIABLE] = establishedFileOf(directory.path);
   // A node cannot distinguish a lost directory from a new cluster.
   const markEstablished = () => (env["VITRINE_SET_VITRINE_QUORUM_ESTABLISHED"] ??= "true");
   if (!directory.isNew) markEstablished();

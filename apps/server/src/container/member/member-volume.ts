@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import type { HostPort } from "@vitrine/broker";
 import { readIfExists, writeAtomically } from "../../data-directory/atomic-file.ts";
-import { attempt, makeDirectory } from "../../data-directory/data-directory.ts";
+import { attempt, checkUnused, makeDirectory } from "../../data-directory/data-directory.ts";
 import { reachable } from "../../layout/layout.ts";
 import { type Outcome, failure } from "../../outcome.ts";
 import type { MemberIdentity, MemberPlan, MemberRequest } from "./member-plan.ts";
@@ -20,7 +20,10 @@ export function readVolume(dataDir: string): Outcome<MemberRequest["volume"]> {
   const file = join(dataDir, "cluster.json");
   const text = attempt(dataDir, () => readIfExists(file));
   if (!text.ok) return text;
-  if (text.value === null) return { ok: true, value: "empty" };
+  if (text.value === null) {
+    const unused = checkUnused(dataDir);
+    return unused.ok ? { ok: true, value: "empty" } : unused;
+  }
   try {
     return { ok: true, value: (JSON.parse(text.value) as Partial<MemberFile>).member ?? "single" };
   } catch {

@@ -2,6 +2,8 @@
 import { randomBytes } from "node:crypto";
 import { errorMessageOf } from "@vitrine/core";
 import { lockOf } from "../../data-directory/data-directory.ts";
+import { lostDirectoryNotice } from "../../data-directory/established.ts";
+import { checkOwners } from "../../data-directory/node-directory.ts";
 import { type GatewayLaunch, planGateway } from "../../gateway/gateway-plan.ts";
 import { HostSupervisor } from "../../host/host-supervisor.ts";
 import { declaredStateOf } from "../../init/init-hooks.ts";
@@ -27,6 +29,9 @@ export async function runMember(plan: MemberPlan, raw: RawUpOptions, progress: P
   const { nodeId, roles, clusterId } = plan.identity;
   const declared = await declaredStateOf(raw);
   if (!declared.ok) return declared;
+  const dir = plan.node["log.dirs"]!;
+  const owned = await checkOwners(clusterId, [{ id: nodeId, dir }]);
+  if (!owned.ok) return owned;
   const files = writeVolume(plan);
   if (!files.ok) return files;
   // These are merged into the files. Inherited, they would override the listeners and protocols that were added there.
@@ -62,6 +67,8 @@ export async function runMember(plan: MemberPlan, raw: RawUpOptions, progress: P
   if (gateway === null && declared.value !== null)
     progress.warn("A dedicated controller does not create declared topics or users; declare them on a broker.");
   progress.line(`Vitrine: starting node ${nodeId} (${roles.join(" and ")}) of cluster ${clusterId} in ${dataDir}`);
+  const lost = roles.includes("controller") && plan.voters.length > 1 && lostDirectoryNotice(dataDir, clusterId, dir);
+  if (lost) progress.warn(lost);
   const stopReporting = reportWaiting(plan, progress);
   const error = await supervisor
     .start()
