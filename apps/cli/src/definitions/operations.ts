@@ -79,7 +79,7 @@ export function defineOperationCommands(program: Command): void {
     )
     .argument("[dir]", "cluster directory, node directory or backup (default: --data-dir)")
     .option("--data-dir <dir>", "the same as the argument", "data")
-    .option("--accept-loss", "first give up what a sole node has lost, so that it can start again")
+    .option("--accept-loss", "first give up what one node has lost or cannot read, so that it can start again")
     .option("--json", JSON_PROGRESS)
     .addHelpText("after", "\nExit codes: 0 no damage, 1 the check failed, 2 damage was found.")
     .action(async (dir, options) =>

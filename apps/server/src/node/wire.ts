@@ -2,6 +2,7 @@
 import { LAB_DAMAGED_TOPIC } from "@vitrine/api";
 import { scramKeys } from "@vitrine/security/authentication";
 import { Broker, type BrokerConfig } from "@vitrine/broker";
+import type { Uuid } from "@vitrine/core";
 import type { SharedEngine } from "@vitrine/kafka-client/engine";
 import { embeddedEngine } from "@vitrine/broker/embedded-engine";
 import { TcpPeerNetwork } from "@vitrine/kafka-connections";
@@ -77,7 +78,8 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
   const { nodeSecurity, kafkaListeners } = secured;
   // The HTTP API is most of a node's code, so it loads while the storage thread opens the files.
   const httpListener = config.listen.http ? import("./http-listener.ts") : null;
-  const opened = await openStore(config, logger);
+  const incarnationId = uniqueUuid();
+  const opened = await openStore(config, logger, incarnationId);
   if (!opened.ok) {
     nodeSecurity.close();
     return opened;
@@ -103,7 +105,7 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
   });
   const scheduler = realScheduler();
   const broker: Broker = new Broker({
-    config: brokerConfig(config),
+    config: brokerConfig(config, incarnationId),
     clock: realClock,
     scheduler,
     network,
@@ -183,21 +185,22 @@ async function loadFirstAdmin(file: string) {
   }
 }
 
-function brokerConfig(config: NodeConfig): BrokerConfig {
+function brokerConfig(config: NodeConfig, incarnationId: Uuid): BrokerConfig {
   const { nodeId, clusterId, roles, voters, advertised, rack, properties } = config;
-  const incarnationId = uniqueUuid();
   return { nodeId, clusterId, roles, voters, advertised, rack, incarnationId, properties };
 }
 
 async function openStore(
   config: NodeConfig,
   logger: NodeLogger,
+  incarnationId: Uuid,
 ): Promise<{ ok: true; store: LogStore } | { ok: false; message: string }> {
   try {
     const store = await openSqliteLogStore({
       identity: { clusterId: config.clusterId, nodeId: config.nodeId },
       dir: config.dataDir,
       durability: config.durability,
+      incarnationId,
       ephemeral: config.ephemeral,
       hasPeers: config.voters.some(({ nodeId }) => nodeId !== config.nodeId),
       ...(config.scrubBytesPerSecond !== undefined && { scrubBytesPerSecond: config.scrubBytesPerSecond }),

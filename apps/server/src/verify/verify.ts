@@ -20,11 +20,12 @@ export async function verify(
   const verifiers: DirectoryVerifier[] = [];
   try {
     const { dirs, hasPeers, ...found } = findNodes(path);
-    if (acceptLoss && hasPeers)
+    if (acceptLoss && dirs.length > 1)
       throw new Error(
-        "--accept-loss is for a cluster of one node; start this cluster, and its nodes repair each other",
+        "--accept-loss applies to one node. Start this cluster, and its nodes repair each other; for a node that " +
+          `does not start, specify its directory, such as ${dirs[0]}`,
       );
-    if (acceptLoss) await acceptDirectoryLoss(dirs[0]!, (_level, message) => warn(message));
+    if (acceptLoss) await acceptDirectoryLoss(dirs[0]!, (_level, message) => warn(message), { hasPeers });
     for (const dir of dirs) verifiers.push(new DirectoryVerifier(dir));
     const totalBytes = verifiers.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
     let doneBytes = 0;

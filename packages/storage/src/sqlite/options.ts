@@ -1,4 +1,4 @@
-import type { Logger } from "@vitrine/core";
+import type { Logger, Uuid } from "@vitrine/core";
 import { FREE_BYTES_MIN } from "@vitrine/storage/log";
 import { COLLECTION_INTERVAL_MS } from "./transfer/shared-garbage.ts";
 
@@ -14,6 +14,8 @@ export interface SqliteDiskOptions {
   readonly ephemeral?: boolean;
   /** False if there is no other node to recover lost data from. Startup then fails after a loss. Default true. */
   readonly hasPeers?: boolean;
+  /** This process's id, which later starts return among `earlierIncarnations`. Offline tools pass none. */
+  readonly incarnationId?: Uuid | null;
   /** The scrub's rate limit; 0 disables it. Default 8 MB, or 0 if the data is ephemeral. */
   readonly scrubBytesPerSecond?: number;
   /** The share of the time that the scrub may work, including its waits for the disk and the CPU. Default 0.01. */
@@ -50,6 +52,10 @@ export interface SqliteDiskOptions {
   readonly checkpointPages?: number;
   /** How long a write batch is retried on a full disk before the store fails. Default 10 s. */
   readonly fullRetryMs?: number;
+  /** How long start-up and writes retry a failed read before they fail. Default 5 s. */
+  readonly readRetryMs?: number;
+  /** How long start-up and writes wait for another process's lock on a database before they fail. Default 60 s. */
+  readonly lockWaitMs?: number;
   /** A sealed file with a smaller share of live bytes is emptied by copying forward. Default 0.25. */
   readonly copyForwardBelow?: number;
   /**
@@ -86,6 +92,7 @@ export function resolveOptions(options: SqliteDiskOptions): ResolvedOptions {
     durability: options.durability,
     ephemeral: options.ephemeral ?? false,
     hasPeers: options.hasPeers ?? true,
+    incarnationId: options.incarnationId ?? null,
     scrubBytesPerSecond: options.scrubBytesPerSecond ?? (options.ephemeral ? 0 : 8 * MEBIBYTE),
     scrubTimeShare: options.scrubTimeShare ?? 0.01,
     scrubDelayMs: options.scrubDelayMs ?? 10_000,
@@ -101,6 +108,8 @@ export function resolveOptions(options: SqliteDiskOptions): ResolvedOptions {
     transactionBytesMax: options.transactionBytesMax ?? 4 * MEBIBYTE,
     checkpointPages: options.checkpointPages ?? 400,
     fullRetryMs: options.fullRetryMs ?? 10_000,
+    readRetryMs: options.readRetryMs ?? 5_000,
+    lockWaitMs: options.lockWaitMs ?? 60_000,
     copyForwardBelow: options.copyForwardBelow ?? 0.25,
     leftoverMs: options.leftoverMs ?? 600_000,
     maintenanceIntervalMs: options.maintenanceIntervalMs ?? 500,

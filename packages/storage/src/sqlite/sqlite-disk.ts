@@ -25,6 +25,7 @@ import { readDirectoryIdentity } from "./recovery/directory-identity.ts";
 import { type DiskStats, CommitTimes } from "./writing/commit-times.ts";
 import { FileAccess } from "./files/file-access.ts";
 import { directoryFailure } from "./disk/disk-errors.ts";
+import { awaitReadableIdentity } from "./recovery/readable-identity.ts";
 import { FreeSpace } from "./disk/free-space.ts";
 import { KeyIndexer } from "./key-index/key-indexer.ts";
 import type { CommitStats, FromStorage, OpenedDirectory, StorageThreadData, ToStorage } from "./transfer/messages.ts";
@@ -50,6 +51,7 @@ export async function openSqliteDisk(options: SqliteDiskOptions): Promise<Sqlite
   const resolved = resolveOptions(options);
   const logger = options.logger ?? (() => {});
   mkdirSync(resolved.dir, { recursive: true, mode: 0o700 });
+  awaitReadableIdentity(resolved);
   const { directoryId } = readDirectoryIdentity(resolved.dir, logger);
   const fileAccess = new FileAccess().memory;
   const reads = new ReadPool(resolved.readers, fileAccess);
@@ -154,8 +156,8 @@ export class SqliteDisk implements LogDisk {
     this.#pools = [reads, cleaner, scrub];
     this.#scrubber = new Scrubber(options, scrub, logger);
     this.#free = free;
-    const { logs, quorumState, snapshot, cleanShutdown, lostMetadata } = opened;
-    this.loaded = { directoryId, logs, quorumState, snapshot, cleanShutdown, lostMetadata };
+    const { logs, quorumState, snapshot, cleanShutdown, lostMetadata, earlierIncarnations } = opened;
+    this.loaded = { directoryId, logs, quorumState, snapshot, cleanShutdown, lostMetadata, earlierIncarnations };
     for (const pool of this.#pools) {
       pool.update(opened.layouts, opened.files);
       pool.onReport((report) => (pool === reads ? this.#readAhead.onReport(report) : this.#listener(report)));

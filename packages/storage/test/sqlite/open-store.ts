@@ -74,6 +74,7 @@ export class TestStore {
       ballastBytes: 0,
       freeBytesMin: 0,
       scrubBytesPerSecond: 0,
+      readRetryMs: 0,
       // Ignore the CPU load of other tests, so that indexing finishes promptly.
       idleShare: () => 1,
       // With "auto", the files' contents would depend on how fast the commit thread starts.
@@ -178,6 +179,8 @@ export class TestStore {
           for (const wake of this.#waiting.splice(0)) wake();
         }),
       acknowledgeLoss: (kind) => disk.acknowledgeLoss(kind),
+      setAsideFileOf: (log) => disk.setAsideFileOf(log),
+      releaseSetAside: (key) => disk.releaseSetAside(key),
       health: () => disk.health(),
       close: (brokerEpoch) => disk.close(brokerEpoch),
     };

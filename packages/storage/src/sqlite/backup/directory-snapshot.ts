@@ -12,6 +12,7 @@ import { isBusy, isDamage, sqliteCode } from "../disk/disk-errors.ts";
 import {
   CLEAN_SHUTDOWN_FILE,
   DIRECTORY_FILE,
+  INCARNATIONS_FILE,
   LOSSES_FILE,
   MARKER_FILE,
   METADATA_FILE,
@@ -73,7 +74,8 @@ export class DirectorySnapshot {
       return held !== null;
     });
     this.#holdEvenIfDamaged(STAGING_FILE, () => this.#captureStaging());
-    for (const name of [DIRECTORY_FILE, LOSSES_FILE, MARKER_FILE, ...(isRunning ? [] : [CLEAN_SHUTDOWN_FILE])])
+    const smallFiles = [DIRECTORY_FILE, INCARNATIONS_FILE, LOSSES_FILE, MARKER_FILE];
+    for (const name of [...smallFiles, ...(isRunning ? [] : [CLEAN_SHUTDOWN_FILE])])
       if (existsSync(join(this.dir, name))) this.#others.push(holdBytes(name, readFileSync(join(this.dir, name))));
   }
 

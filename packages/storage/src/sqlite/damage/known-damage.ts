@@ -5,7 +5,7 @@ import { Offset } from "@vitrine/core";
 import { countOffsets, type OffsetRange, withRange } from "@vitrine/storage/log";
 import { isBusy, isFull } from "../disk/disk-errors.ts";
 import { DAMAGE_FILE, rollbackJournalPath } from "../files/file-names.ts";
-import { readJsonFile, writeJsonFile } from "../files/json-file.ts";
+import { readDispensableJsonFile, writeJsonFile } from "../files/json-file.ts";
 import type { Shards } from "../files/shards.ts";
 import { ReadFiles } from "../reading/read-files.ts";
 import { layoutOf, type LogState } from "../writing/log-state.ts";
@@ -51,7 +51,7 @@ export class KnownDamage {
 
   /** Returns the damage in the remembered ranges, and in sealed files that are missing, unreadable or outdated. */
   load(logs: ReadonlyMap<string, LogState>): RangesByLog {
-    const stored = readJsonFile(this.#path);
+    const stored = readDispensableJsonFile(this.#path);
     const remembered = new Map(typeof stored === "string" ? [] : (stored as { logs: [string, OffsetRange[]][] }).logs);
     const shards = this.#shards;
     const files = new ReadFiles();

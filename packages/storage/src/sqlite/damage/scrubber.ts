@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Logger } from "@vitrine/core";
 import { SCRUB_FILE } from "../files/file-names.ts";
-import { checkedJson, readJsonFile } from "../files/json-file.ts";
+import { checkedJson, readDispensableJsonFile } from "../files/json-file.ts";
 import type { ResolvedOptions } from "../options.ts";
 import type { ReadPool } from "../reading/read-pool.ts";
 
@@ -49,7 +49,7 @@ export class Scrubber {
     this.#pool = pool;
     this.#logger = logger;
     this.#path = join(options.dir, SCRUB_FILE);
-    const stored = readJsonFile(this.#path);
+    const stored = readDispensableJsonFile(this.#path);
     this.#progress = typeof stored === "string" ? { key: "", offset: 0, completedMs: null } : (stored as Progress);
     this.#saved = this.#progress;
     if (options.scrubBytesPerSecond === 0) return;

@@ -13,10 +13,18 @@ export function isFull(error: unknown): boolean {
   return code === "SQLITE_FULL" || code === "SQLITE_IOERR_SHMSIZE";
 }
 
+/** Like `isFull`, also for files other than databases. */
+export function isOutOfSpace(error: unknown): boolean {
+  return isFull(error) || (error instanceof Error && "code" in error && /^(?:ENOSPC|EDQUOT)$/.test(String(error.code)));
+}
+
 /** Stored data fails a check that SQLite does not make. */
 export class CorruptData extends Error {}
 
-/** Whether a page is corrupt or unreadable. All statements are fixed, so an SQL error means a damaged schema. */
+/**
+ * Whether a page is corrupt or unreadable. SQLite does not tell the two apart, so this alone never justifies giving data
+ * up (read-errors.ts). All statements are fixed, so an SQL error means a damaged schema.
+ */
 export function isDamage(error: unknown): error is Error {
   if (
     error instanceof CorruptData ||
@@ -64,7 +72,7 @@ export function describeOpenFailure(dir: string, error: unknown): string {
   const detail = error instanceof Error ? error.message : String(error);
   const code = sqliteCode(error);
   const systemCode = error instanceof Error && "syscall" in error && "code" in error ? String(error.code) : null;
-  if (isFull(error) || systemCode === "ENOSPC" || systemCode === "EDQUOT")
+  if (isOutOfSpace(error))
     return (
       `${dir} cannot be opened because its disk is full. Free space on that disk without changing this ` +
       "directory, then restart the node."
@@ -74,5 +82,9 @@ export function describeOpenFailure(dir: string, error: unknown): string {
     return `${summary} Give the user of this process write access to the directory and its files, then restart the node.`;
   if (systemCode !== null || code?.startsWith("SQLITE_IOERR"))
     return `${summary} Check the disk, then restart the node.`;
-  return `${summary} Restore it from a replica: move the directory away and restart the node.`;
+  if (isBusy(error)) return `${summary} Another process has locked one of its files. End it, then restart the node.`;
+  return (
+    `${summary} Check the disk, then restart the node. If the error persists, restore the directory from a replica: ` +
+    "move it away and restart the node."
+  );
 }

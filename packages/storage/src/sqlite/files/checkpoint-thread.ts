@@ -6,11 +6,13 @@ import { existsSync } from "node:fs";
 import { parentPort, workerData } from "node:worker_threads";
 import Database from "better-sqlite3";
 import { isBusy, isFull, sqliteCode } from "../disk/disk-errors.ts";
+import { retryingReads } from "../disk/read-errors.ts";
+import type { ResolvedOptions } from "../options.ts";
 import type { FromCheckpoint, ToCheckpoint } from "../transfer/messages.ts";
 import { collectPeriodically } from "../transfer/shared-garbage.ts";
 
 const port = parentPort!;
-const { durability } = workerData as { readonly durability: "fsync" | "os" };
+const { durability, readRetryMs } = workerData as Pick<ResolvedOptions, "durability" | "readRetryMs">;
 const files = new Map<string, Database.Database>();
 
 collectPeriodically();
@@ -33,7 +35,7 @@ port.on("message", (message: ToCheckpoint) => {
 /** A PASSIVE checkpoint never blocks. If the file is locked or the disk is full, the next checkpoint retries. */
 function checkpoint(path: string): FromCheckpoint {
   try {
-    open(path).pragma("wal_checkpoint(PASSIVE)");
+    retryingReads(readRetryMs, () => open(path).pragma("wal_checkpoint(PASSIVE)"));
     return { type: "done", path };
   } catch (error) {
     // The file may have been sealed and deleted since the request.
@@ -48,7 +50,12 @@ function open(path: string): Database.Database {
   const known = files.get(path);
   if (known) return known;
   const db = new Database(path, { fileMustExist: true, timeout: 0 });
-  db.pragma(`synchronous=${durability === "fsync" ? "FULL" : "NORMAL"}`);
+  try {
+    db.pragma(`synchronous=${durability === "fsync" ? "FULL" : "NORMAL"}`);
+  } catch (error) {
+    db.close();
+    throw error;
+  }
   db.pragma("wal_autocheckpoint=0");
   if (process.platform === "darwin" && durability === "fsync") db.pragma("checkpoint_fullfsync=1");
   files.set(path, db);

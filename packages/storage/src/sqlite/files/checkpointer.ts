@@ -63,9 +63,9 @@ export class Checkpointer {
   }
 
   #start(): Worker {
-    const { durability } = this.#options;
+    const { durability, readRetryMs } = this.#options;
     const worker = new Worker(new URL("./checkpoint-thread.ts", import.meta.url), {
-      workerData: { durability },
+      workerData: { durability, readRetryMs },
       name: "vitrine checkpoint",
     });
     worker.on("message", (message: FromCheckpoint) => {

@@ -17,6 +17,7 @@ export const MARKER_FILE = "durable-marker";
 export const CLEAN_SHUTDOWN_FILE = "clean-shutdown.json";
 export const BALLAST_FILE = "ballast";
 export const LOSSES_FILE = "losses.json";
+export const INCARNATIONS_FILE = "incarnations.json";
 export const DAMAGE_FILE = "damage.json";
 export const SCRUB_FILE = "scrub.json";
 
@@ -30,6 +31,7 @@ export const LOG_FILE_GLOBS = [
   CLEAN_SHUTDOWN_FILE,
   BALLAST_FILE,
   LOSSES_FILE,
+  INCARNATIONS_FILE,
   DAMAGE_FILE,
   SCRUB_FILE,
   "data-*-[0-9]*.db",

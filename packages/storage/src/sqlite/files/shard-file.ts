@@ -6,6 +6,7 @@ import { rmSync } from "node:fs";
 import Database from "better-sqlite3";
 import { CommitSync } from "../writing/commit-sync.ts";
 import { CorruptData, isBusy } from "../disk/disk-errors.ts";
+import { locking } from "../disk/foreign-locks.ts";
 import { FORMAT_VERSION, rollbackJournalPath } from "./file-names.ts";
 import { JournalChoice, type JournalKind } from "./journal-choice.ts";
 import type { ResolvedOptions } from "../options.ts";
@@ -168,14 +169,19 @@ export class ShardFile {
     rmSync(rollbackJournalPath(this.path), { force: true });
   }
 
-  /** Opens an existing file for writing. Throws on a SQLite error or if the file's creation never finished. */
+  /** Opens an existing file for writing. Throws on a SQLite error, a lock, or if its creation never finished. */
   static open(path: string, options: FileOptions): ShardFile {
+    return locking(path, () => ShardFile.#open(path, options));
+  }
+
+  static #open(path: string, options: FileOptions): ShardFile {
     const file = ShardFile.openSealed(path, options);
     try {
       setJournal(file.db, options, file.#journal);
       file.preferWal();
       file.beginWal();
       upgradeFormat(file.db);
+      file.db.exec("BEGIN IMMEDIATE; ROLLBACK");
       return file;
     } catch (error) {
       file.close();
@@ -233,7 +239,7 @@ export class ShardFile {
   }
 
   begin(): void {
-    this.#begin.run();
+    locking(this.path, () => this.#begin.run());
   }
 
   /** Commits a change to the index of a sealed file, which may have any format. */
@@ -250,7 +256,7 @@ export class ShardFile {
       Math.max(this.stagedSequence, stagedSequence),
     ] as const;
     this.statements.countCommit.run(...counts, checksumOf([this.fileNo, this.shard, this.createdMs, ...counts]));
-    this.#commit.run();
+    locking(this.path, () => this.#commit.run());
     if (this.#options.durability === "fsync") this.sync();
     [this.commits, this.nextPartitionId, this.stagedSequence] = counts;
     const bytes = this.#batchBytes - this.#committedBatchBytes;

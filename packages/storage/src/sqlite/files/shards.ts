@@ -3,6 +3,7 @@ import { existsSync, readdirSync, rm, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { invariant } from "@vitrine/core";
 import { isDamage, isFull, unlessDamaged } from "../disk/disk-errors.ts";
+import type { LockWait } from "../disk/foreign-locks.ts";
 import type { DurableMarker } from "../recovery/durable-marker.ts";
 import {
   dataFileName,
@@ -79,16 +80,17 @@ export class Shards {
   /**
    * Lists the data files, and opens metadata.db and the given active files. New files are numbered above `lastFileNo`.
    */
-  openAll(active: readonly FileEntry[], lastFileNo: number): void {
+  openAll(active: readonly FileEntry[], lastFileNo: number, lockWait: LockWait): void {
+    const open = (path: string) => lockWait.run(() => ShardFile.open(path, this.fileOptions));
     this.#nextFileNo = lastFileNo + 1;
     const metadata = { fileNo: METADATA_FILE_NO, shard: METADATA_SHARD, path: join(this.dir, METADATA_FILE) };
     this.#activate(
       existsSync(metadata.path)
-        ? ShardFile.open(metadata.path, this.fileOptions)
+        ? open(metadata.path)
         : ShardFile.create(metadata.path, this.fileOptions, { ...metadata, createdMs: Date.now(), nextPartitionId: 1 }),
     );
     for (const entry of [metadata, ...listDataFiles(this.dir)]) this.files.set(entry.fileNo, entry);
-    for (const { path } of active) this.#activate(ShardFile.open(path, this.fileOptions));
+    for (const { path } of active) this.#activate(open(path));
     this.#removeStaleKeyIndexes();
   }
 

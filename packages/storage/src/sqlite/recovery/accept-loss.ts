@@ -3,11 +3,11 @@ import { resolveOptions } from "../options.ts";
 import { openDirectory } from "./open-directory.ts";
 
 /**
- * Lets a stopped node without peers start with its remaining data (DF9). Unreadable files are set aside, and a later
- * loss blocks startup again. Takes the directory's lock, and throws if the directory is in use.
+ * Lets a stopped node start with its remaining data (DF9, DF15). Unreadable files are set aside and salvaged, and a
+ * later loss blocks startup again. Takes the directory's lock, and throws if the directory is in use.
  */
-export async function acceptDirectoryLoss(dir: string, logger: Logger): Promise<void> {
-  const options = { ...resolveOptions({ dir, durability: "fsync", hasPeers: false }), acceptsLoss: true };
+export async function acceptDirectoryLoss(dir: string, logger: Logger, { hasPeers = false } = {}): Promise<void> {
+  const options = { ...resolveOptions({ dir, durability: "fsync", hasPeers }), acceptsLoss: true };
   const { storage, lock } = openDirectory(options, (message) => {
     if (message.type === "log") logger(message.level, message.message, message.fields);
   });

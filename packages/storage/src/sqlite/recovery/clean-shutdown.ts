@@ -1,7 +1,8 @@
 /** clean-shutdown.json. It has the durable marker's checksum, so a record of an earlier shutdown does not count. */
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
+import { readSmallFile, UnreadableFile } from "../disk/read-errors.ts";
 import { CLEAN_SHUTDOWN_FILE, MARKER_FILE } from "../files/file-names.ts";
 
 export function recordCleanShutdown(dir: string, brokerEpoch: number): void {
@@ -11,16 +12,17 @@ export function recordCleanShutdown(dir: string, brokerEpoch: number): void {
 
 export function wasShutDownCleanly(dir: string): boolean {
   try {
-    const { markerChecksum } = JSON.parse(readFileSync(join(dir, CLEAN_SHUTDOWN_FILE), "utf8")) as {
+    const { markerChecksum } = JSON.parse(readSmallFile(join(dir, CLEAN_SHUTDOWN_FILE)).toString()) as {
       markerChecksum?: number;
     };
     // Earlier versions wrote no checksum.
     return markerChecksum === undefined || markerChecksum === markerChecksumOf(dir);
-  } catch {
+  } catch (error) {
+    if (error instanceof UnreadableFile) throw error;
     return false;
   }
 }
 
 function markerChecksumOf(dir: string): number {
-  return crc32(readFileSync(join(dir, MARKER_FILE)));
+  return crc32(readSmallFile(join(dir, MARKER_FILE)));
 }

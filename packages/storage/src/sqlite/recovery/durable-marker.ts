@@ -4,10 +4,11 @@
  * cache after every commit and synced with the checkpoint. It can only lag behind the database, so it never reports a
  * false loss. After a power failure it cannot detect the loss of commits made since its last sync.
  */
-import { closeSync, fdatasyncSync, openSync, readFileSync, renameSync, writeSync } from "node:fs";
+import { closeSync, fdatasyncSync, openSync, renameSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { MARKER_FILE } from "../files/file-names.ts";
 import { isMissing } from "../disk/disk-errors.ts";
+import { readSmallFile, UnreadableFile } from "../disk/read-errors.ts";
 import { checksumOf } from "../damage/row-checksums.ts";
 
 const LINE_BYTES = 64;
@@ -98,17 +99,18 @@ export class DurableMarker {
     this.#fd = fd;
   }
 
-  /** Reads the previous process's marker. */
+  /** Reads the previous process's marker. Throws UnreadableFile after an I/O error. */
   static read(path: string): MarkerContents {
     const files = new Map<number, { commits: number; tag: number | null }>();
     let lines: string[] = [];
     let unread: string | null = null;
     try {
-      lines = readFileSync(path, "latin1")
+      lines = readSmallFile(path).toString("latin1")
         .split("\n")
         .map((line) => line.trimEnd());
       if (lines.length < SLOTS) unread = "it is truncated or corrupt";
     } catch (error) {
+      if (error instanceof UnreadableFile) throw error;
       if (!isMissing(error)) unread = String(error);
     }
     const sequences = { staged: 0, indexed: 0 };

@@ -1,6 +1,7 @@
 /** Finds out what a stopped log directory has lost, without changing its data (DF8, DF9). */
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
+import { confirmed } from "../disk/read-errors.ts";
 import { listDataFiles } from "../files/shards.ts";
 import { CLEAN_SHUTDOWN_FILE, MARKER_FILE, METADATA_FILE_NO, missingFileName } from "../files/file-names.ts";
 import { wasShutDownCleanly } from "./clean-shutdown.ts";
@@ -34,15 +35,24 @@ export interface InspectedDirectory {
   /** Files newer than their shard's head, whose state cannot be read. */
   readonly unreadable: readonly InspectedFile[];
   readonly losses: readonly Loss[];
+  /** What is wrong with each database that is damaged, blank or behind, by path. */
+  readonly suspects: ReadonlyMap<string, string>;
   /** The highest file number that anything in the directory mentions. */
   readonly lastFileNo: number;
 }
 
 /**
  * The caller holds the directory's lock. A node without peers keeps logs whose epochs or producer state are lost. With
- * peers, such a replica could diverge, so it fetches the records again.
+ * peers, such a replica could diverge, so it fetches the records again. Throws UnreadableFile after an I/O error.
  */
 export function inspectDirectory(dir: string, { hasPeers }: { readonly hasPeers: boolean }): InspectedDirectory {
+  return confirmed(
+    () => inspect(dir, hasPeers),
+    ({ suspects }) => suspects,
+  );
+}
+
+function inspect(dir: string, hasPeers: boolean): InspectedDirectory {
   const markerPath = join(dir, MARKER_FILE);
   const marker = DurableMarker.read(markerPath);
   const wasCleanShutdown = wasShutDownCleanly(dir);
@@ -59,12 +69,15 @@ export function inspectDirectory(dir: string, { hasPeers }: { readonly hasPeers:
       message: `${markerPath} cannot be read (${unread}), so acknowledged records may be missing.`,
     });
 
-  const checkCommits = ({ fileNo, path, meta }: InspectedFile) => {
+  const suspects = new Map<string, string>();
+  const checkCommits = ({ fileNo, path, meta, problem }: InspectedFile) => {
+    if (problem !== null) suspects.set(path, problem);
     const expected = marker.files.get(fileNo)?.commits ?? 0;
     if (!meta || meta.commits >= expected) return;
     const wal = existsSync(`${path}-wal`) ? "its -wal file was truncated or damaged" : "its -wal file is missing";
     const how = wasCleanShutdown ? "it is older than at the last shutdown" : wal;
     const message = `${path} has lost acknowledged commits (${expected - meta.commits} of ${expected}; ${how}).`;
+    suspects.set(path, message);
     losses.push({ fileNo, needsDecision: wasCleanShutdown, message });
   };
 
@@ -81,6 +94,7 @@ export function inspectDirectory(dir: string, { hasPeers }: { readonly hasPeers:
     const file = inspectFile(entry);
     if (file.isBlank && marker.files.size > 0 && file.fileNo > Math.max(...marker.files.keys())) {
       unfinished.push(file);
+      suspects.set(file.path, "it is blank");
       continue;
     }
     const isComplete = file.meta !== null && file.logs !== null && file.side !== null;
@@ -116,7 +130,7 @@ export function inspectDirectory(dir: string, { hasPeers }: { readonly hasPeers:
   });
   const named = names.map((name) => Number(/^data-.+-(\d{6,})\.db/.exec(name)?.[1] ?? 0));
   const lastFileNo = [...named, ...marker.files.keys(), ...referenced].reduce((a, b) => Math.max(a, b), 0);
-  return { marker, wasCleanShutdown, metadata, heads, unfinished, unreadable, losses, lastFileNo };
+  return { marker, wasCleanShutdown, metadata, heads, unfinished, unreadable, losses, suspects, lastFileNo };
 }
 
 function unreadableMessage({ path, problem }: InspectedFile): string {

@@ -3,6 +3,8 @@ import { closeSync, existsSync, openSync, readSync, statSync } from "node:fs";
 import Database from "better-sqlite3";
 import type { CheckedTable } from "../damage/row-checksums.ts";
 import { CorruptData, isDamage, unlessDamaged } from "../disk/disk-errors.ts";
+import { locking } from "../disk/foreign-locks.ts";
+import { reading } from "../disk/read-errors.ts";
 import { openReadOnly } from "../files/open-existing.ts";
 import type { FileEntry } from "../files/shards.ts";
 import { type MetaRow, prepareStatements } from "../files/statements.ts";
@@ -91,6 +93,13 @@ export function inspectFile<More>(
   entry: FileEntry,
   more?: (inspection: Inspection, file: InspectedFile) => More,
 ): InspectedFile & { readonly more?: More | undefined } {
+  return locking(entry.path, () => reading(entry.path, () => inspect(entry, more)));
+}
+
+function inspect<More>(
+  entry: FileEntry,
+  more: ((inspection: Inspection, file: InspectedFile) => More) | undefined,
+): InspectedFile & { readonly more?: More | undefined } {
   const unread = { ...entry, meta: null, logs: null, side: null };
   const sizeBytes = statSync(entry.path, { throwIfNoEntry: false })?.size;
   if (!sizeBytes) return { ...unread, isBlank: true, problem: sizeBytes === 0 ? "it is empty" : "it is missing" };
@@ -117,7 +126,7 @@ export function inspectFile<More>(
   }
 }
 
-function metaOf(inspection: Inspection, { fileNo, shard }: FileEntry): MetaRow {
+export function metaOf(inspection: Inspection, { fileNo, shard }: FileEntry): MetaRow {
   const [meta] = rowsOf<MetaRow>(inspection, "meta");
   if (meta?.file_no !== fileNo || meta.shard !== shard)
     throw new CorruptData("its meta row is missing or names another file");

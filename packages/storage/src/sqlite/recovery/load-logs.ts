@@ -6,6 +6,7 @@ import { Offset, Uuid } from "@vitrine/core";
 import type { EpochEntry, LogKey, ProducerEntry, QuorumStateRecord, SnapshotFile } from "@vitrine/storage/log";
 import type { LogState, Segment, SideTables } from "../writing/log-state.ts";
 import { producerOf } from "../writing/producer-rows.ts";
+import { locking } from "../disk/foreign-locks.ts";
 import type { ShardFile } from "../files/shard-file.ts";
 import type { Shards } from "../files/shards.ts";
 import type { PartitionRow, ProducerRow, SegmentRow } from "../files/statements.ts";
@@ -31,7 +32,7 @@ export function loadStates(shards: Shards): LoadedStates {
   let nextPartitionId = 1;
   for (const file of shards.active) {
     nextPartitionId = Math.max(nextPartitionId, file.nextPartitionId);
-    for (const state of statesIn(file, file.fileNo)) {
+    for (const state of locking(file.path, () => statesIn(file, file.fileNo))) {
       nextPartitionId = Math.max(nextPartitionId, state.id + 1);
       const other = logs.get(state.descriptor.key);
       // A log that was removed and created again has a higher id.

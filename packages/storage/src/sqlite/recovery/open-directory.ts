@@ -5,9 +5,11 @@
 import { rmSync, statfsSync } from "node:fs";
 import { join } from "node:path";
 import type Database from "better-sqlite3";
-import { type Logger, Offset } from "@vitrine/core";
+import { type Logger, Offset, type Uuid } from "@vitrine/core";
 import { type LoadedLog, type OffsetRange, spaceOf } from "@vitrine/storage/log";
 import { releaseBallast } from "../disk/ballast.ts";
+import { LockedFile } from "../disk/foreign-locks.ts";
+import { describeUnreadable, UnreadableFile } from "../disk/read-errors.ts";
 import { tryLockDirectory } from "../directory-lock.ts";
 import { DurableMarker } from "./durable-marker.ts";
 import { CLEAN_SHUTDOWN_FILE, MARKER_FILE, METADATA_FILE_NO } from "../files/file-names.ts";
@@ -23,8 +25,10 @@ import { upgradeDirectoryFormat } from "./directory-identity.ts";
 import { recoverStaging } from "./recover-staging.ts";
 import { openFiles, removeStaleRows, setOrphansAside } from "./repair-layout.ts";
 import { syncDirectory, syncJournals } from "./synced-files.ts";
-import { type InspectedDirectory, inspectDirectory } from "./inspect-directory.ts";
-import { LossRecord } from "./loss-record.ts";
+import { examine, type OpenOptions } from "./examine.ts";
+import { recordIncarnations } from "./incarnations.ts";
+import type { InspectedDirectory } from "./inspect-directory.ts";
+import type { LossRecord } from "./loss-record.ts";
 
 /** The directory must not be opened. The message is meant for the user. */
 export class DirectoryOpenError extends Error {
@@ -36,9 +40,8 @@ export interface OpenStorage {
   readonly lock: Database.Database;
   readonly losses: LossRecord;
   readonly damaged: ReadonlyMap<string, readonly OffsetRange[]>;
+  readonly earlierIncarnations: readonly Uuid[];
 }
-
-type OpenOptions = ResolvedOptions & { readonly acceptsLoss?: boolean };
 
 /** Locks and recovers the directory. Throws DirectoryOpenError or a disk error. */
 export function openDirectory(
@@ -51,7 +54,8 @@ export function openDirectory(
     return { lock, ...recover(options, post, fileAccess) };
   } catch (error) {
     lock.close();
-    throw error;
+    if (error instanceof UnreadableFile) throw new DirectoryOpenError(describeUnreadable(options.dir, error));
+    throw error instanceof LockedFile ? new DirectoryOpenError(error.message) : error;
   }
 }
 
@@ -67,14 +71,14 @@ function recover(
     logger("warn", `The disk of ${dir} is full: deleting the ballast file so that the node can start.`);
   // Sync before reading, because everything that is loaded, including votes, is treated as durable.
   if (options.durability === "fsync") syncJournals(dir);
-  const found = inspectDirectory(dir, options);
-  if (!options.hasPeers && !options.acceptsLoss) failOnLosses(dir, found);
-  const losses = new LossRecord(dir);
+  const findings = examine(options, logger, (found) => {
+    if (!options.hasPeers && !options.acceptsLoss) failOnLosses(dir, found);
+  });
+  const { found, staged, losses } = findings;
   // The start that recorded a loss may have crashed before it set the orphans aside.
   const isAfterLoss = found.losses.length > 0 || (losses.has("records") && losses.fileNos.length > 0);
   recordLosses(options, found, losses, logger);
   upgradeDirectoryFormat(dir);
-  rmSync(join(dir, CLEAN_SHUTDOWN_FILE), { force: true });
 
   const { sequences } = found.marker;
   const marker = DurableMarker.create(join(dir, MARKER_FILE), options.durability, sequences);
@@ -82,15 +86,17 @@ function recover(
     post({ type: "moved", layouts: [], added: [{ fileNo: file.fileNo, path: file.path }], unlinked: [] }),
   );
   shards.whenDamaged(logError);
-  openFiles(shards, { ...found, lastFileNo: Math.max(found.lastFileNo, ...losses.fileNos) }, logger);
+  openFiles(shards, findings, logger);
   const { logs, stale, ...loaded } = loadStates(shards);
   const nextPartitionId = Math.max(loaded.nextPartitionId, found.marker.nextPartitionId);
   for (const { fileNo, shard, commits } of shards.active) marker.record({ fileNo, shard, commits, nextPartitionId });
+  rmSync(join(dir, CLEAN_SHUTDOWN_FILE), { force: true });
   marker.install();
   const storage = new Storage(shards, { logs, nextPartitionId, fileAccess }, post);
   const skippedShards = found.heads.filter((head) => head.isBehind && head.needsSuccessor).map(({ shard }) => shard);
   // Before any other commit, which would hide that a file is behind the baseline of staging.db.
   const hasLostStaged = recoverStaging(storage, sequences, {
+    staged,
     logError,
     onLoss: () => losses.add("records"),
     skippedShards,
@@ -104,9 +110,12 @@ function recover(
     throw new DirectoryOpenError(
       `A damaged file in ${dir} could not be replaced. Check the disk, then restart the node.`,
     );
+  const { incarnationId } = options;
+  const earlierIncarnations = findings.incarnations.filter((id) => id !== incarnationId);
+  if (incarnationId !== null) recordIncarnations(dir, [...earlierIncarnations, incarnationId], logger);
   // A power failure must not bring back the old marker, the clean shutdown record or the files that were set aside.
   syncDirectory(dir);
-  return { storage, losses, damaged };
+  return { storage, losses, damaged, earlierIncarnations };
 }
 
 function failOnLosses(dir: string, { losses }: InspectedDirectory): void {
@@ -139,7 +148,7 @@ function recordLosses(
 }
 
 /** The directory's initial state, for the broker thread. */
-export function describeDirectory({ storage, losses, damaged }: OpenStorage): OpenedDirectory {
+export function describeDirectory({ storage, losses, damaged, earlierIncarnations }: OpenStorage): OpenedDirectory {
   const { shards } = storage;
   const logs: LoadedLog[] = [];
   const side = new Map(shards.active.map((file) => [file.fileNo, loadSideTables(file)]));
@@ -167,6 +176,7 @@ export function describeDirectory({ storage, losses, damaged }: OpenStorage): Op
     snapshot: snapshotOf(shards.metadata),
     cleanShutdown: !losses.has("records"),
     lostMetadata: losses.has("metadata"),
+    earlierIncarnations,
     baseline: storage.baseline,
   };
 }

@@ -1,13 +1,12 @@
 /** Replays staging.db into the data files at start-up, and removes it (L92). */
-import { join } from "node:path";
-import { STAGING_FILE } from "../files/file-names.ts";
-import { readStagedTail } from "../staging/replay.ts";
+import { type StagedFile, stagedTail } from "../staging/replay.ts";
 import { removeStagingFile } from "../staging/staging-file.ts";
 import type { Storage } from "../writing/storage.ts";
 import type { MarkedSequences } from "./durable-marker.ts";
 import { setAside } from "../files/set-aside.ts";
 
 interface StagingRecovery {
+  readonly staged: StagedFile;
   readonly logError: (message: string) => void;
   /** Called before any change that would hide the loss. */
   readonly onLoss: () => void;
@@ -19,11 +18,11 @@ interface StagingRecovery {
 export function recoverStaging(
   storage: Storage,
   marked: MarkedSequences,
-  { logError, onLoss, skippedShards }: StagingRecovery,
+  { staged, logError, onLoss, skippedShards }: StagingRecovery,
 ): boolean {
   const { shards } = storage;
-  const path = join(shards.dir, STAGING_FILE);
-  const { entries, damage, ...tail } = readStagedTail(shards, storage.writer.logs);
+  const { path, damage } = staged;
+  const { entries, ...tail } = stagedTail(staged, shards, storage.writer.logs);
   const outdatedShards = [...tail.outdatedShards, ...(entries ? skippedShards : [])];
   const foundSequence = Math.max(entries?.sequence ?? 0, marked.indexed);
   const sequence = Math.max(foundSequence, marked.staged, ...shards.active.map((file) => file.stagedSequence));

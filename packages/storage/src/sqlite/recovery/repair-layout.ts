@@ -1,22 +1,22 @@
 /** Start-up repairs after an interrupted move between shards, and after damage to a newest file (DF8). */
 import type { Logger } from "@vitrine/core";
-import { unlessDamaged } from "../disk/disk-errors.ts";
+import { LockWait } from "../disk/foreign-locks.ts";
 import { inFile, liveBytesByFile } from "../files/file-maintenance.ts";
 import { setAside } from "../files/set-aside.ts";
 import { removeFiles, type Shards } from "../files/shards.ts";
 import { prepareStatements } from "../files/statements.ts";
 import { ReadFiles } from "../reading/read-files.ts";
-import { readStagedRows } from "../staging/staging-file.ts";
 import { NO_SIDE_TABLES } from "../writing/log-state.ts";
 import { saveWholeLog } from "../writing/op-writer.ts";
 import type { Storage } from "../writing/storage.ts";
-import type { InspectedDirectory, ShardHead } from "./inspect-directory.ts";
+import type { Findings } from "./examine.ts";
+import type { ShardHead } from "./inspect-directory.ts";
 import type { LoadedStates } from "./load-logs.ts";
 import type { LossRecord } from "./loss-record.ts";
 import { rebuildMetadata } from "./metadata-file.ts";
 
 /** Ensures that metadata.db and every shard's active file are intact, and opens them. */
-export function openFiles(shards: Shards, found: InspectedDirectory, logger: Logger): void {
+export function openFiles(shards: Shards, { found, staged, losses: record }: Findings, logger: Logger): void {
   const { metadata, heads, unfinished, unreadable, losses } = found;
   const logSetAside = (path: string | null) => path !== null && logger("warn", `${path} is kept for inspection.`);
   for (const { path } of unfinished) {
@@ -28,24 +28,22 @@ export function openFiles(shards: Shards, found: InspectedDirectory, logger: Log
     logger("warn", `${metadata.path} is damaged (${metadata.problem}); rebuilding it from its intact parts.`);
     logSetAside(rebuildMetadata(metadata, shards.fileOptions));
   } else if (metadata.isBlank && losses.length > 0) logSetAside(setAside(metadata.path));
+  const lastFileNo = Math.max(found.lastFileNo, ...record.fileNos);
   shards.openAll(
     heads.filter(({ needsSuccessor }) => !needsSuccessor),
-    found.lastFileNo,
+    lastFileNo,
+    new LockWait(shards.options, (message) => logger("warn", message)),
   );
   for (const head of heads.filter(({ needsSuccessor }) => needsSuccessor)) {
     if (head.problem !== null)
       logger("warn", `${head.path} is damaged (${head.problem}); writing continues in a new file.`);
-    createSuccessor(shards, head);
+    createSuccessor(shards, head, staged.lastSequence);
   }
 }
 
-function createSuccessor(shards: Shards, { path, shard, meta, logs, side, isBehind }: ShardHead): void {
-  let stagedSequence = meta?.staged_sequence ?? 0;
+function createSuccessor(shards: Shards, { path, shard, meta, logs, side, isBehind }: ShardHead, lastStaged: number): void {
   // Staged entries build on the lost state. They must never be applied to this one, not even after another crash.
-  if (isBehind)
-    unlessDamaged(() => {
-      for (const { sequence } of readStagedRows(shards.dir)) stagedSequence = Math.max(stagedSequence, sequence);
-    });
+  const stagedSequence = Math.max(meta?.staged_sequence ?? 0, isBehind ? lastStaged : 0);
   const files = new ReadFiles();
   const source = {
     commits: meta?.commits ?? 0,

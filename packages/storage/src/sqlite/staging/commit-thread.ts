@@ -4,6 +4,7 @@
  */
 import { parentPort, workerData } from "node:worker_threads";
 import { describeError, isBusy, isFull } from "../disk/disk-errors.ts";
+import { retryingReads } from "../disk/read-errors.ts";
 import { StagedMarker } from "../recovery/durable-marker.ts";
 import { PolledCollection } from "../transfer/shared-garbage.ts";
 import { sharedNowMs } from "../transfer/thread-clock.ts";
@@ -11,7 +12,7 @@ import { Ring } from "./ring.ts";
 import { StagingFile, type StagingOptions } from "./staging-file.ts";
 
 export interface CommitThreadData {
-  readonly options: StagingOptions;
+  readonly options: StagingOptions & { readonly readRetryMs: number };
   readonly ring: SharedArrayBuffer;
 }
 
@@ -30,8 +31,10 @@ post({ type: "ready" });
 try {
   for (let span = ring.awaitUnstaged(); span; span = ring.awaitUnstaged()) {
     const beganMs = sharedNowMs();
-    file.append(span.sequence, ring.bytes.subarray(span.start, span.end), span.indexedSequence);
-    marker.record(span.sequence);
+    const { sequence, indexedSequence } = span;
+    const entries = ring.bytes.subarray(span.start, span.end);
+    retryingReads(options.readRetryMs, () => file.append(sequence, entries, indexedSequence));
+    marker.record(sequence);
     ring.markStaged(span.next, beganMs, sharedNowMs());
     collection.poll(beganMs);
   }

@@ -124,8 +124,8 @@ export class Stager {
    * without it.
    */
   start(): Promise<void> {
-    const { dir, durability, ephemeral, pagesMax } = this.#options;
-    const workerData: CommitThreadData = { options: { dir, durability, ephemeral, pagesMax }, ring: this.#ring.memory };
+    const { dir } = this.#options;
+    const workerData: CommitThreadData = { options: this.#options, ring: this.#ring.memory };
     const worker = new Worker(new URL("./commit-thread.ts", import.meta.url), {
       workerData,
       name: "vitrine commit",

@@ -2,7 +2,7 @@
  * Messages between the storage threads. Payload bytes are never cloned: an append refers to a range of a shared memory
  * slab.
  */
-import type { LogLevel } from "@vitrine/core";
+import type { LogLevel, Uuid } from "@vitrine/core";
 import type {
   AbortedTransaction,
   CleanStep,
@@ -135,6 +135,7 @@ export interface OpenedDirectory {
   readonly snapshot: SnapshotFile | null;
   readonly cleanShutdown: boolean;
   readonly lostMetadata: boolean;
+  readonly earlierIncarnations: readonly Uuid[];
   readonly baseline: Baseline;
 }
 

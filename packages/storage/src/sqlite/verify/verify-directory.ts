@@ -5,6 +5,7 @@ import { Offset } from "@vitrine/core";
 import type { LogDescriptor, OffsetRange } from "@vitrine/storage/log";
 import { checkRange } from "../damage/check-range.ts";
 import { tryLockDirectory } from "../directory-lock.ts";
+import { describeUnreadable, UnreadableFile } from "../disk/read-errors.ts";
 import { DIRECTORY_FILE, MARKER_FILE, METADATA_FILE, missingFileName, parseDataFileName } from "../files/file-names.ts";
 import { listDataFiles } from "../files/shards.ts";
 import { ReadFiles } from "../reading/read-files.ts";
@@ -68,7 +69,7 @@ export class DirectoryVerifier {
       this.#logs = [...new Map(logs.map((log) => [log.descriptor.key, log])).values()];
     } catch (error) {
       this.close();
-      throw error;
+      throw error instanceof UnreadableFile ? new Error(describeUnreadable(dir, error), { cause: error }) : error;
     }
   }
 

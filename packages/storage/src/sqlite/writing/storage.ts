@@ -7,6 +7,8 @@ import { type LogDescriptor, type LogKey, type SizeReport, removesData, type Tic
 import { releaseBallast } from "../disk/ballast.ts";
 import { Checkpointer } from "../files/checkpointer.ts";
 import { describeError, directoryFailure, isBusy, isDamage, isFull } from "../disk/disk-errors.ts";
+import { LockedFile, LockWait } from "../disk/foreign-locks.ts";
+import { READ_RETRY_PAUSE_MS, retryingReads } from "../disk/read-errors.ts";
 import type { FileAccess } from "../files/file-access.ts";
 import {
   copyForwardStep,
@@ -34,8 +36,6 @@ import { KnownDamage } from "../damage/known-damage.ts";
 import { requestMetadataRebuild } from "../recovery/metadata-file.ts";
 
 const FULL_RETRY_PAUSE_MS = 100;
-const BUSY_PAUSE_MS = 2;
-const BUSY_TRIES = 500;
 /** File sizes are checked after this many batch bytes, and during maintenance. A check per small commit costs 1%. */
 const SIZE_CHECK_BYTES = 1024 * 1024;
 /** The time budgets for timestamp repair at startup and in each maintenance step. */
@@ -62,8 +62,8 @@ export class Storage {
   /** Records were deleted, so a file may have no live batches left. */
   #maintenanceDue = true;
   #wrote = false;
-  /** Maintenance met damage and has not succeeded since. */
-  #hasMetDamage = false;
+  /** When maintenance met damage, if it has not succeeded since. */
+  #metDamageMs: number | null = null;
   /** Set while files of an earlier version are being repaired. */
   #timestampRepair: TimestampRepair | null = null;
   /** Batch bytes written since the last file size check. */
@@ -208,7 +208,7 @@ export class Storage {
           this.#post(damageReport(key, damage, damage.range.upTo));
         },
       });
-      this.#hasMetDamage = false;
+      this.#metDamageMs = null;
       this.#maintenanceDue = copied;
       if (copied) this.#postMoved([]);
       return copied;
@@ -278,10 +278,12 @@ export class Storage {
   #commitWithRetry(group: readonly PostedWrites[], stagedSequence: number): SizeReport[] {
     const { writer } = this;
     writer.done.clear();
-    const giveUpMs = performance.now() + this.shards.options.fullRetryMs;
+    const { options } = this.shards;
+    const giveUpMs = performance.now() + options.fullRetryMs;
+    let lockWait: LockWait | null = null;
     /** Rollback-journal files that a reader may have locked. */
     let held: ShardFile[] = [];
-    let hasSealed = false;
+    let sealedMs: number | null = null;
     for (let tries = 1; ; tries++) {
       try {
         for (const file of held.splice(0)) this.#rotateLockedFile(file);
@@ -293,19 +295,24 @@ export class Storage {
       } catch (error) {
         if (isBusy(error)) held = [...writer.open].filter(({ journal }) => journal === "rollback");
         this.#rollback();
-        if (isBusy(error) && tries < BUSY_TRIES) pause(BUSY_PAUSE_MS);
+        if (isBusy(error)) (lockWait ??= this.#newLockWait()).pause(error);
         else if (isFull(error) && performance.now() < giveUpMs) {
           this.#makeRoom();
           if (tries > 1) pause(FULL_RETRY_PAUSE_MS);
-        } else if (isDamage(error) && !hasSealed) {
-          hasSealed = true;
+        } else if (isDamage(error) && sealedMs === null) {
           this.#sealSuspects(
             error,
             this.shards.active.filter(({ fileNo }) => !writer.done.has(fileNo)),
           );
-        } else throw error;
+          sealedMs = performance.now();
+        } else if (isDamage(error) && performance.now() - sealedMs! < options.readRetryMs) pause(READ_RETRY_PAUSE_MS);
+        else throw error;
       }
     }
+  }
+
+  #newLockWait(): LockWait {
+    return new LockWait(this.shards.options, (message) => this.#post({ type: "log", level: "warn", message, fields: {} }));
   }
 
   /** Frees space without losing data, by deleting the ballast and truncating the WALs. */
@@ -323,20 +330,21 @@ export class Storage {
   }
 
   /**
-   * Handles a maintenance error. After a full disk, a lock conflict or a first damaged page, the work is rolled back
-   * and retried later. Any other error fails the directory.
+   * Handles a maintenance error. After a full disk or a lock conflict, the work is rolled back and retried later.
+   * So it is after damage, unless that outlasts a failed read (DF16). Any other error fails the directory.
    */
   #failUnlessTransient(error: unknown): void {
-    if (!isFull(error) && !isBusy(error) && (!isDamage(error) || this.#hasMetDamage)) {
+    const isLasting = performance.now() - (this.#metDamageMs ?? Infinity) >= this.shards.options.readRetryMs;
+    if (!isFull(error) && !isBusy(error) && (!isDamage(error) || isLasting)) {
       this.#fail(error);
       return;
     }
     try {
       this.#rollback();
       if (isFull(error)) this.#makeRoom();
-      if (isDamage(error)) {
-        this.#hasMetDamage = true;
+      if (isDamage(error) && this.#metDamageMs === null) {
         this.#sealSuspects(error, this.shards.active);
+        this.#metDamageMs = performance.now();
       }
     } catch (rollbackError) {
       this.#fail(rollbackError);
@@ -345,9 +353,9 @@ export class Storage {
 
   /** Seals all candidates, because SQLite's error does not name the damaged file. */
   #sealSuspects(error: Error, files: readonly ShardFile[]): void {
-    const message = `A write in ${this.shards.dir} met a damaged page (${error.message}); retrying in new data files.`;
+    const message = `A write in ${this.shards.dir} met a damaged or unreadable page (${error.message}); retrying in new data files.`;
     this.#post({ type: "log", level: "error", message, fields: {} });
-    this.#seal(files);
+    for (const file of files) retryingReads(this.shards.options.readRetryMs, () => this.#seal([file]));
   }
 
   /** metadata.db is never sealed. The next start rebuilds it if it is damaged. */
@@ -405,7 +413,8 @@ export class Storage {
     const { writer } = this;
     for (const file of writer.open) file.rollback();
     writer.forgetChanges();
-    const loaded = loadStates(this.shards);
+    const load = () => retryingReads(this.shards.options.readRetryMs, () => loadStates(this.shards));
+    const loaded = this.#newLockWait().run(load);
     writer.logs = loaded.logs;
     writer.nextPartitionId = Math.max(writer.nextPartitionId, loaded.nextPartitionId);
     for (const key of loaded.logs.keys()) writer.relocated.add(key);
@@ -479,6 +488,8 @@ export class Storage {
     } catch {
       // The directory has failed, so further errors do not matter.
     }
-    this.#post({ type: "failed", reason: directoryFailure(this.shards.dir, describeError(error)) });
+    const isLocked = error instanceof LockedFile;
+    const reason = isLocked ? error.message : directoryFailure(this.shards.dir, describeError(error));
+    this.#post({ type: "failed", reason });
   }
 }
