@@ -52,7 +52,7 @@ export interface SqliteDiskOptions {
   readonly checkpointPages?: number;
   /** How long a write batch is retried on a full disk before the store fails. Default 10 s. */
   readonly fullRetryMs?: number;
-  /** How long start-up and writes retry a failed read before they fail. Default 5 s. */
+  /** How long writes retry a failed read before the store fails. Default 30 s. Start-up retries for at most 5 s. */
   readonly readRetryMs?: number;
   /** How long start-up and writes wait for another process's lock on a database before they fail. Default 60 s. */
   readonly lockWaitMs?: number;
@@ -108,7 +108,7 @@ export function resolveOptions(options: SqliteDiskOptions): ResolvedOptions {
     transactionBytesMax: options.transactionBytesMax ?? 4 * MEBIBYTE,
     checkpointPages: options.checkpointPages ?? 400,
     fullRetryMs: options.fullRetryMs ?? 10_000,
-    readRetryMs: options.readRetryMs ?? 5_000,
+    readRetryMs: options.readRetryMs ?? 30_000,
     lockWaitMs: options.lockWaitMs ?? 60_000,
     copyForwardBelow: options.copyForwardBelow ?? 0.25,
     leftoverMs: options.leftoverMs ?? 600_000,

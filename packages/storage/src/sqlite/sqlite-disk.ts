@@ -11,6 +11,7 @@ import type {
   WriteBatch,
   KeySearch,
   LoadedDisk,
+  LogDescriptor,
   LogDisk,
   LogKey,
   LossKind,
@@ -34,6 +35,7 @@ import { postedFrom } from "./transfer/posted-writes.ts";
 import { IdleCpu } from "./key-index/idle-cpu.ts";
 import { EXPIRY_INTERVAL_MS, ReadAhead } from "./reading/read-ahead.ts";
 import { ReadPool } from "./reading/read-pool.ts";
+import { SetAsideLogs } from "./salvage/set-aside-logs.ts";
 import { Ring } from "./staging/ring.ts";
 import { Stager } from "./staging/stager.ts";
 import { Slabs } from "./transfer/slabs.ts";
@@ -127,6 +129,7 @@ export class SqliteDisk implements LogDisk {
   readonly #free: FreeSpace;
   readonly #keyIndexer: KeyIndexer;
   readonly #stager: Stager;
+  readonly #setAside: SetAsideLogs;
   readonly #slabs = new Slabs();
   readonly #times = new CommitTimes();
   #held: WriteBatch[] = [];
@@ -156,6 +159,7 @@ export class SqliteDisk implements LogDisk {
     this.#pools = [reads, cleaner, scrub];
     this.#scrubber = new Scrubber(options, scrub, logger);
     this.#free = free;
+    this.#setAside = new SetAsideLogs(opened.setAside, (keys) => this.#post({ type: "release-set-aside", keys }));
     const { logs, quorumState, snapshot, cleanShutdown, lostMetadata, earlierIncarnations } = opened;
     this.loaded = { directoryId, logs, quorumState, snapshot, cleanShutdown, lostMetadata, earlierIncarnations };
     for (const pool of this.#pools) {
@@ -217,6 +221,7 @@ export class SqliteDisk implements LogDisk {
   write(writeBatch: WriteBatch): void {
     this.#readAhead.onWrite(writeBatch);
     if (this.#state === "offline" || this.#closed) return;
+    this.#setAside.flush();
     this.#stager.record(writeBatch);
     this.#held.push(writeBatch);
     this.#heldBytes += writeBatch.bytes;
@@ -284,6 +289,14 @@ export class SqliteDisk implements LogDisk {
 
   acknowledgeLoss(kind: LossKind): void {
     this.#post({ type: "acknowledge-loss", kind });
+  }
+
+  setAsideFileOf(descriptor: LogDescriptor): string | null {
+    return this.#setAside.fileOf(descriptor);
+  }
+
+  releaseSetAside(key: LogKey): void {
+    this.#setAside.release(key);
   }
 
   close(brokerEpoch: number): Promise<void> {

@@ -118,6 +118,7 @@ if (open) {
       return post({ type: "layout-current", logEnd: storage.refreshLayout(message.key, message.fileNo) });
     if (message.type === "damage") return storage.recordDamage(message.key, message.damage);
     if (message.type === "acknowledge-loss") return record("The recovery", () => open.losses.acknowledge(message.kind));
+    if (message.type === "release-set-aside") return record("The recovery", () => open.losses.release(message.keys));
     if (message.type === "flip-bit") return post(flipBit(storage, message));
     if (message.type === "close") closing = message.brokerEpoch;
     else if (message.type === "writes") queue.push(message);

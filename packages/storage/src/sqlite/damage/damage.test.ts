@@ -189,7 +189,7 @@ test("DF7 one flipped bit in each state row is corrected", async () => {
 });
 
 test("DF8 DF11 after unreadable state, the previous file counts, and the lost one is never deleted or reused", async () => {
-  execute(pathOf(3), "UPDATE partitions SET log_start = 21");
+  execute(pathOf(3), "UPDATE partitions SET log_start = 21; UPDATE batches SET bytes = zeroblob(size_bytes)");
   const store = await open();
   expect([store.store.cleanShutdown, logOf(store).logStartOffset, logOf(store).logEndOffset]).toEqual([false, 0, 32]);
   store.store.acknowledgeLoss("records");

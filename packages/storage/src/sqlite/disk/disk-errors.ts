@@ -22,8 +22,8 @@ export function isOutOfSpace(error: unknown): boolean {
 export class CorruptData extends Error {}
 
 /**
- * Whether a page is corrupt or unreadable. SQLite does not tell the two apart, so this alone never justifies giving data
- * up (read-errors.ts). All statements are fixed, so an SQL error means a damaged schema.
+ * Whether a page is corrupt or unreadable. SQLite does not tell the two apart, so this alone never justifies giving
+ * data up (read-errors.ts). All statements are fixed, so an SQL error means a damaged schema.
  */
 export function isDamage(error: unknown): error is Error {
   if (

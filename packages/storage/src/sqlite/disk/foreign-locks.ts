@@ -31,7 +31,10 @@ export class LockWait {
   #sinceMs = Infinity;
   #hasWarned = false;
 
-  constructor({ dir, lockWaitMs }: { readonly dir: string; readonly lockWaitMs: number }, warn: (message: string) => void) {
+  constructor(
+    { dir, lockWaitMs }: { readonly dir: string; readonly lockWaitMs: number },
+    warn: (message: string) => void,
+  ) {
     this.#dir = dir;
     this.#limitMs = lockWaitMs;
     this.#warn = warn;
@@ -46,7 +49,8 @@ export class LockWait {
     const limit = `${this.#limitMs / 1000} s`;
     if (waitedMs >= this.#limitMs)
       throw new LockedFile(
-        `${locked}, and was not released within ${limit}. No data was lost. End that transaction, then restart the node.`,
+        `${locked}, and was not released within ${limit}. No data was lost. ` +
+          "End that transaction, then restart the node.",
         { cause: error },
       );
     if (!this.#hasWarned && waitedMs >= Math.min(QUIET_MS, this.#limitMs / 10)) {

@@ -4,6 +4,8 @@ import { pause } from "../transfer/thread-clock.ts";
 import { isDamage, isMissing } from "./disk-errors.ts";
 
 export const READ_RETRY_PAUSE_MS = 50;
+/** A start can simply be repeated, so it gives up sooner than a running node. */
+export const START_RETRY_MS_MAX = 5_000;
 /** SQLite's usual page size. With larger reads, a disk that fails only some reads would pass the check too easily. */
 export const BLOCK_BYTES = 4096;
 /** How many inspections in a row must find the same damage. */

@@ -261,7 +261,7 @@ export function inFile(log: LogState, fileNo: number, before: Pick<ShardFile, "c
   };
 }
 
-function transact(shards: Shards, file: ShardFile, nextPartitionId: number, work: () => void): void {
+export function transact(shards: Shards, file: ShardFile, nextPartitionId: number, work: () => void): void {
   file.begin();
   try {
     work();

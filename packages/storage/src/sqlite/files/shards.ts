@@ -111,7 +111,7 @@ export class Shards {
   /** The commit count of a sealed file, or -1 if it cannot be opened normally. */
   sealedCommits(fileNo: number): number {
     const commits = this.query(fileNo, (file) => (file.db.readonly ? null : file.commits)) ?? -1;
-    this.#closeSealed(fileNo);
+    this.closeSealed(fileNo);
     return commits;
   }
 
@@ -227,7 +227,7 @@ export class Shards {
   /** Nothing is copied out of a damaged file. It is deleted once its records are repaired or have expired. */
   markDamaged(fileNo: number, cause: string): void {
     // The file may be replaced with a good copy.
-    this.#closeSealed(fileNo);
+    this.closeSealed(fileNo);
     if (this.#damaged.has(fileNo)) return;
     this.#damaged.add(fileNo);
     const path = this.pathOf(fileNo);
@@ -262,7 +262,7 @@ export class Shards {
     const entry = this.files.get(fileNo);
     if (!entry) return;
     invariant(!this.isActive(fileNo), `${entry.path} is being written`);
-    this.#closeSealed(fileNo);
+    this.closeSealed(fileNo);
     this.#damaged.delete(fileNo);
     this.files.delete(fileNo);
     this.marker.forget(fileNo);
@@ -275,7 +275,7 @@ export class Shards {
   /** Takes a sealed file out of use without removing it. */
   setAside(fileNo: number): string | null {
     const path = this.pathOf(fileNo);
-    this.#closeSealed(fileNo);
+    this.closeSealed(fileNo);
     this.files.delete(fileNo);
     return setAside(path);
   }
@@ -328,7 +328,7 @@ export class Shards {
     rmSync(rollbackJournalPath(file.path), { force: true });
   }
 
-  #closeSealed(fileNo: number): void {
+  closeSealed(fileNo: number): void {
     this.#sealed.get(fileNo)?.close();
     this.#sealed.delete(fileNo);
   }

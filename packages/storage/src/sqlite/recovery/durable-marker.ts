@@ -105,7 +105,8 @@ export class DurableMarker {
     let lines: string[] = [];
     let unread: string | null = null;
     try {
-      lines = readSmallFile(path).toString("latin1")
+      lines = readSmallFile(path)
+        .toString("latin1")
         .split("\n")
         .map((line) => line.trimEnd());
       if (lines.length < SLOTS) unread = "it is truncated or corrupt";

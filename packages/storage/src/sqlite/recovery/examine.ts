@@ -1,10 +1,20 @@
 /** The first phase of start-up: reads everything that decides on a loss, a rename or a rebuild (DF14, DF15). */
-import { closeSync, existsSync, fdatasyncSync, openSync, readSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  closeSync,
+  existsSync,
+  fdatasyncSync,
+  openSync,
+  readSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import type { Logger, Uuid } from "@vitrine/core";
 import { isOutOfSpace } from "../disk/disk-errors.ts";
 import { LockWait } from "../disk/foreign-locks.ts";
-import { BLOCK_BYTES, isIoError, retryingReads, UnreadableFile } from "../disk/read-errors.ts";
+import { BLOCK_BYTES, isIoError, retryingReads, START_RETRY_MS_MAX, UnreadableFile } from "../disk/read-errors.ts";
 import { DIRECTORY_FILE } from "../files/file-names.ts";
 import { readJsonFile } from "../files/json-file.ts";
 import type { ResolvedOptions } from "../options.ts";
@@ -59,7 +69,7 @@ function examineWithRetries(
     if (failure && staged.damage !== null && databaseOf(failure.path) === staged.path) throw failure;
     return { found, staged, losses: new LossRecord(dir), incarnations: readIncarnations(dir) };
   };
-  return retryingReads(options.readRetryMs, () => {
+  return retryingReads(Math.min(options.readRetryMs, START_RETRY_MS_MAX), () => {
     try {
       return lockWait.run(attempt);
     } catch (error) {

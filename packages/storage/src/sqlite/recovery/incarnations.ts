@@ -22,6 +22,9 @@ export function recordIncarnations(dir: string, ids: readonly Uuid[], logger: Lo
   } catch (error) {
     if (!isOutOfSpace(error)) throw error;
     rmSync(`${path}.new`, { force: true });
-    logger("warn", `${path} could not be written because the disk is full, so the next start cannot recognize this one.`);
+    logger(
+      "warn",
+      `${path} could not be written because the disk is full, so the next start cannot recognize this one.`,
+    );
   }
 }

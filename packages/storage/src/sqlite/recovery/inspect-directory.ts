@@ -1,9 +1,10 @@
 /** Finds out what a stopped log directory has lost, without changing its data (DF8, DF9). */
 import { existsSync, readdirSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { confirmed } from "../disk/read-errors.ts";
 import { listDataFiles } from "../files/shards.ts";
 import { CLEAN_SHUTDOWN_FILE, MARKER_FILE, METADATA_FILE_NO, missingFileName } from "../files/file-names.ts";
+import type { StoredSetAside } from "../salvage/set-aside-file.ts";
 import { wasShutDownCleanly } from "./clean-shutdown.ts";
 import { DurableMarker, type MarkerContents, shardTag } from "./durable-marker.ts";
 import { type InspectedFile, inspectFile } from "./inspect-file.ts";
@@ -16,6 +17,9 @@ export interface Loss {
   readonly needsDecision: boolean;
   readonly message: string;
 }
+
+/** A newest file that is missing or will be set aside. */
+export type LostFile = Pick<StoredSetAside, "fileNo" | "name" | "tag" | "commits">;
 
 /** The newest file of a shard whose state is usable. */
 export interface ShardHead extends InspectedFile {
@@ -35,6 +39,7 @@ export interface InspectedDirectory {
   /** Files newer than their shard's head, whose state cannot be read. */
   readonly unreadable: readonly InspectedFile[];
   readonly losses: readonly Loss[];
+  readonly lostFiles: readonly LostFile[];
   /** What is wrong with each database that is damaged, blank or behind, by path. */
   readonly suspects: ReadonlyMap<string, string>;
   /** The highest file number that anything in the directory mentions. */
@@ -111,12 +116,18 @@ function inspect(dir: string, hasPeers: boolean): InspectedDirectory {
       .flatMap(({ segments }) => segments.map(({ fileNo }) => fileNo)),
   );
   const shardsMissingHead = new Set(unreadable.map(({ shard }) => shardTag(shard)));
-  for (const [fileNo, { tag }] of marker.files) {
+  const lostFiles: LostFile[] = unreadable.map(({ fileNo, shard, path, meta }) => {
+    // Commits that the file itself lacks are a plain loss.
+    const commits = meta?.commits ?? marker.files.get(fileNo)?.commits ?? 0;
+    return { fileNo, name: basename(path), tag: shardTag(shard), commits };
+  });
+  for (const [fileNo, { tag, commits }] of marker.files) {
     if (fileNo === METADATA_FILE_NO || files.some((file) => file.fileNo === fileNo)) continue;
     // The marker may lag, and list a file that has since been sealed or even deleted.
     const hasSuccessor = usable.values().some((file) => file.fileNo > fileNo && shardTag(file.shard) === tag);
     if (tag === null ? referenced.has(fileNo) : hasSuccessor) continue;
     if (tag !== null) shardsMissingHead.add(tag);
+    lostFiles.push({ fileNo, name: missingFileName(fileNo), tag, commits });
     lose(
       fileNo,
       `The data file ${missingFileName(fileNo)} is missing from ${dir}. It held the newest records of its partitions.`,
@@ -130,7 +141,7 @@ function inspect(dir: string, hasPeers: boolean): InspectedDirectory {
   });
   const named = names.map((name) => Number(/^data-.+-(\d{6,})\.db/.exec(name)?.[1] ?? 0));
   const lastFileNo = [...named, ...marker.files.keys(), ...referenced].reduce((a, b) => Math.max(a, b), 0);
-  return { marker, wasCleanShutdown, metadata, heads, unfinished, unreadable, losses, suspects, lastFileNo };
+  return { marker, wasCleanShutdown, metadata, heads, unfinished, unreadable, losses, lostFiles, suspects, lastFileNo };
 }
 
 function unreadableMessage({ path, problem }: InspectedFile): string {

@@ -103,7 +103,7 @@ export function snapshotOf(file: StateSource): SnapshotFile | null {
 }
 
 /** Earlier formats lack some columns. */
-function segmentOf(row: SegmentRow): Segment {
+export function segmentOf(row: SegmentRow): Segment {
   return {
     fromOffset: row.from_offset,
     untilOffset: row.until_offset,
@@ -115,7 +115,7 @@ function segmentOf(row: SegmentRow): Segment {
   };
 }
 
-function stateOf(row: PartitionRow, fileNo: number, segments: Segment[]): LogState {
+export function stateOf(row: PartitionRow, fileNo: number, segments: Segment[]): LogState {
   return {
     id: row.id,
     descriptor: {

@@ -24,6 +24,7 @@ import { Storage } from "../writing/storage.ts";
 import { upgradeDirectoryFormat } from "./directory-identity.ts";
 import { recoverStaging } from "./recover-staging.ts";
 import { openFiles, removeStaleRows, setOrphansAside } from "./repair-layout.ts";
+import { salvageFiles } from "../salvage/salvage-files.ts";
 import { syncDirectory, syncJournals } from "./synced-files.ts";
 import { examine, type OpenOptions } from "./examine.ts";
 import { recordIncarnations } from "./incarnations.ts";
@@ -102,6 +103,7 @@ function recover(
     skippedShards,
   });
   removeStaleRows(storage, stale);
+  salvageFiles(storage, findings, options, logger);
   for (const path of setOrphansAside(storage, losses, isAfterLoss || hasLostStaged))
     logger("warn", `${path} contains records that no log refers to; it is kept for inspection.`);
   const damaged = storage.knownDamage.load(storage.writer.logs);
@@ -139,6 +141,7 @@ function recordLosses(
     if (fileNo === METADATA_FILE_NO) record.add("metadata");
     record.add("records", fileNo === null ? [] : [fileNo]);
   }
+  record.addLostFiles(found.lostFiles);
   if (found.marker.durability === "fsync" || found.wasCleanShutdown) return;
   logger(
     "warn",
@@ -177,6 +180,7 @@ export function describeDirectory({ storage, losses, damaged, earlierIncarnation
     cleanShutdown: !losses.has("records"),
     lostMetadata: losses.has("metadata"),
     earlierIncarnations,
+    setAside: losses.setAside,
     baseline: storage.baseline,
   };
 }

@@ -41,7 +41,11 @@ export function openFiles(shards: Shards, { found, staged, losses: record }: Fin
   }
 }
 
-function createSuccessor(shards: Shards, { path, shard, meta, logs, side, isBehind }: ShardHead, lastStaged: number): void {
+function createSuccessor(
+  shards: Shards,
+  { path, shard, meta, logs, side, isBehind }: ShardHead,
+  lastStaged: number,
+): void {
   // Staged entries build on the lost state. They must never be applied to this one, not even after another crash.
   const stagedSequence = Math.max(meta?.staged_sequence ?? 0, isBehind ? lastStaged : 0);
   const files = new ReadFiles();

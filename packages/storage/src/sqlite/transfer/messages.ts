@@ -22,6 +22,7 @@ import type {
 } from "@vitrine/storage/log";
 import type { LoadedLog } from "@vitrine/storage/log";
 import type { ResolvedOptions } from "../options.ts";
+import type { StoredSetAside } from "../salvage/set-aside-file.ts";
 import type { Baseline } from "../staging/entry-format.ts";
 
 /** A byte range in a shared slab. `slab` is an index into the message's slabs. */
@@ -95,6 +96,7 @@ export type ToStorage =
   | { readonly type: "damage"; readonly key: string; readonly damage: Damage }
   | { readonly type: "flip-bit"; readonly key: string; readonly upTo: number }
   | { readonly type: "acknowledge-loss"; readonly kind: LossKind }
+  | { readonly type: "release-set-aside"; readonly keys: readonly string[] }
   | { readonly type: "close"; readonly brokerEpoch: number };
 
 /** An offset range of a log that is stored in one file: either a segment or the open-ended tail. */
@@ -136,6 +138,7 @@ export interface OpenedDirectory {
   readonly cleanShutdown: boolean;
   readonly lostMetadata: boolean;
   readonly earlierIncarnations: readonly Uuid[];
+  readonly setAside: readonly StoredSetAside[];
   readonly baseline: Baseline;
 }
 

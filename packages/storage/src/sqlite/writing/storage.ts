@@ -312,7 +312,9 @@ export class Storage {
   }
 
   #newLockWait(): LockWait {
-    return new LockWait(this.shards.options, (message) => this.#post({ type: "log", level: "warn", message, fields: {} }));
+    return new LockWait(this.shards.options, (message) =>
+      this.#post({ type: "log", level: "warn", message, fields: {} }),
+    );
   }
 
   /** Frees space without losing data, by deleting the ballast and truncating the WALs. */
@@ -353,7 +355,9 @@ export class Storage {
 
   /** Seals all candidates, because SQLite's error does not name the damaged file. */
   #sealSuspects(error: Error, files: readonly ShardFile[]): void {
-    const message = `A write in ${this.shards.dir} met a damaged or unreadable page (${error.message}); retrying in new data files.`;
+    const message =
+      `A write in ${this.shards.dir} met a damaged or unreadable page (${error.message}); ` +
+      "retrying in new data files.";
     this.#post({ type: "log", level: "error", message, fields: {} });
     for (const file of files) retryingReads(this.shards.options.readRetryMs, () => this.#seal([file]));
   }
