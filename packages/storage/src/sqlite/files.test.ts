@@ -24,7 +24,8 @@ const dataFiles = () =>
   readdirSync(dir)
     .filter((name) => /^data-.*\.db$/.test(name))
     .toSorted();
-const dataBytes = () => dataFiles().reduce((sum, name) => sum + statSync(join(dir, name)).size, 0);
+const dataBytes = () =>
+  dataFiles().reduce((sum, name) => sum + (statSync(join(dir, name), { throwIfNoEntry: false })?.size ?? 0), 0);
 const logOf = (store: TestStore, partition = 0) => store.store.logs.get(descriptor(partition).key)!;
 
 /** Appends one batch per write batch, so that files are rotated in between. */

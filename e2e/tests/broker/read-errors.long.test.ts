@@ -1,0 +1,75 @@
+/** DF14 to DF16 with real I/O errors, which SQLite reports as corruption. No stored byte changes. */
+import { execFileSync, spawnSync } from "node:child_process";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
+import { startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
+import { commandLine } from "../../fixtures/cluster/command-line.ts";
+import { createTopic, produce, valuesOf } from "../../fixtures/cluster/topics.ts";
+import { describeWith } from "../../fixtures/system/prerequisite.ts";
+
+const compiler =
+  process.platform === "linux" && spawnSync("cc", ["--version"]).status === 0
+    ? ({ ok: true } as const)
+    : ({ ok: false, reason: "it needs Linux and a C compiler" } as const);
+
+describeWith(compiler, "reads that fail with EIO", () => {
+  const root = mkdtempSync(join(tmpdir(), "vitrine-read-errors-"));
+  const dataDir = join(root, "data");
+  const flag = join(root, "failing");
+  const env = { LD_PRELOAD: join(root, "failing-reads.so"), FAILING_READS: flag };
+  const start = () => startCluster({ dataDir, env, args: ["--brokers", "1"] });
+  const names = () => readdirSync(join(dataDir, "broker-1"));
+  const values = ["a", "b", "c"];
+
+  beforeAll(async () => {
+    const source = join(import.meta.dirname, "../../fixtures/storage/failing-reads.c");
+    execFileSync("cc", ["-shared", "-fPIC", source, "-o", env.LD_PRELOAD]);
+    await using cluster = await start();
+    await createTopic(cluster, "orders");
+    for (const value of values) await produce(cluster, "orders", value);
+    // The records stay in the WAL.
+    process.kill(cluster.ready.brokers[0]!.pid, "SIGKILL");
+  });
+  afterEach(() => rmSync(flag, { force: true }));
+  afterAll(() => rmSync(root, { recursive: true, force: true }));
+
+  test("DF14 a start fails, and the next one has every record", async () => {
+    for (const part of [".db-wal", "/data-delete"]) {
+      writeFileSync(flag, part);
+      await expect(start()).rejects.toThrow(/\.db(?:-wal)? cannot be read \(EIO.*verify --accept-loss/);
+    }
+    rmSync(flag);
+    await using cluster = await start();
+    expect(await valuesOf(cluster, "orders")).toEqual(values);
+    expect(names().join()).not.toMatch(/orphan|losses/);
+  });
+
+  test("DF16 a running broker recovers when the reads succeed again", async () => {
+    await using cluster = await start();
+    writeFileSync(flag, "/data-delete");
+    expect((await cluster.fetch("/topics/orders/partitions/0/records?offset=earliest")).ok).toBe(false);
+    const written = produce(cluster, "orders", "d");
+    const hasFailed = () => readFileSync(join(dataDir, "logs/broker-1.log"), "utf8").includes("unreadable page");
+    await waitFor(hasFailed, { what: "a write to meet a failed read", everyMs: 10 });
+    rmSync(flag);
+    await written;
+    values.push("d");
+    await expect.poll(() => valuesOf(cluster, "orders").catch(String)).toEqual(values);
+    await expect.poll(() => cluster.json("/cluster/problems")).toMatchObject({ status: "ok" });
+  });
+
+  test("DF15 after a permanent error, the node starts once the loss is accepted", async () => {
+    writeFileSync(
+      flag,
+      names().findLast((name) => /^data-delete.*\.db$/.test(name))!,
+    );
+    const vitrine = await commandLine(() => ({ env }));
+    const { stderr } = await vitrine.run(["verify", "--accept-loss", "--data-dir", join(dataDir, "broker-1")]);
+    expect(stderr).toContain(".unreadable.orphan");
+    await using cluster = await start();
+    await createTopic(cluster, "later");
+    expect(await produce(cluster, "later", "e")).toBe(0);
+  });
+});
