@@ -9,6 +9,7 @@ import { TcpPeerNetwork } from "@vitrine/kafka-connections";
 import { listen, type Listener } from "@vitrine/broker/listener";
 import { LOG_FILE_GLOBS, openSqliteLogStore } from "@vitrine/storage/sqlite";
 import { addonWarnings } from "@vitrine/protocol";
+import { checkFileSystem } from "../data-directory/file-system.ts";
 import { CheckThreads } from "./batch-checks/check-threads.ts";
 import { checkSchemaIds } from "./batch-checks/registered-schemas.ts";
 import { schemaValuesOnDemand } from "@vitrine/schema-registry/on-demand";
@@ -85,6 +86,8 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
     return opened;
   }
   const { store } = opened;
+  const fileSystemWarning = config.ephemeral ? null : checkFileSystem(config.dataDir);
+  if (fileSystemWarning !== null) logger.write("warn", fileSystemWarning);
   const network = new TcpPeerNetwork({
     clientId: `node-${config.nodeId}`,
     auth: { user: `node-${config.nodeId}`, secret },

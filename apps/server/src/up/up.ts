@@ -15,6 +15,7 @@ import {
 import { checkDiskSpace } from "../data-directory/disk-space.ts";
 import { ESTABLISHED_VARIABLE, establishedFileOf } from "../data-directory/established.ts";
 import { checkOwners } from "../data-directory/node-directory.ts";
+import { checkFileSystem } from "../data-directory/file-system.ts";
 import { onShutdown } from "./shutdown-triggers.ts";
 import { openEphemeralDirectory } from "../data-directory/ephemeral-directory.ts";
 import { createDeclared, declaredStateOf } from "../init/init-hooks.ts";
@@ -80,6 +81,8 @@ export async function up(
   if (!quorum.ok) return failAndRelease(quorum.message);
   const diskWarning = checkDiskSpace(directory.value, ephemeral);
   if (diskWarning !== null) progress.line(diskWarning);
+  const fileSystemWarning = ephemeral ? null : checkFileSystem(directory.value.path);
+  if (fileSystemWarning !== null) progress.warn(fileSystemWarning);
   await warnOfUnknownSettings(progress);
   for (const note of listeners?.notes ?? []) progress.warn(note);
   reportSecurityChange(directory.value, raw, progress);

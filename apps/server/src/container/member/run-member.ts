@@ -4,6 +4,7 @@ import { errorMessageOf } from "@vitrine/core";
 import { lockOf } from "../../data-directory/data-directory.ts";
 import { lostDirectoryNotice } from "../../data-directory/established.ts";
 import { checkOwners } from "../../data-directory/node-directory.ts";
+import { checkFileSystem } from "../../data-directory/file-system.ts";
 import { type GatewayLaunch, planGateway } from "../../gateway/gateway-plan.ts";
 import { HostSupervisor } from "../../host/host-supervisor.ts";
 import { declaredStateOf } from "../../init/init-hooks.ts";
@@ -64,6 +65,8 @@ export async function runMember(plan: MemberPlan, raw: RawUpOptions, progress: P
   });
   removeReadyFile(readyFile);
   for (const warning of plan.warnings) progress.warn(warning);
+  const fileSystemWarning = checkFileSystem(dataDir);
+  if (fileSystemWarning !== null) progress.warn(fileSystemWarning);
   if (gateway === null && declared.value !== null)
     progress.warn("A dedicated controller does not create declared topics or users; declare them on a broker.");
   progress.line(`Vitrine: starting node ${nodeId} (${roles.join(" and ")}) of cluster ${clusterId} in ${dataDir}`);
