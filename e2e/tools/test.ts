@@ -49,7 +49,7 @@ function exitWithUsage(error: unknown): never {
   process.exit(2);
 }
 
-const { flags, selection } = await Promise.try(readArguments).catch(exitWithUsage);
+const { flags, selection } = await Promise.resolve().then(readArguments).catch(exitWithUsage);
 if (flags.help) {
   console.log(USAGE);
   process.exit(0);

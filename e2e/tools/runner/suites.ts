@@ -48,8 +48,8 @@ export async function runSuites({ tiers, files, simulates, echo }: Selection): P
 
   // These have no deadlines to miss, so they run at a low CPU priority beside the other suites.
   const isLong = tiers.includes("long");
-  const seeds = isLong ? ([LAST_FULL_SEED + 1, LAST_LONG_SEED] as const) : ([1, LAST_FULL_SEED] as const);
-  const simulated = simulates ? report("sim", () => simulate(...seeds)) : [];
+  const [firstSeed, lastSeed] = isLong ? [LAST_FULL_SEED + 1, LAST_LONG_SEED] : [1, LAST_FULL_SEED];
+  const simulated = simulates ? report("sim", () => simulate(firstSeed, lastSeed)) : [];
   const checked = filesOf("check").length > 0 ? report("check", () => runChecks(echo)) : [];
   const needsPrograms = isLong ? filesOf("processes").length > 0 : files.includes(CLIENTS_FILE);
   const prepared = needsPrograms ? preparePrograms(isLong ? "long" : "full", echo) : [];

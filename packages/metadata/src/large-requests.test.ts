@@ -9,6 +9,7 @@ import { repeated } from "./repeated.ts";
 import { TestCluster } from "../test/test-cluster.ts";
 import { LogEnds } from "./control/log-ends.ts";
 import { DiskWitnesses } from "./control/disk-witnesses.ts";
+import { StartReports } from "./control/start-reports.ts";
 
 test("each duplicate is reported once", () => {
   expect([...repeated(["a", "b", "a", "c", "a", "b"])]).toEqual(["a", "b"]);
@@ -41,6 +42,7 @@ function createCounting(count: number) {
     sessions: new BrokerSessions(),
     logEnds: new LogEnds(),
     disks: new DiskWitnesses(0),
+    starts: new StartReports(),
   };
   const reply = createTopics(control, draft, { type: "createTopics", request: newCreateTopicsRequest({ topics }) });
   expect(reply.topics).toHaveLength(count);
