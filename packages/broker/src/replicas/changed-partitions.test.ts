@@ -1,4 +1,5 @@
 import { Uuid } from "@vitrine/core";
+import type { Partition } from "@vitrine/replication";
 import type { LogKey } from "@vitrine/storage/log";
 import { expect, test } from "vitest";
 import { ChangedPartitions, CHANGES_PER_TURN, LOG_CHANGE_COST } from "./changed-partitions.ts";
@@ -16,14 +17,15 @@ function changed(count: number, ledFrom = Infinity, createsLogs = false) {
     taken.push(key);
     return createsLogs;
   };
-  const changes = new ChangedPartitions(turn, { change, review() {} });
+  const reviewed: Partition[] = [];
+  const changes = new ChangedPartitions(turn, { change, review: (partition) => void reviewed.push(partition) });
   for (let index = 0; index < count; index++)
     changes.add(keyOf(index), { topicId: TOPIC, topicName: "t", partition: index }, index >= ledFrom, !createsLogs);
   const commit = () => {
     for (const run of commits.splice(0)) run();
     return turnsRequested;
   };
-  return { changes, taken, commit };
+  return { changes, taken, reviewed, commit };
 }
 
 test("T14 thousands of changes are applied in slices, each after the previous one is on disk", () => {
@@ -39,6 +41,17 @@ test("T14 thousands of changes are applied in slices, each after the previous on
     changes.applySlice();
   }
   expect(new Set(taken).size).toBe(10_000);
+});
+
+test("T14 a partition is not reviewed before its pending change is applied", () => {
+  const { changes, reviewed, commit } = changed(CHANGES_PER_TURN + 1);
+  const last = { log: { descriptor: { key: keyOf(CHANGES_PER_TURN) } } } as Partition;
+  changes.review([last]);
+  changes.applySlice();
+  expect(reviewed).toEqual([]);
+  commit();
+  changes.applySlice();
+  expect([reviewed, changes.isEmpty]).toEqual([[last], true]);
 });
 
 test("T14 a slice creates fewer logs than it changes roles, also on demand", () => {

@@ -91,7 +91,7 @@ export class ChangedPartitions {
    * thousands of partitions.
    */
   applyNow(key: LogKey): void {
-    const changed = this.#roles.get(key) ?? this.#replicas.get(key);
+    const changed = this.#pending(key);
     if (!changed || this.#onDemand <= 0) return;
     this.#forget(key);
     this.#onDemand -= this.#apply(key, changed);
@@ -112,6 +112,8 @@ export class ChangedPartitions {
     for (const partition of this.#outdated) {
       if (left === 0) break;
       left -= 1;
+      // A review can give the partition a role, and would take it from the assignment that is about to be replaced.
+      if (this.#pending(partition.log.descriptor.key)) continue;
       this.#outdated.delete(partition);
       this.#handler.review(partition);
     }
@@ -123,6 +125,10 @@ export class ChangedPartitions {
       this.#turn.enqueue(() => {});
     };
     this.#turn.afterThisTurn(resume, resume);
+  }
+
+  #pending(key: LogKey): ChangedPartition | undefined {
+    return this.#roles.get(key) ?? this.#replicas.get(key);
   }
 
   /** Returns the cost of the change. */
