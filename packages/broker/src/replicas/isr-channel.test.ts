@@ -26,6 +26,7 @@ test("B26 of two queued changes of one partition only the newer is sent, and it 
   const isrChannel = new IsrChannel(runtime as unknown as Runtime, channel as ControllerChannel, () => 7);
   const outcomes: [number, AlterPartitionOutcome][] = [];
   const partition = {
+    state: { role: "leader", isr: { recoveryState: 0 } },
     onAlterPartition: (requestId: number, outcome: AlterPartitionOutcome) => void outcomes.push([requestId, outcome]),
   } as unknown as Partition;
   const change = (
