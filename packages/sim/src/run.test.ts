@@ -33,6 +33,7 @@ test.each(PLANTED_BUGS)("S7 planted bug $bug is caught within $seeds seeds", { t
 test.each([
   [192, "returning-disk", "M150 a report from before a broker was fenced does not vouch for it"],
   [611, "returning-disk", "T14 a starting broker takes no role from an assignment whose change is still queued"],
+  [1098, "returning-disk", "L55 a leader that copied a compacted log knows where its epochs end"],
   [1334, "new-disk", "a second disk is not lost before the first broker has registered again"],
   [4282, "hangs", "healing ends a disk's hang"],
   [9325, "disk-faults", "R64 a voter discards its corrupt log while its acknowledgement is being committed"],

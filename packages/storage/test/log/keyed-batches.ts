@@ -16,6 +16,7 @@ export interface TestRecord {
 export interface KeyedBatch {
   readonly baseOffset: number;
   readonly records: readonly Omit<TestRecord, "offset">[];
+  readonly epoch?: number;
   readonly timestampMs?: number;
   readonly producerId?: number;
   readonly baseSequence?: number;

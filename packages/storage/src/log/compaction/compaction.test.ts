@@ -64,6 +64,17 @@ test("L55 the last batch below the high watermark is retained, even if empty, to
   ]);
 });
 
+test("L55 the first batch of a leader epoch is retained, even if empty, to preserve the epoch's start", () => {
+  const test = new TestLog(
+    [1, 1, 2, 2, 4, 4].map((epoch, offset) => ({ ...puts(offset, ["a", String(offset)]), epoch })),
+  );
+  for (const run of ["first run", "second run"]) {
+    test.clean();
+    const batches = test.batches().map(({ meta }) => `${meta.recordCount}@${meta.baseOffset} in ${meta.leaderEpoch}`);
+    expect(batches, run).toEqual(["0@2 in 2", "0@4 in 4", "1@5 in 4"]);
+  }
+});
+
 test("L56 records without a key are removed, and markers are retained", () => {
   const test = new TestLog([
     puts(0, [null, "1"], ["a", "1"]),

@@ -88,6 +88,8 @@ export class Compaction {
   readonly #newest: KeyOffsets;
   /** Producers with a transactional batch whose marker the filter has not reached yet. */
   readonly #inTransaction = new Set<number>();
+  /** The leader epoch of the last filtered batch, and the first offset of that epoch. */
+  #leaderEpoch = { epoch: 0, startOffset: 0 };
   #mappedTo: number;
   #recordsRead = 0;
   #recordsKept = 0;
@@ -138,6 +140,8 @@ export class Compaction {
   /** Filters a batch below `end`. */
   filter(batch: Batch, aborted: readonly AbortedTransaction[]): FilterResult {
     const { meta, bytes } = batch;
+    if (meta.leaderEpoch > this.#leaderEpoch.epoch)
+      this.#leaderEpoch = { epoch: meta.leaderEpoch, startOffset: meta.baseOffset };
     if (meta.isControl) return this.#filterMarker(batch);
     if (meta.isTransactional) this.#inTransaction.add(meta.producerId);
     if (meta.recordCount === 0) return this.#mustRetain(meta) ? "unchanged" : "removed";
@@ -189,9 +193,12 @@ export class Compaction {
 
   /**
    * Whether an empty batch must be retained. It may hold an active producer's last sequence number or epoch. Or it may
-   * be the last batch below the high watermark, from which replicas learn the log end offset (KAFKA-17076).
+   * be the last batch below the high watermark, from which replicas learn the log end offset (KAFKA-17076). Or a new
+   * replica may learn from it where the previous leader epoch ends. With a later end, that replica would, as leader,
+   * let a follower keep records of the previous epoch that were never committed.
    */
-  #mustRetain({ producerId, lastOffset }: BatchMetadata): boolean {
+  #mustRetain({ producerId, baseOffset, lastOffset }: BatchMetadata): boolean {
+    if (baseOffset > 0 && baseOffset === this.#leaderEpoch.startOffset) return true;
     if (lastOffset + 1 === this.#plan.highWatermark) return true;
     return producerId >= 0 && this.#plan.producers.get(producerId) === lastOffset;
   }
