@@ -36,6 +36,18 @@ test.each([
   expect(cluster.line(T).replace(/@\d+/, "")).toBe(line);
 });
 
+test.each([
+  { peer: "has committed more", highWatermark: 7, elr: [] },
+  { peer: "has only written more", highWatermark: 5, elr: [1] },
+])("M157 a broker's unreplicated partitions are suspect only if a peer $peer", ({ highWatermark, elr }) => {
+  const { cluster, start } = setUp([1, 2]);
+  cluster.createWith("alone", [[1]]);
+  for (const id of [2, 1]) cluster.kill(id);
+  const [peer, stale] = [start(2, 7, highWatermark), start(1, 5)];
+  expect([peer(), stale()]).toEqual(["REPLICA_NOT_AVAILABLE", "NONE"]);
+  expect(cluster.partition("alone")).toMatchObject({ isr: [], elr });
+});
+
 test("M151 a broker waits one session timeout for the only other eligible replica", () => {
   const { cluster, start } = setUp([1, 2]);
   for (const id of [2, 1]) cluster.kill(id);

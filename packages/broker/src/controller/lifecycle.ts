@@ -211,7 +211,7 @@ export class Lifecycle {
     if (verdict?.isIntact === false && this.#ownMetadataEnd > 0)
       logger(
         "warn",
-        "this directory is not the one that this broker last ran on; it fetches the records that it lacks",
+        "this directory is an older copy, or not the one that this broker last ran on; it fetches what it lacks",
       );
     else if (verdict && verdict.logsBehind > 0)
       logger(

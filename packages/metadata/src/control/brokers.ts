@@ -33,7 +33,7 @@ export function registerBroker(
   // A retried registration of the same incarnation keeps its epoch (KAFKA-16952).
   const repeated = known !== undefined && known.incarnationId === request.incarnationId;
   const report = tagJson(request, START_REPORT_TAG) as StartReport | null;
-  const cleanShutdown = known !== undefined && hasIntactDirectory(known, request, report);
+  let cleanShutdown = known !== undefined && hasIntactDirectory(known, request, report);
   let logsBehind = 0;
   if (report !== null && !repeated) {
     const start = startOf(control, draft, request, report, cleanShutdown);
@@ -42,13 +42,15 @@ export function registerBroker(
     const returning = cleanShutdown ? new ReturningBroker(control, draft, request.brokerId, start) : null;
     const awaitedPeers = returning?.awaitedPeers() ?? [];
     if (awaitedPeers.length > 0) return registrationReply("REPLICA_NOT_AVAILABLE", -1, { awaitedPeers });
+    // The partitions that have no peer to compare with are then suspect too.
+    if (returning?.hasLostCommittedRecords()) cleanShutdown = start.isIntact = false;
     logsBehind = returning?.compareLogs() ?? 0;
     start.registeredAtMs = draft.at.nowMs;
   }
   const brokerEpoch = repeated ? known.epoch : draft.endOffset;
   // After a full cluster restart, the old incarnation was never fenced. Resuming it avoids three changes per partition
   // to leave and rejoin the ISR.
-  const resumes = !repeated && cleanShutdown && !known.fenced && !known.inControlledShutdown;
+  const resumes = !repeated && cleanShutdown && known?.fenced === false && !known.inControlledShutdown;
   const fenced = repeated ? known.fenced : !resumes;
   draft.add([
     registerBrokerRecord({

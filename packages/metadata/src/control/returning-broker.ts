@@ -70,6 +70,17 @@ export class ReturningBroker {
     return [];
   }
 
+  /** Whether it lacks a committed record that it had on disk, as an eligible replica. No crash explains that (M157). */
+  hasLostCommittedRecords(): boolean {
+    for (const { topic, partitionId, partition } of this.#eligiblePartitions()) {
+      const own = this.#start.endOf(topic.id, partitionId);
+      const witnesses = this.#eligiblePeers(partition).filter((id) => this.#witnesses.has(id));
+      const ends = witnesses.map((id) => this.#reports.get(id)!.endOf(topic.id, partitionId));
+      if (ends.some((end) => hasCommittedMore(end, own))) return true;
+    }
+    return false;
+  }
+
   /** Makes the replicas ineligible that cannot be trusted. Returns how many of them are behind a peer's. */
   compareLogs(): number {
     this.#checkUnverifiedPeers();

@@ -13,8 +13,8 @@ export class Start {
   readonly reportedAtMs: number;
   /** When its earlier incarnation was fenced, or else when this one reported. */
   readonly downSinceMs: number;
-  /** Whether its own disk shows no sign of a loss. */
-  readonly isIntact: boolean;
+  /** Whether neither its own disk nor a peer's log shows a loss. */
+  isIntact: boolean;
   lastRequestMs: number;
   /** Until it is registered, it has no roles and its logs do not change. */
   registeredAtMs: number | null = null;
