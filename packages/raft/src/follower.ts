@@ -169,8 +169,9 @@ function truncateToEpoch(core: RaftCore, diverging: { readonly epoch: number; re
   invariant(target < log.logEndOffset, `cannot truncate to ${target}: the log ends at ${log.logEndOffset}`);
   invariant(
     target >= log.highWatermark,
-    `cannot truncate to ${target}, below the high watermark ${log.highWatermark}: committed records would be lost; ` +
-      "if the other voters have lost their directories, stop all nodes and run `vitrine recover` on this one",
+    `cannot truncate to ${target}, below the high watermark ${log.highWatermark}: committed records would be lost. ` +
+      "The other voters run on lost or older directories, and this node has newer data. To keep it, stop all nodes, " +
+      "move their directories away, and run `vitrine recover`. To give it up, move this node's directory away",
   );
   log.truncateTo(target, { unclean: target < log.highWatermark });
   core.writtenTicket = core.store.nextTicket;

@@ -16,7 +16,7 @@ import { type Lock, takeLock } from "./cluster-lock.ts";
 import { errorCodeOf, type Outcome, failure } from "../outcome.ts";
 import type { ReadyReport } from "../up/ready-file.ts";
 import { writeAtomically } from "./atomic-file.ts";
-import { NODE_ENTRY, ownerOf, usedNodeDirectories } from "./node-directory.ts";
+import { hasRunSecured, NODE_ENTRY, ownerOf, usedNodeDirectories } from "./node-directory.ts";
 import { CLUSTER_ENTRY, ignoreClusterFiles, LOG_ENTRY, sharingWarning } from "./own-files.ts";
 
 export interface DataDirectory {
@@ -176,8 +176,9 @@ export function checkUnused(path: string): Outcome<void> {
   if (dirs.length === 0) return DONE;
   const clusterId = dirs.map((dir) => ownerOf(dir)?.clusterId).find((id) => id !== undefined);
   const data = clusterId === undefined ? "data" : `data of cluster ${clusterId}`;
+  const security = dirs.some(hasRunSecured) ? ", which last ran with security" : "";
   return failure(
-    `${join(path, "cluster.json")} is missing, but ${dirs[0]} has ${data}. ` +
+    `${join(path, "cluster.json")} is missing, but ${dirs[0]} has ${data}${security}. ` +
       "The file records the cluster's nodes and whether it is secured. Put it back, copy it from a backup of this " +
       'cluster, or recreate it as the manual describes under "A lost cluster.json". To start a new cluster, use an ' +
       "empty directory or volume.",

@@ -107,6 +107,8 @@ test("ND4 node data without cluster.json is not a new cluster or an empty volume
   expect(readVolume(path)).toEqual(missing);
   expect(hasCluster(path)).toBe(true);
   expect(readdirSync(path)).toEqual(["broker-1"]);
+  writeFileSync(join(dir, "broker.json"), JSON.stringify({ "vitrine.http.authentication.enable": "true" }));
+  expect(readVolume(path)).toEqual(rejection("cluster east, which last ran with security"));
 });
 
 test("ND5 a sole voter that has been ready does not start without data", TIMEOUT, async () => {

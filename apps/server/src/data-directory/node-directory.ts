@@ -44,6 +44,11 @@ export async function checkOwners(
   return messages.length === 0 ? { ok: true, value: undefined } : failure(messages.join("\n"));
 }
 
+/** Whether the node's last start required authentication. */
+export function hasRunSecured(dir: string): boolean {
+  return lastSettingsOf(dir)?.["vitrine.http.authentication.enable"] === "true";
+}
+
 function namesIn(dir: string): string[] {
   try {
     return readdirSync(dir);
@@ -52,16 +57,21 @@ function namesIn(dir: string): string[] {
   }
 }
 
-function configuredOwnerOf(dir: string): DirectoryOwner | null {
+function lastSettingsOf(dir: string): Record<string, string | undefined> | null {
   try {
-    const settings = JSON.parse(readFileSync(join(dir, "broker.json"), "utf8")) as Record<string, string | undefined>;
-    // A file that several nodes share is overridden by their variables.
-    const clusterId = process.env["VITRINE_SET_CLUSTER_ID"] ?? settings["cluster.id"];
-    const nodeId = Number(process.env["VITRINE_SET_NODE_ID"] ?? settings["node.id"]);
-    return typeof clusterId === "string" && Number.isSafeInteger(nodeId) ? { clusterId, nodeId } : null;
+    return JSON.parse(readFileSync(join(dir, "broker.json"), "utf8")) as Record<string, string | undefined> | null;
   } catch {
     return null;
   }
+}
+
+function configuredOwnerOf(dir: string): DirectoryOwner | null {
+  const settings = lastSettingsOf(dir);
+  if (settings === null) return null;
+  // A file that several nodes share is overridden by their variables.
+  const clusterId = process.env["VITRINE_SET_CLUSTER_ID"] ?? settings["cluster.id"];
+  const nodeId = Number(process.env["VITRINE_SET_NODE_ID"] ?? settings["node.id"]);
+  return typeof clusterId === "string" && Number.isSafeInteger(nodeId) ? { clusterId, nodeId } : null;
 }
 
 /** The broker that last registered with this directory, preferably `expectedId`; null if none did. */

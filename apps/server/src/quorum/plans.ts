@@ -64,7 +64,7 @@ export function planRebuild(
   if (!isRestore && !isRepeated && survivors.filter(({ id }) => voters.includes(id)).length > voters.length / 2)
     return failure(
       "a majority of the voters has its metadata, so no rebuild is needed; start the cluster, with an empty " +
-        "directory for each lost node",
+        "directory for each lost node. If some directories are older copies, move those away and run this again",
     );
   const { generation, createdMs } = source.metadata.lineage;
   const foreign: readonly StoppedNode[] = candidates.filter(

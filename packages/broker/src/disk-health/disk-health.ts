@@ -89,7 +89,7 @@ export class DiskHealth implements BrokerPart {
       logger(
         "warn",
         `the disk of this node is ${this.#describe(activeFault)}. Its leaderships move to healthy replicas, if ` +
-          `there are any. Check the device of ${this.#runtime.settings.logDir}`,
+          `there are any. Unless this log names a locked file, check the device of ${this.#runtime.settings.logDir}`,
       );
     } else if (fault === null && before !== null) logger("info", "the disk of this node has recovered");
     const avoidsLeadership = fault !== null || !hasRoom(freeBytes);

@@ -139,7 +139,10 @@ function* diskFindings({ id, diskFault, disk_free: free, disk_used: used }: Node
       severity: "critical",
       title: `The disk of broker ${id} is ${describeDiskFault(diskFault)}`,
       evidence: diskFault === "full" ? ["The broker rejects writes", ...space] : ["Disk operations hang or fail"],
-      nextStep: diskFault === "full" ? freeSpace : "Check the device and the broker's log.",
+      nextStep:
+        diskFault === "full"
+          ? freeSpace
+          : "Check the device, and the broker's log for a file that another process has locked.",
       audience: everyViewer,
     };
   else if (
