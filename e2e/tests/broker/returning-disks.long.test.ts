@@ -121,6 +121,8 @@ test("M32 DF20 PB26 a damaged file keeps its only replica offline, until it is p
   damage();
   await using cluster = await start();
   await expectOffline(cluster);
+  const { stdout } = await vitrine.run(["status", "--data-dir", dataDir]);
+  expect(stdout).toContain(`vitrine topics accept-loss audit --partition 0 --data-dir ${dataDir}`);
   const accepted = await vitrine.run(["topics", "accept-loss", "audit", "-p", "0", "--data-dir", dataDir]);
   expect(accepted).toMatchObject({ code: 0, stdout: expect.stringContaining("Possibly lost: offsets 0 and later") });
   expect(await produce(cluster, "audit", "new")).toBe(0);

@@ -68,7 +68,7 @@ export async function bundleStatus(dataDir: string, lock: LockFile | null, isJso
     (partitions?.under_replicated ?? 0) > 0;
   // Data commands do not read a bundle's directory.
   const url = (probes.find(({ gatewayError }) => gatewayError === null) ?? probes[0])?.host.gatewayUrl;
-  const dismissCommand = (id: string) => commandFor(`dismiss ${id} --url ${url}`, "data");
+  const commandLine = (command: string) => commandFor(`${command} --url ${url}`, "data");
   const lines = [
     `The cluster of ${dataDir} is ${state}: ${serving.length} of ${hosts.length} brokers are ready.`,
     ...(isOwnReady ? [] : [`This host, ${source.own?.name}, is not ready.`]),
@@ -79,7 +79,7 @@ export async function bundleStatus(dataDir: string, lock: LockFile | null, isJso
         ]
       : []),
     ...expiryLines(expiry).map((line) => `  Expires    ${escapeText(line)}`),
-    ...healthLines(health, dismissCommand, isDegraded ? "No other problems." : undefined),
+    ...healthLines(health, commandLine, isDegraded ? "No other problems." : undefined),
   ];
   process.stdout.write(`${lines.join("\n")}\n`);
 }

@@ -27,22 +27,26 @@ export async function readHealth(dataDir: string): Promise<Health> {
   }
 }
 
+const ACCEPT_LOSS_COMMAND = /vitrine (topics accept-loss \S+ --partition \w+)/;
+
+/** `commandLine` completes a suggested command, so that it cannot reach another cluster when it is pasted. */
 export function healthLines(
   { problems, omitted, error }: Health,
-  dismissCommand: (id: string) => string,
+  commandLine: (command: string) => string,
   ifNone = "No problems.",
 ): string[] {
   if (error !== undefined) return [`Problems are unknown: ${error}`];
   if (problems.length === 0) return [ifNone];
   const more = (count: number) => (count > 0 ? [`and ${count} more`] : []);
+  const quoted = (_match: string, command: string) => `\`${commandLine(command)}\``;
   const lines = problems.flatMap((problem) => [
     `${problem.severity.padEnd(11)}${problem.title} (since ${new Date(problem.since).toISOString()})`,
     ...[
       ...problem.evidence,
       ...problem.symptoms.map(({ title }) => `Symptom: ${title}`),
       ...more(problem.symptoms_omitted),
-      `Next step: ${problem.next_step}`,
-      ...(problem.dismissible ? [`To dismiss: ${dismissCommand(problem.id)}`] : []),
+      `Next step: ${problem.next_step.replace(ACCEPT_LOSS_COMMAND, quoted)}`,
+      ...(problem.dismissible ? [`To dismiss: ${commandLine(`dismiss ${problem.id}`)}`] : []),
     ].map((line) => " ".repeat(11) + line),
   ]);
   // Names and errors come from clients, and must not control the terminal.

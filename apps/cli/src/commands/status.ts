@@ -65,8 +65,8 @@ export async function status(options: { readonly dataDir: string; readonly json?
   if (security) print(`  Secured    certificates and client files are in ${dirname(security.ca_file)}`);
   if (expiry) for (const line of expiryLines(expiry)) print(`  Expires    ${line}`);
   print(`  To stop    ${commandFor("down", dataDir)}`);
-  const dismissCommand = (id: string) => commandFor(`dismiss ${id}`, dataDir);
-  if (health) for (const line of healthLines(health, dismissCommand)) print(line);
+  const commandLine = (command: string) => commandFor(command, dataDir);
+  if (health) for (const line of healthLines(health, commandLine)) print(line);
 }
 
 /** Shuts the cluster down and waits for its last process. Also exits with 0 if no cluster was running. */

@@ -45,6 +45,8 @@ export async function verify(
       `Verified ${megabytes(totalBytes)} in ${counted(replicas.length, "replica")} on ${counted(dirs.length, "node")}: ` +
         `${count === 0 ? "no damage" : counted(count, "problem")} found.`,
     ];
+    if (acceptLoss)
+      lines.push("That covers only the remaining data. After the start, `vitrine status` lists what may be lost.");
     if (count > 0 && hasPeers)
       lines.push("A running cluster repairs everything of which another node has a good copy.");
     if (!hasPeers && verifiers.some(({ needsDecision }) => needsDecision))
