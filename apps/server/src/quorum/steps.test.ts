@@ -39,7 +39,7 @@ async function onDisk(...logs: StoredMetadata[]) {
 }
 
 test("QV1 QV2 the voters change only after every new one has the whole log", TIMEOUT, async () => {
-  const { path, read } = await onDisk(stored(9), stored(4));
+  const { path, read } = await onDisk();
   const open = (brokers: number) => {
     const directory = valueOf(openDataDirectory(path, { brokers, controllers: null }));
     valueOf(directory.save());
@@ -47,6 +47,8 @@ test("QV1 QV2 the voters change only after every new one has the whole log", TIM
     return directory;
   };
   open(2);
+  for (const [at, metadata] of [stored(9), stored(4)].entries())
+    await applyStep({ type: "install", dir: join(path, `broker-${at + 1}`), endOffset: 0, metadata });
   const silent = { line() {}, warn() {} };
   for (const limit of [1, 2]) {
     let applied = 0;
