@@ -42,7 +42,7 @@ export class RaftCore {
   recovery: Recovery | null = null;
   /** While abstaining, this voter rejected a candidate with a shorter log, so it may hold the best copy (R63). */
   hasOutrankedCandidate = false;
-  /** Until this time, a pre-vote needs every voter (R67). null before the first one; -Infinity once a leader is known. */
+  /** Until this time, a pre-vote needs every voter (R67). null before the first; -Infinity once a leader is known. */
   awaitsAllUntilMs: number | null = null;
   /** This voter starts no election before this time (R65). */
   ineligibleUntilMs = -Infinity;

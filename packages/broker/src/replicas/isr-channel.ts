@@ -76,7 +76,7 @@ export class IsrChannel {
   }
 }
 
-/** The request that ends the recovery from an unclean election also records its possible loss, so neither is skipped. */
+/** One request ends the recovery from an unclean election and records its possible loss, so neither is skipped. */
 function recoveryReport({ partition: { state }, item }: AlterPartitionEffect): ReplicaReport[] {
   if (state.role !== "leader" || state.isr.recoveryState !== 1) return [];
   const { topicId, partitionIndex: partition, leaderEpoch } = item;
