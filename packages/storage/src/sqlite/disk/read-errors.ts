@@ -54,7 +54,7 @@ export function requireReadable(path: string): void {
       for (let at = 0; readSync(fd, block, 0, BLOCK_BYTES, at) > 0;) at += BLOCK_BYTES;
     } catch (error) {
       if (isIoError(error)) throw new UnreadableFile(each, error);
-      // Whoever opens the file reports other errors better, such as missing permissions.
+      // Other errors, such as missing permissions, get a better message when SQLite opens the file.
       if (fd === undefined && !isMissing(error)) return;
     } finally {
       if (fd !== undefined) closeSync(fd);
