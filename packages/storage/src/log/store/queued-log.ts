@@ -344,6 +344,8 @@ export class QueuedLog implements PartitionLog {
     for (const { meta } of timed) this.#maxTimestampMs = Math.max(this.#maxTimestampMs, meta.maxTimestampMs);
     this.#replace(range, timed, { aborted: aborted.filter(({ lastOffset }) => lastOffset >= this.#logStart) });
     this.#damaged = withoutRange(this.#damaged, range);
+    // The copy may be less compacted than the batches that it replaces.
+    if (range.from < this.#cleanedTo) this.setCleanedTo(range.from, false);
     // A compaction that is in progress has read the old batches.
     this.#rewrites++;
   }
