@@ -92,6 +92,17 @@ function awaitsAllVoters(core: RaftCore, nowMs: number): boolean {
   return core.state.role === "prospective" && !core.isEmpty() && nowMs < (core.awaitsAllUntilMs ?? -Infinity);
 }
 
+/**
+ * The objector may follow its former leader for a fetch timeout before it stands for election. The wait is extended
+ * only once, because the objector may be unable to lead.
+ */
+function waitForObjector(core: RaftCore, nowMs: number): void {
+  if (core.hasMetObjection) return;
+  core.hasMetObjection = true;
+  const { fetchTimeoutMs, electionTimeoutMs } = core.config.timings;
+  core.awaitsAllUntilMs = nowMs + fetchTimeoutMs + 2 * electionTimeoutMs;
+}
+
 /** A majority of empty voters may have lost its disks, so this pre-vote waits for the other voters too (R66). */
 function startsNewCluster(core: RaftCore): boolean {
   return core.state.role === "prospective" && core.recovery === null && core.isEmpty();
@@ -147,6 +158,7 @@ function tallyVotes(core: RaftCore, nowMs: number): boolean {
   const isNew = startsNewCluster(core);
   if (isNew || awaitsAllVoters(core, nowMs)) {
     if (rejected.size > 0) {
+      if (!isNew) waitForObjector(core, nowMs);
       loseElection(core, state, nowMs);
       return true;
     }

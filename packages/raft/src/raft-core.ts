@@ -44,6 +44,8 @@ export class RaftCore {
   hasOutrankedCandidate = false;
   /** Until this time, a pre-vote needs every voter (R67). null before the first; -Infinity once a leader is known. */
   awaitsAllUntilMs: number | null = null;
+  /** Whether a rejected pre-vote has extended that time. */
+  hasMetObjection = false;
   /** This voter starts no election before this time (R65). */
   ineligibleUntilMs = -Infinity;
   /** A voter's next fetch waits for this ticket (KAFKA-13884). */

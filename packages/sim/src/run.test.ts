@@ -36,7 +36,10 @@ test.each([
   [1098, "returning-disk", "L55 a leader that copied a compacted log knows where its epochs end"],
   [1334, "new-disk", "a second disk is not lost before the first broker has registered again"],
   [4282, "hangs", "healing ends a disk's hang"],
+  [7137, "returning-disk", "L111 a range that was repaired from a less compacted copy is compacted again"],
+  [7603, "returning-disk", "L111 the same, and the repaired directory is rolled back"],
   [9325, "disk-faults", "R64 a voter discards its corrupt log while its acknowledgement is being committed"],
+  [9331, "returning-disk", "R67 the only complete voter still follows a leader whose directory was rolled back"],
   [9433, "groups", "GC17 a static leader rejoins while its coordinator has not learned of a new partition"],
 ] as const)("seed %i of %s: %s", (seed, profile, _what) => {
   expect(runSeed({ seed, profile }).failure).toBeNull();
