@@ -3,6 +3,10 @@ import { readUuid } from "./recent-uuids.ts";
 import { ProtocolError } from "./protocol-error.ts";
 import type { UnknownTag } from "./tags.ts";
 
+/** Client ids and topic names repeat in every request, and comparing them is cheaper than a native call to decode. */
+const RECENT = Array.from({ length: 64 }, () => "");
+const RECENT_LENGTH_MAX = 32;
+
 /**
  * Typed reads from a byte view. Every read is bounds-checked, so memory is never allocated from an unverified size
  * field. Bytes and records are returned as views, not copies. Throws only ProtocolError.
@@ -191,13 +195,23 @@ export class Reader {
     if (length > 0x7fff) throw new ProtocolError(`a string of ${length} bytes exceeds the maximum of 32767`);
     const at = this.take(length);
     if (length === 0) return "";
+    const slot = length > RECENT_LENGTH_MAX ? -1 : (length * 7 + this.source[at + length - 1]!) % RECENT.length;
+    if (slot >= 0 && this.#spells(RECENT[slot]!, at, length)) return RECENT[slot]!;
     this.#text ??= bufferOf(this.source);
     const text = this.#text.toString("utf8", at, at + length);
+    // With one character per byte, the text is ASCII or has replacement characters, which equal no byte.
+    if (slot >= 0 && text.length === length) RECENT[slot] = text;
     // Each invalid byte becomes a three-byte replacement character. Reject strings that would then be too long to
     // encode, because writing them to a log would fail.
     if (length > 0x7fff / 3 && text.includes("\ufffd") && Buffer.byteLength(text) > 0x7fff)
       throw new ProtocolError(`a string of ${length} bytes is not valid UTF-8`);
     return text;
+  }
+
+  #spells(text: string, at: number, length: number): boolean {
+    if (text.length !== length) return false;
+    for (let index = 0; index < length; index++) if (text.charCodeAt(index) !== this.source[at + index]) return false;
+    return true;
   }
 
   bytes(flexible: boolean): Uint8Array {

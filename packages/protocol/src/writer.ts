@@ -179,12 +179,15 @@ export class Writer {
 
   string(value: string | null, flexible: boolean): void {
     if (value === null) throw new ProtocolError("a string is null, which this version does not allow");
-    const length = Buffer.byteLength(value);
+    const isPlain = isShortAscii(value);
+    const length = isPlain ? value.length : Buffer.byteLength(value);
     if (length > 0x7fff) throw new ProtocolError(`a string of ${length} bytes exceeds the maximum of 32767`);
     if (flexible) this.uvarint(length + 1);
     else this.int16(length);
     const at = this.take(length);
-    this.#buffer.write(value, at, length, "utf8");
+    const buffer = this.#buffer;
+    if (isPlain) for (let index = 0; index < length; index++) buffer[at + index] = value.charCodeAt(index);
+    else buffer.write(value, at, length, "utf8");
   }
 
   nullableString(value: string | null, flexible: boolean): void {
@@ -277,6 +280,13 @@ export function absent(field: string, version: number): never {
 
 export function notNull(field: string, version: number): never {
   throw new ProtocolError(`${field} may not be null in version ${version}`);
+}
+
+/** For names and ids, a loop is faster than the two native calls that would measure and encode them. */
+function isShortAscii(text: string): boolean {
+  if (text.length > 32) return false;
+  for (let index = 0; index < text.length; index++) if (text.charCodeAt(index) > 0x7f) return false;
+  return true;
 }
 
 function outOfRange(type: string, value: number | bigint): never {

@@ -109,3 +109,17 @@ function mutate(bytes: Uint8Array, random: { nextUint32(): number }): Uint8Array
   for (let i = 0; i <= kind && out.length > 0; i++) out[below(random, out.length)] = random.nextUint32() & 255;
   return out;
 }
+
+test("short strings that differ in one byte are written and read as Node encodes them", () => {
+  const bytes = fc.array(fc.constantFrom(0x00, 0x61, 0x62, 0x7f, 0xa9, 0xc3, 0xfd), { maxLength: 4 });
+  const check = (all: readonly number[][]) => {
+    for (const source of all.map((each) => Buffer.from(each))) {
+      const text = source.toString();
+      expect(new Reader(Uint8Array.of(0, source.length, ...source)).string(false)).toBe(text);
+      const writer = new Writer();
+      writer.string(text, false);
+      expect([...writer.finish()]).toEqual([0, Buffer.byteLength(text), ...Buffer.from(text)]);
+    }
+  };
+  fc.assert(fc.property(fc.array(bytes, { minLength: 20 }), check), { seed: 1 });
+});
