@@ -12,7 +12,8 @@ export function memberSlices(text: string, at: number): Map<string, string> {
     i = skipSpace(text, i);
     if (text[i] !== '"') break;
     const nameEnd = skipValue(text, i);
-    const name = JSON.parse(text.slice(i, nameEnd)) as string;
+    const raw = text.slice(i + 1, nameEnd - 1);
+    const name = raw.includes("\\") ? (JSON.parse(`"${raw}"`) as string) : raw;
     const from = skipSpace(text, skipSpace(text, nameEnd) + 1);
     const to = skipValue(text, from);
     members.set(name, text.slice(from, to));
@@ -42,7 +43,8 @@ function skipValue(text: string, at: number): number {
   if (text[at] === '"') return skipString(text, at);
   if (text[at] === "{" || text[at] === "[") return skipNested(text, at);
   let i = at + 1;
-  while (i < text.length && !/[,\]}\s]/.test(text[i]!)) i++;
+  // A comma, a closing bracket or white space ends a number or a literal.
+  for (let code; (code = text.charCodeAt(i)) > 32 && code !== 44 && code !== 93 && code !== 125;) i++;
   return i;
 }
 
