@@ -84,6 +84,8 @@ export interface HttpContext {
   /** Logs and counts errors in views, metrics and responses, without affecting anything else. */
   readonly errors: ContainedErrors;
   readonly pipeline: PipelineSource;
+  /** True if every caller's engine has the metadata, so that a request need not create its own to find out. */
+  readonly isClusterReady: () => boolean;
   /** Extensions add the expositions that they build for each scraper. */
   readonly callerMetrics: ((request: FastifyRequest) => Promise<string>)[];
 }

@@ -30,6 +30,7 @@ import { consoleRoutes } from "./routes/console.ts";
 import { documentRoutes } from "./routes/documents.ts";
 import { apiRoutes, v1Index } from "./routes/index.ts";
 import { acceptWebSockets, misplacedWebSocket, offersWebSocket } from "./http/upgrade.ts";
+import { isCatchingUp } from "./access/catching-up.ts";
 import { bindCallers } from "./access/caller.ts";
 import { lagGauges } from "./metrics/lag-metrics.ts";
 import { PrincipalServices } from "./access/principal-services.ts";
@@ -44,6 +45,7 @@ const EMPTY_QUERY = { type: "object", properties: {}, additionalProperties: fals
 export async function httpApi(app: FastifyInstance, { cluster, schemas, ...options }: HttpApiOptions): Promise<void> {
   const closing = new AbortController();
   const errors = options.errors ?? new ContainedErrors({ nowMs: () => performance.now() });
+  const { internal } = cluster;
   const context: HttpContext = {
     role: options.role,
     guard: createControlGuard(options.guard, options.pathPrefix),
@@ -66,16 +68,18 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
       errors,
     }),
     callerMetrics: [],
+    isClusterReady: () => internal.isAttached !== true && internal.clusterId !== "" && !isCatchingUp(internal),
   };
   const table = new RouteTable();
   const services = new PrincipalServices(cluster, context, schemas);
   const sharedTails = new SharedTails(context);
   bindCallers(app, cluster, context, services, sharedTails);
 
-  // Routes validate their own bodies and headers. Those schemas are only for OpenAPI here.
+  // Routes validate their own bodies and headers. Those schemas are only for OpenAPI here. If a validator returned
+  // the headers, Fastify would copy them at each later access.
   app.setValidatorCompiler(({ schema, httpPart }) =>
     httpPart === "body" || httpPart === "headers"
-      ? (value: unknown) => ({ value })
+      ? () => true
       : parameterParser(schema, (httpPart ?? "querystring") as ParameterLocation),
   );
   app.setSerializerCompiler(() => (data) => `${JSON.stringify(data)}\n`);

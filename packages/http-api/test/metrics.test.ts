@@ -165,3 +165,15 @@ test("client metrics share one family, with their names as label values", async 
   expect(page!.match(/^# EOF$/gm)).toHaveLength(1);
   expect(sample(page!, "vitrine_broker_connections")).toBe("3");
 });
+
+test("requests are counted by method, route and status, and timed by method and route", async () => {
+  const { app } = await serve();
+  for (const url of ["/v1/topics", "/v1/topics", "/v1/topics?limit=x"]) await app.inject(url);
+  const lines = (await app.inject("/metrics")).body.split("\n").filter((line) => line.includes('"/v1/topics"'));
+  expect(lines.filter((line) => /_total|_count|Inf/.test(line))).toEqual([
+    'vitrine_http_requests_total{method="GET",route="/v1/topics",status="200"} 2',
+    'vitrine_http_requests_total{method="GET",route="/v1/topics",status="422"} 1',
+    'vitrine_http_request_duration_seconds_bucket{method="GET",route="/v1/topics",le="+Inf"} 3',
+    'vitrine_http_request_duration_seconds_count{method="GET",route="/v1/topics"} 3',
+  ]);
+});

@@ -108,7 +108,10 @@ export function guardRequests(app: FastifyInstance, options: GuardOptions): void
   };
   app.addHook("onRequest", (request, reply, done) => {
     const { method, headers } = request;
-    reply.headers(SECURITY_HEADERS).headers(corsHeaders(rules, headers));
+    // Browsers send Origin with every POST. Other clients ignore these headers, so their writes need not pay for them.
+    if (method === "POST" && headers.origin === undefined) reply.header("x-content-type-options", "nosniff");
+    else reply.headers(SECURITY_HEADERS);
+    if (rules.origins.size > 0) reply.headers(corsHeaders(rules, headers));
     const problem = checkHostAndOrigin(rules, { method, headers, upgrade: offersWebSocket?.(request.raw) ?? false });
     if (problem !== null) return reject(reply, problem);
     // Browsers send no credentials with a preflight request, so it is handled before authentication.

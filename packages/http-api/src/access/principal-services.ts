@@ -25,6 +25,7 @@ type ProcessLimits = Pick<HttpContext, "limits" | "members" | "closing">;
 
 const PRINCIPALS_MAX = 1_000;
 const IDLE_MS = 10 * 60_000;
+const REUSE_MS = 1_000;
 
 /**
  * Creates services on first use, and evicts them when idle or least recently used. A request in progress keeps using
@@ -40,6 +41,8 @@ export class PrincipalServices {
   readonly #entries = new Map<string, { readonly services: Services; readonly usedMs: number }>();
   readonly #cluster: Cluster;
   readonly #context: ProcessLimits;
+  #last: { readonly principal: Caller["principal"]; readonly services: Services; readonly usedMs: number } | null =
+    null;
 
   constructor(cluster: Cluster, context: ProcessLimits, schemas: HttpApiOptions["schemas"]) {
     this.produceBudget = new BufferBudget(context.limits.produceQueueBytes);
@@ -49,11 +52,14 @@ export class PrincipalServices {
   }
 
   of(caller: Caller, nowMs = performance.now()): Services {
+    // Consecutive requests mostly come from one principal, whose entry is the most recently used already.
+    if (this.#last?.principal === caller.principal && nowMs - this.#last.usedMs < REUSE_MS) return this.#last.services;
     const key = principalKey(caller.principal);
     const services = this.#entries.get(key)?.services ?? this.#create(caller);
     this.#entries.delete(key);
     this.#evict(nowMs);
     this.#entries.set(key, { services, usedMs: nowMs });
+    this.#last = { principal: caller.principal, services, usedMs: nowMs };
     return services;
   }
 

@@ -92,7 +92,7 @@ function declaredBytes({ headers }: IncomingMessage): number {
 /**
  * Fast path for a body that is already fully buffered, as short ones are. Returns null if the general path is needed.
  */
-function bufferedBody(request: IncomingMessage, bytesMax: number): Buffer | null {
+export function bufferedBody(request: IncomingMessage, bytesMax: number): Buffer | null {
   const declared = declaredBytes(request);
   if (declared === 0 || declared > bytesMax || request.headers["content-encoding"] !== undefined) return null;
   if (request.destroyed || request.readableLength !== declared || rejectedBodies.has(request)) return null;

@@ -244,8 +244,7 @@ function writeStageFamily(registry: Metrics): Update {
   readHistogram(registry, {
     name: "vitrine_write_stage_seconds",
     help: "Write latency by stage, sampled one write at a time",
-    label: "stage",
-    read: () => last,
+    read: () => Array.from(last, ([stage, reading]) => [{ stage }, reading]),
   });
   return ({ writeStages }) => {
     last = writeStages;

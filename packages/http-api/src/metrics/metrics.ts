@@ -2,11 +2,12 @@
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { areAttributesVisible } from "@vitrine/http-api/live-state";
 import type { FastifyInstance } from "fastify";
-import { Counter, Gauge, Histogram } from "prom-client";
+import { Counter, Gauge } from "prom-client";
 import { isCatchingUp } from "../access/catching-up.ts";
 import { isDispatched } from "../clusters/dispatch.ts";
 import type { HttpContext } from "../options.ts";
 import type { SharedTails } from "../shared-tail/shared-tails.ts";
+import { RequestCounts } from "./request-counts.ts";
 
 export interface HttpGauges {
   readonly produceQueueBytes: () => number;
@@ -22,25 +23,10 @@ export function instrument(app: FastifyInstance, context: HttpContext): void {
     registers: [registry],
   });
   app.server.on("drop", () => rejected.inc());
-  const requests = new Counter({
-    name: "vitrine_http_requests",
-    help: "Completed HTTP requests",
-    labelNames: ["method", "route", "status"],
-    registers: [registry],
-  });
-  const durations = new Histogram({
-    name: "vitrine_http_request_duration_seconds",
-    help: "HTTP request duration, excluding tails and streams",
-    labelNames: ["method", "route"],
-    buckets: [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30],
-    registers: [registry],
-  });
+  const requests = new RequestCounts(registry);
   app.addHook("onResponse", (request, reply, done) => {
-    if (isDispatched(request)) return done();
-    const route = request.routeOptions.url ?? "unknown";
-    requests.inc({ method: request.method, route, status: String(reply.statusCode) });
-    const elapsedMs = reply.elapsedTime;
-    if (elapsedMs < 60_000) durations.observe({ method: request.method, route }, elapsedMs / 1000);
+    if (!isDispatched(request))
+      requests.add(request.routeOptions.url ?? "unknown", request.method, reply.statusCode, reply.elapsedTime);
     done();
   });
 }
@@ -54,6 +40,20 @@ export function gaugesIn({ registry, errors }: HttpContext) {
       registers: [registry],
       collect() {
         this.set(errors.run("metric", name, read) ?? Number.NaN);
+      },
+    });
+}
+
+/** Returns a function that adds a counter, whose total is read at each scrape. */
+export function countersIn({ registry }: Pick<HttpContext, "registry">) {
+  return (name: string, help: string, read: () => number) =>
+    new Counter({
+      name,
+      help,
+      registers: [registry],
+      collect() {
+        this.reset();
+        this.inc(read());
       },
     });
 }
@@ -111,15 +111,8 @@ export function serverGauges(context: HttpContext, gauges: HttpGauges): void {
   gauge("vitrine_http_shared_tail_readers", "Readers that are served from a shared tail", () => tails.sharedReaders);
   gauge("vitrine_http_private_tail_readers", "Readers that fetch for themselves", () => tails.privateReaders);
   gauge("vitrine_http_shared_tail_bytes", "Estimated memory of the records in shared tails", () => tails.sizeBytes);
-  new Counter({
-    name: "vitrine_http_shared_tail_fallbacks",
-    help: "Times that a reader had to leave a shared tail and fetch for itself",
-    registers: [registry],
-    collect() {
-      this.reset();
-      this.inc(tails.fallbacks);
-    },
-  });
+  const fallbacksHelp = "Times that a reader had to leave a shared tail and fetch for itself";
+  countersIn(context)("vitrine_http_shared_tail_fallbacks", fallbacksHelp, () => tails.fallbacks);
   new Counter({
     name: "vitrine_contained_errors",
     help: "Contained errors, each affecting only one response, view, metric or notification; see the log for details",
@@ -157,15 +150,9 @@ function processMetrics(
   gauge: (name: string, help: string, read: () => number) => void,
   registry: HttpContext["registry"],
 ): void {
-  new Counter({
-    name: "process_cpu_seconds",
-    help: "CPU time used",
-    registers: [registry],
-    collect() {
-      const { user, system } = process.cpuUsage();
-      this.reset();
-      this.inc((user + system) / 1e6);
-    },
+  countersIn({ registry })("process_cpu_seconds", "CPU time used", () => {
+    const { user, system } = process.cpuUsage();
+    return (user + system) / 1e6;
   });
   gauge("process_resident_memory_bytes", "Resident memory", () => process.memoryUsage.rss());
   const startSeconds = Date.now() / 1000 - process.uptime();

@@ -15,9 +15,7 @@ export interface HistogramReading {
 export interface ReadHistogramOptions {
   readonly name: string;
   readonly help: string;
-  /** The label that distinguishes its series. */
-  readonly label: string;
-  readonly read: () => ReadonlyMap<string, HistogramReading>;
+  readonly read: () => readonly (readonly [labels: Readonly<Record<string, string>>, HistogramReading])[];
 }
 
 interface Sample {
@@ -34,9 +32,8 @@ export function readHistogram(registry: Registry<OpenMetricsContentType>, option
   registry.registerMetric(metric as unknown as Metric);
 }
 
-function samplesOf({ name, label, read }: ReadHistogramOptions): Sample[] {
-  return [...read()].flatMap(([value, { boundsSeconds, counts, sumSeconds }]) => {
-    const labels = { [label]: value };
+function samplesOf({ name, read }: ReadHistogramOptions): Sample[] {
+  return read().flatMap(([labels, { boundsSeconds, counts, sumSeconds }]) => {
     let below = 0;
     const buckets = counts.map((count, index): Sample => {
       below += count;

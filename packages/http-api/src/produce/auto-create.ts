@@ -26,6 +26,11 @@ export class TopicAutoCreator {
     this.#settings = settings;
   }
 
+  /** The topic, if it exists and clients may write to it. */
+  existing(name: string): TopicInfo | undefined {
+    return isInternalTopic(name) ? undefined : this.#engine.topic(name);
+  }
+
   /**
    * Creates the topic if necessary. Fails with the controller's reason, with 404 if creation is disabled, or with 503
    * after `timeoutMs`. `caller` sends the request, so that the audit log names it.

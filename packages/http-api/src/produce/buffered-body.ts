@@ -22,11 +22,8 @@ export interface BufferedWrite {
   readonly identity: CallerIdentity | null;
 }
 
-export async function produceBatches(
-  producer: Producer,
-  reply: FastifyReply,
-  write: BufferedWrite,
-): Promise<FastifyReply> {
+/** Sets the status and headers, and returns the response's body. */
+export async function produceBatches(producer: Producer, reply: FastifyReply, write: BufferedWrite): Promise<object> {
   const { topic, options, identity } = write;
   const { acks, timeoutMs } = options;
   const byPartition = groupByPartition(write.records, ({ record, partition }) =>
@@ -36,35 +33,45 @@ export async function produceBatches(
   );
   if (identity !== null) checkIdentity(identity, acks, byPartition.length);
   const check = recordCheck(topic);
-  const sends = byPartition.map(async ([partition, group]) => {
+  const batches = byPartition.map(([partition, group]) => {
     const records = group.map(({ record }) => withDelay(record, options));
-    const delivery = { topic, partition, acks, timeoutMs };
-    const outcome = validateBatch(records, check) ?? (await producer.send(delivery, records, identity));
-    return { partition, group, records, outcome };
+    const invalid = validateBatch(records, check);
+    const sent = invalid
+      ? Promise.resolve(invalid)
+      : producer.send({ topic, partition, acks, timeoutMs }, records, identity);
+    return { partition, group, records, sent };
   });
   if (acks === "0") {
-    void Promise.all(sends);
-    return reply.code(202).send({ topic: topic.name, accepted: write.records.length });
+    reply.code(202);
+    return { topic: topic.name, accepted: write.records.length };
   }
-  const results = sends.length === 1 ? [await sends[0]!] : await Promise.all(sends);
+  const outcomes = batches.length === 1 ? [await batches[0]!.sent] : await Promise.all(batches.map(({ sent }) => sent));
+
   const offsets: ProducedRange[] = [];
   const failures: (Problem & { records: number })[] = [];
-  for (const { partition, group, records, outcome } of results)
-    if (outcome.ok) offsets.push(rangeOf(partition, records, outcome));
-    else failures.push({ ...problemOfGroup(group, outcome), records: records.length });
+  let isRepeat = true;
+  for (let index = 0; index < batches.length; index++) {
+    const { partition, group, records } = batches[index]!;
+    const outcome = outcomes[index]!;
+    isRepeat &&= outcome.ok && outcome.duplicate === true;
+    if (!outcome.ok) failures.push({ ...problemOfGroup(group, outcome), records: records.length });
+    else if (offsets.push(rangeOf(partition, records, outcome)) === 1)
+      reply
+        .header("vitrine-leader", String(outcome.leader))
+        .header("vitrine-leader-epoch", String(outcome.leaderEpoch));
+  }
   if (offsets.length === 0) throw new ProblemError(worst(failures));
-  const served = results.find(({ outcome }) => outcome.ok)?.outcome;
-  if (served?.ok === true)
-    reply.header("vitrine-leader", String(served.leader)).header("vitrine-leader-epoch", String(served.leaderEpoch));
-  const isRepeat = results.every(({ outcome }) => outcome.ok && outcome.duplicate === true);
   if (isRepeat) reply.header("idempotent-replayed", "true");
-  offsets.sort((a, b) => a.partition - b.partition);
-  if (failures.length > 0) return reply.code(207).send({ topic: topic.name, offsets, errors: failures });
+  if (offsets.length > 1) offsets.sort((a, b) => a.partition - b.partition);
+  if (failures.length > 0) {
+    reply.code(207);
+    return { topic: topic.name, offsets, errors: failures };
+  }
   if (write.records.length === 1 && !isRepeat) {
     const { partition, first_offset: offset } = offsets[0]!;
     reply.code(201).header("location", `/v1/topics/${topic.name}/partitions/${partition}/records/${offset}`);
   }
-  return reply.send(isRepeat ? { topic: topic.name, offsets, duplicate: true } : { topic: topic.name, offsets });
+  return isRepeat ? { topic: topic.name, offsets, duplicate: true } : { topic: topic.name, offsets };
 }
 
 function groupByPartition(
@@ -91,11 +98,12 @@ export function validateBatch(
   records: readonly NewRecord[],
   check: (record: NewRecord) => Failure | null,
 ): FailedProduce | null {
+  if (records.every((record) => check(record) === null)) return null;
   const invalidRecords = records.flatMap((record, index) => {
     const failure = check(record);
     return failure === null ? [] : [{ index, failure }];
   });
-  return invalidRecords.length === 0 ? null : { ok: false, failure: invalidRecords[0]!.failure, invalidRecords };
+  return { ok: false, failure: invalidRecords[0]!.failure, invalidRecords };
 }
 
 /** Maximum number of errors reported; the first usually shows what to fix. */

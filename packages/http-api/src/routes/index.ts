@@ -56,13 +56,16 @@ export function apiRoutes(app: FastifyInstance, context: HttpContext, options: R
   // Routes that need a connection to the cluster.
   void app.register((connected, _options, done) => {
     connected.addHook("onRequest", (request, _reply, next) => {
-      rejectIfNeverConnected(request.engine);
+      if (!context.isClusterReady()) rejectIfNeverConnected(request.engine);
       next();
     });
     // Needs no metadata: it is how an operator brings back the quorum that this process waits for.
     processControlRoutes(connected, context);
     void connected.register((caughtUp, _caughtUpOptions, registered) => {
-      caughtUp.addHook("onRequest", afterCatchingUp());
+      const waitForMetadata = afterCatchingUp();
+      caughtUp.addHook("onRequest", (request, reply, next) =>
+        context.isClusterReady() ? next() : waitForMetadata(request, reply, next),
+      );
       clusterRoutes(caughtUp, context, options, gate);
       registered();
     });
@@ -75,7 +78,7 @@ function clusterRoutes(app: FastifyInstance, context: HttpContext, options: Rout
   deleteRecordsRoutes(app);
   acceptLossRoute(app);
   configRoutes(app, context);
-  produceRoutes(app);
+  produceRoutes(app, context.limits);
   transactionRunRoutes(app, gate);
   transactionRoutes(app);
   recordRoutes(app, context, gate);

@@ -1,6 +1,7 @@
 /**
  * Produce routes: POST /topics/{t}/values (bare values) and /topics/{t}/records (envelopes), for buffered and streamed
- * bodies.
+ * bodies. A buffered write is the most frequent request, so it avoids `request.engine` and `request.context`, which are
+ * built on first use, and needless promises.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { ProduceReply, ReceiptLine, RecordEnvelope } from "@vitrine/api";
@@ -11,10 +12,11 @@ import { jsonValue, parseRecordsBody } from "../body/envelope.ts";
 import type { Envelope } from "../body/envelope.ts";
 import { mediaType } from "../body/media-type.ts";
 import type { MediaType } from "../body/media-type.ts";
-import { readBody } from "../body/read-body.ts";
+import { bufferedBody, readBody } from "../body/read-body.ts";
 import { JSON_TYPES } from "../body/read-json.ts";
 import { toUtf8 } from "../body/text-encoding.ts";
 import { EVENT_BATCH, attributesIn, eventsOfBatch, isEvent } from "../http/cloud-events.ts";
+import type { HttpLimits } from "../options.ts";
 import { type CallerIdentity } from "@vitrine/kafka-client";
 import type { StreamSource } from "../produce/stream-run.ts";
 import { checkQuota } from "../access/quota.ts";
@@ -30,7 +32,7 @@ import { addRoute } from "./add-route.ts";
 import { bodies, NO_CONTENT_SCHEMA, PartitionParams, replies, TopicParams } from "./schemas.ts";
 import { DEFAULT_TYPES, csvSource, envelopeSource, valueSource } from "./stream-sources.ts";
 
-export function produceRoutes(app: FastifyInstance): void {
+export function produceRoutes(app: FastifyInstance, limits: HttpLimits): void {
   const receipts = {
     ...replies(
       { 201: ProduceReply, 202: NO_CONTENT_SCHEMA, 207: ProduceReply },
@@ -65,7 +67,7 @@ export function produceRoutes(app: FastifyInstance): void {
         "text/csv": {},
       }),
       response: receipts,
-      handler: (request, reply) => produceValues(request, reply),
+      handler: (request, reply) => produceValues(request, reply, limits),
     });
     addRoute(app, "POST", `${path}/records`, {
       tags: ["records"],
@@ -82,7 +84,7 @@ export function produceRoutes(app: FastifyInstance): void {
         "text/csv": {},
       }),
       response: receipts,
-      handler: (request, reply) => produceRecords(request, reply),
+      handler: (request, reply) => produceRecords(request, reply, limits),
     });
   }
 }
@@ -127,46 +129,59 @@ async function produceStreamed<Piece>(
   });
 }
 
-async function produceValues(request: WriteRequest, reply: FastifyReply) {
-  const { context } = request;
-  checkQuota(context.engine, reply, "produce");
+async function produceValues(request: WriteRequest, reply: FastifyReply, limits: HttpLimits) {
+  checkQuota(request.services.engine, reply, "produce");
   const type = mediaType(request.headers["content-type"]);
   const options = optionsOf(request);
   const identity = identityOf(request);
-  const { recordBytes } = context.limits;
+  const { recordBytes } = limits;
   // An event whose data is a CSV is one record.
   const rows = isEvent(request.headers) ? null : csvSource(type, request.query, options, recordBytes);
   if (rows !== null) return produceStreamed({ request, reply }, options, rows, true);
   const source = valueSource({ type, split: request.query.split, options, recordBytes });
   if (source !== null) return produceStreamed({ request, reply }, options, source);
-  const body = await readWholeBody(request);
+  const body = await readWholeBody(request, limits);
   const records = valuesOf(request, type, body).map(({ value, headers }, index) => ({
     record: { key: options.key, value, headers, timestampMs: Date.now() },
     partition: options.partition,
     pointer: `/${index}`,
   }));
-  return produceBuffered(request, reply, { options, records, identity });
+  return await produceBuffered(request, reply, { options, records, identity });
 }
 
-async function produceBuffered(request: WriteRequest, reply: FastifyReply, write: Omit<BufferedWrite, "topic">) {
-  const { context, services, params, query } = request;
-  if (write.records.length === 0)
+function produceBuffered(request: WriteRequest, reply: FastifyReply, write: Omit<BufferedWrite, "topic">) {
+  const { options, records, identity } = write;
+  if (records.length === 0)
     rejectRequest({ status: 422, slug: "no-records", title: "No records", detail: "the body contains no records" });
+  const topic = usesSchema(request.query) ? undefined : request.services.topics.existing(request.params.topic);
+  if (topic === undefined) return prepareAndProduce(request, reply, write);
+  return produceAllowed(request, reply, { topic, options, records, identity });
+}
+
+/** Creates the topic if necessary, and applies the schemas. */
+async function prepareAndProduce(request: WriteRequest, reply: FastifyReply, write: Omit<BufferedWrite, "topic">) {
+  const { context, services, params, query } = request;
   const topic = await services.topics.topicFor(params.topic, write.options.timeoutMs, context.engine);
   const records = usesSchema(query)
     ? await encodeAll(write.records, await withSchemaOf(context, topic.name, query))
     : write.records;
-  for (const { record } of records) {
-    const denial = keyWriteDenial(context.keyLimit, record);
+  return produceAllowed(request, reply, { ...write, topic, records });
+}
+
+function produceAllowed({ identity, services }: WriteRequest, reply: FastifyReply, write: BufferedWrite) {
+  for (const { record } of write.records) {
+    const denial = keyWriteDenial(identity.keyLimit, record);
     if (denial !== null) throwProblem(denial);
   }
-  return produceBatches(services.producer, reply, { topic, options: write.options, records, identity: write.identity });
+  return produceBatches(services.producer, reply, write);
 }
 
 /** Reads a buffered body, after waiting for space in the produce buffer. */
-export async function readWholeBody({ raw, context: { limits }, services }: FastifyRequest): Promise<Buffer> {
+export async function readWholeBody({ raw, services }: FastifyRequest, limits: HttpLimits): Promise<Buffer> {
+  const { bufferedBodyBytes: bytesMax, bufferedBodyIdleMs: idleMs } = limits;
+  // Node delivers a body that arrived with its headers before this resumes.
   await services.producer.budget.room();
-  return readBody(raw, { bytesMax: limits.bufferedBodyBytes, idleMs: limits.bufferedBodyIdleMs });
+  return bufferedBody(raw, bytesMax) ?? readBody(raw, { bytesMax, idleMs });
 }
 
 type Value = Pick<NewRecord, "value" | "headers">;
@@ -198,9 +213,8 @@ function valuesOf({ headers }: FastifyRequest, type: MediaType, body: Uint8Array
 
 const IMPLICIT_TYPES = new Set(["application/json", "application/octet-stream"]);
 
-async function produceRecords(request: WriteRequest, reply: FastifyReply) {
-  const { context } = request;
-  checkQuota(context.engine, reply, "produce");
+async function produceRecords(request: WriteRequest, reply: FastifyReply, limits: HttpLimits) {
+  checkQuota(request.services.engine, reply, "produce");
   const type = mediaType(request.headers["content-type"]);
   const options = optionsOf(request);
   const identity = identityOf(request);
@@ -209,7 +223,7 @@ async function produceRecords(request: WriteRequest, reply: FastifyReply) {
     record: record.key === null && options.key !== null ? { ...record, key: options.key } : record,
     partition: partition ?? options.partition,
   });
-  const { recordBytes } = context.limits;
+  const { recordBytes } = limits;
   const rows = csvSource(type, request.query, options, recordBytes);
   if (rows !== null) return produceStreamed({ request, reply }, options, rows, true);
   const source = envelopeSource({ type, recordBytes }, withKey);
@@ -224,7 +238,7 @@ async function produceRecords(request: WriteRequest, reply: FastifyReply) {
         `as text/csv, but not ${JSON.stringify(type.name)}`,
       hint: "did you mean /values, which accepts any type?",
     });
-  const body = await readWholeBody(request);
+  const body = await readWholeBody(request, limits);
   const records = parseRecordsBody(toUtf8(body, type.charset), Date.now()).map(withKey);
-  return produceBuffered(request, reply, { options, records, identity });
+  return await produceBuffered(request, reply, { options, records, identity });
 }

@@ -49,7 +49,7 @@ export function transactionRunRoutes(app: FastifyInstance, gate: TailGate): void
       if (request.headers["idempotency-key"] !== undefined) rejectIdempotencyKey();
       checkQuota(engine, reply, "produce");
       const { timeoutMs } = writeOptions(request.query);
-      const body = await readWholeBody(request);
+      const body = await readWholeBody(request, request.context.limits);
       const { charset } = mediaType(request.headers["content-type"]);
       const transaction = parseTransactionBody(toUtf8(body, charset), Date.now());
       authorizeTransaction(request.identity, producers, transaction);

@@ -143,6 +143,7 @@ export class Producer {
 
   /** The partition that `produce` would choose now. */
   partitionFor(topic: TopicInfo, key: Uint8Array | null): number {
+    if (topic.partitions.length === 1) return 0;
     if (key !== null) return partitionOfKey(key, topic.partitions.length);
     return this.#sender.stickyPartition(topic, performance.now());
   }
@@ -156,11 +157,15 @@ export class Producer {
     if (rejection !== null) return Promise.resolve<ProduceOutcome>({ ok: false, failure: rejection });
     if (identity !== null && this.#transaction !== null) throw new TypeError("a transaction has its own identity");
     const deadlineMs = performance.now() + delivery.timeoutMs;
-    const send = (batchIdentity?: BatchIdentity) =>
+    const send = (batchIdentity?: BatchIdentity, onEnd?: () => void) =>
       new Promise<ProduceOutcome>((resolve) => {
-        const onOutcome: OutcomeListener = (_index, _count, outcome) => resolve(outcome);
+        const onOutcome: OutcomeListener = (_index, _count, outcome) => {
+          onEnd?.();
+          resolve(outcome);
+        };
         this.#submit(delivery, { records, deadlineMs, isAtomic: true, onOutcome, identity: batchIdentity });
       });
+    if (identity === null && records.length > 0) return send(undefined, this.#calls.begin());
     return this.#calls.track(() => {
       if (identity === null) return send();
       if (identity.kind === "batch") return send(identity);

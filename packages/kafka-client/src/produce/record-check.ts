@@ -7,8 +7,19 @@ import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { type Failure, failureOf } from "../failure.ts";
 import type { NewRecord } from "./new-record.ts";
 
+type RecordCheck = (record: NewRecord) => Failure | null;
+
+/** A topic's description is replaced when its config changes. */
+const checks = new WeakMap<TopicInfo, RecordCheck>();
+
 /** The check fails a record that has no key although the topic is compacted, or that fits no batch of the topic. */
-export function recordCheck({ name, config }: TopicInfo): (record: NewRecord) => Failure | null {
+export function recordCheck(topic: TopicInfo): RecordCheck {
+  let check = checks.get(topic);
+  if (check === undefined) checks.set(topic, (check = newCheck(topic)));
+  return check;
+}
+
+function newCheck({ name, config }: TopicInfo): RecordCheck {
   const needsKey = /\bcompact\b/.test(config.get("cleanup.policy") ?? "");
   const bytesMax = Number(config.get("max.message.bytes") ?? Infinity);
   return ({ key, value }) => {

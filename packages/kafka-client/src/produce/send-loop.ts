@@ -50,10 +50,8 @@ export class SendLoop {
     const { requests, wakeAtMs, leaderless } = sender.poll(nowMs, concurrentCalls());
     if (wakeAtMs !== Infinity) this.#timer = setTimeout(() => this.#poll(), Math.ceil(wakeAtMs - nowMs));
     if (leaderless.length > 0) engine.refreshMetadata?.(leaderless, "retry");
-    if (sender.isIdle) {
-      this.#unsubscribe?.();
-      this.#unsubscribe = null;
-    } else this.#unsubscribe ??= engine.onMetadata(() => this.#onMetadata());
+    if (sender.isIdle) this.#stopWatching();
+    else this.#unsubscribe ??= engine.onMetadata(() => this.#onMetadata());
     // One call for all requests, so that they need only one AddPartitionsToTxn.
     const added = transaction?.addPartitions(
       requests.flatMap(({ batches }) => Array.from(batches.values(), ({ delivery }) => delivery)),
@@ -77,8 +75,15 @@ export class SendLoop {
       this.#aborts.delete(request);
       sender.onResponse(request, result, performance.now());
     }
-    this.schedule();
+    if (!sender.isIdle) this.schedule();
+    else this.#stopWatching();
     this.#deliverOutcomes();
+  }
+
+  #stopWatching(): void {
+    clearTimeout(this.#timer);
+    this.#unsubscribe?.();
+    this.#unsubscribe = null;
   }
 
   #onMetadata(): void {

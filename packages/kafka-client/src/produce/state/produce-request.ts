@@ -64,11 +64,16 @@ export function requestBody(
   { batches, first, timeoutMs }: BrokerRequest,
   transactionalId: string | null,
 ): ProduceRequest {
-  const byTopic = Map.groupBy(batches.values(), ({ delivery }) => delivery.topic.topicId);
-  const topicData = Array.from(byTopic, ([topicId, ofTopic]) => ({
-    name: ofTopic[0]!.delivery.topic.name,
-    topicId,
-    partitionData: ofTopic.map(({ delivery, bytes }) => ({ index: delivery.partition, records: bytes })),
-  }));
+  const topicData: ProduceRequest["topicData"][number][] = [];
+  const byTopic = new Map<string, { index: number; records: Uint8Array }[]>();
+  for (const { delivery, bytes } of batches.values()) {
+    const { name, topicId } = delivery.topic;
+    let partitionData = byTopic.get(topicId);
+    if (partitionData === undefined) {
+      byTopic.set(topicId, (partitionData = []));
+      topicData.push({ name, topicId, partitionData });
+    }
+    partitionData.push({ index: delivery.partition, records: bytes });
+  }
   return newProduceRequest({ transactionalId, acks: acksOf(first), timeoutMs, topicData });
 }

@@ -299,10 +299,14 @@ export class Sender {
     if (!hasCallerIdentity) this.#batchStartMs.delete(queue.partitionKey);
     if (outcome.ok) {
       // The caller sent the records once, so a duplicate from an internal retry is not reported.
-      const { duplicate: _, ...written } = outcome;
+      const { logAppendTimeMs, leader, leaderEpoch } = outcome;
       let { firstOffset } = outcome;
       for (const job of jobs) {
-        this.#complete(queue, job, hasCallerIdentity ? outcome : { ...written, firstOffset });
+        this.#complete(
+          queue,
+          job,
+          hasCallerIdentity ? outcome : { ok: true, firstOffset, logAppendTimeMs, leader, leaderEpoch },
+        );
         firstOffset += job.records.length;
       }
     } else this.#fail(queue, pending.onBatchFailed(jobs, outcome));
