@@ -18,7 +18,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "packages/api": "core formats/decimal formats/json",
   "packages/broker": `api coordinators/group coordinators/share-partition coordinators/transaction core metadata
     protocol protocol/batch protocol/copy-into protocol/types raft replication security storage/log`,
-  "packages/broker/src/embedded-engine": "broker core kafka-client/engine metadata protocol/types",
+  "packages/broker/src/embedded-engine": "broker core kafka-client/engine metadata protocol/batch protocol/types",
   "packages/broker/src/listener": `broker core kafka-connections protocol protocol/copy-into protocol/types security
     security/authentication security/certificates`,
   "packages/connect": `core formats/decimal formats/decimal-bytes formats/json http-server kafka-client

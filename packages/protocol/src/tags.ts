@@ -10,6 +10,12 @@ export const FIRST_PRIVATE_TAG = 10_000;
 /** On a Produce partition response: the batch is a duplicate, and these are its original offsets. */
 export const DUPLICATE_TAG = FIRST_PRIVATE_TAG + 1;
 
+/**
+ * On a Fetch request and on a Produce partition: identifies a process that passes its own writes to its own readers
+ * (B111). On the partition response: the leader epoch of the batch, which was stored as it was sent.
+ */
+export const ECHO_TAG = FIRST_PRIVATE_TAG + 29;
+
 /** On a NoOpRecord of the metadata log, and on a request that alters no configs: an audit log entry. */
 export const ACTION_TAG = FIRST_PRIVATE_TAG + 2;
 

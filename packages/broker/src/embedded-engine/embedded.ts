@@ -28,7 +28,14 @@ import {
   type Uuid,
 } from "@vitrine/core";
 import { configOf, internalEndpointOf } from "@vitrine/metadata";
-import { GATEWAY_VERSIONS, newestVersion } from "@vitrine/protocol/types";
+import {
+  type FetchRequest,
+  GATEWAY_VERSIONS,
+  newestVersion,
+  type ProduceRequest,
+  type ProduceResponse,
+} from "@vitrine/protocol/types";
+import { Echoes } from "./echoes.ts";
 import { embeddedHistory } from "./embedded-history.ts";
 import type {
   BrokerInfo,
@@ -84,6 +91,7 @@ class EmbeddedEngine implements SharedEngine {
   readonly #reader: ImageReader;
   readonly #lastContactMs = new Map<NodeId, number>();
   readonly #waits = new QuotaWaits();
+  readonly #echoes = new Echoes();
   readonly #audit: AuditReporter;
   /** The caller of the server's own background work. */
   readonly #internal: Caller;
@@ -159,24 +167,31 @@ class EmbeddedEngine implements SharedEngine {
   }
 
   call<Body>(apiKey: number, body: unknown, options: CallOptions, caller = this.#internal): Promise<CallResult<Body>> {
+    const { signal } = options;
+    if (signal?.aborted) return Promise.resolve({ ok: false, reason: "timeout" });
+    // Echoed records would escape the quota.
+    const onEcho = options.onEcho && this.quota("fetch", caller) === null ? options.onEcho : null;
+    const echoed = apiKey === PRODUCE ? this.#echoes.beginProduce(body as ProduceRequest) : null;
+    const request = onEcho ? this.#echoes.beginFetch(body as FetchRequest, onEcho) : (echoed ?? body);
     return new Promise((resolve) => {
       let open = true;
       const settle = (result: CallResult<Body>) => {
         if (!open) return;
         open = false;
-        options.signal?.removeEventListener("abort", onAbort);
+        signal?.removeEventListener("abort", onAbort);
+        if (onEcho) this.#echoes.endFetch(body as FetchRequest, onEcho);
         if (result.ok) this.#onResponse(apiKey, result.servedBy, result.body, caller);
+        if (result.ok && echoed !== null) this.#echo(echoed, result.body as ProduceResponse, result.servedBy);
         resolve(result);
       };
       const onAbort = () => settle({ ok: false, reason: "timeout" });
-      if (options.signal?.aborted) return onAbort();
-      options.signal?.addEventListener("abort", onAbort);
+      signal?.addEventListener("abort", onAbort);
       const waitMs = this.#waitMs(apiKey, options, caller);
-      if (waitMs === 0) this.#route(apiKey, body, options, caller, settle);
+      if (waitMs === 0) this.#route(apiKey, request, options, caller, settle);
       else if (waitMs >= options.timeoutMs) settle({ ok: false, reason: "not-sent" });
       else
         setTimeout(() => {
-          if (open) this.#route(apiKey, body, options, caller, settle);
+          if (open) this.#route(apiKey, request, options, caller, settle);
         }, waitMs);
     });
   }
@@ -212,11 +227,16 @@ class EmbeddedEngine implements SharedEngine {
       this.#waits.record(kind, principalText(principal), node, nowMs + throttleTimeMs, nowMs);
   }
 
+  /** A reader's error must not cost the writer its acknowledgement. */
+  #echo(request: ProduceRequest, response: ProduceResponse, leader: NodeId): void {
+    this.#broker.errors.run("news", "an echoed write", () => this.#echoes.endProduce(request, response, leader));
+  }
+
   #waitMs(apiKey: number, { to }: CallOptions, caller: Caller): number {
     const kind = QUOTA_KINDS.get(apiKey);
     const node = to === "controller" ? null : to === "self" ? this.selfId : to.node;
     // A removed quota throttles nothing.
-    if (kind === undefined || node === null || this.quota(kind, caller) === null) return 0;
+    if (kind === undefined || node === null || this.#waits.isEmpty || this.quota(kind, caller) === null) return 0;
     return this.#waits.leftMs(kind, principalText(caller.principal), node, this.#options.nowMs());
   }
 

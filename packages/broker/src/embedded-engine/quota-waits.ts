@@ -11,6 +11,10 @@ export class QuotaWaits {
    */
   readonly #untilMs = new Map<string, Map<NodeId, number>>();
 
+  get isEmpty(): boolean {
+    return this.#untilMs.size === 0;
+  }
+
   record(kind: QuotaKind, user: string, node: NodeId, untilMs: number, nowMs: number): void {
     const key = `${kind}/${user}`;
     const known = this.#untilMs.get(key);

@@ -29,12 +29,14 @@ import type { TopicImage } from "@vitrine/metadata";
 import type { ProduceCheck, RecordProblem } from "@vitrine/protocol";
 import {
   DUPLICATE_TAG,
+  ECHO_TAG,
   newProduceResponse,
   newProduceResponseLeaderIdAndEpoch,
   newProduceResponsePartitionProduceResponse,
   numberTag,
   type ProduceRequest,
   type ProduceResponsePartitionProduceResponse,
+  tagNumber,
 } from "@vitrine/protocol/types";
 import { isBatchError, readBatchMetadata } from "@vitrine/protocol/batch";
 import type { Acks, Partition } from "@vitrine/replication";
@@ -140,6 +142,11 @@ export const produce: Handler = (parts, request, from, reply) => {
           if (appended.duplicate) Object.assign(data, { unknownTags: [numberTag(DUPLICATE_TAG, 1)] });
           const { requiredOffset, leaderEpoch } = appended;
           if (acks === -1) waiting.push({ partition, requiredOffset, leaderEpoch, data });
+          const echoId = acks === -1 && !appended.duplicate ? tagNumber(item, ECHO_TAG) : null;
+          if (echoId !== null && mayBeEchoed(parts, check, item.records)) {
+            parts.echoed.add(partition, echoId, appended.baseOffset, requiredOffset);
+            Object.assign(data, { unknownTags: [numberTag(ECHO_TAG, leaderEpoch)] });
+          }
           if (acks !== 0 && !appended.duplicate) sampled ??= parts.writeStages.appended(partition, requiredOffset);
           if (!appended.duplicate) parts.traces.appended(partition, { endOffset: requiredOffset, receivedMs, request });
           if (check.ok && !appended.duplicate)
@@ -158,6 +165,11 @@ export const produce: Handler = (parts, request, from, reply) => {
   }
   settled();
 };
+
+/** The writer's copy must equal the stored batch, and be readable once acknowledged. A trace times the real fetch. */
+function mayBeEchoed({ traces }: BrokerParts, check: ProduceCheck, sent: Uint8Array | null): boolean {
+  return check.ok && check.bytes === sent && !check.meta.isTransactional && !traces.isTracing;
+}
 
 /** Responds once the appended batches are as durable as `acks` requires. */
 function respondWhenDurable(

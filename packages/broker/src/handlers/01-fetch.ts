@@ -25,9 +25,16 @@ import {
   ZERO_UUID,
 } from "@vitrine/core";
 import type { Batch } from "@vitrine/storage/log";
-import { newFetchResponse, type FetchRequest, type FetchResponsePartitionData } from "@vitrine/protocol/types";
+import {
+  ECHO_TAG,
+  newFetchResponse,
+  tagNumber,
+  type FetchRequest,
+  type FetchResponsePartitionData,
+} from "@vitrine/protocol/types";
 import { fetcherId, toSessionRequest, type FetchContext, type FetchSpec, type Partition } from "@vitrine/replication";
 import type { RequestAccess } from "../authorization/request-access.ts";
+import { ECHO_WAIT_MS } from "../log/echoed-writes.ts";
 import { isMetadataFetch } from "../quorum/metadata-topic.ts";
 import { serveCopy } from "../repair/copy-range.ts";
 import { readErrorFor } from "../repair/read-error.ts";
@@ -100,6 +107,8 @@ class FetchInProgress {
   readonly #quotaClient: QuotaClient | null;
   readonly #reader: Reader | null;
   readonly #access: RequestAccess | null;
+  /** Set if the reader's process echoes its own writes (B111). */
+  readonly #echoId: number | null;
   #hasResponded = false;
 
   constructor(
@@ -134,6 +143,7 @@ class FetchInProgress {
     this.#includesEndpoints = apiVersion < 0 || apiVersion >= 16;
     this.#listenerName = options.from.listenerName;
     this.#reply = reply;
+    this.#echoId = options.replicaId < 0 ? tagNumber(this.#request, ECHO_TAG) : null;
     this.#quotaClient = options.quotaClient;
     // A response that exceeds the quota of all windows together would be throttled forever.
     const quotaBytes = this.#quotaClient === null ? Infinity : parts.quotas.maxFetchBytes(this.#quotaClient);
@@ -163,6 +173,11 @@ class FetchInProgress {
     const tryComplete = (nowMs: number, expired: boolean): boolean => {
       if (this.#hasResponded) return true;
       this.#addChangedPartitions(false);
+      if (!expired && nowMs < maxWaitAtMs && this.#hasOnlyEchoes()) {
+        if (maxWaitAtMs <= nowMs + ECHO_WAIT_MS) return false;
+        this.#park(keys, nowMs + ECHO_WAIT_MS);
+        return true;
+      }
       this.#read();
       const isLate = nowMs >= maxWaitAtMs && !this.#isReading();
       if (expired || isLate || this.#context.isSuperseded || this.#canRespond()) {
@@ -175,6 +190,21 @@ class FetchInProgress {
       return true;
     };
     purgatory.park({ deadlineMs, keys, tryComplete }, runtime.nowMs);
+  }
+
+  /** Whether there are records to return, and the reader gets all of them from its own process. */
+  #hasOnlyEchoes(): boolean {
+    if (this.#echoId === null) return false;
+    let hasRecords = false;
+    for (const slot of this.#slots.values()) {
+      if (this.#access !== null) authorizeSlot(this.#access, slot);
+      const end = this.#readableEnd(slot);
+      if (end === null) return false;
+      if (end <= slot.spec.fetchOffset) continue;
+      if (!this.#parts.echoed.covers(slot.partition!, this.#echoId, slot.spec.fetchOffset, end)) return false;
+      hasRecords = true;
+    }
+    return hasRecords;
   }
 
   #addChangedPartitions(isArrival: boolean): void {

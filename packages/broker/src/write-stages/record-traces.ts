@@ -69,6 +69,10 @@ export class RecordTraces {
     this.#nowMs = nowMs;
   }
 
+  get isTracing(): boolean {
+    return this.#traces.size > 0;
+  }
+
   /** Whether no commits are being watched. */
   get isIdle(): boolean {
     return this.#watches.size === 0;

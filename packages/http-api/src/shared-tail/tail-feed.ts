@@ -69,6 +69,7 @@ export class TailFeed {
       fetchMaxBytes: FETCH_BYTES,
       prefetchBytes: FETCH_BYTES,
       readBatch: readSharedBatch,
+      takesEchoes: true,
     });
     const timer = setInterval(() => this.#sweep(), SWEEP_MS).unref();
     const stopMetadata = engine.onMetadata(() => {

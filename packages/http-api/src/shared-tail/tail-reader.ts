@@ -16,7 +16,7 @@ export interface OpenedReader {
   readonly bounds: LogBounds | null;
 }
 
-interface ReaderOptions extends MemberOptions, Pick<TailOptions, "fetchBytes"> {
+interface ReaderOptions extends MemberOptions, Pick<TailOptions, "fetchBytes" | "prefetchBytes"> {
   /** Its own consumer counts against the limit on private streams. */
   readonly isLimited?: boolean;
   /** It is shown as its group, so it does not count as a subscriber. */
@@ -35,7 +35,6 @@ export class TailReader {
   #own: RecordTail | null = null;
   /** From `#own.next`, for the next poll. */
   #received: TailEvent | null = null;
-  #wait: AbortController | null = null;
   #seek: TailStart | null = null;
   #error: { readonly cause: unknown } | null = null;
   /** An asynchronous step is in progress. There is one at a time. */
@@ -103,7 +102,7 @@ export class TailReader {
   seek(start: TailStart): void {
     this.#seek = start;
     this.#isCaughtUp = false;
-    this.#wait?.abort();
+    this.#own?.interrupt();
   }
 
   close(): void {
@@ -143,9 +142,7 @@ export class TailReader {
   }
 
   async #receive(own: RecordTail): Promise<void> {
-    this.#wait = new AbortController();
-    this.#received = await own.next(this.#wait.signal);
-    this.#wait = null;
+    this.#received = await own.next();
   }
 
   async #rejoin(own: RecordTail): Promise<void> {

@@ -151,6 +151,12 @@ export class Consumer<Bytes extends RecordBytes = Uint8Array> {
     return batches;
   }
 
+  /** Ends the current poll without records. Cheaper than a signal for each poll. */
+  wakeUp(): void {
+    this.#polls++;
+    this.#changed.all();
+  }
+
   /** Resets the poll timeout without fetching, for an application that knows by other means that it is alive. */
   keepAlive(): void {
     this.#membership?.driver.poll();

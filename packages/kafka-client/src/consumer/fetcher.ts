@@ -1,6 +1,7 @@
 /** Sends the Fetch and ListOffsets requests that a consumer's partitions need: at most one of each per leader. */
 import { type ErrorName, type NodeId, partitionKey, type Position, type TopicPartition } from "@vitrine/core";
-import type { CallFailure, Engine, TopicInfo } from "@vitrine/kafka-client/engine";
+import type { CallFailure, Echo, Engine, TopicInfo } from "@vitrine/kafka-client/engine";
+import { decodeRecords } from "../read/decode.ts";
 import { fetchTopicsFromLeader, type PartitionChunk } from "../read/fetch-leader.ts";
 import { EARLIEST, LATEST } from "../read/list-offsets.ts";
 import { offsetsOfLeader } from "../read/offsets-of-leader.ts";
@@ -8,7 +9,7 @@ import { type DamagedRange, isPermanentReadError, unreadable } from "../read/rea
 import { isAnyRecreated } from "../metadata/topic-ids.ts";
 import type { ConsumerOptions, Isolation } from "./options.ts";
 import { type ConsumerState, inFetchOrder, type Request, type Response } from "./state/consumer-state.ts";
-import type { PartitionState } from "./state/partition-state.ts";
+import type { PartitionState, Step } from "./state/partition-state.ts";
 
 export interface FetchTerms {
   readonly isolation: Isolation;
@@ -24,9 +25,22 @@ interface FetchListener {
   onError(cause: unknown): void;
 }
 
+interface SentRequest extends Request {
+  readonly state: PartitionState;
+  /** An echo advances it, so that the response still applies (CO17). */
+  step: Step;
+}
+
+/** One topic's part of a fetch. Records below its positions are skipped when the response is decoded. */
+interface FetchedTopic {
+  readonly topic: TopicInfo;
+  readonly positions: Map<number, Position>;
+  readonly requests: Map<number, SentRequest>;
+}
+
 interface InFlight {
   readonly leader: NodeId;
-  readonly requests: readonly Request[];
+  readonly requests: readonly SentRequest[];
   /** When the leader stops waiting for records; 0 if the request is not a long poll. */
   readonly waitsUntilMs: number;
   readonly abort: AbortController;
@@ -69,15 +83,17 @@ export class Fetcher {
 
   abort(isAbandoned: (inFlight: InFlight) => boolean = () => true): void {
     for (const byLeader of [this.#fetches, this.#lookups])
-      for (const [leader, inFlight] of byLeader) {
+      for (const inFlight of byLeader.values()) {
         if (!isAbandoned(inFlight)) continue;
-        byLeader.delete(leader);
+        this.#end(byLeader, inFlight);
         inFlight.abort.abort();
       }
   }
 
   /** Sends what is due. Without terms, only offsets are looked up. */
   send(isolation: Isolation, terms: FetchTerms | null): void {
+    // A tail calls this several times for each record, while its fetches wait at the leaders.
+    if (this.#fetches.size > 0 && !this.#state.some(needsRequest)) return;
     this.followMetadata();
     const nowMs = performance.now();
     const started = this.#state.active.filter(({ step }) => step.kind !== "committed");
@@ -126,29 +142,48 @@ export class Fetcher {
     waitMs: number,
     call: (inFlight: InFlight) => Promise<(request: Request) => Response>,
   ): Promise<void> {
-    const requests = states.map(({ topic, partition, step }) => ({ topic, partition, step }));
+    const requests = states.map((state) => ({
+      topic: state.topic,
+      partition: state.partition,
+      step: state.step,
+      state,
+    }));
     const waitsUntilMs = waitMs === 0 ? 0 : performance.now() + waitMs;
     const inFlight = { leader, requests, waitsUntilMs, abort: new AbortController() };
     byLeader.set(leader, inFlight);
+    if (byLeader === this.#fetches) for (const state of states) state.fetching = state.step;
     const responseTo = await call(inFlight).catch((cause: unknown) => {
       this.#listener.onError(cause);
       return (request: Request) => this.#error(request, "UNKNOWN_SERVER_ERROR");
     });
     if (inFlight.abort.signal.aborted) return;
-    byLeader.delete(leader);
+    this.#end(byLeader, inFlight);
     const nowMs = performance.now();
     for (const request of requests) this.#state.apply(request, responseTo(request), nowMs);
     this.#listener.onResponse();
   }
 
+  #end(byLeader: Map<NodeId, InFlight>, { leader, requests }: InFlight): void {
+    byLeader.delete(leader);
+    for (const { state, step } of requests) if (state.fetching === step) state.fetching = null;
+  }
+
   async #fetch({ leader, requests, abort }: InFlight, terms: FetchTerms, waitMs: number) {
     // Grouping by topic would let an idle partition take its topic's backlog to the front of every request (CO15).
-    const topics: { readonly topic: TopicInfo; readonly positions: Map<number, Position> }[] = [];
+    const topics: FetchedTopic[] = [];
     for (const request of requests) {
       if (topics.at(-1)?.topic.name !== request.topic)
-        topics.push({ topic: this.#engine.topic(request.topic)!, positions: new Map() });
+        topics.push({ topic: this.#engine.topic(request.topic)!, positions: new Map(), requests: new Map() });
       topics.at(-1)!.positions.set(request.partition, positionOf(request)!);
+      topics.at(-1)!.requests.set(request.partition, request);
     }
+    const echoed = new Set<Request>();
+    const onEcho = (echo: Echo) => {
+      const request = this.#applyEcho(echo, leader, topics, terms);
+      if (request === null) return;
+      echoed.add(request);
+      this.#listener.onResponse();
+    };
     const outcome = await fetchTopicsFromLeader(this.#engine, {
       leader,
       topics,
@@ -159,6 +194,7 @@ export class Fetcher {
       readBatch: this.#options.readBatch,
       dedicatedConnection: this.#options.dedicatedConnection === true,
       signal: abort.signal,
+      onEcho: this.#options.takesEchoes === true && waitMs > 0 ? onEcho : undefined,
     });
     if (!outcome.ok) return (request: Request) => this.#error(request, outcome.reason);
     if (this.#options.verifyTopicIds === true) {
@@ -177,9 +213,31 @@ export class Fetcher {
       const log = { logStart, end, highWatermark };
       if (chunk.divergesAt !== null) return { type: "diverged", offset: chunk.divergesAt, log };
       if (chunk.error !== "NONE") return this.#error(request, chunk.error, chunk.damaged);
+      // The leader may have responded before the echoed batch was committed.
+      if (echoed.has(request) && end < next.offset)
+        Object.assign(log, { end: next.offset, highWatermark: Math.max(highWatermark, next.offset) });
       if (next.offset > positionOf(request)!.offset) this.#drained.delete(leader);
       return { type: "records", records, next, log, leader, compression };
     };
+  }
+
+  /** Buffers the batch if it is the next one of a caught-up partition, and returns that partition's request (CO17). */
+  #applyEcho(echo: Echo, leader: NodeId, topics: readonly FetchedTopic[], { maxBytes }: FetchTerms): Request | null {
+    const { topicId, partition, baseOffset } = echo;
+    const fetched = topics.find(({ topic, requests }) => topic.topicId === topicId && requests.has(partition));
+    if (fetched === undefined || echo.leader !== leader) return null;
+    const request = fetched.requests.get(partition)!;
+    const { state } = request;
+    const from = fetched.positions.get(partition)!;
+    const isCurrent = state.step === request.step && state.lastError === null && state.bufferedBytes < maxBytes;
+    const isNext = from.offset === baseOffset && state.log?.end === baseOffset;
+    if (!isCurrent || !isNext || fetched.topic.partitions[partition]?.leaderEpoch !== echo.leaderEpoch) return null;
+    const { records, next, compression } = decodeRecords(echo.batch, from, [], Infinity, this.#options.readBatch);
+    const log = { logStart: echo.logStart, end: next.offset, highWatermark: next.offset };
+    this.#state.apply(request, { type: "records", records, next, log, leader, compression }, performance.now());
+    state.fetching = request.step = state.step;
+    fetched.positions.set(partition, next);
+    return request;
   }
 
   async #listOffsets({ leader: node, requests: partitions, abort: { signal } }: InFlight, isolation: Isolation) {
@@ -211,6 +269,10 @@ export class Fetcher {
   #leaderOf({ topic, partition }: TopicPartition): NodeId {
     return this.#engine.topic(topic)?.partitions[partition]?.leader ?? -1;
   }
+}
+
+function needsRequest({ isActive, step, fetching }: PartitionState): boolean {
+  return isActive && step !== fetching;
 }
 
 function positionOf({ step }: Request): Position | undefined {

@@ -45,6 +45,8 @@ export interface ConsumerOptions<Bytes = Uint8Array> {
   readonly prefetchBytes?: number;
   /** Decodes a batch. Default: `readRecords`, whose keys and values are views of the response. */
   readonly readBatch?: ReadBatch<Bytes>;
+  /** Takes this process's own writes from their acknowledgements, without a fetch (CO17). */
+  readonly takesEchoes?: boolean;
   /** Keeps fetches off the connection that this process produces on, where they would wait behind its writes. */
   readonly dedicatedConnection?: boolean;
   /**

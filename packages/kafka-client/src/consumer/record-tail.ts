@@ -30,6 +30,8 @@ export interface TailOptions {
   readonly isolation: Isolation;
   /** The size of one leader's response. Default: 1 MiB. */
   readonly fetchBytes?: number;
+  /** Fetching continues until this much is buffered. Default: any record stops it. */
+  readonly prefetchBytes?: number;
 }
 
 export type TailEvent =
@@ -95,7 +97,8 @@ export class RecordTail {
   #isCaughtUp = false;
   #isClosed = false;
   #awaitsRecreation = false;
-  #wait: AbortController | null = null;
+  #isInterrupted = false;
+  readonly #wakeUp = () => this.#consumer.wakeUp();
 
   /** Call `seek` first. Unlike a tail from `openRecordTail`, it does not close with its context. */
   constructor(context: TailContext, options: Omit<TailOptions, "start">, topic: TopicInfo) {
@@ -106,7 +109,8 @@ export class RecordTail {
       isolation: options.isolation,
       offsetReset: "latest",
       fetchMaxWaitMs: FETCH_WAIT_MS,
-      prefetchBytes: 1,
+      prefetchBytes: options.prefetchBytes ?? 1,
+      takesEchoes: true,
       ...(options.fetchBytes !== undefined && { fetchMaxBytes: options.fetchBytes }),
     });
   }
@@ -122,8 +126,10 @@ export class RecordTail {
 
   /** The positions after the events that were taken. Only those in an earlier topic have a topic id. */
   positions(): ReadonlyMap<number, Position> {
-    const positions = this.#consumer.positions().map(({ partition, next }) => [partition, this.#local(next)] as const);
-    return new Map([...positions, ...this.#earlier]);
+    const positions = new Map<number, Position>();
+    for (const { partition, next } of this.#consumer.positions()) positions.set(partition, this.#local(next));
+    for (const [partition, position] of this.#earlier) positions.set(partition, position);
+    return positions;
   }
 
   /** Discards the events that were not taken. */
@@ -153,17 +159,16 @@ export class RecordTail {
     return event;
   }
 
-  /** The next event; null when the tail is closed or the signal fires. One call at a time. */
+  /** The next event; null when the tail is closed or interrupted, or the signal fires. One call at a time. */
   async next(signal?: AbortSignal): Promise<TailEvent | null> {
+    this.#isInterrupted = false;
     for (;;) {
       const event = this.poll();
-      if (event !== null || this.#isClosed || signal?.aborted === true) return event;
-      const wait = (this.#wait = new AbortController());
-      const interrupt = () => wait.abort();
-      const stopMetadata = this.#context.engine.onMetadata(interrupt);
-      signal?.addEventListener("abort", interrupt);
+      if (event !== null || this.#isClosed || this.#isInterrupted || signal?.aborted === true) return event;
+      const stopMetadata = this.#context.engine.onMetadata(this.#wakeUp);
+      signal?.addEventListener("abort", this.#wakeUp);
       try {
-        const [batch] = await this.#consumer.poll({ timeoutMs: Infinity, maxBatches: 1, signal: wait.signal });
+        const [batch] = await this.#consumer.poll({ timeoutMs: Infinity, maxBatches: 1 });
         if (batch === undefined) continue;
         if (batch.next.topic !== this.topicId) this.#followTopic();
         this.#add(batch);
@@ -172,9 +177,15 @@ export class RecordTail {
         this.#fail(error.failure);
       } finally {
         stopMetadata();
-        signal?.removeEventListener("abort", interrupt);
+        signal?.removeEventListener("abort", this.#wakeUp);
       }
     }
+  }
+
+  /** Ends the call of `next` that is waiting. */
+  interrupt(): void {
+    this.#isInterrupted = true;
+    this.#wakeUp();
   }
 
   readonly close = (): void => {
@@ -261,6 +272,6 @@ export class RecordTail {
 
   #fail(failure: Failure): void {
     this.#events.push({ type: "error", failure });
-    this.#wait?.abort();
+    this.#wakeUp();
   }
 }

@@ -35,6 +35,23 @@ export interface CallOptions {
   readonly version?: number;
   /** Aborting only stops the wait, with the result "timeout"; it closes no connection. */
   readonly signal?: AbortSignal;
+  /**
+   * For a Fetch that waits: receives this process's own writes to its topics while it is in flight. The response may be
+   * delayed because of them, and repeats them. Only the embedded engine calls it.
+   */
+  readonly onEcho?: ((echo: Echo) => void) | undefined;
+}
+
+/** A committed batch that this process wrote, outside a transaction. */
+export interface Echo {
+  readonly topicId: Uuid;
+  readonly partition: number;
+  readonly leader: NodeId;
+  readonly leaderEpoch: number;
+  readonly baseOffset: number;
+  readonly logStart: number;
+  /** As a fetch would return it. */
+  readonly batch: Uint8Array;
 }
 
 /** The quota of HTTP callers, which together count as one client. */

@@ -48,7 +48,7 @@ export function decodeRecords(
     const { meta } = batch;
     const before = records.length;
     try {
-      if (!filter.hides(batch))
+      if (!filter.hides(batch) && meta.lastOffset >= from.offset)
         for (const record of readBatch(batch.bytes)) if (record.offset >= from.offset) records.push(record);
     } catch (failure) {
       if (!(failure instanceof ProtocolError) || next === from) throw failure;

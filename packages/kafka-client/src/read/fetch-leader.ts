@@ -1,6 +1,6 @@
 /** Sends one Fetch request to a leader and decodes the response. */
 import { errorCode, errorFromCode, type ErrorName, type NodeId, partitionKey, type Position } from "@vitrine/core";
-import type { CallFailure, Engine, TopicInfo } from "@vitrine/kafka-client/engine";
+import type { CallFailure, CallOptions, Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { type Compression, ProtocolError } from "@vitrine/protocol";
 import {
   ApiKey,
@@ -20,7 +20,7 @@ const THROTTLED_MAX = 3;
 /** Added to the time that the leader may wait for records. */
 const RESPONSE_TIMEOUT_MS = 5_000;
 
-interface FetchOptions {
+interface FetchOptions extends Pick<CallOptions, "onEcho"> {
   readonly leader: NodeId;
   readonly waitMs: number;
   /** The limit for the whole response. */
@@ -104,6 +104,7 @@ export async function fetchTopicsFromLeader(
       to: { node: plan.leader },
       timeoutMs: plan.waitMs + RESPONSE_TIMEOUT_MS,
       longPoll: plan.waitMs > 0 || plan.dedicatedConnection === true,
+      onEcho: plan.onEcho,
       ...(plan.signal === undefined ? {} : { signal: plan.signal }),
     });
   let result = await call();

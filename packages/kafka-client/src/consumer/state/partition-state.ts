@@ -27,6 +27,8 @@ export class PartitionState implements TopicPartition {
   readonly partition: number;
   position: Position | null = null;
   step: Step = { kind: "committed" };
+  /** The step of the fetch that is in flight. */
+  fetching: Step | null = null;
   log: LogOffsets | null = null;
   isPaused = false;
   /** The rebalance callback that is running for the partition (CO11, CO12). */
