@@ -5,7 +5,7 @@ import {
   newOffsetCommitRequest,
   newOffsetCommitRequestOffsetCommitRequestPartition as newCommit,
 } from "@vitrine/protocol/types";
-import { beforeEach, describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test, vi } from "vitest";
 import { GroupClient } from "./group-client.ts";
 import { SmallCluster } from "./small-cluster.ts";
 import { TestClient } from "./test-client.ts";
@@ -95,6 +95,24 @@ describe("the controller", () => {
     expect(response.done).toBe(false);
     cluster.pass(1_000);
     expect(response.body).toMatchObject({ topics: [{ errorCode: 41 }] });
+  });
+
+  test("B112 an idle broker sends a third of the heartbeats, and stays unfenced", () => {
+    client.createTopic("t");
+    cluster.pass(3_000);
+    const submit = vi.spyOn(cluster.broker(cluster.controllerId), "submit");
+    const brokerId = (cluster.controllerId % 3) + 1;
+    const heartbeatsDuring = (step: () => void) => {
+      submit.mockClear();
+      for (const endMs = cluster.nowMs + 7_500; cluster.nowMs < endMs; cluster.pass(50)) step();
+      return submit.mock.calls.filter(
+        ([{ apiKey, body }]) =>
+          apiKey === ApiKey.BrokerHeartbeat && (body as { brokerId: number }).brokerId === brokerId,
+      ).length;
+    };
+    expect(heartbeatsDuring(() => {})).toBe(10);
+    expect(heartbeatsDuring(() => client.produce("t", text("a")))).toBe(30);
+    expect(cluster.logger.filter((line) => line.includes("is fenced"))).toEqual([]);
   });
 
   test("B9 B10 when the active controller dies, its successor fences that broker immediately", () => {

@@ -88,6 +88,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
     ...(config.roles.broker ? { groups: broker.groups, repairs: broker.repairs } : {}),
   };
   live.setFeed(new BrokerPositionFeed(live, config.nodeId, positions));
+  broker.observer.onDirty = () => live.markChanged();
   live.start();
   const hostDir = [config.secretFile, config.dataDir].map(dirname).find(isBundleDirectory);
   const app = await createHttpServer({

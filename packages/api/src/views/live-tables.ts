@@ -64,8 +64,11 @@ export class LiveTables {
   readonly #infos = new Map<string, { value: unknown; text: string; version: number }>();
   #infoRemovedAt = 0;
   readonly #tombstonesMax: number;
+  readonly #onChange: (() => void) | undefined;
 
-  constructor(options: { readonly tombstonesMax?: number } = {}) {
+  /** `onChange` is called during each change, so it must not read the tables. */
+  constructor(options: { readonly tombstonesMax?: number; readonly onChange?: () => void } = {}) {
+    this.#onChange = options.onChange;
     this.#tombstonesMax = options.tombstonesMax ?? TOMBSTONES_MAX;
   }
 
@@ -163,13 +166,13 @@ export class LiveTables {
     const text = JSON.stringify(value);
     const stored = this.#infos.get(name);
     if (stored?.text === text) return false;
-    this.#infos.set(name, { value, text, version: ++this.#version });
+    this.#infos.set(name, { value, text, version: this.#nextVersion() });
     return true;
   }
 
   removeInfo(name: string): boolean {
     if (!this.#infos.delete(name)) return false;
-    this.#infoRemovedAt = ++this.#version;
+    this.#infoRemovedAt = this.#nextVersion();
     return true;
   }
 
@@ -179,6 +182,11 @@ export class LiveTables {
    */
   info(name: string): { readonly value: unknown; readonly version: number } {
     return this.#infos.get(name) ?? { value: null, version: this.#infoRemovedAt };
+  }
+
+  #nextVersion(): number {
+    this.#onChange?.();
+    return ++this.#version;
   }
 
   #table(name: TableName): Table {
@@ -191,7 +199,7 @@ export class LiveTables {
   }
 
   #append(table: Table, entry: Entry): void {
-    entry.version = ++this.#version;
+    entry.version = this.#nextVersion();
     entry.older = table.newest;
     entry.newer = null;
     if (table.newest !== null) table.newest.newer = entry;

@@ -41,6 +41,8 @@ const RETRY_MS = 15;
 const DRAIN_HEARTBEAT_MS = 20;
 /** The longest heartbeat interval of a broker that has a disk fault or is probing its disk (DH5). */
 const DISK_HEARTBEAT_MS = 250;
+/** An idle broker's heartbeats are this many intervals apart, if a session is at least four times as long (B112). */
+const IDLE_INTERVALS = 3;
 /** Peers that start together report within this time, so a shorter wait is not worth a log line. */
 const QUIET_WAIT_MS = 1_000;
 
@@ -76,6 +78,10 @@ export class Lifecycle {
   #isInFlight = false;
   #drainDeadlineMs = Infinity;
   #lastHeartbeatMs = -Infinity;
+  /** The store's committed ticket at the previous heartbeat. */
+  #heartbeatTicket = -1;
+  /** The next heartbeat may wait until this time, as long as nothing happens. */
+  #idleUntilMs = 0;
 
   constructor(
     runtime: Runtime,
@@ -112,6 +118,7 @@ export class Lifecycle {
     this.#isInFlight = false;
     this.#requestId += 1;
     this.#nextMs = this.#runtime.nowMs;
+    this.#idleUntilMs = 0;
   }
 
   /** Requests a controlled shutdown, which moves the leaderships first. At `deadlineMs` the broker stops regardless. */
@@ -136,7 +143,7 @@ export class Lifecycle {
       this.#stopped();
       return;
     }
-    if (this.#isInFlight || nowMs < this.#nextMs) return;
+    if (this.#isInFlight || nowMs < this.#dueMs()) return;
     if (this.#state === "starting") this.#register();
     else this.#heartbeat();
   }
@@ -144,7 +151,17 @@ export class Lifecycle {
   /** No timer is needed while waiting for metadata, because raft's events wake the broker. */
   nextDeadlineMs(): number {
     if (this.#state === "stopped" || this.#isWaitingForMetadata()) return Infinity;
-    return Math.min(this.#isInFlight ? Infinity : this.#nextMs, this.#drainDeadlineMs);
+    return Math.min(this.#isInFlight ? Infinity : this.#dueMs(), this.#drainDeadlineMs);
+  }
+
+  #dueMs(): number {
+    const isIdle = this.#state === "running" && this.#disk.fault === null && this.#hasWrittenNothing();
+    return isIdle ? Math.max(this.#nextMs, this.#idleUntilMs) : this.#nextMs;
+  }
+
+  /** New metadata is written too, and the controller waits to hear that it was applied. */
+  #hasWrittenNothing(): boolean {
+    return this.#runtime.store.committedTicket === this.#heartbeatTicket;
   }
 
   /**
@@ -233,6 +250,7 @@ export class Lifecycle {
   }
 
   #heartbeat(): void {
+    this.#idleUntilMs = 0;
     const { settings } = this.#runtime;
     const request = newBrokerHeartbeatRequest({
       brokerId: this.#runtime.config.nodeId,
@@ -278,6 +296,10 @@ export class Lifecycle {
     const needsProbe = tagNumber(reply, DISK_HEALTH_TAG) === 1;
     if (needsProbe) this.#disk.probe();
     const isUrgent = needsProbe || this.#disk.fault !== null;
+    const idleMs = IDLE_INTERVALS * settings.heartbeatIntervalMs;
+    if (!isUrgent && this.#hasWrittenNothing() && 4 * idleMs <= settings.sessionTimeoutMs)
+      this.#idleUntilMs = this.#runtime.nowMs + idleMs;
+    this.#heartbeatTicket = this.#runtime.store.committedTicket;
     return Math.min(settings.heartbeatIntervalMs, isUrgent ? DISK_HEARTBEAT_MS : Infinity);
   }
 

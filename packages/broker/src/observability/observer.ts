@@ -25,6 +25,8 @@ export interface ObservedPartition extends PartitionPositions {
 }
 
 export class Observer {
+  /** Called within a turn when `drainDirty` gets something to return. It must not read the broker's state. */
+  onDirty: (() => void) | null = null;
   readonly #parts: BrokerParts;
   readonly #dirty = new Set<LogKey>();
   readonly #now: () => number;
@@ -36,6 +38,7 @@ export class Observer {
 
   /** A set of partition keys, so it is bounded by the number of partitions. */
   mark(key: string): void {
+    if (this.#dirty.size === 0) this.onDirty?.();
     this.#dirty.add(key as LogKey);
   }
 

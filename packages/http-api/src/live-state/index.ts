@@ -14,3 +14,4 @@ export type { TopicTraffic } from "./views/topic-traffic.ts";
 export { snapBody, ViewHub, type ViewMessage, type ViewSink, type ViewSubscription } from "./views/view-hub.ts";
 export { areAttributesVisible, isEventVisible } from "./views/visible.ts";
 export { viewQuery } from "./views/view-query.ts";
+export { everySecond } from "./every-second.ts";

@@ -10,7 +10,7 @@ import {
   type SnapFrame,
 } from "@vitrine/api";
 import fc from "fast-check";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { EventRing } from "./events/event-ring.ts";
 import { LiveCluster } from "./live-cluster.ts";
 import { BrokerPositionFeed } from "./feeds/position-feed.ts";
@@ -196,6 +196,25 @@ function newWorld(restingBroker: number | null = null): World {
 }
 
 describe("live views", () => {
+  test("an idle hub does not poll, and a change wakes it", () => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    const world = newWorld();
+    const pass = (ms: number) => {
+      for (let passedMs = 0; passedMs < ms; passedMs += 50) {
+        world.nowMs += 50;
+        vi.advanceTimersByTime(50);
+      }
+    };
+    pass(1_000);
+    const tick = vi.spyOn(world.hub, "tick");
+    pass(10_000);
+    expect(tick).toHaveBeenCalledTimes(5);
+    world.engine.create("a", 1);
+    pass(50);
+    expect([...world.watchers[VIEWS.indexOf("topics")]!.view.rows.keys()]).toEqual(["a"]);
+  });
+
   test("applying snap, delta and event frames equals a fresh snapshot, despite pauses and backpressure", () => {
     fc.assert(
       fc.property(fc.array(op, { maxLength: 60 }), (steps) => {

@@ -29,6 +29,7 @@ import { QuorumWatch } from "./nodes/quorum-watch.ts";
 import type { LiveSource, ProblemSource } from "./source.ts";
 import { TopicRows } from "./topics/topic-rows.ts";
 import { TransactionRows } from "./producers/transaction-rows.ts";
+import { everySecond } from "./every-second.ts";
 
 export interface LiveClusterOptions {
   readonly engine: Engine;
@@ -93,7 +94,8 @@ export interface PositionFeed {
  * supervisor.
  */
 export class LiveCluster implements LiveSource {
-  readonly tables = new LiveTables();
+  readonly #changeListeners = new Set<(isSecond: boolean) => void>();
+  readonly tables = new LiveTables({ onChange: () => this.markChanged() });
   readonly events: EventRing;
   readonly partitions = new PartitionTracker(this.tables);
   readonly nodes: NodeTracker;
@@ -219,10 +221,10 @@ export class LiveCluster implements LiveSource {
   start({ ticks = true } = {}): void {
     if (this.#stop !== null) return;
     const stopEngine = this.engine.onMetadata(() => this.#applySoon());
-    const timer = ticks ? setInterval(() => this.second(), 1_000).unref() : undefined;
+    const stopTimer = ticks ? everySecond(() => this.second()) : undefined;
     this.#stop = () => {
       stopEngine();
-      clearInterval(timer);
+      stopTimer?.();
       clearTimeout(this.#nextRound ?? undefined);
       this.#nextRound = null;
       clearTimeout(this.#nextSlice ?? undefined);
@@ -259,7 +261,7 @@ export class LiveCluster implements LiveSource {
     this.#caughtUp ||= this.engine.hasCaughtUp?.() ?? this.engine.controllerId() >= 0;
     this.nodes.setController(this.engine.controllerId(), nowMs);
     this.#updateTopics(topics);
-    this.#summaryDirty = true;
+    this.markSummary();
     if (!wasCaughtUp) this.events.restartAt(this.engine.metadataPosition());
     else {
       this.events.advance(this.engine.metadataPosition());
@@ -351,6 +353,7 @@ export class LiveCluster implements LiveSource {
     }
     this.#part("the charts", () => this.minutes?.take(this.tables, nowMs));
     this.#part("problems", () => this.problems?.second());
+    for (const listener of this.#changeListeners) listener(true);
   }
 
   ages(): ReadonlyMap<NodeId, number> {
@@ -360,6 +363,16 @@ export class LiveCluster implements LiveSource {
   onEvents(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
+  }
+
+  onChange(listener: (isSecond: boolean) => void): () => void {
+    this.#changeListeners.add(listener);
+    return () => this.#changeListeners.delete(listener);
+  }
+
+  /** Call when the feed has something for the next `refresh`. */
+  markChanged(): void {
+    for (const listener of this.#changeListeners) listener(false);
   }
 
   /** Reports each event from now on, regardless of visibility. */
@@ -375,6 +388,7 @@ export class LiveCluster implements LiveSource {
   /** Marks the cluster summary for recomputation at the next read. */
   markSummary(): void {
     this.#summaryDirty = true;
+    this.markChanged();
   }
 
   /**

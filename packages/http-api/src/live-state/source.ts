@@ -35,6 +35,11 @@ export interface LiveSource {
   groupReads?(group: string): readonly GroupRead[];
   /** Calls the listener after events are added to the ring. */
   onEvents(listener: () => void): () => void;
+  /**
+   * Calls the listener when rows have changed or `refresh` has work, so that readers need not poll. With `isSecond`,
+   * the update of each second is complete. Otherwise the listener must not read the tables before it returns.
+   */
+  onChange(listener: (isSecond: boolean) => void): () => void;
   /** The local broker, whose rows the `node` view has. Null in the gateway. */
   readonly selfId: NodeId | null;
   readonly clusterId: string;

@@ -68,12 +68,8 @@ type DeltaBodies = Map<Visibility | undefined, Map<string, DeltaBody>>;
 
 /** Divides the intervals of both 10 Hz and 4 Hz. */
 const TICK_MS = 50;
-/**
- * After this many ticks without a frame, the ticker slows down until the next frame, so an idle cluster costs almost
- * nothing.
- */
-const QUIET_TICKS = 4;
-const QUIET_TICK_MS = 150;
+/** The hub sleeps until its source reports a change. Permissions change without a report, so it checks this often. */
+const SLEEP_MS_MAX = 2_000;
 /**
  * Views with at most this interval stay due while idle, so their first change is sent at the next tick. Slower views
  * have totals that change constantly.
@@ -89,16 +85,21 @@ export class ViewHub {
   readonly #source: LiveSource;
   readonly #subs = new Set<Sub>();
   readonly #stopEvents: () => void;
+  readonly #stopChanges: () => void;
   readonly #nowMs: () => number;
   readonly #errors: ContainedErrors;
   #timer: NodeJS.Timeout | null = null;
-  #quietTicks = 0;
+  #firesAtMs = Infinity;
+  /** The source has reported a change that no tick has seen. */
+  #hasNews = false;
+  #isTicking = false;
 
   constructor(source: LiveSource, options: { readonly nowMs?: () => number; readonly errors?: ContainedErrors } = {}) {
     this.#source = source;
     this.#nowMs = options.nowMs ?? Date.now;
     this.#errors = options.errors ?? new ContainedErrors({ nowMs: () => performance.now() });
     this.#stopEvents = source.onEvents(() => this.#pushEvents());
+    this.#stopChanges = source.onChange((isSecond) => (isSecond ? this.#runTick() : this.#onNews()));
   }
 
   get size(): number {
@@ -137,6 +138,7 @@ export class ViewHub {
         sub.paused = false;
         sub.needsSnap = true;
         this.#update(sub, () => this.#snap(sub));
+        this.#tickIn(TICK_MS);
       },
       close: () => this.#remove(sub),
     };
@@ -144,19 +146,21 @@ export class ViewHub {
 
   close(): void {
     this.#stopEvents();
+    this.#stopChanges();
     this.#subs.clear();
     this.#stopTimer();
   }
 
   /** One round of the ticker; tests call it with their own time. */
   tick(nowMs: number): void {
-    this.#quietTicks++;
     for (const sub of this.#subs) this.#followVisibility(sub);
     const due = [...this.#subs].filter(
       (sub) => sub.intervalMs > 0 && sub.dueMs <= nowMs && !sub.paused && !sub.sink.blocked(),
     );
     const waiting = [...this.#subs].filter((sub) => sub.intervalMs === 0 && !sub.sink.blocked());
     if (due.length > 0) this.#source.refresh();
+    // Without a refresh, changes may still be waiting in the source.
+    this.#hasNews &&= due.length === 0 && this.#subs.values().some((sub) => sub.intervalMs > 0 && !sub.paused);
     const bodies: DeltaBodies = new Map();
     const version = this.#source.tables.version;
     for (const sub of due) {
@@ -204,8 +208,7 @@ export class ViewHub {
   #begin(sub: Sub, from: string | undefined): void {
     this.#subs.add(sub);
     sub.unwatch = this.#source.watch?.(sub.view) ?? sub.unwatch;
-    this.#quietTicks = 0;
-    this.#timer ??= this.#startTimer();
+    this.#tickIn(TICK_MS);
     this.#source.refresh();
     const { events } = this.#source;
     const start = from === undefined ? null : events.resume(from);
@@ -219,6 +222,7 @@ export class ViewHub {
 
   #pushEvents(): void {
     for (const sub of this.#subs) this.#update(sub, () => this.#sendEvents(sub));
+    this.#onNews();
   }
 
   #sendEvents(sub: Sub): void {
@@ -272,26 +276,59 @@ export class ViewHub {
   }
 
   #write(sub: Sub, t: ViewMessage["t"], body: string, next: string | null): void {
-    this.#quietTicks = 0;
     sub.sink.write([{ t, seq: ++sub.seq, body, next }]);
   }
 
   #remove(sub: Sub): void {
     if (this.#subs.delete(sub)) sub.unwatch();
-    if (this.#subs.size === 0) this.#stopTimer();
+    if (this.#subs.size > 0) return;
+    this.#stopTimer();
+    this.#hasNews = false;
   }
 
-  #startTimer(): NodeJS.Timeout {
-    const next = () => {
+  #onNews(): void {
+    // A tick sends what its own refresh changes. Ages change at every refresh, and must not keep the hub awake.
+    if (this.#hasNews || this.#isTicking || this.#subs.size === 0) return;
+    this.#hasNews = true;
+    this.#tickIn(this.#waitMs());
+  }
+
+  #runTick(): void {
+    if (this.#subs.size === 0) return;
+    this.#stopTimer();
+    this.#isTicking = true;
+    try {
       this.tick(this.#nowMs());
-      if (this.#timer !== null) this.#timer = this.#startTimer();
-    };
-    return setTimeout(next, this.#quietTicks < QUIET_TICKS ? TICK_MS : QUIET_TICK_MS).unref();
+    } finally {
+      this.#isTicking = false;
+      this.#tickIn(this.#waitMs());
+    }
+  }
+
+  /** The time until a subscriber that may lack something can be served. */
+  #waitMs(): number {
+    const { tables, events } = this.#source;
+    const nowMs = this.#nowMs();
+    let waitMs = SLEEP_MS_MAX;
+    for (const { paused, needsSnap, intervalMs, since, eventIndex, dueMs } of this.#subs) {
+      const lacksRows = needsSnap || (intervalMs > 0 && (this.#hasNews || since !== tables.version));
+      if (!paused && (lacksRows || eventIndex < events.end)) waitMs = Math.min(waitMs, dueMs - nowMs);
+    }
+    return Math.max(TICK_MS, waitMs);
+  }
+
+  #tickIn(waitMs: number): void {
+    const atMs = performance.now() + waitMs;
+    if (atMs >= this.#firesAtMs || this.#subs.size === 0) return;
+    this.#stopTimer();
+    this.#firesAtMs = atMs;
+    this.#timer = setTimeout(() => this.#runTick(), waitMs).unref();
   }
 
   #stopTimer(): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
+    this.#firesAtMs = Infinity;
   }
 }
 
