@@ -9,7 +9,8 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import type { WebSocket } from "ws";
 import { capacityFor } from "../src/http/capacity.ts";
 import { createHttpServer, listenHttp, liveEndpoints } from "../src/index.ts";
-import { SocketWriter, UnsentBytes } from "../src/live/socket-writer.ts";
+import { SocketWriter } from "../src/live/socket-writer.ts";
+import { UnsentBytes } from "../src/live/unsent-bytes.ts";
 import { TestSocket, until } from "./live-server.ts";
 import { MemoryEngine } from "./memory-engine.ts";
 
@@ -99,4 +100,43 @@ test("unsent bytes count until their socket has sent them or is closed", async (
   await until(() => unsent.total === 10);
   finishes[0]!();
   await until(() => unsent.total === 0);
+});
+
+/** A socket that completes a write only when `finish` is called. */
+function slowSocket(unsent: UnsentBytes, ...writes: number[]) {
+  const finishes: (() => void)[] = [];
+  const stream = new Writable({ write: (_chunk, _encoding, finish) => void finishes.push(finish) });
+  for (const bytes of writes) {
+    stream.write(Buffer.alloc(bytes));
+    unsent.add(stream, bytes);
+  }
+  return { stream, finish: () => finishes.shift()!() };
+}
+
+test("TL16: above the limit, only the sockets with unsent data wait", () => {
+  const unsent = new UnsentBytes({ totalBytes: 100 });
+  const rooms = [100, 100, 1].map((bytes) => {
+    const { stream } = slowSocket(unsent, bytes);
+    onTestFinished(() => void stream.destroy());
+    return { withBacklog: unsent.roomBytes(1), without: unsent.roomBytes(0) };
+  });
+  expect(rooms).toEqual([
+    { withBacklog: Infinity, without: Infinity },
+    { withBacklog: 0, without: Infinity },
+    { withBacklog: 0, without: 16 * 1024 },
+  ]);
+});
+
+test("TL16: stalled sockets are closed until the total is below the limit, and slow ones are kept", () => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const unsent = new UnsentBytes({ totalBytes: 250 });
+  const sockets = [slowSocket(unsent, 10, 100), ...[1, 2, 3].map(() => slowSocket(unsent, 100))];
+  vi.advanceTimersByTime(9_900);
+  expect(unsent.closedCount).toBe(0);
+  sockets[0]!.finish();
+  vi.advanceTimersByTime(200);
+  expect(sockets.map(({ stream }) => stream.destroyed)).toEqual([false, true, true, false]);
+  vi.advanceTimersByTime(60_000);
+  expect(unsent).toMatchObject({ closedCount: 2, total: 200 });
 });

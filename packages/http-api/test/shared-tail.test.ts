@@ -3,7 +3,7 @@ import { createHook } from "node:async_hooks";
 import { ApiKey } from "@vitrine/protocol/types";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { JsonBytes } from "../src/read/json-bytes.ts";
-import { runSoon } from "../src/shared-tail/delivery-queue.ts";
+import { isBusy, runSoon } from "../src/shared-tail/delivery-queue.ts";
 import { TailState } from "../src/shared-tail/state/tail-state.ts";
 import { TailReader } from "../src/shared-tail/tail-reader.ts";
 import { serve } from "./harness.ts";
@@ -96,6 +96,37 @@ test("TL11: a delivery is one write, without a promise or a timer", async () => 
   expect(
     new Set(all.map(({ writes, messages, frames }) => `${writes} ${messages} ${frames.map(({ t }) => t).join()}`)),
   ).toEqual(new Set(["2 3 caught_up,records,caught_up"]));
+});
+
+test.each([
+  ["a lone subscriber", 1],
+  ["the subscribers of a shared tail", 3],
+])("TL15: by default, each record is sent to %s without a wait", async (_name, count) => {
+  const gateway = new TailGateway(1);
+  const context = gateway.contextOf("bob");
+  const all = await Promise.all(
+    numbers(count).map(() => new Subscriber(context, { max_wait_ms: undefined as never }).connect()),
+  );
+  await until(() => all.every(({ isCaughtUp }) => isCaughtUp));
+  await until(() => !isBusy(performance.now()));
+  // With a stopped clock, a delayed message would never be due.
+  const now = vi.spyOn(performance, "now").mockReturnValue(performance.now());
+  onTestFinished(() => now.mockRestore());
+  for (let record = 0; record < 20; record++) await deliver(gateway, all);
+  expect(all.map(({ frames }) => frames.filter(({ t }) => t === "records").length)).toEqual(all.map(() => 20));
+});
+
+test("TL15: the queue is busy after deliveries took 40 of 100 ms, and recovers", async () => {
+  await until(() => !isBusy(performance.now()));
+  let nowMs = performance.now();
+  const now = vi.spyOn(performance, "now").mockImplementation(() => nowMs);
+  onTestFinished(() => now.mockRestore());
+  const work = (ms: number) => new Promise((resolve) => runSoon(() => resolve((nowMs += ms))));
+  nowMs += 100;
+  await work(39);
+  expect(isBusy(nowMs)).toBe(false);
+  await work(2);
+  expect([isBusy(nowMs), isBusy(nowMs + 499), isBusy(nowMs + 500)]).toEqual([true, true, false]);
 });
 
 test("TL11: deliveries yield to other work", async () => {

@@ -93,7 +93,7 @@ export class Subscriber {
       {
         send: (text) => this.#receive(text),
         sendBoth: (first, second) => this.#receive(first, second),
-        blocked: () => this.isBlocked,
+        roomBytes: () => (this.isBlocked ? 0 : Infinity),
         ended: (_id, problem) => (this.problem = problem),
       },
       this.#context as RequestContext,

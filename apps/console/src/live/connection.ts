@@ -35,7 +35,7 @@ interface RecordsListener {
 }
 
 const flushEveryMs = 100; // each view updates up to four times a second, at different times
-const recordsWaitMs = 250;
+const recordsWaitMs = 50; // well below the interval at which a busy tail is drawn
 const hiddenFlushMs = 1_000; // a hidden tab gets no animation frames
 const lingerMs = 3_000; // keeps a subscription across page navigation
 const queueMax = 5_000; // frames queued while paused; the snapshot on resume replaces dropped ones

@@ -61,6 +61,7 @@ export class TailSession {
   #problem: Problem | null = null;
   #granted = pageRecords;
   #flushTimer: ReturnType<typeof setTimeout> | null = null;
+  #flushedMs = -Infinity;
   /** The total record count at the last live flush; null before the first. */
   #shownLive: number | null = null;
 
@@ -200,10 +201,16 @@ export class TailSession {
   }
 
   #schedule(): void {
-    this.#flushTimer ??= setTimeout(() => {
-      this.#flushTimer = null;
-      requestAnimationFrame(() => this.#flush());
-    }, flushEveryMs);
+    // A live record that follows a pause is shown at once. History waits, so that its partitions are merged by time.
+    const waitMs = this.#status === "live" ? this.#flushedMs + flushEveryMs - performance.now() : flushEveryMs;
+    this.#flushTimer ??= setTimeout(
+      () => {
+        this.#flushTimer = null;
+        this.#flushedMs = performance.now();
+        requestAnimationFrame(() => this.#flush());
+      },
+      Math.max(0, waitMs),
+    );
   }
 
   #flush(): void {

@@ -51,7 +51,8 @@ export const DeliveryFields = {
     Type.Integer({
       minimum: 0,
       maximum: 5_000,
-      description: "how long records may be batched into one frame; default 20",
+      description:
+        "the average interval between messages; by default records are sent at once, unless the server is busy",
     }),
   ),
   preview: Type.Optional(

@@ -4,11 +4,11 @@
  */
 import type { Writable } from "node:stream";
 import { WebSocket } from "ws";
+import type { UnsentBytes } from "./unsent-bytes.ts";
 
 /** Only a large record or snap is longer. Its sender waits for the socket, so such messages do not pile up. */
 const LARGE_BYTES = 1024 * 1024;
 const FINAL_TEXT_FRAME = 0x81;
-const RECOUNT_MS = 50;
 
 /** RFC 6455, section 5.2. */
 export function textFrame(text: string): Buffer {
@@ -21,34 +21,6 @@ export function textFrame(text: string): Buffer {
   if (headerBytes === 10) frame.writeBigUInt64BE(BigInt(bytes), 2);
   frame.write(text, headerBytes);
   return frame;
-}
-
-/** The bytes that wait in all sockets of a server. Sockets that keep up cost nothing. */
-export class UnsentBytes {
-  readonly #streams = new Set<Writable>();
-  #total = 0;
-
-  /** Increases immediately, and decreases at the next recount. */
-  get total(): number {
-    return this.#total;
-  }
-
-  add(stream: Writable, bytes: number): void {
-    if (this.#streams.size === 0) this.#recountLater();
-    this.#streams.add(stream);
-    this.#total += bytes;
-  }
-
-  #recountLater(): void {
-    setTimeout(() => {
-      this.#total = 0;
-      for (const stream of this.#streams) {
-        if (stream.destroyed || stream.writableLength === 0) this.#streams.delete(stream);
-        else this.#total += stream.writableLength;
-      }
-      if (this.#streams.size > 0) this.#recountLater();
-    }, RECOUNT_MS).unref();
-  }
 }
 
 /** The subscribers of a broadcast get the same text one after another. */
@@ -69,6 +41,11 @@ export class SocketWriter {
 
   get unsentBytes(): number {
     return this.#stream.writableLength;
+  }
+
+  /** The size of the next message that the limit on all sockets allows. */
+  get roomBytes(): number {
+    return this.#unsent.roomBytes(this.#stream.writableLength);
   }
 
   /** Unsent bytes, excluding large messages. */

@@ -3,6 +3,7 @@
  */
 import { randomInt } from "node:crypto";
 import { httpProblem, type Problem, WS_LIMITS, WS_SUBPROTOCOL } from "@vitrine/api";
+import { everySecond } from "@vitrine/http-api/live-state";
 // Imported for the `hide` field that it adds to a route's schema.
 import type {} from "@fastify/swagger";
 import type { FastifyInstance, FastifyRequest } from "fastify";
@@ -15,19 +16,19 @@ import { GroupMemberships } from "../subscriptions/group-memberships.ts";
 import { Session, type SessionHost, type SessionTiming } from "../subscriptions/session.ts";
 import { processCapacity } from "../http/capacity.ts";
 import { releaseRequest, releaseResponse, WS_PATHS } from "../http/upgrade.ts";
-import { gaugesIn } from "../metrics/metrics.ts";
-import { SocketWriter, UnsentBytes } from "./socket-writer.ts";
+import { countersIn, gaugesIn } from "../metrics/metrics.ts";
+import { SocketWriter } from "./socket-writer.ts";
+import { UnsentBytes } from "./unsent-bytes.ts";
 
 export interface LiveEndpointsOptions {
   /** Alternative gateways that clients are offered at shutdown, as `ws://host:port/v1/ws`. */
   readonly alt?: () => readonly string[];
   readonly timing?: Partial<SessionTiming>;
   readonly socketsMax?: number;
+  readonly unsent?: ConstructorParameters<typeof UnsentBytes>[0];
 }
 
 const RECONNECT_MS = 2_000;
-/** The limit on unsent bytes across all sockets. Above it, delivery pauses. */
-const BUFFERED_MAX = 64 * 1024 * 1024;
 
 /** Serves the WebSocket on the instance's server until it closes. */
 export function serveWebSocket(
@@ -45,8 +46,10 @@ export function serveWebSocket(
     detail: `this process has reached its limit of ${socketsMax} WebSockets; retry later, or ${advice}`,
   });
   gaugesIn(context)("vitrine_http_open_websockets", "Open WebSocket connections", () => sockets.open);
-  const unsent = new UnsentBytes();
-  const overfull = () => unsent.total > BUFFERED_MAX;
+  const unsent = new UnsentBytes(options.unsent);
+  gaugesIn(context)("vitrine_http_websocket_unsent_bytes", "Data that waits for slow readers", () => unsent.total);
+  const stalledHelp = "WebSockets that were closed because they had stopped reading while memory was short";
+  countersIn(context)("vitrine_http_stalled_websockets", stalledHelp, () => unsent.closedCount);
   const timing = {
     helloMs: WS_LIMITS.hello_ms,
     pingMs: WS_LIMITS.ping_ms,
@@ -55,8 +58,7 @@ export function serveWebSocket(
   };
   const groups = new GroupMemberships(context.members);
 
-  const clock = setInterval(() => sendClock(sessions), 1_000);
-  clock.unref();
+  const stopClock = everySecond(() => sendClock(sessions));
   context.closing.addEventListener("abort", () => {
     for (const session of sessions)
       session.drain("restart", randomInt(timing.reconnectMs / 8, timing.reconnectMs), options.alt?.() ?? []);
@@ -64,7 +66,7 @@ export function serveWebSocket(
   // Members in their reconnection grace period must leave too.
   app.addHook("preClose", () => groups.closeAll("its server is stopping"));
   app.addHook("onClose", (_app, done) => {
-    clearInterval(clock);
+    stopClock();
     done();
   });
   for (const url of WS_PATHS)
@@ -97,7 +99,6 @@ export function serveWebSocket(
           new Session(socket, new SocketWriter(socket, request.socket, unsent), {
             groups,
             timing,
-            overfull,
             gate,
             closed,
             engine,

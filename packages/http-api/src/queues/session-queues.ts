@@ -20,7 +20,7 @@ import { invalidFrame } from "../subscriptions/subscription-problems.ts";
 import { misplacedOption } from "./action-options.ts";
 import { jobsJson } from "./job-json.ts";
 
-export interface QueueHost extends Pick<SubscriptionHost, "engine" | "context" | "overfull"> {
+export interface QueueHost extends Pick<SubscriptionHost, "engine" | "context"> {
   readonly gate: TailGate;
   /** The client's address. */
   readonly address: string;
@@ -125,7 +125,7 @@ export class SessionQueues {
 
   #checkUnsent(): void {
     const unsentBytes = this.#connection.bufferedAmount;
-    if (unsentBytes <= (this.#host.overfull() ? 0 : UNSENT_BYTES_MAX)) return;
+    if (unsentBytes <= UNSENT_BYTES_MAX && this.#connection.roomBytes > 0) return;
     const detail = `the client has not read ${unsentBytes} bytes of earlier frames; read them, then receive again`;
     throwProblem(httpProblem({ status: 429, slug: "unread-frames", title: "Unread frames", detail, retriable: true }));
   }

@@ -8,10 +8,22 @@ const SLICE_MS = 3;
 /** Delayed tasks that are due within the same interval share a timer. */
 export const TIMER_STEP_MS = 4;
 
+/** The queue is busy if its tasks took this share of a window, and stays so while their readers batch records. */
+const BUSY_SHARE = 0.4;
+const WINDOW_MS = 100;
+const BUSY_MS = 500;
+
+const load = { windowStartMs: 0, workedMs: 0, busyUntilMs: 0 };
+
 /** Bounded by the number of readers, as each task is queued once. */
 const ready = new Set<Task>();
 const delayed = new Map<number, Task[]>();
 let isScheduled = false;
+
+/** Whether deliveries take so much CPU time that fewer and larger ones are worth a delay (TL15). */
+export function isBusy(nowMs: number): boolean {
+  return nowMs < load.busyUntilMs;
+}
 
 export function runSoon(task: Task): void {
   ready.add(task);
@@ -34,15 +46,27 @@ export function runAt(atMs: number, task: Task): void {
 }
 
 function runSlice(): void {
-  const endMs = performance.now() + SLICE_MS;
+  const startMs = performance.now();
+  let nowMs = startMs;
   try {
     for (const task of ready) {
       ready.delete(task);
       task();
-      if (performance.now() >= endMs) break;
+      nowMs = performance.now();
+      if (nowMs - startMs >= SLICE_MS) break;
     }
   } finally {
+    recordWork(startMs, nowMs);
     isScheduled = ready.size > 0;
     if (isScheduled) setImmediate(runSlice);
   }
+}
+
+function recordWork(startMs: number, endMs: number): void {
+  if (startMs - load.windowStartMs >= WINDOW_MS) {
+    load.windowStartMs = startMs;
+    load.workedMs = 0;
+  }
+  load.workedMs += endMs - startMs;
+  if (load.workedMs >= WINDOW_MS * BUSY_SHARE) load.busyUntilMs = endMs + BUSY_MS;
 }

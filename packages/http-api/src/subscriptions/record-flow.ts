@@ -14,16 +14,17 @@ export interface RecordSocket {
   send(text: string): void;
   /** Sends two messages with one write. */
   sendBoth(first: string, second: string): void;
-  /** Too much data is buffered in this socket, or in all sockets together. */
-  blocked(): boolean;
+  /** The limit on the next message. 0: too much data is buffered in this socket, or in all sockets together. */
+  roomBytes(): number;
   /** The subscription ended with an error. */
   ended(id: SubId, problem: Problem): void;
 }
 
 const DEFAULT_CREDIT = { records: 500, bytes: 1_048_576 };
-const DEFAULT_MAX_WAIT_MS = 20;
 /** Small, because each subscription may hold one fetch per leader while it is starved. */
 const FETCH_BYTES = 256 * 1024;
+/** Records that arrive during `max_wait_ms` then join the waiting message, instead of waiting for the next one too. */
+const PACED_PREFETCH_BYTES = 16 * 1024;
 
 export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame> implements PumpWindow {
   readonly id: SubId;
@@ -82,7 +83,8 @@ export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame> 
   openTail(options: Omit<MemberOptions, "isolation">, start: TailStart): Promise<OpenedReader> {
     const isolation = this.frame.isolation ?? "committed";
     const isGroupMember = "group" in this.frame;
-    return TailReader.open(this.context, { isolation, isGroupMember, fetchBytes: FETCH_BYTES, ...options }, start);
+    const sizes = { fetchBytes: FETCH_BYTES, ...(this.frame.max_wait_ms && { prefetchBytes: PACED_PREFETCH_BYTES }) };
+    return TailReader.open(this.context, { isolation, isGroupMember, ...sizes, ...options }, start);
   }
 
   /** Adds the topic's pump, which is not started yet. */
@@ -91,7 +93,7 @@ export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame> 
     const pump = new RecordPump(tail, this, {
       id: frame.id,
       topic: frame.topics.length === 1 ? null : topic,
-      maxWaitMs: frame.max_wait_ms ?? DEFAULT_MAX_WAIT_MS,
+      maxWaitMs: frame.max_wait_ms ?? null,
       previewBytes: frame.preview ?? Infinity,
       filter: recordFilter(frame.filter),
       decoder:

@@ -4,7 +4,7 @@ import { toProblem } from "../errors/to-problem.ts";
 import type { LogRecord, TailEvent, TailStart } from "@vitrine/kafka-client";
 import { problemOf } from "@vitrine/operations";
 import type { RecordDecoder } from "../schemas/decoded-records.ts";
-import { runAt, runSoon, TIMER_STEP_MS } from "../shared-tail/delivery-queue.ts";
+import { isBusy, runAt, runSoon, TIMER_STEP_MS } from "../shared-tail/delivery-queue.ts";
 import { LastResult } from "../shared-tail/last-result.ts";
 import type { RecordsEvent } from "../shared-tail/state/partition-buffer.ts";
 import { encodeOnce, SharedRecord } from "../shared-tail/state/shared-record.ts";
@@ -22,7 +22,7 @@ export interface PumpWindow {
   roomChars(): number;
   /** Sends `records` frames, and takes the records and the message's length off the window. */
   sendRecords(message: string, records: number, caughtUp: string | null): void;
-  readonly socket: { send(text: string): void; blocked(): boolean };
+  readonly socket: { send(text: string): void; roomBytes(): number };
 }
 
 /** The settings and callbacks of one pump. */
@@ -30,7 +30,8 @@ export interface PumpHost {
   readonly id: SubId;
   /** Null if the subscription has only one topic. */
   readonly topic: string | null;
-  readonly maxWaitMs: number;
+  /** Null: records are batched only while the process is busy (TL15). */
+  readonly maxWaitMs: number | null;
   readonly previewBytes: number;
   readonly filter: RecordFilter | null;
   /** Null if values are not decoded. */
@@ -65,6 +66,7 @@ const FRAMING_CHARS = 20;
 /** A blocked socket is checked again after this long, because the process-wide limit has no notification. */
 const BLOCKED_RETRY_MS = 100;
 const QUIET_MS = 1_000;
+const BUSY_WAIT_MS = 20;
 /**
  * A fraction of `maxWaitMs`. With the full interval, a feed of exactly that period would never recover from one late
  * record.
@@ -143,13 +145,27 @@ export class RecordPump {
     if (this.#state !== "ready" || this.#window.room() <= 0) return;
     const nowMs = performance.now();
     try {
-      if (this.#window.socket.blocked()) this.#delay(nowMs + BLOCKED_RETRY_MS);
+      const roomBytes = this.#window.socket.roomBytes();
+      if (roomBytes !== Infinity && !this.#nextRecordFits(roomBytes)) this.#delay(nowMs + BLOCKED_RETRY_MS);
       else if (nowMs < this.#dueMs - TIMER_STEP_MS) this.#delay(this.#dueMs);
-      else this.#sendMessage(nowMs);
+      else this.#sendMessage(nowMs, roomBytes);
     } catch (error) {
       this.#fail(toProblem(error));
     }
   };
+
+  #nextRecordFits(roomBytes: number): boolean {
+    if (roomBytes === 0) return false;
+    const event = this.#take();
+    const record = event?.type === "records" ? event.records[this.#heldAt] : undefined;
+    return record === undefined || this.#fits(record, roomBytes);
+  }
+
+  #fits({ key, value, headers }: LogRecord, roomBytes: number): boolean {
+    const valueBytes = Math.min(value?.length ?? 0, this.#host.previewBytes);
+    const ownBytes = (key?.length ?? 0) + valueBytes;
+    return headers.reduce((sum, header) => sum + (header.value?.length ?? 0), ownBytes) <= roomBytes;
+  }
 
   #delay(untilMs: number): void {
     if (this.#isDelayed) return;
@@ -161,13 +177,14 @@ export class RecordPump {
   }
 
   /** Sends the available batches as one message, and the `caught_up` that follows them in the same write. */
-  #sendMessage(nowMs: number): void {
+  #sendMessage(nowMs: number, roomBytes: number): void {
     const frames: string[] = [];
     const room = this.#window.room();
-    const charsMax = Math.min(MESSAGE_CHARS, this.#window.roomChars());
+    const charsMax = Math.min(MESSAGE_CHARS, this.#window.roomChars(), roomBytes);
     let [records, chars] = [0, 0];
     let event = this.#take();
     for (; event?.type === "records" && records < room && chars < charsMax; event = this.#take()) {
+      if (roomBytes !== Infinity && !this.#nextRecordFits(roomBytes)) break;
       const built = this.#nextFrame(event, room - records, charsMax - chars);
       if (built === null) break;
       if (built.frame !== null) frames.push(built.frame);
@@ -176,8 +193,9 @@ export class RecordPump {
     }
     if (frames.length > 0) {
       const hasBacklog = event?.type === "records" || chars >= MESSAGE_CHARS / 2;
+      const waitMs = this.#host.maxWaitMs ?? (isBusy(nowMs) ? BUSY_WAIT_MS : 0);
       // This limits the average rate, so a record that is only a little early is not delayed.
-      this.#dueMs = hasBacklog ? 0 : Math.max(nowMs, this.#dueMs + this.#host.maxWaitMs * INTERVAL_SHARE);
+      this.#dueMs = hasBacklog ? 0 : Math.max(nowMs, this.#dueMs + waitMs * INTERVAL_SHARE);
       this.#lastSentMs = nowMs;
       const caughtUp = event?.type === "caught-up" ? this.#caughtUpFrame() : null;
       if (caughtUp !== null) {
@@ -269,13 +287,14 @@ export class RecordPump {
   /** Builds a frame from the selected records, up to `chars`, and advances within the held batch. */
   #buildFrame(event: RecordsEvent, selection: Selection, chars: number): BuiltFrame {
     const texts: string[] = [];
+    const roomBytes = this.#window.socket.roomBytes();
     let [at, used] = [selection.until, 0];
     for (const index of selection.indexes) {
-      if (used >= chars) {
+      const record = event.records[index]!;
+      if (used >= chars || (roomBytes !== Infinity && !this.#fits(record, roomBytes))) {
         at = index;
         break;
       }
-      const record = event.records[index]!;
       const text = recordText(this.#host.decoder?.decode(record) ?? record, this.#host.previewBytes);
       texts.push(text);
       used += text.length;

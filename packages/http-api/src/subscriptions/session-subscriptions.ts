@@ -34,8 +34,6 @@ export interface SubscriptionHost {
   readonly live: LiveViews;
   readonly context: RequestContext;
   readonly groups: GroupMemberships;
-  /** Whether the process-wide limit on unsent bytes is exceeded. */
-  overfull(): boolean;
 }
 
 /** The connection that carries the subscriptions. */
@@ -47,6 +45,8 @@ export interface SessionConnection {
   /** Replaced when the client renews its token. */
   readonly identity: Identity;
   readonly bufferedAmount: number;
+  /** The size of the next message that the process-wide limit on unsent bytes allows. */
+  readonly roomBytes: number;
   /** `onUnsent` is called if the connection ends before the whole text is written. */
   send(text: string, onUnsent?: () => void): void;
   /** Sends two messages with one write. */
@@ -76,7 +76,7 @@ export class SessionSubscriptions {
     this.#recordSocket = {
       send: (text) => connection.send(text),
       sendBoth: (first, second) => connection.sendBoth(first, second),
-      blocked: () => connection.bufferedAmount > RECORDS_BUFFER || host.overfull(),
+      roomBytes: () => (connection.bufferedAmount > RECORDS_BUFFER ? 0 : connection.roomBytes),
       ended: (id, problem) => {
         // A revoked topic may look deleted to its tail before the next check of the permissions.
         const denial = this.#denialOf(id);
@@ -128,7 +128,7 @@ export class SessionSubscriptions {
       from: frame.from,
       sink: {
         write: (messages) => this.#connection.send(viewText(head, messages)),
-        blocked: () => this.#connection.bufferedAmount > VIEWS_BUFFER || this.#host.overfull(),
+        blocked: () => this.#connection.bufferedAmount > VIEWS_BUFFER || this.#connection.roomBytes === 0,
         failed: (error) => {
           this.#subs.delete(frame.id);
           this.#connection.error(frame.id, toProblem(error));

@@ -105,6 +105,10 @@ export class Session implements SessionConnection {
     return this.#writer.unsentBytes;
   }
 
+  get roomBytes(): number {
+    return this.#writer.roomBytes;
+  }
+
   /** Only sessions with a view subscription receive `clock` frames. */
   get watches(): boolean {
     return this.#subs.hasView;
