@@ -41,6 +41,7 @@ async function start(configs: Record<string, string> = {}, partitions = 1) {
     waitingFetches: 0,
     losesAcknowledgements: false,
     lostAcknowledgements: 0,
+    failsNextFetch: false,
     /** Reads from the end, and resolves when its fetch waits at the leader. */
     async tail() {
       const options = { topic: TOPIC, start: { from: "latest" }, isolation: "committed" } as const;
@@ -59,6 +60,10 @@ async function start(configs: Record<string, string> = {}, partitions = 1) {
   vi.spyOn(broker, "submit").mockImplementation((request, from, reply) => {
     const waits = request.apiKey === ApiKey.Fetch && (request.body as { maxWaitMs: number }).maxWaitMs > 0;
     world.requests.push(request.apiKey);
+    if (waits && world.failsNextFetch) {
+      world.failsNextFetch = false;
+      return reply("close");
+    }
     if (waits) world.waitingFetches++;
     submit(request, from, (...response) => {
       if (waits) world.waitingFetches--;
@@ -135,6 +140,15 @@ test.each([
   await turnsUntil(() => records.length > 0 && world.requests.includes(ApiKey.Fetch));
   expect(values()).toEqual([value]);
   expect(records[0]!.timestampMs === 1_000).toBe(!("message.timestamp.type" in configs));
+});
+
+test("CO17: the first record after a failed fetch is not delayed", async () => {
+  const world = await start();
+  world.failsNextFetch = true;
+  const { values } = await world.tail();
+  stopClock();
+  await writerOf(world.engine).write("first");
+  await expect.poll(values).toEqual(["first"]);
 });
 
 test("CO17: a committed reader gets nothing past an open transaction, and no aborted record", async () => {

@@ -194,7 +194,7 @@ export class Fetcher {
       readBatch: this.#options.readBatch,
       dedicatedConnection: this.#options.dedicatedConnection === true,
       signal: abort.signal,
-      onEcho: this.#options.takesEchoes === true && waitMs > 0 ? onEcho : undefined,
+      onEcho: this.#options.takesEchoes === true && waitMs > 0 && requests.every(isAtEnd) ? onEcho : undefined,
     });
     if (!outcome.ok) return (request: Request) => this.#error(request, outcome.reason);
     if (this.#options.verifyTopicIds === true) {
@@ -229,8 +229,8 @@ export class Fetcher {
     const request = fetched.requests.get(partition)!;
     const { state } = request;
     const from = fetched.positions.get(partition)!;
-    const isCurrent = state.step === request.step && state.lastError === null && state.bufferedBytes < maxBytes;
-    const isNext = from.offset === baseOffset && state.log?.end === baseOffset;
+    const isCurrent = state.step === request.step && state.bufferedBytes < maxBytes;
+    const isNext = from.offset === baseOffset;
     if (!isCurrent || !isNext || fetched.topic.partitions[partition]?.leaderEpoch !== echo.leaderEpoch) return null;
     const { records, next, compression } = decodeRecords(echo.batch, from, [], Infinity, this.#options.readBatch);
     const log = { logStart: echo.logStart, end: next.offset, highWatermark: next.offset };
@@ -269,6 +269,11 @@ export class Fetcher {
   #leaderOf({ topic, partition }: TopicPartition): NodeId {
     return this.#engine.topic(topic)?.partitions[partition]?.leader ?? -1;
   }
+}
+
+/** Only then can an echo be applied. The leader would delay the records of one that is ignored. */
+function isAtEnd(request: SentRequest): boolean {
+  return request.state.lastError === null && request.state.log?.end === positionOf(request)!.offset;
 }
 
 function needsRequest({ isActive, step, fetching }: PartitionState): boolean {
