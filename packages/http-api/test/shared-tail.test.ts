@@ -121,7 +121,7 @@ test("TL15: the queue is busy after deliveries took 40 of 100 ms, and recovers",
   let nowMs = performance.now();
   const now = vi.spyOn(performance, "now").mockImplementation(() => nowMs);
   onTestFinished(() => now.mockRestore());
-  const work = (ms: number) => new Promise((resolve) => runSoon(() => resolve((nowMs += ms))));
+  const work = (ms: number) => new Promise((resolve) => runSoon(TOPIC, () => resolve((nowMs += ms))));
   nowMs += 100;
   await work(39);
   expect(isBusy(nowMs)).toBe(false);
@@ -129,10 +129,24 @@ test("TL15: the queue is busy after deliveries took 40 of 100 ms, and recovers",
   expect([isBusy(nowMs), isBusy(nowMs + 499), isBusy(nowMs + 500)]).toEqual([true, true, false]);
 });
 
+test("TL11: a delivery waits for one slice of another topic's broadcast", async () => {
+  let nowMs = performance.now();
+  const now = vi.spyOn(performance, "now").mockImplementation(() => nowMs);
+  onTestFinished(() => now.mockRestore());
+  const order: string[] = [];
+  for (const topic of [...numbers(9).map(() => "busy"), "quiet"])
+    runSoon(topic, () => {
+      order.push(topic);
+      nowMs += 1.1;
+    });
+  await until(() => order.length === 10);
+  expect(order.indexOf("quiet")).toBe(3);
+});
+
 test("TL11: deliveries yield to other work", async () => {
   let hasYielded = false;
-  const task = () => hasYielded || runSoon(task);
-  runSoon(task);
+  const task = () => hasYielded || runSoon(TOPIC, task);
+  runSoon(TOPIC, task);
   hasYielded = await new Promise((resolve) => setImmediate(resolve, true));
   expect(hasYielded).toBe(true);
 });

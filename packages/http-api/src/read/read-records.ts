@@ -79,7 +79,7 @@ export async function readForCaller(
   const { partitions, isolation, filter } = options;
   const ready = new Latch();
   const wake = () => ready.open();
-  const owner = { notify: () => runSoon(wake), close: wake };
+  const owner = { notify: () => runSoon(topic.name, wake), close: wake };
   const member = new TailMember(context, { topic: topic.name, partitions, isolation, filter }, owner);
   signal.addEventListener("abort", wake);
   try {

@@ -34,8 +34,8 @@ export class StreamPump {
   /** Resolves when the tail or the response has ended. */
   run(): Promise<void> {
     this.#out.gone.addEventListener("abort", () => this.#tail.close());
-    this.#tail.onReady = () => runSoon(this.#step);
-    runSoon(this.#step);
+    this.#tail.onReady = () => runSoon(this.#tail.topicName, this.#step);
+    runSoon(this.#tail.topicName, this.#step);
     return this.#ended.promise;
   }
 
@@ -85,7 +85,7 @@ export class StreamPump {
     this.#isWaiting = true;
     await write.catch((error: unknown) => this.#fail(error));
     this.#isWaiting = false;
-    runSoon(this.#step);
+    runSoon(this.#tail.topicName, this.#step);
   }
 
   #fail(error: unknown): void {

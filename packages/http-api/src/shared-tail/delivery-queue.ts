@@ -15,9 +15,9 @@ const BUSY_MS = 500;
 
 const load = { windowStartMs: 0, workedMs: 0, busyUntilMs: 0 };
 
-/** Bounded by the number of readers, as each task is queued once. */
-const ready = new Set<Task>();
-const delayed = new Map<number, Task[]>();
+/** By topic, in the order of their turns. Bounded by the number of readers, as each task is queued once. */
+const ready = new Map<string, Set<Task>>();
+const delayed = new Map<number, { readonly topic: string; readonly task: Task }[]>();
 let isScheduled = false;
 
 /** Whether deliveries take so much CPU time that fewer and larger ones are worth a delay (TL15). */
@@ -25,21 +25,22 @@ export function isBusy(nowMs: number): boolean {
   return nowMs < load.busyUntilMs;
 }
 
-export function runSoon(task: Task): void {
-  ready.add(task);
+/** Topics take turns, so that a large broadcast does not delay the readers of other topics. */
+export function runSoon(topic: string, task: Task): void {
+  if (ready.get(topic)?.add(task) === undefined) ready.set(topic, new Set<Task>().add(task));
   if (isScheduled) return;
   isScheduled = true;
   setImmediate(runSlice);
 }
 
 /** `atMs` is a `performance.now()`. The task may run up to a timer step early. */
-export function runAt(atMs: number, task: Task): void {
+export function runAt(atMs: number, topic: string, task: Task): void {
   const dueMs = atMs - (atMs % TIMER_STEP_MS);
   const tasks = delayed.get(dueMs);
-  if (tasks !== undefined) return void tasks.push(task);
-  delayed.set(dueMs, [task]);
+  if (tasks !== undefined) return void tasks.push({ topic, task });
+  delayed.set(dueMs, [{ topic, task }]);
   const release = () => {
-    for (const due of delayed.get(dueMs)!) runSoon(due);
+    for (const due of delayed.get(dueMs)!) runSoon(due.topic, due.task);
     delayed.delete(dueMs);
   };
   setTimeout(release, Math.max(1, Math.ceil(dueMs - performance.now()))).unref();
@@ -49,10 +50,15 @@ function runSlice(): void {
   const startMs = performance.now();
   let nowMs = startMs;
   try {
-    for (const task of ready) {
-      ready.delete(task);
-      task();
-      nowMs = performance.now();
+    for (const [topic, tasks] of ready) {
+      for (const task of tasks) {
+        tasks.delete(task);
+        task();
+        nowMs = performance.now();
+        if (nowMs - startMs >= SLICE_MS) break;
+      }
+      ready.delete(topic);
+      if (tasks.size > 0) ready.set(topic, tasks);
       if (nowMs - startMs >= SLICE_MS) break;
     }
   } finally {

@@ -64,6 +64,10 @@ export class TailReader {
     this.#counts = options.isGroupMember ? null : context.tails.all.subscribers.join(options.topic, performance.now());
   }
 
+  get topicName(): string {
+    return this.#options.topic;
+  }
+
   get topicId(): Uuid {
     return (this.#own ?? this.#topic).topicId;
   }

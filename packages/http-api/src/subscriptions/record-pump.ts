@@ -122,7 +122,7 @@ export class RecordPump {
 
   /** Call when records or credit arrive, the subscription resumes, or the socket drains. */
   wake(): void {
-    runSoon(this.#run);
+    runSoon(this.tail.topicName, this.#run);
   }
 
   /** Later frames carry `gen`, the client's number for this seek. */
@@ -170,7 +170,7 @@ export class RecordPump {
   #delay(untilMs: number): void {
     if (this.#isDelayed) return;
     this.#isDelayed = true;
-    runAt(untilMs, () => {
+    runAt(untilMs, this.tail.topicName, () => {
       this.#isDelayed = false;
       this.#run();
     });
