@@ -579,6 +579,9 @@ importers:
       '@confluentinc/schemaregistry':
         specifier: 'catalog:'
         version: 1.10.1(debug@4.4.3)
+      '@fastify/websocket':
+        specifier: 'catalog:'
+        version: 11.3.8
       '@kafkajs/confluent-schema-registry':
         specifier: 'catalog:'
         version: 4.1.0
@@ -639,6 +642,9 @@ importers:
       better-sqlite3:
         specifier: 'catalog:'
         version: 13.2.0
+      fastify:
+        specifier: 'catalog:'
+        version: 5.12.8
       hdr-histogram-js:
         specifier: 'catalog:'
         version: 3.0.1

@@ -14,7 +14,7 @@ import { childrenOf, gatewayPid } from "../../fixtures/system/process-memory.ts"
 import { createTopic } from "../../fixtures/cluster/topics.ts";
 import { type System, SYSTEMS } from "./shapes.ts";
 
-type OnText = (text: string) => void;
+export type OnText = (text: string) => void;
 export type Close = () => void;
 
 export interface Feed extends AsyncDisposable {
@@ -40,23 +40,25 @@ export async function natsFeed(program: string): Promise<Feed> {
   const config = join(dataDir, "nats.conf");
   writeFileSync(config, `listen: "127.0.0.1:${clientPort}"\nwebsocket { listen: "127.0.0.1:${port}", no_tls: true }\n`);
   const server = await startServer({ program, args: ["-c", config], dataDir }, port!);
-  const open = (commands: string, onText: OnText) =>
-    openSocket(new WebSocket(`ws://127.0.0.1:${port}`), onText, {
-      greeting: `CONNECT {"verbose":false}\r\n${commands}PING\r\n`,
-      confirmation: "PONG",
-      ping: "PING",
-      pong: "PONG\r\n",
-    });
   // Its WebSocket port opens before it accepts clients.
-  const publisher = await waitFor(() => open("", () => {}), { what: "NATS to accept a client" });
+  const publisher = await waitFor(() => openNats(port!, "", () => {}), { what: "NATS to accept a client" });
   return {
     system: SYSTEMS.nats,
     pids: [server.pid],
     edgePid: server.pid,
-    subscribe: (key, onText) => open(`SUB ${key ?? TOPIC} 1\r\n`, onText).then(closerOf),
+    subscribe: (key, onText) => openNats(port!, `SUB ${key ?? TOPIC} 1\r\n`, onText).then(closerOf),
     publish: (key, text) => publisher.send(`PUB ${key ?? TOPIC} ${text.length}\r\n${text}\r\n`),
     [Symbol.asyncDispose]: () => server[Symbol.asyncDispose](),
   };
+}
+
+export function openNats(port: number, commands: string, onText: OnText): Promise<WebSocket> {
+  return openSocket(new WebSocket(`ws://127.0.0.1:${port}`), onText, {
+    greeting: `CONNECT {"verbose":false}\r\n${commands}PING\r\n`,
+    confirmation: "PONG",
+    ping: "PING",
+    pong: "PONG\r\n",
+  });
 }
 
 /** The relay does not support keys. */
@@ -141,6 +143,6 @@ function openSocket(socket: WebSocket, onText: OnText, protocol: Protocol): Prom
   });
 }
 
-function closerOf(socket: WebSocket): Close {
+export function closerOf(socket: WebSocket): Close {
   return () => socket.terminate();
 }
