@@ -7,7 +7,7 @@ import { LiveConnection, type SubscriptionFrame } from "../live-connection.ts";
 import type { LiveSocketOptions } from "../live-types.ts";
 import { ProblemError } from "../problem-error.ts";
 import { producedRanges } from "../produce-json.ts";
-import { WriteQueue } from "./write-queue.ts";
+import { FRAME_GAP_MS, WriteQueue } from "./write-queue.ts";
 
 /**
  * Node cannot exit while a WebSocket is open, so a connection that the producer opened closes after one interval
@@ -39,6 +39,7 @@ export class Producer {
   #waitUntilMs = 0;
   #openAfterMs = 0;
   #timer: ReturnType<typeof setInterval> | undefined;
+  #gapTimer: ReturnType<typeof setTimeout> | undefined;
   #isScheduled = false;
   #pendingCalls = 0;
   #pendingBytes = 0;
@@ -110,8 +111,11 @@ export class Producer {
     const isBusy = this.#pendingCalls > (this.#burstCalls >= BURST_CALLS || this.#queue.hasFrames ? 0 : 1);
     if (!this.#connection && isBusy && nowMs >= this.#openAfterMs && typeof WebSocket !== "undefined") this.#open();
     const connection = this.#connection;
-    if (connection?.offers("produce")) for (const frame of this.#queue.takeFrames(nowMs)) connection.send(frame);
-    else if (nowMs >= this.#waitUntilMs) this.#queue.postAll();
+    clearTimeout(this.#gapTimer);
+    if (connection?.offers("produce")) {
+      for (const frame of this.#queue.takeFrames(nowMs)) connection.send(frame);
+      if (this.#queue.awaitsGap) this.#gapTimer = setTimeout(() => this.#flush(), FRAME_GAP_MS);
+    } else if (nowMs >= this.#waitUntilMs) this.#queue.postAll();
   }
 
   #check(): void {

@@ -30,6 +30,19 @@ test("WB1 a producer id is used until its sequences end", () => {
   expect(last.producer).toEqual({ id: "id1", seq: 0 });
 });
 
+test("WB1 while a frame is in flight, the next waits for 10 ms, the response, or until it is full", () => {
+  const { queue, add, respond, frame } = setUp();
+  const sizesAt = (nowMs: number) => queue.takeFrames(nowMs).map(({ writes }) => writes.length);
+  add();
+  expect([sizesAt(9), queue.awaitsGap]).toEqual([[], true]);
+  expect(respond(frame).writes).toHaveLength(1);
+  add();
+  add();
+  expect([sizesAt(10), queue.awaitsGap]).toEqual([[2], false]);
+  for (let count = 0; count <= PRODUCE_LIMITS.writes; count++) add();
+  expect(sizesAt(10)).toEqual([PRODUCE_LIMITS.writes]);
+});
+
 test("WB1 a redirected call is sent in a new frame", () => {
   const { respond, frame, outcomes } = setUp();
   const next = respond(frame, { redirected: true }, 2);

@@ -6,6 +6,11 @@ import { noResponse } from "../problem-error.ts";
 const FRAME_CHARS_MAX = 250_000;
 /** Per topic. Calls that arrive while this many frames are in flight form the next one. */
 const IN_FLIGHT_MAX = 4;
+/**
+ * A partition takes one frame at a time, so a queue of small frames delays every call by several commits. Further frames
+ * only help on a slow network, where this gap costs little.
+ */
+export const FRAME_GAP_MS = 10;
 const IDLE_TOPICS_MAX = 1_000;
 /** Longer than the server's own timeout, whose error is more specific. */
 const TIMEOUT_MS = 40_000;
@@ -23,6 +28,7 @@ interface Topic {
   readonly calls: Call[];
   frames: number;
   requests: number;
+  lastFrameMs: number;
   layout?: Pick<ProducedFrame, "partitions" | "keyless_partition">;
 }
 
@@ -35,6 +41,8 @@ interface Sent {
 }
 
 export class WriteQueue {
+  /** The last `takeFrames` left calls that wait only for `FRAME_GAP_MS`. */
+  awaitsGap = false;
   readonly #newProducerId: () => string;
   readonly #topics = new Map<string, Topic>();
   /** In the order of sending. */
@@ -52,17 +60,23 @@ export class WriteQueue {
   }
 
   add(name: string, call: Call): void {
-    if (!this.#topics.has(name)) this.#topics.set(name, { name, calls: [], frames: 0, requests: 0 });
+    if (!this.#topics.has(name)) this.#topics.set(name, { name, calls: [], frames: 0, requests: 0, lastFrameMs: 0 });
     this.#topics.get(name)!.calls.push(call);
   }
 
   /** The new frames to send. */
   takeFrames(nowMs: number): ProduceFrame[] {
     const frames: ProduceFrame[] = [];
+    this.awaitsGap = false;
     for (const topic of this.#waiting())
       while (topic.calls.length > 0 && topic.requests === 0 && this.#sent.size < PRODUCE_LIMITS.frames) {
         const count = countForFrame(topic);
         if (topic.frames >= (count > 0 && topic.layout ? IN_FLIGHT_MAX : 1)) break;
+        const isFull = count < topic.calls.length || count === PRODUCE_LIMITS.writes;
+        if (topic.frames > 0 && !isFull && nowMs - topic.lastFrameMs < FRAME_GAP_MS) {
+          this.awaitsGap = true;
+          break;
+        }
         if (count === 0) post(topic, 1);
         else frames.push(this.#frameOf(topic, count, nowMs));
       }
@@ -129,6 +143,7 @@ export class WriteQueue {
       frame.producer = this.#producers.pop() ?? { id: this.#newProducerId(), seq: 0 };
     }
     topic.frames++;
+    topic.lastFrameMs = startMs;
     this.#sent.set(frame.id, { frame, topic, calls, startMs, partitions: layout?.partitions ?? 0 });
     return frame;
   }
