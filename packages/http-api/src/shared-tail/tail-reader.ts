@@ -65,7 +65,7 @@ export class TailReader {
   }
 
   get topicName(): string {
-    return this.#options.topic;
+    return this.#topic.name;
   }
 
   get topicId(): Uuid {
