@@ -22,10 +22,10 @@ export interface JobSystem {
   open(queue: string): JobQueue;
 }
 
-export function vitrineJobs(cluster: RunningCluster): JobSystem {
-  const { url } = cluster;
+export function vitrineJobs(cluster: RunningCluster, server: "gateway" | "broker"): JobSystem {
+  const url = server === "gateway" ? cluster.url : cluster.ready.brokers[0]!.http;
   return {
-    name: "Vitrine",
+    name: `Vitrine, at the ${server}`,
     pids: clusterPids(cluster),
     open(name) {
       const queue = openQueue<Job>(name, { url });

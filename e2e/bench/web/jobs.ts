@@ -34,7 +34,7 @@ export const jobs: Bench = {
     if (!program.ok) return skipped(program.reason, options);
     await using cluster = await startCluster({ args: ["--brokers", "1"] });
     await using redis = await startRedis(program.path, ["--appendfsync", "always"]);
-    const systems = [vitrineJobs(cluster), await bullJobs(redis)];
+    const systems = [vitrineJobs(cluster, "gateway"), vitrineJobs(cluster, "broker"), await bullJobs(redis)];
     const repeat = options.repeat ?? ROUNDS;
     const rows: BenchRow[] = [];
     for (const { name, concurrency, count } of WORKLOADS) {
@@ -56,7 +56,7 @@ export const jobs: Bench = {
         "before they respond. Concurrent callers each add one job of 100 bytes at a time; neither system's bulk call is " +
         "used. Then one worker with that concurrency and an empty handler processes them, timed from its start. BullMQ " +
         `removes completed jobs. Medians of ${repeat} alternating rounds, after one for warm-up. \`wrong\` counts jobs ` +
-        "that did not run exactly once.",
+        "that did not run exactly once. Vitrine's clients connect to the gateway, or to the broker's own HTTP port.",
       cpuSeconds: CPU_IN_ROWS,
       rows,
     };
