@@ -7,8 +7,8 @@ const FRAME_CHARS_MAX = 250_000;
 /** Per topic. Calls that arrive while this many frames are in flight form the next one. */
 const IN_FLIGHT_MAX = 4;
 /**
- * A partition takes one frame at a time, so a queue of small frames delays every call by several commits. Further frames
- * only help on a slow network, where this gap costs little.
+ * A partition takes one frame at a time, so a queue of small frames delays every call by several commits. Further
+ * frames only help on a slow network, where this gap costs little.
  */
 export const FRAME_GAP_MS = 10;
 const IDLE_TOPICS_MAX = 1_000;
