@@ -12,8 +12,7 @@ export function memberSlices(text: string, at: number): Map<string, string> {
     i = skipSpace(text, i);
     if (text[i] !== '"') break;
     const nameEnd = skipValue(text, i);
-    const raw = text.slice(i + 1, nameEnd - 1);
-    const name = raw.includes("\\") ? (JSON.parse(`"${raw}"`) as string) : raw;
+    const name = JSON.parse(text.slice(i, nameEnd)) as string;
     const from = skipSpace(text, skipSpace(text, nameEnd) + 1);
     const to = skipValue(text, from);
     members.set(name, text.slice(from, to));
@@ -43,8 +42,7 @@ function skipValue(text: string, at: number): number {
   if (text[at] === '"') return skipString(text, at);
   if (text[at] === "{" || text[at] === "[") return skipNested(text, at);
   let i = at + 1;
-  // A comma, a closing bracket or white space ends a number or a literal.
-  for (let code; (code = text.charCodeAt(i)) > 32 && code !== 44 && code !== 93 && code !== 125;) i++;
+  while (i < text.length && !/[,\]}\s]/.test(text[i]!)) i++;
   return i;
 }
 
