@@ -1,3 +1,6 @@
+const MIN_MS = 250;
+const MAX_MS = 5_000;
+
 /**
  * Reconnect backoff: starts at 250 ms and doubles up to 5 s, with 50% jitter so that many pages do not reconnect at
  * once.
@@ -25,6 +28,3 @@ export class Backoff {
     this.#attempt = 0;
   }
 }
-
-const MIN_MS = 250;
-const MAX_MS = 5_000;

@@ -23,7 +23,7 @@ export function producedRanges({
 
 /** Callers may use plain JavaScript, without type checks. */
 function isRecord(given: unknown): given is ProducerRecord {
-  return typeof given === "object" && given !== null && "value" in given && given.value !== undefined;
+  return (given as Partial<ProducerRecord> | null | undefined)?.value !== undefined;
 }
 
 function envelopeOf(method: string, given: unknown): object {

@@ -21,6 +21,8 @@ import type { Transport, TransportEvents } from "./transport.ts";
 
 /** View changes within this period reopen the stream only once. */
 const DEBOUNCE_MS = 30;
+/** A longer cursor is sent in the body, because servers and proxies limit URLs to a few thousand characters. */
+const URL_CURSOR_MAX = 1_000;
 
 interface StreamOptions {
   readonly body?: string;
@@ -268,9 +270,6 @@ class SseTransport implements Transport {
 function isPermanent(status: number): boolean {
   return status >= 400 && status < 500 && status !== 429 && status !== 401;
 }
-
-/** A longer cursor is sent in the body, because servers and proxies limit URLs to a few thousand characters. */
-const URL_CURSOR_MAX = 1_000;
 
 /** The parameter of the REST route that takes this position. */
 function positionParameter(from: string): string {

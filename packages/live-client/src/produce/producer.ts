@@ -39,7 +39,6 @@ export class Producer {
   #waitUntilMs = 0;
   #openAfterMs = 0;
   #timer: ReturnType<typeof setInterval> | undefined;
-  #gapTimer: ReturnType<typeof setTimeout> | undefined;
   #isScheduled = false;
   #pendingCalls = 0;
   #pendingBytes = 0;
@@ -111,11 +110,13 @@ export class Producer {
     const isBusy = this.#pendingCalls > (this.#burstCalls >= BURST_CALLS || this.#queue.hasFrames ? 0 : 1);
     if (!this.#connection && isBusy && nowMs >= this.#openAfterMs && typeof WebSocket !== "undefined") this.#open();
     const connection = this.#connection;
-    clearTimeout(this.#gapTimer);
-    if (connection?.offers("produce")) {
-      for (const frame of this.#queue.takeFrames(nowMs)) connection.send(frame);
-      if (this.#queue.awaitsGap) this.#gapTimer = setTimeout(() => this.#flush(), FRAME_GAP_MS);
-    } else if (nowMs >= this.#waitUntilMs) this.#queue.postAll();
+    if (connection?.offers("produce"))
+      for (const frame of this.#queue.takeFrames(nowMs)) {
+        connection.send(frame);
+        // Sends the calls that wait for the gap. A timer can fire a millisecond or two early.
+        setTimeout(() => this.#flush(), FRAME_GAP_MS + 2);
+      }
+    else if (nowMs >= this.#waitUntilMs) this.#queue.postAll();
   }
 
   #check(): void {

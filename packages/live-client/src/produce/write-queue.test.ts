@@ -34,11 +34,11 @@ test("WB1 while a frame is in flight, the next waits for 10 ms, the response, or
   const { queue, add, respond, frame } = setUp();
   const sizesAt = (nowMs: number) => queue.takeFrames(nowMs).map(({ writes }) => writes.length);
   add();
-  expect([sizesAt(9), queue.awaitsGap]).toEqual([[], true]);
+  expect(sizesAt(9)).toEqual([]);
   expect(respond(frame).writes).toHaveLength(1);
   add();
   add();
-  expect([sizesAt(10), queue.awaitsGap]).toEqual([[2], false]);
+  expect(sizesAt(10)).toEqual([2]);
   for (let count = 0; count <= PRODUCE_LIMITS.writes; count++) add();
   expect(sizesAt(10)).toEqual([PRODUCE_LIMITS.writes]);
 });

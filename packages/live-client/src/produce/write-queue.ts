@@ -28,7 +28,7 @@ interface Topic {
   readonly calls: Call[];
   frames: number;
   requests: number;
-  lastFrameMs: number;
+  gapEndMs: number;
   layout?: Pick<ProducedFrame, "partitions" | "keyless_partition">;
 }
 
@@ -41,8 +41,6 @@ interface Sent {
 }
 
 export class WriteQueue {
-  /** The last `takeFrames` left calls that wait only for `FRAME_GAP_MS`. */
-  awaitsGap = false;
   readonly #newProducerId: () => string;
   readonly #topics = new Map<string, Topic>();
   /** In the order of sending. */
@@ -60,23 +58,18 @@ export class WriteQueue {
   }
 
   add(name: string, call: Call): void {
-    if (!this.#topics.has(name)) this.#topics.set(name, { name, calls: [], frames: 0, requests: 0, lastFrameMs: 0 });
+    if (!this.#topics.has(name)) this.#topics.set(name, { name, calls: [], frames: 0, requests: 0, gapEndMs: 0 });
     this.#topics.get(name)!.calls.push(call);
   }
 
   /** The new frames to send. */
   takeFrames(nowMs: number): ProduceFrame[] {
     const frames: ProduceFrame[] = [];
-    this.awaitsGap = false;
     for (const topic of this.#waiting())
       while (topic.calls.length > 0 && topic.requests === 0 && this.#sent.size < PRODUCE_LIMITS.frames) {
         const count = countForFrame(topic);
         if (topic.frames >= (count > 0 && topic.layout ? IN_FLIGHT_MAX : 1)) break;
-        const isFull = count < topic.calls.length || count === PRODUCE_LIMITS.writes;
-        if (topic.frames > 0 && !isFull && nowMs - topic.lastFrameMs < FRAME_GAP_MS) {
-          this.awaitsGap = true;
-          break;
-        }
+        if (topic.frames > 0 && count === topic.calls.length && nowMs < topic.gapEndMs) break;
         if (count === 0) post(topic, 1);
         else frames.push(this.#frameOf(topic, count, nowMs));
       }
@@ -143,7 +136,7 @@ export class WriteQueue {
       frame.producer = this.#producers.pop() ?? { id: this.#newProducerId(), seq: 0 };
     }
     topic.frames++;
-    topic.lastFrameMs = startMs;
+    topic.gapEndMs = startMs + FRAME_GAP_MS;
     this.#sent.set(frame.id, { frame, topic, calls, startMs, partitions: layout?.partitions ?? 0 });
     return frame;
   }
