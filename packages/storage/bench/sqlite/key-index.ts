@@ -10,6 +10,7 @@ import { Offset } from "@vitrine/core";
 import { buildBatch, type Compression, hashOfKeyText } from "@vitrine/protocol";
 import Database from "better-sqlite3";
 import { findKey } from "../../src/sqlite/key-index/find-key.ts";
+import { RecentKeys } from "../../src/sqlite/key-index/recent-keys.ts";
 import { keyIndexPath } from "../../src/sqlite/files/file-names.ts";
 import { KeyIndexBuilder } from "../../src/sqlite/key-index/key-index-builder.ts";
 import { ReadFiles } from "../../src/sqlite/reading/read-files.ts";
@@ -60,7 +61,7 @@ for (const { perBatch, compression } of ROWS) {
   const find = (n: number) => {
     const search = { hash: hashOfKeyText(`customer-${n * 7}`), order: "newest", from: Offset(0) } as const;
     for (let upTo = Offset(records); upTo > 0;) {
-      const result = findKey(files, {
+      const result = findKey(files, new RecentKeys(), {
         type: "find-key",
         id: 1,
         key: "k",

@@ -244,7 +244,9 @@ export class SqliteDisk implements LogDisk {
     this.#query(this.#reads, id, key, Infinity, (pool) => pool.findTimeRetentionOffset(id, key, sinceMs));
   }
 
-  findKey(id: number, key: LogKey, search: KeySearch): void {
+  findKey(id: number, key: LogKey, given: KeySearch): void {
+    const { contentVersion: _, ...scan } = given;
+    const search = this.#options.indexesKeys && this.#keyIndexer.isEnabled(key) ? given : scan;
     this.#query(this.#cleaner, id, key, search.upTo, (pool) => pool.findKey(id, key, search));
   }
 

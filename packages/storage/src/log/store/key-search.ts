@@ -10,6 +10,10 @@ export interface KeySearch extends OffsetRange {
   readonly hash: number;
   /** The end at which the search starts. */
   readonly order: "newest" | "oldest";
+  /**
+   * Set by the log. It changes whenever stored batches are replaced, so the disk may remember keys while it is equal.
+   */
+  readonly contentVersion?: number;
 }
 
 export interface KeyMatches {

@@ -50,6 +50,9 @@ interface PendingWrite {
 
 const NO_RANGES: readonly OffsetRange[] = [];
 
+/** Shared, so that a log that is removed and created again never repeats a version. */
+let lastContentVersion = 0;
+
 export class QueuedLog implements PartitionLog {
   readonly epochs: EpochCache;
   readonly producers: ProducerState;
@@ -70,6 +73,7 @@ export class QueuedLog implements PartitionLog {
   #cleanedTo: Offset;
   #cleanings: number;
   #rewrites = 0;
+  #contentVersion = ++lastContentVersion;
   #damaged = NO_RANGES;
   readonly #queue: LogQueue;
 
@@ -239,6 +243,7 @@ export class QueuedLog implements PartitionLog {
 
   #onTruncated(end: Offset): void {
     this.#rewrites++;
+    this.#contentVersion = ++lastContentVersion;
     this.#damaged = rangesWithin(this.#damaged, this.#logStart, end);
     if (this.#cleanedTo > end) this.#cleanedTo = end;
   }
@@ -314,7 +319,7 @@ export class QueuedLog implements PartitionLog {
   }
 
   findKey(id: number, search: KeySearch): void {
-    this.#queue.findKey(id, this, search);
+    this.#queue.findKey(id, this, { ...search, contentVersion: this.#contentVersion });
   }
 
   survey(id: number, spec: SurveySpec): void {
@@ -367,6 +372,7 @@ export class QueuedLog implements PartitionLog {
     const retained = batches
       .filter(({ meta }) => meta.lastOffset >= start)
       .map(({ meta, bytes }) => ({ meta, bytes: this.#queue.adopt(bytes) }));
+    this.#contentVersion = ++lastContentVersion;
     // Evict the old batches, so that reads go to the disk, which switches from old to new atomically.
     this.tail.dropBelow(upTo);
     this.#aborted.dropBelow(upTo);

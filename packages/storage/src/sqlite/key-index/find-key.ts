@@ -1,4 +1,4 @@
-/** Finds the batches that may contain a key, using each file's key index or, if it has none, scanning its batches. */
+/** Finds the batches that may contain a key: with each file's key index, else with one in memory, else by a scan. */
 import { rmSync } from "node:fs";
 import { Offset } from "@vitrine/core";
 import type { KeyMatches, OffsetRange } from "@vitrine/storage/log";
@@ -6,6 +6,7 @@ import { eachKeyHash, ProtocolError } from "@vitrine/protocol";
 import { keyIndexPath } from "../files/file-names.ts";
 import { findDamage } from "../reading/find-damage.ts";
 import { DamagedKeyIndex, KeyIndex } from "./key-index.ts";
+import type { BatchOffsets, RecentKeys } from "./recent-keys.ts";
 import type { KeyMessage } from "../transfer/messages.ts";
 import { CorruptData, isDamage } from "../disk/disk-errors.ts";
 import type { FileExtent } from "../reading/extent-reader.ts";
@@ -15,6 +16,8 @@ import { type BatchRow, floorOf } from "../reading/read-statements.ts";
 /** Maximum bytes scanned per request, which bounds the delay for compaction and other searches. */
 const SCANNED_BYTES_MAX = 16 * 1024 * 1024;
 const SPANS_MAX = 1_000;
+/** A search reads a span as a whole, so a long one would have it read batches that it does not need. */
+const MERGED_OFFSETS_MAX = 256;
 
 interface OffsetRow {
   readonly partition_id: number;
@@ -22,7 +25,7 @@ interface OffsetRow {
   readonly last_offset: number;
 }
 
-export function findKey(files: ReadFiles, message: KeyMessage): KeyMatches {
+export function findKey(files: ReadFiles, recent: RecentKeys, message: KeyMessage): KeyMatches {
   const { partitionId, search } = message;
   const isNewest = search.order === "newest";
   const found = new FoundSpans(message);
@@ -48,6 +51,23 @@ export function findKey(files: ReadFiles, message: KeyMessage): KeyMatches {
       }
       found.reachEndOf(extent, true);
       continue;
+    }
+    const run = search.contentVersion === undefined ? null : recent.runOf(message.key, search.contentVersion, extent);
+    const [from, upTo] = [Math.max(extent.fromOffset, search.from), Math.min(extent.untilOffset, search.upTo)];
+    if (run !== null && (run.upTo >= upTo || recent.makeRoom())) {
+      const wasIndexed = run.upTo > from;
+      scannedBytes += run.extend(reader, upTo, SCANNED_BYTES_MAX - scannedBytes);
+      if (!run.isBroken) {
+        // The next request continues the index.
+        if (run.upTo < upTo) return found.result;
+        for (const batch of run.find(search.hash, from, upTo, isNewest)) {
+          found.add(batch);
+          found.reach(batch, wasIndexed);
+          if (found.isFull) return found.result;
+        }
+        found.reachEndOf(extent, wasIndexed);
+        continue;
+      }
     }
     if (!reader.isComplete) reader.entries(search.from, search.upTo).forEach(() => {});
     if (reader.locating(search.from, search.upTo, () => scanUntilFull(extent))) return found.result;
@@ -154,17 +174,18 @@ class FoundSpans {
     return { ...this.result, reached: this.#isNewest ? this.#search.from : this.#search.upTo };
   }
 
-  /** Adjacent spans are merged. */
-  add({ base_offset, last_offset }: Pick<OffsetRow, "base_offset" | "last_offset">): void {
+  /** Short adjacent spans are merged. */
+  add({ base_offset, last_offset }: BatchOffsets): void {
     const from = Offset(Math.max(base_offset, this.#search.from));
     const upTo = Offset(Math.min(last_offset + 1, this.#search.upTo));
     const last = this.#spans.at(-1);
-    if (last && (this.#isNewest ? last.from === upTo : last.upTo === from))
+    const isShort = last !== undefined && last.upTo - last.from + upTo - from <= MERGED_OFFSETS_MAX;
+    if (isShort && (this.#isNewest ? last.from === upTo : last.upTo === from))
       this.#spans[this.#spans.length - 1] = this.#isNewest ? { from, upTo: last.upTo } : { from: last.from, upTo };
     else this.#spans.push({ from, upTo });
   }
 
-  reach({ base_offset, last_offset }: Pick<OffsetRow, "base_offset" | "last_offset">, isIndexed: boolean): void {
+  reach({ base_offset, last_offset }: BatchOffsets, isIndexed: boolean): void {
     this.#reach(this.#isNewest ? base_offset : last_offset + 1, isIndexed);
   }
 

@@ -152,7 +152,7 @@ test("L80 key lookups match a full read across appends, truncation, compaction, 
             log.setLogStartOffset(share(log.logStartOffset, log.highWatermark));
             await store.commit();
           } else if (step.do === "compact") await compact(store, log, log.highWatermark, ++run);
-          else if (step.do === "index") await whenIndexed(at);
+          else if (step.do === "index") await check(store).then(() => whenIndexed(at));
           else {
             if (step.do === "crash") await store.disk.abandon();
             else await store.close();
@@ -170,6 +170,32 @@ test("L80 key lookups match a full read across appends, truncation, compaction, 
     { numRuns: 3 },
   );
 }, 120_000);
+
+test("L112 the active file is indexed in memory, and lookups follow appends, truncation and compaction", async () => {
+  const store = await open({});
+  const appendSome = async (first: number) => {
+    for (let at = first; at < first + 6; at++)
+      await store.append(LOG, put(store.store.logs.get(LOG.key)?.logEndOffset ?? 0, [KEYS[at % 7]![0], null, "7"]));
+  };
+  await appendSome(0);
+  const log = store.store.logs.get(LOG.key)!;
+  // A search that ends inside a batch.
+  const search = { hash: hashOfKeyText("a"), from: Offset(0), upTo: Offset(1), order: "newest" } as const;
+  expect(await store.query((id) => log.findKey(id, search))).toMatchObject({
+    matches: { spans: [{ from: 0, upTo: 1 }] },
+  });
+  await check(store);
+  expect((await findAll(store, "nowhere", "newest")).indexed).toBe(18);
+  await appendSome(3);
+  await check(store);
+  log.truncateTo(Offset(9), { unclean: true });
+  await store.commit();
+  await appendSome(5);
+  await check(store);
+  await compact(store, log, log.highWatermark, 1);
+  await check(store);
+  expect((await findAll(store, "nowhere", "oldest")).indexed).toBe(27);
+});
 
 test("L81 files of a version without key indexes are indexed, and a damaged index is discarded", async () => {
   const before = await open({ ...FILE_PER_COMMIT, indexesKeys: false });

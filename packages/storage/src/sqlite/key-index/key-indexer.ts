@@ -73,6 +73,10 @@ export class KeyIndexer {
     for (const fileNo of fileNos) this.#due.delete(fileNo);
   }
 
+  isEnabled(log: LogKey): boolean {
+    return !this.#disabled.has(log);
+  }
+
   /** Applies only to files whose indexing has not started. */
   setEnabled(log: LogKey, isWanted: boolean): void {
     if (isWanted) this.#disabled.delete(log);

@@ -17,6 +17,7 @@ import { batchOf } from "../writing/batch-header.ts";
 import { serveRequests } from "./file-requests.ts";
 import { findKey } from "../key-index/find-key.ts";
 import { KeyIndexBuilder } from "../key-index/key-index-builder.ts";
+import { RecentKeys } from "../key-index/recent-keys.ts";
 import type { CleanMessage, FromReader, IndexMessage, IndexStep, SurveyMessage } from "../transfer/messages.ts";
 import { ReadFiles } from "./read-files.ts";
 import { inSharedMemory } from "../transfer/shared-batches.ts";
@@ -26,6 +27,7 @@ import { ShortLivedGarbage } from "../transfer/shared-garbage.ts";
 const EXTENTS_MAX = 256;
 
 const files = new ReadFiles();
+const recentKeys = new RecentKeys();
 const garbage = new ShortLivedGarbage();
 /** The compaction in progress, which holds the key map. */
 let current: { readonly number: number; readonly run: CleaningRun } | null = null;
@@ -36,11 +38,13 @@ serveRequests(
   files,
   (request) => {
     if (request.type === "survey") return { type: "surveyed", id: request.id, survey: survey(request) };
-    if (request.type === "find-key") return { type: "key-found", id: request.id, matches: findKey(files, request) };
+    if (request.type === "find-key")
+      return { type: "key-found", id: request.id, matches: findKey(files, recentKeys, request) };
     return request.type === "clean" ? stepResponse(request.id, clean(request)) : null;
   },
   (error) => (error instanceof ProtocolError ? { type: "undecodable", reason: `${error.message}.` } : null),
   indexKeys,
+  (path) => recentKeys.forget(path),
 );
 
 function indexKeys({ path, omitted }: IndexMessage): IndexStep {
@@ -54,6 +58,7 @@ function indexKeys({ path, omitted }: IndexMessage): IndexStep {
       indexing = new KeyIndexBuilder(files, path, omitted);
     }
     isDone = indexing.step();
+    if (isDone) recentKeys.forget(path);
   } catch (error) {
     indexing?.abandon();
     failure = error instanceof Error ? error.message : String(error);

@@ -27,6 +27,7 @@ export function serveRequests(
   handle: (request: FileRequest) => FromReader | null,
   decodeFailureOf: (error: unknown) => DecodeFailure | null = () => null,
   indexKeys: (message: IndexMessage) => IndexStep | null = () => null,
+  onFileDeleted: (path: string) => void = () => {},
 ): void {
   collectPeriodically();
   const fileAccess = new FileAccess(workerData as SharedArrayBuffer);
@@ -34,6 +35,7 @@ export function serveRequests(
     switch (message.type) {
       case "forget":
         files.forget(message.path);
+        onFileDeleted(message.path);
         return;
       case "index-keys": {
         const step = indexKeys(message);
