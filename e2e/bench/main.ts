@@ -36,6 +36,7 @@ import { storedData } from "./stored-data.ts";
 import { streams, streamsRecovery } from "./streams/streams.ts";
 import { fanOut } from "./web/fan-out.ts";
 import { jobs } from "./web/jobs.ts";
+import { keyHistory } from "./web/key-history.ts";
 import { oneRecord } from "./web/one-record.ts";
 import { subscribers } from "./web/subscribers.ts";
 import { writeCost } from "./write-cost.ts";
@@ -62,6 +63,7 @@ const BENCHES: readonly Bench[] = [
   storedData,
   connections,
   oneRecord,
+  keyHistory,
   fanOut,
   subscribers,
   groups,

@@ -1,7 +1,7 @@
 /** Bad HTTP input on a real cluster: each request gets a clear error, and nothing is lost or partially applied. */
 import { isDeepStrictEqual } from "node:util";
 import type { GroupLagReply, MemberRecordsReply, MemberReply } from "@vitrine/api";
-import { LiveSocket } from "@vitrine/live-client";
+import { joinGroup, LiveSocket } from "@vitrine/live-client";
 import kafkajs from "kafkajs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { startCluster, waitFor, type RunningCluster } from "../../fixtures/cluster/cluster.ts";
@@ -316,7 +316,8 @@ test("topics, members, headers and clients can be named after Object.prototype p
   const seen = new Set<string>();
   let assigned: Readonly<Record<string, readonly number[]>> = {};
   const socket = new LiveSocket({ gateways: [cluster.url], transport: "websocket" });
-  socket.group(
+  joinGroup(
+    socket,
     { group: "toString", topics: names },
     { records: ({ topic: name }) => void seen.add(name), assigned: ({ partitions }) => (assigned = partitions) },
   );

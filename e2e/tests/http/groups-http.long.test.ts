@@ -2,7 +2,7 @@
  * A curl loop, a WebSocket and kafkajs share a topic in one group. Members die, rejoin and commit through any server.
  */
 import type { GroupLagReply, MemberRecordsReply, MemberReply, ResetOffsetsReply } from "@vitrine/api";
-import { LiveSocket } from "@vitrine/live-client";
+import { joinGroup, LiveSocket } from "@vitrine/live-client";
 import kafkajs from "kafkajs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { startCluster, waitFor, type RunningCluster } from "../../fixtures/cluster/cluster.ts";
@@ -339,7 +339,8 @@ describe("the client library", () => {
     const moves: string[] = [];
     const socket = new LiveSocket({ gateways: [cluster.url], transport: "websocket" });
     const open = (name: string) =>
-      socket.group(
+      joinGroup(
+        socket,
         { group: "workers", topics: ["worked"], member: name },
         {
           async records(batch) {

@@ -6,6 +6,6 @@ export type { ServedClusters } from "./clusters/dispatch.ts";
 export { servedCluster } from "./routes/clusters.ts";
 export { liveEndpoints } from "./live/live-endpoints.ts";
 export { nodeSocket } from "./live/node-socket.ts";
-export type { LiveEndpointsOptions } from "./live/ws.ts";
+export type { LiveEndpointsOptions } from "./live/sessions.ts";
 export { asyncApiDocument } from "./docs/asyncapi.ts";
 export type * from "./security/api-security.ts";

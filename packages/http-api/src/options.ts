@@ -3,11 +3,11 @@ import type { ServiceAddresses } from "./services/service-routes.ts";
 import type { Compaction, ReplicaDamage, ServiceReport, TopicSerdes } from "@vitrine/api";
 import type { ContainedErrors, Principal } from "@vitrine/core";
 import type { Cluster, Engine } from "@vitrine/kafka-client/engine";
+import type { RecordLimit } from "@vitrine/http-server";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { OpenMetricsContentType, Registry } from "prom-client";
 import type { Lab, ProcessControl } from "@vitrine/operations";
 import type { BrokerReading } from "./metrics/broker-metrics.ts";
-import type { KeyLimit } from "./access/key-limit.ts";
 import type { SharedLimit } from "./access/shared-limit.ts";
 import type { ServedClusters } from "./clusters/dispatch.ts";
 import type { ControlGuard, GuardOptions } from "./access/control-guard.ts";
@@ -99,7 +99,7 @@ export interface RequestContext extends HttpContext {
   /** The serdes that SQL declares for a topic, which the caller must be allowed to read. */
   readonly declaredSerdes: (topic: string) => Promise<TopicSerdes>;
   /** The only record keys that the caller may read and write. The engine does not enforce it. */
-  readonly keyLimit?: KeyLimit | undefined;
+  readonly recordLimit?: RecordLimit | undefined;
 }
 
 /** The options that routes may read. */

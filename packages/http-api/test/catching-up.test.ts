@@ -75,6 +75,7 @@ describe("a process that cannot catch up", () => {
         "GET /v1/topics/{topic}/metrics",
         "POST /v1/brokers/{id}/{verb}",
         "POST /v1/controllers/{id}/{verb}",
+        "POST /v1/frames",
         "POST /v1/page-tokens",
         "POST /v1/session",
         "POST /v1/tickets",

@@ -94,15 +94,17 @@ test("HS9 every route and frame that accepts the token is tested here, or has no
   const tested = new Set([...READS, ...SEARCHES, ...SINGLE_READS, ...WRITES]);
   expect(routesLike(/./).filter((route) => !tested.has(route))).toEqual([
     "GET /ws",
+    // It runs the same frames, and page-sessions.test.ts checks them on both transports.
+    "POST /frames",
     "GET /live",
     "GET /topics",
     "GET /topics/:topic",
   ]);
-  const identity = { ...UNSECURED, method: "page-token", keyLimit: { keys: ["ann"], prefixes: [] } } as const;
+  const identity = { ...UNSECURED, method: "page-token", recordLimit: { grants: [] } } as const;
   const frames = Object.keys(CLIENT_FRAMES) as (keyof typeof CLIENT_FRAMES)[];
   const accepted = frames.filter((name) => pageTokenLiveDenial(identity, `frame ${name}`) === null);
   expect(accepted.toSorted().join(" ")).toBe(
-    "auth credit hello pause pong produce resume seek sub_records sub_view unsub",
+    "auth credit heartbeat hello pause pong produce resume seek sub_records sub_view unsub",
   );
 });
 
@@ -288,6 +290,81 @@ test.each([
   await line.next("authed");
   line.send({ t: "auth", token: await tokenFor(second) });
   expect((await line.closed()).code).toBe(CLOSE.identityChange);
+});
+
+const GRANTS = {
+  subject: "ann",
+  grants: [
+    { topics: ["inbox"], keys: ["ann"] },
+    { topics: ["inbox"], key_prefixes: ["ann/"] },
+    { topics: ["topic-*"], operations: ["READ", "WRITE"], keys: ["room"] },
+    { topics: ["topic-*"], keys: ["news"] },
+    { topics: ["public"] },
+  ],
+};
+const withGrants = async (body: object = GRANTS) =>
+  bearer(((await (await send(ADMIN, "/page-tokens", body)).json()) as { token: string }).token);
+
+test("HA24 each grant's keys apply only to its own topics and operations", async () => {
+  const [headers, topic] = [await withGrants(), await newTopic()];
+  await node.write("public", [{ key: "bob", value: "own-2" }]);
+  await node.write(topic, [...RECORDS.slice(0, -1), { key: "news", value: "own-2" }]);
+  expect(await valuesOf(await send(headers, "/topics/inbox/records"))).toEqual(OWN);
+  expect(await valuesOf(await send(headers, "/topics/public/records"))).toEqual(["own-2"]);
+  expect(await valuesOf(await send(headers, `/topics/${topic}/records`))).toEqual(["own-2"]);
+  const statuses = [];
+  for (const [to, key] of [
+    [topic, "room"],
+    [topic, "news"],
+    [topic, "ann"],
+    ["inbox", "ann"],
+    ["public", "room"],
+  ])
+    statuses.push((await send(headers, `/topics/${to}/records`, { key, value: 1 })).status);
+  expect(statuses).toEqual([201, 403, 403, 403, 403]);
+});
+
+test.each([
+  ["neither topics nor grants", {}],
+  ["outer keys beside grants", { ...GRANTS, keys: ["ann"] }],
+  ["a subject and groups", { topics: ["inbox"], subject: "ann", groups: ["g"] }],
+  ["an empty subject", { topics: ["inbox"], subject: "" }],
+])("HA24 a token with %s is rejected", async (_name, body) => {
+  expect((await send(ADMIN, "/page-tokens", body)).status).toBe(422);
+});
+
+test.each(WRITES)("HA25 %s adds the token's subject to every record", async (route) => {
+  const [headers, topic] = [await withGrants(), await newTopic()];
+  for (const type of ["application/json", "application/x-ndjson"])
+    await (await send({ ...headers, "content-type": type }, `${pathOf(route, topic)}?key=room`, { value: 1 })).text();
+  const sender = { headers: [["vitrine-sender", "ann"]] };
+  expect(await (await send(ADMIN, `/topics/${topic}/records?offset=1`)).json()).toMatchObject({
+    records: [sender, sender],
+  });
+});
+
+test.each(["vitrine-sender", "Vitrine-Sender"])("HA25 no page token can set the header %s", async (name) => {
+  const topic = await newTopic();
+  const record = { key: "room", value: "secret", headers: { [name]: "bob" } };
+  for (const headers of [await withGrants(), bearer(await tokenFor({}))]) {
+    for (const type of ["application/json", "application/x-ndjson"])
+      expect(
+        await (await send({ ...headers, "content-type": type }, `/topics/${topic}/records`, record)).text(),
+      ).toContain("reserved-header");
+    const frames = [{ t: "produce", id: 1, topic, writes: [{ body: JSON.stringify(record) }] }];
+    expect(await (await send(headers, "/frames", { frames })).text()).toContain("reserved-header");
+  }
+  expect(await storedIn(topic)).toEqual([]);
+  expect((await send(ADMIN, `/topics/${topic}/records`, record)).status).toBe(201);
+});
+
+test("HA21 HS9 a token with a subject is unknown to earlier releases, and reaches no service", async () => {
+  const headers = await withGrants({ topics: ["inbox"], operations: ["WRITE"], subject: "ann" });
+  const signed = headers.authorization.slice(`Bearer ${PAGE_TOKEN_PREFIX}`.length);
+  for (const purpose of ["page-token", "key-limited-page-token"])
+    expect(verifyClaims(SECRET, purpose, signed)).toBeNull();
+  expect(((await (await send(headers, "/session")).json()) as SessionReply).security?.user?.scope).toEqual([]);
+  expect((await send(headers, "/sql", {})).status).toBe(403);
 });
 
 test("HA22 each visitor has its own idempotency keys, which outlive a token", async () => {

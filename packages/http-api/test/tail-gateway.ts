@@ -1,4 +1,5 @@
 /** Real record subscriptions on shared tails, with their frames collected in place of a socket. */
+import type { KeyLimit } from "@vitrine/http-server";
 import { formatCursor, mergeCursor, parseCursor } from "@vitrine/api";
 import type { Cursor, Problem, SubRecordsFrame } from "@vitrine/api";
 import { ContainedErrors } from "@vitrine/core";
@@ -39,7 +40,7 @@ export class TailGateway {
     this.#acls.version = {};
   }
 
-  contextOf(user: string, keyLimit?: TailContext["keyLimit"]): TailContext {
+  contextOf(user: string, keyLimit?: KeyLimit): TailContext {
     const { engine } = this;
     const acls = this.#acls;
     const principal = { type: "User", name: user };
@@ -53,7 +54,7 @@ export class TailGateway {
     return {
       engine: sharedCluster(engine).engineFor({ principal }),
       closing: this.#closing.signal,
-      keyLimit,
+      recordLimit: keyLimit && { grants: [{ topics: ["*"], operations: ["READ"], keyLimit }] },
       tails: { all: this.tails, identity: { principal, permissions }, scope: "", engine },
     };
   }

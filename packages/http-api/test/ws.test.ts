@@ -135,13 +135,13 @@ describe("close codes", () => {
     client.socket.send(JSON.stringify({ t: "hello", client: "x".repeat(1_100_000) }));
     expect((await client.closed()).code).toBe(4413);
   });
-  test("4429 more than 100 messages a second; credits and pongs are not counted", async () => {
+  test("4429 more than 2,000 messages a second; credits and pongs are not counted", async () => {
     const client = await TestSocket.ready(server.port);
-    client.send(Array.from({ length: 500 }, () => ({ t: "pong" })));
-    client.send(Array.from({ length: 500 }, () => ({ t: "credit", id: 1, records: 1 })));
+    client.send(Array.from({ length: 2_500 }, () => ({ t: "pong" })));
+    client.send(Array.from({ length: 2_500 }, () => ({ t: "credit", id: 1, records: 1 })));
     client.send({ t: "sub", id: "alive", view: "cluster" });
     await client.next("subbed");
-    client.send(Array.from({ length: 101 }, () => ({ t: "pause" })));
+    client.send(Array.from({ length: 2_001 }, () => ({ t: "pause" })));
     expect((await client.closed()).code).toBe(4429);
   });
   test("4000 with goodbye when the server closes", async () => {
@@ -178,7 +178,7 @@ describe("a bad subscription is an error, never a close", () => {
     client.close();
   });
 
-  test("the 65th subscription", async () => {
+  test("the 65th view", async () => {
     const client = await TestSocket.ready(server.port);
     client.send(Array.from({ length: 65 }, (_, id) => ({ t: "sub", id, view: "clusters" })));
     expect((await client.next("error"))["id"]).toBe(64);

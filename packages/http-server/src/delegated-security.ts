@@ -175,9 +175,10 @@ class Delegation {
     const authorizer = authorizerOfRules(principal, { ...rules, reserved });
     const report = (denied: DeniedOperation) => void this.#report(denied);
     const permissions = permissionsOf(principal, () => authorizer, report);
-    const keyLimit = user.key_limit && { keys: user.key_limit.keys, prefixes: user.key_limit.key_prefixes };
+    // No service accepts such a token, so its grants do not matter.
+    const recordLimit = user.key_limit && { grants: [] };
     const isValid = () => expiresMs === null || expiresMs > Date.now();
-    return { principal, method, permissions, expiresMs, isValid, ...(keyLimit && { keyLimit }) };
+    return { principal, method, permissions, expiresMs, isValid, ...(recordLimit && { recordLimit }) };
   }
 
   /** Best effort: a report that fails or exceeds the limit is dropped. */

@@ -27,9 +27,10 @@ const SQL_ROUTES = [
   "GET /sql/tables/:name/changes",
 ];
 
-/** HS9: each of these applies `Identity.keyLimit`, or has no access to records. None forwards the request. */
+/** HS9: each of these applies `Identity.recordLimit`, or has no access to records. None forwards the request. */
 const KEY_LIMITED_ROUTES = [
   "GET /ws",
+  "POST /frames",
   "GET /live",
   "GET /topics",
   "GET /topics/:topic",
@@ -96,6 +97,7 @@ const LIVE_FEATURES: ReadonlySet<LiveFeature> = new Set<LiveFeature>([
   "frame hello",
   "frame auth",
   "frame pong",
+  "frame heartbeat",
   "frame sub_records",
   "frame sub_group",
   "frame sub_view",
@@ -124,6 +126,7 @@ const KEY_LIMITED_FEATURES: ReadonlySet<LiveFeature> = new Set<LiveFeature>([
   "frame hello",
   "frame auth",
   "frame pong",
+  "frame heartbeat",
   "frame sub_records",
   "frame sub_view",
   "frame credit",
@@ -146,7 +149,7 @@ function hasPageToken({ identity, headers }: FastifyRequest): boolean {
 
 /** For a request to another process on behalf of this one's caller. */
 export function pageTokenHeaders(request: FastifyRequest): Readonly<Record<string, string>> {
-  invariant(request.identity.keyLimit === undefined, "a forwarded request would lose its key limit");
+  invariant(request.identity.recordLimit === undefined, "a forwarded request would lose its key limit");
   return hasPageToken(request) ? { [FORWARDED_HEADER]: "1" } : {};
 }
 
@@ -154,18 +157,20 @@ export function pageTokenRouteDenial(request: FastifyRequest, allowed?: Readonly
   if (!hasPageToken(request)) return null;
   const route = routeName(request.method, request.routeOptions.url ?? "");
   if (allowed?.has(route) !== true) return notForPages(route);
-  return request.identity.keyLimit === undefined || PAGE_TOKEN_ROUTES.keyLimited.has(route) ? null : notForKeys(route);
+  return request.identity.recordLimit === undefined || PAGE_TOKEN_ROUTES.keyLimited.has(route)
+    ? null
+    : notForKeys(route);
 }
 
-export function pageTokenLiveDenial({ method, keyLimit }: Identity, feature: LiveFeature): Problem | null {
+export function pageTokenLiveDenial({ method, recordLimit }: Identity, feature: LiveFeature): Problem | null {
   if (method === "page-token" && !LIVE_FEATURES.has(feature)) return notForPages(`the ${feature}`);
-  return keyLimit === undefined || KEY_LIMITED_FEATURES.has(feature) ? null : notForKeys(`the ${feature}`);
+  return recordLimit === undefined || KEY_LIMITED_FEATURES.has(feature) ? null : notForKeys(`the ${feature}`);
 }
 
 function notForKeys(feature: string): Problem {
   return {
-    ...notForPages(`${feature} if it is limited to keys`),
-    hint: "read and write the topic directly, or use a token without keys and key_prefixes",
+    ...notForPages(`${feature} if it is limited to keys or has a subject`),
+    hint: "read and write the topic directly, or use a token without keys, key_prefixes and subject",
   };
 }
 

@@ -5,14 +5,34 @@ import { type AclOperation, type AclResourceType, ANONYMOUS, type Principal } fr
 import { type Permissions, UNRESTRICTED } from "@vitrine/security";
 import type { FastifyRequest } from "fastify";
 
+export interface KeyLimit {
+  readonly keys: readonly string[];
+  readonly prefixes: readonly string[];
+}
+
+export interface RecordGrant {
+  /** Names, or prefixes that end in `*`. */
+  readonly topics: readonly string[];
+  readonly operations: readonly string[];
+  /** Absent: every key. */
+  readonly keyLimit?: KeyLimit;
+}
+
+/** It narrows the token's scope, and never widens it. */
+export interface RecordLimit {
+  readonly grants: readonly RecordGrant[];
+  /** The visitor, as the backend names it. It is added to each record that the token writes. */
+  readonly subject?: string;
+}
+
 /** The authenticated caller of a request. */
 export interface Identity {
   /** With the caller's address, and with the scope of a limited token. */
   readonly principal: Principal;
   readonly method: SignInMethod;
   readonly permissions: Permissions;
-  /** Set by a page token that is limited to record keys. Brokers do not know it, so the route must apply it (HS9). */
-  readonly keyLimit?: { readonly keys: readonly string[]; readonly prefixes: readonly string[] };
+  /** Set by a page token with keys or a subject. Brokers do not know it, so the route must apply it (HS9). */
+  readonly recordLimit?: RecordLimit;
   /** Wall clock; null if the credential does not expire. */
   readonly expiresMs: number | null;
   /**

@@ -18,6 +18,8 @@ export interface ConsumerRecord<Value = unknown> {
   /** The unparsed value. Use it for numbers beyond 2^53, which lose precision in `value`. */
   readonly text: string | null;
   readonly encoding: "json" | "text" | "base64";
+  /** The `subject` of the page token that wrote the record. No page can forge it. Absent for other records. */
+  readonly sender?: string;
 }
 
 /** A record to produce. */
@@ -26,7 +28,7 @@ export interface ProducerRecord {
   readonly key?: string | null;
   /**
    * A `Uint8Array` or `ArrayBuffer` is sent as bytes, and anything else as JSON. Null is a tombstone, which deletes the
-   * key in a compacted topic.
+   * key in a compacted topic. A value that JSON would lose, such as a Blob, a Map or NaN, is rejected.
    */
   readonly value: unknown;
   readonly headers?: Readonly<Record<string, string>>;
@@ -62,7 +64,8 @@ export interface Gap {
   readonly to: number;
   /**
    * `retention`: the records were deleted before they were read. `truncated` or `topic_recreated`: discard the records
-   * already received from offset `to` onwards.
+   * already received from offset `to` onwards. `not_searched`: the search for the last matching records ended at its
+   * limit, and `history()` can continue it.
    */
   readonly reason: string;
 }
@@ -71,18 +74,61 @@ export interface Gap {
  * Receives records, in order per partition. They count as processed when the callback returns or its promise resolves;
  * the next batch is delivered only then.
  */
-export type OnRecords<Value> = (records: readonly ConsumerRecord<Value>[]) => void | Promise<void>;
+export type OnRecords<Value> = (records: readonly ConsumerRecord<Value>[], batch: Batch) => void | Promise<void>;
+
+export interface Batch {
+  /** The topic's position after these records, for a later `from`. Null in a consumer group. */
+  readonly cursor: string | null;
+}
+
+/** The server applies it. An unknown field, or a filter whose fields are all undefined, is an error. */
+export interface RecordFilter {
+  readonly key?: string;
+  readonly keyPrefix?: string;
+  /** The same as `keyPrefix`, as the HTTP API spells it. */
+  readonly key_prefix?: string;
+}
+
+/** Where a subscription started in a topic. */
+export interface Start {
+  readonly topic: string;
+  /** Pass it to `history()` as `before`. */
+  readonly cursor: string;
+  /** False if the subscription gets every record that the topic has for it. */
+  readonly hasEarlier: boolean;
+}
+
+export interface HistoryOptions {
+  readonly filter?: RecordFilter | undefined;
+  readonly partitions?: readonly number[] | undefined;
+  /** Default 50. */
+  readonly limit?: number | undefined;
+  /** `earlier` of the previous page, or the cursor from `onStart`. Default: the end of the topic. */
+  readonly before?: string | null | undefined;
+}
+
+export interface HistoryPage<Value = unknown> {
+  /** Oldest first. */
+  readonly records: readonly ConsumerRecord<Value>[];
+  /** Null if no earlier record exists. Until then a page may be short, or empty, if a limit ended its search. */
+  readonly earlier: string | null;
+}
 
 export interface SubscribeOptions {
   /**
    * Where to start. `latest` (default): new records only. `earliest`: all records. `-100`: the last 100 of each
-   * partition, then new records. Also accepts an ISO 8601 time or a value from `cursor()`.
+   * partition; with a filter or a token that is limited to keys, the last 100 that match. Also accepts a time (a Date,
+   * milliseconds since 1970 or ISO 8601) or a value from `cursor()`.
    */
-  readonly from?: string;
+  readonly from?: string | number | Date;
   readonly partitions?: readonly number[];
-  /** Delivers only records with this key or key prefix. The server applies the filter. */
-  readonly filter?: { readonly key?: string; readonly keyPrefix?: string };
-  /** Called once all records that existed when the subscription started have been read. */
+  /** Delivers only records with this key or key prefix. */
+  readonly filter?: RecordFilter;
+  /** Called for each topic before its first records. */
+  readonly onStart?: (start: Start) => void;
+  /** Called when another user has signed in. Discard the records: the subscription starts again at `from`. */
+  readonly onReset?: () => void;
+  /** Called each time that the subscription reaches the end of a topic, or finds that it does not exist yet. */
   readonly onCaughtUp?: (topic: string) => void;
   readonly onGap?: (gap: Gap) => void;
   /**
@@ -117,7 +163,7 @@ export interface Membership {
 export interface Subscription extends Membership {
   /**
    * The current position in the topic, or null if not known yet. Pass it as `from` to resume in a later `subscribe`,
-   * even after a page reload.
+   * even after a page reload. Inside `onRecords` it includes that batch; after an `await` there, use `batch.cursor`.
    */
   cursor(topic?: string): string | null;
 }
@@ -183,18 +229,16 @@ export interface ConnectOptions {
 export interface ConnectionStatus {
   /**
    * `waiting`: the connection was lost and is retried automatically. `refused`: the server rejected this page, and the
-   * connection is not retried. `unauthorized`: the token callback failed, or the server rejected its token; both are
-   * retried automatically.
+   * connection is not retried. `unauthorized`: twice in a row, the token callback failed or the server rejected its
+   * token; both are retried automatically.
    */
   readonly state: "connecting" | "live" | "waiting" | "refused" | "unauthorized" | "closed";
   /** Why the last connection ended, or null if none has ended. */
   readonly reason: string | null;
 }
 
-/**
- * A cluster client. It uses one connection, reconnects automatically, and resumes subscriptions where they left off.
- */
-export interface Cluster {
+/** A client that uses one connection, reconnects automatically, and resumes subscriptions where they left off. */
+export interface RecordsClient {
   /** The base URL for requests, without a trailing slash. */
   readonly url: string;
   /**
@@ -206,6 +250,25 @@ export interface Cluster {
     onRecords: OnRecords<Value>,
     options?: SubscribeOptions,
   ): Subscription;
+  /** Reads the newest records, or those before a cursor. Rejects with an error that has a `problem`. */
+  history<Value = unknown>(topic: string, options?: HistoryOptions): Promise<HistoryPage<Value>>;
+  /**
+   * Produces records. Resolves when all in-sync replicas have stored them, or rejects with an error that has a
+   * `problem`. Calls are written in order, and resent without duplicates if the connection is lost.
+   */
+  produce(topic: string, records: ProducerRecord | readonly ProducerRecord[]): Promise<readonly ProducedRange[]>;
+  /**
+   * Discards the token and reconnects with a new one from the callback. Call it when the user signs in or out. Rejects
+   * if the callback fails.
+   */
+  renewToken(): Promise<void>;
+  /** Calls the listener with the connection status now and after each change. Returns a function that removes it. */
+  onStatus(listener: (status: ConnectionStatus) => void): () => void;
+  /** Closes the connection and all its subscriptions. */
+  close(): void;
+}
+
+export interface Cluster extends RecordsClient {
   /**
    * Subscribes to topics as a consumer group member. The members share the partitions, and the group stores the
    * committed offsets.
@@ -216,11 +279,6 @@ export interface Cluster {
     onRecords: OnRecords<Value>,
     options?: GroupOptions,
   ): Membership;
-  /**
-   * Produces records. Resolves when all in-sync replicas have stored them, or rejects with an error that has a
-   * `problem`. Concurrent calls are batched, and resent without duplicates if the WebSocket reconnects.
-   */
-  produce(topic: string, records: ProducerRecord | readonly ProducerRecord[]): Promise<readonly ProducedRange[]>;
   /**
    * Calls the listener with all topics, sorted by name, now and after each change (at most once per second). Returns a
    * function that stops watching.
@@ -237,8 +295,4 @@ export interface Cluster {
     listener: OnTable<Row>,
     options?: WatchTableOptions,
   ): () => void;
-  /** Calls the listener with the connection status now and after each change. Returns a function that removes it. */
-  onStatus(listener: (status: ConnectionStatus) => void): () => void;
-  /** Closes the connection and all its subscriptions. */
-  close(): void;
 }

@@ -1,32 +1,32 @@
-import {
-  type AckedFrame,
-  type AssignedFrame,
-  type CaughtUpFrame,
-  type ClientFrame,
-  type Cursor,
-  formatCursor,
-  type GapFrame,
-  mergeCursor,
-  type Problem,
-  type RevokedFrame,
-  type RevokingFrame,
-  type SubId,
-} from "@vitrine/api";
+import { type ClientFrame, type Cursor, formatCursor, mergeCursor, type Problem, type SubId } from "@vitrine/api";
 import { objectOf } from "@vitrine/core";
 import { definedFields } from "./defined-fields.ts";
-import type { GroupHandlers, GroupRequest } from "./live-types.ts";
+import type { SubscriptionFrame } from "./live-connection.ts";
+import type { LiveSocket } from "./live-socket.ts";
+import type { GroupHandle, GroupHandlers, GroupRequest } from "./live-types.ts";
 import type { SubscriptionChannel } from "./subscription-channel.ts";
 import { Subscription } from "./subscription.ts";
 
 /** The minimum interval between acknowledgements. A revocation is acknowledged immediately. */
 const ACK_MS = 1_000;
 
+/** Subscribes as a group member. Delivery starts once connected and assigned partitions. */
+export function joinGroup(socket: LiveSocket, request: GroupRequest, handlers: GroupHandlers): GroupHandle {
+  const member = socket.addReader((channel) => new GroupSubscription(request, handlers, channel));
+  return {
+    credit: (records, bytes) => member.credit(records, bytes),
+    pause: () => member.pause(),
+    resume: () => member.resume(),
+    close: () => member.close(),
+  };
+}
+
 /**
  * A subscription as a consumer group member. Batches are processed sequentially. Processed records are acknowledged in
  * the background, and always before partitions are released. After a reconnect, consumption resumes at the position
  * that the group provides.
  */
-export class GroupSubscription extends Subscription {
+class GroupSubscription extends Subscription {
   readonly #request: GroupRequest;
   readonly #handlers: GroupHandlers;
   readonly #channel: SubscriptionChannel;
@@ -51,23 +51,17 @@ export class GroupSubscription extends Subscription {
     };
   }
 
-  onSubbed(): void {
-    this.restorePause();
-  }
-
-  onGap(frame: GapFrame): void {
-    const topic = frame.topic ?? this.#request.topics[0]!;
-    const { p = 0, from = 0, to = 0, reason } = frame;
-    this.topicIds.follow(topic, frame.topic_id);
-    this.queue.add(() => this.#handlers.gap?.({ topic, partition: p, from, to, reason }));
-  }
-
-  onCaughtUp(frame: CaughtUpFrame): void {
-    this.queue.add(() => this.#handlers.caughtUp?.(frame.topic ?? this.#request.topics[0]!));
-  }
-
-  onGroupFrame(frame: AssignedFrame | RevokingFrame | RevokedFrame | AckedFrame): void {
+  onFrame(frame: SubscriptionFrame): void {
     switch (frame.t) {
+      case "subbed":
+        return this.restorePause();
+      case "gap": {
+        const { topic = this.#request.topics[0]!, p = 0, from = 0, to = 0, reason } = frame;
+        this.topicIds.follow(topic, frame.topic_id);
+        return this.queue.add(() => void this.#handlers.gap?.({ topic, partition: p, from, to, reason }));
+      }
+      case "caught_up":
+        return this.queue.add(() => void this.#handlers.caughtUp?.(frame.topic ?? this.#request.topics[0]!));
       case "assigned": {
         const { generation, member_id: memberId } = frame;
         const partitions = objectOf(Object.entries(frame.partitions));
@@ -89,12 +83,17 @@ export class GroupSubscription extends Subscription {
         this.#handlers.committed?.(
           typeof frame.committed === "string" ? frame.committed : objectOf(Object.entries(frame.committed)),
         );
+        return;
+      default:
+        return;
     }
   }
 
   /** After a retriable commit failure, the next acknowledgement includes the same offsets. */
-  onReject(_problem: Problem): void {
-    this.#ackLater();
+  onError(problem: Problem): boolean {
+    if (problem.retriable) this.#ackLater();
+    else this.fail(problem);
+    return !problem.retriable;
   }
 
   override fail(problem: Problem): void {

@@ -1,4 +1,5 @@
 export { Backoff } from "./backoff.ts";
+export { joinGroup } from "./group-subscription.ts";
 export { HttpClient } from "./http.ts";
 export type { CallOptions, HttpClientOptions } from "./http-calls.ts";
 export { itemSlices, memberSlices } from "./json-slices.ts";

@@ -7,12 +7,17 @@
 import {
   type ClientFrame,
   CLOSE_HELLO_TIMEOUT,
+  CLOSE_IDENTITY_CHANGE,
   CLOSE_SHUTDOWN,
+  CLOSE_TOO_MANY,
   CLOSE_UNAUTHENTICATED,
   isReconnectable,
   type ServerFrame,
+  type SubId,
+  type WelcomeFrame,
 } from "@vitrine/api";
 import { Backoff } from "./backoff.ts";
+import { FramePacer } from "./frame-pacer.ts";
 import type { LiveSocketOptions, LiveStatus } from "./live-types.ts";
 import { openSse } from "./sse-transport.ts";
 import { notifyAll } from "./notify-listeners.ts";
@@ -24,22 +29,42 @@ import { openWebSocket } from "./ws-transport.ts";
 const LOST = 1006;
 /** The server sends a frame every second while a view is watched, so this much silence means a dead connection. */
 const SILENT_WATCHED_MS = 10_000;
-const SILENT_IDLE_MS = 60_000;
+/** Two heartbeats. With the two checks that confirm it, a dead connection is found within 15 s (PC5). */
+const SILENT_MS = 13_000;
+/** For a server of an earlier release, which only sends pings. */
+const SILENT_WITHOUT_HEARTBEAT_MS = 60_000;
+/** After a change of the network. A WebSocket requests a heartbeat, and SSE has to wait for the next one. */
+const PROBE_MS = { websocket: 3_000, sse: 7_000 };
 /** The timeout for the `welcome` frame. */
 const WELCOME_MS = 8_000;
+/** For a WebSocket, right after SSE has connected. */
+const REACHABLE_WELCOME_MS = 4_000;
 /** After an outage all clients queue at the gateway, so timing out early would only add handshakes. */
 const RESTART_WELCOME_MS = 20_000;
-/** How often a connection with a token checks for a newer one. */
+/** How often a connection checks for silence, or with a token also for a newer one. */
+const CHECK_MS = 900;
 const TOKEN_CHECK_MS = 200;
 /** The limit on known gateways. Alternatives from `goodbye` frames evict the oldest. */
 const GATEWAYS_MAX = 16;
 
-export type SubscriptionFrame = Exclude<ServerFrame, { t: "welcome" | "authed" | "ping" | "goodbye" | "records" }>;
+const PAGE_EVENTS = ["online", "offline", "visibilitychange"];
+
+export type SubscriptionFrame = Exclude<
+  ServerFrame,
+  { t: "welcome" | "authed" | "ping" | "heartbeat" | "goodbye" | "records" }
+>;
+
+/** What a browser adds to the global scope. */
+const page = globalThis as Partial<Pick<EventTarget, "addEventListener" | "removeEventListener">> & {
+  readonly navigator?: { readonly onLine?: boolean };
+  readonly document?: { readonly hidden: boolean };
+};
 
 /** The receiver of a connection's frames. */
 export interface LiveTraffic {
   /** Called on `welcome`. The new session has no subscriptions yet. */
-  welcomed(): void;
+  welcomed(frame: WelcomeFrame): void;
+  continuation?(id: SubId): ClientFrame | undefined;
   /** Receives a `records` frame unparsed, to preserve its values. `chars` is the credit that it used. */
   records(text: string, chars: number): void;
   /** `text` is the frame as it arrived, with all digits of its numbers. */
@@ -55,18 +80,26 @@ export class LiveConnection {
   #gateways: string[];
   #transport: Transport | null = null;
   #welcomed = false;
-  /** The `welcome` of the SSE transport has none. */
-  #features: readonly string[] | undefined;
-  /** The last session id, which the next connection sends to resume its group members. */
-  #session: string | undefined;
+  /** The last one. The next connection sends its session id, to resume its group members. */
+  #welcome: WelcomeFrame | undefined;
+  readonly #pacer = new FramePacer((frame) => this.#transport?.send(frame));
+  /** Less than half of the server's rate limit, because one of its periods can span two of the pacer's. */
+  #rateShare = 0.45;
   readonly #listeners = new Set<(status: LiveStatus) => void>();
   #status: LiveStatus;
   readonly #choice = new TransportChoice();
   #timer: ReturnType<typeof setTimeout> | undefined;
   #watchdog: ReturnType<typeof setInterval> | undefined;
   #lastFrameAt: number | null = null;
+  /** The connection counts as dead unless something arrives by then. */
+  #probeEndMs = Infinity;
+  #wasSilent = false;
   #goodbyeMs: number | null = null;
   #token: string | undefined;
+  #tokenFailures = 0;
+  /** Resolves when the server has accepted the `auth` frame in progress, or the connection has ended. */
+  #authed: Promise<void> | undefined;
+  #onAuthed = () => {};
   /** Counts dropped connections, so that a token that arrives too late opens nothing. */
   #drops = 0;
 
@@ -99,7 +132,30 @@ export class LiveConnection {
 
   /** Whether a server is connected, and its `welcome` listed the feature. */
   offers(feature: string): boolean {
-    return this.#welcomed && this.#features?.includes(feature) === true;
+    return this.#welcomed && this.#welcome!.features?.includes(feature);
+  }
+
+  /** The user of the latest `welcome`. */
+  get caller(): string | undefined {
+    return this.#welcome?.caller;
+  }
+
+  get canRenew(): boolean {
+    return this.#options.tokens?.isRenewable === true;
+  }
+
+  /** Gets a new token. Frames that are sent after this resolves are authorized with it. Never rejects. */
+  async renew(): Promise<void> {
+    const { tokens } = this.#options;
+    try {
+      await tokens!.renew();
+      await this.#authed;
+      const token = await tokens!.get();
+      if (this.#welcomed) await this.#useToken(token);
+      else if (this.#token !== undefined && this.#token !== token) this.#connect();
+    } catch {
+      // The caller's retry is rejected again, and reports that.
+    }
   }
 
   /** Returns a function that removes the listener. */
@@ -114,11 +170,21 @@ export class LiveConnection {
   }
 
   start(): void {
-    if (this.#status.state === "idle" || this.#status.state === "stopped") this.#connect();
+    if (this.#status.state !== "idle" && this.#status.state !== "stopped") return;
+    for (const type of PAGE_EVENTS) page.addEventListener?.(type, this.#onPageEvent);
+    this.#connect();
+  }
+
+  /** Replaces the connection at once, unless it is not started. */
+  reconnect(): void {
+    if (this.#status.state === "idle" || this.#status.state === "stopped") return;
+    if (this.#welcomed) this.#choice.keep(this.#status.transport);
+    this.#connect();
   }
 
   /** Closes the connection without reconnecting, until `start` is called. */
   stop(): void {
+    for (const type of PAGE_EVENTS) page.removeEventListener?.(type, this.#onPageEvent);
     this.#drop();
     this.#set({ state: "stopped", retryInMs: null, transport: null });
   }
@@ -140,13 +206,26 @@ export class LiveConnection {
 
   /** Frames before `welcome` are dropped. The owner resends its subscriptions when it arrives. */
   send(frame: ClientFrame): void {
-    if (this.#welcomed) this.#transport?.send(frame);
+    if (this.#welcomed) this.#pacer.add(frame);
   }
 
   /** Sends the frames in one message, so that the server handles them in one turn. Needs a WebSocket. */
   sendAll(frames: readonly ClientFrame[]): void {
     if (this.#welcomed) this.#transport?.sendAll?.(frames);
   }
+
+  /** These events are only hints: a server on the same host is reachable while the browser is offline. */
+  readonly #onPageEvent = ({ type }: Event): void => {
+    const { state, transport } = this.#status;
+    if (type === "visibilitychange" && page.document?.hidden) return;
+    if (this.offers("heartbeat")) {
+      this.#probeEndMs = Math.min(this.#probeEndMs, performance.now() + PROBE_MS[transport!]);
+      this.send({ t: "heartbeat" });
+    } else if (state === "waiting" ? type !== "offline" : state === "connecting" && type === "online") {
+      this.#backoff.reset();
+      this.#connect();
+    }
+  };
 
   #connect(): void {
     this.#drop();
@@ -173,12 +252,14 @@ export class LiveConnection {
       gateway,
       {
         open: () => {
-          const resume = this.#session === undefined ? {} : { resume: this.#session };
+          const resume = this.#welcome === undefined ? {} : { resume: this.#welcome.session };
           transport.send({ t: "hello", client: this.#options.client ?? "vitrine-client", ...resume });
         },
         frame: (text, chars) => {
           if (this.#transport === transport) this.#onText(text, chars);
         },
+        progress: () => this.#onProgress(),
+        continuation: (id) => this.#traffic.continuation?.(id),
         closed: (code, reason) => {
           if (this.#transport === transport) this.#lost(code, reason);
         },
@@ -186,7 +267,7 @@ export class LiveConnection {
       token,
     );
     this.#transport = transport;
-    this.#watchdog = setInterval(() => this.#watch(startedAt), token === undefined ? 1_000 : TOKEN_CHECK_MS);
+    this.#watchdog = setInterval(() => this.#watch(startedAt), token === undefined ? CHECK_MS : TOKEN_CHECK_MS);
   }
 
   #kind(): "websocket" | "sse" {
@@ -201,23 +282,28 @@ export class LiveConnection {
     return !isChosen || this.#choice.welcomed(transport);
   }
 
-  #lost(code: number, reason: string): void {
+  #lost(code: number, reason: string, isTimeout = false): void {
+    // A token with another scope needs another connection, and nothing is wrong.
+    if (code === CLOSE_IDENTITY_CHANGE && this.#authed !== undefined) return this.reconnect();
     const { transport } = this.#status;
     // Vitrine's close codes start at 4000. A lower one means that a proxy intervened or the server is unreachable.
-    if (!this.#welcomed && transport !== null && code < CLOSE_SHUTDOWN) this.#choice.failed(transport);
-    const { tokens } = this.#options;
-    const needsToken = code === CLOSE_UNAUTHENTICATED && tokens?.isRenewable === true;
-    if (needsToken) tokens.rejected(this.#token);
-    // A token that expires on an open connection is routine, unless it cannot be replaced.
-    const unauthorized = needsToken && !this.#welcomed && { isUnauthorized: true };
+    if (!this.#welcomed && transport !== null && code < CLOSE_SHUTDOWN) this.#choice.failed(transport, isTimeout);
+    const needsToken = code === CLOSE_UNAUTHENTICATED && this.canRenew;
+    if (needsToken) this.#options.tokens!.rejected(this.#token);
+    // A token that has expired is routine, unless it cannot be replaced although the network works.
+    const hasNoToken = needsToken && !this.#welcomed && page.navigator?.onLine !== false;
+    const unauthorized = hasNoToken && ++this.#tokenFailures > 1 && { isUnauthorized: true };
+    // A stalled network can deliver the frames of several seconds at once.
+    if (code === CLOSE_TOO_MANY) this.#rateShare = Math.max(0.1, this.#rateShare / 2);
     this.#drop();
     const attempt = this.#status.attempt + 1;
     // This client always sends hello, so a timeout means a suspended page or an overloaded server.
-    if (!needsToken && !isReconnectable(code) && code !== CLOSE_HELLO_TIMEOUT) {
+    if (!needsToken && !isReconnectable(code) && code !== CLOSE_HELLO_TIMEOUT && code !== CLOSE_TOO_MANY) {
       this.#set({ state: "refused", attempt, reason, retryInMs: null, transport: null });
       return;
     }
-    const retryInMs = this.#choice.isBlocked ? 0 : (this.#goodbyeMs ?? this.#backoff.nextMs());
+    const isImmediate = this.#choice.isBlocked && !needsToken;
+    const retryInMs = isImmediate ? 0 : (this.#goodbyeMs ?? this.#backoff.nextMs());
     this.#timer = setTimeout(() => this.#connect(), retryInMs);
     this.#set({
       state: "waiting",
@@ -232,28 +318,46 @@ export class LiveConnection {
   #watch(startedAt: number): void {
     const now = performance.now();
     if (!this.#welcomed) {
-      const welcomeMs = this.#session && this.#status.attempt > 1 ? RESTART_WELCOME_MS : WELCOME_MS;
-      if (now - startedAt > welcomeMs) this.#lost(LOST, "the gateway did not respond");
+      const firstMs = this.#choice.isReachable ? REACHABLE_WELCOME_MS : WELCOME_MS;
+      const welcomeMs = this.#welcome && this.#status.attempt > 1 ? RESTART_WELCOME_MS : firstMs;
+      if (now - startedAt > welcomeMs) this.#lost(LOST, "the gateway did not respond", true);
       return;
     }
-    this.checkSilence(this.#traffic.isWatching() ? SILENT_WATCHED_MS : SILENT_IDLE_MS);
+    const idleMs = this.offers("heartbeat") ? SILENT_MS : SILENT_WITHOUT_HEARTBEAT_MS;
+    const isSilent =
+      now > this.#probeEndMs || this.ageMs()! > (this.#traffic.isWatching() ? SILENT_WATCHED_MS : idleMs);
+    // After the page was blocked or suspended, this timer can run before the messages that have arrived meanwhile.
+    if (isSilent && this.#wasSilent) return this.#lost(LOST, "the gateway stopped responding");
+    this.#wasSilent = isSilent;
     // If there is no new token in time, the server closes the connection.
     this.#options.tokens?.get().then(
-      (token) => this.#useToken(token),
+      (token) => void this.#useToken(token),
       () => {},
     );
   }
 
-  #useToken(token: string): void {
-    if (token === this.#token || !this.#welcomed) return;
-    this.#token = token;
-    this.send({ t: "auth", token });
-    // A stream's token cannot be replaced, so the transport has closed its streams.
-    if (this.#transport?.kind === "sse") this.#traffic.welcomed();
+  #useToken(token: string): Promise<void> | undefined {
+    if (token !== this.#token && this.#welcomed && this.#authed === undefined) {
+      this.#token = token;
+      this.#authed = new Promise((resolve) => (this.#onAuthed = resolve));
+      this.send({ t: "auth", token });
+    }
+    return this.#authed;
+  }
+
+  #endAuth(): void {
+    this.#authed = undefined;
+    this.#onAuthed();
+  }
+
+  #onProgress(): void {
+    this.#lastFrameAt = performance.now();
+    this.#probeEndMs = Infinity;
+    this.#wasSilent = false;
   }
 
   #onText(text: string, chars: number): void {
-    this.#lastFrameAt = performance.now();
+    this.#onProgress();
     if (text.startsWith('{"t":"records"')) this.#traffic.records(text, chars);
     else this.#onFrame(JSON.parse(text) as Exclude<ServerFrame, { t: "records" }>, text);
   }
@@ -265,12 +369,14 @@ export class LiveConnection {
           this.#connect();
           return;
         }
-        this.#session = frame.session;
-        this.#features = frame.features;
+        this.#welcome = frame;
+        this.#tokenFailures = 0;
+        this.#pacer.restart((frame.limits?.messages_per_second ?? Infinity) * this.#rateShare);
         this.#welcomed = true;
         this.#backoff.reset();
         this.#options.tokens?.expiresIn(this.#token, frame.expires_in_ms);
-        this.#traffic.welcomed();
+        if (this.offers("heartbeat")) this.send({ t: "heartbeat" });
+        this.#traffic.welcomed(frame);
         this.#set({
           state: "live",
           attempt: 0,
@@ -282,6 +388,9 @@ export class LiveConnection {
         return;
       case "authed":
         this.#options.tokens?.expiresIn(this.#token, frame.expires_in_ms);
+        this.#endAuth();
+        return;
+      case "heartbeat":
         return;
       case "ping":
         this.send({ t: "pong", ts: frame.ts });
@@ -304,6 +413,8 @@ export class LiveConnection {
     clearTimeout(this.#timer);
     clearInterval(this.#watchdog);
     this.#drops++;
+    this.#pacer.restart();
+    this.#endAuth();
     this.#token = undefined;
     this.#transport?.close();
     this.#transport = null;

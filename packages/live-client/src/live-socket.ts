@@ -3,13 +3,9 @@
  * reconnects automatically to the next gateway. Views resume with the missed events and a fresh snap; record
  * subscriptions resume at their cursors.
  */
-import type { ClientFrame, Problem, SubId } from "@vitrine/api";
-import { GroupSubscription } from "./group-subscription.ts";
+import type { ClientFrame, Problem, SubId, WelcomeFrame } from "@vitrine/api";
 import { LiveConnection, type SubscriptionFrame } from "./live-connection.ts";
 import type {
-  GroupHandle,
-  GroupHandlers,
-  GroupRequest,
   LiveSocketOptions,
   LiveStatus,
   RecordsHandle,
@@ -19,32 +15,44 @@ import type {
   WatchOptions,
 } from "./live-types.ts";
 import { RecordSubscription } from "./record-subscription.ts";
+import type { Subscription } from "./subscription.ts";
 import type { SubscriptionChannel } from "./subscription-channel.ts";
 import { parseRecordsFrame } from "./tail-record.ts";
 import { notifyAll } from "./notify-listeners.ts";
 import { isViewFrame, ViewSubscription } from "./view-subscription.ts";
 
-type ReaderSubscription = RecordSubscription | GroupSubscription;
+interface SocketOwner {
+  /** Gets the responses to requests that are sent on `connection`, among other frames. */
+  frame(frame: SubscriptionFrame): void;
+  /**
+   * Called before the subscriptions resume for another user, or for the same one with a token that has lost keys. Without
+   * a subject, that is how another visitor looks.
+   */
+  userChanged(isSameUser: boolean): void;
+}
 
 export class LiveSocket {
   readonly #connection: LiveConnection;
   readonly #views = new Map<string, ViewSubscription>();
-  readonly #readers = new Set<ReaderSubscription>();
-  readonly #byId = new Map<SubId, ViewSubscription | ReaderSubscription>();
+  readonly #readers = new Set<Subscription>();
+  readonly #byId = new Map<SubId, ViewSubscription | Subscription>();
   readonly #clockListeners = new Set<(serverTs: number) => void>();
-  /** Renewing a token can replace the connection at any time, which must not repeat the batch being processed. */
-  readonly #finishesBatches: boolean;
+  readonly #owner: SocketOwner | undefined;
+  #welcome: WelcomeFrame | undefined;
   #lastId = 0;
   #ages: Readonly<Record<string, number>> = {};
 
-  /** `onFrame` gets the responses to requests that are sent on `connection`, among other frames. */
-  constructor(options: LiveSocketOptions, onFrame?: (frame: SubscriptionFrame) => void) {
-    this.#finishesBatches = options.tokens !== undefined;
+  constructor(options: LiveSocketOptions, owner?: SocketOwner) {
+    this.#owner = owner;
     this.#connection = new LiveConnection(options, {
-      welcomed: () => this.#onWelcome(),
+      welcomed: (frame) => this.#onWelcome(frame),
+      continuation: (id) => {
+        const target = this.#byId.get(id);
+        return target instanceof RecordSubscription ? target.continuation() : target?.subFrame(id);
+      },
       records: (text, chars) => this.#onRecords(text, chars),
       frame: (frame) => {
-        onFrame?.(frame);
+        owner?.frame(frame);
         this.#onFrame(frame);
       },
       isWatching: () => this.#views.size > 0,
@@ -110,13 +118,7 @@ export class LiveSocket {
 
   /** Subscribes to records. Delivery starts once connected. */
   records(request: RecordsRequest, handlers: RecordsHandlers): RecordsHandle {
-    const subscription = new RecordSubscription(
-      request,
-      handlers,
-      this.#channelOf(() => subscription),
-    );
-    this.#readers.add(subscription);
-    this.#subscribe(subscription);
+    const subscription = this.addReader((channel) => new RecordSubscription(request, handlers, channel));
     return {
       credit: (records, bytes) => subscription.credit(records, bytes),
       seek: (from) => {
@@ -127,31 +129,16 @@ export class LiveSocket {
       pause: () => subscription.pause(),
       resume: () => subscription.resume(),
       cursors: () => subscription.cursors(),
-      close: () => {
-        subscription.close();
-        this.#forget(subscription);
-      },
+      close: () => subscription.close(),
     };
   }
 
-  /** Subscribes as a group member. Delivery starts once connected and assigned partitions. */
-  group(request: GroupRequest, handlers: GroupHandlers): GroupHandle {
-    const subscription = new GroupSubscription(
-      request,
-      handlers,
-      this.#channelOf(() => subscription),
-    );
-    this.#readers.add(subscription);
-    this.#subscribe(subscription);
-    return {
-      credit: (records, bytes) => subscription.credit(records, bytes),
-      pause: () => subscription.pause(),
-      resume: () => subscription.resume(),
-      close: () => {
-        subscription.close();
-        this.#forget(subscription);
-      },
-    };
+  /** For other kinds of record subscriptions, whose code pages load only if they use them. */
+  addReader<Reader extends Subscription>(create: (channel: SubscriptionChannel) => Reader): Reader {
+    const reader: Reader = create({ send: (frame) => this.#sendTo(reader, frame), ended: () => this.#forget(reader) });
+    this.#readers.add(reader);
+    this.#subscribe(reader);
+    return reader;
   }
 
   /** Pauses the deltas of all views, as for a hidden tab. Events continue. */
@@ -175,78 +162,42 @@ export class LiveSocket {
   }
 
   #onFrame(frame: SubscriptionFrame): void {
-    switch (frame.t) {
-      case "clock":
-        this.#ages = frame.ages;
-        notifyAll(this.#clockListeners, (listener) => listener(frame.ts));
-        return;
-      case "error":
-        if (frame.id !== undefined) this.#onError(frame.id, frame.problem);
-        return;
-      case "subbed":
-      case "caught_up":
-      case "gap":
-      case "snap":
-      case "delta":
-      case "event":
-        this.#onSubFrame(frame);
-        return;
-      case "assigned":
-      case "revoking":
-      case "revoked":
-      case "acked": {
-        const target = this.#byId.get(frame.id);
-        if (target instanceof GroupSubscription) target.onGroupFrame(frame);
-        return;
-      }
-      case "produced":
-      case "jobs":
-      case "acknowledged":
-        return;
-    }
+    const target = "id" in frame ? this.#byId.get(frame.id!) : undefined;
+    if (frame.t === "clock") {
+      this.#ages = frame.ages;
+      notifyAll(this.#clockListeners, (listener) => listener(frame.ts));
+    } else if (target === undefined) return;
+    else if (frame.t === "error") this.#onError(target, frame.problem);
+    else if (!(target instanceof ViewSubscription)) target.onFrame(frame);
+    else if (isViewFrame(frame) && !target.take(frame)) this.#resubscribe(target);
   }
 
-  #onSubFrame(
-    frame: Extract<SubscriptionFrame, { t: "subbed" | "caught_up" | "gap" | "snap" | "delta" | "event" }>,
-  ): void {
-    const target = frame.id === undefined ? undefined : this.#byId.get(frame.id);
-    if (target instanceof ViewSubscription) {
-      if (isViewFrame(frame) && !target.take(frame)) this.#resubscribe(target);
-    } else if (target !== undefined) {
-      if (frame.t === "subbed") target.onSubbed(frame);
-      else if (frame.t === "gap") target.onGap(frame);
-      else if (frame.t === "caught_up") target.onCaughtUp(frame);
-    }
-  }
-
-  #onWelcome(): void {
+  #onWelcome(welcome: WelcomeFrame): void {
+    const { caller, key_ids: keyIds = [] } = this.#welcome ?? {};
+    const readers = [...this.#readers];
+    this.#welcome = welcome;
     this.#byId.clear();
+    // A server of an earlier release does not name the caller.
+    const isKnown = caller !== undefined && welcome.caller !== undefined;
+    if (isKnown && (caller !== welcome.caller || keyIds.some((id) => welcome.key_ids?.includes(id) === false)))
+      this.#owner?.userChanged(caller === welcome.caller);
     for (const view of this.#views.values()) this.#subscribe(view);
-    for (const reader of this.#readers)
-      if (this.#finishesBatches && reader instanceof RecordSubscription)
-        reader.queue.add(() => this.#subscribe(reader));
+    // The batch that is being processed must not be delivered again.
+    for (const reader of readers)
+      if (reader instanceof RecordSubscription) reader.queue.add(() => this.#subscribe(reader));
       else this.#subscribe(reader);
     if (this.status.paused) this.#connection.send({ t: "pause" });
   }
 
-  #onError(id: SubId, problem: Problem): void {
-    const target = this.#byId.get(id);
-    if (target instanceof GroupSubscription && problem.retriable) {
-      // A retriable commit failure does not end the subscription.
-      target.onReject(problem);
-      return;
-    }
-    this.#byId.delete(id);
+  #onError(target: ViewSubscription | Subscription, problem: Problem): void {
     if (target instanceof ViewSubscription) {
+      this.#byId.delete(target.id);
       this.#views.delete(target.view);
       notifyAll(target.watchers.keys(), (watcher) => watcher.failed?.(problem));
-    } else if (target !== undefined) {
-      this.#readers.delete(target);
-      target.fail(problem);
-    }
+    } else if (target.onError(problem)) this.#forget(target);
   }
 
-  #subscribe(subscription: ViewSubscription | ReaderSubscription): void {
+  #subscribe(subscription: ViewSubscription | Subscription): void {
     if (!this.#connection.isWelcomed) return;
     const id = ++this.#lastId;
     const frame = subscription.subFrame(id);
@@ -270,17 +221,13 @@ export class LiveSocket {
     this.#byId.delete(subscription.id);
   }
 
-  #channelOf(reader: () => ReaderSubscription): SubscriptionChannel {
-    return { send: (frame) => this.#sendTo(reader(), frame), ended: () => this.#forget(reader()) };
-  }
-
-  #forget(reader: ReaderSubscription): void {
+  #forget(reader: Subscription): void {
     this.#readers.delete(reader);
     this.#byId.delete(reader.id);
   }
 
   /** Drops the frame unless the subscription is active on the current connection. */
-  #sendTo(subscription: ViewSubscription | ReaderSubscription, frame: ClientFrame): void {
+  #sendTo(subscription: ViewSubscription | Subscription, frame: ClientFrame): void {
     if (this.#byId.get(subscription.id) === subscription) this.#connection.send(frame);
   }
 }

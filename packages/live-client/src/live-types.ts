@@ -1,4 +1,4 @@
-import type { DeltaFrame, EventFrame, GapFrame, Problem, SnapFrame, SerdeParameters } from "@vitrine/api";
+import type { Cursor, DeltaFrame, EventFrame, GapFrame, Problem, SnapFrame, SerdeParameters } from "@vitrine/api";
 import type { TailRecord } from "./tail-record.ts";
 import type { TokenSource } from "./token-source.ts";
 import type { OpenTransport } from "./transport.ts";
@@ -29,7 +29,7 @@ export interface LiveStatus {
   readonly retryInMs: number | null;
   /** Why the last connection ended, if one has. */
   readonly reason: string | null;
-  /** Since the last welcome, the token callback has failed or a new token was rejected. */
+  /** Twice since the last welcome, the token callback has failed or its token was rejected. */
   readonly isUnauthorized?: boolean;
   readonly paused: boolean;
   /** The serving broker. Null for a gateway, or while connecting. */
@@ -129,6 +129,8 @@ export interface RecordsEvent {
   readonly topic: string;
   readonly partition: number;
   readonly records: readonly TailRecord[];
+  /** The partition's position after the records. */
+  readonly next: Cursor | null;
   readonly highWatermark: number;
   readonly lag: number;
   /** The credit that the message used. */
@@ -149,10 +151,13 @@ export interface RecordsGap {
 export interface RecordsHandlers {
   /** The cursor advances and credit is returned only after this returns or its promise resolves. */
   records(batch: RecordsEvent): void | Promise<void>;
-  gap?(gap: RecordsGap): void;
-  caughtUp?(topic: string): void;
-  /** Called when the server confirms the subscription, including after reconnects. `start` has the cursors by topic. */
-  opened?(start: ReadonlyMap<string, string>): void;
+  gap?(gap: RecordsGap): unknown;
+  caughtUp?(topic: string): unknown;
+  /**
+   * Called when the server confirms the subscription, including after reconnects. `start` has the cursors by topic, and
+   * `withEarlier` the topics whose log starts before them.
+   */
+  opened?(start: ReadonlyMap<string, string>, withEarlier: ReadonlySet<string>): void;
   /** The subscription was rejected or has failed permanently. */
   failed?(problem: Problem): void;
 }

@@ -5,7 +5,12 @@ import { ProblemError } from "./problem-error.ts";
 
 /** Takes one record or an array. `method` names the caller in the TypeError for an invalid record. */
 export function envelopesJson(method: string, records: unknown): string {
-  return JSON.stringify([records].flat().map((record) => envelopeOf(method, record)));
+  const envelopes = [records].flat().map((record) => envelopeOf(method, record));
+  const text = JSON.stringify(envelopes);
+  // A replacer is slow, and a lost value leaves one of these behind.
+  if (text.includes("{}") || text.includes("null"))
+    JSON.stringify(envelopes, (name, value: unknown) => preserved(method, name, value));
+  return text;
 }
 
 /** Throws if only some partitions were written (status 207). */
@@ -39,6 +44,24 @@ function envelopeOf(method: string, given: unknown): object {
     ...(value === null && { tombstone: true }),
     ...(timestampMs === undefined ? {} : { timestamp: timestampMs }),
   };
+}
+
+function preserved(method: string, name: string, value: unknown): unknown {
+  const type = Object.prototype.toString.call(value).slice(8, -1);
+  const isLost =
+    type === "Number"
+      ? !Number.isFinite(Number(value))
+      : typeof value === "object" && !/^(Object|Array|Null|String|Boolean)$/.test(type) && isEmpty(value!);
+  if (!isLost) return value;
+  const what = type === "Number" ? String(value) : `a ${type}`;
+  throw new TypeError(
+    `${method}() cannot store ${what} in "${name}" as JSON; convert it to an object, array or string, or pass bytes ` +
+      "as the whole value",
+  );
+}
+
+function isEmpty(value: object): boolean {
+  return Object.keys(value).length === 0;
 }
 
 function base64Of(bytes: Uint8Array): string {

@@ -6,54 +6,13 @@ import { useEffect, useRef, useState } from "react";
 import type {
   Cluster,
   ConnectionStatus,
-  ConsumerRecord,
   GroupState,
-  SubscribeOptions,
+  RecordsClient,
   TopicState,
   WatchTableOptions,
 } from "./browser-types.ts";
 
-export interface UseRecordsOptions extends Pick<SubscribeOptions, "from" | "partitions" | "filter" | "onError"> {
-  /** How many of the most recent records to keep. Default 100. */
-  readonly keep?: number;
-}
-
-/** Returns the most recent records of the topics, oldest first, and updates as new ones arrive. */
-export function useRecords<Value = unknown>(
-  cluster: Cluster,
-  topics: string | readonly string[],
-  options: UseRecordsOptions = {},
-): readonly ConsumerRecord<Value>[] {
-  const [records, setRecords] = useState<readonly ConsumerRecord<Value>[]>([]);
-  // Compared by value, because components create new argument objects on every render.
-  const request = JSON.stringify([topics, options]);
-  const onError = useRef(options.onError);
-  useEffect(() => {
-    onError.current = options.onError;
-  });
-  useEffect(() => {
-    const [names, { keep = 100, ...requested }] = JSON.parse(request) as [string | string[], UseRecordsOptions];
-    const subscription = cluster.subscribe<Value>(
-      names,
-      (batch) => setRecords((held) => [...held, ...batch].slice(-keep)),
-      {
-        ...requested,
-        ...(onError.current && { onError: (problem) => onError.current?.(problem) }),
-        onGap({ topic, partition, to, reason }) {
-          if (reason !== "truncated" && reason !== "topic_recreated") return;
-          const stays = (record: ConsumerRecord) =>
-            record.topic !== topic || record.partition !== partition || record.offset < to;
-          setRecords((held) => held.filter(stays));
-        },
-      },
-    );
-    return () => {
-      subscription.close();
-      setRecords([]);
-    };
-  }, [cluster, request]);
-  return records;
-}
+export * from "./react-records.ts";
 
 /** Returns all topics, sorted by name. Empty until they have loaded. */
 export function useTopics(cluster: Cluster): readonly TopicState[] {
@@ -99,7 +58,7 @@ export function useTable<Row = Record<string, unknown>>(
 }
 
 /** Returns the connection state and the reason for the last disconnect. */
-export function useStatus(cluster: Cluster): ConnectionStatus {
+export function useStatus(cluster: RecordsClient): ConnectionStatus {
   const [status, setStatus] = useState<ConnectionStatus>({ state: "connecting", reason: null });
   useEffect(() => cluster.onStatus(setStatus), [cluster]);
   return status;

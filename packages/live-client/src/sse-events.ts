@@ -1,6 +1,6 @@
 import { createParser } from "eventsource-parser";
 
-interface SseEvent {
+export interface SseEvent {
   readonly type: string;
   readonly data: string;
   /** The last id in the stream so far, as with EventSource. */

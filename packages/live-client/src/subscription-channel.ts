@@ -4,6 +4,6 @@ import type { ClientFrame } from "@vitrine/api";
 export interface SubscriptionChannel {
   /** Drops the frame unless the subscription is active on the current connection. */
   send(frame: ClientFrame): void;
-  /** Removes a failed subscription, so that it is not resumed after a reconnect. */
+  /** Removes the subscription, so that it is not resumed after a reconnect. */
   ended(): void;
 }

@@ -1,6 +1,7 @@
-import type { Cursor, Problem, SubId } from "@vitrine/api";
+import type { ClientFrame, Cursor, Problem, SubId } from "@vitrine/api";
 import { CreditAccount } from "./credit-account.ts";
 import { definedFields } from "./defined-fields.ts";
+import type { SubscriptionFrame } from "./live-connection.ts";
 import type { GroupHandlers, GroupRequest, RecordsHandlers, RecordsRequest } from "./live-types.ts";
 import { handlerFailed } from "./problem-error.ts";
 import type { SubscriptionChannel } from "./subscription-channel.ts";
@@ -42,6 +43,19 @@ export abstract class Subscription {
   /** Everything before `next` has been processed. */
   abstract advance(topic: string, next: Cursor | null): void;
 
+  /** Parses the position in a frame that has just arrived. */
+  positionOf(topic: string, text: string): Cursor | null {
+    return this.topicIds.read(topic, text);
+  }
+
+  abstract subFrame(id: SubId): ClientFrame;
+
+  /** Takes a frame other than `records` and `error`. */
+  abstract onFrame(frame: SubscriptionFrame): void;
+
+  /** Returns whether the error ends the subscription. */
+  abstract onError(problem: Problem): boolean;
+
   /** Starts over on a new connection, and returns the common fields of the `sub` frame. */
   restart(id: SubId) {
     this.id = id;
@@ -65,9 +79,9 @@ export abstract class Subscription {
   onRecords(batch: RecordBatch, chars: number): void {
     const topic = batch.topic ?? this.#request.topics[0]!;
     const { partition, records, highWatermark, lag } = batch;
-    const next = this.topicIds.read(topic, batch.next);
+    const next = this.positionOf(topic, batch.next);
     this.queue.add(async (isCurrent) => {
-      await this.#handlers.records({ topic, partition, records, highWatermark, lag, bytes: chars });
+      await this.#handlers.records({ topic, partition, records, next, highWatermark, lag, bytes: chars });
       if (!isCurrent()) return;
       this.advance(topic, next);
       const due = this.#credit.processed(records.length, chars);
@@ -97,5 +111,6 @@ export abstract class Subscription {
   close(): void {
     this.queue.close();
     this.#channel.send({ t: "unsub", id: this.id });
+    this.#channel.ended();
   }
 }

@@ -1,4 +1,5 @@
-import type { ReadRecord } from "@vitrine/api";
+import { type ReadRecord, SENDER_HEADER } from "@vitrine/api";
+import type { ConsumerRecord } from "./browser-types.ts";
 import { itemSlices, memberSlices } from "./json-slices.ts";
 
 /** A received record. Its value is unparsed, so that 64-bit numbers retain their precision. */
@@ -67,4 +68,17 @@ function parseRecord(text: string): TailRecord {
     fullBytes: field("size") as number | null,
     schema: field("schema") as TailRecord["schema"],
   };
+}
+
+/** The record as pages get it, with its value parsed. */
+export function consumerRecordOf(
+  topic: string,
+  partition: number,
+  record: Omit<TailRecord, "fullBytes" | "schema">,
+): ConsumerRecord {
+  const { offset, timestampMs, key, keyBase64, headers, value: text, encoding } = record;
+  const value: unknown = text !== null && encoding === "json" ? JSON.parse(text) : text;
+  const parsed = { topic, partition, offset, timestampMs, key, keyBase64, headers, value, text, encoding };
+  const sender = headers.find(([name]) => name === SENDER_HEADER)?.[1];
+  return sender ? { ...parsed, sender } : parsed;
 }

@@ -2,16 +2,22 @@
 import { httpProblem } from "@vitrine/api";
 import { Backoff } from "./backoff.ts";
 import type { Token } from "./browser-types.ts";
+import { nextCallNumber } from "./call-order.ts";
 import { ProblemError } from "./problem-error.ts";
 
 const CALLBACK_TIMEOUT_MS = 10_000;
 
 export class TokenSource {
+  /** The calls of the application from this number on were made after the latest token was requested. */
+  requestNumber = 0;
   readonly #source: Token;
   readonly #backoff = new Backoff(Math.random);
   /** The latest token, until the server rejects it. */
   #token: string | undefined;
   #result: Promise<string> | undefined;
+  /** A renewal that has not called the callback yet. */
+  #queued: Promise<string> | undefined;
+  #isDiscarded = false;
   /** Wall clock, because `performance.now()` may stop while the computer sleeps. */
   #renewAtMs = Infinity;
 
@@ -25,11 +31,26 @@ export class TokenSource {
 
   /** Concurrent calls share one call of the callback. Rejects with a ProblemError if there is no usable token. */
   get(): Promise<string> {
-    if (this.#result === undefined || Date.now() >= this.#renewAtMs) {
-      this.#renewAtMs = Infinity;
-      this.#result = this.#renew();
+    if (this.#result === undefined || (!this.#queued && Date.now() >= this.#renewAtMs)) {
+      this.requestNumber = nextCallNumber();
+      this.#result = this.#request();
     }
     return this.#result;
+  }
+
+  /**
+   * Gets a token from a call of the callback that starts after this one, because an earlier call may have missed a new
+   * permission. If that fails, the current token stays in use, unless it is discarded.
+   */
+  renew(isDiscarded = false): Promise<string> {
+    const request = () => {
+      if (this.#isDiscarded) this.#token = undefined;
+      [this.#queued, this.#isDiscarded] = [undefined, false];
+      return this.#request();
+    };
+    this.#isDiscarded ||= isDiscarded;
+    if (isDiscarded || !this.#queued) this.requestNumber = nextCallNumber();
+    return (this.#result = this.#queued ??= Promise.resolve(this.#result).then(request, request));
   }
 
   /** Takes the remaining lifetime that the server reports, which a bare string does not reveal. */
@@ -42,7 +63,8 @@ export class TokenSource {
     if (token === this.#token) this.#token = undefined;
   }
 
-  async #renew(): Promise<string> {
+  async #request(): Promise<string> {
+    this.#renewAtMs = Infinity;
     let timer: ReturnType<typeof setTimeout> | undefined;
     const timeout = new Promise<never>((_resolve, reject) => {
       timer = setTimeout(() => reject(new Error("it timed out")), CALLBACK_TIMEOUT_MS);

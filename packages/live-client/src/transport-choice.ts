@@ -18,6 +18,16 @@ export class TransportChoice {
     return this.#finding === "blocked";
   }
 
+  /** SSE has just connected, so a WebSocket that works responds soon. */
+  get isReachable(): boolean {
+    return this.#finding === "reachable";
+  }
+
+  /** The next connection replaces one that works, and uses the same transport. */
+  keep(kind: "websocket" | "sse" | null): void {
+    if (kind === "sse") this.#finding = "blocked";
+  }
+
   /** `attempt` counts earlier failures of both transports. Every third attempt uses a WebSocket. */
   next(attempt: number): "websocket" | "sse" {
     if (this.#finding !== "none") return this.isBlocked ? "sse" : "websocket";
@@ -32,9 +42,9 @@ export class TransportChoice {
     return isAccepted;
   }
 
-  /** Records a connection that ended before `welcome`. */
-  failed(kind: "websocket" | "sse"): void {
-    if (kind === "websocket") this.#failures++;
+  /** Records a connection that ended before `welcome`. A timeout counts twice, because it took long. */
+  failed(kind: "websocket" | "sse", isTimeout = false): void {
+    if (kind === "websocket") this.#failures += isTimeout ? 2 : 1;
     this.#finding = kind === "websocket" && this.#finding === "reachable" ? "blocked" : "none";
   }
 }

@@ -1,118 +1,205 @@
-import type { Problem } from "@vitrine/api";
+/**
+ * A page's subscription, which outlives those on the server (PC6 to PC9). Like a Kafka consumer, it reads a missing or
+ * recreated topic once it appears, from its beginning or its last cursor. The other topics continue meanwhile.
+ */
+import { formatCursor, mergeCursor, parseCursor, type Problem } from "@vitrine/api";
+import type { Start } from "./browser-types.ts";
+import { nextCallNumber } from "./call-order.ts";
 import type { LiveSocket } from "./live-socket.ts";
 import type { RecordsEvent, RecordsHandle, RecordsHandlers, RecordsRequest } from "./live-types.ts";
-import { ONE_TOPIC } from "./sse-transport.ts";
+import { notifyAll } from "./notify-listeners.ts";
 import { watchRows } from "./watch-rows.ts";
 
 /** The minimum interval between retries for a topic that exists but is still rejected. */
 const RETRY_MS = 1_000;
-/**
- * SSE needs one stream per topic. Browsers allow six connections per server, of which views and writes need one each.
- */
-const STREAMS_MAX = 4;
 
-/**
- * Subscribes to topics that need not exist yet, or may be recreated, as a Kafka consumer does. A missing topic is read
- * once it appears, from its beginning or its last cursor. The other topics continue meanwhile.
- */
-export function subscribeWaiting(
-  socket: LiveSocket,
-  request: RecordsRequest & { readonly from?: string },
-  handlers: RecordsHandlers,
-): Pick<RecordsHandle, "pause" | "resume" | "close" | "cursors"> {
-  /** The start positions of topics without an open subscription. */
-  const starts = new Map(request.topics.map((topic) => [topic, request.from ?? "latest"]));
-  /** The last cursors of ended subscriptions. */
-  const cursors = new Map<string, string>();
-  const subscriptions = new Set<RecordsHandle>();
-  const waiting = new Set<string>();
-  const timers = new Set<ReturnType<typeof setTimeout>>();
-  let stopWatching: (() => void) | null = null;
-  let turn: Promise<void> = Promise.resolve();
-  let isPaused = false;
-  let isClosed = false;
-  let openedAt = 0;
+interface Handlers extends Omit<RecordsHandlers, "opened"> {
+  started?(start: Start): void;
+  reset?(): void;
+  /** Called when `holdsWrites` may have become false for a topic. */
+  released(): void;
+  closed(): void;
+}
+
+export class WaitingSubscription {
+  readonly number = nextCallNumber();
+  readonly #socket: LiveSocket;
+  readonly #request: RecordsRequest & { readonly from: string };
+  readonly #handlers: Handlers;
+  /** Where a topic starts, if not at `from`: at the last cursor of an ended subscription, or at the beginning. */
+  readonly #starts = new Map<string, string>();
+  readonly #started = new Set<string>();
+  readonly #handles = new Set<RecordsHandle>();
+  readonly #waiting = new Set<string>();
+  #stopWatching: (() => void) | undefined;
+  #existing: readonly string[] = [];
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #turn: Promise<unknown> = Promise.resolve();
+  /** The batch whose handler is on the stack. */
+  #batch: RecordsEvent | undefined;
+  /** Incremented by a restart and by `close`, so that work from before is dropped. */
+  #run = 0;
+  #isPaused = false;
+  #hasRenewed = false;
+  #openedMs = 0;
+
+  constructor(socket: LiveSocket, request: RecordsRequest & { readonly from: string }, handlers: Handlers) {
+    this.#socket = socket;
+    this.#request = request;
+    this.#handlers = handlers;
+    this.#open([...new Set(request.topics)]);
+  }
+
+  /** Whether a record that is written now could be missed, because the server has not chosen the start yet. */
+  holdsWrites(topic: string): boolean {
+    const { topics, from } = this.#request;
+    return !this.#started.has(topic) && !this.#starts.has(topic) && topics.includes(topic) && /^(latest|-)/.test(from);
+  }
+
+  /** Inside the records handler, it includes the handler's batch. */
+  cursor(topic: string, batch = this.#batch): string | null {
+    const open = [...this.#handles].map((handle) => handle.cursors().get(topic)).find(Boolean);
+    const cursor = parseCursor(open ?? this.#starts.get(topic) ?? "");
+    return cursor && formatCursor(batch?.topic === topic && batch.next ? mergeCursor(cursor, batch.next) : cursor);
+  }
+
+  setPaused(isPaused: boolean): void {
+    this.#isPaused = isPaused;
+    for (const handle of this.#handles) handle[isPaused ? "pause" : "resume"]();
+  }
+
+  /** Starts over for another user. `isSameUser`: the token only lost keys, which cannot concern a single key. */
+  restart(isSameUser: boolean): void {
+    if (isSameUser && this.#request.filter?.key !== undefined) return;
+    this.#stop();
+    this.#starts.clear();
+    this.#started.clear();
+    this.#hasRenewed = false;
+    this.#notify(() => this.#handlers.reset?.());
+    this.#open([...new Set(this.#request.topics)]);
+  }
+
+  close(): void {
+    this.#stop();
+    this.#handlers.closed();
+  }
+
+  #stop(): void {
+    this.#run++;
+    this.#waiting.clear();
+    this.#unwatch();
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    for (const handle of this.#handles) this.#end(handle);
+  }
+
+  #end(handle: RecordsHandle): void {
+    for (const [topic, cursor] of handle.cursors()) this.#starts.set(topic, cursor);
+    this.#handles.delete(handle);
+    handle.close();
+  }
 
   /** Serializes the handler calls, because topics that appear later have separate subscriptions. */
-  const inTurn = (event: RecordsEvent): Promise<void> => {
-    const done = turn.then(() => (isClosed ? undefined : handlers.records(event)));
-    turn = done.catch(() => undefined);
+  #inTurn<Result>(call: () => Result | Promise<Result>): Promise<Result | undefined> {
+    const run = this.#run;
+    const done = this.#turn.then(() => (run === this.#run ? call() : undefined));
+    this.#turn = done.catch(() => {});
     return done;
-  };
+  }
 
-  const open = (topics: readonly string[]): void => {
-    openedAt = performance.now();
-    const from = topics.length === 1 ? starts.get(topics[0]!)! : Object.fromEntries(starts);
-    const handle = socket.records(
-      { ...request, topics, from },
-      { ...handlers, records: inTurn, failed: (problem) => failed(handle, topics, problem) },
+  #notify(listener: () => void): void {
+    void this.#inTurn(() => notifyAll([listener], (call) => call()));
+  }
+
+  #open(topics: readonly string[]): void {
+    this.#openedMs = performance.now();
+    const starts = topics.map((topic) => [topic, this.#starts.get(topic) ?? this.#request.from] as const);
+    const { gap, caughtUp } = this.#handlers;
+    const handle = this.#socket.records(
+      { ...this.#request, topics, from: topics.length === 1 ? starts[0]![1] : Object.fromEntries(starts) },
+      {
+        records: (batch) => this.#inTurn(() => this.#deliver(batch)),
+        gap: (lost) => this.#inTurn(() => gap?.(lost)),
+        caughtUp: (topic) => {
+          this.#hasRenewed = false;
+          return this.#inTurn(() => caughtUp?.(topic));
+        },
+        opened: (cursors, withEarlier) => this.#onOpened(cursors, withEarlier),
+        failed: (problem) => this.#onFailed(handle, topics, problem),
+      },
     );
-    subscriptions.add(handle);
-    if (isPaused) handle.pause();
-  };
+    this.#handles.add(handle);
+    if (this.#isPaused) handle.pause();
+  }
 
-  const failed = (handle: RecordsHandle, topics: readonly string[], problem: Problem): void => {
-    subscriptions.delete(handle);
-    for (const [topic, cursor] of handle.cursors()) {
-      cursors.set(topic, cursor);
-      starts.set(topic, cursor);
+  #deliver(batch: RecordsEvent): void | Promise<void> {
+    this.#batch = batch;
+    try {
+      return this.#handlers.records(batch);
+    } finally {
+      this.#batch = undefined;
     }
-    if (problem.type === ONE_TOPIC && topics.length <= STREAMS_MAX) {
-      for (const topic of topics) open([topic]);
-      return;
+  }
+
+  #onOpened(cursors: ReadonlyMap<string, string>, withEarlier: ReadonlySet<string>): void {
+    for (const [topic, cursor] of cursors) {
+      if (this.#started.has(topic)) continue;
+      this.#started.add(topic);
+      this.#notify(() => this.#handlers.started?.({ topic, cursor, hasEarlier: withEarlier.has(topic) }));
+      this.#handlers.released();
     }
+  }
+
+  #onFailed(handle: RecordsHandle, topics: readonly string[], problem: Problem): void {
+    this.#end(handle);
+    const { connection } = this.#socket;
     const isMissing = problem.kafka_error === "UNKNOWN_TOPIC_OR_PARTITION" && problem["partition"] === undefined;
+    if (problem.status === 403 && connection.canRenew && !this.#hasRenewed) {
+      const run = this.#run;
+      this.#hasRenewed = true;
+      return void connection.renew().then(() => run === this.#run && this.#open(topics));
+    }
     if (!isMissing && !problem.retriable) {
-      close();
-      handlers.failed?.(problem);
-      return;
+      this.close();
+      return this.#handlers.failed?.(problem);
     }
     const missing = String(problem["topic"]);
-    if (isMissing && !handle.cursors().has(missing)) starts.set(missing, "earliest");
     const others = isMissing ? topics.filter((topic) => topic !== missing) : [];
-    for (const topic of topics) if (!others.includes(topic)) waiting.add(topic);
-    if (others.length > 0) open(others);
-    stopWatching ??= watchRows(socket, "topics", (cell) => String(cell("name")), openAvailable);
-  };
-
-  const openAvailable = (names: readonly string[]): void => {
-    const available = [...waiting].filter((topic) => names.includes(topic));
-    if (available.length === 0) return;
-    for (const topic of available) waiting.delete(topic);
-    const timer = setTimeout(
-      () => {
-        timers.delete(timer);
-        open(available);
-      },
-      Math.max(0, openedAt + RETRY_MS - performance.now()),
+    for (const topic of topics) if (!others.includes(topic)) this.#waiting.add(topic);
+    if (others.length > 0) this.#open(others);
+    if (isMissing && !this.#starts.has(missing)) {
+      this.#starts.set(missing, "earliest");
+      this.#handlers.released();
+      // A topic that does not exist has no records to wait for.
+      this.#notify(() => this.#handlers.caughtUp?.(missing));
+    }
+    this.#stopWatching ??= watchRows(
+      this.#socket,
+      "topics",
+      (cell) => String(cell("name")),
+      (names) => this.#retryExisting((this.#existing = names)),
     );
-    timers.add(timer);
-    if (waiting.size === 0) unwatch();
-  };
+    this.#retryExisting(this.#existing);
+  }
 
-  const unwatch = (): void => {
-    stopWatching?.();
-    stopWatching = null;
-  };
+  #retryExisting(names: readonly string[]): void {
+    const available = () => [...this.#waiting].filter((topic) => this.#existing.includes(topic));
+    if (!names.some((name) => this.#waiting.has(name))) return;
+    this.#timer ??= setTimeout(
+      () => {
+        this.#timer = undefined;
+        const topics = available();
+        for (const topic of topics) this.#waiting.delete(topic);
+        if (this.#waiting.size === 0) this.#unwatch();
+        if (topics.length > 0) this.#open(topics);
+      },
+      Math.max(0, this.#openedMs + RETRY_MS - performance.now()),
+    );
+  }
 
-  const close = (): void => {
-    isClosed = true;
-    unwatch();
-    for (const timer of timers) clearTimeout(timer);
-    for (const handle of subscriptions) handle.close();
-  };
-
-  open([...starts.keys()]);
-  return {
-    pause() {
-      isPaused = true;
-      for (const handle of subscriptions) handle.pause();
-    },
-    resume() {
-      isPaused = false;
-      for (const handle of subscriptions) handle.resume();
-    },
-    close,
-    cursors: () => new Map([...cursors, ...Array.from(subscriptions, (handle) => [...handle.cursors()]).flat()]),
-  };
+  #unwatch(): void {
+    this.#stopWatching?.();
+    this.#stopWatching = undefined;
+    this.#existing = [];
+  }
 }

@@ -1,6 +1,5 @@
-import { type ClientFrame, WS_BEARER_PREFIX, WS_SUBPROTOCOL } from "@vitrine/api";
-import { itemSlices } from "./json-slices.ts";
-import type { Transport, TransportEvents } from "./transport.ts";
+import { type ClientFrame, WS_BEARER_PREFIX, WS_PART, WS_SUBPROTOCOL } from "@vitrine/api";
+import { deliverMessage, type Transport, type TransportEvents } from "./transport.ts";
 
 /** Reading `WebSocket.OPEN` makes Node load its HTTP client, and substitutes often lack `socket.OPEN`. */
 const OPEN = 1;
@@ -19,6 +18,7 @@ export function webSocketUrl(baseUrl: string): string {
 export function socketTransport(socket: WebSocket, events: TransportEvents): Transport {
   let opened = false;
   let isClosed = false;
+  let parts = "";
   const finish = (code: number, reason: string) => {
     if (isClosed) return;
     isClosed = true;
@@ -30,7 +30,14 @@ export function socketTransport(socket: WebSocket, events: TransportEvents): Tra
   });
   socket.addEventListener("message", (event) => {
     const data: unknown = event.data;
-    if (!isClosed && typeof data === "string") deliver(data, events);
+    if (isClosed || typeof data !== "string") return;
+    if (data[0] === WS_PART.more) {
+      parts += data.slice(1);
+      return events.progress?.();
+    }
+    const text = data[0] === WS_PART.last ? parts + data.slice(1) : data;
+    parts = "";
+    deliverMessage(text, events);
   });
   socket.addEventListener("close", (event) => finish(event.code, event.reason));
   socket.addEventListener("error", () => {
@@ -49,17 +56,4 @@ export function socketTransport(socket: WebSocket, events: TransportEvents): Tra
       socket.close();
     },
   };
-}
-
-/** Splits a message into frames. The server charges credit per message, so the first frame carries all of it. */
-function deliver(text: string, events: TransportEvents): void {
-  if (!text.startsWith("[")) {
-    events.frame(text, text.length);
-    return;
-  }
-  let chars = text.length;
-  for (const frame of itemSlices(text, 0)) {
-    events.frame(frame, chars);
-    chars = 0;
-  }
 }

@@ -3,8 +3,7 @@
  */
 import type { ClientFrame } from "@vitrine/api";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
-import { LiveSocket, type LiveStatus, type OpenTransport, type TransportEvents } from "../src/index.ts";
-import { subscribeWaiting } from "../src/waiting-subscription.ts";
+import { joinGroup, LiveSocket, type LiveStatus, type OpenTransport, type TransportEvents } from "../src/index.ts";
 
 const handlers = { records: () => undefined };
 
@@ -14,22 +13,23 @@ afterEach(() => {
   vi.unstubAllGlobals();
 });
 
-describe("a subscription to several topics over SSE opens one stream per topic", () => {
-  test.each(["before", "after"])("if it is created %s the connection is live", async (when) => {
-    const streams: string[] = [];
-    vi.stubGlobal("fetch", (url: string) => {
-      const topic = /\/topics\/(\w+)\/records/.exec(url)?.[1];
-      if (topic === undefined) return Promise.resolve({ ok: true, text: () => "" });
-      streams.push(topic);
-      return new Promise(() => {});
+describe("PC4 subscriptions over SSE share one stream, and each is in it once", () => {
+  test.each(["before", "after"])("if they are created %s the connection is live", async (when) => {
+    const streams: string[][] = [];
+    vi.stubGlobal("fetch", async (_url: string, { body }: { body: string }) => {
+      const { frames } = JSON.parse(body) as { frames: { topics?: string[] }[] };
+      streams.push(frames.flatMap(({ topics }) => topics ?? []));
+      const welcome = new TextEncoder().encode('data: {"t":"welcome","session":"s","broker":null}\n\n');
+      return { ok: true, body: new ReadableStream({ start: (controller) => controller.enqueue(welcome) }) };
     });
     const socket = new LiveSocket({ gateways: ["http://gateway.invalid"], transport: "sse" });
     socket.start();
     if (when === "after") await vi.advanceTimersByTimeAsync(0);
     expect(socket.status.state).toBe(when === "after" ? "live" : "connecting");
-    subscribeWaiting(socket, { topics: ["a", "b"] }, handlers);
-    await vi.advanceTimersByTimeAsync(0);
-    expect(streams).toEqual(["a", "b"]);
+    for (const topics of [["a", "b"], ["c"]]) socket.records({ topics }, handlers);
+    await vi.advanceTimersByTimeAsync(1_000);
+    expect(streams).toEqual([[], ["a", "b", "c"]]);
+    socket.stop();
   });
 });
 
@@ -55,7 +55,7 @@ describe("a status listener", () => {
 
   test.each<[string, (socket: LiveSocket) => unknown]>([
     ["records", (socket) => socket.records({ topics: ["a"] }, handlers)],
-    ["a group", (socket) => socket.group({ group: "g", topics: ["a"] }, handlers)],
+    ["a group", (socket) => joinGroup(socket, { group: "g", topics: ["a"] }, handlers)],
     ["a view", (socket) => socket.watch("topics", { frame: () => undefined })],
   ])("that subscribes to %s when the connection is live subscribes once", (_name, subscribe) => {
     const { sent, welcome } = start("live", subscribe);

@@ -106,6 +106,7 @@ function defineTokens(tokens: Command): void {
     .option("-g, --group <name>", "a consumer group or queue that the page may join; repeatable", collect)
     .option("--key <key>", "only records with this key; repeatable", collect)
     .option("--key-prefix <prefix>", "only records whose key starts with this; repeatable", collect)
+    .option("--subject <id>", "the visitor, which is added to its records as the header vitrine-sender")
     .option("--seconds <n>", "seconds until it expires (default: 300)", integer(1))
     .action((topics, options) => run(options, async (api) => (await load()).createPageToken(api, topics, options)));
   dataCommand(tokens, "revoke <id>", "revoke an API token").action((id, options) =>

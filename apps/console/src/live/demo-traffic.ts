@@ -3,7 +3,7 @@
  * with two real consumer groups, one of which is too slow.
  */
 import type { GroupLagReply } from "@vitrine/api";
-import { LiveSocket, ProblemError } from "@vitrine/live-client";
+import { joinGroup, LiveSocket, ProblemError } from "@vitrine/live-client";
 import type { GroupHandle } from "@vitrine/live-client";
 import { createStore } from "zustand/vanilla";
 import { onGroup, onTopic, type Requirement } from "../access/permission.ts";
@@ -58,7 +58,8 @@ class DemoTraffic {
     const socket = new LiveSocket({ gateways: [address], client: "vitrine-console/traffic" });
     this.#socket = socket;
     const join = (group: string, perSecond: number) =>
-      socket.group(
+      joinGroup(
+        socket,
         { group, topics: [trafficTopic], from: "latest" },
         {
           records: ({ records }) => new Promise((next) => setTimeout(next, (records.length * 1_000) / perSecond)),

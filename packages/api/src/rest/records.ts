@@ -142,12 +142,12 @@ export const ReadReply = Type.Object({
         partition: PartitionSchema,
         from: OffsetSchema,
         to: OffsetSchema,
-        reason: Type.Literal("topic_recreated"),
+        reason: literals(["topic_recreated", "not_searched"]),
       }),
       {
         description:
-          "the cursor belongs to a deleted topic of the same name; reading started at the first record of the " +
-          "current topic",
+          "topic_recreated: the cursor belongs to a deleted topic of the same name, and reading started at the first " +
+          "record of the current topic. not_searched: the search for the last matching records ended at its limit",
       },
     ),
   ),

@@ -158,7 +158,10 @@ export const SessionUser = Type.Object({
   key_limit: Type.Optional(
     Type.Object(
       { keys: Type.Array(Type.String()), key_prefixes: Type.Array(Type.String()), scope: Type.Array(GrantRow) },
-      { description: "what a key-limited page token may use; the outer `scope` is then empty" },
+      {
+        description:
+          "for a page token with keys or a subject: the keys of all its grants. The outer `scope` is then empty",
+      },
     ),
   ),
 });
@@ -224,14 +227,37 @@ const KeyList = (description: string) =>
     Type.Array(Name("compared with the stored key, as UTF-8"), { minItems: 1, maxItems: 100, description }),
   );
 
-export const CreatePageTokenBody = strictObject({
-  topics: Type.Array(Name("a topic, or a prefix that ends in *"), { minItems: 1, maxItems: GRANTS_MAX }),
+const GrantedTopics = Type.Array(Name("a topic, or a prefix that ends in *"), { minItems: 1, maxItems: GRANTS_MAX });
+
+const PageGrant = strictObject({
+  topics: GrantedTopics,
   operations: Type.Optional(
     Type.Array(literals(["READ", "WRITE", "DESCRIBE"]), { minItems: 1, maxItems: 3, description: "default READ" }),
   ),
-  groups: Type.Optional(Type.Array(Name("a consumer group that the page may join"), { maxItems: GRANTS_MAX })),
   keys: KeyList("limits reading and writing, in all of the topics, to records with these keys or `key_prefixes`"),
   key_prefixes: KeyList("like `keys`; end each with a separator, because user-1 also covers user-10"),
+});
+export type PageGrant = Static<typeof PageGrant>;
+
+export const CreatePageTokenBody = strictObject({
+  ...PageGrant.properties,
+  topics: Type.Optional(GrantedTopics),
+  grants: Type.Optional(
+    Type.Array(PageGrant, {
+      minItems: 1,
+      maxItems: 100,
+      description:
+        "instead of topics, operations and keys: several such sets. The token may do what any of them allows",
+    }),
+  ),
+  subject: Type.Optional(
+    Type.String({
+      minLength: 1,
+      maxLength: 255,
+      description: "the visitor's id. Each record that the token writes gets it in the header vitrine-sender",
+    }),
+  ),
+  groups: Type.Optional(Type.Array(Name("a consumer group that the page may join"), { maxItems: GRANTS_MAX })),
   expires_in_s: Type.Optional(Type.Integer({ minimum: 1, maximum: 3_600, description: "default 300" })),
 });
 export type CreatePageTokenBody = Static<typeof CreatePageTokenBody>;

@@ -9,6 +9,7 @@ import type { LiveEvent } from "../views/events.ts";
 import type { Problem } from "../problem.ts";
 import { DECODED_KEY, DECODED_VALUE } from "../records/decoded-fields.ts";
 import { literals, OffsetSchema, PartitionSchema, ProblemSchema, strictObject } from "../rest/common.ts";
+import { WS_LIMITS } from "./ws-constants.ts";
 import { Cursors, DeliveryFields, From, RecordFilter, strict, SubId, TopicIds } from "./ws-fields.ts";
 import { AckFrame, AckedFrame, AssignedFrame, RevokedFrame, RevokingFrame, SubGroupFrame } from "./ws-groups.ts";
 import { ProducedFrame, ProduceFrame } from "./ws-produce.ts";
@@ -98,6 +99,27 @@ export const ResumeFrame = Type.Object(
 export const UnsubFrame = strictObject({ t: Type.Literal("unsub"), id: SubId });
 export const PongFrame = strictObject({ t: Type.Literal("pong"), ts: Type.Optional(Type.Number()) });
 
+const HeartbeatFrame = Type.Object(
+  { t: Type.Literal("heartbeat") },
+  {
+    ...strict,
+    description:
+      "Lets a client tell a dead connection from a slow one. The server sends this frame back at once, and then every " +
+      "6 s. From then on it also splits messages above 8,192 characters: each part starts with +, and the last with =.",
+  },
+);
+
+/** The body of `POST /frames`. The session validates each frame, as on a WebSocket. */
+export const FramesBody = strictObject({
+  frames: Type.Array(Type.Object({ t: literals(["sub", "produce", "heartbeat"]) }, { additionalProperties: true }), {
+    maxItems: WS_LIMITS.subs + 1,
+    description: "as in /asyncapi.json. A sub cannot have a group",
+  }),
+  caller: Type.Optional(
+    Type.String({ maxLength: 64, description: "from an earlier welcome; if it has changed, the frames are ignored" }),
+  ),
+});
+
 /** The union of the types of a table's schemas. */
 type StaticOf<Table extends Record<string, TSchema>> = { [Name in keyof Table]: Static<Table[Name]> }[keyof Table];
 
@@ -119,6 +141,7 @@ export const CLIENT_FRAMES = {
   cancel: CancelFrame,
   acknowledge: AcknowledgeFrame,
   pong: PongFrame,
+  heartbeat: HeartbeatFrame,
 } as const;
 
 export type SubRecordsFrame = Static<typeof SubRecordsFrame>;
@@ -148,6 +171,10 @@ export const WelcomeFrame = Type.Object({
     messages_per_second: Type.Integer(),
   }),
   features: Type.Array(Type.String()),
+  caller: Type.Optional(Type.String({ description: "an id of the user and, for a page token, its subject" })),
+  key_ids: Type.Optional(
+    Type.Array(Type.String(), { description: "without a subject: an id of each key and prefix that the token reads" }),
+  ),
   expires_in_ms: ExpiresInMs,
 });
 
@@ -263,6 +290,7 @@ export const GapFrame = Type.Object({
     "retention",
     "truncated",
     "topic_recreated",
+    "not_searched",
     "sampled",
     "too_large",
     "expired",
@@ -307,10 +335,12 @@ export const SERVER_FRAMES = {
   gap: GapFrame,
   clock: ClockFrame,
   ping: PingFrame,
+  heartbeat: Type.Object({ t: Type.Literal("heartbeat") }),
   error: ErrorFrame,
   goodbye: GoodbyeFrame,
 } as const;
 
+export type WelcomeFrame = Static<typeof WelcomeFrame>;
 export type SubbedFrame = Static<typeof SubbedFrame>;
 export type CaughtUpFrame = Static<typeof CaughtUpFrame>;
 export type SnapFrame = Static<typeof SnapFrame>;

@@ -78,7 +78,7 @@ export function bindCallers(
   });
   const catalogs = new SqlCatalogs();
   // Overwriting a property of a copy is much faster than adding one.
-  const template = { ...context, engine: null, tails: null, schemas: null, declaredSerdes: null, keyLimit: null };
+  const template = { ...context, engine: null, tails: null, schemas: null, declaredSerdes: null, recordLimit: null };
   // It does not use `request.services`, which each subscriber's address would otherwise create and retain.
   lazy("context", (request): RequestContext => {
     const { engine, identity } = request;
@@ -91,7 +91,7 @@ export function bindCallers(
       schemas: schemas ? async () => authorizedSchemas(await schemas(principal), identity) : null,
       // A topic's readers need no access to the command topic. An attached cluster may accept only their credentials.
       declaredSerdes: (topic) => catalogs.serdesOf(engine.isAttached ? engine : cluster.internal, topic),
-      keyLimit: identity.keyLimit,
+      recordLimit: identity.recordLimit,
     };
   });
 }

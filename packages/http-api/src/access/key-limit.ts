@@ -1,13 +1,31 @@
-/** The checks for a page token that is limited to record keys (HA18 to HA22). */
+/** The checks for a page token that is limited to record keys, or that has a subject (HA18 to HA22, HA24, HA25). */
 import { hash } from "node:crypto";
-import { httpProblem, type Problem } from "@vitrine/api";
+import { httpProblem, type Problem, SENDER_HEADER } from "@vitrine/api";
 import { schemaIdHeader } from "@vitrine/core";
-import type { Identity } from "@vitrine/http-server";
+import type { Identity, KeyLimit, RecordLimit } from "@vitrine/http-server";
 import type { NewRecord } from "@vitrine/kafka-client";
-
-export type KeyLimit = NonNullable<Identity["keyLimit"]>;
+import { throwProblem } from "@vitrine/operations";
 
 const SHOWN_KEY_BYTES_MAX = 100;
+
+/** HA24: the keys of all grants for this operation and topic. Undefined if every key is allowed. */
+export function keyLimitOf(
+  { recordLimit }: { readonly recordLimit?: RecordLimit | undefined },
+  operation: "READ" | "WRITE",
+  topic: string,
+): KeyLimit | undefined {
+  if (recordLimit === undefined) return undefined;
+  const isTopic = (name: string) => (name.endsWith("*") ? topic.startsWith(name.slice(0, -1)) : topic === name);
+  const limits = recordLimit.grants
+    .filter(({ operations, topics }) => operations.includes(operation) && topics.some(isTopic))
+    .map(({ keyLimit }) => keyLimit);
+  if (!limits.every((limit) => limit !== undefined)) return undefined;
+  return limits.length === 1 ? limits[0] : unionOf(limits);
+}
+
+export function unionOf(limits: readonly KeyLimit[]): KeyLimit {
+  return { keys: limits.flatMap(({ keys }) => keys), prefixes: limits.flatMap(({ prefixes }) => prefixes) };
+}
 
 /** HA19: compares the stored bytes, never a decoded key. Without a limit, every key is allowed. */
 export function allowsKey(limit: KeyLimit | undefined, key: Uint8Array | null): boolean {
@@ -20,8 +38,36 @@ export function allowsKey(limit: KeyLimit | undefined, key: Uint8Array | null): 
   );
 }
 
-/** HA20: null if the record may be written. Pass the record as it will be stored, after any schema encoding. */
-export function keyWriteDenial(
+/**
+ * Returns a function that checks a record and adds its sender (HA20, HA25), or throws a ProblemError. Pass it the record
+ * as it will be stored, after any schema encoding. Null if the caller has no page token.
+ */
+export function pageWriteCheck(
+  identity: Pick<Identity, "method" | "recordLimit">,
+  topic: string,
+): ((record: NewRecord) => NewRecord) | null {
+  if (identity.method !== "page-token") return null;
+  const limit = keyLimitOf(identity, "WRITE", topic);
+  const subject = identity.recordLimit?.subject;
+  const sender = subject === undefined ? null : { key: SENDER_HEADER, value: Buffer.from(subject) };
+  return (record) => {
+    // Kafka's header names are case-sensitive, but not every consumer's are.
+    if (record.headers.some(({ key }) => key.toLowerCase() === SENDER_HEADER)) throwProblem(RESERVED_HEADER);
+    const denial = keyWriteDenial(limit, record);
+    if (denial !== null) throwProblem(denial);
+    return sender === null ? record : { ...record, headers: [...record.headers, sender] };
+  };
+}
+
+const RESERVED_HEADER = httpProblem({
+  status: 403,
+  slug: "reserved-header",
+  title: "Reserved header",
+  detail: `a page cannot set the header ${SENDER_HEADER}`,
+  hint: "the server adds it if the page token has a subject",
+});
+
+function keyWriteDenial(
   limit: KeyLimit | undefined,
   { key, headers }: Pick<NewRecord, "key" | "headers">,
 ): Problem | null {
@@ -59,9 +105,10 @@ export function keyProblem({ keys, prefixes }: KeyLimit, action: string): Proble
   });
 }
 
-/** Identifies a page's visitor by its key limit, so a renewed token has the same id (HA22). */
-export function visitorIdOf({ keys, prefixes }: KeyLimit): string {
-  return hash("sha256", JSON.stringify([keys, prefixes]), "base64url");
+/** Identifies a page's visitor by its subject, or else by its keys, so a renewed token has the same id (HA22). */
+export function visitorIdOf({ subject, grants }: RecordLimit): string {
+  const { keys, prefixes } = unionOf(grants.flatMap(({ keyLimit }) => keyLimit ?? []));
+  return hash("sha256", JSON.stringify(subject ?? [keys, prefixes]), "base64url");
 }
 
 const encoded = new WeakMap<KeyLimit, Record<keyof KeyLimit, readonly Uint8Array[]>>();

@@ -4,7 +4,7 @@ import { registerLiveRoutes } from "./live-sse.ts";
 import type { LiveSource } from "@vitrine/http-api/live-state";
 import { LiveViews, ViewHub } from "@vitrine/http-api/live-state";
 import type { HttpExtension } from "../options.ts";
-import { type LiveEndpointsOptions, serveWebSocket } from "./ws.ts";
+import { type LiveEndpointsOptions, serveSessions } from "./sessions.ts";
 import { serveProblems } from "../cluster-problems/serve-problems.ts";
 import { PastViews } from "../past/past-views.ts";
 
@@ -45,7 +45,7 @@ export function liveEndpoints(
       },
     });
     registerLiveRoutes(app, context, new PastViews(source));
-    serveWebSocket(app, context, gate, options);
+    serveSessions(app, context, gate, options);
     app.addHook("onClose", (_app, done) => {
       hub.close();
       done();

@@ -3,15 +3,21 @@
  * socket. Writing beside it is safe because, without compression, it also writes whole frames synchronously.
  */
 import type { Writable } from "node:stream";
+import { WS_PART } from "@vitrine/api";
 import { WebSocket } from "ws";
+import { MessageWriter } from "./message-writer.ts";
 import type { UnsentBytes } from "./unsent-bytes.ts";
 
-/** Only a large record or snap is longer. Its sender waits for the socket, so such messages do not pile up. */
-const LARGE_BYTES = 1024 * 1024;
+/** A client that checks for silence every few seconds then works down to about 10 kbit/s. */
+const PART_CHARS = 8 * 1024;
+/** The maximum size of a close reason (RFC 6455, section 5.5). */
+const REASON_BYTES_MAX = 123;
+/** The socket is terminated if the close handshake takes longer than this. */
+const CLOSE_WAIT_MS = 2_000;
 const FINAL_TEXT_FRAME = 0x81;
 
 /** RFC 6455, section 5.2. */
-export function textFrame(text: string): Buffer {
+function textFrame(text: string): Buffer {
   const bytes = Buffer.byteLength(text);
   const headerBytes = bytes < 126 ? 2 : bytes < 65_536 ? 4 : 10;
   const frame = Buffer.allocUnsafe(headerBytes + bytes);
@@ -23,75 +29,46 @@ export function textFrame(text: string): Buffer {
   return frame;
 }
 
-/** The subscribers of a broadcast get the same text one after another. */
-const previous = { first: "", second: null as string | null, frames: textFrame("") };
+/** Browsers report nothing until a whole message has arrived, so a long one is sent as several. */
+function textParts(text: string): Buffer {
+  if (text.length <= PART_CHARS) return textFrame(text);
+  const parts: Buffer[] = [];
+  let from = 0;
+  while (text.length - from > PART_CHARS) {
+    // A cut must not separate the halves of a surrogate pair.
+    const until = from + PART_CHARS - (text.codePointAt(from + PART_CHARS - 1)! > 0xffff ? 1 : 0);
+    parts.push(textFrame(WS_PART.more + text.slice(from, until)));
+    from = until;
+  }
+  return Buffer.concat([...parts, textFrame(WS_PART.last + text.slice(from))]);
+}
 
-export class SocketWriter {
+export class SocketWriter extends MessageWriter {
+  encode = textFrame;
+  readonly isOneWay = false;
   readonly #socket: WebSocket;
-  readonly #stream: Writable;
-  readonly #unsent: UnsentBytes;
-  #largeBytes = 0;
 
   /** `stream` is the TCP or TLS socket beneath `socket`. */
   constructor(socket: WebSocket, stream: Writable, unsent: UnsentBytes) {
+    super(stream, unsent);
     this.#socket = socket;
-    this.#stream = stream;
-    this.#unsent = unsent;
   }
 
-  get unsentBytes(): number {
-    return this.#stream.writableLength;
+  get isOpen(): boolean {
+    return this.#socket.readyState === WebSocket.OPEN;
   }
 
-  /** The size of the next message that the limit on all sockets allows. */
-  get roomBytes(): number {
-    return this.#unsent.roomBytes(this.#stream.writableLength);
+  override showProgress(): void {
+    this.encode = textParts;
   }
 
-  /** Unsent bytes, excluding large messages. */
-  get piledUpBytes(): number {
-    return this.#stream.writableLength - this.#largeBytes;
+  close(code: number, reason: string): void {
+    const socket = this.#socket;
+    // `ws` throws if the reason is too long. This cuts it at a character boundary.
+    const { read } = new TextEncoder().encodeInto(reason, new Uint8Array(REASON_BYTES_MAX));
+    socket.close(code, reason.slice(0, read));
+    // A client that does not read never completes the close handshake.
+    const timer = setTimeout(() => socket.terminate(), CLOSE_WAIT_MS).unref();
+    socket.once("close", () => clearTimeout(timer));
   }
-
-  /** Called when a socket that exceeded its high-water mark has sent everything. */
-  onDrain(listener: () => void): void {
-    this.#stream.on("drain", listener);
-  }
-
-  /** `onUnsent` is called if the connection ends before the whole text is written. */
-  send(text: string, onUnsent?: () => void): void {
-    this.#write(framesOf(text, null), onUnsent);
-  }
-
-  sendBoth(first: string, second: string): void {
-    this.#write(framesOf(first, second), undefined);
-  }
-
-  #write(shared: Uint8Array, onUnsent: (() => void) | undefined): void {
-    if (this.#socket.readyState !== WebSocket.OPEN) return onUnsent?.();
-    const stream = this.#stream;
-    let frame = shared;
-    // A small frame that has to wait would retain a whole slab of Node's buffer pool.
-    if (stream.writableLength > 0 && frame.length < frame.buffer.byteLength) frame = new Uint8Array(frame);
-    // A callback costs a closure and a tick.
-    if (onUnsent === undefined && frame.length <= LARGE_BYTES) stream.write(frame);
-    else this.#writeTracked(frame, onUnsent);
-    if (stream.writableLength > 0) this.#unsent.add(stream, frame.length);
-  }
-
-  #writeTracked(frame: Uint8Array, onUnsent: (() => void) | undefined): void {
-    const largeBytes = frame.length > LARGE_BYTES ? frame.length : 0;
-    this.#largeBytes += largeBytes;
-    this.#stream.write(frame, (error) => {
-      this.#largeBytes -= largeBytes;
-      if (error) onUnsent?.();
-    });
-  }
-}
-
-function framesOf(first: string, second: string | null): Buffer {
-  if (first === previous.first && second === previous.second) return previous.frames;
-  const frames = second === null ? textFrame(first) : Buffer.concat([textFrame(first), textFrame(second)]);
-  if (frames.length <= LARGE_BYTES) Object.assign(previous, { first, second, frames });
-  return frames;
 }

@@ -5,7 +5,7 @@ import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import type { FastifyRequest } from "fastify";
 import { httpProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
-import { keyWriteDenial } from "../access/key-limit.ts";
+import { pageWriteCheck } from "../access/key-limit.ts";
 import { IncompleteBodyError, bodyChunks } from "../body/read-body.ts";
 import { type NewRecord, type Producer, recordCheck, sizeOf } from "@vitrine/kafka-client";
 import { expectedProblem, problemOf } from "@vitrine/operations";
@@ -62,11 +62,11 @@ export class StreamRun<Piece> {
     const { splitter } = this.#write.source;
     try {
       for await (const chunk of bodyChunks(request.raw, { bytesMax: null, idleMs: limits.streamIdleMs })) {
-        this.#produce(await splitter.push(chunk));
+        this.#produce(await splitter.push(chunk), request);
         if (splitter.overflow) break;
         await this.#waitForCapacity();
       }
-      if (!splitter.overflow) this.#produce(await splitter.end());
+      if (!splitter.overflow) this.#produce(await splitter.end(), request);
       if (splitter.overflow) this.streamError = this.#tooLong(limits.recordBytes);
     } catch (error) {
       this.streamError = this.#streamProblem(error);
@@ -74,11 +74,12 @@ export class StreamRun<Piece> {
     while (this.#inFlightRecords > 0) await this.#progress.wait();
   }
 
-  #produce(pieces: readonly Piece[]): void {
+  #produce(pieces: readonly Piece[], { identity }: FastifyRequest): void {
     const runs = new Map<number, Run>();
     const { options, source } = this.#write;
     const topic = this.#context.engine.topicById(this.#write.topic.topicId) ?? this.#write.topic;
     const check = recordCheck(topic);
+    const checkPage = pageWriteCheck(identity, topic.name);
     const nowMs = Date.now();
     /** Chosen once, so that a chunk's records without a key share a batch. */
     let sticky: number | null = null;
@@ -87,11 +88,10 @@ export class StreamRun<Piece> {
       try {
         const parsed = source.parse(piece, nowMs);
         if (parsed === null) continue;
-        const { record } = parsed;
+        const record = checkPage?.(parsed.record) ?? parsed.record;
         const failure = check(record);
-        const problem = keyWriteDenial(this.#context.keyLimit, record) ?? (failure && problemOf(failure));
-        if (problem !== null) {
-          this.#queue.addError(problem);
+        if (failure !== null) {
+          this.#queue.addError(problemOf(failure));
           continue;
         }
         const requested = parsed.partition ?? options.partition;

@@ -25,7 +25,7 @@ export function cacheHeaders(
   // A range that ends within the readable log cannot grow.
   const isOpen = !named || part === undefined || options.until! > part.end;
   // A browser's cache would mix the results of tokens with different keys.
-  if (isOpen || reply.request.identity.keyLimit !== undefined) {
+  if (isOpen || reply.request.identity.recordLimit !== undefined) {
     reply.header("cache-control", "no-store");
     return false;
   }

@@ -20,10 +20,12 @@ import {
   unreadable,
 } from "@vitrine/kafka-client";
 import { problemOf, throwProblem, rejectAs } from "@vitrine/operations";
+import { keyLimitOf } from "../access/key-limit.ts";
+import { KeyHistory } from "../shared-tail/key-history.ts";
 import { Latch } from "../latch.ts";
 import { runSoon } from "../shared-tail/delivery-queue.ts";
 import { isSelected, type KeySet, selectKeys } from "../shared-tail/state/key-index.ts";
-import { type TailContext, TailMember } from "../shared-tail/tail-member.ts";
+import { cursorAt, type TailContext, TailMember } from "../shared-tail/tail-member.ts";
 import type { ReadOptions } from "./read-options.ts";
 
 /** How long to retry resolving the start offsets. It is long enough for an unresponsive leader to be replaced. */
@@ -46,19 +48,22 @@ export interface PartRead {
   logStart: number;
 }
 
-/** The cursor belongs to a deleted topic with the same name. Reading resumed at `to`, the new topic's first offset. */
-export interface RecreatedGap {
+/**
+ * Reading started at `to`: the cursor belongs to a deleted topic with the same name, or the search for the last matching
+ * records ended there.
+ */
+export interface ReadGap {
   readonly partition: number;
   readonly from: number;
   readonly to: number;
-  readonly reason: "topic_recreated";
+  readonly reason: "topic_recreated" | "not_searched";
 }
 
 export interface ReadResult {
   /** In the requested order. */
   readonly parts: readonly PartRead[];
   readonly upToDate: boolean;
-  readonly gaps: readonly RecreatedGap[];
+  readonly gaps: readonly ReadGap[];
   /** Partitions that could not be read. Their positions do not advance. */
   readonly unavailable: readonly { readonly partition: number; readonly problem: Problem }[];
 }
@@ -74,7 +79,13 @@ export async function readForCaller(
   signal: AbortSignal,
 ): Promise<ReadResult> {
   const { engine } = context;
-  const options = { ...given, keys: selectKeys(context.keyLimit, given.filter) };
+  const keys = selectKeys(keyLimitOf(context, "READ", topic.name), given.filter);
+  if (keys !== null && given.start.from === "last") {
+    const history = await KeyHistory.last(engine, { ...given, topic, keys, signal }, given.start.count);
+    const result = await readForCaller(context, topic, { ...given, start: cursorAt(history.positions()) }, signal);
+    return { ...result, gaps: history.gaps };
+  }
+  const options = { ...given, keys };
   if (options.waitMs === 0) return readRecords(engine, topic, options, signal);
   const { partitions, isolation, filter } = options;
   const ready = new Latch();

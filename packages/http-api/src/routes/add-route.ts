@@ -29,7 +29,7 @@ export function addRoute<Params extends TSchema, Query extends TSchema>(
   const name = routeName(method, url);
   const forKeys = PAGE_TOKEN_ROUTES.keyLimited.has(name) ? "may" : "must not";
   const forPages = PAGE_TOKEN_ROUTES.api.has(name)
-    ? ` Page tokens are accepted. They ${forKeys} be limited to keys.`
+    ? ` Page tokens are accepted. They ${forKeys} have keys or a subject.`
     : "";
   const needs = `Permission on a secured cluster: ${permissionText(permission)}.${forPages}`;
   const description = schema.description === undefined ? needs : `${schema.description}\n\n${needs}`;

@@ -5,7 +5,7 @@ import { findTopic, startPositions, type LogRecord } from "@vitrine/kafka-client
 import type { FastifyInstance, FastifyReply } from "fastify";
 import Type from "typebox";
 import { throwProblem, rejectAs } from "@vitrine/operations";
-import { allowsKey, keyProblem } from "../access/key-limit.ts";
+import { allowsKey, keyLimitOf, keyProblem } from "../access/key-limit.ts";
 import { onTopic } from "../access/permissions.ts";
 import { isJson } from "../body/json-scanner.ts";
 import { attributesOut } from "../http/cloud-events.ts";
@@ -103,10 +103,9 @@ async function oneRecord(
       `offset ${offset} of ${topic.name}-${partition} has no record: it was compacted or is a transaction marker`,
       { status: 404, hint: `the next record is at offset ${record.offset}` },
     );
-  if (context.keyLimit !== undefined && !allowsKey(context.keyLimit, record.key))
-    throwProblem(
-      keyProblem(context.keyLimit, `read offset ${offset} of ${topic.name}-${partition}, which has another key`),
-    );
+  const keyLimit = keyLimitOf(context, "READ", topic.name);
+  if (keyLimit !== undefined && !allowsKey(keyLimit, record.key))
+    throwProblem(keyProblem(keyLimit, `read offset ${offset} of ${topic.name}-${partition}, which has another key`));
   return { record, epoch: part.next.epoch };
 }
 

@@ -6,7 +6,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { ProduceReply, ReceiptLine, RecordEnvelope } from "@vitrine/api";
 import { rejectIfAttached } from "../access/attached.ts";
-import { keyWriteDenial } from "../access/key-limit.ts";
+import { pageWriteCheck } from "../access/key-limit.ts";
 import { onTopic } from "../access/permissions.ts";
 import { jsonValue, parseRecordsBody } from "../body/envelope.ts";
 import type { Envelope } from "../body/envelope.ts";
@@ -169,11 +169,10 @@ async function prepareAndProduce(request: WriteRequest, reply: FastifyReply, wri
 }
 
 function produceAllowed({ identity, services }: WriteRequest, reply: FastifyReply, write: BufferedWrite) {
-  for (const { record } of write.records) {
-    const denial = keyWriteDenial(identity.keyLimit, record);
-    if (denial !== null) throwProblem(denial);
-  }
-  return produceBatches(services.producer, reply, write);
+  const check = pageWriteCheck(identity, write.topic.name);
+  if (check === null) return produceBatches(services.producer, reply, write);
+  const records = write.records.map((envelope) => ({ ...envelope, record: check(envelope.record) }));
+  return produceBatches(services.producer, reply, { ...write, records });
 }
 
 /** Reads a buffered body, after waiting for space in the produce buffer. */

@@ -1,4 +1,7 @@
-/** GET .../records?key=K: the records of one key, paginated. The search route returns the same records as a stream. */
+/**
+ * GET .../records?key=K and ?order=newest: the history of a key or a topic, paginated. The search route returns the same
+ * records as a stream.
+ */
 import type { FastifyReply } from "fastify";
 import { formatCursor, serdesOf } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
@@ -19,7 +22,7 @@ import { planOf } from "../search/search-plan.ts";
 /** A page ends after this long, even if it is not full. Without a key index, all records must be scanned. */
 const PAGE_MS = 5_000;
 /** Read parameters that cannot be combined with a key lookup. */
-const INCOMPATIBLE_PARAMETERS = ["offset", "until", "wait", "follow", "clamp", "ids", "key_prefix"] as const;
+const INCOMPATIBLE_PARAMETERS = ["offset", "until", "wait", "follow", "clamp", "ids"] as const;
 
 export const RecordsQuery = querySchema({
   ...ReadQuery.properties,
@@ -30,11 +33,11 @@ export const RecordsQuery = querySchema({
   }),
   key_prefix: Type.String({
     maxLength: 8_000,
-    description: "only records whose stored key starts with this, in log order",
+    description: "only records whose stored key starts with this, in log order unless `order` is set",
   }),
   order: Type.String({
     enum: ["newest", "oldest"],
-    description: "with `key`: which end to start from; default newest",
+    description: "which end to start from; `next` continues in that direction. With `key`, the default is newest",
   }),
 });
 export type RecordsQuery = Static<typeof RecordsQuery>;
@@ -57,7 +60,7 @@ export async function recordsOfKey(
   const { until: _until, ...terms } = query;
   const incompatible = INCOMPATIBLE_PARAMETERS.find((name) => query[name] !== undefined);
   if (incompatible !== undefined)
-    rejectParameter(`?${incompatible}`, "cannot be combined with key", "use /search to stream the records of a key");
+    rejectParameter(`?${incompatible}`, "cannot be combined with key or order", "use /search to stream the records");
   const limit = query.limit ?? LIMIT_DEFAULT;
   const partitions = partition === null ? {} : { partitions: String(partition) };
   const search = new TopicSearch(engine, await planOf(context, topic, { ...terms, ...partitions }, limit));

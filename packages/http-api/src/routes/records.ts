@@ -4,7 +4,7 @@ import { formatCursor, ReadReply, strictObject } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { throwProblem } from "@vitrine/operations";
 import Type from "typebox";
-import { keyFilterDenial } from "../access/key-limit.ts";
+import { keyFilterDenial, keyLimitOf } from "../access/key-limit.ts";
 import { onTopic } from "../access/permissions.ts";
 import { throwIfRevoked } from "../access/revocation.ts";
 import { readJson } from "../body/read-json.ts";
@@ -158,7 +158,7 @@ async function resolveRead(
   fallback: "earliest" | "latest",
 ): Promise<{ readonly topic: TopicInfo; readonly options: ReadOptions }> {
   const options = optionsOf(request, known, fallback);
-  const denial = keyFilterDenial(context.keyLimit, request.query as RecordsQuery);
+  const denial = keyFilterDenial(keyLimitOf(context, "READ", known.name), request.query as RecordsQuery);
   if (denial !== null) throwProblem(denial);
   if (earlierPositions(known, options.start).size === 0) return { topic: known, options };
   const topic = await refreshTopic(context.engine, known);
@@ -208,7 +208,8 @@ async function keyed(
   { params, query, headers, context }: FastifyRequest<{ Params: ReadRequest["params"]; Querystring: RecordsQuery }>,
   reply: FastifyReply,
 ) {
-  if (query.key === undefined) rejectParameter("?order", "requires the key parameter");
+  if (query.key === undefined && query.order === "oldest")
+    rejectParameter("?order", "oldest requires the key parameter", "other reads are in log order by default");
   const topic = await findTopic(context.engine, params.topic);
   const type = negotiate(headers.accept, query.accept, ["application/json", "application/x-ndjson"]);
   checkQuota(context.engine, reply, "fetch");

@@ -6,6 +6,7 @@ import { throwProblem, rejectRequest } from "@vitrine/operations";
 import { isAdministrator, reservedPattern, roleOf } from "@vitrine/security";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import Type from "typebox";
+import { unionOf } from "../access/key-limit.ts";
 import { actorOf } from "../access/caller.ts";
 import { readJson } from "../body/read-json.ts";
 import type { HttpContext } from "../options.ts";
@@ -164,7 +165,8 @@ function sessionReply(context: HttpContext, caller: Pick<FastifyRequest, "header
 function sessionUser(identity: Identity, authenticator: Authenticator | undefined): SessionUser {
   const managesAccounts = authenticator?.accounts.tokens !== undefined;
   const tokenMaxDays = authenticator?.ssoTokenMaxDays(identity) ?? null;
-  const { principal, method, expiresMs, keyLimit } = identity;
+  const { principal, method, expiresMs, recordLimit } = identity;
+  const keyLimit = recordLimit && unionOf(recordLimit.grants.flatMap((grant) => grant.keyLimit ?? []));
   const { acls, isSuperUser, allowIfNoAcl, reserved } = identity.permissions.rules();
   const text = principalText(principal);
   // A page token is given to strangers, who must not learn the names of its creator's other resources.

@@ -18,11 +18,13 @@ import { durationMs } from "../http/parse-date.ts";
 import { rejectParameter } from "../http/query.ts";
 import type { TailStart } from "@vitrine/kafka-client";
 import { type OffsetRange, throwProblem, type SearchOrder, type SearchPlan } from "@vitrine/operations";
-import { allowsKey, keyFilterDenial } from "../access/key-limit.ts";
+import { keyFilterDenial, keyLimitOf } from "../access/key-limit.ts";
 import type { RequestContext } from "../options.ts";
 import { listedPartitions, timeParameter } from "../read/read-options.ts";
 import { RecordDecoder } from "../schemas/decoded-records.ts";
 import { hasSerde } from "../serdes/decode-part.ts";
+import { keyLookup } from "../shared-tail/key-history.ts";
+import { isSelected, selectKeys } from "../shared-tail/state/key-index.ts";
 import { withLateMargins } from "./late-margin.ts";
 
 const START_MS = 5_000;
@@ -31,6 +33,7 @@ const START_MS = 5_000;
 export interface SearchTerms {
   readonly filter?: string;
   readonly key?: string;
+  readonly key_prefix?: string;
   readonly records?: string;
   readonly latest_by_key?: boolean;
   readonly order?: string;
@@ -54,18 +57,21 @@ export async function planOf(
   query: SearchTerms,
   limit: number,
 ): Promise<SearchPlan & { readonly serdes: TopicSerdes }> {
-  const { engine, keyLimit } = context;
+  const { engine } = context;
+  const keyLimit = keyLimitOf(context, "READ", topic.name);
   const order: SearchOrder = query.order === "oldest" ? "oldest" : "newest";
   if (query.latest_by_key === true) checkLatestByKey(query, order);
   const matches = filterOf(query);
   // The progress of an index lookup would reveal where another visitor's records are.
   const key = query.key ?? requiredKey(query.filter ?? "");
-  const denial = key === null ? null : keyFilterDenial(keyLimit, { key });
+  const denial = keyFilterDenial(keyLimit, { ...query, ...(key !== null && { key }) });
   if (denial !== null) throwProblem(denial);
   const isolation = query.isolation === "uncommitted" ? "uncommitted" : "committed";
   const [start, end] = [beginOf(query), endOf(query)];
   const recordRanges = recordRangesOf(query);
   const serdes = serdesOf(query, await context.declaredSerdes(topic.name));
+  const storedKeys = selectKeys(keyLimit, { key_prefix: query.key_prefix });
+  const { keyHash, decoder } = await decodingOf(context, topic.name, query, serdes);
   return {
     topic,
     serdes,
@@ -73,8 +79,9 @@ export async function planOf(
     selectedOffsets: recordRanges,
     order,
     matches,
-    allowsKey: (stored) => allowsKey(keyLimit, stored),
-    ...(await decodingOf(context, topic.name, query, serdes)),
+    allows: (record) => isSelected(storedKeys, record),
+    decoder,
+    ...keyLookup(keyHash === null ? storedKeys : keyHash),
     isLatestByKey: query.latest_by_key === true,
     isolation,
     limit,
@@ -122,7 +129,7 @@ async function decodingOf(
   topic: string,
   { filter, key }: SearchTerms,
   serdes: TopicSerdes,
-): Promise<Pick<SearchPlan, "keyHash" | "decoder">> {
+): Promise<Pick<SearchPlan, "decoder"> & { readonly keyHash: number | null }> {
   const text = key === undefined ? requiredKey(filter ?? "") : unquoteJson(key);
   const keyHash = text === null || text.includes(UNREADABLE) ? null : hashOfKeyText(text);
   if (filter === undefined && key === undefined) return { keyHash, decoder: null };

@@ -19,10 +19,10 @@ import {
   type SsoClaims,
   userNames,
 } from "@vitrine/core";
-import type { Authentication, Credentials, Identity, Unauthenticated } from "@vitrine/http-server";
+import type { Authentication, Credentials, Identity, Unauthenticated, RecordLimit } from "@vitrine/http-server";
 import type { LoginLimiter } from "@vitrine/security";
 import type { FastifyRequest } from "fastify";
-import { type KeyLimit, visitorIdOf } from "../access/key-limit.ts";
+import { visitorIdOf } from "../access/key-limit.ts";
 import { type Accounts, type Login, loginOf, type UserIdentity } from "./accounts.ts";
 import { Cookie, type CookieSite, mayUseSessionCookie } from "./cookies.ts";
 import { type FailureLog, failureLog } from "./failure-log.ts";
@@ -50,7 +50,7 @@ export type AuthenticatedRequest = Pick<FastifyRequest, "method" | "headers" | "
 
 interface Limits {
   readonly scope?: readonly Grant[] | null;
-  readonly keyLimit?: KeyLimit | undefined;
+  readonly recordLimit?: RecordLimit | undefined;
   readonly expiresMs?: number;
   readonly isOpen?: () => boolean;
 }
@@ -174,13 +174,13 @@ export class Authenticator {
   identityOf(request: AuthenticatedRequest, login: Login, method: SignInMethod, limits: Limits = {}): UserIdentity {
     const { accounts } = this;
     const { user, fingerprint, apiTokenId, sso } = login;
-    const { scope, keyLimit, expiresMs = null, isOpen } = limits;
+    const { scope, recordLimit, expiresMs = null, isOpen } = limits;
     const principal = {
       type: "User",
       name: user,
       host: this.addressOf(request),
       ...(scope && { scope }),
-      ...(keyLimit && { visitorId: visitorIdOf(keyLimit) }),
+      ...(recordLimit && { visitorId: visitorIdOf(recordLimit) }),
       ...(sso && { sso }),
     };
     // A token may be older than the list of allowed groups.
@@ -199,7 +199,7 @@ export class Authenticator {
       isSameAccount() &&
       isOpen?.() !== false;
     const permissions = accounts.permissionsOf(principal);
-    return { principal, method, permissions, expiresMs, isValid, login, ...(keyLimit && { keyLimit }) };
+    return { principal, method, permissions, expiresMs, isValid, login, ...(recordLimit && { recordLimit }) };
   }
 
   addressOf(request: AuthenticatedRequest): string {
@@ -230,8 +230,8 @@ export class Authenticator {
     return secret === null ? null : this.#replaceSession(headers, secret);
   }
 
-  issuePageToken(login: Login, scope: readonly Grant[], expiresMs: number, keyLimit?: KeyLimit): string {
-    return tokens.newPageToken(this.#secret, login, scope, expiresMs, keyLimit);
+  issuePageToken(login: Login, scope: readonly Grant[], expiresMs: number, recordLimit?: RecordLimit): string {
+    return tokens.newPageToken(this.#secret, login, scope, expiresMs, recordLimit);
   }
 
   #authenticateSession(request: AuthenticatedRequest): UserIdentity | Unauthenticated {

@@ -25,7 +25,7 @@ import { bodies, replies } from "../routes/schemas.ts";
 import { loginOf, passwordLoginOf, type TokenStore } from "./accounts.ts";
 import { CREDENTIALS_ENDED } from "./rejections.ts";
 import { authenticatorOf, rejectMethod, rejectUnauthenticated, requireScopes, unsupported } from "./requirements.ts";
-import { checkedScope, pageTokenKeys, pageTokenScope } from "./token-scope.ts";
+import { checkedScope, pageTokenLimit, pageTokenScope } from "./token-scope.ts";
 import { newApiToken } from "./tokens.ts";
 
 const API_TOKEN_DAYS = 90;
@@ -112,7 +112,7 @@ export function tokenRoutes(app: FastifyInstance, context: HttpContext): void {
       const expiresMs = Math.floor(Math.min(requestedMs, identity.expiresMs ?? Infinity));
       const scope = pageTokenScope(identity, body);
       const created: CreatedPageToken = {
-        token: authenticator.issuePageToken(login, scope, expiresMs, pageTokenKeys(body, scope)),
+        token: authenticator.issuePageToken(login, scope, expiresMs, pageTokenLimit(body, scope)),
         expires_ms: expiresMs,
         expires_in_s: Math.max(0, Math.floor((expiresMs - nowMs) / 1_000)),
       };

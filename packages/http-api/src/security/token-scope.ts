@@ -1,21 +1,23 @@
 /** Works out the scope of a new token from the request and from its creator's permissions (HA11). */
-import type { CreatePageTokenBody } from "@vitrine/api";
+import type { CreatePageTokenBody, PageGrant } from "@vitrine/api";
 import { packScope } from "@vitrine/security/authentication";
 import type { AclOperation, AclResourceType, Grant } from "@vitrine/core";
-import { denialOf, type Identity } from "@vitrine/http-server";
+import { denialOf, type Identity, type KeyLimit, type RecordLimit } from "@vitrine/http-server";
 import { throwProblem, rejectRequest } from "@vitrine/operations";
 import { covers, coversAll, includesOperation } from "@vitrine/security";
-import type { KeyLimit } from "../access/key-limit.ts";
+import { soleKeyLimit } from "./tokens.ts";
 
 /** A scope travels in one header, and proxies commonly limit a header to 8 KiB. Base64 adds a third. */
 const PACKED_BYTES_MAX = 5_000;
+const READ_ONLY = ["READ"] as const;
 
 /** Rejects the request with 403 if the creator lacks a requested permission. */
 export function pageTokenScope(creator: Identity, body: CreatePageTokenBody): Grant[] {
-  const { topics, operations = ["READ"], groups = [] } = body;
   const requested = [
-    ...topics.flatMap((topic) => operations.map((operation) => grantOf("TOPIC", topic, operation))),
-    ...groups.map((group) => grantOf("GROUP", group, "READ")),
+    ...pageGrantsOf(body).flatMap(({ topics, operations = READ_ONLY }) =>
+      topics.flatMap((topic) => operations.map((operation) => grantOf("TOPIC", topic, operation))),
+    ),
+    ...(body.groups ?? []).map((group) => grantOf("GROUP", group, "READ")),
   ];
   for (const grant of requested) {
     const denial = allowsPartOf(creator, grant)
@@ -36,17 +38,37 @@ export function checkedScope(grants: readonly Grant[]): Grant[] {
   return scope;
 }
 
-/** HA18: undefined if the body names no keys. Sorted, so that equal limits identify the same visitor. */
-export function pageTokenKeys(body: CreatePageTokenBody, scope: readonly Grant[]): KeyLimit | undefined {
-  const { keys, key_prefixes: prefixes, groups = [] } = body;
-  if (keys === undefined && prefixes === undefined) return undefined;
+function pageGrantsOf({ grants, topics, ...body }: CreatePageTokenBody): readonly PageGrant[] {
+  if (grants === undefined) return [{ ...body, topics: topics ?? reject("the body must have topics or grants") }];
+  // It would be unclear whether outer keys limit the grants.
+  if ((topics ?? body.operations ?? body.keys ?? body.key_prefixes) !== undefined)
+    reject("grants cannot be combined with topics, operations, keys or key_prefixes; move those into a grant");
+  return grants;
+}
+
+/** HA18: undefined if the body has neither keys nor a subject. */
+export function pageTokenLimit(body: CreatePageTokenBody, scope: readonly Grant[]): RecordLimit | undefined {
+  const { subject, groups = [] } = body;
+  const grants = pageGrantsOf(body).map(({ topics, operations = READ_ONLY, ...grant }) => {
+    const keyLimit = keysOf(grant);
+    return { topics, operations, ...(keyLimit && { keyLimit }) };
+  });
+  if (subject === undefined && grants.every(({ keyLimit }) => keyLimit === undefined)) return undefined;
   if (groups.length > 0)
-    reject("groups cannot be combined with keys or key_prefixes, because a member receives every key; remove groups");
+    reject("groups cannot be combined with keys, key_prefixes or subject; create a separate token for the groups");
+  if (subject?.isWellFormed() === false) reject("the subject has an unpaired surrogate; use valid Unicode");
+  const limit = { grants, ...(subject !== undefined && { subject }) };
+  checkSize([packScope(scope), soleKeyLimit(limit) ?? limit]);
+  return limit;
+}
+
+/** Sorted, so that equal limits identify the same visitor. */
+function keysOf({ keys, key_prefixes: prefixes }: Pick<PageGrant, "keys" | "key_prefixes">): KeyLimit | undefined {
+  if (keys === undefined && prefixes === undefined) return undefined;
   const limit = { keys: [...new Set(keys)].toSorted(), prefixes: [...new Set(prefixes)].toSorted() };
   // All unpaired surrogates have the same UTF-8 encoding, so two visitors would share a key.
   const invalid = [...limit.keys, ...limit.prefixes].find((text) => !text.isWellFormed());
   if (invalid !== undefined) reject(`the key ${JSON.stringify(invalid)} has an unpaired surrogate; use valid Unicode`);
-  checkSize([packScope(scope), limit]);
   return limit;
 }
 

@@ -9,13 +9,13 @@ import {
   verifyClaims,
 } from "@vitrine/security/authentication";
 import type { ApiToken, Grant, SsoClaims } from "@vitrine/core";
-import type { KeyLimit } from "../access/key-limit.ts";
+import type { KeyLimit, RecordLimit } from "@vitrine/http-server";
 import type { Accounts, Login } from "./accounts.ts";
 
 export interface VerifiedToken {
   readonly login: Login;
   readonly scope: readonly Grant[] | null;
-  readonly keyLimit?: KeyLimit | undefined;
+  readonly recordLimit?: RecordLimit | undefined;
   readonly expiresMs: number;
 }
 
@@ -27,6 +27,7 @@ interface PageClaims extends Expiring {
   readonly sso?: SsoClaims;
   readonly scope: PackedScope;
   readonly keyLimit?: KeyLimit;
+  readonly recordLimit?: RecordLimit;
 }
 
 /** The prefixes let secret scanners recognize the tokens. */
@@ -34,8 +35,14 @@ export const API_TOKEN_PREFIX = "vitrine_api_";
 export const PAGE_TOKEN_PREFIX = "vitrine_page_";
 const API_TOKEN = new RegExp(`^${API_TOKEN_PREFIX}([0-9a-f]{16})_([\\w-]{43})$`);
 const PAGE_PURPOSE = "page-token";
-/** HA21: a release that would ignore the `keyLimit` claim finds the signature invalid. */
+/** HA21: a release that would ignore the `keyLimit` or `recordLimit` claim finds the signature invalid. */
 const KEY_LIMITED_PURPOSE = "key-limited-page-token";
+const RECORD_LIMITED_PURPOSE = "record-limited-page-token";
+
+/** The keys of a limit that has nothing else. Its token needs only the shorter `keyLimit` claim. */
+export function soleKeyLimit({ grants, subject }: RecordLimit): KeyLimit | undefined {
+  return grants.length === 1 && subject === undefined ? grants[0]!.keyLimit : undefined;
+}
 
 /** `text` is for the owner, and `stored` for the metadata log. */
 export function newApiToken(fields: Omit<ApiToken, "id" | "secretHash">): { text: string; stored: ApiToken } {
@@ -63,8 +70,9 @@ export function newPageToken(
   login: Login,
   scope: readonly Grant[],
   expiresMs: number,
-  keyLimit?: KeyLimit,
+  recordLimit?: RecordLimit,
 ): string {
+  const keyLimit = recordLimit && soleKeyLimit(recordLimit);
   const claims: PageClaims = {
     user: login.user,
     stamp: stampOf(secret, login.fingerprint),
@@ -72,16 +80,19 @@ export function newPageToken(
     ...(login.sso && { sso: login.sso }),
     ...(login.epoch !== undefined && { epoch: login.epoch }),
     scope: packScope(scope),
-    ...(keyLimit && { keyLimit }),
+    ...(keyLimit ? { keyLimit } : recordLimit && { recordLimit }),
     expiresMs,
   };
-  return PAGE_TOKEN_PREFIX + signClaims(secret, keyLimit ? KEY_LIMITED_PURPOSE : PAGE_PURPOSE, claims);
+  const purpose = keyLimit ? KEY_LIMITED_PURPOSE : recordLimit ? RECORD_LIMITED_PURPOSE : PAGE_PURPOSE;
+  return PAGE_TOKEN_PREFIX + signClaims(secret, purpose, claims);
 }
 
 /** The caller must check that the parent API token still exists, and that a provider's user is not reserved. */
 export function verifyPageToken(secret: string, accounts: Accounts, text: string): VerifiedToken | null {
   const verify = (purpose: string) => verifyClaims(secret, purpose, text.slice(PAGE_TOKEN_PREFIX.length));
-  const claims = (verify(KEY_LIMITED_PURPOSE) ?? verify(PAGE_PURPOSE)) as PageClaims | null;
+  const claims = (verify(KEY_LIMITED_PURPOSE) ??
+    verify(RECORD_LIMITED_PURPOSE) ??
+    verify(PAGE_PURPOSE)) as PageClaims | null;
   if (claims === null) return null;
   const { user, stamp, epoch, parent, sso, scope, keyLimit, expiresMs } = claims;
   // A token that a user of the identity provider created does not depend on a password.
@@ -94,7 +105,11 @@ export function verifyPageToken(secret: string, accounts: Accounts, text: string
     ...(parent !== undefined && { apiTokenId: parent }),
     ...(sso && { sso }),
   };
-  return { login, scope: unpackScope(scope), keyLimit, expiresMs };
+  // The scope has the topics and operations of a sole grant.
+  const recordLimit = keyLimit
+    ? { grants: [{ topics: ["*"], operations: ["READ", "WRITE"], keyLimit }] }
+    : claims.recordLimit;
+  return { login, scope: unpackScope(scope), recordLimit, expiresMs };
 }
 
 /** A page can read its token, and could test passwords against an unkeyed hash of the credential. */

@@ -1,8 +1,9 @@
 /** One reader's access to a shared tail: the checks that a broker would make on its fetches, and its cursor. */
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
-import type { Identity } from "@vitrine/http-server";
+import type { Identity, RecordLimit } from "@vitrine/http-server";
 import { earlierPositions, startPositions, type TailEvent } from "@vitrine/kafka-client";
 import type { TailOptions, TailStart } from "@vitrine/kafka-client";
+import { keyLimitOf } from "../access/key-limit.ts";
 import type { LogBounds, SharedTail } from "./shared-tail.ts";
 import type { SharedTails } from "./shared-tails.ts";
 import { type KeyFilter, type KeySet, selectKeys } from "./state/key-index.ts";
@@ -21,7 +22,7 @@ export interface TailContext {
   readonly engine: Engine;
   readonly closing: AbortSignal;
   readonly tails: CallerTails;
-  readonly keyLimit?: KeySet | undefined;
+  readonly recordLimit?: RecordLimit | undefined;
 }
 
 export interface MemberOptions extends Pick<TailOptions, "topic" | "partitions" | "isolation"> {
@@ -52,7 +53,7 @@ export class TailMember {
 
   constructor(context: TailContext, options: MemberOptions, owner: MemberOwner) {
     const { all, scope } = context.tails;
-    this.keys = selectKeys(context.keyLimit, options.filter);
+    this.keys = selectKeys(keyLimitOf(context, "READ", options.topic), options.filter);
     this.#context = context;
     this.#options = options;
     this.#owner = owner;

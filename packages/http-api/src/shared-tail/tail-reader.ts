@@ -1,10 +1,12 @@
 /**
  * Follows one topic with the events of a `RecordTail`: from the shared tail when it can, and otherwise with its own
- * consumer (TL6). With keys, a `records` event may be empty, and then only reports progress.
+ * consumer (TL6). With keys, it starts with their history, and a `records` event may be empty, and then only reports
+ * progress.
  */
 import type { Uuid } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { findTailTopic, RecordTail, type TailEvent, type TailOptions, type TailStart } from "@vitrine/kafka-client";
+import { type HistoryQuery, KeyHistory } from "./key-history.ts";
 import type { LogBounds } from "./shared-tail.ts";
 import { type Positions, selected } from "./state/tail-state.ts";
 import { cursorAt, type MemberOptions, type TailContext, TailMember } from "./tail-member.ts";
@@ -16,7 +18,10 @@ export interface OpenedReader {
   readonly bounds: LogBounds | null;
 }
 
-interface ReaderOptions extends MemberOptions, Pick<TailOptions, "fetchBytes" | "prefetchBytes"> {
+export interface ReaderOptions
+  extends MemberOptions, Pick<TailOptions, "fetchBytes" | "prefetchBytes">, Pick<HistoryQuery, "matches"> {
+  /** Ends the search for the start. */
+  readonly signal?: AbortSignal;
   /** Its own consumer counts against the limit on private streams. */
   readonly isLimited?: boolean;
   /** It is shown as its group, so it does not count as a subscriber. */
@@ -33,6 +38,7 @@ export class TailReader {
   readonly #counts: SubscriberCounts | null;
   #topic: TopicInfo;
   #own: RecordTail | null = null;
+  #history: KeyHistory | null = null;
   /** From `#own.next`, for the next poll. */
   #received: TailEvent | null = null;
   #seek: TailStart | null = null;
@@ -47,7 +53,7 @@ export class TailReader {
   static async open(context: TailContext, options: ReaderOptions, start: TailStart): Promise<OpenedReader> {
     const reader = new TailReader(context, options, await findTailTopic(context.engine, { ...options, start }));
     try {
-      const bounds = await reader.#moveTo(start);
+      const bounds = await reader.#startAt(start);
       if (context.closing.aborted) reader.close();
       return { reader, bounds };
     } catch (error) {
@@ -78,7 +84,7 @@ export class TailReader {
 
   /** Valid after opening, and directly after `poll` has returned an event. */
   positions(): Positions {
-    return (this.#own ?? this.#member).positions();
+    return (this.#history ?? this.#own ?? this.#member).positions();
   }
 
   /** The next event, or null. Throws if a seek or a fallback has failed. */
@@ -86,11 +92,11 @@ export class TailReader {
     while (!this.#isClosed && !this.#isBusy) {
       if (this.#error !== null) throw this.#error.cause;
       if (this.#seek !== null) {
-        void this.#run(this.#moveTo(this.#seek));
+        void this.#run(this.#startAt(this.#seek));
         this.#seek = null;
         return null;
       }
-      const event = this.#own === null ? this.#pollShared() : this.#pollOwn(this.#own);
+      const event = this.#pollSource();
       if (event === null) return null;
       // Each source reports the end of the log when the reader switches to it.
       if (event.type === "caught-up" && this.#isCaughtUp) continue;
@@ -115,6 +121,14 @@ export class TailReader {
     this.#isClosed = true;
     this.#own?.close();
     this.#member.close();
+  }
+
+  #pollSource(): TailEvent | null {
+    const history = this.#history;
+    if (history === null) return this.#own === null ? this.#pollShared() : this.#pollOwn(this.#own);
+    const event = history.poll();
+    if (event === null) void this.#run(history.isDone ? this.#moveTo(cursorAt(history.positions())) : history.load());
+    return event;
   }
 
   #pollShared(): TailEvent | null {
@@ -165,16 +179,43 @@ export class TailReader {
     if ((await this.#moveTo(cursorAt(positions))) === null) this.#context.tails.all.fallbacks++;
   }
 
+  /** Like `#moveTo`, but a reader with keys first gets their history (TL17, TL18). */
+  async #startAt(start: TailStart): Promise<LogBounds | null> {
+    const { keys } = this.#member;
+    const { engine, closing } = this.#context;
+    const isSelective = keys !== null || this.#options.matches !== undefined;
+    // A group member's commits need the positions of a consumer.
+    if (!isSelective || this.#options.isGroupMember === true || !this.#leaveSource()) return this.#moveTo(start);
+    const query = { signal: closing, ...this.#options, topic: this.#topic, keys };
+    const bounds = start.from === "last" ? null : await this.#member.attach(this.#topic, start);
+    if (bounds !== null) return bounds;
+    const history = await (start.from === "last"
+      ? KeyHistory.last(engine, query, start.count)
+      : KeyHistory.since(engine, query, start));
+    if (history === null) await this.#openOwn(start);
+    this.#history = history;
+    return history?.bounds ?? null;
+  }
+
   async #moveTo(start: TailStart): Promise<LogBounds | null> {
+    const bounds = this.#leaveSource() ? await this.#member.attach(this.#topic, start) : null;
+    if (bounds === null) await this.#openOwn(start);
+    return bounds;
+  }
+
+  /** Returns false if the topic was deleted. */
+  #leaveSource(): boolean {
+    this.#history = null;
     this.#closeOwn();
     this.#member.detach();
-    const bounds = this.#refreshTopic() ? await this.#member.attach(this.#topic, start) : null;
-    if (bounds !== null) return bounds;
+    return this.#refreshTopic();
+  }
+
+  async #openOwn(start: TailStart): Promise<void> {
     if (this.#options.isLimited === true) this.#member.takePrivateSlot();
     // Given the topic that the positions are in, the tail reports its deletion or recreation.
     this.#own = new RecordTail(this.#context, this.#options, this.#topic);
     await this.#own.seek(start);
-    return null;
   }
 
   /**

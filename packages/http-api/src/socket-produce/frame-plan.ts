@@ -3,10 +3,10 @@ import type { Problem, ProducedRange, ProduceFrame } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import type { Identity } from "@vitrine/http-server";
 import { fail, noPartition, type ProduceOutcome, recordCheck } from "@vitrine/kafka-client";
-import { throwProblem, rejectRequest } from "@vitrine/operations";
+import { rejectRequest } from "@vitrine/operations";
 import { partitionOfKey } from "@vitrine/protocol";
 import { rejectIfAttached } from "../access/attached.ts";
-import { keyWriteDenial } from "../access/key-limit.ts";
+import { pageWriteCheck } from "../access/key-limit.ts";
 import { type Envelope, parseRecordsBody } from "../body/envelope.ts";
 import { toProblem } from "../errors/to-problem.ts";
 import type { RequestContext } from "../options.ts";
@@ -25,6 +25,7 @@ interface WriteResult {
 export async function planFrame(context: RequestContext, identity: Identity, topic: TopicInfo, frame: ProduceFrame) {
   const withSchema = await withSchemaOf(context, topic.name, frame);
   const check = recordCheck(topic);
+  const checkPage = pageWriteCheck(identity, topic.name);
   const keyless = keylessPartitionOf(topic, frame);
   const redirects =
     frame.producer?.resent_partitions === undefined &&
@@ -39,8 +40,9 @@ export async function planFrame(context: RequestContext, identity: Identity, top
     try {
       if (delayMs > 0) rejectIfAttached(context.engine, "a job cannot be delayed");
       const given = parseRecordsBody(Buffer.from(body), nowMs);
-      const envelopes = withSchema === null ? given : await encodeAll(given, withSchema);
-      checkEnvelopes(identity, topic, envelopes);
+      const encoded = withSchema === null ? given : await encodeAll(given, withSchema);
+      const envelopes = checkPage ? encoded.map((one) => ({ ...one, record: checkPage(one.record) })) : encoded;
+      checkEnvelopes(topic, envelopes);
       if (redirects && envelopes.every(({ record, partition }) => record.key === null && partition === null)) {
         result.redirected = true;
         continue;
@@ -74,14 +76,11 @@ function keylessPartitionOf(topic: TopicInfo, { keyless_partition: requested, pr
   return producer ? partitionOfKey(Buffer.from(`${producer.id} ${producer.seq}`), count) : randomPartition(topic);
 }
 
-function checkEnvelopes({ keyLimit }: Identity, topic: TopicInfo, envelopes: readonly Envelope[]): void {
+function checkEnvelopes(topic: TopicInfo, envelopes: readonly Envelope[]): void {
   if (envelopes.length === 0)
     rejectRequest({ status: 422, slug: "no-records", title: "No records", detail: "the body contains no records" });
-  for (const { record, partition } of envelopes) {
-    const denial = keyWriteDenial(keyLimit, record);
-    if (denial !== null) throwProblem(denial);
+  for (const { partition } of envelopes)
     if (partition !== null && topic.partitions[partition] === undefined) fail(noPartition(topic, partition));
-  }
 }
 
 function partOf(result: WriteResult, partition: number, group: readonly Envelope[], delayMs: number): Part {

@@ -2,11 +2,11 @@
  * Subscriptions that need metadata, held with their later frames until this process has caught up. An error would end
  * them: clients resubscribe after a reconnect, but not after an error.
  */
-import { type ClientFrame, parseView, type SubId } from "@vitrine/api";
+import { type ClientFrame, parseView, type SubId, WS_LIMITS } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { isCatchingUp, needsMetadata } from "../access/catching-up.ts";
 
-export const DEFERRED_FRAMES_MAX = 1_000;
+export const DEFERRED_FRAMES_MAX = 4 * WS_LIMITS.subs;
 
 export class DeferredFrames {
   readonly #engine: Engine;

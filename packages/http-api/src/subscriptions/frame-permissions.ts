@@ -1,8 +1,8 @@
 /** The permission of each client frame. A new frame type does not compile without an entry. */
-import { type CLIENT_FRAMES, type ClientFrame, parseView, type Problem } from "@vitrine/api";
+import { type CLIENT_FRAMES, type ClientFrame, parseView, type Problem, type SubRecordsFrame } from "@vitrine/api";
 import { denialOf, type Identity, pageTokenLiveDenial } from "@vitrine/http-server";
 import type { Static } from "typebox";
-import { keyFilterDenial } from "../access/key-limit.ts";
+import { keyFilterDenial, keyLimitOf } from "../access/key-limit.ts";
 import { topicsDenial } from "../access/permissions.ts";
 import { viewDenial } from "../live/view-permissions.ts";
 
@@ -28,10 +28,11 @@ export const FRAME_PERMISSIONS: {
   hello: CONNECTION,
   auth: { text: "a valid token with the user and scope of the connection", denial: () => null },
   pong: CONNECTION,
+  heartbeat: CONNECTION,
   sub_records: {
     text: "READ on each topic; a key-limited page token receives only its keys",
     denial: (identity, { topics, filter }) =>
-      topicsDenial(identity, "READ", topics) ?? keyFilterDenial(identity.keyLimit, filter),
+      topicsDenial(identity, "READ", topics) ?? filterDenial(identity, topics, filter),
   },
   sub_group: {
     text: "READ on the group and on each topic",
@@ -58,6 +59,12 @@ export const FRAME_PERMISSIONS: {
   cancel: CONNECTION,
   acknowledge: QUEUE,
 };
+
+/** A filter only has to match the token's keys in one of the topics. */
+function filterDenial(identity: Identity, topics: readonly string[], filter: SubRecordsFrame["filter"]) {
+  const denials = topics.map((topic) => keyFilterDenial(keyLimitOf(identity, "READ", topic), filter));
+  return denials.includes(null) ? null : denials[0]!;
+}
 
 /** null if the caller may send the frame. */
 export function frameDenial(identity: Identity, frame: ClientFrame): Problem | null {

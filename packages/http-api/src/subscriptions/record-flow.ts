@@ -4,8 +4,7 @@ import type { CreditFrame, Problem, SubGroupFrame, SubId, SubRecordsFrame } from
 import type { TailStart } from "@vitrine/kafka-client";
 import type { RequestContext } from "../options.ts";
 import { RecordDecoder } from "../schemas/decoded-records.ts";
-import type { MemberOptions } from "../shared-tail/tail-member.ts";
-import { type OpenedReader, TailReader } from "../shared-tail/tail-reader.ts";
+import { type OpenedReader, type ReaderOptions, TailReader } from "../shared-tail/tail-reader.ts";
 import { recordFilter } from "./record-filter.ts";
 import { type PumpHost, type PumpWindow, RecordPump } from "./record-pump.ts";
 
@@ -80,7 +79,7 @@ export abstract class RecordFlow<Frame extends SubRecordsFrame | SubGroupFrame> 
     else this.socket.sendBoth(message, caughtUp);
   }
 
-  openTail(options: Omit<MemberOptions, "isolation">, start: TailStart): Promise<OpenedReader> {
+  openTail(options: Omit<ReaderOptions, "isolation">, start: TailStart): Promise<OpenedReader> {
     const isolation = this.frame.isolation ?? "committed";
     const isGroupMember = "group" in this.frame;
     const sizes = { fetchBytes: FETCH_BYTES, ...(this.frame.max_wait_ms && { prefetchBytes: PACED_PREFETCH_BYTES }) };

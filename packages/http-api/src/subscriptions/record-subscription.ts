@@ -1,10 +1,11 @@
 import { type Problem, type SeekFrame, type SubRecordsFrame, WS_LIMITS, formatCursor } from "@vitrine/api";
 import { ownValue } from "@vitrine/core";
-import { Admin, EARLIEST, LATEST, type TailStart } from "@vitrine/kafka-client";
+import { Admin, EARLIEST, LATEST, type LogRecord, type TailStart } from "@vitrine/kafka-client";
 import { ProblemError, rejectRequest } from "@vitrine/operations";
 import type { RequestContext } from "../options.ts";
 import type { LogBounds } from "../shared-tail/shared-tail.ts";
 import type { Positions } from "../shared-tail/state/tail-state.ts";
+import { recordFilter } from "./record-filter.ts";
 import { RecordFlow, type RecordSocket } from "./record-flow.ts";
 import { badFromProblem, parseFrom } from "./tail-start.ts";
 
@@ -18,8 +19,11 @@ interface OpenedTopic {
 
 /** A record subscription: one tail per topic, sharing one credit window. */
 export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
+  /** Called once. */
+  onClosed: (() => void) | null = null;
   #seek: SeekFrame | null = null;
   #closed = false;
+  #searches: AbortController | undefined;
 
   /** Throws a ProblemError if the frame is invalid. The tails are opened by `open`. */
   constructor(frame: SubRecordsFrame, socket: RecordSocket, context: RequestContext) {
@@ -67,7 +71,12 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
     const { partitions, mode, max_rate: maxRate = null } = this.frame;
     // With schemas, the filter also matches decoded keys, which the index does not have.
     const filter = this.frame.value_format === "schema" ? undefined : this.frame.filter;
-    const { reader, bounds } = await this.openTail({ topic, filter, ...(partitions && { partitions }) }, start);
+    const hasHeader = filter?.header && recordFilter({ header: filter.header });
+    const matches = hasHeader ? (record: LogRecord) => hasHeader(record, null) : undefined;
+    // Only the search for the last records is long enough to be worth a signal.
+    const signal = start.from === "last" && { signal: (this.#searches ??= new AbortController()).signal };
+    const options = { topic, filter, matches, ...signal, ...(partitions && { partitions }) };
+    const { reader, bounds } = await this.openTail(options, start);
     const pump = this.addPump(topic, reader, {
       maxRate: mode === "sample" ? maxRate : null,
       failed: (problem) => this.#fail(problem),
@@ -100,7 +109,9 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
   }
 
   close(_grace = false): void {
+    if (!this.#closed) this.onClosed?.();
     this.#closed = true;
+    this.#searches?.abort();
     for (const pump of this.pumps.values()) pump.close();
   }
 

@@ -1,8 +1,10 @@
 /** The credentials of one WebSocket connection: closes it when they become invalid, and accepts a renewed token. */
+import { hash } from "node:crypto";
 import { CLOSE, type Problem } from "@vitrine/api";
-import { principalKey } from "@vitrine/core";
+import { principalKey, principalText } from "@vitrine/core";
 import { type Authentication, type Identity } from "@vitrine/http-server";
 import { hasExpired, watchAccess } from "../access/access-watch.ts";
+import { unionOf } from "../access/key-limit.ts";
 import { toProblem } from "../errors/to-problem.ts";
 import type { SessionQueues } from "../queues/session-queues.ts";
 import type { SessionSubscriptions, SessionConnection } from "./session-subscriptions.ts";
@@ -44,6 +46,17 @@ export class SessionAccess {
     return expiresMs === null ? {} : { expires_in_ms: Math.max(0, Math.floor(expiresMs - Date.now())) };
   }
 
+  /** For `welcome`. Without a subject, only the keys that it may read tell one visitor from another. */
+  get description(): { readonly caller: string; readonly key_ids?: readonly string[] } {
+    const { principal, recordLimit } = this.#identity;
+    const idOf = (value: unknown) => hash("sha256", JSON.stringify(value), "base64url").slice(0, 12);
+    const caller = idOf([principalText(principal), recordLimit?.subject]);
+    if (recordLimit === undefined || recordLimit.subject !== undefined) return { caller };
+    const readable = recordLimit.grants.filter(({ operations }) => operations.includes("READ"));
+    const { keys, prefixes } = unionOf(readable.flatMap(({ keyLimit }) => keyLimit ?? []));
+    return { caller, key_ids: [...keys, ...prefixes.map((prefix) => [prefix])].map(idOf) };
+  }
+
   /** Tokens are verified one at a time; of those that arrive meanwhile, only the last is used. Never rejects. */
   async renew(token: string): Promise<void> {
     this.#nextToken = token;
@@ -69,8 +82,8 @@ export class SessionAccess {
   #accept(result: Authentication): void {
     if ("problem" in result) return this.#close(result.problem);
     // The subscriptions send their requests as the principal that opened the connection.
-    const [next, current] = [result.principal, this.#identity.principal];
-    if (principalKey(next) !== principalKey(current) || next.visitorId !== current.visitorId)
+    const accessOf = ({ principal, recordLimit }: Identity) => JSON.stringify([principalKey(principal), recordLimit]);
+    if (accessOf(result) !== accessOf(this.#identity))
       return this.#connection.close(CLOSE.identityChange, "the token has another user or scope; reconnect with it");
     this.#stopWatching();
     this.#identity = result;

@@ -19,6 +19,7 @@ import type { Engine } from "@vitrine/kafka-client/engine";
 import type { Identity } from "@vitrine/http-server";
 import { toProblem } from "../errors/to-problem.ts";
 import { readOnlyProblem } from "../access/read-only.ts";
+import type { SharedLimit } from "../access/shared-limit.ts";
 import type { LiveViews, ViewMessage, ViewSubscription } from "@vitrine/http-api/live-state";
 import type { RequestContext } from "../options.ts";
 import { frameDenial } from "./frame-permissions.ts";
@@ -34,6 +35,8 @@ export interface SubscriptionHost {
   readonly live: LiveViews;
   readonly context: RequestContext;
   readonly groups: GroupMemberships;
+  /** The record subscriptions of all connections. */
+  readonly subscriptions: SharedLimit;
 }
 
 /** The connection that carries the subscriptions. */
@@ -102,12 +105,14 @@ export class SessionSubscriptions {
       return;
     }
     if (this.#subs.size >= WS_LIMITS.subs) {
-      this.#connection.error(frame.id, tooManySubs());
+      this.#connection.error(frame.id, tooManySubs(WS_LIMITS.subs, "subscriptions"));
       return;
     }
-    if ("view" in frame) this.#subscribeView(frame);
-    else if ("group" in frame) this.#subscribeGroup(frame);
-    else this.#subscribeRecords(frame);
+    if ("topics" in frame && !("group" in frame)) return this.#subscribeRecords(frame);
+    if (this.#subs.values().reduce((count, sub) => count + Number(!isPlain(sub)), 0) >= WS_LIMITS.views_and_groups)
+      this.#connection.error(frame.id, tooManySubs(WS_LIMITS.views_and_groups, "views and group members"));
+    else if ("view" in frame) this.#subscribeView(frame);
+    else this.#subscribeGroup(frame);
   }
 
   #subscribeView(frame: SubViewFrame): void {
@@ -149,6 +154,7 @@ export class SessionSubscriptions {
 
   #subscribeRecords(frame: SubRecordsFrame): void {
     const records = new RecordSubscription(frame, this.#recordSocket, this.#host.context);
+    records.onClosed = this.#host.subscriptions.take(this.#connection.identity.principal);
     this.#subs.set(frame.id, { kind: "records", records });
     void this.#openRecords(records);
   }
@@ -252,6 +258,10 @@ export class SessionSubscriptions {
     if (sub?.kind === "view") sub.view.close();
     else sub?.records.close(grace);
   }
+}
+
+function isPlain(sub: Subscription): boolean {
+  return sub.kind === "records" && sub.records instanceof RecordSubscription;
 }
 
 /** A partition's leader may apply an ACL change before this process does, and its denial names no operation. */

@@ -1,5 +1,5 @@
 /**
- * One `/v1/ws` connection: CONNECTING until a valid hello, then READY until closed. It dispatches incoming frames to
+ * One WebSocket or `/frames` request: CONNECTING until a valid hello, then READY until closed. It dispatches incoming frames to
  * subscriptions by id. An invalid subscription gets an `error` frame; only protocol violations close the socket.
  */
 import { randomUUID } from "node:crypto";
@@ -7,12 +7,11 @@ import { type ClientFrame, CLOSE, type Problem, type SubId, WS_LIMITS } from "@v
 import { unreachable } from "@vitrine/core";
 import type { Identity } from "@vitrine/http-server";
 import { throwProblem } from "@vitrine/operations";
-import type { WebSocket } from "ws";
 import { toProblem } from "../errors/to-problem.ts";
-import type { SocketWriter } from "../live/socket-writer.ts";
+import type { MessageWriter } from "../live/message-writer.ts";
 import { type QueueHost, SessionQueues } from "../queues/session-queues.ts";
 import { type ProduceHost, SessionProduce } from "../socket-produce/session-produce.ts";
-import { parseMessage, readFrame } from "./client-frames.ts";
+import { readFrame } from "./client-frames.ts";
 import { DEFERRED_FRAMES_MAX, DeferredFrames } from "./deferred-frames.ts";
 import { frameDenial } from "./frame-permissions.ts";
 import { type AccessHost, SessionAccess } from "./session-access.ts";
@@ -31,17 +30,13 @@ export interface SessionHost extends SubscriptionHost, AccessHost, QueueHost, Pr
 export interface SessionTiming {
   readonly helloMs: number;
   readonly pingMs: number;
+  readonly heartbeatMs: number;
   /** At shutdown, client reconnects are spread over this period. */
   readonly reconnectMs: number;
 }
 
 /** The connection is closed when this many bytes of responses are unread. */
 const RESPONSES_BUFFER = 4 * 1024 * 1024;
-
-/** The maximum size of a close reason (RFC 6455, section 5.5). */
-const REASON_BYTES_MAX = 123;
-/** The socket is terminated if the close handshake takes longer than this. */
-const CLOSE_WAIT_MS = 2_000;
 
 /**
  * Exempt from the rate limit, because their rate follows the throughput. Produce and queue requests are limited by the
@@ -56,13 +51,15 @@ const UNCOUNTED_FRAMES: ReadonlySet<unknown> = new Set([
   "acknowledge",
 ]);
 
+const FEATURES = "views records credits seek sample filter preview groups queues produce heartbeat".split(" ");
+const HEARTBEAT = '{"t":"heartbeat"}';
+
 const CONNECTION_IDS = { count: 0 };
 
 export class Session implements SessionConnection {
   /** Includes a random part, because the id allows resuming this session's group members. */
   readonly id = `s-${++CONNECTION_IDS.count}-${randomUUID().slice(-12)}`;
-  readonly #socket: WebSocket;
-  readonly #writer: SocketWriter;
+  readonly #writer: MessageWriter;
   readonly #host: SessionHost;
   readonly #subs: SessionSubscriptions;
   readonly #queues: SessionQueues;
@@ -70,6 +67,7 @@ export class Session implements SessionConnection {
   readonly #deferred: DeferredFrames;
   /** The hello timeout, and then the ping interval. */
   #timer: NodeJS.Timeout;
+  #heartbeat: NodeJS.Timeout | undefined;
   #produces: SessionProduce | undefined;
   #ready = false;
   #resumed: string | undefined;
@@ -79,8 +77,8 @@ export class Session implements SessionConnection {
   #frames = 0;
   #windowMs = 0;
 
-  constructor(socket: WebSocket, writer: SocketWriter, host: SessionHost) {
-    this.#socket = socket;
+  /** The owner passes the client's messages to `receive`, and calls `end` when the connection has closed. */
+  constructor(writer: MessageWriter, host: SessionHost) {
     this.#writer = writer;
     this.#host = host;
     this.#subs = new SessionSubscriptions(this, host);
@@ -89,8 +87,6 @@ export class Session implements SessionConnection {
     this.#deferred = new DeferredFrames(host.engine, (frame) => this.#tryFrame(frame));
     this.#timer = setTimeout(() => this.close(CLOSE.helloTimeout, "timed out waiting for hello"), host.timing.helloMs);
     writer.onDrain(() => this.#subs.wake());
-    socket.on("message", (data, isBinary) => this.#onMessage(data, isBinary));
-    socket.on("close", () => this.#end());
   }
 
   get resumed(): string | undefined {
@@ -99,6 +95,10 @@ export class Session implements SessionConnection {
 
   get identity(): Identity {
     return this.#access.identity;
+  }
+
+  get caller(): string {
+    return this.#access.description.caller;
   }
 
   get bufferedAmount(): number {
@@ -131,19 +131,14 @@ export class Session implements SessionConnection {
 
   close(code: number, reason: string): void {
     if (this.#ended) return;
-    this.#socket.close(code, truncateReason(reason));
-    // A client that does not read never completes the close handshake.
-    const socket = this.#socket;
-    const timer = setTimeout(() => socket.terminate(), CLOSE_WAIT_MS);
-    timer.unref();
-    socket.once("close", () => clearTimeout(timer));
-    this.#end();
+    this.#writer.close(code, reason);
+    this.end();
   }
 
-  #onMessage(data: WebSocket.RawData, isBinary: boolean): void {
+  /** `frames` is null for a message that is not a frame or an array of frames. */
+  receive(frames: readonly Record<string, unknown>[] | null): void {
     if (this.#ended) return;
     this.#missedPings = 0;
-    const frames = isBinary ? null : parseMessage(textOf(data));
     if (frames === null) {
       this.close(CLOSE.malformed, "a message must be text containing one JSON object or an array of objects");
       return;
@@ -217,7 +212,8 @@ export class Session implements SessionConnection {
       cluster: clusterId,
       ping_ms: this.#host.timing.pingMs,
       limits: { frame, subs, partitions, messages_per_second },
-      features: ["views", "records", "credits", "seek", "sample", "filter", "preview", "groups", "queues", "produce"],
+      features: FEATURES,
+      ...this.#access.description,
       ...this.#access.expiry,
     });
   }
@@ -261,6 +257,11 @@ export class Session implements SessionConnection {
       case "acknowledge":
         this.#queues.acknowledge(frame);
         return;
+      case "heartbeat":
+        this.#writer.showProgress();
+        this.#heartbeat ??= setInterval(() => this.#beat(), this.#host.timing.heartbeatMs);
+        this.#beat();
+        return;
       case "pong":
         return;
       default:
@@ -273,8 +274,13 @@ export class Session implements SessionConnection {
       this.close(CLOSE.pongMissed, "no response to two pings");
       return;
     }
-    this.#missedPings++;
+    if (!this.#writer.isOneWay) this.#missedPings++;
     this.sendJson({ t: "ping", ts: Date.now() });
+  }
+
+  /** Data that is still unsent shows the client that the connection is alive, once it arrives. */
+  #beat(): void {
+    if (this.bufferedAmount === 0) this.send(HEARTBEAT);
   }
 
   error(id: SubId | undefined, problem: Problem): void {
@@ -302,27 +308,17 @@ export class Session implements SessionConnection {
     return false;
   }
 
-  #end(): void {
+  end(): void {
     if (this.#ended) return;
     this.#ended = true;
     clearTimeout(this.#timer);
+    clearInterval(this.#heartbeat);
     this.#deferred.clear();
     this.#access.end();
     this.#queues.end();
     this.#subs.end({ grace: true });
     this.#host.closed(this);
   }
-}
-
-function textOf(data: WebSocket.RawData): string {
-  if (Array.isArray(data)) return Buffer.concat(data).toString("utf8");
-  return (data instanceof ArrayBuffer ? Buffer.from(data) : data).toString("utf8");
-}
-
-/** Truncates a close reason at a character boundary, because `ws` throws if it is too long. */
-function truncateReason(reason: string): string {
-  const { read } = new TextEncoder().encodeInto(reason, new Uint8Array(REASON_BYTES_MAX));
-  return reason.slice(0, read);
 }
 
 function idOf(value: unknown): SubId | undefined {

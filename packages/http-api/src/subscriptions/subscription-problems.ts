@@ -1,11 +1,11 @@
-import { httpProblem, type HttpProblemOptions, type Problem, WS_LIMITS } from "@vitrine/api";
+import { httpProblem, type HttpProblemOptions, type Problem } from "@vitrine/api";
 
 export function invalidFrame(detail: string, more?: Pick<HttpProblemOptions, "hint" | "errors">): Problem {
   return httpProblem({ status: 422, slug: "invalid-frame", title: "Invalid frame", detail, ...more });
 }
 
-export function tooManySubs(): Problem {
-  const detail = `this connection has reached its limit of ${WS_LIMITS.subs} subscriptions; end one with unsub first`;
+export function tooManySubs(limit: number, what: string): Problem {
+  const detail = `this connection has reached its limit of ${limit} ${what}; end one with unsub first`;
   return httpProblem({ status: 429, slug: "too-many-subscriptions", title: "Too many subscriptions", detail });
 }
 

@@ -46,13 +46,13 @@ export type TailEvent =
       readonly logStart: number;
       readonly leader: NodeId;
     }
-  /** Reading continues at `to`. Unless the reason is retention, the reader must discard what it has from `to` on. */
+  /** Reading continues at `to`. After a truncation or recreation, the reader must discard what it has from `to` on. */
   | {
       readonly type: "gap";
       readonly partition: number;
       readonly from: number;
       readonly to: number;
-      readonly reason: "retention" | "truncated" | "topic_recreated";
+      readonly reason: "retention" | "truncated" | "topic_recreated" | "not_searched";
       readonly next: Position;
     }
   /** Every partition is at its end. Reported once each time the end is reached. */

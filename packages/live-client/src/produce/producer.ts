@@ -1,13 +1,16 @@
 /**
  * Drives the `WriteQueue`: chooses between a WebSocket and HTTP, and opens a connection if it has none (WB5 to WB7).
  */
-import { httpProblem, type ProduceReply } from "@vitrine/api";
+import { httpProblem, type ProduceReply, type ServerFrame } from "@vitrine/api";
+import { Backoff } from "../backoff.ts";
 import type { ProducedRange } from "../browser-types.ts";
+import { nextCallNumber } from "../call-order.ts";
+import { requestFrames } from "../frames-request.ts";
 import { LiveConnection, type SubscriptionFrame } from "../live-connection.ts";
 import type { LiveSocketOptions } from "../live-types.ts";
 import { ProblemError } from "../problem-error.ts";
 import { producedRanges } from "../produce-json.ts";
-import { FRAME_GAP_MS, WriteQueue } from "./write-queue.ts";
+import { FRAME_GAP_MS, type Framed, WriteQueue } from "./write-queue.ts";
 
 /**
  * Node cannot exit while a WebSocket is open, so a connection that the producer opened closes after one interval
@@ -20,6 +23,9 @@ const CONNECT_MS = 2_000;
 /** Above the server's ping interval, and early enough to resend the calls of a half-open connection. */
 const SILENT_MS = 30_000;
 const UNAVAILABLE_MS = 60_000;
+/** A request without a response is repeated after this long, plus the time for its upload at a slow rate. */
+const REQUEST_MS = 15_000;
+const UPLOAD_CHARS_PER_MS = 10;
 const PENDING_MIB_MAX = 256;
 /** An estimate of a call's objects. */
 const CALL_BYTES = 500;
@@ -27,17 +33,25 @@ const CALL_BYTES = 500;
 interface ProducerHost {
   post(topic: string, body: string, delayMs: number): Promise<ProduceReply>;
   socketOptions(): LiveSocketOptions;
+  /** Calls from this number on wait, until `wake` is called. */
+  heldFrom?(topic: string): number;
 }
 
 export class Producer {
   readonly #host: ProducerHost;
+  readonly #mayRenew: boolean;
   // `randomUUID` is missing in pages that are not served over HTTPS.
   readonly #queue = new WriteQueue(() => crypto.getRandomValues(new Uint32Array(4)).join());
   #connection: LiveConnection | undefined;
   #isOwn = false;
   /** Until when calls wait for the connection. Once it has offered `produce`, they wait for its reconnects too. */
-  #waitUntilMs = 0;
+  #waitUntilMs: number | undefined = 0;
   #openAfterMs = 0;
+  #framesRouteAfterMs = 0;
+  readonly #backoff = new Backoff(Math.random);
+  #failedRequests = 0;
+  #wasTokenRejected = false;
+  #caller: string | undefined;
   #timer: ReturnType<typeof setInterval> | undefined;
   #isScheduled = false;
   #pendingCalls = 0;
@@ -48,6 +62,7 @@ export class Producer {
   /** The owner of a shared connection passes its frames to `onFrame`. */
   constructor(host: ProducerHost, shared?: LiveConnection) {
     this.#host = host;
+    this.#mayRenew = host.socketOptions().tokens?.isRenewable === true;
     if (shared) this.#use(shared);
   }
 
@@ -67,6 +82,8 @@ export class Producer {
       this.#queue.add(topic, {
         write: delayMs > 0 ? { body, delay_ms: delayMs } : { body },
         startMs: performance.now(),
+        number: nextCallNumber(),
+        mayRenew: this.#mayRenew,
         settle(result) {
           if ("status" in result) reject(new ProblemError(result));
           else resolve(producedRanges(result));
@@ -93,6 +110,10 @@ export class Producer {
     this.#isScheduled = true;
     this.#queue.onResponse(frame);
     this.#isScheduled = false;
+    this.wake();
+  }
+
+  wake(): void {
     if (this.#pendingCalls > 0) this.#schedule();
   }
 
@@ -107,16 +128,91 @@ export class Producer {
   #flush(): void {
     this.#isScheduled = false;
     const nowMs = performance.now();
-    const isBusy = this.#pendingCalls > (this.#burstCalls >= BURST_CALLS || this.#queue.hasFrames ? 0 : 1);
+    const isBusy = this.#pendingCalls > (this.#burstCalls >= BURST_CALLS ? 0 : 1);
     if (!this.#connection && isBusy && nowMs >= this.#openAfterMs && typeof WebSocket !== "undefined") this.#open();
     const connection = this.#connection;
-    if (connection?.offers("produce"))
-      for (const frame of this.#queue.takeFrames(nowMs)) {
-        connection.send(frame);
+    const hasSocket = connection?.offers("produce") === true;
+    const retryDenied = this.#mayRenew && this.#queue.takeDenied();
+    if (retryDenied)
+      void this.#renew()
+        .then(retryDenied)
+        .then(() => this.wake());
+    if (!hasSocket && nowMs < (this.#waitUntilMs ??= nowMs + CONNECT_MS)) return;
+    const heldFrom = (topic: string) => this.#host.heldFrom?.(topic) ?? Infinity;
+    const hasFramesRoute = nowMs >= this.#framesRouteAfterMs;
+    for (const framed of this.#queue.takeFrames(nowMs, { hasSocket, hasFramesRoute, heldFrom })) {
+      if (framed.route === "http") void this.#request(framed);
+      else {
+        connection!.send(framed.frame);
         // Sends the calls that wait for the gap. A timer can fire a millisecond or two early.
         setTimeout(() => this.#flush(), FRAME_GAP_MS + 2);
       }
-    else if (nowMs >= this.#waitUntilMs) this.#queue.postAll();
+    }
+  }
+
+  /** Never rejects. */
+  #renew(): Promise<unknown> {
+    const { tokens } = this.#host.socketOptions();
+    return this.#connection?.renew() ?? tokens!.renew().catch(() => {});
+  }
+
+  /** Sends a frame over HTTP, and arranges its retry (WB5). Never rejects. */
+  async #request(framed: Framed): Promise<void> {
+    const { frame } = framed;
+    const { gateways, tokens } = this.#host.socketOptions();
+    let token: string | undefined;
+    let problem: ProblemError["problem"] | undefined;
+    try {
+      token = await tokens?.get();
+      const response = await this.#exchange(gateways[this.#failedRequests % gateways.length]!, token, framed);
+      if (response?.t === "produced") {
+        this.#backoff.reset();
+        this.#wasTokenRejected = false;
+        return this.onFrame(response);
+      }
+      problem = response?.problem;
+    } catch (error) {
+      problem = (error as Partial<ProblemError>).problem;
+    }
+    const isFromProxy = problem?.type === "/problems/unexpected-answer";
+    const needsToken = problem?.status === 401 && token !== undefined && this.#mayRenew && !this.#wasTokenRejected;
+    if (problem?.type === "/problems/unknown-path" || (isFromProxy && [403, 404, 405].includes(problem!.status))) {
+      this.#framesRouteAfterMs = performance.now() + UNAVAILABLE_MS;
+      this.#queue.unframe(framed);
+    } else if (problem === undefined || needsToken || (problem.retriable && problem.status >= 500)) {
+      if (needsToken) tokens!.rejected(token);
+      else this.#failedRequests++;
+      this.#wasTokenRejected = needsToken;
+      const delayMs = this.#backoff.nextMs();
+      this.#queue.retry(framed, problem?.side_effects !== "none", performance.now() + delayMs);
+      // Unlike the periodic check, this timer keeps Node from exiting with the call unsettled.
+      setTimeout(() => this.#check(), delayMs + 2);
+    } else {
+      this.#wasTokenRejected = false;
+      this.#queue.onResponse({ t: "error", id: frame.id, problem });
+    }
+    this.wake();
+  }
+
+  /** Undefined if the response ended without a result. */
+  async #exchange(url: string, token: string | undefined, { frame }: Framed) {
+    const chars = frame.writes.reduce((sum, { body }) => sum + body.length, 0);
+    const signal = AbortSignal.timeout(Math.ceil(REQUEST_MS + chars / UPLOAD_CHARS_PER_MS));
+    let result: Extract<SubscriptionFrame, { t: "produced" | "error" }> | undefined;
+    // Reading to the end lets the connection be used again.
+    for await (const events of requestFrames(url, token, { frames: [frame], caller: this.#caller }, signal))
+      for (const { data } of events) {
+        const response = JSON.parse(data) as ServerFrame;
+        if (response.t === "welcome") this.#identify(response.caller);
+        else if ((response.t === "produced" || response.t === "error") && response.id === frame.id) result = response;
+      }
+    return result;
+  }
+
+  #identify(caller: string | undefined): void {
+    if (caller !== undefined && caller !== (this.#caller ?? caller))
+      this.#queue.onCallerChanged(this.#host.socketOptions().tokens?.requestNumber ?? 0);
+    this.#caller = caller;
   }
 
   #check(): void {
@@ -146,17 +242,18 @@ export class Producer {
 
   #use(connection: LiveConnection): void {
     this.#connection = connection;
-    this.#waitUntilMs = performance.now() + CONNECT_MS;
+    this.#waitUntilMs = undefined;
     connection.onStatus(({ state, isUnauthorized }) => {
       if (this.#connection !== connection) return;
       const mayConnect = state === "connecting" || (state === "waiting" && this.#waitUntilMs === Infinity);
+      if (state !== "live") this.#queue.onSocketLost();
+      if (state === "live") this.#identify(connection.caller);
       if (connection.offers("produce")) {
         this.#waitUntilMs = Infinity;
         this.#openAfterMs = 0;
-        for (const frame of this.#queue.resend()) connection.send(frame);
       } else if (!mayConnect || isUnauthorized) this.#waitUntilMs = 0;
       if (state === "stopped") this.#connection = undefined;
-      if (this.#pendingCalls > 0) this.#schedule();
+      this.wake();
     });
   }
 }

@@ -1,8 +1,15 @@
-/** Batches produce calls into frames, and resends them after a reconnect (WB1 to WB4). It has no clock or timer. */
-import { type ErrorFrame, type Problem, PRODUCE_LIMITS, type ProducedFrame, type ProduceFrame } from "@vitrine/api";
+/** Batches produce calls into frames, and repeats them safely (WB1 to WB4, WB8 to WB10). It has no clock or timer. */
+import {
+  type ErrorFrame,
+  httpProblem,
+  type Problem,
+  PRODUCE_LIMITS,
+  type ProducedFrame,
+  type ProduceFrame,
+} from "@vitrine/api";
 import { noResponse } from "../problem-error.ts";
 
-/** Even if each character takes three bytes, the frame is below the server's limit. */
+/** Even if each character takes three bytes, the frame is below the WebSocket's limit. */
 const FRAME_CHARS_MAX = 250_000;
 /** Per topic. Calls that arrive while this many frames are in flight form the next one. */
 const IN_FLIGHT_MAX = 4;
@@ -18,33 +25,54 @@ const TIMEOUT_MS = 40_000;
 export interface Call {
   readonly write: ProduceFrame["writes"][number];
   readonly startMs: number;
+  /** From `nextCallNumber`. */
+  readonly number: number;
+  /** A 403 leads to a renewal of the token and a retry. */
+  mayRenew: boolean;
   settle(result: ProducedFrame["results"][number] | Problem): void;
-  /** Sends the call as an HTTP request instead, and settles it after `onEnd`. */
+  /** Sends the call to the topic's own route instead, and settles it after `onEnd`. */
   post(onEnd: () => void): void;
 }
 
 interface Topic {
   readonly name: string;
   readonly calls: Call[];
-  frames: number;
-  requests: number;
+  /** The frames without a response, in order. */
+  readonly frames: Framed[];
+  /** The calls that wait for a new token. */
+  readonly denied: (readonly [Call, Problem])[];
+  isRenewing?: boolean;
+  isPosting?: boolean;
   gapEndMs: number;
   layout?: Pick<ProducedFrame, "partitions" | "keyless_partition">;
 }
 
-interface Sent {
+export interface Framed {
   readonly frame: ProduceFrame;
   readonly topic: Topic;
   readonly calls: readonly Call[];
   readonly partitions: number;
   readonly startMs: number;
+  readonly isLarge: boolean;
+  /** Null while it is not in flight. */
+  route: "socket" | "http" | null;
+  /** It is not sent over HTTP again until then. */
+  retryAtMs: number;
+}
+
+/** What the driver can do at the moment. */
+export interface Routes {
+  readonly hasSocket: boolean;
+  /** False for a server without `POST /frames`. */
+  readonly hasFramesRoute: boolean;
+  /** Calls from this number on wait for the start of a subscription to the topic. */
+  heldFrom(topic: string): number;
 }
 
 export class WriteQueue {
   readonly #newProducerId: () => string;
   readonly #topics = new Map<string, Topic>();
-  /** In the order of sending. */
-  readonly #sent = new Map<unknown, Sent>();
+  readonly #frames = new Map<unknown, Framed>();
   /** Leaders remember each id for a day, so one without a frame in flight is used again. */
   readonly #producers: { id: string; seq: number }[] = [];
   #lastId = 0;
@@ -53,81 +81,128 @@ export class WriteQueue {
     this.#newProducerId = newProducerId;
   }
 
-  get hasFrames(): boolean {
-    return this.#sent.size > 0;
-  }
-
   add(name: string, call: Call): void {
-    if (!this.#topics.has(name)) this.#topics.set(name, { name, calls: [], frames: 0, requests: 0, gapEndMs: 0 });
+    if (!this.#topics.has(name)) this.#topics.set(name, { name, calls: [], frames: [], denied: [], gapEndMs: 0 });
     this.#topics.get(name)!.calls.push(call);
   }
 
-  /** The new frames to send. */
-  takeFrames(nowMs: number): ProduceFrame[] {
-    const frames: ProduceFrame[] = [];
+  /** The frames to send now, each on its `route`. */
+  takeFrames(nowMs: number, routes: Routes): Framed[] {
+    const taken: Framed[] = [];
     for (const topic of this.#waiting())
-      while (topic.calls.length > 0 && topic.requests === 0 && this.#sent.size < PRODUCE_LIMITS.frames) {
-        const count = countForFrame(topic);
-        if (topic.frames >= (count > 0 && topic.layout ? IN_FLIGHT_MAX : 1)) break;
-        if (topic.frames > 0 && count === topic.calls.length && nowMs < topic.gapEndMs) break;
-        if (count === 0) post(topic, 1);
-        else frames.push(this.#frameOf(topic, count, nowMs));
+      // Requests can overtake each other and the socket, so a topic has nothing in flight beside one.
+      while (!topic.isPosting && topic.frames[0]?.route !== "http") {
+        const next = topic.frames.find(({ route }) => route === null) ?? this.#nextFrame(topic, nowMs, routes);
+        if (next === undefined) break;
+        const isHttp = next.isLarge || !routes.hasSocket;
+        if (isHttp && (next !== topic.frames[0] || nowMs < next.retryAtMs)) break;
+        next.route = isHttp ? "http" : "socket";
+        taken.push(next);
       }
-    return frames;
+    return taken;
   }
 
-  /** The frames to send first on a new connection. */
-  resend(): ProduceFrame[] {
-    return Array.from(this.#sent.values(), ({ frame, partitions }) => {
-      if (frame.producer) frame.producer.resent_partitions = partitions;
-      return frame;
-    });
+  /** The frames on the socket will get no response. */
+  onSocketLost(): void {
+    for (const framed of this.#frames.values()) if (framed.route === "socket") this.retry(framed, true, 0);
   }
 
-  /** Sends the waiting calls over HTTP. Frames in flight fail, because a request could duplicate them. */
-  postAll(): void {
-    for (const sent of this.#sent.values()) this.#fail(sent, lost(sent.topic));
-    for (const topic of this.#waiting()) post(topic, Infinity);
+  retry(framed: Framed, mayBeWritten: boolean, atMs: number): void {
+    const { frame, topic, partitions } = framed;
+    framed.route = null;
+    framed.retryAtMs = atMs;
+    if (mayBeWritten && frame.producer) frame.producer.resent_partitions = partitions;
+    // The frame may now be sent with a new token, and would overtake them.
+    for (const [call, problem] of topic.denied.splice(0)) call.settle(problem);
+  }
+
+  /** Takes the frame's calls back, unless they may have been written. */
+  unframe(framed: Framed): void {
+    if (!this.#frames.has(framed.frame.id)) return;
+    if (framed.frame.producer?.resent_partitions) return this.#fail(framed, lost(framed.topic));
+    this.#end(framed);
+    framed.topic.calls.unshift(...framed.calls);
   }
 
   onResponse(response: ProducedFrame | ErrorFrame): void {
-    const sent = this.#sent.get(response.id);
-    if (sent === undefined) return;
-    const { topic, calls } = sent;
+    const framed = this.#frames.get(response.id);
+    if (framed === undefined) return;
+    const { topic, calls } = framed;
+    this.#end(framed);
     if (response.t === "error") {
-      if (calls.length === 0) for (const call of topic.calls.splice(0)) call.settle(response.problem);
-      return this.#fail(sent, response.problem);
+      for (const call of calls.length > 0 ? calls : topic.calls.splice(0)) reject(framed, call, response.problem);
+      return;
     }
     const { results, ...layout } = response;
-    this.#end(sent);
     topic.layout = layout;
     topic.calls.unshift(...calls.filter((_, index) => results[index]!.redirected));
     for (const [index, result] of results.entries())
-      if (result.problem) calls[index]!.settle(problemOf(sent, result.problem as Problem, result.offsets.length > 0));
+      if (result.problem) reject(framed, calls[index]!, result.problem as Problem, result.offsets.length > 0);
       else if (!result.redirected) calls[index]!.settle(result);
   }
 
+  /** If a topic's denied calls are ready for a new token, returns a function that queues them again. */
+  takeDenied(): (() => void) | undefined {
+    const topics = [...this.#topics.values()].filter(
+      ({ denied, frames, isRenewing }) => denied.length > 0 && frames.length === 0 && !isRenewing,
+    );
+    if (topics.length === 0) return undefined;
+    for (const topic of topics) topic.isRenewing = true;
+    return () => {
+      for (const topic of topics) {
+        topic.isRenewing = false;
+        for (const [call] of topic.denied.splice(0)) topic.calls.push(Object.assign(call, { mayRenew: false }));
+        topic.calls.sort((a, b) => a.number - b.number);
+      }
+    };
+  }
+
+  /** Fails the calls with a lower number, which must not be written in the name of the next user. */
+  onCallerChanged(number: number): void {
+    const detail = "another user signed in before the write was confirmed";
+    const problem = httpProblem({ status: 0, slug: "user-changed", title: "User changed", detail });
+    const isEarlier = (call: Call) => call.number < number;
+    for (const framed of this.#frames.values()) if (framed.calls.some(isEarlier)) this.#fail(framed, problem);
+    for (const { calls, denied } of this.#topics.values()) {
+      calls.unshift(...denied.splice(0).map(([call]) => Object.assign(call, { mayRenew: false })));
+      calls.sort((a, b) => a.number - b.number);
+      for (const call of calls.splice(0, calls.filter(isEarlier).length)) call.settle(problem);
+    }
+  }
+
   expire(nowMs: number): void {
-    const isDue = ({ startMs }: Call | Sent) => nowMs - startMs >= TIMEOUT_MS;
-    for (const sent of this.#sent.values()) if (isDue(sent)) this.#fail(sent, lost(sent.topic));
+    const isDue = ({ startMs }: Call | Framed) => nowMs - startMs >= TIMEOUT_MS;
+    for (const framed of this.#frames.values()) if (isDue(framed)) this.#fail(framed, lost(framed.topic));
     for (const topic of this.#topics.values())
       for (const call of topic.calls.splice(0, topic.calls.filter(isDue).length))
         call.settle({ ...lost(topic), side_effects: "none" });
   }
 
-  /** The topics with waiting calls, longest wait first, so that none starves. */
+  /** The topics with work, longest wait first, so that none starves. */
   #waiting(): Topic[] {
     const waiting: Topic[] = [];
     for (const topic of this.#topics.values())
-      if (topic.calls.length > 0) waiting.push(topic);
-      else if (this.#topics.size > IDLE_TOPICS_MAX && topic.frames + topic.requests === 0)
+      if (topic.calls.length + topic.frames.length > 0) waiting.push(topic);
+      else if (this.#topics.size > IDLE_TOPICS_MAX && !topic.isPosting && topic.denied.length === 0)
         this.#topics.delete(topic.name);
-    return waiting.toSorted((a, b) => a.calls[0]!.startMs - b.calls[0]!.startMs);
+    return waiting.sort((a, b) => (a.calls[0]?.number ?? 0) - (b.calls[0]?.number ?? 0));
   }
 
   /** A topic's first frame is empty: a resend must state the partition count from before the write. */
-  #frameOf(topic: Topic, count: number, startMs: number): ProduceFrame {
-    const { name, layout } = topic;
+  #nextFrame(topic: Topic, startMs: number, { hasSocket, hasFramesRoute, heldFrom }: Routes): Framed | undefined {
+    const { name, layout, frames } = topic;
+    if (topic.calls.length === 0 || topic.denied.length > 0 || this.#frames.size >= PRODUCE_LIMITS.frames) return;
+    const count = countForFrame(topic.calls, heldFrom(name));
+    const isLarge = topic.calls[0]!.write.body.length > FRAME_CHARS_MAX;
+    const isHttp = isLarge || !hasSocket;
+    // The topic's own route reports an invalid name best.
+    const isPlain = (isHttp && !hasFramesRoute) || typeof name !== "string" || !/^[\w.-]{1,249}$/.test(name);
+    if (count === 0 || frames.length >= (layout && !isHttp && !isPlain ? IN_FLIGHT_MAX : 1)) return;
+    if (frames.length > 0 && count === topic.calls.length && startMs < topic.gapEndMs) return;
+    if (isPlain) {
+      topic.isPosting = true;
+      return void topic.calls.shift()!.post(() => (topic.isPosting = false));
+    }
     const calls = topic.calls.splice(0, layout ? count : 0);
     const writes = calls.map(({ write }) => write);
     const frame: ProduceFrame = { t: "produce", id: `p${++this.#lastId}`, topic: name, writes };
@@ -135,45 +210,48 @@ export class WriteQueue {
       frame.keyless_partition = layout.keyless_partition;
       frame.producer = this.#producers.pop() ?? { id: this.#newProducerId(), seq: 0 };
     }
-    topic.frames++;
+    const partitions = layout?.partitions ?? 0;
+    const framed: Framed = { frame, topic, calls, startMs, partitions, isLarge, route: null, retryAtMs: 0 };
     topic.gapEndMs = startMs + FRAME_GAP_MS;
-    this.#sent.set(frame.id, { frame, topic, calls, startMs, partitions: layout?.partitions ?? 0 });
-    return frame;
+    frames.push(framed);
+    this.#frames.set(frame.id, framed);
+    return framed;
   }
 
-  #fail(sent: Sent, problem: Problem): void {
-    this.#end(sent);
-    for (const call of sent.calls) call.settle(problemOf(sent, problem));
+  #fail(framed: Framed, problem: Problem): void {
+    this.#end(framed);
+    const mayBeWritten = framed.route !== null || framed.frame.producer?.resent_partitions;
+    for (const call of framed.calls) call.settle({ ...problem, side_effects: mayBeWritten ? "possible" : "none" });
   }
 
-  #end({ frame: { id, producer }, topic }: Sent): void {
-    this.#sent.delete(id);
-    topic.frames--;
+  #end(framed: Framed): void {
+    const { frame, topic } = framed;
+    const { id, producer } = frame;
+    this.#frames.delete(id);
+    topic.frames.splice(topic.frames.indexOf(framed), 1);
     if (producer && producer.seq < PRODUCE_LIMITS.seq) this.#producers.push({ id: producer.id, seq: producer.seq + 1 });
   }
 }
 
-/** 0 if the first call needs HTTP: it is too large, or the route should report its invalid topic name. */
-function countForFrame({ name, calls }: Topic): number {
-  if (typeof name !== "string" || !/^[\w.-]{1,249}$/.test(name)) return 0;
+/** The first call counts whatever its size. */
+function countForFrame(calls: readonly Call[], heldFrom: number): number {
   let [count, chars] = [0, 0];
-  while (count < PRODUCE_LIMITS.writes && (chars += calls[count]?.write.body.length ?? Infinity) <= FRAME_CHARS_MAX)
+  for (const { write, number } of calls) {
+    chars += write.body.length;
+    if (number >= heldFrom || count === PRODUCE_LIMITS.writes || (count > 0 && chars > FRAME_CHARS_MAX)) break;
     count++;
-  return count;
-}
-
-function post(topic: Topic, count: number): void {
-  for (const call of topic.calls.splice(0, count)) {
-    topic.requests++;
-    call.post(() => topic.requests--);
   }
+  return count;
 }
 
 function lost({ name }: Topic): Problem {
   return noResponse("produce", `to ${name}`);
 }
 
-/** A resent frame's first attempt may have been written, even if the resend is rejected. */
-function problemOf({ frame }: Sent, problem: Problem, isPartial?: boolean): Problem {
-  return isPartial || frame.producer?.resent_partitions ? { ...problem, side_effects: "possible" } : problem;
+function reject({ frame, topic }: Framed, call: Call, problem: Problem, isPartial?: boolean): void {
+  // A resent frame's first attempt may have been written, even if the resend is rejected.
+  if (isPartial || frame.producer?.resent_partitions) call.settle({ ...problem, side_effects: "possible" });
+  else if (call.mayRenew && problem.status === 403 && problem.side_effects === "none")
+    topic.denied.push([call, problem]);
+  else call.settle(problem);
 }

@@ -15,19 +15,42 @@ export async function fetchKeyRanges(
   engine: Engine,
   topic: TopicInfo,
   windows: readonly SearchWindow[],
-  { hash, order }: { readonly hash: number; readonly order: SearchOrder },
+  { hashes, order }: { readonly hashes: readonly number[]; readonly order: SearchOrder },
 ): Promise<PartitionFailure | null> {
-  const queries = windows.map(({ partition, left }) => ({ partition, hash, from: left.from, upTo: left.until, order }));
-  const locations = await new Admin(engine).locateKey(topic, queries);
-  const byPartition = new Map(locations.map((location) => [location.partition, location]));
+  const admin = new Admin(engine);
+  const ranges = windows.map(({ partition, left }) => ({ partition, from: left.from, upTo: left.until, order }));
+  // A request names each partition once.
+  const locate = (hash: number) =>
+    admin.locateKey(
+      topic,
+      ranges.map((range) => ({ ...range, hash })),
+    );
+  const locations = (await Promise.all(hashes.map(locate))).flat();
+  const byPartition = Map.groupBy(locations, ({ partition }) => partition);
   for (const window of windows) {
-    const location = byPartition.get(window.partition);
-    if (location?.error === "NONE") window.restrictTo(location.ranges ?? fullScan(window, order));
+    const found = byPartition.get(window.partition) ?? [];
+    if (found.length < hashes.length || found.some(({ error }) => error !== "NONE")) continue;
+    const results = found.map((location) => location.ranges);
+    if (results.every((result) => result !== null)) window.restrictTo(unionOf(results, order));
+    else window.scanAll();
   }
   return locations.find(({ error }) => error !== "NONE") ?? null;
 }
 
-/** For a broker without a key index. */
-function fullScan({ left: { from, until } }: SearchWindow, order: SearchOrder): KeySearchResult {
-  return { spans: [{ from, upTo: until }], reached: order === "newest" ? from : until, indexed: 0 };
+/** The ranges of several keys, as far as all of their searches got. */
+function unionOf(results: readonly KeySearchResult[], order: SearchOrder): KeySearchResult {
+  if (results.length === 1) return results[0]!;
+  const isNewest = order === "newest";
+  const reached = (isNewest ? Math.max : Math.min)(...results.map((result) => result.reached));
+  const spans: { from: number; upTo: number }[] = [];
+  for (const span of results.flatMap((result) => result.spans).toSorted((a, b) => a.from - b.from)) {
+    const from = isNewest ? Math.max(span.from, reached) : span.from;
+    const upTo = isNewest ? span.upTo : Math.min(span.upTo, reached);
+    const last = spans.at(-1);
+    if (from >= upTo) continue;
+    if (last !== undefined && from < last.upTo) last.upTo = Math.max(last.upTo, upTo);
+    else spans.push({ from, upTo });
+  }
+  const indexed = Math.min(...results.map((result) => result.indexed));
+  return { spans: isNewest ? spans.toReversed() : spans, reached, indexed };
 }

@@ -17,7 +17,9 @@ const RECORDS_FIRST = 1_000;
 const RECORDS_MIN = 10;
 const RECORDS_MAX = 500_000;
 /** Key ranges that are read in one step. Each is usually one batch. */
-const RANGES_PER_STEP = 16;
+const RANGES_PER_STEP = 25;
+/** A key range up to this length is not split, because each part would fetch the same batch again. */
+const BATCH_OFFSETS_MAX = 50_000;
 
 export class SearchWindow {
   readonly partition: number;
@@ -28,7 +30,10 @@ export class SearchWindow {
   #records = RECORDS_FIRST;
   /** The known ranges that may contain matches. With null, every offset is scanned. */
   #candidates: KeySearchResult | null = null;
+  #scansAll = false;
   #indexed = 0;
+  #readOffsets = 0;
+  #matches = 0;
 
   constructor(partition: number, range: OffsetRange, order: SearchOrder) {
     this.partition = partition;
@@ -63,13 +68,24 @@ export class SearchWindow {
     return this.#left;
   }
 
+  /** Whether the scan is limited to known ranges. */
+  get hasRanges(): boolean {
+    return this.#candidates !== null;
+  }
+
   /** Whether the key index must be queried before the scan can continue. */
   get needsRanges(): boolean {
-    if (this.isDone) return false;
+    if (this.isDone || this.#scansAll) return false;
     if (this.#candidates === null) return true;
     return this.#order === "newest"
       ? this.#left.until <= this.#candidates.reached
       : this.#left.from >= this.#candidates.reached;
+  }
+
+  /** For a broker without a key index. */
+  scanAll(): void {
+    this.#scansAll = true;
+    this.#candidates = null;
   }
 
   /** Limits the scan to these ranges, up to `reached`. */
@@ -79,17 +95,23 @@ export class SearchWindow {
     this.#skipGap();
   }
 
-  /** The next ranges in search order. The caller limits their number, because each may contain a match. */
-  next(rangesMax: number): readonly OffsetRange[] {
+  /** The next ranges in search order. They are expected to have no more than `matchesMax` matches. */
+  next(matchesMax: number): readonly OffsetRange[] {
     const ranges: OffsetRange[] = [];
     let { left } = this;
-    while (ranges.length < (this.#candidates === null ? 1 : Math.min(rangesMax, RANGES_PER_STEP))) {
+    // Each key range has a match, and may have many. Until their density is known, few offsets are read.
+    let offsetsLeft = this.#matches === 0 ? this.#records : (matchesMax * this.#readOffsets) / this.#matches;
+    const rangesMax = this.#candidates === null ? 1 : Math.min(matchesMax, RANGES_PER_STEP);
+    while (ranges.length < rangesMax && offsetsLeft > 0) {
       const candidate = this.#firstCandidateIn(left);
       if (candidate === null) break;
+      const length = candidate.until - candidate.from;
+      const size = this.#candidates !== null && length <= BATCH_OFFSETS_MAX ? length : this.#records;
       const range =
         this.#order === "newest"
-          ? { from: Math.max(candidate.from, candidate.until - this.#records), until: candidate.until }
-          : { from: candidate.from, until: Math.min(candidate.until, candidate.from + this.#records) };
+          ? { from: Math.max(candidate.from, candidate.until - size), until: candidate.until }
+          : { from: candidate.from, until: Math.min(candidate.until, candidate.from + size) };
+      offsetsLeft -= size;
       ranges.push(range);
       left = this.#remainingAfter(range, left);
     }
@@ -100,10 +122,15 @@ export class SearchWindow {
    * Marks a range as scanned and sizes the next window. `bytes` is the size of its records, and `fill` the size of its
    * matches relative to the window's target. Matches beyond `cutAt` did not fit and are read again.
    */
-  take(range: OffsetRange, { bytes, fill, cutAt }: { bytes: number; fill: number; cutAt: number | null }): void {
+  take(
+    range: OffsetRange,
+    { bytes, fill, matches, cutAt }: Record<"bytes" | "fill" | "matches", number> & { cutAt: number | null },
+  ): void {
     const { from, until } = range;
     const taken = cutAt === null ? range : this.#order === "newest" ? { from: cutAt, until } : { from, until: cutAt };
     this.#left = this.#remainingAfter(taken, this.#left);
+    this.#readOffsets += taken.until - taken.from;
+    this.#matches += matches;
     const bySize = (until - from) / Math.max(bytes / WINDOW_BYTES, fill);
     const wanted = cutAt === null ? Math.min(bySize, this.#records * 4) : (taken.until - taken.from) / 2;
     this.#records = Math.round(Math.min(RECORDS_MAX, Math.max(RECORDS_MIN, wanted)));

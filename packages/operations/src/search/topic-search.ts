@@ -14,6 +14,8 @@ import { type FoundRecord, heldBytesOf, TimeMerge } from "./time-merge.ts";
 
 const FETCH_BYTES = 2 * 1024 * 1024;
 const PARTITION_BYTES_MIN = 64 * 1024;
+/** For a range whose records are known. A response always includes the first batch, whatever its size. */
+const FETCH_BYTES_PER_OFFSET = 100;
 /**
  * Matches that wait for the merge, shared by the unfinished partitions. A partition may exceed its share by one window.
  * A batch whose matches exceed the share is fetched again for each window, so a smaller budget costs more reads.
@@ -34,12 +36,16 @@ export interface SearchPlan {
   readonly selectedOffsets: RecordRanges | null;
   readonly order: SearchOrder;
   readonly matches: RecordFilter;
-  /** Records whose stored key fails this are neither decoded nor filtered. */
-  readonly allowsKey?: (key: Uint8Array | null) => boolean;
+  /** Stored records that fail this are neither decoded nor filtered. */
+  readonly allows?: (record: LogRecord) => boolean;
   /** What the filter sees of keys and values; null: the stored bytes. */
   readonly decoder: ValueDecoder | null;
-  /** The `hashOfKeyText` of the only key that can match; null if any key can. */
-  readonly keyHash: number | null;
+  /** The hashes of the only keys that can match; null if any key can. */
+  readonly keyHashes: readonly number[] | null;
+  /** Decodes only the records with those hashes. It speeds up the batches that a key index has found. */
+  readonly readMatches?: (batch: Uint8Array) => LogRecord[];
+  /** For a caller that keeps matches: each is a copy, and those that wait for the merge take about this much. */
+  readonly heldBytesMax?: number;
   /** Filters only the newest record in the time range per key and partition. Requires the order "newest". */
   readonly isLatestByKey: boolean;
   readonly isolation: "committed" | "uncommitted";
@@ -97,6 +103,7 @@ export class TopicSearch {
   #found = 0;
   #skipped = 0;
   #undecoded = 0;
+  #scannedBytes = 0;
 
   constructor(engine: Engine, plan: SearchPlan) {
     this.#engine = engine;
@@ -136,6 +143,11 @@ export class TopicSearch {
       indexed: sum((window) => window.indexed),
       ...(this.#undecoded > 0 && { undecoded: this.#undecoded }),
     };
+  }
+
+  /** The size in memory of the records that were decoded only to be rejected by `allows` or the time range. */
+  get scannedBytes(): number {
+    return this.#scannedBytes;
   }
 
   /** Where the search resumes, by partition. */
@@ -194,20 +206,21 @@ export class TopicSearch {
   /** A finished partition needs only what it still holds. */
   #share(): number {
     const finished = this.#windows.filter((window) => window.isDone);
-    const freeBytes = finished.reduce((bytes, { partition }) => bytes - this.#merge.heldBytes(partition), HELD_BYTES);
+    const { heldBytesMax = HELD_BYTES } = this.#plan;
+    const freeBytes = finished.reduce((bytes, { partition }) => bytes - this.#merge.heldBytes(partition), heldBytesMax);
     const shareBytes = freeBytes / Math.max(1, this.#windows.length - finished.length);
     return Math.min(PARTITION_HELD_BYTES_MAX, Math.max(PARTITION_BYTES_MIN, shareBytes));
   }
 
   /** Queries the key index. A response covers a limited range and may be empty; the next step continues from there. */
   async #findKeyRanges(signal: AbortSignal, backoff: Backoff): Promise<PartitionFailure | null> {
-    const { keyHash: hash, order, selectedOffsets } = this.#plan;
-    if (hash === null || selectedOffsets !== null) return null;
+    const { keyHashes: hashes, order, selectedOffsets } = this.#plan;
+    if (hashes === null || selectedOffsets !== null) return null;
     for (;;) {
       const windows = this.#windows.filter((window) => window.needsRanges);
       if (windows.length === 0 || signal.aborted) return null;
       if (this.isDeleted) return { partition: windows[0]!.partition, error: "UNKNOWN_TOPIC_ID" };
-      const failure = await fetchKeyRanges(this.#engine, this.#topic, windows, { hash, order });
+      const failure = await fetchKeyRanges(this.#engine, this.#topic, windows, { hashes, order });
       if (failure === null) return null;
       if (!(await backoff.wait())) return failure;
     }
@@ -220,7 +233,6 @@ export class TopicSearch {
   /** One fetch from each leader. Returns the first retriable failure. */
   async #round(scans: readonly Scan[], signal: AbortSignal): Promise<PartitionFailure | null> {
     const topic = this.#topic;
-    const hasRanges = this.#plan.keyHash !== null || this.#plan.selectedOffsets !== null;
     const leaderOf = ({ window }: Scan) => topic.partitions[window.partition]?.leader ?? -1;
     // A request names each partition once.
     const groups = Map.groupBy(scans, (scan) => `${leaderOf(scan)} ${scan.index}`);
@@ -229,6 +241,7 @@ export class TopicSearch {
         const leader = leaderOf(group[0]!);
         const first = group[0]!.window.partition;
         if (leader === -1) return { partition: first, error: "LEADER_NOT_AVAILABLE" as const };
+        const hasRanges = group.every(({ window }) => window.hasRanges);
         const outcome = await fetchFromLeader(this.#engine, {
           topic,
           leader,
@@ -236,9 +249,10 @@ export class TopicSearch {
           waitMs: 0,
           bytes: FETCH_BYTES,
           partitionBytes: hasRanges
-            ? PARTITION_BYTES_MIN
+            ? Math.max(...group.map(fetchBytesOf))
             : Math.max(PARTITION_BYTES_MIN, Math.floor(FETCH_BYTES / group.length)),
           isolation: this.#plan.isolation,
+          readBatch: hasRanges ? this.#plan.readMatches : undefined,
           signal,
         });
         if (!outcome.ok) return { partition: first, error: outcome.reason };
@@ -268,10 +282,9 @@ export class TopicSearch {
     await decoded.add(wanted, matches, decoder);
   }
 
-  #isCandidate({ timestampMs, key }: LogRecord): boolean {
-    return (
-      timestampMs >= this.#plan.fromMs && timestampMs < this.#plan.untilMs && this.#plan.allowsKey?.(key) !== false
-    );
+  #isCandidate(record: LogRecord): boolean {
+    const { fromMs, untilMs, allows } = this.#plan;
+    return record.timestampMs >= fromMs && record.timestampMs < untilMs && allows?.(record) !== false;
   }
 
   /** Returns a retriable error, if any. */
@@ -302,7 +315,10 @@ export class TopicSearch {
       }
       scan.bytes += (record.value?.length ?? 0) + (record.key?.length ?? 0);
       if (!isNewest || scan.readToMs === null) scan.readToMs = record.timestampMs;
-      if (!this.#isCandidate(record)) continue;
+      if (!this.#isCandidate(record)) {
+        this.#scannedBytes += heldBytesOf(record);
+        continue;
+      }
       // The newest record per key is chosen later, in reverse offset order.
       if (this.#newestKeys === null && !this.#matches(scan, record)) continue;
       scan.found.push(record);
@@ -325,7 +341,7 @@ export class TopicSearch {
     for (const scan of scans) {
       const { window, range, bytes, skipped, found, foundBytes, readToMs, cutAt } = scan;
       const { partition } = window;
-      window.take(range, { bytes, fill: foundBytes / (this.#shareBytes * WINDOW_FILL), cutAt });
+      window.take(range, { bytes, fill: foundBytes / (this.#shareBytes * WINDOW_FILL), matches: found.length, cutAt });
       this.#skipped += skipped;
       // Offsets beyond `cutAt` are read again.
       const isTaken = (offset: number) =>
@@ -337,11 +353,18 @@ export class TopicSearch {
         keys === null
           ? inOrder
           : inOrder.filter((record) => keys.isNewest(partition, record) && this.#matches(scan, record));
-      // With a single partition, matches never wait in the merge and need no copy.
-      this.#merge.add(partition, this.#windows.length > 1 ? matches.map(detached) : matches, readToMs);
+      // With a single partition, matches never wait in the merge. They need a copy only if the caller holds them.
+      const isHeld = this.#windows.length > 1 || this.#plan.heldBytesMax !== undefined;
+      this.#merge.add(partition, isHeld ? matches.map(detached) : matches, readToMs);
       if (cutAt !== null || this.#merge.heldBytes(partition) > this.#shareBytes) return;
     }
   }
+}
+
+/** A range is usually one batch, and further batches would be read for nothing. */
+function fetchBytesOf({ next, range }: Scan): number {
+  if (next.offset > range.from) return PARTITION_BYTES_MIN;
+  return Math.min(PARTITION_BYTES_MIN, (range.until - range.from) * FETCH_BYTES_PER_OFFSET);
 }
 
 function isOpen({ next, range }: Scan): boolean {

@@ -30,24 +30,28 @@ export function eachKeyHash(batch: Uint8Array, listener: (hash: number) => boole
   const payload = decompress(compression, batch.subarray(BATCH_HEADER_BYTES, sizeBytes));
   const reader = new Reader(payload);
   for (let left = recordCount; left > 0; left--) {
-    const length = reader.varint();
-    const end = reader.at + length;
-    if (length < 0 || end > payload.length)
-      throw new ProtocolError(`invalid record length ${length}`, "CORRUPT_MESSAGE");
-    reader.take(1);
-    // Skip two varints: the timestamp delta and the offset delta.
-    while (payload[reader.take(1)]! > 0x7f);
-    while (payload[reader.take(1)]! > 0x7f);
-    const keyBytes = reader.varint();
-    if (keyBytes >= 0) {
-      const from = reader.take(keyBytes);
-      if (!listener(hashOf(payload, from, reader.at))) return;
-    }
-    reader.at = end;
+    const hash = nextKeyHash(reader, payload);
+    if (hash !== null && !listener(hash)) return;
   }
 }
 
-function hashOf(bytes: Uint8Array, from: number, until: number): number {
+/** Skips one record of `payload`, and returns the hash of its key; null if it has none. */
+export function nextKeyHash(reader: Reader, payload: Uint8Array): number | null {
+  const length = reader.varint();
+  const end = reader.at + length;
+  if (length < 0 || end > payload.length) throw new ProtocolError(`invalid record length ${length}`, "CORRUPT_MESSAGE");
+  reader.take(1);
+  // Skip two varints: the timestamp delta and the offset delta.
+  while (payload[reader.take(1)]! > 0x7f);
+  while (payload[reader.take(1)]! > 0x7f);
+  const keyBytes = reader.varint();
+  const hash = keyBytes < 0 ? null : hashOfKey(payload, reader.take(keyBytes), reader.at);
+  reader.at = end;
+  return hash;
+}
+
+/** The hash of a stored key, which may be a part of `bytes`. */
+export function hashOfKey(bytes: Uint8Array, from = 0, until = bytes.length): number {
   const text = bytes[from] === QUOTE && until > from + 1 ? unquoted(bytes.subarray(from, until)) : null;
   return text === null ? murmur2(bytes, from, until) >>> 0 : hashOfKeyText(text);
 }

@@ -4,6 +4,7 @@ import { Reader } from "../reader.ts";
 import type { RecordHeader } from "./build.ts";
 import { nullableBinaryString } from "./binary-strings.ts";
 import { compressionOf, decompress, MAX_DECOMPRESSED_BYTES } from "./compression.ts";
+import { nextKeyHash } from "./key-hashes.ts";
 import { nullableBytes } from "./nullable-bytes.ts";
 
 /**
@@ -40,6 +41,21 @@ export function readBinaryStringRecords(batch: Uint8Array): StoredRecord<string>
   return readAll(batch, MAX_DECOMPRESSED_BYTES, nullableBinaryString);
 }
 
+/** As `readRecords`, but only those whose key has one of these hashes. The others are skipped without being decoded. */
+export function readRecordsOfKeys(batch: Uint8Array, hashes: readonly number[]): StoredRecord[] {
+  const { reader, payload, meta, stampMs } = openBatch(batch, MAX_DECOMPRESSED_BYTES);
+  const records: StoredRecord[] = [];
+  for (let count = 0; count < meta.recordCount; count++) {
+    const start = reader.at;
+    const hash = nextKeyHash(reader, payload);
+    if (hash === null || !hashes.includes(hash)) continue;
+    reader.at = start;
+    records.push(readRecord(reader, meta.baseOffset, meta.baseTimestampMs, stampMs, nullableBytes));
+  }
+  checkEnd(reader);
+  return records;
+}
+
 type ReadBytes<Bytes> = (reader: Reader) => Bytes | null;
 
 function readAll<Bytes>(batch: Uint8Array, maxBytes: number, readBytes: ReadBytes<Bytes>): StoredRecord<Bytes>[] {
@@ -59,7 +75,7 @@ function openBatch(batch: Uint8Array, maxBytes: number) {
     throw new ProtocolError(`unknown compression type ${meta.attributes & 7}`, "UNSUPPORTED_COMPRESSION_TYPE");
   const payload = decompress(compression, batch.subarray(BATCH_HEADER_BYTES, meta.sizeBytes), maxBytes);
   const stampMs = meta.attributes & ATTRIBUTE.logAppendTime ? meta.maxTimestampMs : null;
-  return { reader: new Reader(payload), meta, stampMs };
+  return { reader: new Reader(payload), payload, meta, stampMs };
 }
 
 function checkEnd(reader: Reader): void {

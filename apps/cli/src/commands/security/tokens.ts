@@ -36,10 +36,15 @@ export async function createPageToken(
   api: ClusterApi,
   topics: readonly string[],
   options: CommonOptions &
-    Pick<GrantOptions, "operation" | "group"> & { key?: string[]; keyPrefix?: string[]; seconds?: number },
+    Pick<GrantOptions, "operation" | "group"> & {
+      key?: string[];
+      keyPrefix?: string[];
+      subject?: string;
+      seconds?: number;
+    },
 ): Promise<void> {
-  const { operation: operations, group: groups, key: keys, keyPrefix, seconds } = options;
-  const json = { topics, operations, groups, keys, key_prefixes: keyPrefix, expires_in_s: seconds };
+  const { operation: operations, group: groups, key: keys, keyPrefix, subject, seconds } = options;
+  const json = { topics, operations, groups, keys, key_prefixes: keyPrefix, subject, expires_in_s: seconds };
   const created = await api.json<CreatedPageToken>("POST", "/page-tokens", { json });
   await print(options, created, created.token);
 }

@@ -1,4 +1,4 @@
-import { LiveSocket, ProblemError } from "@vitrine/live-client";
+import { joinGroup, LiveSocket, ProblemError } from "@vitrine/live-client";
 import { worker } from "@vitrine/live-client/queues";
 import { explain } from "../../rest/problem-error.ts";
 import { address } from "../../url/root.ts";
@@ -17,7 +17,8 @@ export function startConsumers({ group, queue, resultTopic }: DemoNames): () => 
     if (demoStore.getState().progress === null) demoStore.setState({ error: explain(error).text });
   };
   const socket = new LiveSocket({ gateways: [address], client: "vitrine-console/demo" });
-  const member = socket.group(
+  const member = joinGroup(
+    socket,
     { group, topics: [resultTopic] },
     { records: () => {}, failed: (problem) => fail(new ProblemError(problem)) },
   );

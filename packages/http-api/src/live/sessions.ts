@@ -1,5 +1,6 @@
 /**
- * `/v1/ws`: the WebSocket upgrade and all sessions of this process. A page uses one socket for both views and records.
+ * The sessions of this process: WebSockets at `/v1/ws`, and `/frames` requests. A page uses one for all of its views and
+ * records.
  */
 import { randomInt } from "node:crypto";
 import { httpProblem, type Problem, WS_LIMITS, WS_SUBPROTOCOL } from "@vitrine/api";
@@ -7,16 +8,20 @@ import { everySecond } from "@vitrine/http-api/live-state";
 // Imported for the `hide` field that it adds to a route's schema.
 import type {} from "@fastify/swagger";
 import type { FastifyInstance, FastifyRequest } from "fastify";
+import type { RawData } from "ws";
 import { actorOf } from "../access/caller.ts";
 import { SharedLimit } from "../access/shared-limit.ts";
 import { sendProblem } from "../errors/error-reply.ts";
 import type { HttpContext } from "../options.ts";
 import type { TailGate } from "../read/tail-gate.ts";
+import { parseMessage } from "../subscriptions/client-frames.ts";
 import { GroupMemberships } from "../subscriptions/group-memberships.ts";
 import { Session, type SessionHost, type SessionTiming } from "../subscriptions/session.ts";
 import { processCapacity } from "../http/capacity.ts";
 import { releaseRequest, releaseResponse, WS_PATHS } from "../http/upgrade.ts";
 import { countersIn, gaugesIn } from "../metrics/metrics.ts";
+import { framesRoute } from "./frames-route.ts";
+import type { MessageWriter } from "./message-writer.ts";
 import { SocketWriter } from "./socket-writer.ts";
 import { UnsentBytes } from "./unsent-bytes.ts";
 
@@ -25,13 +30,16 @@ export interface LiveEndpointsOptions {
   readonly alt?: () => readonly string[];
   readonly timing?: Partial<SessionTiming>;
   readonly socketsMax?: number;
+  readonly subscriptionsMax?: number;
   readonly unsent?: ConstructorParameters<typeof UnsentBytes>[0];
 }
 
 const RECONNECT_MS = 2_000;
+/** A record subscription needs about a quarter of the memory of a connection. */
+const SUBSCRIPTIONS_PER_SOCKET = 4;
 
-/** Serves the WebSocket on the instance's server until it closes. */
-export function serveWebSocket(
+/** Serves sessions on the instance's server until it closes. */
+export function serveSessions(
   app: FastifyInstance,
   context: HttpContext,
   gate: TailGate,
@@ -46,6 +54,13 @@ export function serveWebSocket(
     detail: `this process has reached its limit of ${socketsMax} WebSockets; retry later, or ${advice}`,
   });
   gaugesIn(context)("vitrine_http_open_websockets", "Open WebSocket connections", () => sockets.open);
+  const subscriptionsMax = options.subscriptionsMax ?? subscribersMax * SUBSCRIPTIONS_PER_SOCKET;
+  const subscriptions = new SharedLimit(subscriptionsMax, {
+    slug: "too-many-subscriptions",
+    title: "Too many subscriptions",
+    detail: `this process has reached its limit of ${subscriptionsMax} subscriptions; retry later, or ${advice}`,
+  });
+  gaugesIn(context)("vitrine_http_open_subscriptions", "Open record subscriptions", () => subscriptions.open);
   const unsent = new UnsentBytes(options.unsent);
   gaugesIn(context)("vitrine_http_websocket_unsent_bytes", "Data that waits for slow readers", () => unsent.total);
   const stalledHelp = "WebSockets that were closed because they had stopped reading while memory was short";
@@ -53,6 +68,7 @@ export function serveWebSocket(
   const timing = {
     helloMs: WS_LIMITS.hello_ms,
     pingMs: WS_LIMITS.ping_ms,
+    heartbeatMs: WS_LIMITS.heartbeat_ms,
     reconnectMs: RECONNECT_MS,
     ...options.timing,
   };
@@ -69,6 +85,33 @@ export function serveWebSocket(
     stopClock();
     done();
   });
+  // No closure in here may use `request`, or each connection would retain it.
+  const open = (request: FastifyRequest, writer: MessageWriter, release: () => void): Session => {
+    const { engine, identity, live, context: caller, currentServices: services } = request;
+    const authenticateToken = tokenCheck(context, request);
+    const address = actorOf(request).address ?? "";
+    const closed = (ended: Session) => {
+      sessions.delete(ended);
+      release();
+    };
+    const session = new Session(writer, {
+      groups,
+      subscriptions,
+      timing,
+      gate,
+      closed,
+      engine,
+      identity,
+      authenticateToken,
+      live,
+      context: caller,
+      services,
+      address,
+    });
+    sessions.add(session);
+    return session;
+  };
+  framesRoute(app, { limits: context.limits, gate, unsent, open });
   for (const url of WS_PATHS)
     app.route({
       method: "GET",
@@ -86,32 +129,17 @@ export function serveWebSocket(
         sendProblem(reply, upgradeNeeded(), { upgrade: "websocket", connection: "Upgrade" }),
       // No closure in here may use `request`, or each connection would retain it.
       wsHandler(socket, request) {
-        const { engine, identity, live, context: caller, currentServices: services } = request;
-        const authenticateToken = tokenCheck(context, request);
-        const address = actorOf(request).address ?? "";
         releaseRequest(socket);
-        const release = sockets.add(identity.principal);
-        const closed = (session: Session) => {
-          sessions.delete(session);
-          release();
-        };
-        sessions.add(
-          new Session(socket, new SocketWriter(socket, request.socket, unsent), {
-            groups,
-            timing,
-            gate,
-            closed,
-            engine,
-            identity,
-            authenticateToken,
-            live,
-            context: caller,
-            services,
-            address,
-          }),
-        );
+        const session = open(request, new SocketWriter(socket, request.socket, unsent), sockets.add(request.principal));
+        socket.on("message", (data, isBinary) => session.receive(isBinary ? null : parseMessage(textOf(data))));
+        socket.on("close", () => session.end());
       },
     });
+}
+
+function textOf(data: RawData): string {
+  if (Array.isArray(data)) return Buffer.concat(data).toString("utf8");
+  return (data instanceof ArrayBuffer ? Buffer.from(data) : data).toString("utf8");
 }
 
 function tokenCheck({ security }: HttpContext, request: FastifyRequest): SessionHost["authenticateToken"] {
@@ -135,7 +163,7 @@ function upgradeNeeded(): Problem {
     status: 426,
     slug: "upgrade-needed",
     title: "Upgrade required",
-    detail: `/v1/ws is a WebSocket endpoint (subprotocol ${WS_SUBPROTOCOL}); /v1/live serves the same views over plain HTTP`,
+    detail: `/v1/ws is a WebSocket endpoint (subprotocol ${WS_SUBPROTOCOL}); POST /v1/frames takes the same frames over plain HTTP`,
   });
 }
 

@@ -1,0 +1,111 @@
+/**
+ * `POST /frames`: the WebSocket's protocol for networks that block it. The request has all of the client's frames, and
+ * the response streams the server's. No state outlives the request, so a load balancer needs no sticky sessions.
+ */
+import { FramesBody } from "@vitrine/api";
+import { rejectRequest } from "@vitrine/operations";
+import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import Type from "typebox";
+import { readJson } from "../body/read-json.ts";
+import { StreamReply } from "../http/stream-reply.ts";
+import type { HttpLimits } from "../options.ts";
+import type { TailGate } from "../read/tail-gate.ts";
+import { addRoute } from "../routes/add-route.ts";
+import { bodies, ByMediaType, replies } from "../routes/schemas.ts";
+import type { Session } from "../subscriptions/session.ts";
+import { MessageWriter } from "./message-writer.ts";
+import type { UnsentBytes } from "./unsent-bytes.ts";
+
+interface FramesHost {
+  readonly limits: HttpLimits;
+  readonly gate: TailGate;
+  readonly unsent: UnsentBytes;
+  /** `release` is called when the session ends. */
+  open(request: FastifyRequest, writer: MessageWriter, release: () => void): Session;
+}
+
+/** A client that does not read never gets the end of the response. */
+const CLOSE_WAIT_MS = 2_000;
+
+export function framesRoute(app: FastifyInstance, host: FramesHost): void {
+  for (const prefix of ["/v1", ""])
+    addRoute(app, "POST", `${prefix}/frames`, {
+      hide: prefix === "",
+      tags: ["records"],
+      operationId: "exchangeFrames",
+      permission: { checkedBy: "each frame has its own permission" },
+      summary: "Subscribe and produce with the WebSocket's frames, where WebSockets are blocked",
+      description:
+        "The data of each event is one message of the WebSocket, starting with `welcome`. Subscriptions have no credit " +
+        "limit; to change them, repeat the request with their cursors. With only `produce` frames, the response ends " +
+        "after their results. An event named `close` has the `code` and `reason` with which a WebSocket would close.",
+      body: bodies({ "application/json": FramesBody }),
+      response: replies({ 200: new ByMediaType({ "text/event-stream": Type.String() }) }, [400, 413, 415, 422, 503]),
+      options: { config: { allowedWhenReadOnly: true } },
+      handler: (request, reply) => exchange(request, reply, host),
+    });
+}
+
+async function exchange(request: FastifyRequest, reply: FastifyReply, host: FramesHost): Promise<FastifyReply> {
+  const { bufferedBodyBytes, bufferedBodyIdleMs: idleMs } = host.limits;
+  await request.services.producer.budget.room();
+  // A write's body is a JSON string here, and its escapes can double its size.
+  const { frames, caller } = await readJson(request.raw, FramesBody, { idleMs, bytesMax: 2 * bufferedBodyBytes });
+  if (frames.some((frame) => "group" in frame)) {
+    const detail = "consumer groups need a WebSocket; without one, join with POST /groups/{group}/members and poll";
+    rejectRequest({ status: 422, slug: "invalid-frame", title: "Invalid frame", detail });
+  }
+  const release = host.gate.take(request.principal);
+  const stream = new StreamReply(request, reply, "text/event-stream");
+  // The session checks access, and reports it in frames.
+  stream.onRevoked = () => {};
+  const isFinite = frames.every(({ t }) => t === "produce");
+  const writer = new EventWriter(reply, stream, host.unsent, isFinite ? 1 + frames.length : Infinity);
+  const session = host.open(request, writer, release);
+  stream.gone.addEventListener("abort", () => session.end());
+  session.receive([{ t: "hello" }]);
+  if (caller !== undefined && caller !== session.caller) stream.end();
+  else session.receive(frames.map((frame) => (frame.t === "sub" && "topics" in frame ? unlimited(frame) : frame)));
+  return reply;
+}
+
+/** The client cannot return credit, so the connection's backpressure is the only flow control. */
+function unlimited(frame: object): Record<string, unknown> {
+  return { ...frame, credit: "auto" };
+}
+
+function eventOf(text: string): Buffer {
+  return Buffer.from(`data: ${text}\n\n`);
+}
+
+class EventWriter extends MessageWriter {
+  readonly encode = eventOf;
+  readonly isOneWay = true;
+  readonly #reply: FastifyReply;
+  readonly #stream: StreamReply;
+  #responsesLeft: number;
+
+  /** The stream ends after `responses` messages, not counting pings. */
+  constructor(reply: FastifyReply, stream: StreamReply, unsent: UnsentBytes, responses: number) {
+    super(reply.raw, unsent);
+    this.#reply = reply;
+    this.#stream = stream;
+    this.#responsesLeft = responses;
+  }
+
+  get isOpen(): boolean {
+    return !this.#stream.ended;
+  }
+
+  override send(text: string, onUnsent?: () => void): void {
+    super.send(text, onUnsent);
+    if (!text.startsWith('{"t":"ping"') && --this.#responsesLeft === 0) this.#stream.end();
+  }
+
+  close(code: number, reason: string): void {
+    this.#stream.write(`event: close\ndata: ${JSON.stringify({ code, reason })}\n\n`);
+    this.#stream.end();
+    const timer = setTimeout(() => this.#reply.raw.destroy(), CLOSE_WAIT_MS).unref();
+    this.#stream.gone.addEventListener("abort", () => clearTimeout(timer));
+  }
+}

@@ -1,0 +1,161 @@
+/** The part of the browser client that every page needs: subscriptions, history and writes. */
+import { baseUrlOf } from "./base-url.ts";
+import type {
+  ConnectionStatus,
+  ConnectOptions,
+  ConsumerRecord,
+  OnRecords,
+  Problem,
+  RecordsClient,
+  SubscribeOptions,
+  Subscription,
+} from "./browser-types.ts";
+import { definedFields } from "./defined-fields.ts";
+import { readHistory } from "./history.ts";
+import { HttpCalls } from "./http-calls.ts";
+import { LiveSocket } from "./live-socket.ts";
+import type { LiveStatus, RecordsEvent } from "./live-types.ts";
+import type { ProblemError } from "./problem-error.ts";
+import { Producer } from "./produce/producer.ts";
+import { envelopesJson } from "./produce-json.ts";
+import { wireFilter, wireFrom } from "./subscribe-options.ts";
+import { consumerRecordOf } from "./tail-record.ts";
+import { TokenSource } from "./token-source.ts";
+import { WaitingSubscription } from "./waiting-subscription.ts";
+
+export interface OpenedClient {
+  readonly client: RecordsClient;
+  readonly tokens: TokenSource | undefined;
+  /** Connects at the first call. */
+  readonly usedSocket: () => LiveSocket;
+}
+
+/** Throws a TypeError if the URL is invalid. */
+export function openRecordsClient(address: string | undefined, { token }: ConnectOptions = {}): OpenedClient {
+  const page = (globalThis as { location?: { readonly origin: string } }).location;
+  const url = baseUrlOf("connect()", address ?? page?.origin);
+  const tokens = token === undefined ? undefined : new TokenSource(token);
+  const socketOptions = () => ({ gateways: [url], client: "vitrine-browser", tokens });
+  const subscriptions = new Set<WaitingSubscription>();
+  const socket = new LiveSocket(socketOptions(), {
+    frame: (frame) => producer.onFrame(frame),
+    // A restart opens new subscriptions on the socket, but adds none here.
+    userChanged: (isSameUser) => subscriptions.forEach((subscription) => subscription.restart(isSameUser)),
+  });
+  const { connection } = socket;
+  const http = new HttpCalls({ baseUrl: url, tokens });
+  const producer: Producer = new Producer(
+    {
+      post: async (topic, body) => http.produce(topic, body),
+      socketOptions,
+      heldFrom: (topic) => [...subscriptions].find((one) => one.holdsWrites(topic))?.number ?? Infinity,
+    },
+    connection,
+  );
+  warnIfUnreachable(socket, url, page?.origin);
+  const usedSocket = () => {
+    if (socket.status.state === "idle") socket.start();
+    return socket;
+  };
+
+  const subscribe = <Value>(topics: readonly string[], onRecords: OnRecords<Value>, options: SubscribeOptions) => {
+    const { partitions, onStart, onCaughtUp, onGap, onReset, onError = logProblem } = options;
+    const request = { topics, from: wireFrom(options), ...definedFields({ partitions, filter: wireFilter(options) }) };
+    const subscription: WaitingSubscription = new WaitingSubscription(usedSocket(), request, {
+      records: recordsHandler(onRecords, (batch) => subscription.cursor(batch.topic, batch)),
+      failed: onError,
+      ...definedFields({ started: onStart, caughtUp: onCaughtUp, gap: onGap, reset: onReset }),
+      released: () => producer.wake(),
+      closed() {
+        subscriptions.delete(subscription);
+        producer.wake();
+      },
+    });
+    subscriptions.add(subscription);
+    return subscription;
+  };
+
+  const client: RecordsClient = {
+    url,
+    subscribe(topics, onRecords, options = {}): Subscription {
+      const names = listOf(topics);
+      let subscription: WaitingSubscription | undefined;
+      let isClosed = false;
+      try {
+        subscription = subscribe(names, onRecords, options);
+      } catch (error) {
+        const { problem } = error as Partial<ProblemError>;
+        if (problem === undefined) throw error;
+        queueMicrotask(() => isClosed || (options.onError ?? logProblem)(problem));
+      }
+      return {
+        pause: () => subscription?.setPaused(true),
+        resume: () => subscription?.setPaused(false),
+        close() {
+          isClosed = true;
+          subscription?.close();
+        },
+        cursor: (topic = names[0] ?? "") => subscription?.cursor(topic) ?? null,
+      };
+    },
+    history: (topic, options = {}) => readHistory(http, connection, topic, options),
+    async produce(topic, records) {
+      const body = envelopesJson("produce", records);
+      usedSocket();
+      return producer.produce(topic, body);
+    },
+    async renewToken() {
+      const renewed = tokens?.renew(true);
+      if (renewed) connection.reconnect();
+      await renewed;
+    },
+    onStatus(listener) {
+      listener(statusOf(usedSocket().status));
+      return socket.onStatus((status) => listener(statusOf(status)));
+    },
+    close() {
+      socket.stop();
+      for (const subscription of subscriptions) subscription.close();
+    },
+  };
+  return { client, tokens, usedSocket };
+}
+
+/** Browsers hide why a connection failed, so this logs the likely causes once. */
+function warnIfUnreachable(socket: LiveSocket, url: string, origin: string | undefined): void {
+  const stop = socket.onStatus(({ state, attempt, isUnauthorized }) => {
+    if (state === "live") stop();
+    // By then a proxy that only blocks WebSockets has been recognized.
+    if (state !== "waiting" || isUnauthorized || attempt < 4) return;
+    stop();
+    const allow =
+      origin === undefined || url.startsWith(origin) ? "" : `, and was it started with --allow-origin ${origin}`;
+    console.warn(`Vitrine cannot be reached at ${url}; retrying. Is it running${allow}?`);
+  });
+}
+
+export function listOf(topics: string | readonly string[]): readonly string[] {
+  return typeof topics === "string" ? [topics] : topics;
+}
+
+export function recordsHandler<Value>(
+  onRecords: OnRecords<Value>,
+  cursorAfter: (batch: RecordsEvent) => string | null,
+) {
+  return (batch: RecordsEvent) => {
+    const { topic, partition, records } = batch;
+    // A filter may remove every record, leaving only the next position.
+    if (records.length === 0) return undefined;
+    const parsed = records.map((record) => consumerRecordOf(topic, partition, record) as ConsumerRecord<Value>);
+    return onRecords(parsed, { cursor: cursorAfter(batch) });
+  };
+}
+
+export function logProblem({ detail }: Problem): void {
+  console.error(`Vitrine: ${detail}`);
+}
+
+function statusOf({ state, reason, isUnauthorized }: LiveStatus): ConnectionStatus {
+  if (isUnauthorized && (state === "waiting" || state === "connecting")) return { state: "unauthorized", reason };
+  return { state: state === "idle" ? "connecting" : state === "stopped" ? "closed" : state, reason };
+}

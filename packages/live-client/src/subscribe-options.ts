@@ -1,0 +1,36 @@
+/** Validates the options of callers, who may use plain JavaScript. A filter that is dropped would deliver everything. */
+import { httpProblem } from "@vitrine/api";
+import type { RecordFilter, SubscribeOptions } from "./browser-types.ts";
+import { definedFields } from "./defined-fields.ts";
+import { ProblemError } from "./problem-error.ts";
+
+/** The year 1973. A smaller number is more likely meant as an offset than as a time. */
+const TIME_MS_MIN = 1e11;
+
+/** Throws a ProblemError. */
+export function wireFilter(options: { readonly filter?: RecordFilter | undefined }) {
+  const misplaced = Object.keys(options).find((name) => /^(key|filter.)/i.test(name));
+  if (misplaced) reject(`${misplaced} is not an option; use filter: { key } or filter: { keyPrefix }`);
+  const { filter } = options;
+  if (filter === undefined || filter === null) return undefined;
+  if (typeof filter !== "object") reject(`filter must be { key } or { keyPrefix }, but got a ${typeof filter}`);
+  const entries = Object.entries(filter) as [string, unknown][];
+  const isMissing = entries.every(([, value]) => value === undefined);
+  for (const [name, value] of entries)
+    if (!/^key(Prefix|_prefix)?$/.test(name)) reject(`filter.${name} is unknown; use key or keyPrefix`);
+    else if (typeof value !== "string" && (isMissing || value !== undefined))
+      reject(`filter.${name} must be a string, but got ${String(value)}; subscribe once it is known`);
+  return definedFields({ key: filter.key, key_prefix: filter.keyPrefix ?? filter.key_prefix });
+}
+
+/** Throws a ProblemError. The server validates strings. */
+export function wireFrom({ from }: SubscribeOptions): string {
+  if (typeof from !== "number" && !(from instanceof Date)) return from ?? "latest";
+  if (!Number.isInteger(+from) || (typeof from === "number" && from > 0 && from < TIME_MS_MIN))
+    reject(`from ${+from} is not a position; use -20 for the last 20 records, a time, or a cursor such as "0:42"`);
+  return Object.is(from, -0) ? "latest" : String(+from);
+}
+
+function reject(detail: string): never {
+  throw new ProblemError(httpProblem({ status: 422, slug: "invalid-option", title: "Invalid option", detail }));
+}
