@@ -103,7 +103,7 @@ function Line({ label, action, onSubmit }) {
   const [error, setError] = useState();
   const submit = (event) => {
     event.preventDefault();
-    const text = new FormData(event.target).get("text");
+    const text = event.target.elements.text.value;
     event.target.reset();
     setError();
     onSubmit(text).catch(({ message }) => setError(`"${text}": ${message}`));

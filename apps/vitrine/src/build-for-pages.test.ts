@@ -1,7 +1,8 @@
-import { mkdtempSync, readFileSync, readdirSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
+import { rolldown } from "rolldown";
 import { expect, test } from "vitest";
 import { buildForPages } from "./build-for-pages.ts";
 
@@ -14,5 +15,19 @@ test("the client for pages is one file, below 20 kB compressed", async () => {
     expect(code.toString()).not.toMatch(/\bfrom\s*"|\bimport\s*[("]/);
     expect(gzipSync(code).length).toBeLessThan(20_000);
   }
+  rmSync(dir, { recursive: true });
+});
+
+test("a bundler drops the parts of the client that a page does not import", async () => {
+  const dir = mkdtempSync(join(tmpdir(), "vitrine-pages-"));
+  await buildForPages(dir);
+  const bundled = async (client: string, hook: string) => {
+    const input = join(dir, "page.js");
+    writeFileSync(input, `export { ${client} } from "./browser.js"; export { ${hook} } from "./react.js";`);
+    return (await (await rolldown({ input, external: ["react"] })).generate()).output[0].code;
+  };
+  const parts = ["/sql/tables/", "revoking", "isLoadingEarlier"];
+  const [whole, part] = [await bundled("connect", "useFeed"), await bundled("connectRecords", "useStatus")];
+  expect([whole, part].map((code) => parts.filter((text) => code.includes(text)))).toEqual([parts, []]);
   rmSync(dir, { recursive: true });
 });

@@ -68,12 +68,22 @@ test("React hooks show records, topics and groups, and a disallowed origin gets 
   generated.set("react.js", (await bundle.generate({ format: "esm" })).output[0].code);
   generated.set("react.html", '<!doctype html><main></main><script type="module" src="react.js"></script>');
   for (const value of ["one", "two", "three"]) await produce(cluster, "greetings", value);
+  const stock = (records: object[]) =>
+    cluster.json("/topics/stock/records", { method: "POST", body: JSON.stringify(records) });
+  await stock([1, 2].flatMap((value) => ["lamp", "desk"].map((key) => ({ key, value, partition: 0 }))));
   await page.goto(`http://localhost:${site.port}/react.html?cluster=${cluster.url}`);
   await expect(page.getByRole("status")).toHaveText("live");
   await expect(page.getByRole("listitem")).toHaveText(["two", "three"]);
   await expect(page.getByTitle("topics")).toContainText("greetings");
   await expect(page.getByTitle("groups")).toContainText("greeters 1");
   await expect(page.getByTitle("error")).toHaveText("422");
+  await expect(page.getByTitle("states")).toHaveText("caught-up error loading caught-up");
+  await expect(page.getByTitle("stock")).toHaveText('[["lamp",2],["desk",2],["lamp",2]]');
+  await stock([
+    { key: "desk", tombstone: true, partition: 0 },
+    { key: "lamp", value: 3, partition: 0 },
+  ]);
+  await expect(page.getByTitle("stock")).toHaveText('[["lamp",3],["lamp",3]]');
 
   const warning = page.waitForEvent("console", (message) => message.type() === "warning");
   await page.goto(`http://127.0.0.1:${site.port}/react.html?cluster=${cluster.url}`);

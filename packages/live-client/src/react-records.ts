@@ -48,6 +48,7 @@ interface Model<Value, View> {
 
 type Update = (change?: Partial<SubscriptionState>) => void;
 
+const TOMBSTONES_MAX = 10_000;
 const LOADING: SubscriptionState = { status: "loading", gap: null, error: null };
 
 /** Returns the most recent records of the topics, oldest first, and updates as new ones arrive. */
@@ -104,19 +105,20 @@ export function useLatest<Value = unknown>(
   const from = options.from ?? (options.filter?.key === undefined ? "earliest" : -1);
   return useSubscription(cluster, topic, { ...options, from }, () => {
     const latest = new Map<string, ConsumerRecord<Value>>();
+    const tombstones = new Map<string, ConsumerRecord<Value>>();
     const add = (records: readonly ConsumerRecord<Value>[]) => {
       for (const record of records) {
-        const { key, partition, timestampMs } = record;
-        const known = latest.get(key!);
+        const { key, partition, timestampMs, text } = record;
+        if (key === null) continue;
+        const known = latest.get(key) ?? tombstones.get(key);
         // A key moves when partitions are added, and only timestamps order records across partitions.
-        if (key === null || (known && known.partition !== partition && known.timestampMs > timestampMs)) continue;
-        latest.set(key, record);
+        if (known && known.partition !== partition && known.timestampMs > timestampMs) continue;
+        (text === null ? latest : tombstones).delete(key);
+        (text === null ? tombstones : latest).set(key, record);
+        if (tombstones.size > TOMBSTONES_MAX) tombstones.delete(tombstones.keys().next().value!);
       }
     };
-    const view = () => ({
-      values: new Map([...latest].flatMap(([key, { text, value }]) => (text === null ? [] : [[key, value] as const]))),
-    });
-    return { add, view };
+    return { add, view: () => ({ values: new Map(Array.from(latest, ([key, { value }]) => [key, value])) }) };
   });
 }
 
@@ -185,7 +187,6 @@ function useSubscription<Value, View>(
     return () => {
       subscription.close();
       model = undefined;
-      setShown({ empty, read: () => empty });
     };
   }, [empty]);
   // After the arguments have changed, the records of the earlier ones are never shown.

@@ -53,3 +53,17 @@ test("a request that gets 401 is retried once with a new token", async () => {
   await expect(http.produce("orders", "[]")).rejects.toThrow("expired");
   expect(sent).toEqual(["Bearer t1", "Bearer t2"]);
 });
+
+test("PC7 renewals share a call of the callback that starts after them", async () => {
+  let count = 0;
+  const tokens = new TokenSource(async () => `t${++count}`);
+  const calls = [tokens.get(), tokens.renew(), tokens.renew(), tokens.get()];
+  expect(await Promise.all(calls)).toEqual(["t1", "t2", "t2", "t2"]);
+});
+
+test("a failed renewal keeps the token, unless it is discarded", async () => {
+  const callback = vi.fn<() => string | Response>(() => new Response(null, { status: 401 }));
+  const tokens = new TokenSource(callback.mockReturnValueOnce("ann"));
+  expect([await tokens.get(), await tokens.renew()]).toEqual(["ann", "ann"]);
+  await expect(tokens.renew(true)).rejects.toThrow("its request got status 401");
+});

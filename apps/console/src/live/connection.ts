@@ -293,6 +293,8 @@ export function describeGap({
       return `Partition ${partition}: the topic was deleted and recreated; the old records are gone and reading restarted.`;
     case "sampled":
       return `${range}: skipped because records arrive faster than the page can show them.`;
+    case "not_searched":
+      return `${range}: not searched for matching records. Use Search to read them.`;
     case "too_large":
       return `${range}: too large to be sent.`;
     default:

@@ -92,6 +92,31 @@ export function browsersOnKafka(bootstrapServers: () => string): void {
     await expect.poll(() => team.values).toEqual(["to team-a", "to team-b"]);
   });
 
+  test("the last records of a key and their history are found without a key index", async () => {
+    await readyTopic("rooms");
+    const page = await openPage();
+    const range = (from: number, until: number) => Array.from({ length: until - from }, (_, at) => from + at);
+    await page.produce(
+      "rooms",
+      range(0, 30).map((value) => ({ key: "quiet", value })),
+    );
+    for (let batch = 0; batch < 10; batch++)
+      await page.produce(
+        "rooms",
+        range(0, 1_000).map((value) => ({ key: `busy-${value}`, value })),
+      );
+    const [values, filter] = [[] as unknown[], { key: "quiet" }];
+    const start = Promise.withResolvers<{ readonly cursor: string }>();
+    page.subscribe("rooms", (records) => void values.push(...records.map(({ value }) => value)), {
+      from: -20,
+      filter,
+      onStart: start.resolve,
+    });
+    await expect.poll(() => values).toEqual(range(10, 30));
+    const earlier = await page.history("rooms", { filter, before: (await start.promise).cursor });
+    expect(earlier).toMatchObject({ records: range(0, 10).map((value) => ({ value })), earlier: null });
+  });
+
   test("records produced over the WebSocket are stored once if the connection drops before the response", async () => {
     await readyTopic("resent");
     const page = await openPage();

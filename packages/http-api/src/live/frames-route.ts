@@ -2,7 +2,7 @@
  * `POST /frames`: the WebSocket's protocol for networks that block it. The request has all of the client's frames, and
  * the response streams the server's. No state outlives the request, so a load balancer needs no sticky sessions.
  */
-import { FramesBody } from "@vitrine/api";
+import { FramesBody, WS_LIMITS } from "@vitrine/api";
 import { rejectRequest } from "@vitrine/operations";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
@@ -48,7 +48,8 @@ export function framesRoute(app: FastifyInstance, host: FramesHost): void {
 
 async function exchange(request: FastifyRequest, reply: FastifyReply, host: FramesHost): Promise<FastifyReply> {
   const { bufferedBodyBytes, bufferedBodyIdleMs: idleMs } = host.limits;
-  await request.services.producer.budget.room();
+  // Subscriptions are small, and must not wait for writes.
+  if (!(Number(request.headers["content-length"]) <= WS_LIMITS.frame)) await request.services.producer.budget.room();
   // A write's body is a JSON string here, and its escapes can double its size.
   const { frames, caller } = await readJson(request.raw, FramesBody, { idleMs, bytesMax: 2 * bufferedBodyBytes });
   if (frames.some((frame) => "group" in frame)) {

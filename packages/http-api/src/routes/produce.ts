@@ -21,7 +21,7 @@ import { type CallerIdentity } from "@vitrine/kafka-client";
 import type { StreamSource } from "../produce/stream-run.ts";
 import { checkQuota } from "../access/quota.ts";
 import type { NewRecord } from "@vitrine/kafka-client";
-import { throwProblem, rejectRequest } from "@vitrine/operations";
+import { rejectRequest } from "@vitrine/operations";
 import { produceStream } from "../produce/stream.ts";
 import { produceBatches, type BufferedWrite } from "../produce/buffered-body.ts";
 import { ValuesQuery, WriteQuery, writeOptions } from "../produce/write-options.ts";

@@ -10,6 +10,7 @@ import { LiveConnection, type SubscriptionFrame } from "../live-connection.ts";
 import type { LiveSocketOptions } from "../live-types.ts";
 import { ProblemError } from "../problem-error.ts";
 import { producedRanges } from "../produce-json.ts";
+import type { TokenSource } from "../token-source.ts";
 import { FRAME_GAP_MS, type Framed, WriteQueue } from "./write-queue.ts";
 
 /**
@@ -39,6 +40,7 @@ interface ProducerHost {
 
 export class Producer {
   readonly #host: ProducerHost;
+  readonly #tokens: TokenSource | undefined;
   readonly #mayRenew: boolean;
   // `randomUUID` is missing in pages that are not served over HTTPS.
   readonly #queue = new WriteQueue(() => crypto.getRandomValues(new Uint32Array(4)).join());
@@ -62,8 +64,13 @@ export class Producer {
   /** The owner of a shared connection passes its frames to `onFrame`. */
   constructor(host: ProducerHost, shared?: LiveConnection) {
     this.#host = host;
-    this.#mayRenew = host.socketOptions().tokens?.isRenewable === true;
+    this.#tokens = host.socketOptions().tokens;
+    this.#mayRenew = this.#tokens?.isRenewable === true;
     if (shared) this.#use(shared);
+  }
+
+  get #renewedAt(): number {
+    return this.#tokens?.requestNumber ?? 0;
   }
 
   produce(topic: string, body: string, delayMs = 0): Promise<ProducedRange[]> {
@@ -140,7 +147,12 @@ export class Producer {
     if (!hasSocket && nowMs < (this.#waitUntilMs ??= nowMs + CONNECT_MS)) return;
     const heldFrom = (topic: string) => this.#host.heldFrom?.(topic) ?? Infinity;
     const hasFramesRoute = nowMs >= this.#framesRouteAfterMs;
-    for (const framed of this.#queue.takeFrames(nowMs, { hasSocket, hasFramesRoute, heldFrom })) {
+    for (const framed of this.#queue.takeFrames(nowMs, {
+      hasSocket,
+      hasFramesRoute,
+      heldFrom,
+      renewedAt: this.#renewedAt,
+    })) {
       if (framed.route === "http") void this.#request(framed);
       else {
         connection!.send(framed.frame);
@@ -152,8 +164,7 @@ export class Producer {
 
   /** Never rejects. */
   #renew(): Promise<unknown> {
-    const { tokens } = this.#host.socketOptions();
-    return this.#connection?.renew() ?? tokens!.renew().catch(() => {});
+    return this.#connection?.renew() ?? this.#tokens!.renew().catch(() => {});
   }
 
   /** Sends a frame over HTTP, and arranges its retry (WB5). Never rejects. */
@@ -210,8 +221,7 @@ export class Producer {
   }
 
   #identify(caller: string | undefined): void {
-    if (caller !== undefined && caller !== (this.#caller ?? caller))
-      this.#queue.onCallerChanged(this.#host.socketOptions().tokens?.requestNumber ?? 0);
+    if (caller !== undefined && caller !== (this.#caller ?? caller)) this.#queue.onCallerChanged(this.#renewedAt);
     this.#caller = caller;
   }
 

@@ -21,7 +21,13 @@ function setUp(mayRenew = false) {
       post: () => settle("posted"),
     });
   const takeFramed = (nowMs = 0, routes: Partial<Routes> = {}) =>
-    queue.takeFrames(nowMs, { hasSocket: true, hasFramesRoute: true, heldFrom: () => Infinity, ...routes });
+    queue.takeFrames(nowMs, {
+      hasSocket: true,
+      hasFramesRoute: true,
+      heldFrom: () => Infinity,
+      renewedAt: 0,
+      ...routes,
+    });
   const take = (...args: Parameters<typeof takeFramed>) => takeFramed(...args).map((framed) => framed.frame);
   const settleFrame = ({ id, writes }: ProduceFrame, result: object = WRITTEN, partition = 0) => {
     const results = writes.map(() => ({ offsets: [], ...result }));

@@ -66,7 +66,9 @@ export interface Routes {
   /** False for a server without `POST /frames`. */
   readonly hasFramesRoute: boolean;
   /** Calls from this number on wait for the start of a subscription to the topic. */
-  heldFrom(topic: string): number;
+  readonly heldFrom: (topic: string) => number;
+  /** Calls from this number on may be another user's, so they share no frame with earlier ones. */
+  readonly renewedAt: number;
 }
 
 export class WriteQueue {
@@ -189,10 +191,12 @@ export class WriteQueue {
   }
 
   /** A topic's first frame is empty: a resend must state the partition count from before the write. */
-  #nextFrame(topic: Topic, startMs: number, { hasSocket, hasFramesRoute, heldFrom }: Routes): Framed | undefined {
+  #nextFrame(topic: Topic, startMs: number, routes: Routes): Framed | undefined {
+    const { hasSocket, hasFramesRoute, heldFrom, renewedAt } = routes;
     const { name, layout, frames } = topic;
     if (topic.calls.length === 0 || topic.denied.length > 0 || this.#frames.size >= PRODUCE_LIMITS.frames) return;
-    const count = countForFrame(topic.calls, heldFrom(name));
+    const until = Math.min(heldFrom(name), topic.calls[0]!.number < renewedAt ? renewedAt : Infinity);
+    const count = countForFrame(topic.calls, until);
     const isLarge = topic.calls[0]!.write.body.length > FRAME_CHARS_MAX;
     const isHttp = isLarge || !hasSocket;
     // The topic's own route reports an invalid name best.
@@ -201,7 +205,8 @@ export class WriteQueue {
     if (frames.length > 0 && count === topic.calls.length && startMs < topic.gapEndMs) return;
     if (isPlain) {
       topic.isPosting = true;
-      return void topic.calls.shift()!.post(() => (topic.isPosting = false));
+      topic.calls.shift()!.post(() => (topic.isPosting = false));
+      return;
     }
     const calls = topic.calls.splice(0, layout ? count : 0);
     const writes = calls.map(({ write }) => write);
@@ -234,11 +239,11 @@ export class WriteQueue {
 }
 
 /** The first call counts whatever its size. */
-function countForFrame(calls: readonly Call[], heldFrom: number): number {
+function countForFrame(calls: readonly Call[], untilNumber: number): number {
   let [count, chars] = [0, 0];
   for (const { write, number } of calls) {
     chars += write.body.length;
-    if (number >= heldFrom || count === PRODUCE_LIMITS.writes || (count > 0 && chars > FRAME_CHARS_MAX)) break;
+    if (number >= untilNumber || count === PRODUCE_LIMITS.writes || (count > 0 && chars > FRAME_CHARS_MAX)) break;
     count++;
   }
   return count;

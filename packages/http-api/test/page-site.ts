@@ -1,0 +1,121 @@
+/** A secured server on a real broker, a network between it and the pages that a test can disturb, and a backend. */
+import { once } from "node:events";
+import { type AddressInfo, connect as connectTcp, createServer, type Socket } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
+import { LiveCluster } from "@vitrine/http-api/live-state";
+import { sharedCluster } from "@vitrine/kafka-client/engine";
+import { type Cluster, connect } from "@vitrine/live-client/browser";
+import { onTestFinished } from "vitest";
+import { afterFile } from "../../../e2e/tools/runner/file-cleanup.ts";
+import { startBroker } from "../../connect/test/one-broker.ts";
+import { createHttpServer, liveEndpoints, type LiveEndpointsOptions } from "../src/index.ts";
+import { memoryAccounts, memorySecurity } from "./memory-accounts.ts";
+
+export type Site = Awaited<ReturnType<typeof startSite>>;
+
+export async function startSite(options: LiveEndpointsOptions = {}) {
+  const node = await startBroker();
+  const { engine } = node;
+  const live = new LiveCluster({ engine, version: "1", run: "r" });
+  live.start({ ticks: false });
+  const { accounts, local } = memoryAccounts();
+  const app = await createHttpServer({
+    cluster: sharedCluster(engine),
+    security: memorySecurity(accounts, { local }),
+    role: "gateway",
+    guard: { clusterId: engine.clusterId, token: null },
+    live: liveEndpoints(live, options),
+  });
+  const url = await app.listen({ port: 0, host: "127.0.0.1" });
+  afterFile(async () => {
+    live.stop();
+    app.server.closeAllConnections();
+    await app.close();
+    await node.stop();
+  });
+  const headers = { authorization: `Basic ${btoa("admin:admin-password")}` };
+  const admin = async <Result>(method: string, path: string, body?: object): Promise<Result> => {
+    const response = await fetch(url + path, { method, headers, ...(body && { body: JSON.stringify(body) }) });
+    if (!response.ok) throw new Error(await response.text());
+    return (await response.json()) as Result;
+  };
+  let topics = 0;
+  return {
+    url,
+    headers,
+    admin,
+    async newTopic(partitions = 1): Promise<string> {
+      const name = `topic-${++topics}`;
+      await admin("PUT", `/topics/${name}`, { partitions });
+      return name;
+    },
+    write: (topic: string, records: readonly object[]) => admin("POST", `/topics/${topic}/records`, records),
+    /** A client behind its own network. `grant` returns the body for `POST /page-tokens`. Both end with the test. */
+    async page(grant: () => object, { blocksWebSockets = false } = {}) {
+      const network = new Network((app.server.address() as AddressInfo).port, blocksWebSockets);
+      const tokens = { count: 0 };
+      const token = () => {
+        tokens.count++;
+        return admin<{ token: string }>("POST", "/page-tokens", grant());
+      };
+      const client: Cluster = connect(await network.listen(), { token });
+      onTestFinished(() => {
+        client.close();
+        network.close();
+      });
+      return { client, network, tokens };
+    },
+  };
+}
+
+/** A TCP relay. Chunks stay in order within each direction of a connection. */
+export class Network {
+  blocksWebSockets: boolean;
+  /** Called for each chunk. */
+  delayMs: () => number = () => 0;
+  /** Responses are lost, and the connections stay open. */
+  dropsResponses = false;
+  readonly #sockets = new Set<Socket>();
+  readonly #server;
+
+  constructor(port: number, blocksWebSockets: boolean) {
+    this.blocksWebSockets = blocksWebSockets;
+    this.#server = createServer({ noDelay: true }, (page) => {
+      const server = connectTcp({ port, host: "127.0.0.1", noDelay: true });
+      void this.#relay(page, server, (chunk) => {
+        if (this.blocksWebSockets && /^upgrade: websocket/im.test(chunk.toString())) throw new Error("blocked");
+        return true;
+      });
+      void this.#relay(server, page, () => !this.dropsResponses);
+    });
+  }
+
+  async listen(): Promise<string> {
+    await once(this.#server.listen(0, "127.0.0.1"), "listening");
+    return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
+  }
+
+  dropConnections(): void {
+    for (const socket of this.#sockets) socket.destroy();
+  }
+
+  close(): void {
+    this.#server.close();
+    this.dropConnections();
+  }
+
+  async #relay(from: Socket, to: Socket, passes: (chunk: Buffer) => boolean): Promise<void> {
+    this.#sockets.add(from.on("error", () => {}));
+    try {
+      for await (const chunk of from as AsyncIterable<Buffer>) {
+        const delayMs = this.delayMs();
+        if (delayMs > 0) await sleep(delayMs);
+        if (passes(chunk)) to.write(chunk);
+      }
+      to.end();
+    } catch {
+      to.destroy();
+    }
+    this.#sockets.delete(from);
+  }
+}
