@@ -25,8 +25,8 @@ interface SocketOwner {
   /** Gets the responses to requests that are sent on `connection`, among other frames. */
   frame(frame: SubscriptionFrame): void;
   /**
-   * Called before the subscriptions resume for another user, or for the same one with a token that has lost keys. Without
-   * a subject, that is how another visitor looks.
+   * Called before the subscriptions resume for another user, or for the same one with a token that has lost keys.
+   * Without a subject, that is how another visitor looks.
    */
   userChanged(isSameUser: boolean): void;
 }

@@ -1,4 +1,6 @@
-/** Validates the options of callers, who may use plain JavaScript. A filter that is dropped would deliver everything. */
+/**
+ * Validates the options of callers, who may use plain JavaScript. A filter that is dropped would deliver everything.
+ */
 import { httpProblem } from "@vitrine/api";
 import type { RecordFilter, SubscribeOptions } from "./browser-types.ts";
 import { definedFields } from "./defined-fields.ts";

@@ -39,8 +39,8 @@ export function allowsKey(limit: KeyLimit | undefined, key: Uint8Array | null): 
 }
 
 /**
- * Returns a function that checks a record and adds its sender (HA20, HA25), or throws a ProblemError. Pass it the record
- * as it will be stored, after any schema encoding. Null if the caller has no page token.
+ * Returns a function that checks a record and adds its sender (HA20, HA25), or throws a ProblemError. Pass it the
+ * record as it will be stored, after any schema encoding. Null if the caller has no page token.
  */
 export function pageWriteCheck(
   identity: Pick<Identity, "method" | "recordLimit">,

@@ -1,6 +1,6 @@
 /**
- * The sessions of this process: WebSockets at `/v1/ws`, and `/frames` requests. A page uses one for all of its views and
- * records.
+ * The sessions of this process: WebSockets at `/v1/ws`, and `/frames` requests. A page uses one for all of its views
+ * and records.
  */
 import { randomInt } from "node:crypto";
 import { httpProblem, type Problem, WS_LIMITS, WS_SUBPROTOCOL } from "@vitrine/api";

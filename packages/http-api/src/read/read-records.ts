@@ -49,8 +49,8 @@ export interface PartRead {
 }
 
 /**
- * Reading started at `to`: the cursor belongs to a deleted topic with the same name, or the search for the last matching
- * records ended there.
+ * Reading started at `to`: the cursor belongs to a deleted topic with the same name, or the search for the last
+ * matching records ended there.
  */
 export interface ReadGap {
   readonly partition: number;

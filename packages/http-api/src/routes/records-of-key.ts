@@ -1,6 +1,6 @@
 /**
- * GET .../records?key=K and ?order=newest: the history of a key or a topic, paginated. The search route returns the same
- * records as a stream.
+ * GET .../records?key=K and ?order=newest: the history of a key or a topic, paginated. The search route returns the
+ * same records as a stream.
  */
 import type { FastifyReply } from "fastify";
 import { formatCursor, serdesOf } from "@vitrine/api";

@@ -1,6 +1,7 @@
 /**
- * One WebSocket or `/frames` request: CONNECTING until a valid hello, then READY until closed. It dispatches incoming frames to
- * subscriptions by id. An invalid subscription gets an `error` frame; only protocol violations close the socket.
+ * One WebSocket or `/frames` request: CONNECTING until a valid hello, then READY until closed. It dispatches incoming
+ * frames to subscriptions by id. An invalid subscription gets an `error` frame; only protocol violations close the
+ * socket.
  */
 import { randomUUID } from "node:crypto";
 import { type ClientFrame, CLOSE, type Problem, type SubId, WS_LIMITS } from "@vitrine/api";

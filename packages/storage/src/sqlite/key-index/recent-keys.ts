@@ -1,6 +1,6 @@
 /**
- * An index in memory for the files that have no key index yet, above all the active one (L112). Lookups build and extend
- * it, so writes never pay for it, and neither do logs in which no key is looked up.
+ * An index in memory for the files that have no key index yet, above all the active one (L112). Lookups build and
+ * extend it, so writes never pay for it, and neither do logs in which no key is looked up.
  */
 import { eachKeyHash, ProtocolError } from "@vitrine/protocol";
 import { DamagedRange, type ExtentReader, type FileExtent } from "../reading/extent-reader.ts";
