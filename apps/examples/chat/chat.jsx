@@ -6,9 +6,16 @@ import { useFeed, useRecords, useStatus } from "vitrine/react";
 
 const PAGE_SIZE = 20;
 
+// Another tab can switch the user, so the page shows the user of its latest token.
+let showUser;
+
 // It connects at first use, which is after sign-in.
 const cluster = connectRecords(document.querySelector("meta[name=cluster]").content, {
-  token: () => fetch("/token", { method: "POST" }),
+  async token() {
+    const granted = await backend("/token");
+    showUser(granted.user);
+    return granted;
+  },
 });
 
 async function backend(path, parameters) {
@@ -19,11 +26,13 @@ async function backend(path, parameters) {
 
 function App() {
   const [user, setUser] = useState();
-  useEffect(() => void backend("/session").then((session) => setUser(session.user)), []);
+  useEffect(() => {
+    showUser = setUser;
+    void backend("/session").then((session) => setUser(session.user));
+  }, []);
   const signIn = async (name) => {
     await backend("/sign-in", { name });
     await cluster.renewToken();
-    setUser(name);
   };
   return (
     <>

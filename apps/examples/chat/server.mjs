@@ -27,7 +27,7 @@ async function token(user) {
   const rooms = (await roomsOf(user)).map(({ id }) => id);
   const grants = [{ topics: ["chat-invitations"], keys: [user] }];
   if (rooms.length > 0) grants.push({ topics: ["chat-messages"], operations: ["READ", "WRITE"], keys: rooms });
-  return vitrine("/page-tokens", { subject: user, grants });
+  return { ...(await vitrine("/page-tokens", { subject: user, grants })), user };
 }
 
 async function invite(user, room) {

@@ -90,6 +90,29 @@ test("React hooks show records, topics and groups, and a disallowed origin gets 
   expect((await warning).text()).toContain(`--allow-origin http://127.0.0.1:${site.port}`);
 });
 
+test("PC13 eight tabs without WebSockets all write, and get each other's records", async ({ context }) => {
+  await context.routeWebSocket(/./, (socket) => socket.close());
+  generated.set(
+    "tabs.html",
+    `<!doctype html><button>Send</button><p></p><script type="module">
+      import { connect } from "${cluster.url}/client.js";
+      const cluster = connect();
+      const show = (records) => document.querySelector("p").append(...records.map(({ value }) => value));
+      cluster.subscribe("tabs", show, { from: "earliest" });
+      document.querySelector("button").onclick = () => cluster.produce("tabs", { key: "k", value: location.hash });
+    </script>`,
+  );
+  await produce(cluster, "tabs", "start");
+  const tabs = await Promise.all(Array.from({ length: 8 }, () => context.newPage()));
+  await Promise.all(tabs.map((tab, index) => tab.goto(`http://localhost:${site.port}/tabs.html#${index}`)));
+  for (const tab of tabs) await expect(tab.getByRole("paragraph")).toHaveText("start");
+  for (const [index, tab] of tabs.entries()) {
+    await tab.getByRole("button").click();
+    await expect(tab.getByRole("paragraph")).toContainText(`#${index}`);
+  }
+  for (const tab of tabs) await expect(tab.getByRole("paragraph")).toHaveText("start#0#1#2#3#4#5#6#7");
+});
+
 test("the manual matches the example files", () => {
   const manual = readFileSync(join(ROOT, "apps/docs/http/your-own-page.md"), "utf8");
   for (const name of ["orders.html", "map.html", "style.css"])

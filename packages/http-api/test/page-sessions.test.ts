@@ -1,7 +1,7 @@
 /** What an application does with the browser client, on both transports: rooms, history, users and long lists. */
 import { connect, type ConsumerRecord, type Gap, type Problem, type Start } from "@vitrine/live-client/browser";
 import { openQueue } from "@vitrine/live-client/queues";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { assert, describe, expect, onTestFinished, test } from "vitest";
 import { TestSocket, until } from "./live-server.ts";
 import { startSite } from "./page-site.ts";
 
@@ -26,7 +26,7 @@ describe.each([
   ["a WebSocket", { blocksWebSockets: false }],
   ["SSE", { blocksWebSockets: true }],
 ])("over %s", (_name, network) => {
-  test("TL17 -N gives the last records of a key, of a prefix and of a token's keys, and history continues", async () => {
+  test("TL17 -N gives the last records of a key, a prefix or a token's keys, and history continues", async () => {
     const topic = await site.newTopic(3);
     const keyOf = (value: number) => (value >= 60 ? `other-${value % 7}` : ["a/1", "a/2"][value % 2]);
     await site.write(
@@ -122,6 +122,47 @@ describe.each([
     await client.produce(topic, { key: "bob", value: "bob 2" });
     await until(() => seen.values.includes("bob 2"));
     expect(seen).toMatchObject({ values: ["bob 1", "bob 2"], resets: 1, errors: [] });
+  });
+
+  test("PC8 a sign-out discards the feed, and the next sign-in loads it again", async () => {
+    const topic = await site.newTopic();
+    await site.write(topic, [{ key: "ann", value: "private" }]);
+    let isSignedIn = true;
+    const grant = () => (isSignedIn ? { ...ALL, subject: "ann" } : assert.fail("signed out"));
+    const { client } = await site.page(grant, network);
+    const { seen, onRecords, options } = collector();
+    client.subscribe(topic, onRecords, { ...options, from: -10 });
+    await until(() => seen.isCaughtUp);
+    isSignedIn = false;
+    await expect(client.renewToken()).rejects.toThrow("signed out");
+    await until(() => seen.resets > 0);
+    isSignedIn = true;
+    await client.renewToken();
+    await until(() => seen.isCaughtUp);
+    expect(seen).toMatchObject({ values: ["private"], resets: 1, errors: [] });
+  });
+
+  test("PC14 the records that a subscription passed before their key was granted are a gap", async () => {
+    const [topic, inbox, keys] = [await site.newTopic(), await site.newTopic(), ["old"]];
+    for (const name of [topic, inbox])
+      await site.write(name, [
+        { key: "new", value: 0 },
+        { key: "old", value: 1 },
+      ]);
+    const grants = [
+      { topics: [topic], keys },
+      { topics: [inbox], keys: ["old"] },
+    ];
+    const { client } = await site.page(() => ({ subject: "ann", grants }), network);
+    const [all, one] = [collector(), collector()];
+    client.subscribe([topic, inbox], all.onRecords, { ...all.options, from: "earliest" });
+    client.subscribe(topic, one.onRecords, { ...one.options, from: "earliest", filter: { key: "old" } });
+    await until(() => all.seen.values.length === 2 && one.seen.isCaughtUp);
+    keys.push("new");
+    await client.renewToken();
+    await site.write(topic, [{ key: "old", value: 2 }]);
+    await until(() => all.seen.values.includes(2) && one.seen.values.includes(2));
+    expect([all.seen.gaps, one.seen.gaps]).toEqual([[{ topic, partition: 0, from: 0, to: 2, reason: "granted" }], []]);
   });
 
   test("WB10 a write of one user is never stored with the next user as its sender", async () => {
@@ -235,7 +276,35 @@ test("PC9 a cursor taken inside the handler is after its batch, and one taken ou
   ]);
 });
 
+test("PC9 a subscription to several topics resumes from a cursor for each, and rejects a single one", async () => {
+  const topics = [await site.newTopic(), await site.newTopic()];
+  const { client } = await site.page(() => ALL);
+  const [first, resumed, wrong] = [collector(), collector(), collector()];
+  for (const topic of topics) await site.write(topic, [{ value: "old" }]);
+  const subscription = client.subscribe(topics, first.onRecords, { from: "earliest" });
+  await until(() => topics.every((topic) => subscription.cursor(topic)?.startsWith("0:1")));
+  const from = Object.fromEntries(topics.map((topic) => [topic, subscription.cursor(topic)!]));
+  for (const topic of topics) await site.write(topic, [{ value: "new" }]);
+  client.subscribe(topics, resumed.onRecords, { ...resumed.options, from });
+  client.subscribe(topics, wrong.onRecords, { ...wrong.options, from: from[topics[0]!]! });
+  await until(() => resumed.seen.values.length >= 2);
+  expect(resumed.seen).toMatchObject({ values: ["new", "new"], gaps: [] });
+  expect(wrong.seen.errors).toMatchObject([{ detail: expect.stringContaining("is of one topic") }]);
+});
+
+test("PC15 a rejected fixed token ends the subscriptions, also later ones", async () => {
+  const client = connect(site.url, { token: "vitrine_page_expired.token" });
+  onTestFinished(() => client.close());
+  const { seen, onRecords, options } = collector();
+  for (const count of [1, 2]) {
+    client.subscribe("any", onRecords, options);
+    await until(() => seen.errors.length >= count);
+  }
+  expect(seen.errors.map(({ type }) => type)).toEqual(Array(2).fill("/problems/connection-refused"));
+});
+
 test.each([
+  [{ from: { other: "earliest" } }, "from has no entry for the topic any"],
   [{ filter: { key: undefined } }, "filter.key must be a string, but got undefined"],
   [{ filter: { key: null } }, "filter.key must be a string, but got null"],
   [{ filter: { prefix: "a" } }, "filter.prefix is unknown"],
@@ -251,12 +320,18 @@ test.each([
   expect([seen.errors[0]!.detail, tokens.count]).toEqual([expect.stringContaining(detail), 0]);
 });
 
-test.each([new Blob(["a"]), new Map([[1, 2]]), { tags: new Set([1]) }, [NaN], new Error("a")])(
-  "PC10 the value %o is rejected, because JSON would lose it",
-  async (value) => {
-    await expect(connect(site.url).produce("any", { value })).rejects.toThrow(/^produce\(\) cannot store/);
-  },
-);
+test.each([
+  new Blob(["a"]),
+  new Map([[1, 2]]),
+  { tags: new Set([1]) },
+  [NaN],
+  new Error("a"),
+  new Date(NaN),
+  { bytes: new Uint8Array(1) },
+  new Float32Array(1),
+])("PC10 the value %o is rejected, because JSON would lose it", async (value) => {
+  await expect(connect(site.url).produce("any", { value })).rejects.toThrow(/^produce\(\) cannot store/);
+});
 
 test("PC11 an expired token that the callback replaces is not reported", async () => {
   const { token } = await site.admin<{ token: string }>("POST", "/page-tokens", ALL);

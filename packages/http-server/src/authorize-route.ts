@@ -36,7 +36,8 @@ export function denialOf(
         : acl === null
           ? "no ACL allows it; an administrator can add one in the console or with vitrine acls add"
           : `denied by this ACL: ${aclText(acl)}`;
-  const detail = `${principalText(principal)} is not authorized to ${operation} ${resource}`;
+  const caller = `${reason === "token-scope" ? "this token of " : ""}${principalText(principal)}`;
+  const detail = `${caller} is not authorized to ${operation} ${resource}`;
   const required = { operation, resource_type: type, resource_name: name };
   return kafkaProblem(ERRORS[type] ?? "CLUSTER_AUTHORIZATION_FAILED", detail, {
     title: "Not authorized",

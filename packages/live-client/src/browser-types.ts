@@ -65,7 +65,8 @@ export interface Gap {
   /**
    * `retention`: the records were deleted before they were read. `truncated` or `topic_recreated`: discard the records
    * already received from offset `to` onwards. `not_searched`: the search for the last matching records ended at its
-   * limit, and `history()` can continue it.
+   * limit, and `history()` can continue it. `granted`: the token has gained keys, whose records in this range were
+   * skipped; `history()` can read them.
    */
   readonly reason: string;
 }
@@ -114,19 +115,21 @@ export interface HistoryPage<Value = unknown> {
   readonly earlier: string | null;
 }
 
+export type From = string | number | Date;
+
 export interface SubscribeOptions {
   /**
    * Where to start. `latest` (default): new records only. `earliest`: all records. `-100`: the last 100 of each
    * partition; with a filter or a token that is limited to keys, the last 100 that match. Also accepts a time (a Date,
-   * milliseconds since 1970 or ISO 8601) or a value from `cursor()`.
+   * milliseconds since 1970 or ISO 8601) or a value from `cursor()`, or an object with one of these for each topic.
    */
-  readonly from?: string | number | Date;
+  readonly from?: From | Readonly<Record<string, From>>;
   readonly partitions?: readonly number[];
   /** Delivers only records with this key or key prefix. */
   readonly filter?: RecordFilter;
   /** Called for each topic before its first records. */
   readonly onStart?: (start: Start) => void;
-  /** Called when another user has signed in. Discard the records: the subscription starts again at `from`. */
+  /** Called after a change of user or a sign-out. Discard the records: the subscription starts again at `from`. */
   readonly onReset?: () => void;
   /** Called each time that the subscription reaches the end of a topic, or finds that it does not exist yet. */
   readonly onCaughtUp?: (topic: string) => void;

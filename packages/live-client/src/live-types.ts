@@ -148,6 +148,9 @@ export interface RecordsGap {
   readonly reason: string;
 }
 
+/** By topic, where the token limits the keys that a subscription receives: an id of each key and prefix. */
+export type KeyIds = ReadonlyMap<string, readonly string[]>;
+
 export interface RecordsHandlers {
   /** The cursor advances and credit is returned only after this returns or its promise resolves. */
   records(batch: RecordsEvent): void | Promise<void>;
@@ -157,7 +160,7 @@ export interface RecordsHandlers {
    * Called when the server confirms the subscription, including after reconnects. `start` has the cursors by topic, and
    * `withEarlier` the topics whose log starts before them.
    */
-  opened?(start: ReadonlyMap<string, string>, withEarlier: ReadonlySet<string>): void;
+  opened?(start: ReadonlyMap<string, string>, withEarlier: ReadonlySet<string>, keyIds: KeyIds): void;
   /** The subscription was rejected or has failed permanently. */
   failed?(problem: Problem): void;
 }

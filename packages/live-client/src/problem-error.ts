@@ -32,8 +32,10 @@ export function problemOf(status: number, text: string): Problem {
     slug: "unexpected-answer",
     title: "Unexpected response",
     detail:
-      `the server responded with status ${status} and no problem document; another service may be listening at ` +
-      "this address",
+      `the server responded with status ${status} and no problem document; ` +
+      (status === 413
+        ? "raise the proxy's limit on request bodies"
+        : "another service may be listening at this address"),
     retriable: status === 502 || status === 503 || status === 504,
     sideEffects: "possible",
   });

@@ -8,8 +8,12 @@ export function envelopesJson(method: string, records: unknown): string {
   const envelopes = [records].flat().map((record) => envelopeOf(method, record));
   const text = JSON.stringify(envelopes);
   // A replacer is slow, and a lost value leaves one of these behind.
-  if (text.includes("{}") || text.includes("null"))
-    JSON.stringify(envelopes, (name, value: unknown) => preserved(method, name, value));
+  if (text.includes("{}") || text.includes("null") || text.includes('{"0":'))
+    JSON.stringify(envelopes, function (this: object, name, value: unknown) {
+      // An invalid Date has already become null.
+      if (value === null && Reflect.get(this, name) instanceof Date) rejectLost(method, name, "an invalid Date");
+      return preserved(method, name, value);
+    });
   return text;
 }
 
@@ -51,9 +55,12 @@ function preserved(method: string, name: string, value: unknown): unknown {
   const isLost =
     type === "Number"
       ? !Number.isFinite(Number(value))
-      : typeof value === "object" && !/^(Object|Array|Null|String|Boolean)$/.test(type) && isEmpty(value!);
-  if (!isLost) return value;
-  const what = type === "Number" ? String(value) : `a ${type}`;
+      : ArrayBuffer.isView(value) ||
+        (typeof value === "object" && !/^(Object|Array|Null|String|Boolean)$/.test(type) && isEmpty(value!));
+  return isLost ? rejectLost(method, name, type === "Number" ? String(value) : `a ${type}`) : value;
+}
+
+function rejectLost(method: string, name: string, what: string): never {
   throw new TypeError(
     `${method}() cannot store ${what} in "${name}" as JSON; convert it to an object, array or string, or pass bytes ` +
       "as the whole value",

@@ -177,14 +177,29 @@ function useSubscription<Value, View>(
           },
           onError(error) {
             update({ status: "error", error });
+            if (error.status === 403) retryAfterReconnect();
             if (onError.current) onError.current(error);
             else console.error(`Vitrine: ${error.detail}`);
           },
         },
       );
+    let stopWaiting = () => {};
+    // `renewToken()` and a token with another scope both reconnect, and the new token may permit the subscription.
+    const retryAfterReconnect = () => {
+      let hasDisconnected = false;
+      stopWaiting = cluster.onStatus(({ state: connection }) => {
+        hasDisconnected ||= connection !== "live";
+        if (!hasDisconnected || connection !== "live") return;
+        stopWaiting();
+        reset();
+        update();
+        subscription = subscribe();
+      });
+    };
     reset();
     let subscription = subscribe();
     return () => {
+      stopWaiting();
       subscription.close();
       model = undefined;
     };

@@ -99,7 +99,7 @@ export class RecordSubscription extends Subscription {
         if (offset > (logStart?.get(partition)?.offset ?? 0)) withEarlier.add(topic);
     }
     this.restorePause();
-    this.#handlers.opened?.(this.cursors(), withEarlier);
+    this.#handlers.opened?.(this.cursors(), withEarlier, new Map(Object.entries(frame.key_ids ?? {})));
   }
 
   override onRecords(batch: RecordBatch, chars: number): void {

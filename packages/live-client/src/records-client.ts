@@ -1,4 +1,5 @@
 /** The part of the browser client that every page needs: subscriptions, history and writes. */
+import { httpProblem } from "@vitrine/api";
 import { baseUrlOf } from "./base-url.ts";
 import type {
   ConnectionStatus,
@@ -15,6 +16,7 @@ import { readHistory } from "./history.ts";
 import { HttpCalls } from "./http-calls.ts";
 import { LiveSocket } from "./live-socket.ts";
 import type { LiveStatus, RecordsEvent } from "./live-types.ts";
+import { notifyAll } from "./notify-listeners.ts";
 import type { ProblemError } from "./problem-error.ts";
 import { Producer } from "./produce/producer.ts";
 import { envelopesJson } from "./produce-json.ts";
@@ -53,6 +55,15 @@ export function openRecordsClient(address: string | undefined, { token }: Connec
     connection,
   );
   warnIfUnreachable(socket, url, page?.origin);
+  // Without a token callback, nothing can make the server accept this client later.
+  const failIfRefused = () => {
+    const { state, reason } = socket.status;
+    if (state !== "refused" || connection.canRenew) return;
+    const detail = `the server rejected the connection: ${reason}`;
+    const problem = httpProblem({ status: 0, slug: "connection-refused", title: "Connection rejected", detail });
+    notifyAll(subscriptions, (subscription) => subscription.fail(problem));
+  };
+  socket.onStatus(failIfRefused);
   const usedSocket = () => {
     if (socket.status.state === "idle") socket.start();
     return socket;
@@ -60,7 +71,11 @@ export function openRecordsClient(address: string | undefined, { token }: Connec
 
   const subscribe = <Value>(topics: readonly string[], onRecords: OnRecords<Value>, options: SubscribeOptions) => {
     const { partitions, onStart, onCaughtUp, onGap, onReset, onError = logProblem } = options;
-    const request = { topics, from: wireFrom(options), ...definedFields({ partitions, filter: wireFilter(options) }) };
+    const request = {
+      topics,
+      from: wireFrom(topics, options),
+      ...definedFields({ partitions, filter: wireFilter(options) }),
+    };
     const subscription: WaitingSubscription = new WaitingSubscription(usedSocket(), request, {
       records: recordsHandler(onRecords, (batch) => subscription.cursor(batch.topic, batch)),
       failed: onError,
@@ -72,6 +87,7 @@ export function openRecordsClient(address: string | undefined, { token }: Connec
       },
     });
     subscriptions.add(subscription);
+    queueMicrotask(failIfRefused);
     return subscription;
   };
 
@@ -107,7 +123,11 @@ export function openRecordsClient(address: string | undefined, { token }: Connec
     async renewToken() {
       const renewed = tokens?.renew(true);
       if (renewed) connection.reconnect();
-      await renewed;
+      await renewed?.catch((error: unknown) => {
+        // After a sign-out, the user's records must not stay on the page.
+        for (const subscription of subscriptions) subscription.restart(false);
+        throw error;
+      });
     },
     onStatus(listener) {
       listener(statusOf(usedSocket().status));

@@ -12,20 +12,24 @@ import {
 } from "@vitrine/api";
 import { requestFrames } from "./frames-request.ts";
 import type { ProblemError } from "./problem-error.ts";
+import { joinTabRanking } from "./tab-ranking.ts";
 import { deliverMessage, type Transport, type TransportEvents } from "./transport.ts";
 
 /** Changes within this period repeat the request only once. */
 const DEBOUNCE_MS = 30;
 /** How long a request may take to confirm its subscriptions before a change replaces it. */
 const CONFIRM_MS = 5_000;
+/** A tab that may not keep its stream reads for at least the first period, and then waits for the second. */
+const POLL_MS = 500;
+const POLL_PAUSE_MS = 2_000;
 
 const NO_GROUPS = httpProblem({
   status: 501,
   slug: "no-groups",
   title: "Not supported over SSE",
   detail:
-    "this connection fell back to SSE, which does not support consumer groups; join with POST /groups/{group}/members " +
-    "and poll",
+    "this connection fell back to SSE, which does not support consumer groups; join with " +
+    "POST /groups/{group}/members and poll",
 });
 
 interface Subscribed {
@@ -45,12 +49,32 @@ export function openSse(baseUrl: string, events: TransportEvents, token?: string
   /** Of the first `welcome`. */
   let identity: string | undefined;
   let isClosed = false;
+  /** The last chunk completed no message, so ending the request could prevent all progress on a slow network. */
+  let isInMessage = true;
+  let pauseEndMs = Infinity;
+  const ranking = joinTabRanking(baseUrl);
 
   const emit = (frame: object) => isClosed || events.frame(JSON.stringify(frame), 0);
   const isWanted = (sub: Subscribed) => !sub.isPaused && sub.creditBytes > 0;
 
+  const isStarting = () =>
+    performance.now() - requestedMs < CONFIRM_MS &&
+    [...subs.values()].some((sub) => sub.isStreamed && !sub.isConfirmed);
+
+  const pollTimer = setInterval(() => {
+    const nowMs = performance.now();
+    if (pauseEndMs !== Infinity) {
+      if (nowMs >= pauseEndMs || ranking.mayStream()) repeatSoon();
+    } else if (!ranking.mayStream() && nowMs - requestedMs >= POLL_MS && !isInMessage && !isStarting()) {
+      request!.abort();
+      pauseEndMs = nowMs + POLL_PAUSE_MS;
+    }
+  }, POLL_MS / 2);
+
   const close = () => {
+    if (!isClosed) ranking.leave();
     isClosed = true;
+    clearInterval(pollTimer);
     clearTimeout(timer);
     request?.abort();
   };
@@ -64,8 +88,7 @@ export function openSse(baseUrl: string, events: TransportEvents, token?: string
     timer ??= setTimeout(() => {
       timer = undefined;
       // Otherwise frequent changes would keep a new subscription from ever starting.
-      const isStarting = [...subs.values()].some((sub) => sub.isStreamed && !sub.isConfirmed);
-      if (isStarting && performance.now() - requestedMs < CONFIRM_MS) repeatSoon();
+      if (isStarting()) repeatSoon();
       else void stream();
     }, DEBOUNCE_MS);
   };
@@ -99,7 +122,7 @@ export function openSse(baseUrl: string, events: TransportEvents, token?: string
   const stream = async () => {
     request?.abort();
     const { signal } = (request = new AbortController());
-    requestedMs = performance.now();
+    [requestedMs, pauseEndMs, isInMessage] = [performance.now(), Infinity, true];
     const frames: ClientFrame[] = [{ t: "heartbeat" }];
     for (const [id, sub] of subs) {
       const frame = isWanted(sub) ? events.continuation?.(id!) : undefined;
@@ -110,6 +133,7 @@ export function openSse(baseUrl: string, events: TransportEvents, token?: string
     try {
       for await (const batch of requestFrames(baseUrl, token, { frames }, signal)) {
         events.progress?.();
+        isInMessage = batch.length === 0;
         for (const { type, data } of batch) {
           if (signal.aborted) return;
           if (type !== "close") onMessage(data);

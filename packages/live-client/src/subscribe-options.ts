@@ -1,8 +1,8 @@
 /**
  * Validates the options of callers, who may use plain JavaScript. A filter that is dropped would deliver everything.
  */
-import { httpProblem } from "@vitrine/api";
-import type { RecordFilter, SubscribeOptions } from "./browser-types.ts";
+import { httpProblem, parseCursor } from "@vitrine/api";
+import type { From, RecordFilter, SubscribeOptions } from "./browser-types.ts";
 import { definedFields } from "./defined-fields.ts";
 import { ProblemError } from "./problem-error.ts";
 
@@ -25,8 +25,18 @@ export function wireFilter(options: { readonly filter?: RecordFilter | undefined
   return definedFields({ key: filter.key, key_prefix: filter.keyPrefix ?? filter.key_prefix });
 }
 
-/** Throws a ProblemError. The server validates strings. */
-export function wireFrom({ from }: SubscribeOptions): string {
+/** Returns each topic's start. Throws a ProblemError. The server validates strings. */
+export function wireFrom(topics: readonly string[], { from }: SubscribeOptions): Map<string, string> {
+  const byTopic = typeof from === "object" && from !== null && !(from instanceof Date) && new Map(Object.entries(from));
+  const isOfOneTopic = typeof from === "string" && parseCursor(from) !== null && from.includes("~");
+  if (isOfOneTopic && new Set(topics).size > 1)
+    reject(`the cursor ${from} is of one topic; pass from: { topic: cursor } with an entry for each topic`);
+  const startOf = (topic: string) =>
+    byTopic ? (byTopic.get(topic) ?? reject(`from has no entry for the topic ${topic}; add one`)) : (from as From);
+  return new Map(topics.map((topic) => [topic, positionOf(startOf(topic))]));
+}
+
+function positionOf(from: From | undefined): string {
   if (typeof from !== "number" && !(from instanceof Date)) return from ?? "latest";
   if (!Number.isInteger(+from) || (typeof from === "number" && from > 0 && from < TIME_MS_MIN))
     reject(`from ${+from} is not a position; use -20 for the last 20 records, a time, or a cursor such as "0:42"`);

@@ -6,12 +6,14 @@ import { formatCursor, mergeCursor, parseCursor, type Problem } from "@vitrine/a
 import type { Start } from "./browser-types.ts";
 import { nextCallNumber } from "./call-order.ts";
 import type { LiveSocket } from "./live-socket.ts";
-import type { RecordsEvent, RecordsHandle, RecordsHandlers, RecordsRequest } from "./live-types.ts";
+import type { KeyIds, RecordsEvent, RecordsHandle, RecordsHandlers, RecordsRequest } from "./live-types.ts";
 import { notifyAll } from "./notify-listeners.ts";
 import { watchRows } from "./watch-rows.ts";
 
 /** The minimum interval between retries for a topic that exists but is still rejected. */
 const RETRY_MS = 1_000;
+
+type Request = Omit<RecordsRequest, "from"> & { readonly from: ReadonlyMap<string, string> };
 
 interface Handlers extends Omit<RecordsHandlers, "opened"> {
   started?(start: Start): void;
@@ -24,11 +26,12 @@ interface Handlers extends Omit<RecordsHandlers, "opened"> {
 export class WaitingSubscription {
   readonly number = nextCallNumber();
   readonly #socket: LiveSocket;
-  readonly #request: RecordsRequest & { readonly from: string };
+  readonly #request: Request;
   readonly #handlers: Handlers;
   /** Where a topic starts, if not at `from`: at the last cursor of an ended subscription, or at the beginning. */
   readonly #starts = new Map<string, string>();
-  readonly #started = new Set<string>();
+  /** Each topic's first cursor, and the keys that the token could read when the server last confirmed it. */
+  readonly #started = new Map<string, { readonly cursor: string; readonly keyIds: readonly string[] | undefined }>();
   readonly #handles = new Set<RecordsHandle>();
   readonly #waiting = new Set<string>();
   #stopWatching: (() => void) | undefined;
@@ -43,7 +46,7 @@ export class WaitingSubscription {
   #hasRenewed = false;
   #openedMs = 0;
 
-  constructor(socket: LiveSocket, request: RecordsRequest & { readonly from: string }, handlers: Handlers) {
+  constructor(socket: LiveSocket, request: Request, handlers: Handlers) {
     this.#socket = socket;
     this.#request = request;
     this.#handlers = handlers;
@@ -52,8 +55,9 @@ export class WaitingSubscription {
 
   /** Whether a record that is written now could be missed, because the server has not chosen the start yet. */
   holdsWrites(topic: string): boolean {
-    const { topics, from } = this.#request;
-    return !this.#started.has(topic) && !this.#starts.has(topic) && topics.includes(topic) && /^(latest|-)/.test(from);
+    return (
+      !this.#started.has(topic) && !this.#starts.has(topic) && /^(latest|-)/.test(this.#request.from.get(topic) ?? "")
+    );
   }
 
   /** Inside the records handler, it includes the handler's batch. */
@@ -82,6 +86,11 @@ export class WaitingSubscription {
   close(): void {
     this.#stop();
     this.#handlers.closed();
+  }
+
+  fail(problem: Problem): void {
+    this.close();
+    this.#handlers.failed?.(problem);
   }
 
   #stop(): void {
@@ -113,7 +122,7 @@ export class WaitingSubscription {
 
   #open(topics: readonly string[]): void {
     this.#openedMs = performance.now();
-    const starts = topics.map((topic) => [topic, this.#starts.get(topic) ?? this.#request.from] as const);
+    const starts = topics.map((topic) => [topic, this.#starts.get(topic) ?? this.#request.from.get(topic)!] as const);
     const { gap, caughtUp } = this.#handlers;
     const handle = this.#socket.records(
       { ...this.#request, topics, from: topics.length === 1 ? starts[0]![1] : Object.fromEntries(starts) },
@@ -124,7 +133,7 @@ export class WaitingSubscription {
           this.#hasRenewed = false;
           return this.#inTurn(() => caughtUp?.(topic));
         },
-        opened: (cursors, withEarlier) => this.#onOpened(cursors, withEarlier),
+        opened: (cursors, withEarlier, keyIds) => this.#onOpened(cursors, withEarlier, keyIds),
         failed: (problem) => this.#onFailed(handle, topics, problem),
       },
     );
@@ -141,12 +150,24 @@ export class WaitingSubscription {
     }
   }
 
-  #onOpened(cursors: ReadonlyMap<string, string>, withEarlier: ReadonlySet<string>): void {
+  #onOpened(cursors: ReadonlyMap<string, string>, withEarlier: ReadonlySet<string>, keyIdsByTopic: KeyIds): void {
     for (const [topic, cursor] of cursors) {
-      if (this.#started.has(topic)) continue;
-      this.#started.add(topic);
-      this.#notify(() => this.#handlers.started?.({ topic, cursor, hasEarlier: withEarlier.has(topic) }));
-      this.#handlers.released();
+      const [earlier, keyIds] = [this.#started.get(topic), keyIdsByTopic.get(topic)];
+      this.#started.set(topic, { cursor: earlier?.cursor ?? cursor, keyIds });
+      if (earlier === undefined) {
+        this.#notify(() => this.#handlers.started?.({ topic, cursor, hasEarlier: withEarlier.has(topic) }));
+        this.#handlers.released();
+      } else if (earlier.keyIds && keyIds?.every((id) => earlier.keyIds!.includes(id)) !== true)
+        this.#reportGranted(topic, earlier.cursor, cursor);
+    }
+  }
+
+  /** The subscription has passed the records of its new keys up to `cursor` (PC14). */
+  #reportGranted(topic: string, firstCursor: string, cursor: string): void {
+    const first = parseCursor(firstCursor);
+    for (const [partition, { offset: to }] of parseCursor(cursor) ?? []) {
+      const from = first?.get(partition)?.offset ?? 0;
+      if (from < to) this.#notify(() => this.#handlers.gap?.({ topic, partition, from, to, reason: "granted" }));
     }
   }
 
@@ -159,10 +180,7 @@ export class WaitingSubscription {
       this.#hasRenewed = true;
       return void connection.renew().then(() => run === this.#run && this.#open(topics));
     }
-    if (!isMissing && !problem.retriable) {
-      this.close();
-      return this.#handlers.failed?.(problem);
-    }
+    if (!isMissing && !problem.retriable) return this.fail(problem);
     const missing = String(problem["topic"]);
     const others = isMissing ? topics.filter((topic) => topic !== missing) : [];
     for (const topic of topics) if (!others.includes(topic)) this.#waiting.add(topic);

@@ -185,6 +185,11 @@ export const SubbedFrame = Type.Object({
   end: Type.Optional(Cursors),
   log_start: Type.Optional(Cursors),
   topic_ids: Type.Optional(TopicIds),
+  key_ids: Type.Optional(
+    Type.Record(Type.String(), Type.Array(Type.String()), {
+      description: "by topic, if the filter has no key: an id of each key and prefix to which the token is limited",
+    }),
+  ),
   hz: Type.Optional(Type.Number()),
   sampled_ms: Type.Optional(Type.Integer({ description: "positions are polled at this interval, not pushed" })),
 });

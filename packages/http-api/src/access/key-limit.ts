@@ -27,6 +27,15 @@ export function unionOf(limits: readonly KeyLimit[]): KeyLimit {
   return { keys: limits.flatMap(({ keys }) => keys), prefixes: limits.flatMap(({ prefixes }) => prefixes) };
 }
 
+/** Lets a client compare the keys of two tokens, in a space that does not depend on the keys' length. */
+export function keyIdsOf({ keys, prefixes }: KeyLimit): string[] {
+  return [...keys, ...prefixes.map((prefix) => [prefix])].map(shortIdOf);
+}
+
+export function shortIdOf(value: unknown): string {
+  return hash("sha256", JSON.stringify(value), "base64url").slice(0, 12);
+}
+
 /** HA19: compares the stored bytes, never a decoded key. Without a limit, every key is allowed. */
 export function allowsKey(limit: KeyLimit | undefined, key: Uint8Array | null): boolean {
   if (limit === undefined) return true;

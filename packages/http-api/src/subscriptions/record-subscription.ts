@@ -2,6 +2,7 @@ import { type Problem, type SeekFrame, type SubRecordsFrame, WS_LIMITS, formatCu
 import { ownValue } from "@vitrine/core";
 import { Admin, EARLIEST, LATEST, type LogRecord, type TailStart } from "@vitrine/kafka-client";
 import { ProblemError, rejectRequest } from "@vitrine/operations";
+import { keyIdsOf, keyLimitOf } from "../access/key-limit.ts";
 import type { RequestContext } from "../options.ts";
 import type { LogBounds } from "../shared-tail/shared-tail.ts";
 import type { Positions } from "../shared-tail/state/tail-state.ts";
@@ -57,6 +58,10 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
         lists.map((list) => formatCursor(list)),
       );
     }
+    const keyIds = (this.frame.filter?.key === undefined ? this.frame.topics : []).flatMap((topic) => {
+      const limit = keyLimitOf(this.context, "READ", topic);
+      return limit === undefined ? [] : [[topic, keyIdsOf(limit)] as const];
+    });
     return JSON.stringify({
       t: "subbed",
       id: this.id,
@@ -64,6 +69,7 @@ export class RecordSubscription extends RecordFlow<SubRecordsFrame> {
       end: this.#vectors((topic) => bounds.get(topic)![1]!),
       log_start: this.#vectors((topic) => bounds.get(topic)![0]!),
       topic_ids: Object.fromEntries(Array.from(this.pumps, ([topic, { tail }]) => [topic, tail.topicId])),
+      ...(keyIds.length > 0 && { key_ids: Object.fromEntries(keyIds) }),
     });
   }
 

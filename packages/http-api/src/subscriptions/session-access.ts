@@ -1,10 +1,9 @@
 /** The credentials of one WebSocket connection: closes it when they become invalid, and accepts a renewed token. */
-import { hash } from "node:crypto";
 import { CLOSE, type Problem } from "@vitrine/api";
 import { principalKey, principalText } from "@vitrine/core";
 import { type Authentication, type Identity } from "@vitrine/http-server";
 import { hasExpired, watchAccess } from "../access/access-watch.ts";
-import { unionOf } from "../access/key-limit.ts";
+import { keyIdsOf, shortIdOf, unionOf } from "../access/key-limit.ts";
 import { toProblem } from "../errors/to-problem.ts";
 import type { SessionQueues } from "../queues/session-queues.ts";
 import type { SessionSubscriptions, SessionConnection } from "./session-subscriptions.ts";
@@ -49,12 +48,10 @@ export class SessionAccess {
   /** For `welcome`. Without a subject, only the keys that it may read tell one visitor from another. */
   get description(): { readonly caller: string; readonly key_ids?: readonly string[] } {
     const { principal, recordLimit } = this.#identity;
-    const idOf = (value: unknown) => hash("sha256", JSON.stringify(value), "base64url").slice(0, 12);
-    const caller = idOf([principalText(principal), recordLimit?.subject]);
+    const caller = shortIdOf([principalText(principal), recordLimit?.subject]);
     if (recordLimit === undefined || recordLimit.subject !== undefined) return { caller };
     const readable = recordLimit.grants.filter(({ operations }) => operations.includes("READ"));
-    const { keys, prefixes } = unionOf(readable.flatMap(({ keyLimit }) => keyLimit ?? []));
-    return { caller, key_ids: [...keys, ...prefixes.map((prefix) => [prefix])].map(idOf) };
+    return { caller, key_ids: keyIdsOf(unionOf(readable.flatMap(({ keyLimit }) => keyLimit ?? []))) };
   }
 
   /** Tokens are verified one at a time; of those that arrive meanwhile, only the last is used. Never rejects. */

@@ -11,7 +11,7 @@ import type { LiveSocketOptions } from "../live-types.ts";
 import { ProblemError } from "../problem-error.ts";
 import { producedRanges } from "../produce-json.ts";
 import type { TokenSource } from "../token-source.ts";
-import { FRAME_GAP_MS, type Framed, WriteQueue } from "./write-queue.ts";
+import { FRAME_GAP_MS, type Framed, uploadMs, WriteQueue } from "./write-queue.ts";
 
 /**
  * Node cannot exit while a WebSocket is open, so a connection that the producer opened closes after one interval
@@ -26,7 +26,6 @@ const SILENT_MS = 30_000;
 const UNAVAILABLE_MS = 60_000;
 /** A request without a response is repeated after this long, plus the time for its upload at a slow rate. */
 const REQUEST_MS = 15_000;
-const UPLOAD_CHARS_PER_MS = 10;
 const PENDING_MIB_MAX = 256;
 /** An estimate of a call's objects. */
 const CALL_BYTES = 500;
@@ -206,9 +205,9 @@ export class Producer {
   }
 
   /** Undefined if the response ended without a result. */
-  async #exchange(url: string, token: string | undefined, { frame }: Framed) {
-    const chars = frame.writes.reduce((sum, { body }) => sum + body.length, 0);
-    const signal = AbortSignal.timeout(Math.ceil(REQUEST_MS + chars / UPLOAD_CHARS_PER_MS));
+  async #exchange(url: string, token: string | undefined, framed: Framed) {
+    const { frame } = framed;
+    const signal = AbortSignal.timeout(REQUEST_MS + uploadMs(framed));
     let result: Extract<SubscriptionFrame, { t: "produced" | "error" }> | undefined;
     // Reading to the end lets the connection be used again.
     for await (const events of requestFrames(url, token, { frames: [frame], caller: this.#caller }, signal))

@@ -11,9 +11,9 @@ function setUp(mayRenew = false) {
   const queue = new WriteQueue(() => `id${ids++}`);
   const outcomes: unknown[] = [];
   const settle = (outcome: unknown) => void outcomes.push(outcome);
-  const add = () =>
+  const add = (padding = "") =>
     queue.add("t", {
-      write: { body: String(++number) },
+      write: { body: `${++number}${padding}` },
       startMs: 0,
       number,
       mayRenew,
@@ -88,6 +88,17 @@ test("WB4 calls time out, and only those that were sent may have been written", 
   queue.expire(40_000);
   queue.onSocketLost();
   expect([outcomes, take()]).toMatchObject([[{ side_effects: "possible" }, { side_effects: "none" }], []]);
+});
+
+test("WB4 a large frame has time for its upload, but only while it is in flight", () => {
+  const { queue, add, respond, frame, outcomes } = setUp();
+  add(" ".repeat(200_000));
+  respond(frame);
+  queue.expire(139_000);
+  expect(outcomes).toEqual([WRITTEN]);
+  queue.onSocketLost();
+  queue.expire(139_000);
+  expect(outcomes).toMatchObject([WRITTEN, { side_effects: "possible" }]);
 });
 
 test("WB3 WB5 frames of a lost socket continue over HTTP one at a time, and nothing overtakes a request", () => {

@@ -21,6 +21,8 @@ export const FRAME_GAP_MS = 10;
 const IDLE_TOPICS_MAX = 1_000;
 /** Longer than the server's own timeout, whose error is more specific. */
 const TIMEOUT_MS = 40_000;
+/** 16 kbit/s. */
+const UPLOAD_CHARS_PER_MS = 2;
 
 export interface Call {
   readonly write: ProduceFrame["writes"][number];
@@ -174,7 +176,9 @@ export class WriteQueue {
 
   expire(nowMs: number): void {
     const isDue = ({ startMs }: Call | Framed) => nowMs - startMs >= TIMEOUT_MS;
-    for (const framed of this.#frames.values()) if (isDue(framed)) this.#fail(framed, lost(framed.topic));
+    for (const framed of this.#frames.values())
+      if (isDue(framed) && (framed.route === null || nowMs - framed.startMs >= TIMEOUT_MS + uploadMs(framed)))
+        this.#fail(framed, lost(framed.topic));
     for (const topic of this.#topics.values())
       for (const call of topic.calls.splice(0, topic.calls.filter(isDue).length))
         call.settle({ ...lost(topic), side_effects: "none" });
@@ -236,6 +240,11 @@ export class WriteQueue {
     topic.frames.splice(topic.frames.indexOf(framed), 1);
     if (producer && producer.seq < PRODUCE_LIMITS.seq) this.#producers.push({ id: producer.id, seq: producer.seq + 1 });
   }
+}
+
+/** The time that a frame's upload takes on a slow network. */
+export function uploadMs({ calls }: Framed): number {
+  return Math.floor(calls.reduce((sum, { write }) => sum + write.body.length, 0) / UPLOAD_CHARS_PER_MS);
 }
 
 /** The first call counts whatever its size. */
