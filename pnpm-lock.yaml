@@ -525,6 +525,9 @@ importers:
       '@vitrine/metadata':
         specifier: workspace:*
         version: link:../../packages/metadata
+      '@vitrine/monitoring':
+        specifier: workspace:*
+        version: link:../../packages/monitoring
       '@vitrine/operations':
         specifier: workspace:*
         version: link:../../packages/operations
@@ -922,6 +925,9 @@ importers:
       '@vitrine/kafka-client':
         specifier: workspace:*
         version: link:../kafka-client
+      '@vitrine/monitoring':
+        specifier: workspace:*
+        version: link:../monitoring
       '@vitrine/operations':
         specifier: workspace:*
         version: link:../operations
@@ -1045,6 +1051,30 @@ importers:
       '@vitrine/security':
         specifier: workspace:*
         version: link:../security
+
+  packages/monitoring:
+    dependencies:
+      '@vitrine/api':
+        specifier: workspace:*
+        version: link:../api
+      '@vitrine/core':
+        specifier: workspace:*
+        version: link:../core
+      '@vitrine/kafka-client':
+        specifier: workspace:*
+        version: link:../kafka-client
+      '@vitrine/operations':
+        specifier: workspace:*
+        version: link:../operations
+      '@vitrine/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      '@vitrine/queues':
+        specifier: workspace:*
+        version: link:../queues
+      typebox:
+        specifier: 'catalog:'
+        version: 1.4.3
 
   packages/operations:
     dependencies:

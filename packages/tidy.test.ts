@@ -32,11 +32,9 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "packages/coordinators/src/transaction": "core protocol/types",
   "packages/core": "",
   "packages/formats": "core",
-  "packages/http-api": `api core formats/csv formats/lines http-api/live-state http-server kafka-client
-    kafka-client/engine kafka-client/group-member live-client operations protocol protocol/batch protocol/types queues
-    security security/authentication`,
-  "packages/http-api/src/live-state": `api core kafka-client kafka-client/engine kafka-client/group-member operations
-    protocol/types`,
+  "packages/http-api": `api core formats/csv formats/lines http-server kafka-client kafka-client/engine
+    kafka-client/group-member live-client monitoring monitoring/live-state operations protocol protocol/batch
+    protocol/types queues security security/authentication`,
   "packages/http-server": "api core security security/authentication security/certificates",
   "packages/kafka-client": "core kafka-client/engine kafka-client/group-member protocol protocol/types",
   "packages/kafka-client/src/engine": "core protocol/types",
@@ -46,6 +44,9 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "packages/kafka-connections": "core protocol protocol/copy-into protocol/types",
   "packages/live-client": "api core",
   "packages/metadata": "core protocol/types security",
+  "packages/monitoring": "api core kafka-client kafka-client/engine monitoring/live-state operations queues",
+  "packages/monitoring/src/live-state": `api core kafka-client kafka-client/engine kafka-client/group-member operations
+    protocol/types`,
   "packages/operations": "api core kafka-client kafka-client/engine kafka-client/group-member protocol/types",
   // Some scenarios need their own connections to the Kafka ports.
   "packages/operations/src/lab": `api core kafka-client kafka-client/engine kafka-connections operations protocol
@@ -86,7 +87,7 @@ const MACHINES = [
   ...(JSON.parse(readFileSync(join(ROOT, "tsconfig.pure.json"), "utf8")) as { include: string[] }).include,
   "packages/kafka-client/src/group-member",
   "packages/broker/src",
-  "packages/http-api/src/cluster-problems/rules",
+  "packages/monitoring/src/cluster-problems/rules",
   "packages/connect/src/cluster",
   "packages/kafka-client/src/consumer/state",
   "packages/kafka-client/src/produce/state",
@@ -268,9 +269,7 @@ describe("tidy", () => {
     expect(naming(/\bHttpApiOptions\b/)).toEqual(["plugin", "principal-services", "server"]);
     expect(naming(/\b(?:LiveSource|LiveCluster|ViewHub)\b/)).toEqual([
       "live-endpoints",
-      "live-facts",
       "past-views",
-      "problem-monitor",
       "serve-problems",
     ]);
   });

@@ -4,6 +4,7 @@ import type { Compaction, ReplicaDamage, ServiceReport, TopicSerdes } from "@vit
 import type { ContainedErrors, Principal } from "@vitrine/core";
 import type { Cluster, Engine } from "@vitrine/kafka-client/engine";
 import type { RecordLimit } from "@vitrine/http-server";
+import type { PipelineSource } from "@vitrine/monitoring";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { OpenMetricsContentType, Registry } from "prom-client";
 import type { Lab, ProcessControl } from "@vitrine/operations";
@@ -12,7 +13,6 @@ import type { SharedLimit } from "./access/shared-limit.ts";
 import type { ServedClusters } from "./clusters/dispatch.ts";
 import type { ControlGuard, GuardOptions } from "./access/control-guard.ts";
 import { processCapacity } from "./http/capacity.ts";
-import type { PipelineSource } from "./pipeline/pipeline-source.ts";
 import type { ApiSecurity } from "./security/api-security.ts";
 import type { TailGate } from "./read/tail-gate.ts";
 import type { SchemaValues } from "./schemas/schema-values.ts";

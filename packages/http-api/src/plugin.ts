@@ -4,6 +4,7 @@
  */
 import { ContainedErrors, NODE_PRINCIPAL, VERSION } from "@vitrine/core";
 import { auditRoutes, guardRequests, lingerBeforeClose, PAGE_TOKEN_ROUTES } from "@vitrine/http-server";
+import { PipelineMonitor } from "@vitrine/monitoring";
 import type { FastifyInstance } from "fastify";
 import { AUDIT_EXEMPTIONS } from "./access/audit-exemptions.ts";
 import { watchUploads } from "./access/revocation.ts";
@@ -24,6 +25,7 @@ import { addPrefix } from "./http/path-prefix.ts";
 import { parameterParser, type ParameterLocation } from "./http/query.ts";
 import { rejectWrite } from "./access/read-only.ts";
 import { preventSharedCaching } from "./read/caching.ts";
+import { withPublicDeadLetterError } from "./queues/dead-letter-error.ts";
 import { backupRoutes } from "./routes/backups.ts";
 import { clientFileRoutes } from "./routes/client-file.ts";
 import { consoleRoutes } from "./routes/console.ts";
@@ -35,7 +37,6 @@ import { bindCallers } from "./access/caller.ts";
 import { lagGauges } from "./metrics/lag-metrics.ts";
 import { PrincipalServices } from "./access/principal-services.ts";
 import { describeAuthentication } from "./security/describe-authentication.ts";
-import { PipelineMonitor } from "./pipeline/pipeline-monitor.ts";
 import { SharedTails } from "./shared-tail/shared-tails.ts";
 import { TailGate } from "./read/tail-gate.ts";
 
@@ -63,7 +64,7 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
     pipeline: new PipelineMonitor(options.hasMetricsPerCaller === true ? null : cluster.internal, {
       isGateway: options.role === "gateway",
       serviceReports: options.serviceReports,
-      security: options.security,
+      withDeadLetterError: (engine, queue) => withPublicDeadLetterError(options.security, engine, queue),
       closing: closing.signal,
       errors,
     }),

@@ -14,10 +14,10 @@ import {
   newProduceResponsePartitionProduceResponse,
   type ProduceRequest,
 } from "@vitrine/protocol/types";
-import { LiveCluster } from "@vitrine/http-api/live-state";
+import { LiveCluster } from "@vitrine/monitoring/live-state";
 import { expect, test } from "vitest";
 import { type Harness, serve } from "./harness.ts";
-import { ViewEngine } from "./live-state/view-engine.ts";
+import { ViewEngine } from "@vitrine/monitoring/testing";
 
 const FORBIDDEN = errorCode("TOPIC_AUTHORIZATION_FAILED");
 const hint = expect.stringMatching(/--command-config.*kafka-acls\.sh --add/);

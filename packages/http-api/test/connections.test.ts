@@ -4,7 +4,7 @@ import { type AddressInfo, connect, type Socket } from "node:net";
 import { Writable } from "node:stream";
 import { Session } from "node:inspector/promises";
 import { sharedCluster } from "@vitrine/kafka-client/engine";
-import { LiveCluster } from "@vitrine/http-api/live-state";
+import { LiveCluster } from "@vitrine/monitoring/live-state";
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { WebSocket } from "ws";
 import { capacityFor } from "../src/http/capacity.ts";

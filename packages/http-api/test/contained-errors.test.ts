@@ -2,9 +2,9 @@
 import { coordinatedColumns, parseView } from "@vitrine/api";
 import { ContainedErrors, invariant } from "@vitrine/core";
 import { expect, test } from "vitest";
-import { LiveCluster, ViewHub } from "@vitrine/http-api/live-state";
+import { LiveCluster, ViewHub } from "@vitrine/monitoring/live-state";
 import { serve } from "./harness.ts";
-import { ViewEngine } from "./live-state/view-engine.ts";
+import { ViewEngine } from "@vitrine/monitoring/testing";
 
 function contained() {
   const logger: [message: string, fields: Record<string, unknown>][] = [];

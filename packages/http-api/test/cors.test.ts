@@ -4,7 +4,7 @@ import { WS_SUBPROTOCOL } from "@vitrine/api";
 import { expect, test } from "vitest";
 import { WebSocket } from "ws";
 import { liveEndpoints } from "../src/index.ts";
-import { LiveCluster } from "@vitrine/http-api/live-state";
+import { LiveCluster } from "@vitrine/monitoring/live-state";
 import { type Harness, serve } from "./harness.ts";
 import { MemoryEngine } from "./memory-engine.ts";
 

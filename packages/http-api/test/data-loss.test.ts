@@ -1,7 +1,7 @@
 /** Recorded losses in the problem list, the health status and the metrics; their dismissal and acceptance. */
 import type { ProblemList } from "@vitrine/api";
 import { errorCode, type ErrorName } from "@vitrine/core";
-import { LiveCluster } from "@vitrine/http-api/live-state";
+import { LiveCluster } from "@vitrine/monitoring/live-state";
 import type { BrokerInfo, CallOptions, CallResult, LossInfo, RecordedLosses } from "@vitrine/kafka-client/engine";
 import {
   ApiKey,

@@ -2,10 +2,10 @@
 import type { PartitionPositions } from "@vitrine/core";
 import { openNodeConnection } from "@vitrine/live-client";
 import { partitionColumns } from "@vitrine/api";
-import { BrokerPositionFeed, GatewayMerge, LiveCluster, type NodePositions } from "@vitrine/http-api/live-state";
+import { BrokerPositionFeed, GatewayMerge, LiveCluster, type NodePositions } from "@vitrine/monitoring/live-state";
 import { afterEach, expect, test } from "vitest";
 import { liveServer, until } from "./live-server.ts";
-import { ViewEngine, nodeReport } from "./live-state/view-engine.ts";
+import { ViewEngine, nodeReport } from "@vitrine/monitoring/testing";
 
 const toClose: (() => unknown)[] = [];
 afterEach(async () => {

@@ -4,7 +4,7 @@ import { CLIENT_FRAMES, CLOSE, type SessionReply } from "@vitrine/api";
 import { verifyClaims } from "@vitrine/security/authentication";
 import { sharedCluster } from "@vitrine/kafka-client/engine";
 import { PAGE_TOKEN_ROUTES, pageTokenLiveDenial, UNSECURED } from "@vitrine/http-server";
-import { LiveCluster } from "@vitrine/http-api/live-state";
+import { LiveCluster } from "@vitrine/monitoring/live-state";
 import { afterAll, expect, onTestFinished, test } from "vitest";
 import { startBroker } from "../../connect/test/one-broker.ts";
 import { createHttpServer, liveEndpoints } from "../src/index.ts";

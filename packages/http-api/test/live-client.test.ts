@@ -14,10 +14,10 @@ import {
   watchView,
 } from "@vitrine/live-client";
 import { afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
-import { LiveCluster } from "@vitrine/http-api/live-state";
+import { LiveCluster } from "@vitrine/monitoring/live-state";
 import { liveServer, type LiveServer, produce, until } from "./live-server.ts";
 import { MemoryEngine } from "./memory-engine.ts";
-import { ViewEngine } from "./live-state/view-engine.ts";
+import { ViewEngine } from "@vitrine/monitoring/testing";
 
 const toClose: (() => unknown)[] = [];
 afterEach(async () => {

@@ -4,7 +4,7 @@ import { WS_SUBPROTOCOL } from "@vitrine/api";
 import { type Engine, sharedCluster } from "@vitrine/kafka-client/engine";
 import { WebSocket } from "ws";
 import { createHttpServer, type HttpApiOptions, liveEndpoints, type LiveEndpointsOptions } from "../src/index.ts";
-import { LiveCluster } from "@vitrine/http-api/live-state";
+import { LiveCluster } from "@vitrine/monitoring/live-state";
 
 export interface LiveServer {
   readonly port: number;

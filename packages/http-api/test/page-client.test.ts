@@ -8,7 +8,7 @@ import type { LiveEndpointsOptions } from "../src/index.ts";
 import { serve } from "./harness.ts";
 import { liveServer, until } from "./live-server.ts";
 import { MemoryEngine } from "./memory-engine.ts";
-import { ViewEngine } from "./live-state/view-engine.ts";
+import { ViewEngine } from "@vitrine/monitoring/testing";
 
 const toClose: (() => unknown)[] = [];
 afterEach(async () => {

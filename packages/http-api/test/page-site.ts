@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { type AddressInfo, connect as connectTcp, createServer, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { LiveCluster } from "@vitrine/http-api/live-state";
+import { LiveCluster } from "@vitrine/monitoring/live-state";
 import { sharedCluster } from "@vitrine/kafka-client/engine";
 import { type Cluster, connect } from "@vitrine/live-client/browser";
 import { onTestFinished } from "vitest";

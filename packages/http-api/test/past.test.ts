@@ -5,7 +5,7 @@ import { Offset } from "@vitrine/core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { stepEvents } from "../src/past/step-events.ts";
 import { liveServer, type LiveServer } from "./live-server.ts";
-import { ViewEngine } from "./live-state/view-engine.ts";
+import { ViewEngine } from "@vitrine/monitoring/testing";
 
 const NOON = Date.parse("2025-01-02T12:00:00Z");
 

@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { text as readText } from "node:stream/consumers";
 import { CLOSE } from "@vitrine/api";
 import { sharedCluster } from "@vitrine/kafka-client/engine";
-import { LiveCluster } from "@vitrine/http-api/live-state";
+import { LiveCluster } from "@vitrine/monitoring/live-state";
 import { afterAll, expect, test, vi } from "vitest";
 import { startBroker } from "../../connect/test/one-broker.ts";
 import { createHttpServer, liveEndpoints } from "../src/index.ts";

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { WebSocket } from "ws";
 import { asyncApiDocument } from "../src/index.ts";
 import { TestSocket, liveServer, type LiveServer } from "./live-server.ts";
-import { ViewEngine } from "./live-state/view-engine.ts";
+import { ViewEngine } from "@vitrine/monitoring/testing";
 
 const engine = new ViewEngine();
 let server: LiveServer;

@@ -13,7 +13,7 @@ import {
   type ServedClusters,
 } from "@vitrine/http-api";
 import type { HttpInstance } from "@vitrine/http-server";
-import { MetricHistory, LiveCluster, type LiveSource, PolledFeed } from "@vitrine/http-api/live-state";
+import { MetricHistory, LiveCluster, type LiveSource, PolledFeed } from "@vitrine/monitoring/live-state";
 import { schemaValuesOnDemand } from "@vitrine/schema-registry/on-demand";
 import { type AttachedSpec, readProperties } from "./attached-specs.ts";
 import type { ServiceAddresses } from "../services/services.ts";

@@ -6,7 +6,7 @@ import { openNodeConnection } from "@vitrine/live-client";
 import { type ContainedErrors, GATEWAY_NODE_ID, type Logger, VERSION } from "@vitrine/core";
 import { awaitKafkaEngine } from "@vitrine/kafka-client/network-engine";
 import { embeddedEngine } from "@vitrine/broker/embedded-engine";
-import { GatewayMerge, MetricHistory, LiveCluster } from "@vitrine/http-api/live-state";
+import { GatewayMerge, MetricHistory, LiveCluster } from "@vitrine/monitoring/live-state";
 import {
   type ApiSecurity,
   asyncApiDocument,

@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { VERSION, type ConnectedClient } from "@vitrine/core";
 import type { Broker, HostPort } from "@vitrine/broker";
 import { type SharedEngine, sharedCluster } from "@vitrine/kafka-client/engine";
-import { BrokerPositionFeed, MetricHistory, LiveCluster, type NodePositions } from "@vitrine/http-api/live-state";
+import { BrokerPositionFeed, MetricHistory, LiveCluster, type NodePositions } from "@vitrine/monitoring/live-state";
 import {
   asyncApiDocument,
   createHttpServer,

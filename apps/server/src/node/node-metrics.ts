@@ -1,7 +1,7 @@
 /** Process metrics: memory, CPU, disk and rates for the console, and the broker's counters for /metrics. */
 import type { Broker, BrokerOptions } from "@vitrine/broker";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { type NodeMetrics } from "@vitrine/http-api/live-state";
+import { type NodeMetrics } from "@vitrine/monitoring/live-state";
 import { lagOf } from "@vitrine/core";
 import type { BrokerReading, BrokerTraffic, LedPartition } from "@vitrine/http-api";
 import type { DiskStats } from "@vitrine/storage/sqlite";

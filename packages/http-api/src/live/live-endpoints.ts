@@ -1,11 +1,11 @@
 import type { Principal } from "@vitrine/core";
 import type { FastifyRequest } from "fastify";
 import { registerLiveRoutes } from "./live-sse.ts";
-import type { LiveSource } from "@vitrine/http-api/live-state";
-import { LiveViews, ViewHub } from "@vitrine/http-api/live-state";
+import type { LiveSource } from "@vitrine/monitoring/live-state";
+import { LiveViews, ViewHub } from "@vitrine/monitoring/live-state";
 import type { HttpExtension } from "../options.ts";
 import { type LiveEndpointsOptions, serveSessions } from "./sessions.ts";
-import { serveProblems } from "../cluster-problems/serve-problems.ts";
+import { serveProblems } from "../problems/serve-problems.ts";
 import { PastViews } from "../past/past-views.ts";
 
 declare module "fastify" {

@@ -4,7 +4,7 @@
  */
 import { randomInt } from "node:crypto";
 import { httpProblem, type Problem, WS_LIMITS, WS_SUBPROTOCOL } from "@vitrine/api";
-import { everySecond } from "@vitrine/http-api/live-state";
+import { everySecond } from "@vitrine/monitoring/live-state";
 // Imported for the `hide` field that it adds to a route's schema.
 import type {} from "@fastify/swagger";
 import type { FastifyInstance, FastifyRequest } from "fastify";

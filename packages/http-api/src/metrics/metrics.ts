@@ -1,6 +1,6 @@
 /** HTTP API metrics for /metrics (OpenMetrics): requests by route and status, durations and bytes in flight. */
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { areAttributesVisible } from "@vitrine/http-api/live-state";
+import { areAttributesVisible } from "@vitrine/monitoring/live-state";
 import type { FastifyInstance } from "fastify";
 import { Counter, Gauge } from "prom-client";
 import { isCatchingUp } from "../access/catching-up.ts";

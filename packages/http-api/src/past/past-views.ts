@@ -4,7 +4,7 @@
  */
 import { httpProblem, type Row, unknownColumns, viewCols, viewName, type ViewSpec } from "@vitrine/api";
 import type { PastCluster, Visibility } from "@vitrine/kafka-client/engine";
-import type { LiveSource } from "@vitrine/http-api/live-state";
+import type { LiveSource } from "@vitrine/monitoring/live-state";
 import { throwProblem } from "@vitrine/operations";
 
 /** The console requests several views of the same point in time in succession. */

@@ -1,7 +1,13 @@
 /** Converts one step of the metadata log into the events that the live timeline shows for it. */
 import type { ConfigEvent, LiveEvent, NodeState } from "@vitrine/api";
 import type { BrokerInfo, Changed, ClusterStep, TopicInfo } from "@vitrine/kafka-client/engine";
-import { brokerEvent, configEvent, partitionEvent, topicDeletedEvent, topicEvent } from "@vitrine/http-api/live-state";
+import {
+  brokerEvent,
+  configEvent,
+  partitionEvent,
+  topicDeletedEvent,
+  topicEvent,
+} from "@vitrine/monitoring/live-state";
 
 /** In order: controller, brokers, settings, topics, partitions. */
 export function stepEvents(step: ClusterStep): LiveEvent[] {

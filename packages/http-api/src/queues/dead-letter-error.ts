@@ -31,6 +31,12 @@ export function withDeadLetterError<Row extends QueueSummary | QueueDetail>(requ
   return error === null ? row : { ...row, dead_letter_error: error };
 }
 
+/** Everyone who may describe the queue sees this error, so it must not name the queue's owner. */
+export function withPublicDeadLetterError(security: ApiSecurity | undefined, engine: Engine, row: QueueDetail) {
+  const identity = { permissions: { allows: (_operation: string, type: string) => type === "TOPIC" } };
+  return withDeadLetterError({ engine, context: { security }, identity }, row);
+}
+
 function ownerError({ context: { security }, identity }: Viewer, row: QueueSummary): string | null {
   const owner = security?.users?.deadLettersOf(row.queue)?.owner;
   const missing = owner && missingDeadLetterAccess(security, row, owner);

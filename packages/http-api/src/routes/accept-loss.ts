@@ -2,12 +2,12 @@
 import { AcceptLossReply, describeLostOffsets, describeSpans, offsetSpanOf } from "@vitrine/api";
 import { CLUSTER_RESOURCE } from "@vitrine/core";
 import { fail, findTopic, noPartition } from "@vitrine/kafka-client";
+import { dataLossOf } from "@vitrine/monitoring";
 import { rejectRequest } from "@vitrine/operations";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import Type from "typebox";
 import { rejectIfAttached } from "../access/attached.ts";
 import { authorize, onTopic } from "../access/permissions.ts";
-import { dataLossOf } from "../cluster-problems/rules/loss-rules.ts";
 import { querySchema } from "../http/query.ts";
 import { addRoute } from "./add-route.ts";
 import { PartitionParams, replies } from "./schemas.ts";

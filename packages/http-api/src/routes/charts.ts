@@ -4,7 +4,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import type { Static } from "typebox";
-import { type ChartRow, CLUSTER_SERIES, GROUP_SERIES, MINUTE_MS, TOPIC_SERIES } from "@vitrine/http-api/live-state";
+import { type ChartRow, CLUSTER_SERIES, GROUP_SERIES, MINUTE_MS, TOPIC_SERIES } from "@vitrine/monitoring/live-state";
 import { rejectRequest } from "@vitrine/operations";
 import { onCluster, onGroup, onTopic } from "../access/permissions.ts";
 import { negotiate } from "../http/negotiation.ts";

@@ -8,11 +8,11 @@ import { type ConfigEntry, ConfigList, PatchConfigBody, WouldChangeConfig } from
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import Type from "typebox";
 import { Admin, findTopic } from "@vitrine/kafka-client";
+import { affectedReaders } from "@vitrine/monitoring";
 import { alterTopicConfig, configEntries, rejectRequest, withSideEffects, wouldDelete } from "@vitrine/operations";
 import { onCluster, onTopic } from "../access/permissions.ts";
 import { readJson } from "../body/read-json.ts";
-import { affectedReaders } from "../flow/affected-readers.ts";
-import { readFlow } from "../flow/read-flow.ts";
+import { readFlow } from "./read-flow.ts";
 import { checkIfMatch, IfMatchHeaders, tagOf } from "../http/if-match.ts";
 import type { HttpContext } from "../options.ts";
 import { AtQuery, contextAt, topicAt } from "../past/cluster-at.ts";

@@ -1,15 +1,12 @@
 /** The data-flow graph. */
 import { FLOW_KINDS, FlowGraph } from "@vitrine/api";
+import { buildGraph, gapsOf, QueueReads, selectGraph } from "@vitrine/monitoring";
 import { rejectRequest } from "@vitrine/operations";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
 import { rejectIfNeverConnected } from "../access/attached.ts";
 import { afterCatchingUp } from "../access/catching-up.ts";
-import { buildGraph } from "../flow/build-graph.ts";
-import { gapsOf } from "../flow/gaps.ts";
-import { QueueReads } from "../flow/queue-reads.ts";
-import { readFlow } from "../flow/read-flow.ts";
-import { selectGraph } from "../flow/select-graph.ts";
+import { readFlow } from "./read-flow.ts";
 import { querySchema } from "../http/query.ts";
 import { addRoute } from "./add-route.ts";
 import { replies } from "./schemas.ts";

@@ -1,7 +1,7 @@
 /** Cluster history step by step: the points in time that `?at=` accepts. */
 import { describeEvent, HistoryReply, type HistoryStep } from "@vitrine/api";
 import type { HistoryPoint } from "@vitrine/kafka-client/engine";
-import { isEventVisible } from "@vitrine/http-api/live-state";
+import { isEventVisible } from "@vitrine/monitoring/live-state";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
 import { stepEvents } from "../past/step-events.ts";

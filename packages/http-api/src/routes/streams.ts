@@ -1,12 +1,11 @@
 /** Applications of `vitrine/streams`, read from their `APPLICATION_ID-streams-status` topics. */
 import { StreamsDetail, StreamsList, type StreamsSummary } from "@vitrine/api";
 import { findTopic, KafkaError } from "@vitrine/kafka-client";
+import { mergeReports, StatusReader, summaryOf } from "@vitrine/monitoring";
 import { rejectAs } from "@vitrine/operations";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
 import { authorizeTopics, topicsDenial } from "../access/permissions.ts";
-import { mergeReports, summaryOf } from "../streams/merge-reports.ts";
-import { StatusReader } from "../streams/status-reader.ts";
 import { addRoute } from "./add-route.ts";
 import { ListQuery, page, pageOf } from "./page.ts";
 import { replies } from "./schemas.ts";

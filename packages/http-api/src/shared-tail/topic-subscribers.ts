@@ -1,4 +1,4 @@
-import { RecentRate } from "@vitrine/http-api/live-state";
+import { RecentRate } from "@vitrine/monitoring/live-state";
 
 /** The counters that a topic's subscribers share. */
 export interface SubscriberCounts {

@@ -20,7 +20,7 @@ import type { Identity } from "@vitrine/http-server";
 import { toProblem } from "../errors/to-problem.ts";
 import { readOnlyProblem } from "../access/read-only.ts";
 import type { SharedLimit } from "../access/shared-limit.ts";
-import type { LiveViews, ViewMessage, ViewSubscription } from "@vitrine/http-api/live-state";
+import type { LiveViews, ViewMessage, ViewSubscription } from "@vitrine/monitoring/live-state";
 import type { RequestContext } from "../options.ts";
 import { frameDenial } from "./frame-permissions.ts";
 import type { GroupMemberships } from "./group-memberships.ts";

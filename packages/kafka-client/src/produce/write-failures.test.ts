@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ViewEngine } from "../../../http-api/test/live-state/view-engine.ts";
+import { ViewEngine } from "../../../monitoring/test/view-engine.ts";
 import { partitionState } from "./write-failures.ts";
 
 /** Broker 3 has not responded for a minute. */

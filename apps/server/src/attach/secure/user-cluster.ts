@@ -4,7 +4,7 @@ import { type Cluster, sharedCluster } from "@vitrine/kafka-client/engine";
 import { closedKafkaEngine, type KafkaEngine, type KafkaEngineOptions } from "@vitrine/kafka-client/network-engine";
 import type { SignInProperties } from "@vitrine/kafka-client/network-engine/client-properties";
 import type { HealthCheck } from "@vitrine/http-api";
-import type { LiveSource } from "@vitrine/http-api/live-state";
+import type { LiveSource } from "@vitrine/monitoring/live-state";
 import { schemaValuesOnDemand } from "@vitrine/schema-registry/on-demand";
 import { type AttachedParts, openLive } from "../attached-cluster.ts";
 import { KafkaAccounts } from "./kafka-accounts.ts";

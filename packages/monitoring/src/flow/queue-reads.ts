@@ -1,5 +1,5 @@
 import type { PipelineSnapshot } from "@vitrine/api";
-import { RecentRate } from "@vitrine/http-api/live-state";
+import { RecentRate } from "@vitrine/monitoring/live-state";
 import type { FlowInput } from "./build-graph.ts";
 
 /** Beyond this, the samples are discarded, and rates are null until the next request. */

@@ -1,11 +1,10 @@
 /** Reads the parts of the pipeline with one engine. */
-import type { ObservedApplication, ObservedQueue, PipelineSnapshot, ServiceReport } from "@vitrine/api";
+import type { ObservedApplication, ObservedQueue, PipelineSnapshot, QueueDetail, ServiceReport } from "@vitrine/api";
+import type { ContainedErrors } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { Admin } from "@vitrine/kafka-client";
 import { expectedProblem, waitAtMost } from "@vitrine/operations";
 import { Queues } from "@vitrine/queues";
-import type { HttpContext } from "../options.ts";
-import { withDeadLetterError } from "../queues/dead-letter-error.ts";
 import { mergeReports } from "../streams/merge-reports.ts";
 import { StatusReader } from "../streams/status-reader.ts";
 import { ConnectStatusReader, findStatusTopic } from "./connect-status-reader.ts";
@@ -16,10 +15,12 @@ import { PolledItems } from "./polled-items.ts";
 /** The name of the item in a list that has only one. */
 const ALL = ["all"];
 const LISTING_MS = 700;
-/** Everyone who may describe a queue sees its error, so the error must not name the queue's owner. */
-const TOPICS_ONLY = { permissions: { allows: (_operation: string, type: string) => type === "TOPIC" } };
 
-export interface ReaderOptions extends Pick<HttpContext, "security" | "errors" | "closing"> {
+export interface ReaderOptions {
+  readonly errors: ContainedErrors;
+  readonly closing: AbortSignal;
+  /** Adds the reason why the queue's dead letters cannot be written, if there is one. */
+  readonly withDeadLetterError: (engine: Engine, queue: QueueDetail) => QueueDetail;
   readonly serviceReports: (() => Promise<readonly ServiceReport[]>) | undefined;
 }
 
@@ -116,8 +117,7 @@ export class PipelineReader {
   async #readQueue(queues: Queues, name: string): Promise<ObservedQueue | null> {
     const engine = this.#engine;
     try {
-      const request = { engine, context: this.#options, identity: TOPICS_ONLY };
-      const detail = withDeadLetterError(request, await queues.describe(name));
+      const detail = this.#options.withDeadLetterError(engine, await queues.describe(name));
       const others = await queues.workers(name).catch((error: unknown) =>
         // On Apache Kafka, the gateways of HTTP workers are members.
         expectedProblem(error)?.status === 501 ? [] : null,

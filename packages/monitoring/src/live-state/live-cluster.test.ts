@@ -17,7 +17,7 @@ import { BrokerPositionFeed } from "./feeds/position-feed.ts";
 import { ViewHub, type ViewMessage, type ViewSubscription } from "./views/view-hub.ts";
 import { viewQuery } from "./views/view-query.ts";
 import type { NodePositions } from "./source.ts";
-import { ViewEngine, nodeReport } from "../../test/live-state/view-engine.ts";
+import { ViewEngine, nodeReport } from "../../test/view-engine.ts";
 
 const VIEWS = ["clusters", "cluster", "metrics", "topics", "topic:a", "topic:*", "partition:b/1", "quorum", "events"];
 

@@ -3,7 +3,7 @@ import { topicColumns } from "@vitrine/api";
 import type { LiveEvent, ProcessRow } from "@vitrine/api";
 import { expect, test } from "vitest";
 import { LiveCluster } from "../live-cluster.ts";
-import { ViewEngine } from "../../../test/live-state/view-engine.ts";
+import { ViewEngine } from "../../../test/view-engine.ts";
 
 function world() {
   const engine = new ViewEngine();

@@ -1,7 +1,7 @@
 import { evaluateGroup, groupColumns, LiveTables, transactionColumns, type ViewSpec } from "@vitrine/api";
 import type { Visibility } from "@vitrine/kafka-client/engine";
 import { expect, test, vi } from "vitest";
-import { ViewEngine } from "../../../test/live-state/view-engine.ts";
+import { ViewEngine } from "../../../test/view-engine.ts";
 import { LiveCluster } from "../live-cluster.ts";
 import { ViewHub, type ViewMessage, type ViewSink } from "./view-hub.ts";
 import { viewQuery } from "./view-query.ts";

@@ -3,8 +3,8 @@ import { describeLostOffsets } from "@vitrine/api";
 import type { ActionChange } from "@vitrine/core";
 import { recordChanges } from "@vitrine/http-server";
 import type { TopicLosses } from "@vitrine/kafka-client/engine";
+import { dataLossOf } from "@vitrine/monitoring";
 import type { FastifyRequest } from "fastify";
-import { dataLossOf } from "./rules/loss-rules.ts";
 
 const CONCURRENT_TOPICS = 50;
 const AUDITED_RANGES_MAX = 10;

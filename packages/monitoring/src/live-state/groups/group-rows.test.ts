@@ -7,7 +7,7 @@ import {
 } from "@vitrine/api";
 import { expect, test } from "vitest";
 import { LiveCluster } from "../live-cluster.ts";
-import { ViewEngine } from "../../../test/live-state/view-engine.ts";
+import { ViewEngine } from "../../../test/view-engine.ts";
 
 /** A gateway's live state with a three-partition topic and a group that broker 1 coordinates. */
 function cluster() {

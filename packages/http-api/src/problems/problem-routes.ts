@@ -1,6 +1,7 @@
 /** Serves the problem list, and dismisses the problems that report a past loss. */
 import { ProblemList } from "@vitrine/api";
 import { CLUSTER_RESOURCE } from "@vitrine/core";
+import { isDismissible, type ProblemMonitor } from "@vitrine/monitoring";
 import { rejectRequest } from "@vitrine/operations";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import Type from "typebox";
@@ -8,8 +9,6 @@ import { authorize } from "../access/permissions.ts";
 import { addRoute } from "../routes/add-route.ts";
 import { replies } from "../routes/schemas.ts";
 import { dismissLosses } from "./dismiss-losses.ts";
-import type { ProblemMonitor } from "./problem-monitor.ts";
-import { isDismissible } from "./rules/finding.ts";
 
 export function problemRoutes(
   app: FastifyInstance,

@@ -1,7 +1,7 @@
 import { partitionColumns, topicColumns } from "@vitrine/api";
 import { partitionKey } from "@vitrine/core";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { ViewEngine } from "../../test/live-state/view-engine.ts";
+import { ViewEngine } from "../../test/view-engine.ts";
 import { LiveCluster, ROWS_PER_SLICE } from "./live-cluster.ts";
 
 const PARTITIONS = 4 * ROWS_PER_SLICE;

@@ -1,6 +1,5 @@
+import { type FlowInput, QueueReads } from "@vitrine/monitoring";
 import type { FastifyRequest } from "fastify";
-import type { FlowInput } from "./build-graph.ts";
-import { QueueReads } from "./queue-reads.ts";
 
 /** Collects the graph's input from the state that the server already has, as the request's caller may see it. */
 export async function readFlow(

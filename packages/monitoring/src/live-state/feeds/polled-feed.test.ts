@@ -15,7 +15,7 @@ import {
   newOffsetFetchResponse,
 } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
-import { ViewEngine } from "../../../test/live-state/view-engine.ts";
+import { ViewEngine } from "../../../test/view-engine.ts";
 
 const GROUPS = 2_000;
 const PARTITIONS = 10_000;

@@ -8,7 +8,7 @@ import {
   type ProblemList,
 } from "@vitrine/api";
 import { ANONYMOUS, counted, isHiddenGroup, isHiddenTopic } from "@vitrine/core";
-import type { TopicTraffic } from "@vitrine/http-api/live-state";
+import type { TopicTraffic } from "@vitrine/monitoring/live-state";
 import { BROKER_CLIENT_ID, HTTP_CLIENT_ID, SERVICE_CLIENT_IDS, type Stage, stagesOf } from "./stages.ts";
 
 type Figures = Pick<FlowEdge, "rate" | "lag">;

@@ -10,9 +10,8 @@ import {
   topicOfCompaction,
 } from "@vitrine/api";
 import { partitionKey } from "@vitrine/core";
-import type { LiveCluster } from "@vitrine/http-api/live-state";
+import type { LiveCluster } from "@vitrine/monitoring/live-state";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
-import { isCatchingUp } from "../access/catching-up.ts";
 import type { BrokerFacts } from "./rules/broker-rules.ts";
 import { BRIEF_MS } from "./rules/finding.ts";
 import type { GroupFacts, Position, TopicRetention } from "./rules/group-progress.ts";
@@ -35,7 +34,7 @@ export function brokerFacts(live: LiveCluster): Omit<BrokerFacts, "adding" | "ga
     nodes,
     degraded,
     hasQuorum: (tables.info("cluster").value as ClusterInfo | null)?.quorum.has !== false,
-    isStarting: isCatchingUp(engine),
+    isStarting: engine.hasCaughtUp?.() === false,
     damage: new Map(damaged.map((topic) => [topic, live.damageOf(topic)])),
     setAside: new Set(
       (engine.losses?.list() ?? []).flatMap(({ topic, losses }) =>

@@ -1,7 +1,7 @@
 /** Evaluates the rules about once per second, and publishes their result as a live view and as events. */
 import { hash } from "node:crypto";
 import type { PipelineSnapshot, ProblemList } from "@vitrine/api";
-import type { LiveCluster, ProblemSource, PublishedProblems } from "@vitrine/http-api/live-state";
+import type { LiveCluster, ProblemSource, PublishedProblems } from "@vitrine/monitoring/live-state";
 import type { Visibility } from "@vitrine/kafka-client/engine";
 import { waitAtMost } from "@vitrine/operations";
 import { EMPTY_PIPELINE } from "../pipeline/pipeline-source.ts";

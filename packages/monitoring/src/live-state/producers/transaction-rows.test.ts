@@ -17,7 +17,7 @@ import {
 } from "@vitrine/protocol/types";
 import { expect, test, vi } from "vitest";
 import { TransactionRows } from "./transaction-rows.ts";
-import { ViewEngine } from "../../../test/live-state/view-engine.ts";
+import { ViewEngine } from "../../../test/view-engine.ts";
 
 interface Open {
   readonly coordinator: number;

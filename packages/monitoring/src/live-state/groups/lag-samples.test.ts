@@ -7,9 +7,10 @@ import { LagSamples } from "./lag-samples.ts";
  * from librdkafka ("keeps up") and kafkajs, committing every five seconds. The slow consumers read 250 and 700 records
  * per second.
  */
-const curves = JSON.parse(
-  readFileSync(new URL("../../../test/live-state/lag-curves.json", import.meta.url), "utf8"),
-) as Record<"keeps up" | "falls behind" | "drains", [second: number, committed: number, lag: number][]>;
+const curves = JSON.parse(readFileSync(new URL("../../../test/lag-curves.json", import.meta.url), "utf8")) as Record<
+  "keeps up" | "falls behind" | "drains",
+  [second: number, committed: number, lag: number][]
+>;
 
 /** The sequence of distinct statuses, once there are enough samples. */
 function statusesOf(curve: keyof typeof curves): string[] {

@@ -1,9 +1,9 @@
 /** Gives each live source a monitor, and connects the monitors to the routes and `/metrics`. */
-import { LiveCluster, type LiveSource } from "@vitrine/http-api/live-state";
+import { ProblemMonitor } from "@vitrine/monitoring";
+import { LiveCluster, type LiveSource } from "@vitrine/monitoring/live-state";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { HttpContext } from "../options.ts";
 import { lossMetrics, problemMetrics } from "./problem-metrics.ts";
-import { ProblemMonitor } from "./problem-monitor.ts";
 import { problemRoutes } from "./problem-routes.ts";
 
 interface Sources {
