@@ -35,7 +35,7 @@ const SETTINGS = {
 };
 const AGE_SECONDS = 600;
 /** The only routes with another method than GET that a read-only server accepts. */
-const READING = /\/(read|search|decode|encode|session|tickets|sql|sql\/check)$/;
+const READING = /\/(read|frames|search|decode|encode|session|tickets|sql|sql\/check)$/;
 const VIEWS = ["cluster", "topics", "topic:orders", "quorum", "groups", "group:billing", "group:new", "transactions"];
 
 const clientOf = (servers: string) =>
@@ -164,6 +164,9 @@ describeWith(javaProgram("KafkaTools.java"), "attached read-only to Apache Kafka
       expect(JSON.stringify(await live.next("error", "job"))).toMatch(/"status":403.*--read-only/);
     }
     live.terminate();
+    const write = { t: "produce", id: 1, topic: "orders", writes: [{ body: '{"value":1}' }] };
+    const written = await attached.fetch("/frames", json("POST", { frames: [write] }));
+    expect(await written.text()).toMatch(/"status":403.*--read-only/);
     for (const registry of [attached.schemaRegistry, `${attached.url}/services/schema_registry`]) {
       expect((await fetch(`${registry}/subjects`)).status).toBe(200);
       const registered = await fetch(`${registry}/subjects/new-value/versions`, json("POST", { schema: '"int"' }));
