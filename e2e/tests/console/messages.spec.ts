@@ -340,6 +340,21 @@ test("a dead letter links to adjacent records, and can be edited and sent to ano
   expect(sent.records).toMatchObject([{ key: "p-5", headers: [["reason", "refused"]], value: { amount: 5 } }]);
 });
 
+test("a tombstone goes to the partitions that hold its key, whichever partitioner put it there", async ({ ui }) => {
+  const { page, cluster } = ui;
+  await createTopic(cluster, "accounts", { partitions: 6 });
+  const records = [1, 4].map((partition) => ({ partition, key: "ann", value: 1 }));
+  await cluster.json("/topics/accounts/records", json("POST", records));
+  await ui.open("/topics/accounts?tab=produce");
+  await page.getByTestId("produce-key").fill("ann");
+  await page.getByTestId("produce-kind-tombstone").click();
+  await page.getByTestId("produce-send").click();
+  await expect(page.getByTestId("produce-receipt")).toHaveAttribute("data-ok", "true");
+  const read = await cluster.json<{ records: { partition: number; tombstone?: true }[] }>("/topics/accounts/records");
+  const deleted = read.records.flatMap(({ partition, tombstone }) => (tombstone ? partition : []));
+  expect(deleted.toSorted((a, b) => a - b)).toEqual([1, 4]);
+});
+
 test("records are deleted up to an offset of a partition, or a topic is emptied", async ({ ui }) => {
   const { page, cluster } = ui;
   await createTopic(cluster, "outdated", { partitions: 3 });
