@@ -11,6 +11,7 @@ import { curl } from "../../rest/curl.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
+import { HealthPending } from "../../ui/health-frame.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { NodeCard } from "./node-card.tsx";
@@ -46,7 +47,9 @@ export function BrokersPage() {
           The counts cover only the topics that you can access. Broker metrics require DESCRIBE on the cluster.
         </Notice>
       )}
-      {keys.length === 0 ? (
+      {!info ? (
+        <HealthPending>Waiting for the brokers.</HealthPending>
+      ) : keys.length === 0 ? (
         <Panel>
           <EmptyState icon={Server} title="No brokers yet" command={curl({ method: "GET", path: "/brokers" })}>
             Brokers appear here as soon as they report to the gateway.

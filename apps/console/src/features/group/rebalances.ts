@@ -74,7 +74,7 @@ function reasonOf(e: GroupEvent, left: number): string | null {
     e.change === "member-left" || (e.change === "state" && e.state === "PreparingRebalance" && left === 0);
   if (!because || e.reason === null) return null;
   const reason = e.reason.replace(/;? ?client reason: not provided$/, "");
-  return reason === "" || reason === "not provided" ? null : reason;
+  return ["", "not provided", "left"].includes(reason) ? null : reason;
 }
 
 function nothingYet(): { joined: number; left: number; reasons: string[] } {

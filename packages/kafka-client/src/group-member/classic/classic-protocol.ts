@@ -24,7 +24,7 @@ export class ClassicProtocol implements MemberProtocol {
   #plan: LeaderPlan | null = null;
   /** The subscription in the last JoinGroup request. */
   #joinedTopics: readonly string[] = [];
-  #joinReason = "joins";
+  #joinReason = "first join";
   /** Why the application has requested a rejoin since the last JoinGroup request. */
   #rejoinReason: string | null = null;
   #nextHeartbeatMs = 0;
