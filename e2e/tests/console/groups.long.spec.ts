@@ -187,7 +187,9 @@ test("the reset dialog rejects an active group and applies exactly its dry run, 
   expect(byPartition.map(({ offset }) => offset)).toEqual(["4", "10", "4"]);
   for (const [p, text] of ["4", "10", "4"].entries())
     await expect(page.getByTestId(`group-partition-again-${p}-committed`)).toHaveText(text);
-  await expect(page.getByTestId("group-verdict")).toHaveAttribute("data-level", /warning|critical/);
+  // The problem list has nothing against a group that it never saw running, and the group's page agrees.
+  await expect(page.getByTestId("group-verdict")).toContainText("lag of 12 records on 2 partitions");
+  await expect(page.getByTestId("group-verdict")).toHaveAttribute("data-level", "ok");
   await page.getByTestId("nav-overview").click();
   await expect(page.getByTestId("worst-group-text")).toContainText("lag of 12 records on 2 partitions");
   await page.getByTestId("worst-group-link").click();

@@ -36,9 +36,9 @@ test("one button generates traffic on an empty cluster, with a fast group and a 
     expect((await cluster.fetch(`/groups/${group}/offsets`, { method: "PUT", headers, body })).ok).toBe(true);
   }
   for (const group of ["demo-slow", "billing"])
-    await expect(page.getByTestId(`group-${group}-verdict`)).toHaveAttribute("data-level", /warning|critical/);
+    await expect(page.getByTestId(`group-${group}-verdict`)).toHaveAttribute("data-verdict", "stopped");
   await page.getByTestId("nav-overview").click();
-  await expect(page.getByTestId("worst-group")).toContainText("2 need attention");
+  await expect(page.getByTestId("worst-group")).toContainText("2 lagging");
   await expect(page.getByTestId("worst-group-link")).toHaveText("billing");
   expect((await cluster.fetch("/topics/demo-orders/records", { method: "DELETE" })).ok).toBe(true);
   for (const group of ["demo-slow", "billing"])

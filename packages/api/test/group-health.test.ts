@@ -1,5 +1,13 @@
 import { expect, test } from "vitest";
-import { type GroupHealthInput, evaluateGroup, evaluatePartition, type LagSample } from "../src/index.ts";
+import {
+  type GroupAlarm,
+  type GroupHealthInput,
+  type PartitionHealth,
+  evaluateGroup,
+  evaluatePartition,
+  type LagSample,
+  withAlarms,
+} from "../src/index.ts";
 
 /** Builds samples ten seconds apart. */
 function samples(...pairs: readonly (readonly [committed: number, lag: number])[]): LagSample[] {
@@ -97,6 +105,33 @@ test("a draining group has an estimated time to zero lag", () => {
   const health = evaluateGroup({ ...input, partitions, lag: 200 });
   expect(health.text).toBe("Draining: lag of 200 records on orders-0, about 20 s remaining");
   expect(health.drainS).toBe(20);
+});
+
+test("V11 the problem list determines the level, and which partitions are stalled", () => {
+  const partitions = [
+    {
+      topic: "orders",
+      partition: 0,
+      lag: 100,
+      health: { verdict: "draining", rate: 10, lagRate: -10 } as PartitionHealth,
+    },
+    { topic: "orders", partition: 1, lag: 500, health: { verdict: "stalled", rate: 0, lagRate: 0 } as PartitionHealth },
+  ];
+  const evaluate = (alarms: GroupAlarm[]) =>
+    evaluateGroup({
+      ...input,
+      alarms,
+      partitions: withAlarms(partitions, alarms).map((at) => ({
+        ...at.health,
+        name: `orders/${at.partition}`,
+        lag: at.lag,
+      })),
+    });
+  expect(evaluate([])).toMatchObject({ verdict: "draining", level: "ok", drainS: 60 });
+  expect(evaluate([{ status: "stalled", level: "critical", topic: "orders", partitions: [1] }])).toMatchObject({
+    level: "critical",
+    text: expect.stringContaining("Stalled: lag of 500 records on orders-1"),
+  });
 });
 
 test("a stopped group reports the age of its last commit", () => {

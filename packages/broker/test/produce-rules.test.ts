@@ -135,6 +135,9 @@ describe("sizes", () => {
     client.createTopic("t", { configs: { "max.message.bytes": "2000" } });
     expect(client.produce("t", batchOf(2_000)).error).toBe("NONE");
     expect(client.produce("t", batchOf(2_001)).error).toBe("MESSAGE_TOO_LARGE");
+    expect(cluster.broker(client.leaderOf("t")).observer.writers()).toMatchObject([
+      { topic: "t", records: 1, rejected: 1, rejection: "MESSAGE_TOO_LARGE" },
+    ]);
   });
 });
 

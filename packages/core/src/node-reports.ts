@@ -43,6 +43,9 @@ export interface WriterReport {
   /** Empty for the cluster's own processes. */
   readonly user: string;
   readonly records: number;
+  /** The batches that were rejected as invalid or too large, and the last one's Kafka error. */
+  readonly rejected: number;
+  readonly rejection: string | null;
 }
 
 /** The active controller's view of another voter or observer. */

@@ -1,5 +1,5 @@
-/** A consumer group's health status and its message, determined by the group's worst partition (V7 to V9). */
-import { counted, partitionText, unreachable } from "@vitrine/core";
+/** A consumer group's health status and its message, determined by the group's worst partition (V7 to V11). */
+import { counted, partitionKey, partitionText, unreachable } from "@vitrine/core";
 import { isRebalancing, type GroupState } from "../views/group-rows.ts";
 import type { GroupStatus, HealthLevel } from "./health-status.ts";
 import type { PartitionHealth } from "./partition-health.ts";
@@ -13,7 +13,17 @@ export interface GroupHealth {
   readonly drainS: number | null;
 }
 
+/** A listed problem with a group's progress in a topic. */
+export interface GroupAlarm {
+  readonly status: "stalled" | "stopped" | "growing";
+  readonly level: HealthLevel;
+  readonly topic: string;
+  readonly partitions: readonly number[];
+}
+
 export interface GroupHealthInput {
+  /** Undefined if the server has no current problem list. */
+  readonly alarms?: readonly GroupAlarm[] | undefined;
   readonly state: GroupState;
   readonly members: number;
   readonly coordinator: number;
@@ -38,8 +48,29 @@ const WORST_FIRST: readonly GroupStatus[] = [
   "idle",
 ];
 
+/** Corrects the statuses of a group's partitions, so that they agree with the problem list (V11). */
+export function withAlarms<At extends { topic: string; partition: number; health: PartitionHealth }>(
+  partitions: At[],
+  alarms: readonly GroupAlarm[] | undefined,
+): At[] {
+  if (alarms === undefined) return partitions;
+  const statuses = new Map<string, GroupStatus>();
+  for (const { status, topic, partitions: affected } of alarms)
+    for (const partition of affected)
+      if (status !== "growing" || !statuses.has(partitionKey(topic, partition)))
+        statuses.set(partitionKey(topic, partition), status);
+  const waiting = partitions.some(({ health }) => health.verdict === "draining") ? "draining" : "unknown";
+  return partitions.map((at) => {
+    const alarm = statuses.size > 0 ? statuses.get(partitionKey(at.topic, at.partition)) : undefined;
+    const verdict = alarm ?? (at.health.verdict === "stalled" ? waiting : undefined);
+    return verdict === undefined ? at : { ...at, health: { ...at.health, verdict } };
+  });
+}
+
 export function evaluateGroup(group: GroupHealthInput): GroupHealth {
-  const worst = WORST_FIRST.find((kind) => group.partitions.some((partition) => partition.verdict === kind));
+  const worst =
+    WORST_FIRST.find((kind) => group.alarms?.some(({ status }) => status === kind)) ??
+    WORST_FIRST.find((kind) => group.partitions.some((partition) => partition.verdict === kind));
   const drainS = worst === "draining" ? drainOf(group) : null;
   if (group.coordinator < 0) {
     return of("unknown", "warning", "Coordinator unreachable: showing the last known state", drainS);
@@ -48,7 +79,7 @@ export function evaluateGroup(group: GroupHealthInput): GroupHealth {
     const since = group.stateSinceMs === null ? "" : ` for ${durationText(group.nowMs - group.stateSinceMs)}`;
     return of(
       "rebalancing",
-      "ok",
+      levelOf("rebalancing", group),
       `Rebalancing${since}: partitions are being reassigned among ${counted(group.members, "member")}`,
       drainS,
     );
@@ -73,7 +104,9 @@ const LEVELS: Record<GroupStatus, HealthLevel> = {
 };
 
 /** If the group has members, its unassigned partitions often belong to a topic that it no longer subscribes to. */
-function levelOf(worst: GroupStatus, { members: count }: GroupHealthInput): HealthLevel {
+function levelOf(worst: GroupStatus, { members: count, alarms }: GroupHealthInput): HealthLevel {
+  if (alarms)
+    return (["critical", "warning"] as const).find((one) => alarms.some(({ level }) => level === one)) ?? "ok";
   return worst === "stopped" && count > 0 ? "warning" : LEVELS[worst];
 }
 
@@ -120,12 +153,14 @@ function noPartitions(group: GroupHealthInput): string {
   return "No partitions assigned yet";
 }
 
-/** Partitions drain in parallel, so the slowest one determines the time. */
+/** The slowest partition determines the time, unless others are still waiting for their turn. */
 function drainOf({ partitions }: GroupHealthInput): number | null {
-  const seconds = partitions.flatMap(({ verdict, lag, lagRate }) =>
-    verdict === "draining" && lag !== null && lagRate < 0 ? [lag / -lagRate] : [],
-  );
-  return seconds.length === 0 ? null : Math.ceil(Math.max(...seconds));
+  const draining = partitions.filter(({ verdict }) => verdict === "draining");
+  const moving = draining.filter(({ lag, lagRate }) => lag !== null && lagRate < 0);
+  if (moving.length === 0) return null;
+  const totalLag = draining.reduce((sum, { lag }) => sum + (lag ?? 0), 0);
+  const totalRate = partitions.reduce((sum, { lagRate }) => sum - Math.min(0, lagRate), 0);
+  return Math.ceil(Math.max(totalLag / totalRate, ...moving.map(({ lag, lagRate }) => lag! / -lagRate)));
 }
 
 function records(count: number): string {

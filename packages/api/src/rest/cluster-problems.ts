@@ -21,6 +21,8 @@ const ProblemKind = Type.Enum([
   "state-unknown",
   "group-stalled",
   "group-stopped",
+  "group-falling-behind",
+  "records-rejected",
   "records-lost",
   "records-expiring",
   "transaction-blocking",

@@ -78,6 +78,17 @@ export interface WriterFields {
   readonly user: string;
   /** Records per second. */
   readonly rate: number | null;
+  /** The batches that the leader rejected as invalid or too large, and the last one's Kafka error. */
+  readonly rejected: number;
+  readonly rejection: string | null;
 }
 
-export const writerColumns = columns<WriterFields>()(["id", "topic", "client_id", "user", "rate"]);
+export const writerColumns = columns<WriterFields>()([
+  "id",
+  "topic",
+  "client_id",
+  "user",
+  "rate",
+  "rejected",
+  "rejection",
+]);

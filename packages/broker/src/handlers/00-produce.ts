@@ -133,6 +133,14 @@ export const produce: Handler = (parts, request, from, reply) => {
             // The client causes these errors, so they are shown with its connection.
             if (appended.error === "INVALID_RECORD" || appended.error === "CORRUPT_MESSAGE")
               from.recordRejection?.(`sent an invalid batch to ${partition.label}: ${appended.message}`);
+            if (CONTENT_ERRORS.has(appended.error))
+              parts.traffic.writers.addRejection(
+                partition.topicName,
+                clientId,
+                user,
+                appended.error,
+                parts.runtime.nowMs,
+              );
             reject(appended);
             return;
           }
@@ -203,6 +211,16 @@ function respondWhenDurable(
 const ADDS_PARTITIONS_SINCE = 12;
 /** The first version that supports TRANSACTION_ABORTABLE. */
 const ABORTABLE_SINCE = 11;
+
+/** The errors that the same batch gets every time. */
+const CONTENT_ERRORS: ReadonlySet<string> = new Set([
+  "MESSAGE_TOO_LARGE",
+  "RECORD_LIST_TOO_LARGE",
+  "INVALID_RECORD",
+  "CORRUPT_MESSAGE",
+  "INVALID_TIMESTAMP",
+  "UNSUPPORTED_COMPRESSION_TYPE",
+]);
 
 const NO_TRANSACTIONAL_ID = {
   error: "TRANSACTIONAL_ID_AUTHORIZATION_FAILED",

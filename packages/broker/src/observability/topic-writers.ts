@@ -1,4 +1,4 @@
-/** Counts the records that each client appends to each topic, for the data-flow graph (FW1 to FW3 in http-api). */
+/** Counts the records that each client appends to each topic, for the data-flow graph (FW1 to FW3 in monitoring). */
 import type { WriterReport } from "@vitrine/core";
 
 export const WRITERS_MAX = 5_000;
@@ -11,6 +11,8 @@ const CROWDED_IDLE_MS = 10_000;
 
 interface Writer extends WriterReport {
   records: number;
+  rejected: number;
+  rejection: string | null;
   lastWriteMs: number;
 }
 
@@ -31,6 +33,13 @@ export class TopicWriters {
   add(topic: string, clientId: string, user: string, records: number, nowMs: number): void {
     const writer = this.#writerOf(topic, clientId.slice(0, NAME_CHARS_MAX), user.slice(0, NAME_CHARS_MAX));
     writer.records += records;
+    writer.lastWriteMs = nowMs;
+  }
+
+  addRejection(topic: string, clientId: string, user: string, error: string, nowMs: number): void {
+    const writer = this.#writerOf(topic, clientId.slice(0, NAME_CHARS_MAX), user.slice(0, NAME_CHARS_MAX));
+    writer.rejected++;
+    writer.rejection = error;
     writer.lastWriteMs = nowMs;
   }
 
@@ -80,7 +89,7 @@ export class TopicWriters {
   }
 
   #create(topic: string, clientId: string | null, user: string): Writer {
-    return { id: this.#nextId++, topic, clientId, user, records: 0, lastWriteMs: 0 };
+    return { id: this.#nextId++, topic, clientId, user, records: 0, rejected: 0, rejection: null, lastWriteMs: 0 };
   }
 }
 

@@ -8,6 +8,8 @@ import {
   partitionColumns,
   topicColumns,
   topicOfCompaction,
+  writerColumns,
+  type WriterFields,
 } from "@vitrine/api";
 import { partitionKey } from "@vitrine/core";
 import type { LiveCluster } from "@vitrine/monitoring/live-state";
@@ -49,6 +51,12 @@ export function heldPartitions({ tables }: LiveCluster): HeldPartition[] {
     .snapshot("partitions", (row) => partitionColumns.get(row, "lso") < partitionColumns.get(row, "hw"))
     .map((row) => partitionColumns.fields(row))
     .filter(({ epoch, positions_epoch: reported }) => reported >= Math.max(0, epoch));
+}
+
+export function rejectedWriters({ tables }: LiveCluster): WriterFields[] {
+  return tables
+    .snapshot("writers", (row) => writerColumns.get(row, "rejected") > 0)
+    .map((row) => writerColumns.fields(row));
 }
 
 /** `defaults` has the brokers' values of the topic configs. */

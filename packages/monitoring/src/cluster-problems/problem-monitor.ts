@@ -1,11 +1,11 @@
 /** Evaluates the rules about once per second, and publishes their result as a live view and as events. */
 import { hash } from "node:crypto";
-import type { PipelineSnapshot, ProblemList } from "@vitrine/api";
+import type { GroupAlarm, PipelineSnapshot, ProblemList } from "@vitrine/api";
 import type { LiveCluster, ProblemSource, PublishedProblems } from "@vitrine/monitoring/live-state";
 import type { Visibility } from "@vitrine/kafka-client/engine";
 import { waitAtMost } from "@vitrine/operations";
 import { EMPTY_PIPELINE } from "../pipeline/pipeline-source.ts";
-import { brokerFacts, groupFacts, heldPartitions } from "./live-facts.ts";
+import { brokerFacts, groupFacts, heldPartitions, rejectedWriters } from "./live-facts.ts";
 import { Lookups } from "./lookups.ts";
 import { brokerFindings, unreachableCluster } from "./rules/broker-rules.ts";
 import { CLUSTER, everyViewer, type Finding, NO_QUORUM } from "./rules/finding.ts";
@@ -13,6 +13,7 @@ import { GroupRules } from "./rules/group-rules.ts";
 import { lossFindings } from "./rules/loss-rules.ts";
 import { PipelineRules } from "./rules/pipeline-rules.ts";
 import { ProblemTracker } from "./rules/problem-tracker.ts";
+import { ProducerRules } from "./rules/producer-rules.ts";
 import { TransactionRules } from "./rules/transaction-rules.ts";
 
 interface MonitorOptions {
@@ -37,10 +38,12 @@ export class ProblemMonitor implements ProblemSource {
   /** Ids are hashes, because the audit log shows them to viewers who may not see the resource. */
   readonly #tracker = new ProblemTracker((key) => hash("sha256", key).slice(0, 16));
   readonly #groups = new GroupRules();
+  readonly #producers = new ProducerRules();
   readonly #transactions = new TransactionRules();
   readonly #pipelineRules = new PipelineRules();
   /** By viewer, or by this monitor for those who see everything. */
   readonly #lists = new WeakMap<object, { list: ProblemList; text: string; round: number; version: number }>();
+  #groupAlarms = new Map<string, GroupAlarm[]>();
   #pipeline = EMPTY_PIPELINE;
   #pipelineRead: Promise<void> = Promise.resolve();
   #pipelineDueMs = 0;
@@ -78,6 +81,10 @@ export class ProblemMonitor implements ProblemSource {
     return this.#shownTo(viewer).list;
   }
 
+  groupAlarms(group: string): readonly GroupAlarm[] | undefined {
+    return this.#isActive() ? (this.#groupAlarms.get(group) ?? []) : undefined;
+  }
+
   find(id: string, viewer: Visibility | undefined): Finding | undefined {
     return this.#tracker.find(id, viewer);
   }
@@ -110,6 +117,12 @@ export class ProblemMonitor implements ProblemSource {
       unknown("error", "The problems cannot be evaluated", "See the server's log, and report the error."),
     ];
     const announcements = this.#tracker.update(findings, nowMs);
+    const alarms = this.#tracker
+      .listed()
+      .flatMap(({ progress, severity }) =>
+        progress && severity !== "unknown" ? { ...progress, level: severity } : [],
+      );
+    this.#groupAlarms = Map.groupBy(alarms, ({ group }) => group);
     const published: PublishedProblems = { round: ++this.#round, shownTo: (viewer) => this.#shownTo(viewer) };
     live.tables.setInfo("problems", published);
     for (const { event, audience } of announcements) live.publish([event], audience);
@@ -136,6 +149,7 @@ export class ProblemMonitor implements ProblemSource {
     this.#readPipeline();
     const { findings, owners } = this.#pipelineRules.evaluate(this.#pipeline, nowMs);
     yield* findings;
+    yield* this.#producers.findings(rejectedWriters(live), nowMs);
     yield* this.#transactions.findings(heldPartitions(live), nowMs);
     yield* this.#groups.findings(groupFacts(live, lookups.topicDefaults, nowMs), owners, nowMs);
     const hasLaggingReplicas = brokers.degraded.length > 0 && brokers.hasQuorum;

@@ -150,6 +150,7 @@ export class LiveCluster implements LiveSource {
     this.#metadata = new MetadataRows({ engine, partitions, nodes, hasQuorum, onlyLedBy });
     this.#groupRows = new GroupRows({
       tables,
+      alarmsOf: (group) => this.problems?.groupAlarms(group),
       tracker: this.groups,
       errors: this.errors,
       ends: new GroupEnds(engine, tables),

@@ -3,7 +3,15 @@
  * `LiveCluster` implements `LiveSource` on brokers and on the gateway. A broker fills it from `NodePositions`, and the
  * gateway from all brokers' `node` views.
  */
-import type { GroupState, LiveTables, ProblemList, RepairEvent, ReplicaDamage, ViewSpec } from "@vitrine/api";
+import type {
+  GroupAlarm,
+  GroupState,
+  LiveTables,
+  ProblemList,
+  RepairEvent,
+  ReplicaDamage,
+  ViewSpec,
+} from "@vitrine/api";
 import type {
   NodeId,
   PartitionPositions,
@@ -51,6 +59,8 @@ export interface LiveSource {
 
 /** Computes the view `problems`. It also needs the state of services, so the server supplies it. */
 export interface ProblemSource {
+  /** Undefined while the rules are not being evaluated. */
+  groupAlarms(group: string): readonly GroupAlarm[] | undefined;
   second(): void;
   watch(): () => void;
   gathered(): Promise<void>;

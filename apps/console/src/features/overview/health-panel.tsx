@@ -4,7 +4,7 @@ import { usePointInTime } from "../../live/point-in-time.ts";
 import { useClusterInfo, useProblemList } from "../../live/selectors.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { HealthFrame, HealthPending } from "../../ui/health-frame.tsx";
-import { summarizeHealth, withoutHealthy } from "../problems/health-summary.ts";
+import { summarizeHealth } from "../problems/health-summary.ts";
 import { ProblemItems } from "../problems/problem-items.tsx";
 import { useLaggingGroups, WorstGroup } from "./worst-group.tsx";
 
@@ -20,12 +20,7 @@ export function HealthPanel() {
   const { level, text } = summarizeHealth(info.verdict, list, state);
   const note = "mt-1 text-sm text-ink-2";
   return (
-    <HealthFrame
-      label="Health"
-      level={level}
-      text={groups.lagging.length > 0 ? withoutHealthy(text) : text}
-      testId="verdict"
-    >
+    <HealthFrame label="Health" level={level} text={text} testId="verdict">
       {isHistorical ? (
         <p className={note} data-testid="problems-not-kept">
           The history covers only brokers and replicas. Recent problems are listed under{" "}

@@ -1,4 +1,4 @@
-import { groupColumns } from "@vitrine/api";
+import { groupColumns, type GroupStatus } from "@vitrine/api";
 import { isHiddenGroup } from "@vitrine/core";
 import { Link } from "@tanstack/react-router";
 import { useMemo } from "react";
@@ -13,15 +13,20 @@ import { hasHiddenTotals } from "../groups/hidden-totals.ts";
 import { severityRank } from "../groups/use-group-order.ts";
 import { levelTones } from "../problems/health-summary.ts";
 
-const colours = { ok: "text-good", warning: "text-warn", critical: "text-bad" } as const;
+const colours = { ok: "text-ink-2", warning: "text-warn", critical: "text-bad" } as const;
 
-/** Worst first. The problem list omits a group that is merely slow, or that it never saw running. */
+/** These statuses are not a problem by themselves, as for a batch job between its runs. */
+const LAGGING: ReadonlySet<GroupStatus> = new Set(["stopped", "rewound", "growing", "behind"]);
+
+/** Worst first, including groups whose lag is not a problem. */
 export function useLaggingGroups() {
   const rows = useRows("groups");
   return useMemo(() => {
     const groups = rows.map((row) => groupColumns.fields(row)).filter((group) => !isHiddenGroup(group.id));
-    const unhealthy = groups.filter((group) => group.level !== "ok" && !hasHiddenTotals(group));
-    return { total: groups.length, lagging: unhealthy.toSorted((a, b) => severityRank(b) - severityRank(a)) };
+    const lagging = groups.filter(
+      (group) => (group.level !== "ok" || LAGGING.has(group.verdict)) && !hasHiddenTotals(group),
+    );
+    return { total: groups.length, lagging: lagging.toSorted((a, b) => severityRank(b) - severityRank(a)) };
   }, [rows]);
 }
 
@@ -31,7 +36,7 @@ export function WorstGroup({ total, lagging }: ReturnType<typeof useLaggingGroup
   const worst =
     lagging.find((group) => !trafficGroups.includes(group.id) && !group.id.endsWith(".redrive")) ?? lagging[0];
   if (worst === undefined) return null;
-  const Icon = toneIcons[levelTones[worst.level]];
+  const Icon = toneIcons[worst.level === "ok" ? "note" : levelTones[worst.level]];
   return (
     <div
       data-testid="worst-group"
@@ -52,7 +57,7 @@ export function WorstGroup({ total, lagging }: ReturnType<typeof useLaggingGroup
       </p>
       <Link to="/c/$id/groups" params={{ id }} className="link">
         {plural(total, "group")}
-        {lagging.length > 1 && `, ${formatInteger(lagging.length)} need attention`}
+        {lagging.length > 1 && `, ${formatInteger(lagging.length)} lagging`}
       </Link>
     </div>
   );

@@ -39,7 +39,7 @@ export function summarizeHealth(
   return { level, label, text: `${lead}. ${brokers}` };
 }
 
-export function withoutHealthy(text: string): string {
+function withoutHealthy(text: string): string {
   return upperFirst(text.replace(/^Healthy: /, ""));
 }
 

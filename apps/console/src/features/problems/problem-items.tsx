@@ -189,7 +189,11 @@ function Dismiss({ problem, part }: PartProps) {
       mutates
       requires={isGroup ? { ...onGroup("READ", name), or: ADMINISTRATOR } : ADMINISTRATOR}
       size="small"
-      title="Removes this problem for all users, until it happens again"
+      title={
+        problem.kind === "group-stopped"
+          ? "Treats the group as a batch job for all users: its stops are not reported"
+          : "Removes this problem for all users, until it happens again"
+      }
       disabledReason={dismiss.isPending ? "The request is in progress." : null}
       onClick={() => dismiss.mutate()}
       data-testid={`${part}-dismiss`}

@@ -75,11 +75,17 @@ const outage = {
   degraded: [topic("secret", [2], []), topic("open", [1, 2], [1])],
 };
 
-test("PB2, PB7: partitions are symptoms of their broker, and brokers of a lost quorum", () => {
+test("PB2, PB7: partitions are symptoms of their broker, and a lost quorum names the dead controllers", () => {
   const symptoms = [{ kind: "partitions-offline" }, { kind: "under-replicated" }];
   expect(listAfter(0, outage).problems).toMatchObject([{ title: "Broker 2 is down", severity: "critical", symptoms }]);
-  expect(listAfter(0, { ...outage, hasQuorum: false }).problems).toMatchObject([
-    { kind: "no-quorum", symptoms: [{ kind: "node-unavailable" }, ...symptoms] },
+  const nodes = [node(2, { state: "down", roles: ["broker", "controller"] }), node(3, { state: "fenced" })];
+  expect(listAfter(0, { ...outage, nodes, hasQuorum: false }).problems).toMatchObject([
+    { title: "Broker 2 is down", symptoms },
+    {
+      kind: "no-quorum",
+      evidence: ["Broker 2 is down", expect.anything()],
+      symptoms: [{ title: "Broker 3 is fenced" }],
+    },
   ]);
 });
 

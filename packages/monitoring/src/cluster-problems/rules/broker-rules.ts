@@ -49,6 +49,9 @@ const CERTIFICATE_WARNING_MS = 14 * 86_400_000;
 const broker = (id: number): ProblemResource => ({ type: "broker", name: String(id) });
 const hasExited = ({ state }: NodeFacts) => state === "down" || state === "stopped";
 const isChanging = ({ state }: NodeFacts) => state === "starting" || state === "stopping" || state === "fenced";
+/** A lost quorum cannot cause these states. */
+const isCutOff = (node: NodeFacts) => hasExited(node) || node.state === "frozen" || node.state === "isolated";
+const typeOf = ({ roles }: NodeFacts) => (roles.includes("broker") ? "broker" : "controller");
 const faultsOf = (id: number) => [findingKey("node-unavailable", broker(id)), findingKey("disk-fault", broker(id))];
 
 export function unreachableCluster({ sinceMs, reason }: Outage): Finding {
@@ -65,13 +68,17 @@ export function unreachableCluster({ sinceMs, reason }: Outage): Finding {
 }
 
 export function* brokerFindings(facts: BrokerFacts, nowMs: number): Generator<Finding> {
+  const missing = facts.nodes.filter((node) => node.roles.includes("controller") && isCutOff(node));
   if (!facts.hasQuorum)
     yield {
       kind: "no-quorum",
       resource: CLUSTER,
       severity: "critical",
       title: "No controller quorum",
-      evidence: ["A majority of the controllers is unreachable, so there are no elections or metadata changes"],
+      evidence: [
+        ...missing.map((node) => `${upperFirst(typeOf(node))} ${node.id} is ${node.state}`),
+        "A majority of the controllers is unreachable, so there are no elections or metadata changes",
+      ],
       nextStep: "Start or reconnect the unavailable controllers.",
       audience: everyViewer,
       pendingMs: facts.isStarting ? SUSTAINED_MS : 0,
@@ -83,7 +90,7 @@ export function* brokerFindings(facts: BrokerFacts, nowMs: number): Generator<Fi
 }
 
 function* nodeFindings(node: NodeFacts, nowMs: number): Generator<Finding> {
-  const type = node.roles.includes("broker") ? "broker" : "controller";
+  const type = typeOf(node);
   const resource = { type, name: String(node.id) } as const;
   const name = `${type} ${node.id}`;
   if (node.state !== "online") {
@@ -98,7 +105,7 @@ function* nodeFindings(node: NodeFacts, nowMs: number): Generator<Finding> {
       nextStep,
       audience: everyViewer,
       pendingMs: node.state === "fenced" ? BRIEF_MS : isChanging(node) ? SUSTAINED_MS : 0,
-      causes: [findingKey("disk-fault", resource), NO_QUORUM],
+      causes: [findingKey("disk-fault", resource), ...(isCutOff(node) ? [] : [NO_QUORUM])],
     };
   } else if (node.isSilent)
     yield {
@@ -119,7 +126,7 @@ function* nodeFindings(node: NodeFacts, nowMs: number): Generator<Finding> {
 }
 
 const NODE_STATES = {
-  down: ["Its process exited unexpectedly", "Check its log, then start it."],
+  down: ["Its process was killed or has crashed", "Start it. If it crashed, check its log first."],
   stopped: ["Its process was stopped", "Start it."],
   frozen: ["Its process is suspended", "Resume it."],
   isolated: ["It is cut off from the other nodes", "Reconnect it."],

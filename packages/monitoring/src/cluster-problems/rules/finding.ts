@@ -1,5 +1,5 @@
 /** What a rule reports, before it is timed, filtered for a viewer and grouped under its cause. */
-import type { DataLoss, ProblemKind, ProblemResource, ProblemSeverity, RecordLocation } from "@vitrine/api";
+import type { DataLoss, GroupAlarm, ProblemKind, ProblemResource, ProblemSeverity, RecordLocation } from "@vitrine/api";
 import type { Visibility } from "@vitrine/kafka-client/engine";
 
 export type Audience = (viewer: Visibility) => boolean;
@@ -21,6 +21,8 @@ export interface Finding {
   readonly record?: RecordLocation | null;
   /** A viewer gets those of the topics that it may see. */
   readonly losses?: readonly DataLoss[];
+  /** Determines the status in the rows of the group and of these partitions. */
+  readonly progress?: Omit<GroupAlarm, "level"> & { readonly group: string };
   readonly sinceMs?: number | null;
   /** How long it must last before it is raised, unless one of its causes is raised. */
   readonly pendingMs?: number;

@@ -56,6 +56,10 @@ export interface Wait {
   /** Losses are counted up to this offset. */
   lostUntil: number;
   isLossDismissed?: boolean;
+  /** How often the group has got members again during this wait. */
+  starts: number;
+  /** The group has stopped during this wait, and has not advanced any offset since. */
+  hasStopped?: boolean;
   risk: { readonly sinceMs: number; readonly lag: number } | null;
 }
 
@@ -73,6 +77,10 @@ const RISK_SHARE = 0.8;
 /** A consumer with a backlog has not read this many times its last commit's records since then. */
 const OVERRUN_STEPS = 4;
 const COMMIT_GAPS_RETAINED = 5;
+/** The first start is normal, and the second may be a deployment. */
+const CRASH_LOOP_STARTS = 3;
+/** Kubernetes waits up to five minutes before it restarts a container. */
+const RESTART_DELAY_MAX_MS = 330_000;
 
 export const lagAt = ({ committed, logStart, end }: Position) => end - Math.max(committed, logStart);
 export const unreadShare = (at: Position) => lagAt(at) / Math.max(1, at.end - at.logStart);
@@ -94,6 +102,11 @@ export class GroupProgress {
   #longestNormalWaitMs = 0;
   /** When each member last advanced an offset. */
   readonly #advancedMs = new Map<string | null, number>();
+  /** When each member last advanced an offset and still left older records unread. */
+  readonly #catchingUpMs = new Map<string | null, number>();
+  #hasAdvanced = false;
+  /** Its stop was dismissed, so it is expected to run only at times. */
+  #isBatchJob = false;
 
   *waits(): Generator<Wait> {
     for (const ofTopic of this.#waits.values()) yield* ofTopic.values();
@@ -102,6 +115,7 @@ export class GroupProgress {
   update({ positions, ...group }: GroupFacts): void {
     const { atMs } = group;
     const waits = new Map<string, Map<number, Wait>>();
+    this.#hasAdvanced = false;
     for (const at of positions) {
       const { topicId } = at.topic;
       const wait = this.#follow(this.#waits.get(topicId)?.get(at.partition), at, atMs);
@@ -112,7 +126,19 @@ export class GroupProgress {
       if (atMs - seenMs > LOSS_RETAINED_MS || !positions.some(({ topic }) => topic.topicId === topicId))
         this.losses.delete(topicId);
     for (const [member, ms] of this.#advancedMs) if (atMs - ms > this.#allowedMs()) this.#advancedMs.delete(member);
+    for (const [member, ms] of this.#catchingUpMs)
+      if (atMs - ms > Math.max(this.#allowedMs(), PROLONGED_MS)) this.#catchingUpMs.delete(member);
     this.#noteActivity(group, this.#noteCommits(positions));
+    for (const wait of this.waits()) {
+      if (this.#catchingUpMs.get(wait.at.member) === atMs) wait.starts = 0;
+      if (this.#hasAdvanced || this.#isBatchJob) wait.hasStopped = false;
+      else if (group.members === 0) wait.hasStopped ||= this.isStopped(wait, atMs);
+    }
+  }
+
+  /** Whether consumers keep starting and leaving without passing the committed offset. */
+  isCrashLoop({ starts }: Wait, nowMs: number): boolean {
+    return starts >= CRASH_LOOP_STARTS && nowMs - this.#memberSeenMs < RESTART_DELAY_MAX_MS;
   }
 
   /** Whether the partition's member has failed to commit for longer than this group normally takes. */
@@ -120,11 +146,16 @@ export class GroupProgress {
     if (at.member === null && this.#last?.isRebalancing !== true) return false;
     const allowedMs = this.#allowedMs();
     const isBusy = this.#advancedMs.has(at.member) || nowMs - this.#rebalanceSeenMs < allowedMs;
-    return nowMs - sinceMs >= (isBusy ? Math.max(allowedMs, PROLONGED_MS) : allowedMs);
+    // Clients work through what they have fetched of one partition before they turn to the next.
+    const waitedMs = nowMs - Math.max(sinceMs, this.#catchingUpMs.get(at.member) ?? sinceMs);
+    return waitedMs >= (isBusy ? Math.max(allowedMs, PROLONGED_MS) : allowedMs);
   }
 
   /** Whether the consumers of an established group have gone. */
-  isStopped({ sinceMs }: Wait, nowMs: number): boolean {
+  isStopped({ sinceMs, hasStopped }: Wait, nowMs: number): boolean {
+    if (this.#isBatchJob) return false;
+    // A consumer that returns may crash again, so only a commit ends the stop.
+    if (hasStopped || this.#last?.members !== 0) return hasStopped === true;
     if (this.#active === null || this.#active.lastMs - this.#active.firstMs < ESTABLISHED_MS) return false;
     const allowedMs = this.#isStandalone() ? this.#allowedMs() : SUSTAINED_MS;
     return nowMs - Math.max(sinceMs, this.#active.lastMs) >= allowedMs;
@@ -141,7 +172,7 @@ export class GroupProgress {
   }
 
   markFinished(): void {
-    this.#active = null;
+    this.#isBatchJob = true;
   }
 
   #allowedMs(): number {
@@ -182,6 +213,7 @@ export class GroupProgress {
     const last = this.#last ?? group;
     if (hasCommitted || members > 0) (this.#active ??= { firstMs: atMs, lastMs: atMs }).lastMs = atMs;
     const hasReturned = members > 0 && last.members === 0;
+    if (hasReturned) for (const wait of this.waits()) wait.starts++;
     // A consumer in a crash loop returns sooner, and gets no fresh start.
     if (hasReturned && atMs - this.#memberSeenMs >= SUSTAINED_MS) for (const wait of this.waits()) wait.sinceMs = atMs;
     if (group.isRebalancing || members !== last.members || !group.hasCoordinator) this.#rebalanceSeenMs = atMs;
@@ -194,8 +226,10 @@ export class GroupProgress {
     if (before) this.#countLoss(before, at, nowMs);
     const hasMoved = before?.at.committed !== at.committed;
     if (before && hasMoved) this.#learn(before, nowMs);
+    this.#hasAdvanced ||= before !== undefined && hasMoved;
     if (at.committed >= at.end) return null;
     const wait = before && !hasMoved ? before : newWait(before, at, nowMs);
+    if (hasMoved && wait.backlogStep < Infinity) this.#catchingUpMs.set(at.member, nowMs);
     // While only markers follow the committed offset, no record is waiting.
     if (wait.next && wait.next.offset >= wait.at.end) wait.sinceMs = nowMs;
     // The consumer needs time to commit what the end of a transaction has released.
@@ -246,6 +280,7 @@ function newWait(before: Wait | undefined, at: Position, nowMs: number): Wait {
     at,
     sinceMs: nowMs,
     initialEnd: at.end,
+    starts: 0,
     backlogStep: hasBacklog ? at.committed - before.at.committed : Infinity,
     earlierTimestampMs: hasBacklog && unreadShare(at) >= 0.5 ? oldestUnreadMs(before) : undefined,
     lostUntil: Math.max(at.committed, before?.lostUntil ?? 0),

@@ -23,6 +23,8 @@ class Scene {
   /** Each offset's timestamp; undefined for a marker. */
   readonly log: (number | undefined)[] = [];
   readonly raised: string[] = [];
+  /** A second partition of the same member. */
+  other: { committed: number; end: number } | null = null;
   id = "billing";
   nowMs = 0;
   members = 1;
@@ -70,7 +72,8 @@ class Scene {
       sizeBytes: end - logStart,
       member,
     };
-    const group = { id, atMs: nowMs, members, isRebalancing, hasCoordinator: true, positions: [at] };
+    const positions = this.other ? [at, { ...at, ...this.other, partition: 1, lastStable: this.other.end }] : [at];
+    const group = { id, atMs: nowMs, members, isRebalancing, hasCoordinator: true, positions };
     const held = lastStable < end ? [{ topic: topic.name, p: 0, lso: lastStable, hw: end }] : [];
     const findings = [...this.transactions.findings(held, nowMs), ...this.rules.findings([group], this.owners, nowMs)];
     for (const { event } of this.tracker.update(findings, nowMs))
@@ -146,6 +149,76 @@ test("PB13: a stopped group clears when its consumers return, or when it is dism
   scene.run(11);
   scene.dismiss();
   expect([scene.run(300), scene.raised]).toEqual([[], ["group-stopped", "group-stopped"]]);
+});
+
+test("PB12: a partition that waits while its member catches up on another is stalled only afterwards", () => {
+  const scene = new Scene();
+  scene.run(1, { produce: 3_000 });
+  scene.other = { committed: 0, end: 2_000 };
+  scene.run(500, { produce: 0, commitEveryS: 5, step: 25 });
+  expect(scene.raised).toEqual([]);
+  scene.run(130, { produce: 0, commitEveryS: 5, step: 25 });
+  expect(scene.problems).toMatchObject([{ kind: "group-stalled", evidence: [expect.stringContaining("orders-1")] }]);
+});
+
+test("PB13: a batch job is not reported again after one dismissal", () => {
+  const scene = caughtUp();
+  scene.members = 0;
+  scene.run(11);
+  scene.dismiss();
+  for (let night = 0; night < 5; night++) {
+    Object.assign(scene, { members: 1 }).run(20, { commitEveryS: 5 });
+    Object.assign(scene, { members: 0 }).run(600);
+  }
+  expect(scene.raised).toEqual(["group-stopped"]);
+});
+
+test.each([12, 300])(
+  "PB27: a consumer that crashes and returns after %d s stays reported until it commits",
+  (awayS) => {
+    const scene = caughtUp();
+    const kinds: string[] = [];
+    for (let crash = 0; crash < 6; crash++)
+      for (let second = 0; second < awayS + 4; second++) {
+        scene.members = Number(second >= awayS);
+        kinds.push(String(scene.run(1, { produce: 1 })));
+      }
+    expect(kinds.filter((kind, at) => kind !== kinds[at - 1])).toEqual(["", "group-stopped", "group-stalled"]);
+    expect(scene.problems[0]!.record).toMatchObject({ offset: scene.committed });
+    expect(scene.run(1, { commitEveryS: 1 })).toEqual([]);
+  },
+);
+
+test.each([1, 5, 60])(
+  "PB28: a lag that grows with a commit every %d s is reported until it shrinks",
+  (commitEveryS) => {
+    const scene = caughtUp();
+    scene.run(360, { commitEveryS });
+    expect([
+      scene.run(60, { commitEveryS, step: commitEveryS }),
+      scene.run(900, { commitEveryS, step: commitEveryS }),
+    ]).toEqual([[], ["group-falling-behind"]]);
+    expect(scene.run(180, { commitEveryS, step: 20 * commitEveryS })).toEqual([]);
+    expect(scene.raised.filter((kind) => kind === "group-falling-behind")).toHaveLength(1);
+  },
+);
+
+test("PB28: rising traffic, a burst and a steady backlog are not reported", () => {
+  const scene = caughtUp();
+  for (let produce = 10; produce < 100; produce++) scene.run(5, { produce, commitEveryS: 5 });
+  scene.run(30, { produce: 200, commitEveryS: 5, step: 50 });
+  scene.run(600, { commitEveryS: 5, step: 50 });
+  expect(scene.raised).toEqual([]);
+});
+
+test("PB28: a hot partition is named", () => {
+  const scene = caughtUp({ other: { committed: 0, end: 0 } });
+  scene.run(180, { commitEveryS: 5, step: 5 });
+  expect(scene.problems[0]!.evidence).toEqual([
+    "Records arrive at 10/s and are committed at 1/s",
+    "The lag is 1,620 records",
+    "orders-0 receives 100 % of the records",
+  ]);
 });
 
 test("PB13: one-off consumers and command-line tools raise nothing when they finish", () => {

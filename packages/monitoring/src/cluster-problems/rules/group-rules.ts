@@ -1,5 +1,5 @@
-/** Consumer groups that are stuck, or lose records to retention (PB11 to PB16). */
-import { durationText, type ProblemResource } from "@vitrine/api";
+/** Consumer groups that are stuck, fall behind, or lose records to retention (PB11 to PB16, PB27, PB28). */
+import { durationText, type GroupAlarm, type ProblemResource } from "@vitrine/api";
 import { isHiddenGroup } from "@vitrine/core";
 import {
   amount,
@@ -12,7 +12,16 @@ import {
   SUSTAINED_MS,
   topicOutages,
 } from "./finding.ts";
-import { type GroupFacts, GroupProgress, lagAt, oldestUnreadMs, unreadShare, type Wait } from "./group-progress.ts";
+import {
+  type GroupFacts,
+  GroupProgress,
+  lagAt,
+  oldestUnreadMs,
+  type Position,
+  unreadShare,
+  type Wait,
+} from "./group-progress.ts";
+import { type Growth, LagGrowth } from "./lag-growth.ts";
 
 /** The connector, query or Streams application that consumes as a group. */
 export interface GroupOwner {
@@ -41,8 +50,15 @@ interface Context {
 const TOOL_GROUP = /^(?:console|perf)-consumer-\d+$/;
 const OFFSETS_OUTAGES = topicOutages(["__consumer_offsets"]);
 
+interface GroupState {
+  readonly progress: GroupProgress;
+  /** By topic id, for the topics with a lag. */
+  readonly growths: ReadonlyMap<string, LagGrowth>;
+  readonly seenMs: number;
+}
+
 export class GroupRules {
-  readonly #groups = new Map<string, { readonly progress: GroupProgress; readonly seenMs: number }>();
+  readonly #groups = new Map<string, GroupState>();
 
   /** The waits whose next record should be read, to learn whether it exists and how old it is. */
   *unread(nowMs: number): Generator<Wait> {
@@ -63,13 +79,20 @@ export class GroupRules {
       const owner = owners.get(group.id);
       const subject = isHiddenGroup(group.id) ? owner?.subject : groupSubject(group.id);
       if (subject === undefined || TOOL_GROUP.test(group.id)) continue;
-      const progress = this.#groups.get(group.id)?.progress ?? new GroupProgress();
-      this.#groups.set(group.id, { progress, seenMs: nowMs });
+      const before = this.#groups.get(group.id);
+      const [progress, growths] = [before?.progress ?? new GroupProgress(), new Map<string, LagGrowth>()];
+      this.#groups.set(group.id, { progress, growths, seenMs: nowMs });
       progress.update(group);
       const context = { group, progress, subject, owner };
       yield* losses(context);
       if (!group.hasCoordinator) yield unknownGroup(subject);
+      let positions: Map<string, Position[]> | undefined;
       for (const [topic, waits] of Map.groupBy(progress.waits(), ({ at }) => at.topic.name)) {
+        const { topicId } = waits[0]!.at.topic;
+        growths.set(topicId, before?.growths.get(topicId) ?? new LagGrowth());
+        positions ??= Map.groupBy(group.positions, (at) => at.topic.name);
+        const growth = growths.get(topicId)!.update(positions.get(topic)!, group.atMs);
+        if (growth && owner?.progress !== "paused") yield fallingBehind(context, topic, waits, growth);
         if (owner?.progress !== "paused") yield* stuck(context, topic, waits);
         yield* expiring(context, topic, waits);
       }
@@ -107,11 +130,12 @@ function unknownGroup({ resource, label, audience }: Subject): Finding {
 }
 
 function* stuck({ group, progress, subject, owner }: Context, topic: string, all: readonly Wait[]): Generator<Finding> {
-  const isEmpty = group.members === 0;
-  const overdue = all.filter(
-    (wait) =>
-      lagAt(wait.at) > 0 && (isEmpty ? progress.isStopped(wait, group.atMs) : progress.isStalled(wait, group.atMs)),
-  );
+  const unread = all.filter((wait) => lagAt(wait.at) > 0);
+  const looping = unread.filter((wait) => progress.isCrashLoop(wait, group.atMs));
+  const stalled =
+    looping.length > 0 ? looping : unread.filter((wait) => group.members > 0 && progress.isStalled(wait, group.atMs));
+  const isStopped = stalled.length === 0;
+  const overdue = isStopped ? unread.filter((wait) => progress.isStopped(wait, group.atMs)) : stalled;
   if (overdue.length === 0) return;
   const readable = overdue.filter(({ next }) => next?.timestampMs !== undefined);
   const waits = readable.length > 0 ? readable : overdue;
@@ -122,6 +146,7 @@ function* stuck({ group, progress, subject, owner }: Context, topic: string, all
   yield {
     ...onTopic(subject, topic),
     sinceMs: first.sinceMs,
+    progress: progressOf(group, isStopped ? "stopped" : "stalled", topic, waits),
     evidence: waits
       .map(
         ({ at }) =>
@@ -129,7 +154,7 @@ function* stuck({ group, progress, subject, owner }: Context, topic: string, all
       )
       .concat(isUnconfirmed ? "These offsets could not be read to confirm that they hold records" : []),
     record: readable.length > 0 ? nextRecord(first) : null,
-    pendingMs: isOnlySymptom ? Infinity : isUnconfirmed || (owner && !isEmpty) ? PROLONGED_MS : 0,
+    pendingMs: isOnlySymptom ? Infinity : isUnconfirmed || (owner && !isStopped) ? PROLONGED_MS : 0,
     causes: [
       ...(owner?.failures ?? []),
       ...unreadable.map((kind) => findingKey(kind, { type: "topic", name: topic })),
@@ -137,22 +162,63 @@ function* stuck({ group, progress, subject, owner }: Context, topic: string, all
       ...OFFSETS_OUTAGES,
       NO_QUORUM,
     ],
-    ...(isEmpty
+    ...(isStopped
       ? {
           kind: "group-stopped",
           severity: "warning",
           title: `${subject.label} has stopped consuming ${topic}`,
-          nextStep: "The group has no members. Start its consumers, or dismiss this if they have finished.",
+          nextStep:
+            group.members === 0
+              ? "The group has no members. Start its consumers, or dismiss this if it runs only at times."
+              : "Its consumers have returned. This clears when they commit.",
           dismiss: () => progress.markFinished(),
         }
       : {
           kind: "group-stalled",
           severity: "critical",
           title: `${subject.label} is stalled on ${topic}`,
-          nextStep: group.isRebalancing
-            ? "The group is still rebalancing. Look for members that restart or exceed max.poll.interval.ms."
-            : "Check the consumer's log and the next record. To skip the record, reset the group's offset.",
+          nextStep: looping[0]
+            ? `Its consumers have started ${looping[0].starts} times without passing this offset. Check their log ` +
+              "and the next record. To skip the record, stop them and reset the group's offset."
+            : group.isRebalancing
+              ? "The group is still rebalancing. Look for members that restart or exceed max.poll.interval.ms."
+              : "Check the consumer's log and the next record. To skip the record, reset the group's offset.",
         }),
+  };
+}
+
+function progressOf({ id }: GroupFacts, status: GroupAlarm["status"], topic: string, waits: readonly Wait[]) {
+  return { group: id, status, topic, partitions: waits.map(({ at }) => at.partition) };
+}
+
+function fallingBehind(context: Context, topic: string, waits: readonly Wait[], growth: Growth): Finding {
+  const { group, subject, owner } = context;
+  const { hot } = growth;
+  const rate = (perSecond: number) => `${Number(perSecond.toFixed(perSecond < 10 ? 1 : 0))}/s`;
+  return {
+    ...onTopic(subject, topic),
+    kind: "group-falling-behind",
+    severity: "warning",
+    sinceMs: growth.sinceMs,
+    progress: progressOf(
+      group,
+      "growing",
+      topic,
+      hot ? waits.filter(({ at }) => at.partition === hot.partition) : waits,
+    ),
+    title: `${subject.label} is falling behind on ${topic}`,
+    evidence: [
+      `Records arrive at ${rate(growth.producedPerSecond)} and are committed at ${rate(growth.committedPerSecond)}`,
+      `The lag is ${amount(growth.lag, "record")}`,
+      ...(hot ? [`${topic}-${hot.partition} receives ${Math.round(100 * hot.share)} % of the records`] : []),
+    ],
+    nextStep: hot
+      ? "More consumers cannot share one partition. Spread its keys over more partitions, or speed up the processing."
+      : "Add consumers, up to one per partition, or speed up the processing.",
+    causes: [
+      ...(["group-stalled", "group-stopped"] as const).map((kind) => findingKey(kind, subject.resource, topic)),
+      ...(owner?.failures ?? []),
+    ],
   };
 }
 

@@ -77,6 +77,11 @@ export class ProblemTracker {
     return this.#entries.values().find((entry) => entry.id === id && isShown(entry.finding, viewer))?.finding;
   }
 
+  /** The causes and their symptoms, without the limits of a list. */
+  listed(): Finding[] {
+    return [...this.#grouped(undefined)].flatMap(([cause, symptoms]) => [cause, ...symptoms].map((at) => at.finding));
+  }
+
   list(viewer: Visibility | undefined): ProblemList {
     const groups = Array.from(this.#grouped(viewer), ([cause, symptoms]) => {
       symptoms.sort((a, b) => RANKS[a.finding.severity] - RANKS[b.finding.severity] || byAge(a, b));

@@ -5,6 +5,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import {
   isRebalancing,
+  type GroupAlarm,
   type GroupFields,
   groupColumns,
   type GroupPartitionFields,
@@ -21,6 +22,7 @@ import {
   partitionOfGroup,
   TOPICS_SHOWN,
   type ViewSpec,
+  withAlarms,
 } from "@vitrine/api";
 import { type ContainedErrors, type NodeId, nextUnreadOffset, partitionKey } from "@vitrine/core";
 import { secondsSince } from "@vitrine/operations";
@@ -56,6 +58,7 @@ export interface GroupRowsParts {
   readonly tracker: GroupTracker;
   readonly ends: GroupEnds;
   readonly errors: ContainedErrors;
+  readonly alarmsOf: (group: string) => readonly GroupAlarm[] | undefined;
   /** The coordinator of a `__consumer_offsets` partition, or -1 if it is unreachable. */
   readonly coordinatorOf: (partition: number, reporter: NodeId) => NodeId;
   readonly leaderOf: (topic: string, partition: number) => NodeId;
@@ -241,7 +244,7 @@ export class GroupRows {
       const slash = key.lastIndexOf("/");
       add(key.slice(0, slash), Number(key.slice(slash + 1)), null);
     }
-    return progress;
+    return withAlarms(progress, this.#parts.alarmsOf(group.id));
   }
 
   #partitionProgress(at: {
@@ -304,6 +307,7 @@ export class GroupRows {
       members: members.length,
       coordinator,
       stateSinceMs: fields.state_since,
+      alarms: this.#parts.alarmsOf(id),
       partitions: progress.map((at) => ({ ...at.health, name: partitionKey(at.topic, at.partition), lag: at.lag })),
       lag,
       commitMs,

@@ -9,7 +9,7 @@ export interface TopicTraffic {
   /** Offsets appended per second, by topic. */
   readonly rates: ReadonlyMap<string, number>;
   /** Only for a viewer that may describe the cluster may these be shown by name. */
-  readonly writers: readonly Omit<WriterFields, "id">[];
+  readonly writers: readonly Pick<WriterFields, "topic" | "client_id" | "user" | "rate">[];
   readonly groups: readonly {
     readonly id: string;
     readonly members: number;
