@@ -204,6 +204,9 @@ test("the reset dialog rejects an active group and applies exactly its dry run, 
   expect((await ui.cluster.fetch("/topics/again/records", { method: "DELETE" })).ok).toBe(true);
   await expect(page.getByTestId("group-rereader-lag")).toHaveText("0");
   await expect(page.getByTestId("group-rereader-verdict")).toContainText("lost 12 unread records");
+  expect(await (await ui.cluster.fetch("/metrics")).text()).toContain(
+    'vitrine_consumer_lost_records{group="rereader",topic="again"} 12',
+  );
   await page.getByTestId("problem-status").click();
   await expect(page.getByTestId("verdict")).toHaveAttribute("data-level", "critical");
   const loss = page.locator('[data-kind=records-lost][data-resource="group:rereader"]');

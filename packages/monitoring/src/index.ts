@@ -1,6 +1,6 @@
 /** The problem list, the state of pipelines, and the data flow graph. */
 export { ProblemMonitor } from "./cluster-problems/problem-monitor.ts";
-export { isDismissible } from "./cluster-problems/rules/finding.ts";
+export { isDismissible, type LostRecords } from "./cluster-problems/rules/finding.ts";
 export { dataLossOf } from "./cluster-problems/rules/loss-rules.ts";
 export { affectedReaders } from "./flow/affected-readers.ts";
 export { buildGraph, type FlowInput } from "./flow/build-graph.ts";

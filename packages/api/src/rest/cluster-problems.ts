@@ -22,6 +22,7 @@ const ProblemKind = Type.Enum([
   "group-stalled",
   "group-stopped",
   "group-falling-behind",
+  "topic-missing",
   "records-rejected",
   "records-lost",
   "records-expiring",

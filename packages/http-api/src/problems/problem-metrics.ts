@@ -1,10 +1,11 @@
 /** The problem list as gauges. Each scraper gets its own, because its permissions determine the grouping. */
 import type { ProblemList } from "@vitrine/api";
 import type { TopicLosses } from "@vitrine/kafka-client/engine";
+import type { LostRecords } from "@vitrine/monitoring";
 import { Gauge } from "prom-client";
 import { openMetrics } from "../metrics/caller-metrics.ts";
 
-export function problemMetrics({ problems, omitted }: ProblemList): Promise<string> {
+export function problemMetrics({ problems, omitted }: ProblemList, lost: readonly LostRecords[]): Promise<string> {
   const registry = openMetrics();
   const gauge = (name: string, help: string, labelNames: string[]) =>
     new Gauge({ name, help, labelNames, registers: [registry] });
@@ -16,6 +17,11 @@ export function problemMetrics({ problems, omitted }: ProblemList): Promise<stri
     "resource",
   ]);
   gauge("vitrine_problems_omitted", "Problems beyond the limit of the list", []).set(omitted);
+  const missed = gauge("vitrine_consumer_lost_records", "Records deleted before the group read them, until dismissed", [
+    "group",
+    "topic",
+  ]);
+  for (const { group, topic, records } of lost) missed.set({ group, topic }, records);
   for (const severity of ["critical", "warning", "unknown"]) totals.set({ severity }, 0);
   for (const { kind, severity, resource } of problems) {
     totals.inc({ severity });

@@ -40,7 +40,8 @@ export function serveProblems(
     context.callerMetrics.push(async (request) => {
       const monitor = ofRequest(request);
       monitor?.watch()();
-      return monitor ? problemMetrics(monitor.list(request.engine.visibility)) : "";
+      const { visibility } = request.engine;
+      return monitor ? problemMetrics(monitor.list(visibility), monitor.lostRecords(visibility)) : "";
     });
   context.callerMetrics.push(async ({ engine }) => (engine.losses ? lossMetrics(engine.losses.list()) : ""));
   return ofRequest;

@@ -94,8 +94,11 @@ export function* groupFacts(
       }
     }
     const row = tables.get("groups", id);
+    // An attached cluster also omits the topics that the gateway may not describe.
+    const subscribed = new Set(engine.isAttached ? [] : members.flatMap(({ topics }) => topics));
     yield {
       id,
+      missingTopics: [...subscribed].filter((name) => engine.topic(name) === undefined),
       positions,
       atMs: polledMs ?? nowMs,
       members: members.length,

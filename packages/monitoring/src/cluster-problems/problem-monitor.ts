@@ -8,7 +8,7 @@ import { EMPTY_PIPELINE } from "../pipeline/pipeline-source.ts";
 import { brokerFacts, groupFacts, heldPartitions, rejectedWriters } from "./live-facts.ts";
 import { Lookups } from "./lookups.ts";
 import { brokerFindings, unreachableCluster } from "./rules/broker-rules.ts";
-import { CLUSTER, everyViewer, type Finding, NO_QUORUM } from "./rules/finding.ts";
+import { CLUSTER, everyViewer, type Finding, type LostRecords, NO_QUORUM } from "./rules/finding.ts";
 import { GroupRules } from "./rules/group-rules.ts";
 import { lossFindings } from "./rules/loss-rules.ts";
 import { PipelineRules } from "./rules/pipeline-rules.ts";
@@ -79,6 +79,10 @@ export class ProblemMonitor implements ProblemSource {
 
   list(viewer: Visibility | undefined): ProblemList {
     return this.#shownTo(viewer).list;
+  }
+
+  lostRecords(viewer: Visibility | undefined): LostRecords[] {
+    return this.#tracker.listed(viewer).flatMap(({ lost }) => lost ?? []);
   }
 
   groupAlarms(group: string): readonly GroupAlarm[] | undefined {

@@ -7,6 +7,12 @@ export type Audience = (viewer: Visibility) => boolean;
 /** A plain string is shown to every viewer of its finding. */
 export type Evidence = string | { readonly text: string; readonly audience: Audience };
 
+export interface LostRecords {
+  readonly group: string;
+  readonly topic: string;
+  readonly records: number;
+}
+
 export interface Finding {
   readonly kind: ProblemKind;
   readonly resource: ProblemResource;
@@ -23,6 +29,8 @@ export interface Finding {
   readonly losses?: readonly DataLoss[];
   /** Determines the status in the rows of the group and of these partitions. */
   readonly progress?: Omit<GroupAlarm, "level"> & { readonly group: string };
+  /** The records that a group has missed, for the metrics. */
+  readonly lost?: LostRecords;
   readonly sinceMs?: number | null;
   /** How long it must last before it is raised, unless one of its causes is raised. */
   readonly pendingMs?: number;

@@ -32,6 +32,8 @@ export interface GroupFacts {
   readonly isRebalancing: boolean;
   readonly hasCoordinator: boolean;
   readonly positions: readonly Position[];
+  /** The topics to which members subscribe and that do not exist. */
+  readonly missingTopics: readonly string[];
 }
 
 /** What a read from the committed offset found. */

@@ -25,6 +25,7 @@ class Scene {
   readonly raised: string[] = [];
   /** A second partition of the same member. */
   other: { committed: number; end: number } | null = null;
+  missingTopics: string[] = [];
   id = "billing";
   nowMs = 0;
   members = 1;
@@ -73,7 +74,15 @@ class Scene {
       member,
     };
     const positions = this.other ? [at, { ...at, ...this.other, partition: 1, lastStable: this.other.end }] : [at];
-    const group = { id, atMs: nowMs, members, isRebalancing, hasCoordinator: true, positions };
+    const group = {
+      id,
+      atMs: nowMs,
+      members,
+      isRebalancing,
+      hasCoordinator: true,
+      positions,
+      missingTopics: this.missingTopics,
+    };
     const held = lastStable < end ? [{ topic: topic.name, p: 0, lso: lastStable, hw: end }] : [];
     const findings = [...this.transactions.findings(held, nowMs), ...this.rules.findings([group], this.owners, nowMs)];
     for (const { event } of this.tracker.update(findings, nowMs))
@@ -219,6 +228,13 @@ test("PB28: a hot partition is named", () => {
     "The lag is 1,620 records",
     "orders-0 receives 100 % of the records",
   ]);
+});
+
+test("PB30: a missing topic is reported after a minute, until it exists", () => {
+  const scene = Object.assign(new Scene(), { missingTopics: ["ordres"] });
+  expect([scene.run(59, { produce: 0 }), scene.run(2, { produce: 0 })]).toEqual([[], ["topic-missing"]]);
+  scene.missingTopics = [];
+  expect(scene.run(1, { produce: 0 })).toEqual([]);
 });
 
 test("PB13: one-off consumers and command-line tools raise nothing when they finish", () => {

@@ -1,4 +1,4 @@
-/** Consumer groups that are stuck, fall behind, or lose records to retention (PB11 to PB16, PB27, PB28). */
+/** Consumer groups that are stuck, fall behind, or lose records to retention (PB11 to PB16, PB27, PB28, PB30). */
 import { durationText, type GroupAlarm, type ProblemResource } from "@vitrine/api";
 import { isHiddenGroup } from "@vitrine/core";
 import {
@@ -48,6 +48,8 @@ interface Context {
 
 /** Kafka's command-line tools generate these ids, and never use them again. */
 const TOOL_GROUP = /^(?:console|perf)-consumer-\d+$/;
+/** Consumers often start before the producer that creates their topic. */
+const MISSING_TOPIC_MS = 60_000;
 const OFFSETS_OUTAGES = topicOutages(["__consumer_offsets"]);
 
 interface GroupState {
@@ -86,6 +88,7 @@ export class GroupRules {
       const context = { group, progress, subject, owner };
       yield* losses(context);
       if (!group.hasCoordinator) yield unknownGroup(subject);
+      for (const topic of group.missingTopics) yield missingTopic(subject, topic);
       let positions: Map<string, Position[]> | undefined;
       for (const [topic, waits] of Map.groupBy(progress.waits(), ({ at }) => at.topic.name)) {
         const { topicId } = waits[0]!.at.topic;
@@ -126,6 +129,18 @@ function unknownGroup({ resource, label, audience }: Subject): Finding {
     nextStep: "Restore the unavailable brokers.",
     pendingMs: SUSTAINED_MS,
     causes: [...OFFSETS_OUTAGES, NO_QUORUM],
+  };
+}
+
+function missingTopic(subject: Subject, topic: string): Finding {
+  return {
+    ...onTopic(subject, topic),
+    kind: "topic-missing",
+    severity: "warning",
+    title: `${subject.label} waits for ${topic}, which does not exist`,
+    evidence: ["Its members subscribe to that topic, and receive nothing from it"],
+    nextStep: "Create the topic, or correct its name in the consumer.",
+    pendingMs: MISSING_TOPIC_MS,
   };
 }
 
@@ -275,6 +290,7 @@ function* losses({ group, progress, subject }: Context): Generator<Finding> {
       kind: "records-lost",
       severity: "critical",
       sinceMs,
+      lost: { group: group.id, topic, records: count },
       title: `${subject.label} lost ${amount(count, "unread record")} of ${topic}`,
       evidence: [`Retention or a record deletion removed ${amount(count, "offset")} that the group had not committed`],
       nextStep:

@@ -78,8 +78,8 @@ export class ProblemTracker {
   }
 
   /** The causes and their symptoms, without the limits of a list. */
-  listed(): Finding[] {
-    return [...this.#grouped(undefined)].flatMap(([cause, symptoms]) => [cause, ...symptoms].map((at) => at.finding));
+  listed(viewer?: Visibility): Finding[] {
+    return [...this.#grouped(viewer)].flatMap(([cause, symptoms]) => [cause, ...symptoms].map((at) => at.finding));
   }
 
   list(viewer: Visibility | undefined): ProblemList {
