@@ -72,16 +72,16 @@ export const healthLabels: Record<GroupStatus, string> = {
   unknown: "unknown",
 };
 
-/** The severity of a partition's health status. The server reports the severity of the whole group. */
+/** Only a stall is always a problem. Otherwise the group's level says whether its lag is one. */
 export const healthTones: Record<GroupStatus, Tone> = {
   caught_up: "good",
   idle: "quiet",
   draining: "accent",
-  behind: "warn",
-  growing: "warn",
+  behind: "note",
+  growing: "note",
   rebalancing: "note",
-  rewound: "warn",
+  rewound: "note",
   stalled: "bad",
-  stopped: "bad",
+  stopped: "note",
   unknown: "quiet",
 };
