@@ -31,7 +31,7 @@ describe("connecting", () => {
     expect(welcome).toMatchObject({
       t: "welcome",
       ping_ms: 25_000,
-      limits: { frame: 1_048_576, subs: 64, partitions: 1_000 },
+      limits: { frame: 1_048_576, subs: 1_000, partitions: 1_000 },
     });
     client.terminate();
     const second = await LiveClient.open(cluster.url, { protocols: ["vitrine.v9+cbor", "vitrine.v1+json"] });
