@@ -9,7 +9,7 @@ function evidenceOf(counters: readonly number[]): unknown[] {
   return counters.map((rejected, at) => [...rules.findings([{ ...WRITER, rejected }], at * 5_000)][0]?.evidence[0]);
 }
 
-test("PB29: rejections are reported from 10 s until a minute after the last, and then counted anew", () => {
+test("PB29: rejections are reported from 10 s until a minute after the last, and then counted from zero", () => {
   const lines = evidenceOf([1, 2, 3, ...Array<number>(12).fill(3), 4, 6, 8]);
   const line = (count: number) => `The leaders rejected ${count} writes with MESSAGE_TOO_LARGE`;
   expect(lines).toEqual([undefined, undefined, ...Array(12).fill(line(3)), undefined, undefined, undefined, line(5)]);
