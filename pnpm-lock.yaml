@@ -51,6 +51,9 @@ catalogs:
     '@fastify/websocket':
       specifier: 11.3.8
       version: 11.3.8
+    '@fontsource-variable/inter':
+      specifier: 5.3.2
+      version: 5.3.2
     '@js-joda/core':
       specifier: 6.3.2
       version: 6.3.2
@@ -410,6 +413,9 @@ importers:
       '@dagrejs/dagre':
         specifier: 'catalog:'
         version: 3.1.5
+      '@fontsource-variable/inter':
+        specifier: 'catalog:'
+        version: 5.3.2
       '@msgpack/msgpack':
         specifier: 'catalog:'
         version: 3.1.3
@@ -1637,6 +1643,9 @@ packages:
 
   '@floating-ui/utils@0.2.12':
     resolution: {integrity: sha512-HpCo8tmWzLVad5s2d19EhAz5zqrrQ6s69qd6moPMQvkOuSwDT1YgRfWSVuc4ennqrgv3OHppiOGMQ7oC13yIww==}
+
+  '@fontsource-variable/inter@5.3.2':
+    resolution: {integrity: sha512-uCZvVMkXSHx/ZIfx4ahVFFH1iyI+Lm2utPI5X12NXXfoAjWBm50tC6N9clm5vBrAl0Fm0sa5Vrnr1qYGcEs67A==}
 
   '@hackbg/miscreant-esm@0.3.2-patch.3':
     resolution: {integrity: sha512-CxWupG9uSc0e0toliMBc+ZSC2cXuHqcSgvwCgCiWXkpF6adzcttNFr6KyumI3utO/WQKQrdgq93LcQEueBjTHQ==}
@@ -6133,6 +6142,8 @@ snapshots:
       react-dom: 19.3.1(react@19.3.1)
 
   '@floating-ui/utils@0.2.12': {}
+
+  '@fontsource-variable/inter@5.3.2': {}
 
   '@hackbg/miscreant-esm@0.3.2-patch.3': {}
 

@@ -17,6 +17,7 @@ catalog:
   "@date-fns/utc": 2.1.1
   "@fastify/swagger": 9.9.3
   "@fastify/websocket": 11.3.8
+  "@fontsource-variable/inter": 5.3.2
   "@js-joda/core": 6.3.2
   "@kafkajs/confluent-schema-registry": 4.1.0
   "@msgpack/msgpack": 3.1.3

@@ -7,6 +7,7 @@ import { connection } from "./live/connection.ts";
 import { applyPreferences } from "./prefs/preferences.ts";
 import { queryClient } from "./rest/query-client.ts";
 import { router } from "./routes.tsx";
+import "@fontsource-variable/inter/wght.css";
 import "./ui/theme.css";
 
 const SignInPage = lazy(() => import("./features/account/sign-in-page.tsx"));
