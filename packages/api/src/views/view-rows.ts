@@ -68,6 +68,8 @@ export interface MetricsFields {
   readonly urp: number;
   readonly offline: number;
   readonly below_min_isr: number;
+  /** The known lag of all consumer groups except internal ones, in records. */
+  readonly consumer_lag: number;
 }
 
 export const metricsColumns = columns<MetricsFields>()([
@@ -80,6 +82,7 @@ export const metricsColumns = columns<MetricsFields>()([
   "urp",
   "offline",
   "below_min_isr",
+  "consumer_lag",
 ]);
 
 /** Samples that `metrics` holds: five minutes at one a second. */

@@ -112,7 +112,8 @@ function send(
     .serializer(String);
   if (type === JSON_TYPE) return reply.send(`{"step_ms":${stepMs},"data":[${rows.map(document).join(",")}]}\n`);
   if (type === NDJSON) return reply.send(rows.map((row) => `${document(row)}\n`).join(""));
+  // A minute that an earlier release stored may have fewer values than there are names.
   const line = ([ts, values]: ChartRow) =>
-    `${[new Date(ts).toISOString(), ...values.map((value) => value ?? "")].join(",")}\r\n`;
+    `${[new Date(ts).toISOString(), ...names.map((_, at) => values[at] ?? "")].join(",")}\r\n`;
   return reply.send(`${["time", ...names].join(",")}\r\n${rows.map(line).join("")}`);
 }

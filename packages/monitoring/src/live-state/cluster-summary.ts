@@ -3,6 +3,7 @@ import {
   type ClusterHealth,
   deadNodes,
   type ClusterInfo,
+  groupColumns,
   type LiveTables,
   type LossSummary,
   METRICS_SAMPLES,
@@ -12,7 +13,7 @@ import {
   type HealthStatus,
   evaluateCluster,
 } from "@vitrine/api";
-import { CLUSTER_COLOUR, CLUSTER_NAME } from "@vitrine/core";
+import { CLUSTER_COLOUR, CLUSTER_NAME, isHiddenGroup } from "@vitrine/core";
 import type { NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import type { NodeTracker } from "./nodes/node-tracker.ts";
@@ -96,6 +97,9 @@ export class ClusterSummary {
       outMsgs += nodeColumns.get(row, "out_msgs") ?? 0;
       outBytes += nodeColumns.get(row, "out_bytes") ?? 0;
     }
+    let consumerLag = 0;
+    for (const row of tables.rows("groups"))
+      if (!isHiddenGroup(groupColumns.get(row, "id"))) consumerLag += groupColumns.get(row, "lag") ?? 0;
     const sample = metricsColumns.row({
       ts,
       in_msgs: inMsgs,
@@ -106,6 +110,7 @@ export class ClusterSummary {
       urp: health.underReplicated,
       offline: health.offline,
       below_min_isr: health.belowMinIsr,
+      consumer_lag: consumerLag,
     });
     if (tables.get("metrics", key) === undefined) this.#samples.push(key);
     tables.set("metrics", key, sample);

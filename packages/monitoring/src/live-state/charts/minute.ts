@@ -19,6 +19,7 @@ export const CLUSTER_SERIES = [
   "urp",
   "offline",
   "below_min_isr",
+  "consumer_lag",
 ] as const satisfies readonly (keyof MetricsFields)[];
 export const TOPIC_SERIES = ["in_msgs", "in_bytes"] as const;
 export const GROUP_SERIES = ["lag", "lag_s"] as const;
