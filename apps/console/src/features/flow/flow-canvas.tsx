@@ -5,6 +5,7 @@ import { flushSync } from "react-dom";
 import { Button } from "../../ui/button.tsx";
 import { EdgeLegend, FlowEdges } from "./flow-edges.tsx";
 import { type FlowIndex, neighbours } from "./flow-index.ts";
+import { worstFirst } from "./flow-labels.tsx";
 import { type FlowShape, layOutFlow, shapeOf } from "./flow-layout.ts";
 import { NodeCard } from "./node-card.tsx";
 import { contains, useViewport } from "./use-viewport.ts";
@@ -25,7 +26,12 @@ export function FlowCanvas({ flow, marked, onSelect }: FlowCanvasProps) {
   const shape = useMemo(() => JSON.stringify(shapeOf(flow)), [flow]);
   const layout = useMemo(() => layOutFlow(JSON.parse(shape) as FlowShape), [shape]);
   const ids = useMemo(() => [...layout.nodes.keys()], [layout]);
-  const { scale, drawn, zoom, resetZoom, scroller } = useViewport(layout.widthPx);
+  // A search or a focus takes precedence over the problems.
+  const problems = marked.size > 0 ? [] : [...flow.nodes.values()].filter(({ status }) => status !== "ok");
+  const { scale, openingScale, drawn, zoom, resetZoom, scroller } = useViewport(
+    layout,
+    problems.toSorted(worstFirst).map(({ id }) => layout.nodes.get(id)!),
+  );
   const [visited, setVisited] = useState<string | null>(null);
   const [traced, setTraced] = useState<string | null>(null);
   const firstMarked = ids.find((id) => marked.has(flow.nodes.get(id)!));
@@ -34,7 +40,7 @@ export function FlowCanvas({ flow, marked, onSelect }: FlowCanvasProps) {
   useLayoutEffect(() => {
     if (firstMarked !== undefined)
       buttonOf(ref.current, firstMarked)?.scrollIntoView({ block: "nearest", inline: "center" });
-  }, [ref, firstMarked]);
+  }, [ref, firstMarked, openingScale]);
 
   const onKeyDown = (event: KeyboardEvent) => {
     const next = event.altKey || event.metaKey ? undefined : nodeForKey(event.key, tabStop, flow, ids);

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { around, type FlowIndex, indexFlow } from "./flow-index.ts";
 import { layOutFlow, pathWithin, shapeOf } from "./flow-layout.ts";
 import { NODE_HEIGHT_PX, NODE_WIDTH_PX } from "./pipeline-layout.ts";
+import { openingView } from "./use-viewport.ts";
 
 /** Each path is a list of ids, separated by spaces. */
 function flowOf(paths: readonly string[], rate = 0, status: FlowNode["status"] = "ok"): FlowIndex {
@@ -74,4 +75,17 @@ test("GV5: a filter keeps what is upstream and downstream, also through a cycle"
   const shown = around(flow, new Set([flow.nodes.get("emails")!]));
   expect([...shown.nodes.keys()]).toEqual(["dead", "emails", "large", "orders", "query", "source"]);
   expect(shown.edges).toHaveLength(6);
+});
+
+test("GV6: a graph opens whole, fitted to its problems, or on the worst of them", () => {
+  const viewport = { widthPx: 1_201, heightPx: 601 };
+  expect(openingView({ widthPx: 800, heightPx: 1_000 }, viewport, [])).toEqual({ scale: 0.6, centre: null });
+  const tall = { widthPx: 1_000, heightPx: 9_000 };
+  expect(openingView(tall, viewport, [])).toEqual({ scale: 1, centre: null });
+  const worst = { x: 100, y: 5_000 };
+  expect(openingView(tall, viewport, [worst, { x: 500, y: 5_860 }])).toEqual({
+    scale: 0.6,
+    centre: { x: 300, y: 5_430 },
+  });
+  expect(openingView(tall, viewport, [worst, { x: 500, y: 100 }])).toEqual({ scale: 1, centre: worst });
 });
