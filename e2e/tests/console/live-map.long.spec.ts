@@ -17,7 +17,8 @@ test("the live map shows leader changes after a kill, with their count, duration
   const victim = before[0]!;
   for (const broker of [1, 2, 3])
     await expect(page.getByTestId(`map-broker-${broker}-leads`)).toHaveText(ledBy(before, broker));
-  const { data } = await cluster.json<{ data: { name: string }[] }>("/topics?limit=1000&internal=1");
+  // Without the partitions of internal topics, which the map hides.
+  const { data } = await cluster.json<{ data: { name: string }[] }>("/topics?limit=1000");
   let moved = 0;
   for (const { name } of data)
     moved += (await describeTopic(cluster, name)).partitions.filter(({ leader }) => leader === victim).length;

@@ -18,8 +18,11 @@ const offlineStates: ReadonlySet<NodeState> = new Set(["stopping", "stopped", "d
 /** Leaders can move before the supervisor notices the exit, because the connections close first. */
 const reportDelayMs = 1_000;
 
-/** The latest broker failure or shutdown in the events; null if there is none. */
-export function lastOutage(events: readonly ViewEvent[]): Outage | null {
+/** The latest broker failure or shutdown in the events; null if there is none. Only shown topics count. */
+export function lastOutage(
+  events: readonly ViewEvent[],
+  isShown: (topic: string) => boolean = () => true,
+): Outage | null {
   const at = events.findLastIndex(({ e }) => e.type === "process" && offlineStates.has(e.state));
   const last = events[at]?.e;
   if (last?.type !== "process") return null;
@@ -33,7 +36,7 @@ export function lastOutage(events: readonly ViewEvent[]): Outage | null {
   const moves = new Map<string, LeaderEvent>();
   let lastMs = sinceMs;
   for (const { e, ts } of events) {
-    if (e.type !== "leader" || e.from !== last.node || ts < sinceMs - reportDelayMs) continue;
+    if (e.type !== "leader" || e.from !== last.node || ts < sinceMs - reportDelayMs || !isShown(e.topic)) continue;
     moves.set(`${e.topic}/${e.p}`, e);
     lastMs = Math.max(lastMs, ts);
   }

@@ -93,6 +93,7 @@ export function LiveMap({
       <QuorumNotice />
       <OutageSummary
         topic={topic}
+        showsInternal={filter.internal}
         highWatermarkBefore={(move) =>
           readable.before(topic === null ? `${move.topic}/${move.p}` : String(move.p), move.epoch)
         }

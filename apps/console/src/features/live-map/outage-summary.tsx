@@ -7,6 +7,7 @@ import { formatTime } from "../../format/time.ts";
 import { useEvents } from "../../live/selectors.ts";
 import { usePreference } from "../../prefs/preferences.ts";
 import { http } from "../../rest/http.ts";
+import { isHidden } from "../topics/hidden-topics.ts";
 import { describeOutage, lastOutage } from "./leader-moves.ts";
 import { lostRecords } from "./lost-records.ts";
 
@@ -19,19 +20,20 @@ const retryDelayMs = 500;
 /** Summarizes the leader changes and lost records after the latest broker failure or shutdown. */
 export function OutageSummary({
   topic,
+  showsInternal,
   highWatermarkBefore,
 }: {
   /** Null for all topics. */
   topic: string | null;
+  showsInternal: boolean;
   highWatermarkBefore: (move: LeaderEvent) => number | null;
 }) {
   const events = useEvents();
   const zone = usePreference("zone");
-  const outage = useMemo(() => {
-    const last = lastOutage(events);
-    if (last === null || topic === null) return last;
-    return { ...last, moves: last.moves.filter((move) => move.topic === topic) };
-  }, [events, topic]);
+  const outage = useMemo(
+    () => lastOutage(events, (name) => (topic === null ? showsInternal || !isHidden(name) : name === topic)),
+    [events, topic, showsInternal],
+  );
   const moves = outage?.moves ?? [];
   const topics = [...new Set(moves.map((move) => move.topic))];
   const isAdministrator = useDenial(ADMINISTRATOR) === null;
