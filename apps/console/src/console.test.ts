@@ -4,7 +4,6 @@ import { actionsShown, actionDisabledReason } from "./features/brokers/process-a
 import { mergeMarkers } from "./features/events/timeline-markers.ts";
 import { matchesFilter } from "./features/events/event-attributes.ts";
 import { collapseEvents } from "./features/events/collapsed-events.ts";
-import { samplesOf } from "./features/overview/metrics.ts";
 import { blankTopic, checkNewTopic, newTopicBody } from "./features/topics/new-topic.ts";
 import { offsetWindow, offsetFraction } from "./replicas/offset-window.ts";
 import { replicaState } from "./replicas/replica-state.ts";
@@ -156,7 +155,6 @@ describe("utilities", () => {
     expect(summary([], String)).toBe("No samples yet");
     expect(summary([3, 3], String)).toBe("steady at 3");
     expect(summary([3, 9, 1], String)).toBe("between 1 and 9");
-    expect(samplesOf([])).toEqual([]);
   });
   test("a burst of elections produces one announcement, and no events produce none", () => {
     const leader = (p: number, to: number) =>

@@ -17,9 +17,9 @@ interface Trail {
 }
 
 const TRAILS: Record<(typeof PIPELINE_FAULTS)[number]["kind"], Trail> = {
-  "group-stalled": { clicks: ["problem-record"], target: "record-value", text: "TOTAL" },
+  "group-stalled": { clicks: ["problem-toggle", "problem-record"], target: "record-value", text: "TOTAL" },
   "connector-failed": { clicks: ["problem-link"], target: "connector-task-0", text: /\b401\b/ },
-  "records-skipped": { clicks: ["problem-record"], target: "record-value", text: "twelve" },
+  "records-skipped": { clicks: ["problem-toggle", "problem-record"], target: "record-value", text: "twelve" },
   "jobs-failing": { clicks: ["problem-link", "dead-row"], target: "dead-drawer", text: "rejected the login" },
   "queue-stalled": { clicks: ["problem-link"], target: "queue-stalled", text: "Start its workers" },
   "transaction-blocking": { clicks: ["problem-link"], target: "held-invoices-0-by", text: "backfill" },

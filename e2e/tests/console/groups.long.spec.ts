@@ -191,8 +191,10 @@ test("the reset dialog rejects an active group and applies exactly its dry run, 
   await expect(page.getByTestId("group-verdict")).toContainText("lag of 12 records on 2 partitions");
   await expect(page.getByTestId("group-verdict")).toHaveAttribute("data-level", "ok");
   await page.getByTestId("nav-overview").click();
-  await expect(page.getByTestId("worst-group-text")).toContainText("lag of 12 records on 2 partitions");
-  await page.getByTestId("worst-group-link").click();
+  const card = page.getByTestId("picture-consumers-group:rereader");
+  await expect(card).toHaveAttribute("title", /lag of 12 records on 2 partitions/);
+  await expect(card.getByTestId("picture-lag")).toHaveText("12");
+  await card.getByRole("link").click();
   await expect(page).toHaveURL(/groups\/rereader/);
   await page.getByTestId("nav-groups").click();
   await expect(page.getByTestId("group-rereader-verdict")).toHaveAttribute(

@@ -49,6 +49,7 @@ test("killing the leader under acks=all load is shown, loses nothing acknowledge
   await page.getByTestId("nav-overview").click();
   await expect(page.getByTestId("verdict-text")).toContainText(`because broker ${victim} has been down`);
   const cause = page.locator(`[data-kind=node-unavailable][data-resource="broker:${victim}"]`);
+  await cause.getByTestId("problem-toggle").click();
   await expect(cause.getByTestId("symptom").first()).toBeVisible();
   await expect(page.getByTestId("nav-brokers-problems")).toHaveText("1");
 

@@ -38,8 +38,8 @@ test("one button generates traffic on an empty cluster, with a fast group and a 
   for (const group of ["demo-slow", "billing"])
     await expect(page.getByTestId(`group-${group}-verdict`)).toHaveAttribute("data-verdict", "stopped");
   await page.getByTestId("nav-overview").click();
-  await expect(page.getByTestId("worst-group")).toContainText("2 lagging");
-  await expect(page.getByTestId("worst-group-link")).toHaveText("billing");
+  for (const group of ["demo-slow", "billing"])
+    await expect(page.getByTestId(`picture-consumers-group:${group}`)).toContainText("stopped");
   expect((await cluster.fetch("/topics/demo-orders/records", { method: "DELETE" })).ok).toBe(true);
   for (const group of ["demo-slow", "billing"])
     await expect(page.getByTestId("problem-title").filter({ hasText: `Group ${group} lost` })).toBeVisible();

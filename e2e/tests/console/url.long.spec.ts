@@ -57,7 +57,8 @@ test("figures on Overview, Topics and Brokers are those of an independent read",
   await expect(page.getByTestId("indicator-brokers")).toContainText(
     `${overview.brokers_active} of ${overview.brokers}`,
   );
-  await expect(page.getByTestId("indicator-urp")).toContainText(String(overview.under_replicated));
+  // The figure appears only when it is not zero.
+  await expect(page.getByTestId("indicator-urp")).toHaveCount(Math.sign(overview.under_replicated));
   await expect(page.getByTestId("indicator-controller")).toContainText(String(overview.controller));
   await expect(page.getByTestId("verdict-text")).toContainText(
     `all ${overview.brokers} brokers are online, ${overview.partitions} partitions are fully replicated`,

@@ -5,6 +5,7 @@
 import type { GroupLagReply } from "@vitrine/api";
 import { joinGroup, LiveSocket, ProblemError } from "@vitrine/live-client";
 import type { GroupHandle } from "@vitrine/live-client";
+import { toast } from "sonner";
 import { createStore } from "zustand/vanilla";
 import { onGroup, onTopic, type Requirement } from "../access/permission.ts";
 import { explain } from "../rest/problem-error.ts";
@@ -32,11 +33,9 @@ const deleteBackoffMs = 500;
 export interface TrafficState {
   readonly running: boolean;
   readonly written: number;
-  /** The error that stopped the traffic. */
-  readonly error: string | null;
 }
 
-export const trafficStore = createStore<TrafficState>(() => ({ running: false, written: 0, error: null }));
+export const trafficStore = createStore<TrafficState>(() => ({ running: false, written: 0 }));
 
 class DemoTraffic {
   #socket: LiveSocket | null = null;
@@ -48,7 +47,7 @@ class DemoTraffic {
 
   async start(): Promise<void> {
     if (trafficStore.getState().running) return;
-    trafficStore.setState({ running: true, written: 0, error: null });
+    trafficStore.setState({ running: true, written: 0 });
     try {
       await liveHttp.createTopic(trafficTopic, { partitions });
     } catch (error) {
@@ -107,7 +106,7 @@ class DemoTraffic {
 
   #end(error: unknown): void {
     this.stop();
-    trafficStore.setState({ error: explain(error).text });
+    toast.error("The demo traffic stopped", { description: explain(error).text });
   }
 }
 

@@ -142,7 +142,7 @@ function DataAge() {
         )}
       >
         <span aria-hidden className={classNames("size-2 rounded-full", dot)} />
-        <span className="inline-block min-w-14">{text}</span>
+        <span className={classNames("inline-block sm:min-w-14", state === "live" && "max-sm:sr-only")}>{text}</span>
       </span>
     </Hint>
   );

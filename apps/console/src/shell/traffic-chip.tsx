@@ -24,7 +24,9 @@ export function TrafficChip() {
         onClick={() => demoTraffic.stop()}
         data-testid="traffic-stop"
       >
-        Stop traffic
+        <span>
+          Stop<span className="max-sm:sr-only"> traffic</span>
+        </span>
       </Button>
     </span>
   );

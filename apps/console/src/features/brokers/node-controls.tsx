@@ -1,12 +1,22 @@
-import type { NodeFields } from "@vitrine/api";
+import { nodeColumns, type NodeFields, type ProcessAction } from "@vitrine/api";
+import { lazy, Suspense, useState } from "react";
 import { ADMINISTRATOR } from "../../access/permission.ts";
 import { useMayControl } from "../../access/use-access.ts";
-import { useClusterInfo } from "../../live/selectors.ts";
+import { useClusterInfo, useRow } from "../../live/selectors.ts";
 import { processKind } from "../../rest/processes.ts";
 import { Button } from "../../ui/button.tsx";
 import { classNames } from "../../ui/class-names.ts";
 import type { ProcessRequest } from "./process-dialog.tsx";
-import { actionButtons, primaryActions, actionsShown, actionDisabledReason } from "./process-actions.ts";
+import {
+  actionButtons,
+  primaryActions,
+  actionsShown,
+  actionDisabledReason,
+  recoveryAction,
+} from "./process-actions.ts";
+
+// Problems are part of the first page load, and the dialog is not.
+const ProcessDialog = lazy(async () => ({ default: (await import("./process-dialog.tsx")).ProcessDialog }));
 
 /** Process control buttons. Each opens the preflight dialog. Test ids are `NAME-ACTION`. */
 export function NodeControls({
@@ -15,6 +25,7 @@ export function NodeControls({
   onAction,
   className,
   isCompact = false,
+  actions = isCompact ? primaryActions(node.state) : actionsShown(node.state),
 }: {
   node: NodeFields;
   name: string;
@@ -22,13 +33,14 @@ export function NodeControls({
   className?: string;
   /** Shows only the primary actions, as icons. */
   isCompact?: boolean;
+  actions?: readonly ProcessAction[];
 }) {
   const processControl = useClusterInfo()?.process_control ?? false;
   const mayControl = useMayControl();
   const noun = processKind(node);
   return (
     <div className={classNames("flex flex-wrap", isCompact ? "gap-1" : "gap-1.5", className)}>
-      {(isCompact ? primaryActions(node.state) : actionsShown(node.state)).map((action) => {
+      {actions.map((action) => {
         const { label, icon: Icon } = actionButtons[action];
         return (
           <Button
@@ -48,5 +60,21 @@ export function NodeControls({
         );
       })}
     </div>
+  );
+}
+
+/** The button that brings an unavailable node back, if this gateway controls its process. */
+export function RecoverButton({ node: id }: { node: string }) {
+  const row = useRow("cluster", id);
+  const hasControls = useClusterInfo()?.process_control === true;
+  const [request, setRequest] = useState<ProcessRequest | null>(null);
+  if (row === undefined || !hasControls) return null;
+  const node = nodeColumns.fields(row);
+  const action = recoveryAction(node.state);
+  return (
+    <>
+      {action !== null && <NodeControls node={node} name="problem" actions={[action]} onAction={setRequest} />}
+      <Suspense>{request !== null && <ProcessDialog request={request} onClose={() => setRequest(null)} />}</Suspense>
+    </>
   );
 }

@@ -82,6 +82,12 @@ export function primaryActions(state: NodeState): readonly ProcessAction[] {
   return actionsShown(state).filter((action) => action !== "stop" && action !== "isolate");
 }
 
+/** The action that brings a node back from this state; null if it needs none or recovers automatically. */
+export function recoveryAction(state: NodeState): ProcessAction | null {
+  if (state === "down" || state === "stopped") return "restart";
+  return state === "frozen" ? "unfreeze" : state === "isolated" ? "rejoin" : null;
+}
+
 /** Why the action is disabled; null if it is available. */
 export function actionDisabledReason(
   action: ProcessAction,

@@ -7,7 +7,7 @@ import { explain } from "../../rest/problem-error.ts";
 import { useHistory } from "../../rest/use-history.ts";
 import { TimeChart, type ChartSpec } from "../../ui/charts/time-chart.tsx";
 import { useViewState } from "../../url/use-search.ts";
-import { type MetricHistory, marksOf, withGaps } from "./history-samples.ts";
+import { chartsWithData, type MetricHistory, marksOf, withGaps } from "./history-samples.ts";
 import { spanMinutes } from "./span-picker.tsx";
 
 const intervalMs = 20_000; // the gateway adds a sample every minute
@@ -50,7 +50,7 @@ export function HistoryCharts<Name extends string>({
   if (history.isError) return <p className="text-sm text-ink-2">{explain(history.error).text}</p>;
   return (
     <div className="grid gap-3 md:grid-cols-2" data-testid="kept-charts" data-steps={history.data?.data.length ?? 0}>
-      {charts.map((chart) => (
+      {chartsWithData(charts, samples).map((chart) => (
         <TimeChart
           key={chart.testId}
           chart={{ ...chart, minutes }}

@@ -1,7 +1,7 @@
 /** Converts the gateway's stored metrics to chart samples. A missing step becomes a gap in the line. */
 import type { HistoryStep, LiveEvent } from "@vitrine/api";
 import { topicOf } from "@vitrine/api";
-import type { ChartMark, Sample } from "../../ui/charts/time-chart.tsx";
+import type { ChartMark, ChartSpec, Sample } from "../../ui/charts/time-chart.tsx";
 import { isHidden } from "../topics/hidden-topics.ts";
 
 /** The response of the `/metrics` routes of the cluster, topics and groups. */
@@ -29,6 +29,18 @@ export function withGaps<Name extends string>(
   for (let ts = Math.ceil(fromMs / stepMs) * stepMs; ts <= end; ts += stepMs)
     samples.push(known.get(ts) ?? ({ ...gap, ts } as Sample<Name>));
   return samples;
+}
+
+/** Omits the charts that have a `hiddenBelow` which no sample reaches. */
+export function chartsWithData<Name extends string>(
+  charts: readonly ChartSpec<Name>[],
+  samples: readonly Sample<Name>[],
+): readonly ChartSpec<Name>[] {
+  return charts.filter(
+    ({ hiddenBelow, series }) =>
+      hiddenBelow === undefined ||
+      samples.some((sample) => series.some(({ name }) => (sample[name] ?? 0) >= hiddenBelow)),
+  );
 }
 
 const marksMax = 60;

@@ -28,8 +28,33 @@ export function SpanPicker({ minutes }: { minutes: number | null }) {
     ["24h", "1 day"],
   ];
   return (
+    <SegmentedChoice
+      legend="Time range"
+      name="span"
+      value={span}
+      choices={choices}
+      onChange={(value) => change({ span: value === "minutes" ? undefined : value })}
+    />
+  );
+}
+
+/** Radio buttons side by side. Test ids are `NAME-VALUE`. */
+export function SegmentedChoice<Value extends string>({
+  legend,
+  name,
+  value: chosen,
+  choices,
+  onChange,
+}: {
+  legend: string;
+  name: string;
+  value: Value;
+  choices: readonly (readonly [value: Value, label: string])[];
+  onChange: (value: Value) => void;
+}) {
+  return (
     <fieldset className="flex w-fit gap-px rounded-md border border-line-strong bg-raised p-0.5">
-      <legend className="sr-only">Time range</legend>
+      <legend className="sr-only">{legend}</legend>
       {choices.map(([value, label]) => (
         <label
           key={value}
@@ -37,12 +62,12 @@ export function SpanPicker({ minutes }: { minutes: number | null }) {
         >
           <input
             type="radio"
-            name="span"
+            name={name}
             value={value}
-            checked={span === value}
-            onChange={() => change({ span: value === "minutes" ? undefined : value })}
+            checked={chosen === value}
+            onChange={() => onChange(value)}
             className="sr-only"
-            data-testid={`span-${value}`}
+            data-testid={`${name}-${value}`}
           />
           {label}
         </label>

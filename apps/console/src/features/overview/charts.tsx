@@ -1,33 +1,66 @@
-import type { MetricsFields } from "@vitrine/api";
+import { metricsColumns, type MetricsFields } from "@vitrine/api";
 import { useMemo } from "react";
-import { formatByteRate, formatInteger, formatRate } from "../../format/numbers.ts";
-import { useRows } from "../../live/selectors.ts";
-import { TimeChart, type ChartSpec } from "../../ui/charts/time-chart.tsx";
+import { formatByteRate, formatCompact, formatInteger, formatRate } from "../../format/numbers.ts";
+import { useEvents, useRows } from "../../live/selectors.ts";
+import { useBrokerIds } from "../../nodes/broker-ids.ts";
+import { type ChartSpec, TimeChart } from "../../ui/charts/time-chart.tsx";
+import { useViewState } from "../../url/use-search.ts";
+import { chartsWithData } from "../charts/history-samples.ts";
 import { HistoryCharts } from "../charts/history-charts.tsx";
-import { SpanPicker, useSpan } from "../charts/span-picker.tsx";
-import { samplesOf } from "./metrics.ts";
+import { SegmentedChoice, SpanPicker, useSpan } from "../charts/span-picker.tsx";
+import { isInternal } from "../events/event-attributes.ts";
+import { eventMarks } from "./event-marks.ts";
 
 const minutes = 5;
 
-const charts: readonly ChartSpec<Exclude<keyof MetricsFields, "ts">>[] = [
+/** Followers trail a busy leader by a few batches, which is not worth a chart. */
+const NOTABLE_REPLICA_LAG = 1_000;
+
+type Chart = ChartSpec<Exclude<keyof MetricsFields, "ts">>;
+
+const consumerLag: Chart = {
+  title: "Consumer lag",
+  testId: "chart-consumer-lag",
+  minutes,
+  format: formatCompact,
+  integer: true,
+  series: [{ name: "consumer_lag", label: "records, all groups", colour: "var(--g-purple)" }],
+};
+
+const records: Chart = {
+  title: "Records per second",
+  testId: "chart-records",
+  minutes,
+  format: formatRate,
+  series: [
+    { name: "in_msgs", label: "in", colour: "var(--g-blue)" },
+    { name: "out_msgs", label: "out", colour: "var(--g-orange)", dash: "5 3" },
+  ],
+};
+
+const bytes: Chart = {
+  title: "Bytes per second",
+  testId: "chart-bytes",
+  minutes,
+  format: formatByteRate,
+  series: [
+    { name: "in_bytes", label: "in", colour: "var(--g-blue)" },
+    { name: "out_bytes", label: "out", colour: "var(--g-orange)", dash: "5 3" },
+  ],
+};
+
+const replication: readonly Chart[] = [
   {
-    title: "Records per second",
-    testId: "chart-records",
+    title: "Partitions, with internal ones",
+    testId: "chart-trouble",
     minutes,
-    format: formatRate,
+    format: formatInteger,
+    integer: true,
+    hiddenBelow: 1,
     series: [
-      { name: "in_msgs", label: "in", colour: "var(--g-blue)" },
-      { name: "out_msgs", label: "out", colour: "var(--g-orange)", dash: "5 3" },
-    ],
-  },
-  {
-    title: "Bytes per second",
-    testId: "chart-bytes",
-    minutes,
-    format: formatByteRate,
-    series: [
-      { name: "in_bytes", label: "in", colour: "var(--g-blue)" },
-      { name: "out_bytes", label: "out", colour: "var(--g-orange)", dash: "5 3" },
+      { name: "urp", label: "under-replicated", colour: "var(--g-orange)" },
+      { name: "below_min_isr", label: "under min ISR", colour: "var(--g-purple)", dash: "5 3" },
+      { name: "offline", label: "offline", colour: "var(--g-red)", dash: "2 2" },
     ],
   },
   {
@@ -36,41 +69,61 @@ const charts: readonly ChartSpec<Exclude<keyof MetricsFields, "ts">>[] = [
     minutes,
     format: formatInteger,
     integer: true,
+    hiddenBelow: NOTABLE_REPLICA_LAG,
     series: [{ name: "worst_lag", label: "records", colour: "var(--g-purple)" }],
-  },
-  {
-    title: "Partitions",
-    testId: "chart-trouble",
-    minutes,
-    format: formatInteger,
-    integer: true,
-    series: [
-      { name: "urp", label: "under-replicated", colour: "var(--g-orange)" },
-      { name: "below_min_isr", label: "under min ISR", colour: "var(--g-purple)", dash: "5 3" },
-      { name: "offline", label: "offline", colour: "var(--g-red)", dash: "2 2" },
-    ],
   },
 ];
 
-/** Four charts of the last five minutes, an hour or a day. */
+const CHARTS = { records: [consumerLag, records, ...replication], bytes: [consumerLag, bytes, ...replication] };
+
+/** Consumer lag and throughput over five minutes, an hour or a day, and replication if it had trouble. */
 export default function Charts() {
   const span = useSpan();
+  const [search, change] = useViewState();
+  const unit = search["unit"] === "bytes" ? "bytes" : "records";
   return (
     <div className="flex flex-col gap-3">
-      <SpanPicker minutes={minutes} />
-      {span === "minutes" ? <LiveCharts /> : <HistoryCharts path="/cluster/metrics" span={span} charts={charts} />}
+      <div className="flex flex-wrap justify-between gap-2">
+        <SpanPicker minutes={minutes} />
+        <SegmentedChoice
+          legend="Unit of throughput"
+          name="unit"
+          value={unit}
+          choices={[
+            ["records", "Records"],
+            ["bytes", "Bytes"],
+          ]}
+          onChange={(value) => change({ unit: value === "records" ? undefined : value })}
+        />
+      </div>
+      {span === "minutes" ? (
+        <LiveCharts charts={CHARTS[unit]} />
+      ) : (
+        <HistoryCharts path="/cluster/metrics" span={span} charts={CHARTS[unit]} />
+      )}
     </div>
   );
 }
 
 /** Updates once a second, with the metrics view. */
-function LiveCharts() {
+function LiveCharts({ charts }: { charts: readonly Chart[] }) {
   const rows = useRows("metrics");
-  const samples = useMemo(() => samplesOf(rows), [rows]);
+  // After a reconnect, the samples may have arrived out of order.
+  const samples = useMemo(() => rows.map((row) => metricsColumns.fields(row)).toSorted((a, b) => a.ts - b.ts), [rows]);
+  const events = useEvents();
+  const brokers = useBrokerIds();
+  const marks = useMemo(
+    () =>
+      eventMarks(
+        events.filter(({ e }) => !isInternal(e)),
+        brokers,
+      ),
+    [events, brokers],
+  );
   return (
-    <div className="grid gap-3 md:grid-cols-2">
-      {charts.map((chart) => (
-        <TimeChart key={chart.testId} chart={chart} samples={samples} />
+    <div className="grid gap-3 md:grid-cols-2 md:[&>:last-child:nth-child(odd)]:col-span-2">
+      {chartsWithData(charts, samples).map((chart) => (
+        <TimeChart key={chart.testId} chart={chart} samples={samples} marks={marks} />
       ))}
     </div>
   );

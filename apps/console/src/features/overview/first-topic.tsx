@@ -1,20 +1,16 @@
 import { useNavigate } from "@tanstack/react-router";
-import { Boxes, Waves, Workflow } from "lucide-react";
-import { useStore } from "zustand";
-import { ADMINISTRATOR } from "../../access/permission.ts";
+import { Boxes } from "lucide-react";
 import { useCreateTopicRequirement, useIsRestricted } from "../../access/use-access.ts";
-import { demoTraffic, trafficRequirement, trafficStore } from "../../live/demo-traffic.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { curl } from "../../rest/curl.ts";
 import { Button } from "../../ui/button.tsx";
 import { Panel } from "../../ui/panel.tsx";
-import { openDemo } from "../demo/demo-store.ts";
+import { PipelineButton, TrafficButton } from "../demo/demo-button.tsx";
 
 /** Empty state of a cluster without topics. */
 export function FirstTopic() {
   const id = useClusterId();
-  const { error } = useStore(trafficStore);
   const navigate = useNavigate();
   const isRestricted = useIsRestricted();
   const createTopic = useCreateTopicRequirement(null);
@@ -27,25 +23,8 @@ export function FirstTopic() {
         command={`${curl({ method: "PUT", path: "/topics/orders" })}\n${curl({ method: "POST", path: "/topics/orders/values", data: "hello" })}`}
         action={
           <span className="flex flex-wrap items-center justify-center gap-2">
-            <Button
-              mutates
-              tone="primary"
-              icon={<Waves aria-hidden size={14} />}
-              onClick={() => void demoTraffic.start()}
-              requires={trafficRequirement}
-              data-testid="traffic-start"
-            >
-              Generate traffic
-            </Button>
-            <Button
-              mutates
-              icon={<Workflow aria-hidden size={14} />}
-              onClick={openDemo}
-              requires={ADMINISTRATOR}
-              data-testid="demo-open"
-            >
-              Start a demo pipeline
-            </Button>
+            <TrafficButton />
+            <PipelineButton />
             <Button
               mutates
               requires={createTopic}
@@ -56,9 +35,8 @@ export function FirstTopic() {
           </span>
         }
       >
-        {error ??
-          "Generate demo traffic: this page produces orders and consumes them with two groups, one of which " +
-            "falls behind. Or start a pipeline with a connector, a SQL query and a queue, or create your own topic."}
+        Generate demo traffic: this page produces orders and consumes them with two groups, one of which falls behind.
+        Or start a pipeline with a connector, a SQL query and a queue, or create your own topic.
       </EmptyState>
     </Panel>
   );

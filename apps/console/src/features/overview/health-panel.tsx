@@ -6,7 +6,6 @@ import { useClusterId } from "../../shell/cluster-id.ts";
 import { HealthFrame, HealthPending } from "../../ui/health-frame.tsx";
 import { summarizeHealth } from "../problems/health-summary.ts";
 import { ProblemItems } from "../problems/problem-items.tsx";
-import { useLaggingGroups, WorstGroup } from "./worst-group.tsx";
 
 /** The cluster's health status and the server's problem list. */
 export function HealthPanel() {
@@ -15,7 +14,6 @@ export function HealthPanel() {
   const list = useProblemList();
   const state = useDataState();
   const isHistorical = usePointInTime() !== null;
-  const groups = useLaggingGroups();
   if (!info) return <HealthPending>Waiting for the cluster status.</HealthPending>;
   const { level, text } = summarizeHealth(info.verdict, list, state);
   const note = "mt-1 text-sm text-ink-2";
@@ -34,10 +32,9 @@ export function HealthPanel() {
       ) : (
         <>
           {state === "stale" && list.problems.length > 0 && <p className={note}>These are the last known problems.</p>}
-          <ProblemItems problems={list.problems} omitted={list.omitted} />
+          <ProblemItems problems={list.problems} omitted={list.omitted} isCollapsed />
         </>
       )}
-      <WorstGroup {...groups} />
     </HealthFrame>
   );
 }

@@ -11,17 +11,18 @@ import { useClusterId } from "../../shell/cluster-id.ts";
 import { Page } from "../../shell/page.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { Panel } from "../../ui/panel.tsx";
+import { DemoButton } from "../demo/demo-button.tsx";
 import { isInternal } from "../events/event-attributes.ts";
 import { EventLine } from "../events/event-line.tsx";
 import { isHidden, useUserTopics } from "../topics/hidden-topics.ts";
 import { BootstrapAddress } from "./bootstrap-address.tsx";
 import { FirstTopic } from "./first-topic.tsx";
-import { IndicatorBand } from "./indicator-band.tsx";
 import { HealthPanel } from "./health-panel.tsx";
 
+const ClusterPicture = lazy(() => import("../cluster-picture/cluster-picture.tsx"));
 const Charts = lazy(() => import("./charts.tsx"));
 
-/** The Overview page: health, key figures, charts and recent events. */
+/** The Overview page: health, a picture of the cluster, charts and recent events. */
 export function OverviewPage() {
   const seesCluster = useDenial(DESCRIBE_CLUSTER) === null;
   useLiveView(seesCluster ? "metrics" : null);
@@ -29,7 +30,7 @@ export function OverviewPage() {
   const info = useClusterInfo();
   const isHistorical = usePointInTime() !== null;
   const hasTopicList = useLiveView("topics");
-  const topics = useUserTopics();
+  const isEmpty = useUserTopics().length === 0 && hasTopicList && !isHistorical;
   return (
     <Page
       title="Overview"
@@ -49,12 +50,14 @@ export function OverviewPage() {
         </Notice>
       )}
       <HealthPanel />
-      <IndicatorBand />
-      {!isHistorical && hasTopicList && topics.length === 0 && <FirstTopic />}
+      <Suspense fallback={<div className="panel h-64" />}>
+        <ClusterPicture actions={!isEmpty && !isHistorical && <DemoButton />} />
+      </Suspense>
+      {isEmpty && <FirstTopic />}
       <Suspense
         fallback={
           <div className="grid gap-3 md:grid-cols-2">
-            {[0, 1, 2, 3].map((at) => (
+            {[0, 1].map((at) => (
               <div key={at} className="panel h-[230px]" />
             ))}
           </div>

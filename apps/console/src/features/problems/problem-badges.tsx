@@ -17,6 +17,7 @@ export function ProblemStatus() {
   if (info === null || state === "past") return null;
   const { level, label, text } = summarizeHealth(info.verdict, list, state);
   const Icon = toneIcons[levelTones[level]];
+  const count = list === null ? 0 : list.problems.length + list.omitted;
   return (
     <Link
       to="/c/$id"
@@ -25,10 +26,13 @@ export function ProblemStatus() {
       title={text}
       data-testid="problem-status"
       data-level={level}
-      className={`inline-flex h-6 min-w-6 shrink-0 items-center justify-center gap-1 rounded-full border border-line text-xs font-medium hover:bg-hover max-sm:hidden lg:px-2 ${toneText[levelTones[level]]}`}
+      className={`inline-flex h-6 min-w-6 shrink-0 items-center justify-center gap-1 rounded-full border border-line text-xs font-medium hover:bg-hover px-1 lg:px-2 ${toneText[levelTones[level]]}`}
     >
       <Icon aria-hidden size={14} strokeWidth={2.25} />
       <span className="max-lg:sr-only">{label}</span>
+      {count > 0 && level !== "unknown" && (
+        <span aria-hidden data-count={count} className="pr-0.5 num after:content-[attr(data-count)] lg:hidden" />
+      )}
     </Link>
   );
 }

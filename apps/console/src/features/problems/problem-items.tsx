@@ -1,6 +1,6 @@
 import { Link } from "@tanstack/react-router";
 import type { ClusterProblem, ProblemSymptom } from "@vitrine/api";
-import { ArrowRight } from "lucide-react";
+import { ArrowRight, ChevronRight } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { ADMINISTRATOR, onGroup } from "../../access/permission.ts";
 import { plural } from "../../format/numbers.ts";
@@ -13,6 +13,7 @@ import { useClusterId } from "../../shell/cluster-id.ts";
 import { recordRoute } from "../../shell/links.tsx";
 import { Button } from "../../ui/button.tsx";
 import { toneIcons, toneText } from "../../ui/status.tsx";
+import { RecoverButton } from "../brokers/node-controls.tsx";
 import { levelTones } from "./health-summary.ts";
 import { problemLink } from "./problem-link.ts";
 
@@ -28,25 +29,74 @@ interface ListProps {
   omitted?: number;
   /** The list is on the page of its resource, so it does not link there. */
   isOnResource?: boolean;
+  /** Each problem starts as one line. */
+  isCollapsed?: boolean;
 }
 
-/** Problems with their evidence, next step and symptoms. */
-export function ProblemItems({ problems, omitted = 0, isOnResource = false }: ListProps) {
+/** Problems, each on one line that expands to its evidence, next step and symptoms. */
+export function ProblemItems({ problems, omitted = 0, isOnResource = false, isCollapsed = false }: ListProps) {
   if (problems.length === 0) return null;
   return (
-    <ul aria-label="Problems" className="mt-2.5 flex flex-col gap-2.5 text-sm wrap-anywhere">
+    <ul aria-label="Problems" className="mt-2 flex flex-col text-sm wrap-anywhere">
       <Folded shown={CAUSES_SHOWN} omitted={omitted} noun="problem">
         {problems.map((problem) => (
-          <li key={problem.id} {...attributesOf(problem, "problem")} className="border-t border-line pt-2.5">
-            <Title problem={problem} part="problem" />
-            <div className="sm:pl-5.5">
-              <Details problem={problem} part="problem" isOnResource={isOnResource} />
-              {"symptoms" in problem && problem.symptoms.length > 0 && <Symptoms cause={problem} />}
-            </div>
-          </li>
+          <Item
+            key={problem.id}
+            problem={problem}
+            part="problem"
+            isOnResource={isOnResource}
+            isCollapsed={isCollapsed}
+          />
         ))}
       </Folded>
     </ul>
+  );
+}
+
+function Item({
+  problem,
+  part,
+  isOnResource,
+  isCollapsed,
+}: PartProps & { isOnResource: boolean; isCollapsed: boolean }) {
+  const id = useClusterId();
+  const [isOpen, setOpen] = useState(!isCollapsed);
+  const { label, route } = problemLink(problem, id);
+  const { kind, severity, resource } = problem;
+  return (
+    <li
+      data-testid={part}
+      data-kind={kind}
+      data-severity={severity}
+      data-resource={`${resource.type}:${resource.name}`}
+      className={part === "problem" ? "border-t border-line py-1 last:pb-0" : undefined}
+    >
+      <div className="flex flex-wrap items-center gap-x-4">
+        <button
+          type="button"
+          aria-expanded={isOpen}
+          onClick={() => setOpen(!isOpen)}
+          className="flex min-w-0 grow basis-72 gap-1 py-1 text-left"
+          data-testid={`${part}-toggle`}
+        >
+          <ChevronRight aria-hidden size={14} className={`mt-[3px] shrink-0 text-ink-3 ${isOpen ? "rotate-90" : ""}`} />
+          <Title problem={problem} part={part} />
+        </button>
+        <span className="flex items-center gap-x-4 pl-4.5 empty:hidden">
+          {kind === "node-unavailable" && <RecoverButton node={resource.name} />}
+          {!isOnResource && (
+            <Link {...route} className={linkStyle} data-testid={`${part}-link`}>
+              Open {label}
+              {arrow}
+            </Link>
+          )}
+        </span>
+      </div>
+      <div hidden={!isOpen} className="pb-1.5 pl-4.5 sm:pl-10">
+        <Details problem={problem} part={part} />
+        {"symptoms" in problem && problem.symptoms.length > 0 && <Symptoms cause={problem} />}
+      </div>
+    </li>
   );
 }
 
@@ -57,16 +107,7 @@ function Symptoms({ cause }: { cause: ClusterProblem }) {
       <ul>
         <Folded shown={SYMPTOMS_SHOWN} omitted={cause.symptoms_omitted} noun="symptom">
           {cause.symptoms.map((symptom) => (
-            <li key={symptom.id} {...attributesOf(symptom, "symptom")}>
-              <details>
-                <summary className="min-h-6 cursor-pointer py-0.5 marker:text-ink-3">
-                  <Title problem={symptom} part="symptom" />
-                </summary>
-                <div className="pb-1.5 pl-4">
-                  <Details problem={symptom} part="symptom" isOnResource={false} />
-                </div>
-              </details>
-            </li>
+            <Item key={symptom.id} problem={symptom} part="symptom" isOnResource={false} isCollapsed />
           ))}
         </Folded>
       </ul>
@@ -106,21 +147,11 @@ function Folded({
 }
 
 interface PartProps {
-  problem: ProblemSymptom;
+  problem: ClusterProblem | ProblemSymptom;
   part: "problem" | "symptom";
 }
 
-function attributesOf({ kind, severity, resource }: ProblemSymptom, part: PartProps["part"]) {
-  return {
-    "data-testid": part,
-    "data-kind": kind,
-    "data-severity": severity,
-    "data-resource": `${resource.type}:${resource.name}`,
-  };
-}
-
 function Title({ problem: { severity, title, since }, part }: PartProps) {
-  const zone = usePreference("zone");
   const ageMs = Math.max(1_000, useServerSecond() - since);
   const tone = levelTones[severity];
   const Icon = toneIcons[tone];
@@ -132,19 +163,17 @@ function Title({ problem: { severity, title, since }, part }: PartProps) {
         size={16}
         className={`mr-1.5 inline align-text-bottom ${toneText[tone]}`}
       />
-      <span data-testid={`${part}-title`} className={part === "problem" ? "mr-2 font-semibold" : "mr-2"}>
+      <span data-testid={`${part}-title`} className={part === "problem" ? "mr-2 font-medium" : "mr-2"}>
         {title}
       </span>{" "}
-      <span data-testid={`${part}-since`} className="inline-block text-xs text-ink-3 num">
-        since {formatDateTime(since, zone).replace(/\.\d{3}/, "")} ({formatDuration(ageMs)})
-      </span>
+      <span className="inline-block text-xs text-ink-3 num">for {formatDuration(ageMs)}</span>
     </span>
   );
 }
 
-function Details({ problem, part, isOnResource }: PartProps & { isOnResource: boolean }) {
+function Details({ problem, part }: PartProps) {
   const id = useClusterId();
-  const { label, route } = problemLink(problem, id);
+  const zone = usePreference("zone");
   const { record } = problem;
   return (
     <>
@@ -158,12 +187,9 @@ function Details({ problem, part, isOnResource }: PartProps & { isOnResource: bo
         <span data-testid={`${part}-next-step`}>{problem.next_step}</span>
       </p>
       <div className="mt-0.5 flex flex-wrap items-center gap-x-5 gap-y-1">
-        {!isOnResource && (
-          <Link {...route} className={linkStyle} data-testid={`${part}-link`}>
-            Open {label}
-            {arrow}
-          </Link>
-        )}
+        <span data-testid={`${part}-since`} className="text-xs text-ink-3 num">
+          Since {formatDateTime(problem.since, zone).replace(/\.\d{3}/, "")}
+        </span>
         {record !== undefined && (
           <Link {...recordRoute(id, record)} className={linkStyle} data-testid={`${part}-record`}>
             Open the record at offset {record.offset} of {record.topic}-{record.partition}

@@ -2,7 +2,6 @@ import { Waves } from "lucide-react";
 import { useStore } from "zustand";
 import { demoTraffic, trafficRequirement, trafficStore, trafficTopic } from "../../live/demo-traffic.ts";
 import { Button } from "../../ui/button.tsx";
-import { Notice } from "../../ui/notice.tsx";
 import { Panel } from "../../ui/panel.tsx";
 
 interface Starter {
@@ -45,7 +44,7 @@ SELECT * FROM demo_sales EMIT CHANGES;`,
 
 /** Example queries over the demo traffic. Choosing one only puts it in the editor. */
 export function Starters({ onChoose }: { onChoose: (starter: Starter) => void }) {
-  const { running, error } = useStore(trafficStore);
+  const { running } = useStore(trafficStore);
   return (
     <Panel title="Examples" testId="sql-starters">
       <div className="flex flex-col gap-3">
@@ -67,7 +66,6 @@ export function Starters({ onChoose }: { onChoose: (starter: Starter) => void })
             </Button>
           )}
         </div>
-        {error !== null && <Notice tone="bad">{error}</Notice>}
         <ul className="grid gap-2 sm:grid-cols-2">
           {STARTERS.map((starter) => (
             <li key={starter.title}>

@@ -40,12 +40,18 @@ export interface ChartSpec<Name extends string> {
   readonly seconds?: boolean;
   /** Minutes from the left edge to now. */
   readonly minutes: number;
+  /** The chart is shown only if a value reaches this. */
+  readonly hiddenBelow?: number;
 }
 
-/** An event marker; `at` is its metadata log offset. */
+/** An event marker. */
 export interface ChartMark {
   readonly ts: number;
-  readonly at: number;
+  /** Its metadata log offset, if it opens a historical view. */
+  readonly at?: number;
+  /** A few words, shown above the marker if there is room. */
+  readonly label?: string;
+  readonly isFailure?: boolean;
   readonly text: string;
 }
 
@@ -65,7 +71,7 @@ interface TimeChartProps<Name extends string> {
 export const TimeChart = memo(function TimeChart<Name extends string>({
   chart,
   samples,
-  marks = [],
+  marks: allMarks = [],
   onMark,
   shownMs = null,
   endMs,
@@ -74,6 +80,9 @@ export const TimeChart = memo(function TimeChart<Name extends string>({
   const zone = usePreference("zone");
   const now = samples.at(-1);
   const end = endMs ?? now?.ts ?? 0;
+  const spanMs = chart.minutes * 60_000;
+  const marks = allMarks.filter(({ ts }) => ts >= end - spanMs && ts <= end);
+  const labelled = labelledMarks(marks, spanMs);
   const ticks = chart.seconds === true ? secondTicks(maxOf(chart, samples)) : null;
   const description = chart.series
     .map(
@@ -127,7 +136,12 @@ export const TimeChart = memo(function TimeChart<Name extends string>({
             <ResponsiveContainer width="100%" height="100%" debounce={100}>
               <ComposedChart
                 data={[...samples]}
-                margin={{ top: 8, right: 22, bottom: 0, left: 0 }}
+                margin={{
+                  top: allMarks.some(({ label }) => label !== undefined) ? 22 : 8,
+                  right: 22,
+                  bottom: 0,
+                  left: 0,
+                }}
                 accessibilityLayer={false}
               >
                 <CartesianGrid vertical={false} stroke="var(--line)" />
@@ -135,7 +149,7 @@ export const TimeChart = memo(function TimeChart<Name extends string>({
                   dataKey="ts"
                   type="number"
                   scale="time"
-                  domain={[end - chart.minutes * 60_000, end]}
+                  domain={[end - spanMs, end]}
                   allowDataOverflow
                   ticks={ticksOf(chart.minutes).map((minute) => end - minute * 60_000)}
                   tickFormatter={(ts: number) => (ts === end ? "now" : `-${spanText(Math.round((end - ts) / 60_000))}`)}
@@ -165,11 +179,13 @@ export const TimeChart = memo(function TimeChart<Name extends string>({
                 />
                 {marks.map((mark) => (
                   <ReferenceLine
-                    key={mark.at}
+                    key={mark.ts}
                     x={mark.ts}
-                    stroke="var(--g-muted)"
+                    stroke={mark.isFailure === true ? "var(--g-red)" : "var(--g-muted)"}
                     strokeDasharray="2 3"
-                    label={({ viewBox }: MarkLabel) => <MarkSign mark={mark} viewBox={viewBox} onMark={onMark} />}
+                    label={({ viewBox }: MarkLabel) => (
+                      <MarkSign mark={mark} hasLabel={labelled.has(mark)} viewBox={viewBox} onMark={onMark} />
+                    )}
                   />
                 ))}
                 {shownMs !== null && <ReferenceLine x={shownMs} stroke="var(--accent)" strokeWidth={2} />}
@@ -215,20 +231,48 @@ interface MarkLabel {
 /** A marker's handle, which shows the event and opens the historical view. Screen readers use the Events page. */
 function MarkSign({
   mark,
+  hasLabel,
   viewBox,
   onMark,
-}: MarkLabel & { mark: ChartMark; onMark: ((mark: ChartMark) => void) | undefined }) {
+}: MarkLabel & { mark: ChartMark; hasLabel: boolean; onMark: ((mark: ChartMark) => void) | undefined }) {
   return (
     <g
       transform={`translate(${viewBox?.x ?? 0} ${viewBox?.y ?? 0})`}
       onClick={() => onMark?.(mark)}
-      className="cursor-pointer"
+      className={onMark && "cursor-pointer"}
+      data-testid="chart-mark"
+      data-label={mark.label}
     >
       <title>{mark.text}</title>
       <rect x={-8} y={-8} width={16} height={18} fill="transparent" />
-      <path d="M-4 -6H4L0 1Z" fill="var(--g-purple)" />
+      <path d="M-4 -6H4L0 1Z" fill={mark.isFailure === true ? "var(--g-red)" : "var(--g-purple)"} />
+      {hasLabel && (
+        <text
+          x={4}
+          y={-9}
+          textAnchor="end"
+          fontSize={11}
+          fill={mark.isFailure === true ? "var(--bad)" : "var(--ink-2)"}
+        >
+          {mark.label}
+        </text>
+      )}
     </g>
   );
+}
+
+/** The share of the time axis that a label can take. */
+const LABEL_SHARE = 0.3;
+
+/** The marks whose labels do not overlap: failures first, then the newest. */
+function labelledMarks(marks: readonly ChartMark[], spanMs: number): ReadonlySet<ChartMark> {
+  const chosen: ChartMark[] = [];
+  const byPriority = marks.toSorted(
+    (a, b) => Number(b.isFailure === true) - Number(a.isFailure === true) || b.ts - a.ts,
+  );
+  for (const mark of byPriority)
+    if (chosen.every(({ ts }) => Math.abs(ts - mark.ts) > spanMs * LABEL_SHARE)) chosen.push(mark);
+  return new Set(chosen);
 }
 
 /** Five ticks, in minutes before now. */

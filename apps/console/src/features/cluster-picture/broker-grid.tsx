@@ -1,0 +1,170 @@
+import type { TopicFields } from "@vitrine/api";
+import { Link } from "@tanstack/react-router";
+import { type ReactNode, useRef, useState } from "react";
+import { formatRate, plural } from "../../format/numbers.ts";
+import { useClusterId } from "../../shell/cluster-id.ts";
+import { TopicLink } from "../../shell/links.tsx";
+import { classNames } from "../../ui/class-names.ts";
+import { useSliding } from "../../ui/use-sliding.ts";
+import { useWidth } from "../../ui/use-width.ts";
+import { ProcessDialog, type ProcessRequest } from "../brokers/process-dialog.tsx";
+import { BrokerCard } from "./broker-card.tsx";
+import type { Placement } from "./placement.ts";
+import { ReplicaSets } from "./replica-sets.tsx";
+import { OTHER_TOPICS } from "./selection.ts";
+import { type DrawnTopics, usePlacements } from "./use-picture.ts";
+
+const LABEL_PX = 132;
+const GAP_PX = 8;
+/** A narrower grid names the topics inside each card. */
+const LABELLED_MIN_PX = 480;
+const CARD_PX = { min: 84, spelledOut: 156 } as const;
+
+export const topicPort = (topic: string) => `topic:${topic}`;
+
+/** Brokers as columns and topics as rows. */
+export function BrokerGrid({ brokers, topics }: { brokers: readonly number[]; topics: DrawnTopics }) {
+  const ref = useRef<HTMLDivElement>(null);
+  const widthPx = useWidth(ref, 800);
+  const [request, setRequest] = useState<ProcessRequest | null>(null);
+  const placements = usePlacements(topics);
+  useSliding(ref, placements);
+  const { drawn, others } = topics;
+  const hasLabels = widthPx >= LABELLED_MIN_PX && drawn.length > 0;
+  const isCompact = (widthPx - (hasLabels ? LABEL_PX : 0)) / brokers.length - GAP_PX < CARD_PX.spelledOut;
+  const cell = classNames(
+    "flex min-w-0 flex-col gap-0.5 border-t border-line py-1.5",
+    hasLabels && "justify-center",
+    isCompact ? "px-1.5" : "px-2",
+  );
+  const rows = 1 + Math.max(1, drawn.length) + (others.length > 0 ? 1 : 0);
+  return (
+    <>
+      <div
+        ref={ref}
+        data-port="brokers"
+        className="relative grid overflow-x-auto pb-0.5"
+        style={{
+          columnGap: GAP_PX,
+          gridTemplateColumns: `${hasLabels ? `${LABEL_PX}px` : ""} repeat(${brokers.length}, minmax(${CARD_PX.min}px, 1fr))`,
+          gridTemplateRows: `repeat(${rows}, auto)`,
+        }}
+      >
+        {hasLabels && <h3 className="col-start-1 row-start-1 pt-3 text-xs font-medium text-ink-3">Topics</h3>}
+        {hasLabels &&
+          drawn.map((topic, at) => (
+            <TopicRow key={topic.name} name={topic.name} row={at + 2}>
+              <TopicSummary topic={topic} placement={placements[at] ?? null} />
+            </TopicRow>
+          ))}
+        {hasLabels && others.length > 0 && (
+          <TopicRow name={OTHER_TOPICS} row={rows}>
+            <OtherTopics topics={others} />
+          </TopicRow>
+        )}
+        {brokers.map((broker, column) => (
+          <BrokerCard
+            key={broker}
+            broker={broker}
+            column={column + (hasLabels ? 2 : 1)}
+            isCompact={isCompact}
+            onAction={setRequest}
+          >
+            {drawn.map(({ name }, at) => (
+              <div key={name} className={cell} data-topic={name}>
+                <span className={hasLabels ? "sr-only" : "line-clamp-2 text-2xs font-medium wrap-anywhere"}>
+                  {name}
+                </span>
+                <ReplicaSets topic={name} broker={broker} placement={placements[at] ?? null} isCompact={isCompact} />
+              </div>
+            ))}
+            {drawn.length === 0 && <p className={`${cell} min-h-14 text-xs text-ink-3`}>No topics yet</p>}
+            {others.length > 0 && (
+              <p aria-hidden className={`${cell} text-center text-ink-3`}>
+                &hellip;
+              </p>
+            )}
+          </BrokerCard>
+        ))}
+      </div>
+      {request !== null && <ProcessDialog request={request} onClose={() => setRequest(null)} />}
+    </>
+  );
+}
+
+/** A topic's label, and the line that runs from it behind the cards. */
+function TopicRow({ name, row, children }: { name: string; row: number; children: ReactNode }) {
+  return (
+    <>
+      <span aria-hidden className="col-span-full h-px self-center bg-line-strong" style={{ gridRow: row }} />
+      <div className="col-start-1 flex items-center py-1" style={{ gridRow: row }} data-port={topicPort(name)}>
+        <div
+          className="w-full min-w-0 rounded-md border border-line bg-surface px-2 py-1"
+          data-testid={`picture-topic-${name}`}
+        >
+          {children}
+        </div>
+      </div>
+    </>
+  );
+}
+
+const figures = "live-value flex flex-wrap items-center justify-between gap-x-2 text-2xs text-ink-3 num";
+
+function TopicSummary({ topic, placement }: { topic: TopicFields; placement: Placement | null }) {
+  return (
+    <>
+      <TopicLink
+        topic={topic.name}
+        title={topic.name}
+        className="line-clamp-2 min-h-6 py-0.5 font-medium wrap-anywhere hover:underline"
+      />
+      <p className={figures}>
+        <span title="Records per second">{formatRate(topic.in_msgs)}/s</span>
+        {placement !== null && <Replication placement={placement} minIsr={topic.min_isr} />}
+      </p>
+    </>
+  );
+}
+
+const REPLICA_DOTS_MAX = 5;
+
+function Replication({ placement: { worst, leaderless }, minIsr }: { placement: Placement; minIsr: number }) {
+  const { inSync, replicas } = worst;
+  if (leaderless > 0)
+    return (
+      <span data-testid="picture-isr" className="font-medium text-bad">
+        {plural(leaderless, "partition")} offline
+      </span>
+    );
+  const tone = inSync < minIsr ? "font-medium text-bad" : inSync < replicas ? "font-medium text-warn" : "";
+  return (
+    <span
+      data-testid="picture-isr"
+      className={`flex items-center gap-0.5 ${tone}`}
+      title="In-sync replicas of the partition that lacks the most"
+    >
+      {Array.from({ length: replicas > REPLICA_DOTS_MAX ? 0 : replicas }, (_, at) => (
+        <span
+          key={at}
+          className={classNames("size-1.5 rounded-full", at < inSync ? "bg-g-green" : "border border-current")}
+        />
+      ))}
+      <span className="ml-0.5">
+        ISR {inSync}/{replicas}
+      </span>
+    </span>
+  );
+}
+
+function OtherTopics({ topics }: { topics: readonly TopicFields[] }) {
+  const id = useClusterId();
+  return (
+    <>
+      <Link to="/c/$id/live" params={{ id }} className="link block py-0.5">
+        {plural(topics.length, "more topic")}
+      </Link>
+      <p className={figures}>{formatRate(topics.reduce((sum, topic) => sum + topic.in_msgs, 0))}/s</p>
+    </>
+  );
+}

@@ -1,0 +1,158 @@
+import type { FlowGraph } from "@vitrine/api";
+import { Link } from "@tanstack/react-router";
+import { type ReactNode, useMemo, useRef } from "react";
+import { plural } from "../../format/numbers.ts";
+import { useDataState } from "../../live/data-state.ts";
+import { usePointInTime } from "../../live/point-in-time.ts";
+import { useEvents, useLiveView } from "../../live/selectors.ts";
+import { useBrokerIds } from "../../nodes/broker-ids.ts";
+import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
+import type { Polled } from "../../rest/use-polled.ts";
+import { useClusterId } from "../../shell/cluster-id.ts";
+import { classNames } from "../../ui/class-names.ts";
+import { useWidth } from "../../ui/use-width.ts";
+import { useFlow } from "../flow/use-flow.ts";
+import { describeOutage, lastOutage } from "../live-map/leader-moves.ts";
+import { isHidden } from "../topics/hidden-topics.ts";
+import { BrokerGrid, topicPort } from "./broker-grid.tsx";
+import { ClientCards, clientPort } from "./client-cards.tsx";
+import { ClusterFigures } from "./cluster-figures.tsx";
+import { type ClientColumn, recordsPerDot } from "./selection.ts";
+import { type DrawnTopics, useClients, useDrawnTopics } from "./use-picture.ts";
+import { type Wire, Wires } from "./wires.tsx";
+
+const BROKERS_DRAWN = 9;
+/** The width that the clients and topics need beside the brokers, and that each broker needs. */
+const BESIDE_PX = { clients: 478, broker: 164 } as const;
+
+/** A live drawing of the cluster: producers, the brokers with their replicas, and consumers. */
+export default function ClusterPicture({ actions }: { actions: ReactNode }) {
+  const id = useClusterId();
+  const hasTopics = useLiveView("topics");
+  const topics = useDrawnTopics();
+  const all = useBrokerIds();
+  const offline = useOfflineNodes();
+  const isHistorical = usePointInTime() !== null;
+  const brokers = useMemo(
+    () =>
+      all
+        .map(Number)
+        .toSorted((a, b) => Number(offline.has(b)) - Number(offline.has(a)))
+        .slice(0, BROKERS_DRAWN)
+        .toSorted((a, b) => a - b),
+    [all, offline],
+  );
+  return (
+    <section aria-label="Cluster" className="panel min-w-0" data-testid="cluster-picture">
+      <header className="flex min-h-10 flex-wrap items-center gap-x-4 border-b border-line px-4 py-1">
+        <h2 className="panel-title">Cluster</h2>
+        <ClusterFigures />
+        <span className="ml-auto py-1">{actions}</span>
+      </header>
+      <div className="rounded-b-lg bg-raised p-2 sm:px-4 sm:pt-3">
+        {!hasTopics || brokers.length === 0 ? (
+          <p className="grid h-48 place-items-center text-ink-3">Loading the cluster.</p>
+        ) : isHistorical ? (
+          <BrokerGrid brokers={brokers} topics={topics} />
+        ) : (
+          <WithClients brokers={brokers} topics={topics} />
+        )}
+        {all.length > brokers.length && (
+          <Link to="/c/$id/brokers" params={{ id }} className="link inline-block py-1 text-xs">
+            {plural(all.length - brokers.length, "more broker")}
+          </Link>
+        )}
+      </div>
+    </section>
+  );
+}
+
+function WithClients({ brokers, topics }: { brokers: readonly number[]; topics: DrawnTopics }) {
+  const id = useClusterId();
+  const ref = useRef<HTMLDivElement>(null);
+  const isBeside = useWidth(ref, 1_100) >= BESIDE_PX.clients + Math.max(3, brokers.length) * BESIDE_PX.broker;
+  const flow = useFlow({});
+  const isLive = useDataState() === "live";
+  const producers = useClients(flow.last?.data, "producers", topics.names);
+  const consumers = useClients(flow.last?.data, "consumers", topics.names);
+  const wires = isBeside ? wiresByTopic(producers, consumers) : totalWires(flow);
+  const highestRate = Math.max(0, ...wires.map(({ rate }) => rate ?? 0));
+  const perDot = recordsPerDot(highestRate);
+  const absent = flow.error === null ? "loading" : "failed";
+  return (
+    <>
+      <div
+        ref={ref}
+        className={classNames(
+          "relative grid",
+          isBeside
+            ? "grid-cols-[minmax(7.5rem,1fr)_minmax(39.5rem,5.6fr)_minmax(9.25rem,1.2fr)] gap-x-[clamp(2.125rem,10%_-_4rem,6rem)]"
+            : "grid-cols-1 gap-y-7",
+        )}
+      >
+        <ClientCards side="producers" column={producers ?? absent} isBeside={isBeside} />
+        <BrokerGrid brokers={brokers} topics={topics} />
+        <ClientCards side="consumers" column={consumers ?? absent} isBeside={isBeside} />
+        <Wires
+          wires={wires}
+          direction={isBeside ? "right" : "down"}
+          recordsPerDot={perDot}
+          isMoving={isLive && !flow.isStale}
+        />
+      </div>
+      <div className="mt-2 flex min-h-6 flex-wrap items-center gap-x-4 text-xs text-ink-3">
+        <CurrentOutage />
+        <span className="ml-auto">
+          {flow.isStale && flow.last !== null
+            ? "Producers and consumers are out of date"
+            : highestRate > 0 && `1 dot is ${plural(perDot, "record")}`}
+        </span>
+        <Link to="/c/$id/live" params={{ id }} className="link py-1">
+          All partitions
+        </Link>
+      </div>
+    </>
+  );
+}
+
+function wiresByTopic(producers: ClientColumn | null, consumers: ClientColumn | null): Wire[] {
+  return [
+    ...(producers?.clients ?? []).flatMap((client) =>
+      Array.from(client.rates, ([topic, rate]) => ({
+        from: clientPort("producers", client),
+        to: topicPort(topic),
+        rate,
+      })),
+    ),
+    ...(consumers?.clients ?? []).flatMap((client) =>
+      Array.from(client.rates, ([topic, rate]) => ({
+        from: topicPort(topic),
+        to: clientPort("consumers", client),
+        rate,
+      })),
+    ),
+  ];
+}
+
+/** One wire into the brokers and one out of them, for a picture that is too narrow for more. */
+function totalWires({ last }: Polled<FlowGraph>): Wire[] {
+  const { nodes = [], edges = [] } = last?.data ?? {};
+  const sum = (items: readonly { rate?: number | null }[]) => items.reduce((total, { rate }) => total + (rate ?? 0), 0);
+  return [
+    { from: "producers", to: "brokers", rate: sum(nodes) },
+    { from: "brokers", to: "consumers", rate: sum(edges.filter(({ kind }) => kind === "read")) },
+  ];
+}
+
+/** What happened to the leaders of the broker that failed last, while it is unavailable. */
+function CurrentOutage() {
+  const events = useEvents();
+  const offline = useOfflineNodes();
+  const outage = useMemo(() => lastOutage(events, (topic) => !isHidden(topic)), [events]);
+  if (outage === null || !offline.has(outage.node)) return null;
+  return (
+    <span className="font-medium text-ink" data-testid="picture-outage">
+      {describeOutage(outage, null)}
+    </span>
+  );
+}

@@ -1,0 +1,111 @@
+/** Chooses what the picture draws. It has room for a few topics and clients, and counts the rest. */
+import type { FlowEdge, FlowGraph, FlowNode, TopicFields } from "@vitrine/api";
+import { compareText } from "@vitrine/core";
+
+export const TOPICS_DRAWN = 6;
+export const CLIENTS_DRAWN = 6;
+/** With more partitions in the drawn topics, replicas are counted instead of drawn one by one. */
+export const PARTITIONS_DRAWN = 48;
+/** The row that sums the topics that are not drawn. No topic has an empty name. */
+export const OTHER_TOPICS = "";
+
+interface Candidate {
+  readonly id: string;
+  /** Higher is worse. It outranks any activity. */
+  readonly severity: number;
+  readonly activity: number;
+}
+
+/** An item that is drawn keeps its place until another is this many times as active, so that rows do not flicker. */
+const INCUMBENT_FACTOR = 2;
+
+function choose(candidates: readonly Candidate[], previous: readonly string[], count: number): string[] {
+  const weight = ({ id, activity }: Candidate) => (activity + 1) * (previous.includes(id) ? INCUMBENT_FACTOR : 1);
+  return candidates
+    .map((candidate) => ({ ...candidate, activity: weight(candidate) }))
+    .toSorted((a, b) => b.severity - a.severity || b.activity - a.activity || compareText(a.id, b.id))
+    .slice(0, count)
+    .map(({ id }) => id)
+    .toSorted(compareText);
+}
+
+/** The topics that reject writes, then the busiest, sorted by name. */
+export function chooseTopics(
+  topics: readonly Pick<TopicFields, "name" | "in_msgs" | "offline" | "below_min_isr">[],
+  previous: readonly string[],
+): readonly string[] {
+  const candidates = topics.map(({ name, in_msgs: rate, offline, below_min_isr: belowMinIsr }) => ({
+    id: name,
+    severity: offline > 0 ? 2 : belowMinIsr > 0 ? 1 : 0,
+    activity: rate,
+  }));
+  // A row for one other topic would take as much room as the topic.
+  return choose(candidates, previous, topics.length === TOPICS_DRAWN + 1 ? topics.length : TOPICS_DRAWN);
+}
+
+/** Something that writes to topics or reads them. */
+export interface Client {
+  readonly node: FlowNode;
+  /** Records per second by row: a drawn topic or `OTHER_TOPICS`. Null if not measured. */
+  readonly rates: ReadonlyMap<string, number | null>;
+  readonly rate: number | null;
+  readonly lag: number | null;
+}
+
+export interface ClientColumn {
+  readonly clients: readonly Client[];
+  readonly omitted: number;
+}
+
+const SEVERITIES: Record<FlowNode["status"], number> = { ok: 0, unknown: 0, warning: 1, critical: 2 };
+
+/** The clients with problems, then the most active, in the order of their topics, so that few lines cross. */
+export function chooseClients(
+  { nodes, edges }: Pick<FlowGraph, "nodes" | "edges">,
+  side: "producers" | "consumers",
+  topics: readonly string[],
+  previous: readonly string[],
+): ClientColumn {
+  const isReader = side === "consumers";
+  const edgesByClient = Map.groupBy(
+    edges.filter(({ kind }) => (kind === "read") === isReader),
+    ({ from, to }) => (isReader ? to : from),
+  );
+  const rowOf = ({ from, to }: FlowEdge) => {
+    const topic = (isReader ? from : to).slice("topic:".length);
+    return topics.includes(topic) ? topic : OTHER_TOPICS;
+  };
+  const all = nodes.flatMap((node): Client[] => {
+    // A group that has neither offsets nor an assignment has no edges, but it may have a problem.
+    const own = edgesByClient.get(node.id) ?? (isReader && node.kind === "group" ? [] : null);
+    if (own === null) return [];
+    const rates = new Map([...Map.groupBy(own, rowOf)].map(([row, ofRow]) => [row, sumOf(ofRow, "rate")]));
+    return [{ node, rates, rate: sumOf(own, "rate"), lag: sumOf(own, "lag") }];
+  });
+  const candidates = all.map(({ node, rate, lag }) => ({
+    id: node.id,
+    severity: SEVERITIES[node.status],
+    activity: (rate ?? 0) + (lag ?? 0),
+  }));
+  const chosen = new Set(choose(candidates, previous, CLIENTS_DRAWN));
+  const meanRow = ({ rates }: Client) =>
+    [...rates.keys()].reduce((sum, row) => sum + (row === OTHER_TOPICS ? topics.length : topics.indexOf(row)), 0) /
+    Math.max(1, rates.size);
+  const clients = all.filter(({ node }) => chosen.has(node.id)).toSorted((a, b) => meanRow(a) - meanRow(b));
+  return { clients, omitted: all.length - clients.length };
+}
+
+/** Null unless every edge was measured. */
+function sumOf(edges: readonly FlowEdge[], figure: "rate" | "lag"): number | null {
+  if (edges.length === 0 || edges.some((edge) => edge[figure] === null)) return null;
+  return edges.reduce((sum, edge) => sum + (edge[figure] ?? 0), 0);
+}
+
+const DOTS_PER_SECOND_MAX = 6;
+
+/** How many records a moving dot stands for: 1, 2, 5, 10, 20 and so on, so that the eye can follow the fastest line. */
+export function recordsPerDot(highestRate: number): number {
+  const needed = Math.max(1, highestRate / DOTS_PER_SECOND_MAX);
+  const power = 10 ** Math.floor(Math.log10(needed));
+  return ([1, 2, 5].find((step) => step * power >= needed) ?? 10) * power;
+}

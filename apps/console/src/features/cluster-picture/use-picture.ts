@@ -1,0 +1,100 @@
+/** Feeds the picture from the live views and the data-flow graph. */
+import { type FlowGraph, flowNodeId, topicColumns, type TopicFields } from "@vitrine/api";
+import { useEffect, useMemo, useState } from "react";
+import { useStore } from "zustand";
+import { connection } from "../../live/connection.ts";
+import { useRows } from "../../live/selectors.ts";
+import { liveStore } from "../../live/store.ts";
+import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
+import { isHidden } from "../topics/hidden-topics.ts";
+import { type Placement, placementOf } from "./placement.ts";
+import { chooseClients, chooseTopics, type ClientColumn, PARTITIONS_DRAWN } from "./selection.ts";
+
+/** Keeps a value's identity until its JSON changes. */
+function useSameJson<Value>(value: Value): Value {
+  const json = JSON.stringify(value);
+  return useMemo(() => JSON.parse(json) as Value, [json]);
+}
+
+export interface DrawnTopics {
+  readonly names: readonly string[];
+  readonly drawn: readonly TopicFields[];
+  readonly others: readonly TopicFields[];
+  readonly isGrouped: boolean;
+}
+
+export function useDrawnTopics(): DrawnTopics {
+  const rows = useRows("topics");
+  const [previous, setPrevious] = useState<readonly string[]>([]);
+  const all = useMemo(() => rows.map((row) => topicColumns.fields(row)).filter(({ name }) => !isHidden(name)), [rows]);
+  const names = useSameJson(useMemo(() => chooseTopics(all, previous), [all, previous]));
+  useEffect(() => setPrevious(names), [names]);
+  return useMemo(() => {
+    const drawn = names.flatMap((name) => all.find((topic) => topic.name === name) ?? []);
+    const partitions = drawn.reduce((sum, topic) => sum + topic.partitions, 0);
+    const others = all.filter(({ name }) => !names.includes(name));
+    return { names, drawn, others, isGrouped: partitions > PARTITIONS_DRAWN };
+  }, [all, names]);
+}
+
+/** Subscribes only to the drawn topics, so the cost does not grow with the cluster. Null while a topic loads. */
+export function usePlacements({ names, isGrouped }: DrawnTopics): readonly (Placement | null)[] {
+  useEffect(() => {
+    const stops = names.map((name) => connection.watch(`topic:${name}`));
+    return () => stops.forEach((stop) => stop());
+  }, [names]);
+  const offline = useOfflineNodes();
+  // Offsets change the views four times a second. Comparing JSON renders only when a replica's state does.
+  const select = useMemo(() => {
+    let [versions, json] = ["", "[]"];
+    return () => {
+      const views = names.map((name) => liveStore.getState().views.get(`topic:${name}`));
+      const current = views.map((view) => (view?.ready === true ? view.version : "loading")).join();
+      if (current === versions) return json;
+      versions = current;
+      const rowsOfViews = views.map((view) => Array.from(view?.rows.values() ?? [], ({ row }) => row));
+      json = JSON.stringify(
+        rowsOfViews.map((rows) => (rows.length === 0 ? null : placementOf(rows, offline, isGrouped))),
+      );
+      return json;
+    };
+  }, [names, offline, isGrouped]);
+  const json = useStore(liveStore, select);
+  return useMemo(() => JSON.parse(json) as (Placement | null)[], [json]);
+}
+
+/** Null until the graph has loaded. */
+export function useClients(
+  graph: FlowGraph | undefined,
+  side: "producers" | "consumers",
+  topics: readonly string[],
+): ClientColumn | null {
+  const [previous, setPrevious] = useState<readonly string[]>([]);
+  const column = useMemo(
+    () => (graph === undefined ? null : chooseClients(withUnnamedProducers(graph), side, topics, previous)),
+    [graph, side, topics, previous],
+  );
+  const ids = useSameJson(column?.clients.map(({ node }) => node.id) ?? []);
+  useEffect(() => setPrevious(ids), [ids]);
+  return column;
+}
+
+export const UNNAMED_PRODUCERS = flowNodeId("producer", "");
+
+/** An attached cluster does not report who writes, and some users may not know, but the topics' rates are measured. */
+function withUnnamedProducers(graph: FlowGraph): Pick<FlowGraph, "nodes" | "edges"> {
+  const areNamed = !graph.missing.some(
+    ({ kind, reason }) => kind === "producer" && (reason === "unsupported" || reason === "forbidden"),
+  );
+  if (areNamed) return graph;
+  const writes = graph.nodes.flatMap(({ id, kind, rate = 0 }) =>
+    kind === "topic" && rate > 0 ? [{ from: UNNAMED_PRODUCERS, to: id, kind: "write", rate, lag: null } as const] : [],
+  );
+  return {
+    nodes: [
+      ...graph.nodes,
+      { id: UNNAMED_PRODUCERS, kind: "producer", name: "All producers", detail: null, status: "ok", problems: [] },
+    ],
+    edges: [...graph.edges.filter(({ kind }) => kind === "read"), ...writes],
+  };
+}
