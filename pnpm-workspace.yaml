@@ -38,6 +38,7 @@ catalog:
   "@types/big.js": 7.0.0
   "@types/oidc-provider": 9.13.1
   "@types/pg": 8.23.1
+  "@types/pngjs": 6.0.5
   "@types/react": 19.3.0
   "@types/react-dom": 19.3.0
   "@types/ws": 8.18.2
@@ -56,6 +57,7 @@ catalog:
   eventsource-parser: 3.1.1
   fast-check: 4.10.2
   fastify: 5.12.8
+  gifenc: 1.0.3
   hdr-histogram-js: 3.0.1
   hyparquet: 1.31.5
   hyparquet-writer: 0.17.0
@@ -77,6 +79,7 @@ catalog:
   pbf: 5.2.1
   pg: 8.23.1
   pino: 10.4.0
+  pngjs: 7.0.0
   postgres-array: 3.0.4
   prom-client: 15.1.3
   radix-ui: 1.8.1

@@ -1,5 +1,6 @@
 /** The console's cost in a browser: main-thread time, frame times, and the delay until a change is visible. */
 import type { Page } from "@playwright/test";
+import { METRICS_SAMPLES } from "@vitrine/api";
 import { Kafka, logLevel } from "kafkajs";
 import { launchChromium } from "../tools/chromium.ts";
 import { startCluster, type RunningCluster, waitFor } from "../fixtures/cluster/cluster.ts";
@@ -32,6 +33,7 @@ const SHAPES: Readonly<Record<string, (stage: Stage) => Promise<readonly BenchRo
   wide: (stage) => watch(stage, WIDE, ["/topics/wide", "/topics", "/live?q=wide"]),
   change,
   "data-flow": dataFlow,
+  overview,
 };
 
 export const consoleCost: Bench = {
@@ -53,6 +55,7 @@ export const consoleCost: Bench = {
         `Headless Chromium without a GPU. Main-thread CPU time and frame intervals are measured over ${WATCHED_SECONDS} s. ` +
         `Change: from a record's acknowledgement until the page shows the new end offset, ${CHANGES} samples. ` +
         "Data flow: one producer writes to all topics, and frames are measured while the graph scrolls. " +
+        "Overview: with the demo traffic and the demo pipeline running in the same tab. " +
         "Interactive: from navigation until the health status or the graph shows. JavaScript is the compressed size.",
       cpuSeconds: addCpu(cpu),
       rows,
@@ -178,8 +181,8 @@ async function change({ cluster, page, open }: Stage): Promise<readonly BenchRow
   return [{ shape: "one record written", figures }];
 }
 
-async function dataFlow({ cluster, page, open }: Stage): Promise<readonly BenchRow[]> {
-  await using cleanup = new AsyncDisposableStack();
+/** Creates many topics with their groups, and writes to all of them until `cleanup` is disposed. */
+async function writeManyTopics(cluster: RunningCluster, cleanup: AsyncDisposableStack) {
   const kafka = new Kafka({ brokers: cluster.bootstrapServers.split(","), logLevel: logLevel.NOTHING });
   const admin = cleanup.adopt(kafka.admin(), (client) => client.disconnect());
   const producer = cleanup.adopt(kafka.producer(), (client) => client.disconnect());
@@ -204,7 +207,39 @@ async function dataFlow({ cluster, page, open }: Stage): Promise<readonly BenchR
     setInterval(() => void write().catch(() => undefined), FLOW.writeEveryMs),
     clearInterval,
   );
+  return { topics, groups };
+}
 
+async function overview({ cluster, page, open }: Stage): Promise<readonly BenchRow[]> {
+  await using cleanup = new AsyncDisposableStack();
+  await open("");
+  await page.getByTestId("demo-open").click();
+  await page.getByTestId("demo-start").click();
+  await page.waitForURL(/\/flow$/, { timeout: 120_000 });
+  await page.getByTestId("nav-overview").click();
+  await page.getByTestId("demo-choose").click();
+  await page.getByTestId("traffic-start").click();
+  const cost = await PageCost.of(page);
+  const measure = async (shape: string): Promise<BenchRow> => {
+    const work = await cost.mainThreadMsPerSecond(WATCHED_SECONDS);
+    const frames = await cost.frameMs(WATCHED_SECONDS);
+    return { shape, figures: { "main thread ms/s": rounded(work), "frame p95 ms": rounded(quantile(frames, 0.95)) } };
+  };
+  // The charts cost the most when they are full.
+  await page.waitForTimeout(METRICS_SAMPLES * 1_000);
+  const rows = [await measure("both demos: Overview")];
+  const { topics, groups } = await writeManyTopics(cluster, cleanup);
+  await page.getByText(/[\d,]{3,} more topics/).waitFor();
+  await page.waitForTimeout(SETTLE_MS);
+  return [
+    ...rows,
+    await measure(`both demos, ${topics.length.toLocaleString("en-US")} more topics, ${groups.size} groups: Overview`),
+  ];
+}
+
+async function dataFlow({ cluster, page, open }: Stage): Promise<readonly BenchRow[]> {
+  await using cleanup = new AsyncDisposableStack();
+  const { topics, groups } = await writeManyTopics(cluster, cleanup);
   const cost = await open("/flow");
   const untilCountMs = (text: string) =>
     page.evaluate<number>(`new Promise((done, fail) => {

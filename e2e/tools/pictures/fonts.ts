@@ -9,14 +9,10 @@ export function withSystemFonts(dir: string): Record<string, string> {
   const own = process.env["FONTCONFIG_PATH"];
   if (own === undefined) return {};
   const file = join(dir, "fonts.conf");
-  const faces = ["system-ui", "sans-serif"].map(
-    (name) =>
-      `<match><test name="family"><string>${name}</string></test><edit name="family" mode="prepend" binding="strong"><string>Open Sans</string></edit></match>`,
-  );
   writeFileSync(
     file,
     `<?xml version="1.0"?><!DOCTYPE fontconfig SYSTEM "fonts.dtd">
-<fontconfig><dir>${own}</dir><dir>/usr/share/fonts</dir><cachedir>${join(dir, "fonts-cache")}</cachedir>${faces.join("")}</fontconfig>\n`,
+<fontconfig><dir>${own}</dir><dir>/usr/share/fonts</dir><cachedir>${join(dir, "fonts-cache")}</cachedir></fontconfig>\n`,
   );
   return { FONTCONFIG_FILE: file };
 }

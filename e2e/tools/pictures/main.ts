@@ -2,7 +2,7 @@
  * `pnpm pictures` retakes the manual's screenshots of the console, on a cluster with traffic. `--all DIR` instead takes
  * every page for review: in both themes, at three widths, and with and without a failed broker.
  */
-import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -10,12 +10,13 @@ import { chromium } from "@playwright/test";
 import { findChromium } from "../chromium.ts";
 import { type RunningCluster, startCluster } from "../../fixtures/cluster/cluster.ts";
 import { ROOT } from "../run-command.ts";
+import { recordGif } from "./animation.ts";
 import { Camera } from "./camera.ts";
 import { withSystemFonts } from "./fonts.ts";
 import { Scene } from "./scene.ts";
 
 const IMAGES = join(ROOT, "apps/docs/images");
-const WIDTHS = [1280, 390, 320] as const;
+const WIDTHS = [1440, 900, 390, 320] as const;
 const THEMES = ["light", "dark"] as const;
 const PAGES: readonly (readonly [name: string, path: string])[] = [
   ["overview", ""],
@@ -62,12 +63,15 @@ const RUN_IN_MS = 90_000;
 /** Time for the killed broker's replicas to fall visibly behind. */
 const FALL_BEHIND_MS = 15_000;
 const FLOW_SIZE = { width: 1360, height: 680 };
+const ANIMATION_SIZE = { width: 1340, height: 760 };
+const ANIMATION_MAX_BYTES = 1_500_000;
 
-const USAGE = `Usage: pnpm pictures [--demo | --all DIR [--only PAGE,PAGE]]
+const USAGE = `Usage: pnpm pictures [--demo | --kill | --all DIR [--only PAGE,PAGE]]
 
 Retakes the manual's screenshots of the console, on a temporary cluster with traffic.
 
   --demo              retake only the data flow of the demo pipeline
+  --kill              retake only the animation of a kill
   --all DIR           save every page to DIR instead: both themes, ${WIDTHS.join(", ")} px wide, healthy and with a failed broker
   --only PAGE,PAGE    only these pages: ${PAGES.map(([name]) => name).join(", ")}
 `;
@@ -75,6 +79,7 @@ Retakes the manual's screenshots of the console, on a temporary cluster with tra
 const { values } = parseArgs({
   options: {
     demo: { type: "boolean" },
+    kill: { type: "boolean" },
     all: { type: "string" },
     only: { type: "string" },
     help: { type: "boolean", short: "h" },
@@ -92,14 +97,46 @@ const browser = await chromium.launch({
   env: { ...(process.env as Record<string, string>), ...withSystemFonts(scratch) },
 });
 try {
-  if (values.all === undefined) await takeDemoPipeline();
-  if (!values.demo) await takeScene();
+  if (values.all === undefined && !values.kill) await takeDemoPipeline();
+  if (values.all === undefined && !values.demo) await takeKill();
+  if (!values.demo && !values.kill) await takeScene();
 } finally {
   await browser.close();
   rmSync(scratch, { recursive: true, force: true });
 }
 
-/** The demo is offered only on an empty cluster. */
+/** The README's animation. The pauses give the reader time to look. */
+async function takeKill(): Promise<void> {
+  await using cluster = await startCluster();
+  const scene = new Scene(cluster, ["clicks", "orders", "payments"]);
+  try {
+    await scene.play();
+    const camera = await Camera.enter(browser, cluster);
+    await using page = camera.page;
+    await page.setViewportSize(ANIMATION_SIZE);
+    await camera.open("");
+    await page.waitForTimeout(RUN_IN_MS);
+    const gif = await recordGif(page, async () => {
+      await page.waitForTimeout(2_500);
+      await page.getByTestId("broker-2-kill").hover();
+      await killBroker(cluster);
+      await page.getByTestId("picture-outage").waitFor();
+      await page.waitForTimeout(4_000);
+      await page.getByTestId("broker-2-restart").hover();
+      await cluster.control("/brokers/2/restart");
+      await page.locator("[data-testid=verdict][data-level=ok]").waitFor();
+      await page.waitForTimeout(2_000);
+    });
+    if (gif.length > ANIMATION_MAX_BYTES)
+      throw new Error(`the animation has ${gif.length} bytes, more than ${ANIMATION_MAX_BYTES}; shorten its pauses`);
+    const file = join(IMAGES, "kill.gif");
+    writeFileSync(file, gif);
+    console.log(file);
+  } finally {
+    await scene.stop();
+  }
+}
+
 async function takeDemoPipeline(): Promise<void> {
   await using cluster = await startCluster();
   const camera = await Camera.enter(browser, cluster);
@@ -134,7 +171,7 @@ async function takeForManual(cluster: RunningCluster, scene: Scene, camera: Came
   const { page } = camera;
   await camera.open("");
   await page.waitForTimeout(RUN_IN_MS);
-  for (const theme of THEMES) await camera.take(join(IMAGES, `console-${theme}.png`), theme);
+  await camera.take(join(IMAGES, "console-light.png"), "light");
   await camera.open("/topics/payments");
   await camera.take(join(IMAGES, "topic-dark.png"), "dark");
 
@@ -153,7 +190,7 @@ async function takeForManual(cluster: RunningCluster, scene: Scene, camera: Came
   await killBroker(cluster);
   await page.locator("[data-testid=live-map-departure] [data-lost='0']").waitFor();
   await page.waitForTimeout(FALL_BEHIND_MS);
-  for (const theme of THEMES) await camera.take(join(IMAGES, `live-map-kill-${theme}.png`), theme);
+  await camera.take(join(IMAGES, "live-map-kill-light.png"), "light");
   await camera.open("/topics/payments");
   await camera.take(join(IMAGES, "broken-light.png"), "light");
 }

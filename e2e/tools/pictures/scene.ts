@@ -28,19 +28,22 @@ const CITIES = ["Amsterdam", "Lisbon", "Oslo", "Vienna"];
 
 export class Scene {
   readonly #cluster: RunningCluster;
+  readonly #topics: readonly SceneTopic[];
   readonly #consumers: Consumer[] = [];
   #timer: NodeJS.Timeout | null = null;
   #workerTimer: NodeJS.Timeout | null = null;
   #batches = 0;
   #streams: KafkaStreams | null = null;
 
-  constructor(cluster: RunningCluster) {
+  /** `topics` limits the workload to those topics. It must include the two that are consumed: clicks and payments. */
+  constructor(cluster: RunningCluster, topics?: readonly string[]) {
     this.#cluster = cluster;
+    this.#topics = TOPICS.filter(({ name }) => topics?.includes(name) ?? true);
   }
 
   /** Resolves once the workload is running. */
   async play(): Promise<void> {
-    for (const { name, partitions, config = {} } of TOPICS)
+    for (const { name, partitions, config = {} } of this.#topics)
       await createTopic(this.#cluster, name, { partitions, config });
     this.#timer = setInterval(() => this.#write(), BATCH_EVERY_MS);
     await Promise.all([
@@ -49,7 +52,8 @@ export class Scene {
       this.join({ group: "recommendations", topic: "clicks", clientId: "recommender", recordMs: 4 }),
     ]);
     // An inactive group with committed offsets.
-    await this.#cluster.fetch("/groups/night-report/offsets", json("PUT", { shipments: { 0: 3, 1: 2, 2: 4 } }));
+    if (this.#topics.some(({ name }) => name === "shipments"))
+      await this.#cluster.fetch("/groups/night-report/offsets", json("PUT", { shipments: { 0: 3, 1: 2, 2: 4 } }));
   }
 
   /** A subject with two versions; a connector that works, and one that fails. */
@@ -145,7 +149,7 @@ export class Scene {
 
   #write(): void {
     const batch = this.#batches++;
-    for (const { name, share } of TOPICS) {
+    for (const { name, share } of this.#topics) {
       // Varies the rate, so that the charts look realistic.
       const count = Math.round(share * (0.7 + 0.3 * Math.sin(batch / 70) + 0.1 * Math.sin(batch / 9)));
       const records = Array.from({ length: count }, (_, at) => recordOf(name, batch * 100 + at));
