@@ -72,7 +72,7 @@ export function Shell() {
       </a>
       <TopBar onMenu={() => setMenuOpen(true)} onPalette={openPalette} />
       <div className="flex">
-        <aside className="sticky top-12 hidden h-[calc(100dvh-3rem)] w-48 shrink-0 border-r border-line bg-surface lg:block">
+        <aside className="sticky top-12 hidden h-[calc(100dvh-3rem)] w-50 shrink-0 border-r border-line bg-surface lg:block">
           <Nav />
         </aside>
         <main id="main" ref={mainRef} tabIndex={-1} className="min-w-0 flex-1 outline-none">

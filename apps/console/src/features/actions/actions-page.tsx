@@ -140,6 +140,7 @@ const columns: readonly Column<ActionRow>[] = [
   {
     id: "changes",
     header: "Change",
+    wraps: true,
     min: 140,
     grow: 3,
     cell: (row) => <span title={actionSummary(row)}>{actionSummary(row)}</span>,

@@ -86,22 +86,30 @@ function ClientCard({ side, client, highestLag }: { side: Side; client: Client; 
       data-testid={`picture-${side}-${node.id}`}
       data-status={node.status}
       title={problemOf(node) ?? group?.verdict_text ?? `${label} ${nameOf(node)}`}
-      className={classNames("min-w-0 rounded-md border bg-surface px-2 py-1 shadow-(--shadow)", EDGES[node.status])}
+      className={classNames(
+        "relative min-w-0 rounded-md border bg-surface px-2 py-1 shadow-(--shadow)",
+        EDGES[node.status],
+      )}
     >
-      <div className="flex items-center gap-1.5 font-medium">
+      <div className="flex min-h-6 items-center gap-1.5 text-xs font-medium">
         <KindIcon role="img" aria-label={label} size={13} className="shrink-0 text-ink-3" />
         {node.id === UNNAMED_PRODUCERS ? (
           name
         ) : (
           <ResourceLink
             resource={{ type: node.kind, name: node.name }}
-            className="min-w-0 flex-1 py-0.5 hover:underline"
+            className="min-w-0 flex-1 py-[3px] hover:underline"
           >
             {name}
           </ResourceLink>
         )}
         {node.status !== "ok" && (
-          <StatusIcon role="img" aria-label={status.label} size={14} className={`shrink-0 ${toneText[status.tone]}`} />
+          <StatusIcon
+            role="img"
+            aria-label={status.label}
+            size={14}
+            className={`absolute -top-2 -right-1.5 box-content rounded-full bg-surface p-px ${toneText[status.tone]}`}
+          />
         )}
       </div>
       <p className="live-value flex flex-wrap justify-between gap-x-2 text-2xs text-ink-3 num">

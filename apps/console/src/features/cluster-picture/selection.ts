@@ -68,7 +68,8 @@ export function chooseClients(
 ): ClientColumn {
   const isReader = side === "consumers";
   const edgesByClient = Map.groupBy(
-    edges.filter(({ kind }) => (kind === "read") === isReader),
+    // Dead letters do not make a queue or a connector a producer.
+    edges.filter(({ kind }) => kind === (isReader ? "read" : "write")),
     ({ from, to }) => (isReader ? to : from),
   );
   const rowOf = ({ from, to }: FlowEdge) => {

@@ -171,6 +171,7 @@ const columns: readonly Column<ConnectorRow>[] = [
   {
     id: "error",
     header: "Last error",
+    wraps: true,
     min: 160,
     grow: 2,
     priority: 6,

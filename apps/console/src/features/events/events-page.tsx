@@ -222,6 +222,7 @@ const columns: readonly Column<EventRow>[] = [
   {
     id: "what",
     header: "Event",
+    wraps: true,
     min: 150,
     preferred: 560,
     grow: 1,

@@ -5,7 +5,7 @@ import { useWidth } from "../../ui/use-width.ts";
 import type { Box } from "./flow-layout.ts";
 import type { Point } from "./pipeline-layout.ts";
 
-const SCALE = { min: 0.3, legible: 0.5, readable: 0.72, max: 1.5 } as const;
+const SCALE = { min: 0.3, legible: 0.58, readable: 0.72, max: 1.5 } as const;
 /** The drawn part moves in steps of this size, so that most scroll events render nothing. */
 const TILE_PX = 400;
 

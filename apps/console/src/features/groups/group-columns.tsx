@@ -86,6 +86,7 @@ export const groupTableColumns: readonly Column<GroupFields>[] = [
   {
     id: "topics",
     header: "Topics",
+    wraps: true,
     min: 84,
     grow: 0.3,
     priority: 5,
@@ -140,6 +141,7 @@ export const groupTableColumns: readonly Column<GroupFields>[] = [
   {
     id: "worst_lag",
     header: "Max partition lag",
+    wraps: true,
     min: 94,
     grow: 0.2,
     align: "end",

@@ -16,7 +16,7 @@ export interface MapColumns {
 
 const narrowPx = 560;
 const producersPx = 88;
-const groupPx = 104;
+const groupPx = 118;
 const groupsShare = 0.3; // the maximum share of the width
 const minBrokerPx = 44;
 const fullBrokerPx = 160; // has room for offsets

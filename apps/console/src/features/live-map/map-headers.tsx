@@ -52,7 +52,7 @@ export function GroupHeader({ group }: { group: string }) {
   const lag = row === undefined ? null : groupColumns.get(row, "lag");
   return (
     <div className="flex min-w-0 flex-col gap-1 px-1.5 py-2 text-xs">
-      <GroupLink group={group} className="link truncate font-medium leading-5" title={group} />
+      <GroupLink group={group} className="link line-clamp-2 font-medium leading-5 wrap-anywhere" title={group} />
       <p className="truncate text-ink-3">{lag === null ? "lag unknown" : `lag ${formatCompact(lag)}`}</p>
     </div>
   );

@@ -24,6 +24,8 @@ export interface Column<T> {
   /** Share of the spare width. */
   readonly grow?: number;
   readonly align?: "end";
+  /** A text that does not fit gives all rows a second line, in a table of any width. */
+  readonly wraps?: boolean;
   /** In a narrow table, higher numbers are hidden first. 0 is never hidden. */
   readonly priority?: number;
   readonly hint?: string;

@@ -18,3 +18,9 @@ test("a table uses one line if nothing is truncated or if it is wide", () => {
   expect(tableLayout(columns, 336, new Map([["name", 180]])).lines).toBe(1);
   expect(tableLayout(columns, 561, new Map([["name", 2_000]])).lines).toBe(1);
 });
+
+test("a wide table gets a second line only for a column that wraps", () => {
+  const textPx = new Map([["what", 1_500]]);
+  const linesOf = (wraps: boolean) => tableLayout([{ id: "what", min: 100, wraps }], 1_200, textPx).lines;
+  expect([linesOf(false), linesOf(true)]).toEqual([1, 2]);
+});

@@ -12,15 +12,16 @@ const narrowPx = 560;
 /** More than half, because lines wrap at word boundaries. */
 const halfOfText = 0.6;
 
-/** Computes the column widths. A narrow table wraps text onto two lines instead of truncating it. */
+/** Computes the column widths. A narrow table, or a column that `wraps`, uses two lines instead of truncating. */
 export function tableLayout(
-  columns: readonly ColumnShare[],
+  columns: readonly (ColumnShare & { readonly wraps?: boolean })[],
   widthPx: number,
   textPx: ReadonlyMap<string, number>,
 ): TableLayout {
   const widths = columnWidths(columns, widthPx, textPx);
-  const isTruncated = columns.some(({ id }, index) => (textPx.get(id) ?? 0) > widths[index]!);
-  if (widthPx > narrowPx || !isTruncated) return { widths, lines: 1 };
+  const truncated = columns.filter(({ id }, index) => (textPx.get(id) ?? 0) > widths[index]!);
+  if (truncated.length === 0) return { widths, lines: 1 };
+  if (widthPx > narrowPx && !truncated.some(({ wraps }) => wraps === true)) return { widths, lines: 1 };
   const halves = new Map([...textPx].map(([id, px]) => [id, px * halfOfText]));
   return { widths: columnWidths(columns, widthPx, halves), lines: 2 };
 }

@@ -183,6 +183,7 @@ function columnsFor(
     {
       id: "doc",
       header: "Description",
+      wraps: true,
       min: 160,
       grow: 3,
       priority: 3,
