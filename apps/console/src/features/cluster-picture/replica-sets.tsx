@@ -34,7 +34,7 @@ export const ReplicaSets = memo(function ReplicaSets({ topic, broker, placement,
   return sets.map((set) => {
     const { label, icon: Icon, text } = STYLES[set.state];
     return (
-      <div key={set.state} className="flex gap-1" data-set={set.state} data-count={set.count}>
+      <div key={set.state} className="live-value flex gap-1" data-set={set.state} data-count={set.count}>
         <span
           className={classNames("flex h-5 shrink-0 items-center gap-1 text-2xs", !isCompact && "w-14")}
           title={label}
