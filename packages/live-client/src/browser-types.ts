@@ -42,6 +42,8 @@ export interface ProducedRange {
   readonly partition: number;
   readonly firstOffset: number;
   readonly lastOffset: number;
+  /** Set if a tombstone of the call may have missed the partition that holds its key. */
+  readonly warning?: string;
 }
 
 /** An error description (RFC 9457). A failed call rejects with an error that has it as `problem`. */

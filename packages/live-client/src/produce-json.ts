@@ -21,12 +21,14 @@ export function envelopesJson(method: string, records: unknown): string {
 export function producedRanges({
   offsets,
   errors,
-}: Pick<ProduceReply, "offsets"> & { errors?: Problem[] }): ProducedRange[] {
+  warning,
+}: Pick<ProduceReply, "offsets" | "warning"> & { errors?: Problem[] }): ProducedRange[] {
   if (errors) throw new ProblemError({ ...errors[0]!, side_effects: "possible" });
   return offsets.map((range) => ({
     partition: range.partition,
     firstOffset: range.first_offset,
     lastOffset: range.last_offset,
+    ...(warning && { warning }),
   }));
 }
 

@@ -49,6 +49,10 @@ export const ProducedRange = Type.Object({
 });
 export type ProducedRange = Static<typeof ProducedRange>;
 
+export const ProduceWarning = Type.Optional(
+  Type.String({ description: "the records were written, but a key that was to be deleted may remain" }),
+);
+
 /** Response to a non-streaming produce request. */
 export const ProduceReply = Type.Object({
   topic: Type.String(),
@@ -58,6 +62,7 @@ export const ProduceReply = Type.Object({
       description: "the request duplicates an earlier one; nothing was written, and these are the original offsets",
     }),
   ),
+  warning: ProduceWarning,
 });
 export type ProduceReply = Static<typeof ProduceReply>;
 
@@ -74,6 +79,12 @@ export const ReceiptLine = Type.Object(
     ),
     partition: Type.Optional(PartitionSchema),
     offset: Type.Optional(OffsetSchema),
+    copies: Type.Optional(
+      Type.Array(Type.Object({ partition: PartitionSchema, offset: OffsetSchema }), {
+        description: "a tombstone's copies in the other partitions that hold its key",
+      }),
+    ),
+    warning: ProduceWarning,
     error: Type.Optional({ ...ProblemSchema, description: "why the record was not written" }),
     last_n: Type.Optional(Type.Integer({ description: "index of the last record that this line covers" })),
     last_offset: Type.Optional(OffsetSchema),

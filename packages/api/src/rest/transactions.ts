@@ -4,6 +4,7 @@ import type { Static } from "typebox";
 import { NodeIdSchema, Nullable, OffsetSchema, PageSchema, PartitionSchema } from "./common.ts";
 import { TRANSACTION_STATES } from "../transaction-states.ts";
 import { OffsetsByTopic, PartitionsByTopic } from "./groups.ts";
+import { ProduceWarning } from "./records.ts";
 
 /** The offsets of an open transaction in one partition. */
 export const TransactionPosition = Type.Object({
@@ -115,5 +116,6 @@ export const RunTransactionReply = Type.Object({
     }),
   ),
   offsets: Type.Record(Type.String(), OffsetsByTopic, { description: "offsets by group, as sent" }),
+  warning: ProduceWarning,
 });
 export type RunTransactionReply = Static<typeof RunTransactionReply>;

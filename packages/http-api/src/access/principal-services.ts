@@ -7,6 +7,7 @@ import { Queues } from "@vitrine/queues";
 import { MemberSessions } from "../groups/member-sessions.ts";
 import type { HttpApiOptions, HttpContext } from "../options.ts";
 import { TopicAutoCreator } from "../produce/auto-create.ts";
+import { CleanupPolicy } from "../tombstones/cleanup-policy.ts";
 import { ProducerPool } from "../transactions/producer-pool.ts";
 
 export interface Services {
@@ -15,6 +16,7 @@ export interface Services {
   readonly producer: Producer;
   readonly transactionalProducers: ProducerPool;
   readonly topics: TopicAutoCreator;
+  readonly cleanupPolicy: CleanupPolicy;
   readonly times: CommittedTimes;
   readonly sessions: MemberSessions;
   readonly queues: Queues;
@@ -80,6 +82,7 @@ export class PrincipalServices {
     const engine = this.#cluster.engineFor({ principal, visibility });
     // A transient rejection is reported, because the HTTP client decides whether to retry.
     const producerOptions = { budget: this.produceBudget, shouldRetry: () => false };
+    const settings = engine.isAttached ? engine : this.#cluster.internal;
     return {
       engine,
       producer: new Producer(engine, producerOptions),
@@ -87,7 +90,8 @@ export class PrincipalServices {
         (transactionalId) => new Producer(engine, { ...producerOptions, transactionalId }),
         principal,
       ),
-      topics: new TopicAutoCreator(engine, engine.isAttached ? engine : this.#cluster.internal),
+      topics: new TopicAutoCreator(engine, settings),
+      cleanupPolicy: new CleanupPolicy(settings),
       times: new CommittedTimes(engine),
       sessions: new MemberSessions(engine, () => members.take(principal)),
       queues: new Queues(engine),

@@ -11,6 +11,7 @@ import { type CallerIdentity, recordCheck } from "@vitrine/kafka-client";
 import type { Acks, Failure, NewRecord, ProduceOutcome, Producer } from "@vitrine/kafka-client";
 import { ProblemError, problemOf } from "@vitrine/operations";
 import { rejectParameter } from "../http/query.ts";
+import type { TombstonePlan } from "../tombstones/tombstone-plan.ts";
 import { partitionFor, withDelay } from "./write-options.ts";
 import type { WriteOptions } from "./write-options.ts";
 
@@ -23,10 +24,17 @@ export interface BufferedWrite {
 }
 
 /** Sets the status and headers, and returns the response's body. */
-export async function produceBatches(producer: Producer, reply: FastifyReply, write: BufferedWrite): Promise<object> {
+export async function produceBatches(
+  producer: Producer,
+  reply: FastifyReply,
+  write: BufferedWrite,
+  plan?: TombstonePlan,
+): Promise<object> {
   const { topic, options, identity } = write;
   const { acks, timeoutMs } = options;
-  const byPartition = groupByPartition(write.records, ({ record, partition }) =>
+  const planned = plan?.apply(write.records);
+  const warning = planned?.warning;
+  const byPartition = groupByPartition(planned?.envelopes ?? write.records, ({ record, partition }) =>
     identity !== null && record.key === null && partition === null
       ? partitionOfKey(Buffer.from(identity.name), topic.partitions.length)
       : partitionFor(producer, topic, record, partition),
@@ -43,7 +51,7 @@ export async function produceBatches(producer: Producer, reply: FastifyReply, wr
   });
   if (acks === "0") {
     reply.code(202);
-    return { topic: topic.name, accepted: write.records.length };
+    return { topic: topic.name, accepted: write.records.length, warning };
   }
   const outcomes = batches.length === 1 ? [await batches[0]!.sent] : await Promise.all(batches.map(({ sent }) => sent));
 
@@ -65,13 +73,13 @@ export async function produceBatches(producer: Producer, reply: FastifyReply, wr
   if (offsets.length > 1) offsets.sort((a, b) => a.partition - b.partition);
   if (failures.length > 0) {
     reply.code(207);
-    return { topic: topic.name, offsets, errors: failures };
+    return { topic: topic.name, offsets, errors: failures, warning };
   }
   if (write.records.length === 1 && !isRepeat) {
     const { partition, first_offset: offset } = offsets[0]!;
     reply.code(201).header("location", `/v1/topics/${topic.name}/partitions/${partition}/records/${offset}`);
   }
-  return isRepeat ? { topic: topic.name, offsets, duplicate: true } : { topic: topic.name, offsets };
+  return isRepeat ? { topic: topic.name, offsets, duplicate: true, warning } : { topic: topic.name, offsets, warning };
 }
 
 function groupByPartition(

@@ -39,7 +39,13 @@ export class ReceiptLines implements ReceiptSink {
   written(n: number, metadata: RecordMetadata): void {
     this.taken += 1;
     if (this.#sums !== null) this.#sums.written(n, metadata);
-    else this.#add(`{"n":${n},"partition":${metadata.partition},"offset":${metadata.offset}}\n`);
+    else if (metadata.copies === undefined && metadata.warning === undefined)
+      this.#add(`{"n":${n},"partition":${metadata.partition},"offset":${metadata.offset}}\n`);
+    else {
+      const { partition, offset, warning } = metadata;
+      const copies = metadata.copies?.map((copy) => ({ partition: copy.partition, offset: copy.offset }));
+      this.#add(`${JSON.stringify({ n, partition, offset, copies, warning })}\n`);
+    }
   }
 
   rejected(n: number, problem: Problem): void {

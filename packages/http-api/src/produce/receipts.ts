@@ -14,6 +14,9 @@ export interface RecordMetadata {
   readonly offset: number;
   /** Set if the topic uses LogAppendTime. */
   readonly timestamp: number | null;
+  /** A tombstone's copies in further partitions. */
+  readonly copies?: readonly RecordMetadata[];
+  readonly warning?: string;
 }
 
 /** Records of one body that are sent together to one partition. Their outcome may arrive in parts. */
@@ -51,7 +54,31 @@ export class Submission {
   }
 }
 
+/** A record that has a warning, or was sent to several partitions. */
+interface PlannedEntry {
+  readonly n: number;
+  readonly copies: readonly { readonly submission: Submission; readonly index: number }[];
+  readonly warning: string | undefined;
+}
+
+/** TB4. Returns false if a copy has no outcome yet. */
+function reportPlanned({ n, copies, warning }: PlannedEntry, sink: ReceiptSink): boolean {
+  const written: RecordMetadata[] = [];
+  const problems: Problem[] = [];
+  const collector: ReceiptSink = {
+    written: (_, metadata) => void written.push(metadata),
+    rejected: (_, problem) => void problems.push(problem),
+  };
+  if (!copies.every(({ submission, index }) => submission.report(n, index, collector))) return false;
+  const [first, ...others] = written;
+  const problem = problems.find(({ side_effects: effects }) => effects !== "none") ?? problems[0];
+  if (problem !== undefined) sink.rejected(n, first === undefined ? problem : { ...problem, side_effects: "possible" });
+  else sink.written(n, { ...first!, ...(others.length > 0 && { copies: others }), ...(warning && { warning }) });
+  return true;
+}
+
 type Entry =
+  | PlannedEntry
   /** `count` records that are adjacent both in the body and in their submission. */
   | { readonly n: number; readonly submission: Submission; readonly index: number; count: number }
   | { readonly n: number; readonly problem: Problem };
@@ -95,6 +122,12 @@ export class ReceiptQueue {
     else this.#entries.push({ n, submission, index, count: 1 });
   }
 
+  /** The next record of the body is the next one of each submission. */
+  addPlanned(submissions: readonly Submission[], warning: string | undefined): void {
+    const copies = submissions.map((submission) => ({ submission, index: submission.count++ }));
+    this.#entries.push({ n: this.#count++, copies, warning });
+  }
+
   /** The next record of the body is invalid. */
   addError(problem: Problem): void {
     this.#entries.push({ n: this.#count++, problem });
@@ -106,6 +139,11 @@ export class ReceiptQueue {
       const entry = this.#entries[this.#head]!;
       if ("problem" in entry) {
         this.#sink.rejected(entry.n, entry.problem);
+        this.#reported += 1;
+        continue;
+      }
+      if ("copies" in entry) {
+        if (!reportPlanned(entry, this.#sink)) return this.#dropReported();
         this.#reported += 1;
         continue;
       }

@@ -12,6 +12,8 @@ import { expectedProblem, problemOf } from "@vitrine/operations";
 import type { BodySplitter } from "../body/body-splitter.ts";
 import { Latch } from "../latch.ts";
 import type { RequestContext } from "../options.ts";
+import { StreamTombstones } from "../tombstones/stream-tombstones.ts";
+import { needsPlan, type TombstonePlan } from "../tombstones/tombstone-plan.ts";
 import { Submission, ReceiptQueue } from "./receipts.ts";
 import type { ReceiptSink } from "./receipts.ts";
 import { partitionFor, withDelay, type WriteOptions } from "./write-options.ts";
@@ -31,6 +33,15 @@ interface Run {
   readonly records: NewRecord[];
 }
 
+/** A record of the body, or why it is invalid. */
+type Item = { readonly record: NewRecord; readonly partition: number | null } | { readonly problem: Problem };
+
+function problemOfRecord(error: unknown): Problem {
+  const problem = expectedProblem(error);
+  if (problem === null) throw error;
+  return problem;
+}
+
 export class StreamRun<Piece> {
   /** Why the stream ended early. The preceding records are unaffected. */
   streamError: Problem | null = null;
@@ -42,6 +53,7 @@ export class StreamRun<Piece> {
   #inFlightBytes = 0;
   #inFlightRecords = 0;
   readonly #progress = new Latch();
+  readonly #tombstones = new StreamTombstones();
 
   constructor(context: RequestContext, producer: Producer, write: StreamWrite<Piece>, receipts: StreamReceipts) {
     this.#context = context;
@@ -62,55 +74,88 @@ export class StreamRun<Piece> {
     const { splitter } = this.#write.source;
     try {
       for await (const chunk of bodyChunks(request.raw, { bytesMax: null, idleMs: limits.streamIdleMs })) {
-        this.#produce(await splitter.push(chunk), request);
+        await this.#produce(await splitter.push(chunk), request);
         if (splitter.overflow) break;
         await this.#waitForCapacity();
       }
-      if (!splitter.overflow) this.#produce(await splitter.end(), request);
+      if (!splitter.overflow) await this.#produce(await splitter.end(), request);
       if (splitter.overflow) this.streamError = this.#tooLong(limits.recordBytes);
     } catch (error) {
       this.streamError = this.#streamProblem(error);
     }
-    while (this.#inFlightRecords > 0) await this.#progress.wait();
+    await this.#drain();
   }
 
-  #produce(pieces: readonly Piece[], { identity }: FastifyRequest): void {
-    const runs = new Map<number, Run>();
-    const { options, source } = this.#write;
+  async #produce(pieces: readonly Piece[], request: FastifyRequest): Promise<void> {
     const topic = this.#context.engine.topicById(this.#write.topic.topicId) ?? this.#write.topic;
+    const items = this.#parse(pieces, topic, request);
+    let plan: TombstonePlan | undefined;
+    if (items.some((item) => "record" in item && needsPlan(item))) {
+      const records = items.filter((item) => "record" in item);
+      const options = { ...this.#write.options, earlierWrites: () => this.#drain() };
+      plan = await this.#tombstones.plan(request, topic, records, options);
+    }
+    this.#submit(items, topic, plan);
+  }
+
+  #parse(pieces: readonly Piece[], topic: TopicInfo, { identity }: FastifyRequest): Item[] {
+    const { options, source } = this.#write;
     const check = recordCheck(topic);
     const checkPage = pageWriteCheck(identity, topic.name);
     const nowMs = Date.now();
-    /** Chosen once, so that a chunk's records without a key share a batch. */
-    let sticky: number | null = null;
-    let run: Run | undefined;
+    const items: Item[] = [];
     for (const piece of pieces) {
       try {
         const parsed = source.parse(piece, nowMs);
         if (parsed === null) continue;
         const record = checkPage?.(parsed.record) ?? parsed.record;
         const failure = check(record);
-        if (failure !== null) {
-          this.#queue.addError(problemOf(failure));
-          continue;
-        }
-        const requested = parsed.partition ?? options.partition;
+        const partition = parsed.partition ?? options.partition;
+        items.push(failure === null ? { record, partition } : { problem: problemOf(failure) });
+      } catch (error) {
+        items.push({ problem: problemOfRecord(error) });
+      }
+    }
+    return items;
+  }
+
+  #submit(items: readonly Item[], topic: TopicInfo, plan: TombstonePlan | undefined): void {
+    const runs = new Map<number, Run>();
+    /** Chosen once, so that a chunk's records without a key share a batch. */
+    let sticky: number | null = null;
+    let run: Run | undefined;
+    const append = (partition: number, record: NewRecord): Submission => {
+      if (run?.submission.partition !== partition) run = runs.get(partition);
+      if (run === undefined) runs.set(partition, (run = { submission: new Submission(partition), records: [] }));
+      run.records.push(withDelay(record, this.#write.options));
+      return run.submission;
+    };
+    for (const item of items) {
+      if ("problem" in item) {
+        this.#queue.addError(item.problem);
+        continue;
+      }
+      try {
+        const { record, partition: requested } = item;
         const partition =
           requested === null && record.key === null
             ? (sticky ??= partitionFor(this.#producer, topic, record, null))
             : partitionFor(this.#producer, topic, record, requested);
-        if (run?.submission.partition !== partition) run = runs.get(partition);
-        if (run === undefined) runs.set(partition, (run = { submission: new Submission(partition), records: [] }));
-        this.#queue.add(run.submission);
-        run.records.push(withDelay(record, options));
+        if (plan === undefined || !needsPlan(item)) this.#queue.add(append(partition, record));
+        else {
+          const submissions = (plan.partitionsOf(item) ?? [partition]).map((target) => append(target, record));
+          this.#queue.addPlanned(submissions, plan.warningOf(item));
+        }
       } catch (error) {
-        const problem = expectedProblem(error);
-        if (problem === null) throw error;
-        this.#queue.addError(problem);
+        this.#queue.addError(problemOfRecord(error));
       }
     }
     for (const one of runs.values()) this.#send(one);
     this.#reportReceipts();
+  }
+
+  async #drain(): Promise<void> {
+    while (this.#inFlightRecords > 0) await this.#progress.wait();
   }
 
   #send({ submission, records }: Run): void {

@@ -56,7 +56,7 @@ function sendTotals(
   { streamError, records }: { readonly streamError: Problem | null; readonly records: number },
   totals: Totals,
 ): FastifyReply {
-  const { taken, failed, failures } = totals;
+  const { taken, failed, failures, warning } = totals;
   if (streamError === null && taken === 0 && failed > 0) throw new ProblemError(failures[0]!.problem);
   if (streamError !== null) reply.header("connection", "close");
   return reply.code(streamError !== null ? 400 : failed > 0 ? 207 : 200).send({
@@ -65,6 +65,7 @@ function sendTotals(
     taken,
     failed,
     offsets: totals.ranges(),
+    warning,
     ...(failed === 0 ? {} : { errors: failures }),
     ...(streamError === null ? {} : { error: streamError }),
     ...(streamError !== null || hint === undefined ? {} : { hint }),

@@ -14,9 +14,17 @@ export class Totals implements ReceiptSink {
   readonly failures: { readonly n: number; readonly problem: Problem }[] = [];
   taken = 0;
   failed = 0;
+  /** The first. */
+  warning: string | undefined;
 
-  written(_n: number, { partition, offset, timestamp }: RecordMetadata): void {
+  written(_n: number, metadata: RecordMetadata): void {
     this.taken += 1;
+    this.warning ??= metadata.warning;
+    this.#addToRanges(metadata);
+    if (metadata.copies !== undefined) for (const copy of metadata.copies) this.#addToRanges(copy);
+  }
+
+  #addToRanges({ partition, offset, timestamp }: RecordMetadata): void {
     let ranges = this.#ranges.get(partition);
     if (ranges === undefined) this.#ranges.set(partition, (ranges = []));
     const last = ranges.at(-1);

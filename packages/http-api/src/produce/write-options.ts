@@ -27,6 +27,11 @@ export const WriteQuery = querySchema({
   key: Type.String({
     description: "key for every record in the body, as UTF-8; for text/csv, the name of the key column",
   }),
+  locate_keys: Type.Boolean({
+    description:
+      "send each tombstone without a partition to the partitions that hold its key; by default, only on a " +
+      "compacted topic",
+  }),
   delay_ms: Type.Integer({
     minimum: 0,
     maximum: QUEUE_LIMITS.delayMaxMs,
@@ -89,6 +94,8 @@ export interface WriteOptions {
   readonly partition: number | null;
   readonly key: Uint8Array | null;
   readonly delayMs: number;
+  /** Undefined: only on a compacted topic. */
+  readonly locatesKeys: boolean | undefined;
 }
 
 export function writeOptions(query: Static<typeof WriteQuery>): WriteOptions {
@@ -102,6 +109,7 @@ export function writeOptions(query: Static<typeof WriteQuery>): WriteOptions {
     partition,
     key: key === undefined ? null : Buffer.from(key),
     delayMs: query.delay_ms ?? 0,
+    locatesKeys: query.locate_keys,
   };
 }
 

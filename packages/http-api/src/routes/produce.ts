@@ -28,6 +28,7 @@ import { ValuesQuery, WriteQuery, writeOptions } from "../produce/write-options.
 import type { WriteOptions } from "../produce/write-options.ts";
 import { writeIdentity, WriteIdentityHeaders } from "../produce/identity-headers.ts";
 import { encodeAll, encodeEach, usesSchema, withSchemaOf } from "../schemas/write-with-schema.ts";
+import { needsPlan, planTombstones } from "../tombstones/tombstone-plan.ts";
 import { addRoute } from "./add-route.ts";
 import { bodies, NO_CONTENT_SCHEMA, PartitionParams, replies, TopicParams } from "./schemas.ts";
 import { DEFAULT_TYPES, csvSource, envelopeSource, valueSource } from "./stream-sources.ts";
@@ -168,11 +169,19 @@ async function prepareAndProduce(request: WriteRequest, reply: FastifyReply, wri
   return produceAllowed(request, reply, { ...write, topic, records });
 }
 
-function produceAllowed({ identity, services }: WriteRequest, reply: FastifyReply, write: BufferedWrite) {
-  const check = pageWriteCheck(identity, write.topic.name);
-  if (check === null) return produceBatches(services.producer, reply, write);
-  const records = write.records.map((envelope) => ({ ...envelope, record: check(envelope.record) }));
-  return produceBatches(services.producer, reply, { ...write, records });
+function produceAllowed(request: WriteRequest, reply: FastifyReply, given: BufferedWrite) {
+  const check = pageWriteCheck(request.identity, given.topic.name);
+  const write =
+    check === null ? given : { ...given, records: given.records.map((one) => ({ ...one, record: check(one.record) })) };
+  if (write.records.some(needsPlan)) return produceWithTombstones(request, reply, write);
+  return produceBatches(request.services.producer, reply, write);
+}
+
+async function produceWithTombstones(request: WriteRequest, reply: FastifyReply, write: BufferedWrite) {
+  // The client counts its sequence for the partition that it expects.
+  const obstacle = write.identity?.kind === "producer" ? "Producer-Seq applies to one partition" : undefined;
+  const plan = await planTombstones(request, write.topic, write.records, { ...write.options, obstacle });
+  return produceBatches(request.services.producer, reply, write, plan);
 }
 
 /** Reads a buffered body, after waiting for space in the produce buffer. */

@@ -59,12 +59,13 @@ export function transactionRunRoutes(app: FastifyInstance, gate: TailGate): void
       const broker = names.map((name) => hostingBroker(engine, name, request)).find((holder) => holder !== null);
       if (broker)
         return gate.count(reply, () => forwardToBroker(request, reply, { broker, signal: gate.signalOf(reply), body }));
-      const records = await runTransaction({ engine, producer, topics, producers }, transaction, {
+      const services = { engine, producer, topics, producers, caller: request };
+      const { ranges, warning } = await runTransaction(services, transaction, {
         members: await identitiesOf(sessions, transaction),
         timeoutMs,
         isWanted: () => !request.raw.socket.destroyed,
       });
-      return { committed: true, records, offsets: offsetsByGroup(transaction.offsets) };
+      return { committed: true, records: ranges, offsets: offsetsByGroup(transaction.offsets), warning };
     },
   });
 }

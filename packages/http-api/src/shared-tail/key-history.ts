@@ -28,7 +28,7 @@ const SEARCH_MS_MAX = 20_000;
 /** Last records beyond this size are read a second time instead of being kept. */
 const HELD_BYTES_MAX = 1024 * 1024;
 /** Each key takes a request to every leader. */
-const INDEXED_KEYS_MAX = 32;
+export const INDEXED_KEYS_MAX = 32;
 /** A consumer reads fewer offsets than this faster than a search. */
 const SKIPPED_OFFSETS_MIN = 10_000;
 const START_TIMEOUT_MS = 10_000;

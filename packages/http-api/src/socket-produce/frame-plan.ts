@@ -13,16 +13,24 @@ import type { RequestContext } from "../options.ts";
 import { problemOfGroup, rangeOf, validateBatch } from "../produce/buffered-body.ts";
 import { withDelay } from "../produce/write-options.ts";
 import { encodeAll, withSchemaOf } from "../schemas/write-with-schema.ts";
+import { needsPlan, type TombstonePlan } from "../tombstones/tombstone-plan.ts";
 import type { Part } from "./partition-batch.ts";
 
 interface WriteResult {
   readonly offsets: ProducedRange[];
   problem?: Problem;
   redirected?: true;
+  warning?: string;
 }
 
 /** The results are complete once every part is settled. */
-export async function planFrame(context: RequestContext, identity: Identity, topic: TopicInfo, frame: ProduceFrame) {
+export async function planFrame(
+  context: RequestContext,
+  identity: Identity,
+  topic: TopicInfo,
+  frame: ProduceFrame,
+  planTombstones: (envelopes: readonly Envelope[]) => Promise<TombstonePlan>,
+) {
   const withSchema = await withSchemaOf(context, topic.name, frame);
   const check = recordCheck(topic);
   const checkPage = pageWriteCheck(identity, topic.name);
@@ -32,7 +40,7 @@ export async function planFrame(context: RequestContext, identity: Identity, top
     topic.partitions[keyless]?.leader === -1 &&
     topic.partitions.some(({ leader }) => leader !== -1);
   const nowMs = Date.now();
-  const parts = new Map<number, Part[]>();
+  const writes: { result: WriteResult; envelopes: readonly Envelope[]; delayMs: number }[] = [];
   const results: WriteResult[] = [];
   for (const { body, delay_ms: delayMs = 0 } of frame.writes) {
     const result: WriteResult = { offsets: [] };
@@ -43,21 +51,27 @@ export async function planFrame(context: RequestContext, identity: Identity, top
       const encoded = withSchema === null ? given : await encodeAll(given, withSchema);
       const envelopes = checkPage ? encoded.map((one) => ({ ...one, record: checkPage(one.record) })) : encoded;
       checkEnvelopes(topic, envelopes);
-      if (redirects && envelopes.every(({ record, partition }) => record.key === null && partition === null)) {
+      if (redirects && envelopes.every(({ record, partition }) => record.key === null && partition === null))
         result.redirected = true;
-        continue;
-      }
-      const partitionOf = ({ record: { key }, partition }: Envelope) =>
-        partition ?? (key === null ? keyless : partitionOfKey(key, topic.partitions.length));
-      for (const [partition, group] of Map.groupBy(envelopes, partitionOf)) {
-        const part = partOf(result, partition, group, delayMs);
-        const rejection = validateBatch(part.records, check);
-        if (rejection !== null) part.settle(rejection);
-        else if (parts.has(partition)) parts.get(partition)!.push(part);
-        else parts.set(partition, [part]);
-      }
+      else writes.push({ result, envelopes, delayMs });
     } catch (error) {
       result.problem = toProblem(error);
+    }
+  }
+  const hasTombstones = writes.some(({ envelopes }) => envelopes.some(needsPlan));
+  const plan = hasTombstones ? await planTombstones(writes.flatMap(({ envelopes }) => envelopes)) : undefined;
+  const partitionOf = ({ record: { key }, partition }: Envelope) =>
+    partition ?? (key === null ? keyless : partitionOfKey(key, topic.partitions.length));
+  const parts = new Map<number, Part[]>();
+  for (const { result, envelopes, delayMs } of writes) {
+    const planned = plan?.apply(envelopes);
+    if (planned?.warning !== undefined) result.warning = planned.warning;
+    for (const [partition, group] of Map.groupBy(planned?.envelopes ?? envelopes, partitionOf)) {
+      const part = partOf(result, partition, group, delayMs);
+      const rejection = validateBatch(part.records, check);
+      if (rejection !== null) part.settle(rejection);
+      else if (parts.has(partition)) parts.get(partition)!.push(part);
+      else parts.set(partition, [part]);
     }
   }
   return { parts, results };

@@ -11,6 +11,7 @@ import { checkQuota } from "../access/quota.ts";
 import { readOnlyProblem } from "../access/read-only.ts";
 import { toProblem } from "../errors/to-problem.ts";
 import type { SubscriptionHost, SessionConnection } from "../subscriptions/session-subscriptions.ts";
+import { planTombstones } from "../tombstones/tombstone-plan.ts";
 import { planFrame, randomPartition } from "./frame-plan.ts";
 import { sendParts } from "./partition-batch.ts";
 
@@ -81,7 +82,17 @@ export class SessionProduce {
 
   async #start(pending: Pending) {
     const topic = await this.#topicOf(pending);
-    const { parts, results } = await planFrame(this.#host.context, this.#connection.identity, topic, pending.frame);
+    const { identity } = this.#connection;
+    const { frame, services, deadlineMs } = pending;
+    const { parts, results } = await planFrame(this.#host.context, identity, topic, frame, (envelopes) =>
+      planTombstones({ identity, services }, topic, envelopes, {
+        timeoutMs: remainingMs(deadlineMs),
+        earlierWrites: () =>
+          Promise.allSettled(
+            topic.partitions.flatMap(({ partition }) => this.#lastSteps.get(`${topic.name}/${partition}`) ?? []),
+          ),
+      }),
+    );
     const sends = Array.from(parts, ([partition, ofPartition]) =>
       this.#inOrder(`${topic.name}/${partition}`, () =>
         sendParts(ofPartition, this.#sender(pending, topic, partition)),

@@ -20,6 +20,7 @@ import { expectedProblem, ProblemError, problemOf, throwProblem, rejectAs, rejec
 import { type MemberIdentity, notCommitted } from "../groups/member-identity.ts";
 import type { TopicAutoCreator } from "../produce/auto-create.ts";
 import { partitionFor } from "../produce/write-options.ts";
+import { needsPlan, planTombstones, type TombstoneCaller } from "../tombstones/tombstone-plan.ts";
 import type { ProducerPool } from "./producer-pool.ts";
 import type { OffsetOfGroup, TransactionBody } from "./transaction-body.ts";
 import { untilReadable, type WrittenRange } from "./until-readable.ts";
@@ -32,6 +33,7 @@ export interface TransactionServices {
   readonly producer: Producer;
   readonly topics: TopicAutoCreator;
   readonly producers: ProducerPool;
+  readonly caller: TombstoneCaller;
 }
 
 /** The records of one partition, in the order of the body. */
@@ -54,8 +56,8 @@ export async function runTransaction(
   services: TransactionServices,
   { records, offsets }: Pick<TransactionBody, "records" | "offsets">,
   { members, timeoutMs, isWanted }: TransactionTerms,
-): Promise<readonly WrittenRange[]> {
-  const parts = await partsOf(services, records, timeoutMs);
+): Promise<{ readonly ranges: readonly WrittenRange[]; readonly warning: string | undefined }> {
+  const { parts, warning } = await partsOf(services, records, timeoutMs);
   const { engine, producers } = services;
   const ranges = await producers.lend(async (producer) => {
     let written: readonly WrittenRange[];
@@ -84,15 +86,16 @@ export async function runTransaction(
     ([group, of]) => new Admin(engine).fetchStableOffsets(group, { only: byTopic(of), timeoutMs: SETTLED_MS }),
   );
   await Promise.allSettled([...settled, untilReadable(engine, ranges)]);
-  return ranges;
+  return { ranges, warning };
 }
 
 async function partsOf(
-  { producer, topics }: TransactionServices,
+  { producer, topics, caller }: TransactionServices,
   records: readonly AddressedEnvelope[],
   timeoutMs: number,
-): Promise<readonly Part[]> {
+): Promise<{ readonly parts: readonly Part[]; readonly warning: string | undefined }> {
   const parts: Part[] = [];
+  let warning: string | undefined;
   for (const [name, envelopes] of Map.groupBy(records, (record) => record.topic)) {
     const topic = await topics.topicFor(name, timeoutMs);
     const check = recordCheck(topic);
@@ -101,13 +104,16 @@ async function partsOf(
       if (failure)
         throwProblem({ ...problemOf(failure), detail: `${pointer}: ${failure.message}; nothing was written` });
     }
-    const byPartition = Map.groupBy(envelopes, ({ record, partition }) =>
+    const plan = envelopes.some(needsPlan) ? await planTombstones(caller, topic, envelopes, { timeoutMs }) : undefined;
+    const planned = plan?.apply(envelopes);
+    warning ??= planned?.warning;
+    const byPartition = Map.groupBy(planned?.envelopes ?? envelopes, ({ record, partition }) =>
       partitionFor(producer, topic, record, partition),
     );
     for (const [partition, of] of byPartition)
       parts.push({ topic, partition, records: of.map(({ record }) => record) });
   }
-  return parts;
+  return { parts, warning };
 }
 
 /** The timeout applies to each batch. */

@@ -23,6 +23,8 @@ export class BatchSender {
   readonly totals: ProduceTotals = { written: 0, rejected: 0, unconfirmed: 0, last_line: 0, errors: [] };
   /** Offset of the last record written to each partition. */
   readonly lastOffsets = new Map<number, number>();
+  /** The first warning, and the number of records that have one. */
+  warning: { readonly line: number; readonly message: string; records: number } | null = null;
   readonly #api: ClusterApi;
   readonly #path: string;
   readonly #query: NonNullable<CallOptions["query"]>;
@@ -80,11 +82,12 @@ export class BatchSender {
 
   async #sendAlone(body: string): Promise<ReceiptLine[]> {
     const options = { body, contentType: "application/json", query: this.#query };
-    const { offsets } = await this.#api.json<ProduceReply>("POST", this.#path, options);
-    return offsets.map(({ partition, last_offset: offset }) => ({ n: 0, partition, offset }));
+    const { offsets, warning } = await this.#api.json<ProduceReply>("POST", this.#path, options);
+    const [first, ...copies] = offsets.map(({ partition, last_offset: offset }) => ({ partition, offset }));
+    return [{ n: 0, ...first, copies, ...(warning && { warning }) }];
   }
 
-  #count({ n, error, records = 1, partition, offset, last_offset }: ReceiptLine, line: number): void {
+  #count({ n, error, records = 1, partition, offset, last_offset, copies, warning }: ReceiptLine, line: number): void {
     const { totals } = this;
     if (error !== undefined) {
       // Without `n` the request was cut off; records without a receipt count as unconfirmed.
@@ -93,6 +96,8 @@ export class BatchSender {
     } else if (partition !== undefined && offset !== undefined) {
       totals.written += records;
       this.lastOffsets.set(partition, last_offset ?? offset);
+      for (const copy of copies ?? []) this.lastOffsets.set(copy.partition, copy.offset);
+      if (warning !== undefined) (this.warning ??= { line, message: warning, records: 0 }).records += records;
     }
   }
 }

@@ -1,4 +1,5 @@
-import { CircleCheck, CircleX } from "lucide-react";
+import { upperFirst } from "@vitrine/core";
+import { CircleCheck, CircleX, TriangleAlert } from "lucide-react";
 import { formatInteger } from "../../../format/numbers.ts";
 import { formatTime } from "../../../format/time.ts";
 import { usePreference } from "../../../prefs/preferences.ts";
@@ -9,7 +10,12 @@ export interface Receipt {
   readonly at: number;
   readonly tookMs: number;
   readonly outcome:
-    | { readonly ok: true; readonly partition: number | null; readonly offset: number | null }
+    | {
+        readonly ok: true;
+        /** Empty with acks=0. A tombstone may be written to several partitions. */
+        readonly written: readonly { readonly partition: number; readonly offset: number }[];
+        readonly warning: string | null;
+      }
     | { readonly ok: false; readonly title: string; readonly text: string };
 }
 
@@ -30,34 +36,41 @@ export function Receipts({ topic, receipts }: { topic: string; receipts: readonl
           data-ok={receipt.outcome.ok}
           className="flex items-start gap-2.5 px-4 py-2 text-sm"
         >
-          {receipt.outcome.ok ? (
+          {receipt.outcome.ok && receipt.outcome.warning !== null ? (
+            <TriangleAlert aria-hidden size={15} className="mt-0.5 shrink-0 text-warn" />
+          ) : receipt.outcome.ok ? (
             <CircleCheck aria-hidden size={15} className="mt-0.5 shrink-0 text-good" />
           ) : (
             <CircleX aria-hidden size={15} className="mt-0.5 shrink-0 text-bad" />
           )}
           <div className="min-w-0 flex-1">
             {receipt.outcome.ok ? (
-              receipt.outcome.offset === null || receipt.outcome.partition === null ? (
-                <p>Sent with acks=0; the broker does not acknowledge it.</p>
-              ) : (
-                <p>
-                  Written to partition <strong data-testid="receipt-partition">{receipt.outcome.partition}</strong> at
-                  offset{" "}
-                  <TopicLink
-                    topic={topic}
-                    search={{
-                      tab: "messages",
-                      from: String(receipt.outcome.offset),
-                      p: String(receipt.outcome.partition),
-                      record: `${receipt.outcome.partition}:${receipt.outcome.offset}`,
-                    }}
-                    className="link font-semibold num"
-                    data-testid="receipt-offset"
-                  >
-                    {formatInteger(receipt.outcome.offset)}
-                  </TopicLink>
-                </p>
-              )
+              <>
+                {receipt.outcome.written.length === 0 && <p>Sent with acks=0; the broker does not acknowledge it.</p>}
+                {receipt.outcome.written.map(({ partition, offset }) => (
+                  <p key={partition}>
+                    Written to partition <strong data-testid="receipt-partition">{partition}</strong> at offset{" "}
+                    <TopicLink
+                      topic={topic}
+                      search={{
+                        tab: "messages",
+                        from: String(offset),
+                        p: String(partition),
+                        record: `${partition}:${offset}`,
+                      }}
+                      className="link font-semibold num"
+                      data-testid="receipt-offset"
+                    >
+                      {formatInteger(offset)}
+                    </TopicLink>
+                  </p>
+                ))}
+                {receipt.outcome.warning !== null && (
+                  <p className="text-warn" data-testid="receipt-warning">
+                    {upperFirst(receipt.outcome.warning)}.
+                  </p>
+                )}
+              </>
             ) : (
               <>
                 <p className="font-medium text-bad">{receipt.outcome.title}</p>

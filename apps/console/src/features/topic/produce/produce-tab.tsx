@@ -1,5 +1,5 @@
 import { useMutation } from "@tanstack/react-query";
-import type { ReadReply } from "@vitrine/api";
+import type { Problem } from "@vitrine/api";
 import { Plus, Send, X } from "lucide-react";
 import type { FormEvent, KeyboardEvent } from "react";
 import { onTopic } from "../../../access/permission.ts";
@@ -34,15 +34,6 @@ const kinds: readonly { id: string; format: PartFormat; label: string }[] = [
   { id: "tombstone", format: "null", label: "Tombstone" },
 ];
 
-/** The key's producer may use another partitioner than the gateway, and a tombstone affects only its own partition. */
-async function partitionsHolding(recordsPath: string, key: string): Promise<number[]> {
-  const found = await http.json<ReadReply>("GET", recordsPath, { query: { key, limit: 100 } });
-  const holding = new Set(found.records.flatMap(({ partition, tombstone }) => (tombstone ? [] : partition)));
-  if (holding.size === 0 && !found.up_to_date)
-    throw new Error("Nothing was sent: the search for the key did not finish. Choose its partition.");
-  return [...holding];
-}
-
 /** Produces one record at a time, and shows the result and the equivalent curl command. */
 export function ProduceTab({ topic, partitions }: { topic: string; partitions: number }) {
   const { draft, acks, receipts } = useProduceState(topic);
@@ -52,29 +43,24 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
   const value = useEncodedPart(topic, draft, "value");
   const body = key.encoded && value.encoded && envelopeText(withEncoded(draft, key.encoded, value.encoded));
   const path = `/topics/${encodeURIComponent(topic)}/records`;
-  const query = { ...(acks === "all" ? {} : { acks }), timeout: ackTimeout };
+  // A table in Streams or SQL needs its tombstones in the key's partition even if the topic is not compacted.
+  const locatesKey = draft.value.format === "null" && draft.partition === "" && partitions > 1;
+  const query = { ...(acks === "all" ? {} : { acks }), ...(locatesKey && { locate_keys: "1" }), timeout: ackTimeout };
   const encoded = async (name: "key" | "value") => {
     const result = await encodePart(topic, draft, name);
     if ("fault" in result) throw new Error(`Nothing was sent: ${result.fault}`);
     return result;
   };
-  const mayRead = useDenial(onTopic("READ", topic)) === null;
-  const isTombstoneByKey = draft.value.format === "null" && draft.partition === "" && partitions > 1;
-  const findsKey = isTombstoneByKey && mayRead && (draft.key.format === "text" || draft.key.format === "schema");
-  const produce = async () => {
-    const record = withEncoded(draft, await encoded("key"), await encoded("value"));
-    const holding = findsKey ? await partitionsHolding(path, draft.key.text) : [];
-    const tombstones = holding.map((partition) => envelopeText({ ...record, partition: String(partition) }));
-    return http.produce(topic, holding.length > 0 ? `[${tombstones.join()}]` : envelopeText(record), query);
-  };
+  const produce = async () =>
+    http.produce(topic, envelopeText(withEncoded(draft, await encoded("key"), await encoded("value"))), query);
   const send = useMutation({
     mutationFn: async () => {
       const started = performance.now();
       const outcome = await produce().then(
         (reply) => ({
           ok: true as const,
-          partition: reply?.offsets?.[0]?.partition ?? null,
-          offset: reply?.offsets?.[0]?.first_offset ?? null,
+          written: (reply?.offsets ?? []).map(({ partition, first_offset: offset }) => ({ partition, offset })),
+          warning: reply?.warning ?? (reply as { errors?: Problem[] } | undefined)?.errors?.[0]?.detail ?? null,
         }),
         (error: unknown) => ({ ok: false as const, ...explain(error) }),
       );
@@ -262,8 +248,7 @@ export function ProduceTab({ topic, partitions }: { topic: string; partitions: n
             {draft.value.format === "null" ? (
               <p className="rounded-md border border-dashed border-line-strong px-3 py-4 text-sm text-ink-2">
                 A null value. On a compacted topic, a tombstone deletes the earlier records with its key.
-                {findsKey && " It is sent to each partition that holds the key."}
-                {isTombstoneByKey && !findsKey && " Choose the partition that holds the key: partitioners differ."}
+                {locatesKey && " It is sent to each partition that holds the key."}
               </p>
             ) : (
               <Field label="Value" error={draft.value.text === "" ? null : (errors.value ?? value.error)}>

@@ -1,0 +1,165 @@
+/** Finds the partitions that have records with given keys, within a time limit (TB2, TB6). */
+import { KafkaError, type LogRecord, startPositions } from "@vitrine/kafka-client";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
+import { type OffsetRange, TopicSearch, waitAtMost } from "@vitrine/operations";
+import { INDEXED_KEYS_MAX, keyLookup } from "../shared-tail/key-history.ts";
+
+const LOOKUPS_MAX = 8;
+const HELD_BYTES_MAX = 1024 * 1024;
+/** Scanning this many offsets costs about as much as one index query. */
+const OFFSETS_PER_QUERY = 2_000;
+
+export interface KeyLocations {
+  /** By `keyText`. */
+  readonly partitionsByKey: ReadonlyMap<string, ReadonlySet<number>>;
+  /** The partitions that were not searched completely. */
+  readonly unchecked: readonly number[];
+}
+
+type Ranges = ReadonlyMap<number, OffsetRange>;
+
+let running = 0;
+/** Bounded by the requests in flight. */
+const waiting = new Set<() => void>();
+
+/** One character per byte. */
+export function keyText(key: Uint8Array): string {
+  return Buffer.from(key.buffer, key.byteOffset, key.length).toString("latin1");
+}
+
+export async function findKeys(
+  engine: Engine,
+  topic: TopicInfo,
+  keys: readonly string[],
+  timeoutMs: number,
+): Promise<KeyLocations> {
+  const lookup = new KeyLookup(engine, topic, keys, timeoutMs);
+  const work = inTurn(lookup.stop.signal, () => lookup.run());
+  // A request to a frozen broker outlasts the limit.
+  await waitAtMost(timeoutMs, work).finally(() => lookup.stop.abort());
+  return lookup.locations();
+}
+
+async function inTurn(signal: AbortSignal, run: () => Promise<void>): Promise<void> {
+  if (running < LOOKUPS_MAX) running++;
+  else
+    await new Promise<void>((resolve) => {
+      waiting.add(resolve);
+      signal.addEventListener("abort", () => waiting.delete(resolve));
+    });
+  try {
+    await run();
+  } finally {
+    const [next] = waiting;
+    if (next === undefined) running--;
+    else {
+      waiting.delete(next);
+      next();
+    }
+  }
+}
+
+class KeyLookup {
+  readonly stop = new AbortController();
+  readonly #engine: Engine;
+  readonly #topic: TopicInfo;
+  readonly #keys: readonly string[];
+  readonly #deadline: number;
+  readonly #found = new Map<string, Set<number>>();
+  /** By partition: the number of keys that are known to be in it, or not to be. */
+  readonly #decided = new Map<number, number>();
+
+  constructor(engine: Engine, topic: TopicInfo, keys: readonly string[], timeoutMs: number) {
+    this.#engine = engine;
+    this.#topic = topic;
+    this.#keys = keys;
+    this.#deadline = performance.now() + timeoutMs;
+  }
+
+  locations(): KeyLocations {
+    const all = this.#topic.partitions.map(({ partition }) => partition);
+    const unchecked = all.filter((partition) => this.#decided.get(partition) !== this.#keys.length);
+    return { partitionsByKey: this.#found, unchecked };
+  }
+
+  async run(): Promise<void> {
+    try {
+      const ranges = await this.#ranges();
+      const offsets = [...ranges.values()].reduce((sum, { from, until }) => sum + until - from, 0);
+      // Apache Kafka has no key index, so each group of keys would be another scan.
+      const scans = this.#engine.isAttached === true || this.#keys.length * OFFSETS_PER_QUERY > offsets;
+      const size = scans ? this.#keys.length : INDEXED_KEYS_MAX;
+      for (let at = 0; at < this.#keys.length; at += size) await this.#search(this.#keys.slice(at, at + size), ranges);
+    } catch (error) {
+      // The partitions stay unchecked.
+      if (!(error instanceof KafkaError)) throw error;
+    }
+  }
+
+  /** Omits partitions without a leader, which would use up the time of the others. */
+  async #ranges(): Promise<Ranges> {
+    const partitions = this.#topic.partitions.flatMap(({ partition, leader }) => (leader === -1 ? [] : partition));
+    const terms = { topic: this.#topic, partitions, isolation: "uncommitted", deadline: this.#deadline } as const;
+    const list = (from: "earliest" | "latest") => startPositions(this.#engine, { ...terms, start: { from } });
+    const [starts, ends] = await Promise.all([list("earliest"), list("latest")]);
+    return new Map(partitions.map((at) => [at, { from: starts.get(at)!.offset, until: ends.get(at)!.offset }]));
+  }
+
+  async #search(keys: readonly string[], ranges: Ranges): Promise<void> {
+    const { signal } = this.stop;
+    const open = new Map(ranges);
+    const foundCounts = new Map<number, number>();
+    const decide = (partition: number) => {
+      if (open.delete(partition)) this.#decided.set(partition, (this.#decided.get(partition) ?? 0) + keys.length);
+    };
+    let search = this.#searchOf(keys, open);
+    while (open.size > 0 && !signal.aborted) {
+      const step = await search.step(signal);
+      if (step.kind === "failed" || signal.aborted) return;
+      for (const { partition, record } of step.records)
+        if (this.#add(record, partition)) foundCounts.set(partition, (foundCounts.get(partition) ?? 0) + 1);
+      // A damaged batch may hold a key, and the search does not report its partition.
+      if (search.progress.skipped > 0) return;
+      const positions = search.positions();
+      let endsEarly = false;
+      for (const [partition, { from }] of open) {
+        const until = positions.get(partition)!.offset;
+        const hasAll = foundCounts.get(partition) === keys.length;
+        endsEarly ||= hasAll && until > from;
+        if (hasAll || until <= from) decide(partition);
+        else open.set(partition, { from, until });
+      }
+      // A key may have millions of older records.
+      if (endsEarly) search = this.#searchOf(keys, open);
+    }
+  }
+
+  /** Returns whether the key was not known to be in this partition. */
+  #add({ key }: LogRecord, partition: number): boolean {
+    const text = keyText(key!);
+    const partitions = this.#found.get(text) ?? new Set();
+    if (partitions.has(partition)) return false;
+    this.#found.set(text, partitions.add(partition));
+    return true;
+  }
+
+  #searchOf(keys: readonly string[], ranges: Ranges): TopicSearch {
+    const wanted = new Set(keys);
+    return new TopicSearch(this.#engine, {
+      topic: this.#topic,
+      ranges,
+      isolation: "uncommitted",
+      order: "newest",
+      limit: Infinity,
+      allows: ({ key }) => key !== null && wanted.has(keyText(key)),
+      ...keyLookup({ keys, prefixes: [] }),
+      heldBytesMax: HELD_BYTES_MAX,
+      matches: () => true,
+      selectedOffsets: null,
+      decoder: null,
+      isLatestByKey: false,
+      fromMs: -Infinity,
+      untilMs: Infinity,
+    });
+  }
+}

@@ -1,0 +1,146 @@
+/** Chooses the partitions of a body's tombstones, and the warnings of its records (TB1, TB2, TB5, TB7). */
+import { denialOf, type Identity } from "@vitrine/http-server";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
+import { partitionOfKey } from "@vitrine/protocol";
+import { allowsKey, keyLimitOf } from "../access/key-limit.ts";
+import type { Envelope } from "../body/envelope.ts";
+import type { CleanupPolicy } from "./cleanup-policy.ts";
+import { findKeys, keyText } from "./find-keys.ts";
+
+/** Many keys are found by a scan, which is worth more time. */
+const LOOKUP_MS = { base: 5_000, perKey: 5, max: 20_000 } as const;
+const LISTED_PARTITIONS_MAX = 10;
+const JSON_NULL = Buffer.from("null");
+const JSON_NULL_WARNING =
+  'the value was stored as the JSON text null, which does not delete the key; send "tombstone":true to delete it';
+
+type Placed = Pick<Envelope, "record" | "partition">;
+
+export interface TombstoneCaller {
+  readonly identity: Identity;
+  readonly services: { readonly engine: Engine; readonly cleanupPolicy: CleanupPolicy };
+}
+
+export interface PlanOptions {
+  readonly timeoutMs: number;
+  /** Default: only on a compacted topic. */
+  readonly locatesKeys?: boolean | undefined;
+  /** Why no lookup may run. */
+  readonly obstacle?: string | undefined;
+  /** Resolves when the caller's earlier writes are in the log (TB3). */
+  readonly earlierWrites?: () => Promise<unknown>;
+}
+
+interface Target {
+  /** In ascending order; never empty. */
+  readonly partitions: readonly number[];
+  readonly warning: string | undefined;
+}
+
+/** Whether a record is worth calling `planTombstones` for. Every produced record passes through this. */
+export function needsPlan(placed: Placed): boolean {
+  return isUnplacedTombstone(placed) || isJsonNull(placed);
+}
+
+function isUnplacedTombstone({ record, partition }: Placed): boolean {
+  return record.value === null && record.key !== null && partition === null;
+}
+
+function isJsonNull({ record: { value } }: Placed): boolean {
+  return value?.length === JSON_NULL.length && value[0] === JSON_NULL[0] && JSON_NULL.equals(value);
+}
+
+export class TombstonePlan {
+  readonly #targets: ReadonlyMap<string, Target>;
+  readonly #isCompacted: boolean;
+
+  constructor(targets: ReadonlyMap<string, Target>, isCompacted: boolean) {
+    this.#targets = targets;
+    this.#isCompacted = isCompacted;
+  }
+
+  /** Undefined for a record that is partitioned as usual. */
+  partitionsOf(placed: Placed): readonly number[] | undefined {
+    return this.#targetOf(placed)?.partitions;
+  }
+
+  warningOf(placed: Placed): string | undefined {
+    return this.#isCompacted && isJsonNull(placed) ? JSON_NULL_WARNING : this.#targetOf(placed)?.warning;
+  }
+
+  /** Replaces each tombstone with one copy per partition, in the same place. */
+  apply<One extends Placed>(envelopes: readonly One[]): { envelopes: readonly One[]; warning: string | undefined } {
+    const warned = envelopes.filter((one) => this.warningOf(one) !== undefined);
+    return {
+      envelopes: envelopes.flatMap((one) => this.partitionsOf(one)?.map((partition) => ({ ...one, partition })) ?? one),
+      // The first, preferring a tombstone's: there may be thousands.
+      warning: warned.length === 0 ? undefined : this.warningOf(warned.find(isUnplacedTombstone) ?? warned[0]!),
+    };
+  }
+
+  #targetOf(placed: Placed): Target | undefined {
+    return isUnplacedTombstone(placed) ? this.#targets.get(keyText(placed.record.key!)) : undefined;
+  }
+}
+
+export async function planTombstones(
+  caller: TombstoneCaller,
+  topic: TopicInfo,
+  body: readonly Placed[],
+  options: PlanOptions,
+): Promise<TombstonePlan> {
+  const isCompacted = await caller.services.cleanupPolicy.isCompacted(topic);
+  const locates = topic.partitions.length > 1 && (options.locatesKeys ?? isCompacted);
+  return new TombstonePlan(locates ? await targetsOf(caller, topic, body, options) : new Map(), isCompacted);
+}
+
+async function targetsOf(
+  { identity, services }: TombstoneCaller,
+  topic: TopicInfo,
+  body: readonly Placed[],
+  { timeoutMs, obstacle, earlierWrites }: PlanOptions,
+): Promise<ReadonlyMap<string, Target>> {
+  const keys = new Map(body.filter(isUnplacedTombstone).map(({ record }) => [keyText(record.key!), record.key!]));
+  const hashed = (key: Uint8Array) => partitionOfKey(key, topic.partitions.length);
+  const mayReadTopic = denialOf(identity, "READ", "TOPIC", topic.name) === null;
+  const keyLimit = keyLimitOf(identity, "READ", topic.name);
+  const targets = new Map<string, Target>();
+  for (const [text, key] of keys) {
+    const mayRead = mayReadTopic && allowsKey(keyLimit, key);
+    const reason = mayRead ? obstacle : `finding the key requires READ on topic ${topic.name}`;
+    if (reason === undefined) continue;
+    targets.set(text, { partitions: [hashed(key)], warning: warningOf(reason) });
+    keys.delete(text);
+  }
+  if (keys.size === 0) return targets;
+
+  await earlierWrites?.();
+  const lookupMs = Math.min(LOOKUP_MS.base + LOOKUP_MS.perKey * (keys.size - 1), LOOKUP_MS.max, timeoutMs);
+  const { partitionsByKey, unchecked } = await findKeys(services.engine, topic, [...keys.keys()], lookupMs);
+  const holders = new Map(Array.from(keys.keys(), (text) => [text, new Set(partitionsByKey.get(text))]));
+  for (const placed of body) {
+    const { key } = placed.record;
+    if (key !== null && !isUnplacedTombstone(placed)) holders.get(keyText(key))?.add(placed.partition ?? hashed(key));
+  }
+  for (const [text, key] of keys) {
+    const holding = holders.get(text)!;
+    // A record of the body may name a partition that does not exist.
+    const partitions = [...holding].filter((partition) => partition < topic.partitions.length);
+    if (partitions.length === 0 || (unchecked.includes(hashed(key)) && !holding.has(hashed(key))))
+      partitions.push(hashed(key));
+    const missed = unchecked.filter((partition) => !partitions.includes(partition));
+    const reason = `${listOf(missed)} could not be searched within ${lookupMs} ms`;
+    const warning = missed.length === 0 ? undefined : warningOf(reason);
+    targets.set(text, { partitions: partitions.toSorted((a, b) => a - b), warning });
+  }
+  return targets;
+}
+
+function listOf(partitions: readonly number[]): string {
+  if (partitions.length > LISTED_PARTITIONS_MAX) return `${partitions.length} partitions`;
+  return `${partitions.length === 1 ? "partition" : "partitions"} ${partitions.join(", ")}`;
+}
+
+function warningOf(reason: string): string {
+  return `a tombstone may have missed the partition that holds its key, because ${reason}; specify the partition`;
+}
