@@ -1,6 +1,8 @@
+export const CONSUMER_OFFSETS_TOPIC = "__consumer_offsets";
+
 /** Kafka's internal topics: created by the cluster, never written by clients. */
 export const INTERNAL_TOPICS: ReadonlySet<string> = new Set([
-  "__consumer_offsets",
+  CONSUMER_OFFSETS_TOPIC,
   "__transaction_state",
   "__share_group_state",
   "__cluster_metadata",

@@ -27,7 +27,8 @@ const OffsetParams = Type.Object({
   ...PartitionParams.properties,
   offset: Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER }),
 });
-const OneQuery = querySchema({ value_format: ReadQuery.properties.value_format });
+const { value_format: valueFormat, isolation } = ReadQuery.properties;
+const OneQuery = querySchema({ value_format: valueFormat, isolation });
 
 /** How long a new leader's high watermark may take to catch up. */
 const END_KNOWN_MS = 5_000;
@@ -46,7 +47,7 @@ export function oneRecordRoutes(app: FastifyInstance, gate: TailGate): void {
       const { topic, partition, offset } = request.params;
       const info = await findTopic(context.engine, topic);
       checkQuota(context.engine, reply, "fetch");
-      const { record, epoch } = await oneRecord(context, info, partition, offset, gate.signalOf(reply));
+      const { record, epoch } = await oneRecord(context, info, request.params, request.query, gate.signalOf(reply));
       const format = (request.query.value_format ?? "auto") as ValueFormat;
       const [shown = record] = await inFormat(context, info.name, format, [record]);
       recordCacheHeaders(reply, info, { partition, offset, epoch }, format + decodingTag([shown]));
@@ -60,6 +61,7 @@ export function oneRecordRoutes(app: FastifyInstance, gate: TailGate): void {
     permission: onTopic("READ"),
     summary: "Read one value with its original bytes and content type, plus any CloudEvents attributes (binary mode)",
     params: OffsetParams,
+    querystring: querySchema({ isolation }),
     response: replies(
       { 200: new ByMediaType({ "*/*": Type.Unknown() }), 304: Type.Null() },
       [404, 410, 416, 422, 429, 503],
@@ -69,7 +71,7 @@ export function oneRecordRoutes(app: FastifyInstance, gate: TailGate): void {
       const { topic, partition, offset } = request.params;
       const info = await findTopic(context.engine, topic);
       checkQuota(context.engine, reply, "fetch");
-      const { record, epoch } = await oneRecord(context, info, partition, offset, gate.signalOf(reply));
+      const { record, epoch } = await oneRecord(context, info, request.params, request.query, gate.signalOf(reply));
       const value = valueOf(info, partition, record);
       recordCacheHeaders(reply, info, { partition, offset, epoch }, "value");
       if (isNotModified(request, reply)) return reply.code(304).send();
@@ -81,17 +83,18 @@ export function oneRecordRoutes(app: FastifyInstance, gate: TailGate): void {
 async function oneRecord(
   context: RequestContext,
   topic: TopicInfo,
-  partition: number,
-  offset: number,
+  { partition, offset }: { readonly partition: number; readonly offset: number },
+  query: { readonly isolation?: string },
   signal: AbortSignal,
 ): Promise<{ readonly record: LogRecord; readonly epoch: number }> {
   const options = readOptions(
-    { offset: String(offset), limit: 1 },
+    { offset: String(offset), limit: 1, isolation: query.isolation ?? "committed" },
     { topic, partition, fallback: "earliest", prefer: undefined, resume: undefined },
   );
   const read = async () => (await readRecords(context.engine, topic, options, signal)).parts[0]!;
   let part = await read();
-  if (part.records.length === 0 && (await endOf(context, topic, partition)) > offset) part = await read();
+  if (part.records.length === 0 && (await endOf(context, topic, partition, options.isolation)) > offset)
+    part = await read();
   const record = part.records[0];
   if (record === undefined) {
     const { logStart, end, highWatermark } = part;
@@ -113,9 +116,14 @@ async function oneRecord(
  * Returns the end of the readable log. It waits for a new leader's high watermark to catch up, because an acknowledged
  * record would appear to be missing until then.
  */
-async function endOf({ engine }: RequestContext, topic: TopicInfo, partition: number): Promise<number> {
+async function endOf(
+  { engine }: RequestContext,
+  topic: TopicInfo,
+  partition: number,
+  level: "committed" | "uncommitted",
+): Promise<number> {
   const deadline = performance.now() + END_KNOWN_MS;
-  const request = { topic, partitions: [partition], start: { from: "latest" }, isolation: "committed" } as const;
+  const request = { topic, partitions: [partition], start: { from: "latest" }, isolation: level } as const;
   return (await startPositions(engine, { ...request, deadline })).get(partition)!.offset;
 }
 

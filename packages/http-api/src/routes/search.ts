@@ -246,6 +246,6 @@ async function download(
     if (text !== "" && !out.write(text)) await out.drained();
   }
   const { skipped, undecoded = 0 } = search.progress;
-  if (skipped + undecoded > 0) out.abort();
+  if (skipped + undecoded > 0 || search.hasTooManyKeys) out.abort();
   else out.end();
 }

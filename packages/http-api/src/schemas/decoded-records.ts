@@ -1,11 +1,12 @@
-/** `?value_format=schema`: decodes keys and values that have a schema id or a serde. */
+/** `?value_format=schema`: decodes keys and values that have a schema id or a serde, and group records. */
 import { DEFAULT_SERDES, type TopicSerdes } from "@vitrine/api";
-import { schemaIdHeader } from "@vitrine/core";
+import { CONSUMER_OFFSETS_TOPIC, schemaIdHeader } from "@vitrine/core";
 import type { LogRecord } from "@vitrine/kafka-client";
 import type { ValueDecoder } from "@vitrine/operations";
 import type { RequestContext } from "../options.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { type DecodedPart, decodedPart, hasSerde, splitPart } from "../serdes/decode-part.ts";
+import { groupRecordPart } from "../serdes/group-record-json.ts";
 import type { ReadValue, RecordPart, SchemaOfValue } from "./schema-values.ts";
 import { registryOf } from "./write-with-schema.ts";
 
@@ -46,6 +47,7 @@ export class RecordDecoder implements ValueDecoder {
   }
 
   mayDecode(record: LogRecord): boolean {
+    if (this.#topic === CONSUMER_OFFSETS_TOPIC) return true;
     return this.#parts.some((part) => hasSerde(this.#serdes, part) || this.#mayNameSchema(record, part));
   }
 
@@ -84,6 +86,7 @@ export class RecordDecoder implements ValueDecoder {
   }
 
   async #read(records: readonly LogRecord[], part: RecordPart): Promise<readonly (DecodedPart | null)[]> {
+    if (this.#topic === CONSUMER_OFFSETS_TOPIC) return records.map((record) => groupRecordPart(record, part));
     if (!hasSerde(this.#serdes, part)) return this.#readWithSchema(records, part);
     const splits = records.map(({ key, value }) => {
       const bytes = part === "key" ? key : value;

@@ -1,5 +1,5 @@
 /** Builds a search plan from the request: the record predicate and the range to scan in each partition. */
-import { isInTopic, type Position } from "@vitrine/core";
+import { CONSUMER_OFFSETS_TOPIC, isInTopic, type Position } from "@vitrine/core";
 import {
   parseCursor,
   parseRecordFilter,
@@ -133,9 +133,10 @@ async function decodingOf(
   const text = key === undefined ? requiredKey(filter ?? "") : unquoteJson(key);
   const keyHash = text === null || text.includes(UNREADABLE) ? null : hashOfKeyText(text);
   if (filter === undefined && key === undefined) return { keyHash, decoder: null };
-  const mayDecode = (part: "key" | "value") => schemas !== null || hasSerde(serdes, part);
+  const hasFormat = (part: "key" | "value") => topic === CONSUMER_OFFSETS_TOPIC || hasSerde(serdes, part);
+  const mayDecode = (part: "key" | "value") => schemas !== null || hasFormat(part);
   const mayDecodeTo = async (wanted: string) =>
-    hasSerde(serdes, "key") || (schemas !== null && (await schemas()).mayDecodeToKey(topic, wanted));
+    hasFormat("key") || (schemas !== null && (await schemas()).mayDecodeToKey(topic, wanted));
   // The stored bytes of a key with a schema still find it.
   const decodesKeys = text === null ? mayDecode("key") : !BINARY.test(text) && (await mayDecodeTo(text));
   const decodesValues = filter !== undefined && mayDecode("value");

@@ -128,6 +128,11 @@ export class TopicSearch {
     return this.#found >= this.#plan.limit || this.#newestKeys?.isFull === true;
   }
 
+  /** A search for the latest record per key ended before its limit, because it cannot remember more keys. */
+  get hasTooManyKeys(): boolean {
+    return this.#newestKeys?.isFull === true && this.#found < this.#plan.limit && !this.isDone;
+  }
+
   /** An engine keeps its topics during an outage, so a missing topic was deleted. */
   get isDeleted(): boolean {
     return this.#engine.topicById(this.#plan.topic.topicId) === undefined;
