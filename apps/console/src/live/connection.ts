@@ -23,6 +23,7 @@ interface RecordsRequest {
   readonly from: string;
   readonly previewBytes: number;
   readonly serdes: TopicSerdes;
+  readonly isolation: "committed" | "uncommitted";
   readonly credit: { readonly records: number; readonly bytes: number };
 }
 
@@ -150,6 +151,7 @@ class Connection {
         from: request.from,
         credit: request.credit,
         autoCredit: false,
+        isolation: request.isolation,
         maxWaitMs: recordsWaitMs,
         preview: request.previewBytes,
         valueFormat: "schema",

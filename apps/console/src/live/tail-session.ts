@@ -120,6 +120,7 @@ export class TailSession {
         from: this.#cursor ?? from,
         previewBytes,
         serdes,
+        isolation: range.isolation ?? "committed",
         credit: { records: pageRecords, bytes: pageBytes },
       },
       {

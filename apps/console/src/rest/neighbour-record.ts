@@ -1,10 +1,12 @@
 import type { TailRecord } from "../live/tail-record.ts";
 import { readRecords } from "./read-records.ts";
+import type { Isolation } from "./search-records.ts";
 
 interface Position {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
+  readonly isolation: Isolation;
   readonly signal: AbortSignal;
 }
 

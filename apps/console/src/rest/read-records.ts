@@ -1,6 +1,7 @@
 import { parseRecordsFrame } from "@vitrine/live-client";
 import type { TailRecord } from "../live/tail-record.ts";
 import { http } from "./http.ts";
+import type { Isolation } from "./search-records.ts";
 
 /**
  * Reads records of one partition as NDJSON. Values stay text: the lines are put into a `records` frame and parsed as
@@ -13,6 +14,7 @@ export async function readRecords({
   until,
   limit,
   clamp = false,
+  isolation,
   signal,
 }: {
   topic: string;
@@ -23,10 +25,11 @@ export async function readRecords({
   limit: number;
   /** Starts at the log start offset, instead of failing, if `offset` is below it. */
   clamp?: boolean;
+  isolation: Isolation;
   signal: AbortSignal;
 }): Promise<TailRecord[]> {
   const text = await http.text("GET", `/topics/${encodeURIComponent(topic)}/partitions/${partition}/records`, {
-    query: { offset, limit, ...(until === undefined ? {} : { until }), ...(clamp ? { clamp: 1 } : {}) },
+    query: { offset, limit, isolation, ...(until === undefined ? {} : { until }), ...(clamp ? { clamp: 1 } : {}) },
     accept: "application/x-ndjson",
     signal,
   });

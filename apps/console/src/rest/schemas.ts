@@ -70,6 +70,8 @@ export function registerSchema(subject: string, body: SchemaBody): Promise<{ rea
 export interface DecodedPart {
   /** Null if the part has no schema or could not be decoded. */
   readonly schema: NonNullable<ReadRecord["schema"]> | null;
+  /** `text` is JSON, which a record of `__consumer_offsets` can be without a schema. */
+  readonly isJson: boolean;
   readonly error: string | null;
   /** JSON text, so that numbers keep their precision. */
   readonly text: string;
@@ -81,10 +83,11 @@ export async function readDecoded(
   signal: AbortSignal,
 ): Promise<{ readonly key: DecodedPart; readonly value: DecodedPart }> {
   const path = `/topics/${encodeURIComponent(topic)}/partitions/${partition}/records/${offset}`;
-  const query = { value_format: "schema" };
+  const query = { value_format: "schema", isolation: "uncommitted" };
   const members = memberSlices(await http.text("GET", path, { query, accept: "application/json", signal }), 0);
   const part = (json: string, schema: string): DecodedPart => ({
     schema: JSON.parse(members.get(schema) ?? "null") as DecodedPart["schema"],
+    isJson: json === "value" ? members.get("encoding") === '"json"' : members.has(json),
     error: JSON.parse(members.get(`${schema}_fault`) ?? "null") as string | null,
     text: members.get(json) ?? "",
   });

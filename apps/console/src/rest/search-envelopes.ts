@@ -1,15 +1,19 @@
 import { curl } from "./curl.ts";
-import { downloadPath, type Search, searchLines } from "./search-records.ts";
+import { downloadPath, exportOrder, type Search, searchLines } from "./search-records.ts";
 
 const ndjson = { "Content-Type": "application/x-ndjson" };
 const collectedCharactersMax = 262_144; // the limit for editing, or for pasting into a shell
 
 /**
- * All matches of a search as envelope lines, oldest first, for producing again. Timestamps are removed, so that
+ * All matches of a search as envelope lines, for producing again. Timestamps are removed, so that
  * retention does not delete old records immediately.
  */
 export async function* searchEnvelopes(search: Search, signal: AbortSignal): AsyncGenerator<readonly string[]> {
-  for await (const lines of searchLines(search, { terms: "order=oldest&download=ndjson", cursor: null }, signal))
+  for await (const lines of searchLines(
+    search,
+    { terms: `order=${exportOrder(search)}&download=ndjson`, cursor: null },
+    signal,
+  ))
     yield lines.map((line) => line.replace(/^\{"timestamp":-?\d+,/, "{"));
 }
 

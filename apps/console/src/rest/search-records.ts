@@ -24,21 +24,34 @@ export interface SearchProgress {
   readonly problem?: Problem;
 }
 
+export type Isolation = "committed" | "uncommitted";
+
+export interface GroupStart {
+  readonly group: string;
+  /** The group's committed offset in each partition, or 0. */
+  readonly offsets: readonly number[];
+}
+
 /** The part of a topic that is read. */
 export interface SearchRange {
   /** null: all. */
   readonly partition: number | null;
   /** Lowest offset; needs a partition. */
   readonly fromOffset?: number;
+  readonly fromGroup?: GroupStart;
   readonly fromMs?: number;
   /** Exclusive. */
   readonly untilMs?: number;
+  /** Default: committed. */
+  readonly isolation?: Isolation;
 }
 
 /** Which records match. The list, the downloads and a replay all build their requests from one of these. */
 export interface Search extends SearchRange {
   readonly topic: string;
   readonly filter: string;
+  /** The filter sees only the latest record per key and partition. Such a search is newest first, and has no cursor. */
+  readonly isLatestPerKey?: boolean;
   /** From `useSerdes`. */
   readonly serdes?: TopicSerdes;
   /** Restricts the search to these offsets, in the format of the `records` parameter. */
@@ -55,6 +68,8 @@ export interface SearchPage {
   readonly cursor: string | null;
   /** Longer values are truncated. */
   readonly previewBytes: number;
+  /** Default: 500. */
+  readonly limit?: number;
 }
 
 export interface SearchListener {
@@ -71,6 +86,8 @@ function queryOf({
   fromOffset,
   fromMs,
   untilMs,
+  isolation,
+  isLatestPerKey,
   keepsPartition,
   serdes = DEFAULT_SERDES,
 }: Search): string[] {
@@ -79,9 +96,23 @@ function queryOf({
     ...(fromOffset === undefined ? [] : [`start=${partition ?? 0}:${fromOffset}`]),
     ...(fromMs === undefined ? [] : [`timestamp=${new Date(fromMs).toISOString()}`]),
     ...(untilMs === undefined ? [] : [`until=${new Date(untilMs).toISOString()}`]),
+    ...(isolation === "uncommitted" ? ["isolation=uncommitted"] : []),
+    ...(isLatestPerKey === true ? ["latest_by_key=1"] : []),
     ...(keepsPartition === true ? ["keep_partition=1"] : []),
     ...(serdes === DEFAULT_SERDES ? [] : [String(new URLSearchParams(serdeParameters(serdes)))]),
   ];
+}
+
+/** The cursor at a group's offsets; undefined if the range has another start. */
+export function groupCursor({ fromGroup, partition }: SearchRange): string | undefined {
+  if (fromGroup === undefined) return undefined;
+  if (partition !== null) return `${partition}:${fromGroup.offsets[partition] ?? 0}`;
+  return fromGroup.offsets.map((offset, at) => `${at}:${offset}`).join();
+}
+
+/** The order of downloads and replays. */
+export function exportOrder({ isLatestPerKey }: Search): "newest" | "oldest" {
+  return isLatestPerKey === true ? "newest" : "oldest";
 }
 
 function pathOf({ topic }: Search, terms: readonly string[]): string {
@@ -91,18 +122,23 @@ function pathOf({ topic }: Search, terms: readonly string[]): string {
 /** The URL of a search, for curl and links. It omits an `end` that is too long, as with hundreds of partitions. */
 export function searchPath(search: Search): string {
   const { filter, positions, end } = search;
+  const start = groupCursor(search);
   return pathOf(search, [
     // Not percent-encoded, which would double the length.
     ...(positions === undefined ? [] : [`records=${positions}`]),
-    ...(filter === "" && positions !== undefined ? [] : [String(new URLSearchParams({ filter }))]),
+    ...(filter === "" && (positions !== undefined || search.isLatestPerKey === true)
+      ? []
+      : [String(new URLSearchParams({ filter }))]),
     ...queryOf(search),
+    ...(start === undefined ? [] : [`start=${start}`]),
     ...(end === undefined || end.length > urlCharactersMax ? [] : [`end=${end}`]),
   ]);
 }
 
-/** The URL that downloads all matches, oldest first. CSV rows are decoded; NDJSON envelopes keep their bytes. */
+/** The URL that downloads all matches. CSV rows are decoded; NDJSON envelopes keep their bytes. */
 export function downloadPath(search: Search, kind: "ndjson" | "csv"): string {
-  return `${searchPath(search)}&order=oldest&download=${kind}${kind === "csv" ? "&value_format=schema" : ""}`;
+  const format = kind === "csv" ? "&value_format=schema" : "";
+  return `${searchPath(search)}&order=${exportOrder(search)}&download=${kind}${format}`;
 }
 
 /** The lines of a search response. It uses POST, because a cursor for thousands of partitions is too long for a URL. */
@@ -115,7 +151,13 @@ export async function* searchLines(
   const response = await sessionFetch(`${root}/v1${pathOf(search, [...queryOf(search), terms])}`, {
     method: "POST",
     headers: { "content-type": "application/json" },
-    body: JSON.stringify({ filter: filter || undefined, records, end, cursor: cursor ?? undefined }),
+    body: JSON.stringify({
+      filter: filter || undefined,
+      records,
+      start: groupCursor(search),
+      end,
+      cursor: cursor ?? undefined,
+    }),
     signal,
   });
   if (!response.ok || response.body === null) throw new ProblemError((await response.json()) as Problem);
@@ -125,11 +167,12 @@ export async function* searchLines(
 /** Resolves when the search ends. Throws a `ProblemError` if the server rejects it. */
 export async function searchRecords(
   search: Search,
-  { order, cursor, previewBytes }: SearchPage,
+  { order, cursor, previewBytes, limit }: SearchPage,
   listener: SearchListener,
   signal: AbortSignal,
 ): Promise<void> {
-  const terms = `value_format=schema&order=${order}&preview=${previewBytes}`;
+  const limitTerm = limit === undefined ? "" : `&limit=${limit}`;
+  const terms = `value_format=schema&order=${order}&preview=${previewBytes}${limitTerm}`;
   for await (const lines of searchLines(search, { terms, cursor }, signal)) {
     const records = lines.filter((line) => line.startsWith('{"p":'));
     if (records.length > 0) listener.found(records.map(recordOf));

@@ -10,11 +10,14 @@ export interface Sent {
   readonly rejected: number;
   /** The error of the first rejected record. */
   readonly reason: string | null;
+  /** The first warning about a written record. */
+  readonly warning: string | null;
 }
 
 interface Receipt {
   readonly records?: number;
   readonly error?: Problem;
+  readonly warning?: string;
 }
 
 /**
@@ -27,7 +30,7 @@ export async function sendEnvelopes(
   progress: (sent: Sent) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  let sent: Sent = { written: 0, rejected: 0, reason: null };
+  let sent: Sent = { written: 0, rejected: 0, reason: null, warning: null };
   let batch: string[] = [];
   let characters = 0;
   const flush = async () => {
@@ -60,9 +63,15 @@ async function write(topic: string, lines: readonly string[], signal: AbortSigna
   const rejections = receipts.filter(({ error }) => error !== undefined);
   const problem = rejections[0]?.error;
   const rejected = count(rejections);
-  return { written: count(receipts) - rejected, rejected, reason: problem?.detail ?? problem?.title ?? null };
+  const warning = receipts.find((receipt) => receipt.warning !== undefined)?.warning ?? null;
+  return { written: count(receipts) - rejected, rejected, reason: problem?.detail ?? problem?.title ?? null, warning };
 }
 
 function sum(a: Sent, b: Sent): Sent {
-  return { written: a.written + b.written, rejected: a.rejected + b.rejected, reason: a.reason ?? b.reason };
+  return {
+    written: a.written + b.written,
+    rejected: a.rejected + b.rejected,
+    reason: a.reason ?? b.reason,
+    warning: a.warning ?? b.warning,
+  };
 }

@@ -1,14 +1,15 @@
-import { FilteredRecord, parseRecordFilter, type TopicSerdes } from "@vitrine/api";
-import { upperFirst } from "@vitrine/core";
-import { ArrowDownToLine, CircleX, Inbox, Pause, Play, Search } from "lucide-react";
+import { parseRecordFilter } from "@vitrine/api";
+import { CONSUMER_OFFSETS_TOPIC, upperFirst } from "@vitrine/core";
+import { ArrowDownToLine, CircleX, Inbox, KeyRound, Pause, Play, Search } from "lucide-react";
 import { useDeferredValue, useEffect, useMemo, useState, useSyncExternalStore } from "react";
 import { useSerdes } from "../../../rest/use-serdes.ts";
 import { formatInteger, plural } from "../../../format/numbers.ts";
 import { useFreshness } from "../../../live/selectors.ts";
-import { recordKey, type TailRecord } from "../../../live/tail-record.ts";
+import { recordKey } from "../../../live/tail-record.ts";
 import { TailSession, type TailRequest, type TailState } from "../../../live/tail-session.ts";
-import { problemText } from "../../../rest/problem-error.ts";
+import { explain, problemText } from "../../../rest/problem-error.ts";
 import { curl } from "../../../rest/curl.ts";
+import { groupCursor, type SearchRange } from "../../../rest/search-records.ts";
 import { Button } from "../../../ui/button.tsx";
 import { EmptyState } from "../../../ui/empty-state.tsx";
 import { Panel } from "../../../ui/panel.tsx";
@@ -19,35 +20,53 @@ import { useViewState } from "../../../url/use-search.ts";
 import { BlockingTransactions, useBlockedPartitions } from "../partitions/blocking-transactions.tsx";
 import { ColumnPicker } from "./column-picker.tsx";
 import { RecordDrawer } from "../record/record-drawer.tsx";
-import { cursorOf, parseStart, rangeOf, type Start } from "./start-choice.ts";
+import { useIsolation } from "../record/use-isolation.ts";
+import { GroupStartNote } from "./group-start-note.tsx";
+import { cursorOf, isNearEnd, parseStart, rangeOf, type Start } from "./start-choice.ts";
 import { SearchResults } from "./search-results.tsx";
 import { SerdePicker } from "./serde-picker.tsx";
 import { StartPicker, useStartForm } from "./start-picker.tsx";
 import { TailTable } from "./tail-table.tsx";
+import { useFilteredRecords } from "./use-filtered-records.ts";
 import { useFrozenTail } from "./use-frozen-tail.ts";
+import { useGroupStart } from "./use-group-start.ts";
 
 const none: TailState = { version: 0, status: "opening", records: [], dropped: 0, gaps: [], problem: null };
 
 /**
- * A topic's records: history page by page, then live. The start position, partition, filter, columns and open record
- * are in the URL.
+ * A topic's records: history page by page and then live, or the latest record per key. What is read and how it is shown
+ * is in the URL.
  */
 export function MessagesTab({ topic, partitions }: { topic: string; partitions: number }) {
   const [search, change] = useViewState();
-  const { from: fromText, until } = search;
-  const start = useMemo(() => parseStart(fromText), [fromText]);
+  const { from: fromText, until, find } = search;
+  const isLatest = search["latest"] === "1";
+  const isolation = useIsolation();
+  const start = useMemo((): Start => {
+    const chosen = parseStart(fromText);
+    return isLatest && isNearEnd(chosen.kind) ? { kind: "earliest" } : chosen;
+  }, [fromText, isLatest]);
   const wanted = parseInteger(search["p"], { min: 0, max: 999_999 });
   const partition = start.kind === "offset" ? (wanted ?? 0) : wanted;
-  const from = cursorOf(start, partition);
-  const range = useMemo(() => rangeOf(start, until, partition), [start, until, partition]);
+  const groupStart = useGroupStart(topic, partitions, start.kind === "group" ? start.group : null);
+  const fromGroup = groupStart.start;
+  const hasStart = start.kind !== "group" || fromGroup !== null;
+  const range = useMemo(
+    () => ({ ...rangeOf(start, until, partition), isolation, ...(fromGroup && { fromGroup }) }),
+    [start, until, partition, isolation, fromGroup],
+  );
+  const from = cursorOf(start, partition, fromGroup ?? undefined);
   const form = useStartForm(start, range);
-  const held = useBlockedPartitions(topic, partition);
-  const isMerged = start.kind === "time" || (start.kind === "earliest" && partition === null);
+  const blocked = useBlockedPartitions(topic, partition);
+  const held = isolation === "committed" ? blocked : [];
+  const isMerged = start.kind === "time" || start.kind === "group" || (start.kind === "earliest" && partition === null);
   const hasColumns = search["cols"] !== undefined;
+  const hasGroupRecords = topic === CONSUMER_OFFSETS_TOPIC;
   const [hasLongPreviews, setLongPreviews] = useState(hasColumns);
   const [wantsFields, setWantsFields] = useState(false);
   const serdes = useSerdes(topic);
-  const session = useTail({ topic, range, from, isMerged, serdes, previewBytes: hasLongPreviews ? 16_384 : 1_024 });
+  const previewBytes = hasLongPreviews || hasGroupRecords ? 16_384 : 1_024;
+  const session = useTail({ topic, range, from, isMerged, serdes, previewBytes }, hasStart && !isLatest);
   const state = useSyncExternalStore(session?.subscribe ?? subscribeNothing, () => session?.state ?? none);
   // Fields may lie beyond a short preview. Longer ones restart the tail, so they are requested only when needed.
   if (!hasLongPreviews && (wantsFields || hasColumns) && state.records.some(({ fullBytes }) => fullBytes !== null))
@@ -68,22 +87,16 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
   const typed = search["q"] ?? "";
   const filter = useDeferredValue(typed);
   const parsed = useMemo(() => parseRecordFilter(filter), [filter]);
-  const shown = useMemo(
-    () =>
-      filter === "" || !parsed.ok ? records : records.filter((record) => parsed.matches(filtered(record, serdes))),
-    [records, filter, parsed, serdes],
-  );
+  const typedFilter = filter === "" ? null : parsed;
+  const shown = useFilteredRecords(topic, records, typedFilter);
   const openRecord =
     openKey === null
       ? null
       : (session?.record(openKey) ?? shown.find((record) => recordKey(record) === openKey) ?? null);
-  const find = search["find"];
+  const isSearch = find !== undefined || isLatest;
   const line = curl({
     method: "GET",
-    path:
-      start.kind === "offset"
-        ? `/topics/${topic}/partitions/${partition ?? 0}/records?offset=${start.offset}`
-        : `/topics/${topic}/records?follow=1${start.kind === "earliest" ? "&offset=earliest" : start.kind === "last" ? "&offset=-50" : ""}`,
+    path: tailPath(topic, start, range),
     headers: { Accept: "application/x-ndjson" },
     streams: true,
   });
@@ -92,7 +105,9 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
     <div className="flex flex-col gap-3">
       <div className="flex flex-wrap items-center gap-2">
         <StartPicker
+          topic={topic}
           start={start}
+          isLive={!isLatest}
           form={form}
           partitions={partitions}
           onChange={(next) => change({ ...next, record: undefined })}
@@ -132,43 +147,45 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
             }
             data-testid="tail-search"
           >
-            {form.fields.kind === "time" || form.fields.kind === "offset" ? "Search range" : "Search all"}
+            {isNearEnd(form.fields.kind) || form.fields.kind === "earliest" ? "Search all" : "Search range"}
           </Button>
         </form>
-        <SerdePicker topic={topic} serdes={serdes} />
-        {find === undefined && (
-          <>
-            <ColumnPicker records={shown} onOpen={() => setWantsFields(true)} />
-            <Button
-              aria-pressed={isListPaused}
-              icon={isListPaused ? <Play aria-hidden size={14} /> : <Pause aria-hidden size={14} />}
-              onClick={() => setListPaused(!isListPaused)}
-              data-testid="tail-pause"
-            >
-              {isListPaused ? (fresh > 0 ? `Resume (${formatInteger(fresh)} new)` : "Resume") : "Pause list"}
-            </Button>
-            <TailStatus status={isListPaused || isPaused ? "paused" : state.status} />
-            {isWatched && !isListPaused && !isPaused && fresh > 0 && (
-              <Button
-                tone="primary"
-                icon={<ArrowDownToLine aria-hidden size={14} />}
-                title="The list pauses while you hover over it, focus it, scroll up or select records."
-                onClick={() => setJumps(jumps + 1)}
-                data-testid="tail-new"
-              >
-                {formatInteger(fresh)} new
-              </Button>
-            )}
-            <span className="text-xs text-ink-3" data-testid="tail-count">
-              {plural(shown.length, "record")}
-              {state.dropped > 0 ? `, ${formatInteger(state.dropped)} older no longer shown` : ""}
-            </span>
-          </>
-        )}
+        <div className="ml-auto flex flex-wrap items-center gap-2 max-sm:ml-0">
+          <Button
+            aria-pressed={isLatest}
+            icon={<KeyRound aria-hidden size={14} className="max-sm:hidden" />}
+            className="aria-pressed:border-accent aria-pressed:bg-accent-soft aria-pressed:text-accent"
+            onClick={() => change({ latest: isLatest ? undefined : "1", record: undefined }, { push: true })}
+            data-testid="tail-latest"
+          >
+            Latest per key
+          </Button>
+          <select
+            aria-label="Isolation level"
+            value={isolation}
+            onChange={({ target: { value } }) =>
+              change({ isolation: value === "committed" ? undefined : value, record: undefined })
+            }
+            className="field"
+            data-testid="tail-isolation"
+          >
+            <option value="committed">read_committed</option>
+            <option value="uncommitted">read_uncommitted</option>
+          </select>
+          {!hasGroupRecords && <SerdePicker topic={topic} serdes={serdes} />}
+        </div>
       </div>
       {!parsed.ok && (
         <p id="tail-filter-fault" role="alert" className="text-xs text-bad" data-testid="tail-filter-fault">
           {upperFirst(parsed.detail)}, at character {parsed.at + 1}.
+        </p>
+      )}
+      {fromGroup !== null && (
+        <GroupStartNote topic={topic} group={fromGroup.group} partition={partition} state={groupStart} />
+      )}
+      {isolation === "uncommitted" && (
+        <p className="text-xs text-ink-2" data-testid="tail-uncommitted">
+          Includes the records of open and aborted transactions, which read_committed consumers do not receive.
         </p>
       )}
       <BlockingTransactions held={held} />
@@ -179,17 +196,59 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
           ))}
         </ul>
       )}
-      {find !== undefined ? (
+      {groupStart.error !== null ? (
+        <Panel flush>
+          <EmptyState
+            icon={CircleX}
+            title={explain(groupStart.error).title}
+            testId="tail-problem"
+            action={<Button onClick={groupStart.refresh}>Retry</Button>}
+          >
+            {explain(groupStart.error).text}
+          </EmptyState>
+        </Panel>
+      ) : isSearch && hasStart ? (
         <SearchResults
           topic={topic}
-          filter={find}
+          filter={find ?? ""}
+          typedFilter={find === undefined ? typedFilter : null}
+          isLatest={isLatest}
           range={range}
           openKey={openKey}
           onOpen={(key) => change({ record: key }, { push: key !== undefined })}
-          onClose={() => change({ find: undefined, record: undefined })}
+          onClose={() => change({ find: undefined, record: undefined, ...(isLatest && { q: undefined }) })}
         />
       ) : (
         <Panel flush>
+          <div className="flex flex-wrap items-center gap-x-3 gap-y-2 px-4 py-2.5">
+            <TailStatus status={isListPaused || isPaused ? "paused" : state.status} />
+            <span className="grow text-sm text-ink-2" data-testid="tail-count">
+              {plural(shown.length, "record")}
+              {state.dropped > 0 ? `, ${formatInteger(state.dropped)} older no longer shown` : ""}
+            </span>
+            {isWatched && !isListPaused && !isPaused && fresh > 0 && (
+              <Button
+                size="small"
+                tone="primary"
+                icon={<ArrowDownToLine aria-hidden size={13} />}
+                title="The list pauses while you hover over it, focus it, scroll up or select records."
+                onClick={() => setJumps(jumps + 1)}
+                data-testid="tail-new"
+              >
+                {formatInteger(fresh)} new
+              </Button>
+            )}
+            <ColumnPicker records={shown} size="small" onOpen={() => setWantsFields(true)} />
+            <Button
+              size="small"
+              aria-pressed={isListPaused}
+              icon={isListPaused ? <Play aria-hidden size={12} /> : <Pause aria-hidden size={12} />}
+              onClick={() => setListPaused(!isListPaused)}
+              data-testid="tail-pause"
+            >
+              {isListPaused ? (fresh > 0 ? `Resume (${formatInteger(fresh)} new)` : "Resume") : "Pause list"}
+            </Button>
+          </div>
           {state.status === "failed" && state.problem ? (
             <EmptyState icon={CircleX} title={state.problem.title} testId="tail-problem" command={line}>
               {problemText(state.problem)}
@@ -203,7 +262,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
                   : emptyTitle(state.status, start, held.length > 0)
               }
               testId="tail-empty"
-              {...(records.length > 0 || state.status !== "live" || held.length > 0
+              {...(records.length > 0 || state.status !== "live" || held.length > 0 || hasGroupRecords
                 ? {}
                 : { command: curl({ method: "POST", path: `/topics/${topic}/values`, data: "hello" }) })}
             >
@@ -211,7 +270,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
                 ? "The filter applies to the loaded records. Search all scans the whole topic; " +
                   "Search range scans the selected range."
                 : state.status === "live"
-                  ? "Records appear here as soon as they are committed."
+                  ? `Records appear here as soon as they are ${isolation === "committed" ? "committed" : "replicated"}.`
                   : undefined}
             </EmptyState>
           ) : (
@@ -240,7 +299,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
           )}
         </Panel>
       )}
-      {find === undefined && (
+      {!isSearch && (
         <RecordDrawer
           topic={topic}
           wanted={openKey}
@@ -252,10 +311,21 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
   );
 }
 
+/** The equivalent HTTP read. */
+function tailPath(topic: string, start: Start, range: SearchRange): string {
+  const isolation = range.isolation === "uncommitted" ? "&isolation=uncommitted" : "";
+  if (start.kind === "offset")
+    return `/topics/${topic}/partitions/${range.partition ?? 0}/records?offset=${start.offset}${isolation}`;
+  const cursor = groupCursor(range);
+  const from = start.kind === "earliest" ? "&offset=earliest" : start.kind === "last" ? "&offset=-50" : "";
+  return `/topics/${topic}/records?follow=1${cursor === undefined ? from : `&cursor=${cursor}`}${isolation}`;
+}
+
 function emptyTitle(status: TailState["status"], start: Start, isBlocked: boolean): string {
   if (status !== "live" && status !== "ended") return "Loading records";
   if (isBlocked) return "An open transaction blocks reading";
   if (status === "ended") return "No records in this range";
+  if (start.kind === "group") return "No unread records";
   return start.kind === "latest" ? "Waiting for the next record" : "No records yet";
 }
 
@@ -264,29 +334,21 @@ function subscribeNothing(): () => void {
 }
 
 /** One session per request; a new request closes the old session. */
-function useTail({ topic, range, from, isMerged, serdes, previewBytes }: TailRequest): TailSession | null {
+function useTail(
+  { topic, range, from, isMerged, serdes, previewBytes }: TailRequest,
+  isEnabled: boolean,
+): TailSession | null {
   const [session, setSession] = useState<TailSession | null>(null);
   useEffect(() => {
+    if (!isEnabled) return undefined;
     const opened = new TailSession({ topic, range, from, isMerged, serdes, previewBytes });
     setSession(opened);
-    return () => opened.close();
-  }, [topic, range, from, isMerged, serdes, previewBytes]);
+    return () => {
+      opened.close();
+      setSession(null);
+    };
+  }, [topic, range, from, isMerged, serdes, previewBytes, isEnabled]);
   return session;
-}
-
-function filtered(
-  { partition, offset, key, keyJson, value, headers, schema }: TailRecord,
-  serdes: TopicSerdes,
-): FilteredRecord {
-  const isDecoded = schema !== null || keyJson !== undefined || serdes.value !== "auto";
-  return new FilteredRecord({
-    partition,
-    offset,
-    isDecoded,
-    key: () => keyJson ?? key,
-    value: () => value,
-    headers: () => headers,
-  });
 }
 
 const statusStyles: Partial<Record<TailState["status"] | "paused", readonly [Tone, string]>> = {

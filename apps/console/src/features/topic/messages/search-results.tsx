@@ -1,9 +1,8 @@
-import { CircleX, Play, SearchX, Send, Square, X } from "lucide-react";
+import { CircleX, Play, RefreshCw, SearchX, Send, Square, X } from "lucide-react";
 import { useMemo, useState } from "react";
 import { useSerdes } from "../../../rest/use-serdes.ts";
 import { onTopic } from "../../../access/permission.ts";
-import { formatCompact, formatInteger, plural } from "../../../format/numbers.ts";
-import { formatDuration } from "../../../format/time.ts";
+import { formatInteger, plural } from "../../../format/numbers.ts";
 import { recordKey } from "../../../live/tail-record.ts";
 import { usePreference } from "../../../prefs/preferences.ts";
 import { curl } from "../../../rest/curl.ts";
@@ -16,23 +15,31 @@ import { Panel } from "../../../ui/panel.tsx";
 import { ColumnPicker } from "./column-picker.tsx";
 import { RecordDrawer } from "../record/record-drawer.tsx";
 import { SendRecordsDialog } from "../produce/send-records-dialog.tsx";
+import { SearchStatus } from "./search-status.tsx";
 import { rangeText } from "./start-choice.ts";
 import { TailTable } from "./tail-table.tsx";
-import { type TopicSearchState, useTopicSearch } from "./use-topic-search.ts";
+import { type TypedFilter, useFilteredRecords } from "./use-filtered-records.ts";
+import { latestLimits, useTopicSearch } from "./use-topic-search.ts";
 
 const ignore = () => undefined;
 
-/** Search results, newest first, with the search's progress. */
+/** Search results or the latest record per key, newest first, with the search's progress. */
 export function SearchResults({
   topic,
   filter,
+  typedFilter,
+  isLatest,
   range,
   openKey,
   onOpen,
   onClose,
 }: {
   topic: string;
+  /** Applied by the server. */
   filter: string;
+  /** Applied to the loaded results. */
+  typedFilter: TypedFilter;
+  isLatest: boolean;
   /** Memoized. */
   range: SearchRange;
   /** Key of the record whose drawer is open. */
@@ -41,12 +48,24 @@ export function SearchResults({
   onClose: () => void;
 }) {
   const serdes = useSerdes(topic);
-  const query = useMemo(() => ({ topic, filter, serdes, ...range }), [topic, filter, serdes, range]);
+  const query = useMemo(
+    () => ({ topic, filter, serdes, isLatestPerKey: isLatest, ...range }),
+    [topic, filter, serdes, isLatest, range],
+  );
   const scope = rangeText(range, usePreference("zone"));
   const { search, stop, resume } = useTopicSearch(query);
   const [isSending, setSending] = useState(false);
   const { state, records, looked, total, end } = search;
   const matched = end === null ? null : { ...query, end };
+  const shown = useFilteredRecords(topic, records, typedFilter);
+  // The server ended below the limit because it cannot remember more keys.
+  const hasTooManyKeys =
+    isLatest && state === "limit" && records.length !== latestLimits.first && records.length !== latestLimits.max;
+  const isListFull = isLatest && state === "limit" && records.length === latestLimits.max;
+  const startsOver = isLatest && (state !== "limit" || hasTooManyKeys || isListFull);
+  const resumeLabel = startsOver ? "Refresh" : state === "limit" ? "Find more" : state === "done" ? null : "Resume";
+  const ResumeIcon = startsOver ? RefreshCw : Play;
+  const condition = filter === "" ? "have a key" : "match the filter";
   const isScanning = state === "looking";
   const share = total === 0 ? 0 : looked / total;
   const line = curl({ method: "GET", path: searchPath(query) });
@@ -54,28 +73,24 @@ export function SearchResults({
     <div className="flex flex-col gap-3">
       <Panel flush>
         <div className="flex flex-wrap items-center gap-x-3 gap-y-2 px-4 py-2.5">
-          <p className="min-w-0 grow text-sm" role="status" data-testid="search-status" data-state={state}>
-            <strong className="font-semibold">{plural(records.length, "record")} found</strong>{" "}
-            <span className="text-ink-2">{statusOf(search)}</span>
-            {search.skipped > 0 && (
-              <span className="text-warn">; {formatInteger(search.skipped)} skipped because of a corrupt batch</span>
-            )}
-            {search.undecoded > 0 && (
-              <span className="text-warn">; {plural(search.undecoded, "record")} could not be decoded in time</span>
-            )}
-          </p>
+          <SearchStatus search={search} isLatest={isLatest} />
           {isScanning ? (
             <Button size="small" icon={<Square aria-hidden size={12} />} onClick={stop} data-testid="search-stop">
               Stop
             </Button>
           ) : (
-            state !== "done" && (
-              <Button size="small" icon={<Play aria-hidden size={12} />} onClick={resume} data-testid="search-more">
-                {state === "limit" ? "Find more" : "Resume"}
+            resumeLabel !== null && (
+              <Button
+                size="small"
+                icon={<ResumeIcon aria-hidden size={12} />}
+                onClick={resume}
+                data-testid="search-more"
+              >
+                {resumeLabel}
               </Button>
             )
           )}
-          {records.length > 0 && matched !== null && (
+          {records.length > 0 && shown.length === records.length && matched !== null && (
             <>
               <ColumnPicker records={records} size="small" />
               <DownloadLink path={downloadPath(matched, "csv")} testId="search-csv">
@@ -96,10 +111,26 @@ export function SearchResults({
               </Button>
             </>
           )}
-          <Button size="small" icon={<X aria-hidden size={13} />} onClick={onClose} data-testid="search-close">
-            Back to live records
-          </Button>
-          {scope !== "" && (
+          {filter !== "" && (
+            <Button size="small" icon={<X aria-hidden size={13} />} onClick={onClose} data-testid="search-close">
+              {isLatest ? "Clear search" : "Back to live records"}
+            </Button>
+          )}
+          {(hasTooManyKeys || isListFull) && (
+            <p className="w-full text-xs text-warn" data-testid="search-partial">
+              {isListFull
+                ? `Only the ${formatInteger(latestLimits.max)} most recently written keys are listed. ` +
+                  "Search or download to reach the others."
+                : "The range has too many keys, so older ones were not checked. Select a partition or a later start."}
+            </p>
+          )}
+          {shown.length < records.length && (
+            <p className="w-full text-xs text-ink-2" data-testid="search-filtered">
+              The filter shows {formatInteger(shown.length)} of the loaded records. Press Enter to search all keys, and
+              to download or send the matches.
+            </p>
+          )}
+          {scope !== "" && range.fromGroup === undefined && (
             <p className="w-full text-xs text-ink-2" data-testid="search-range">
               Searching only {scope}.
             </p>
@@ -120,10 +151,11 @@ export function SearchResults({
         {records.length > 0 ? (
           <TailTable
             topic={topic}
-            records={records}
+            records={shown}
             follow={false}
             selected={openKey}
             jumps={0}
+            isByKey={isLatest}
             onOpen={onOpen}
             onInteraction={ignore}
           />
@@ -135,7 +167,7 @@ export function SearchResults({
           state === "done" && (
             <EmptyState
               icon={SearchX}
-              title={`No records ${scope === "" ? "in this topic" : "in this range"} match the filter`}
+              title={`No records in this ${scope === "" ? "topic" : "range"} ${condition}`}
               testId="search-none"
             >
               Scanned {plural(total, "record")}.
@@ -160,23 +192,4 @@ export function SearchResults({
       />
     </div>
   );
-}
-
-function statusOf({ state, looked, total, isIndexed, rate }: TopicSearchState): string {
-  const where = `(${formatInteger(looked)} of ${formatInteger(total)} scanned, newest first)`;
-  switch (state) {
-    case "looking": {
-      const leftMs = rate > 0 ? ((total - looked) / rate) * 1_000 : null;
-      const left = leftMs === null || leftMs < 1_000 ? "" : `, ${formatDuration(leftMs)} remaining`;
-      return `${where}; ${formatCompact(Math.round(rate))} records/s${left}`;
-    }
-    case "done":
-      return `(all ${formatInteger(total)} scanned${isIndexed ? ", using the key index" : ""})`;
-    case "limit":
-      return `${where}; there may be more`;
-    case "stopped":
-      return `${where}; stopped`;
-    case "failed":
-      return `${where}; the search failed`;
-  }
 }

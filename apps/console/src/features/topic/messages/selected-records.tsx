@@ -12,6 +12,7 @@ import { CopyButton } from "../../../ui/command-line.tsx";
 import { DownloadLink } from "../../../ui/download-link.tsx";
 import { PickedBar } from "../../../ui/table/picked-bar.tsx";
 import { SendRecordsDialog } from "../produce/send-records-dialog.tsx";
+import { useIsolation } from "../record/use-isolation.ts";
 
 const readMs = 30_000;
 
@@ -27,7 +28,7 @@ export function SelectedRecords({
 }) {
   const [isSending, setSending] = useState(false);
   const positions = formatRecordRanges(records);
-  const search = { topic, filter: "", partition: null, positions, serdes: useSerdes(topic) };
+  const search = { topic, filter: "", partition: null, positions, serdes: useSerdes(topic), isolation: useIsolation() };
   const count = plural(records.length, "record");
   return (
     <>

@@ -1,15 +1,21 @@
 import { formatInteger } from "../../../format/numbers.ts";
 import { formatDateTime } from "../../../format/time.ts";
-import type { SearchRange } from "../../../rest/search-records.ts";
+import { groupCursor, type GroupStart, type SearchRange } from "../../../rest/search-records.ts";
 import { parseInteger } from "../../../url/search.ts";
 
-/** The start position. In the URL it is `latest`, `last`, `earliest`, an offset, or `@` and an ISO or epoch time. */
+/**
+ * The start position. In the URL it is `latest`, `last`, `earliest`, an offset, `@` and an ISO or epoch time, or
+ * `group:` and a group id.
+ */
 export type Start =
   | { readonly kind: "latest" }
   | { readonly kind: "last" }
   | { readonly kind: "earliest" }
   | { readonly kind: "offset"; readonly offset: number }
-  | { readonly kind: "time"; readonly timeMs: number };
+  | { readonly kind: "time"; readonly timeMs: number }
+  | { readonly kind: "group"; readonly group: string };
+
+const groupPrefix = "group:";
 
 /** The number of records per partition that `last` shows. */
 export const lastCount = 50;
@@ -18,6 +24,8 @@ export const lastCount = 50;
 export function parseStart(text: string | undefined): Start {
   if (text === "latest") return { kind: "latest" };
   if (text === "earliest") return { kind: "earliest" };
+  if (text?.startsWith(groupPrefix) === true && text !== groupPrefix)
+    return { kind: "group", group: text.slice(groupPrefix.length) };
   const offset = parseInteger(text, { min: 0, max: Number.MAX_SAFE_INTEGER });
   if (offset !== null) return { kind: "offset", offset };
   if (text !== undefined && text.startsWith("@")) {
@@ -27,6 +35,11 @@ export function parseStart(text: string | undefined): Start {
     if (!Number.isNaN(timeMs)) return { kind: "time", timeMs };
   }
   return { kind: "last" };
+}
+
+/** Such a start is useful only for following new records. */
+export function isNearEnd(kind: Start["kind"]): boolean {
+  return kind === "last" || kind === "latest";
 }
 
 /** The inverse of `parseStart`; undefined for the default. */
@@ -41,11 +54,13 @@ export function startText(start: Start): string | undefined {
       return String(start.offset);
     case "time":
       return `@${new Date(start.timeMs).toISOString()}`;
+    case "group":
+      return groupPrefix + start.group;
   }
 }
 
-/** `from` of the subscription. An offset needs its partition. */
-export function cursorOf(start: Start, partition: number | null): string {
+/** `from` of the subscription. An offset needs its partition. A group needs its offsets. */
+export function cursorOf(start: Start, partition: number | null, fromGroup?: GroupStart): string {
   switch (start.kind) {
     case "latest":
     case "earliest":
@@ -56,6 +71,8 @@ export function cursorOf(start: Start, partition: number | null): string {
       return `${partition ?? 0}:${start.offset}`;
     case "time":
       return new Date(start.timeMs).toISOString();
+    case "group":
+      return groupCursor({ partition, ...(fromGroup && { fromGroup }) }) ?? "earliest";
   }
 }
 
@@ -69,12 +86,13 @@ export function rangeOf(start: Start, until: string | undefined, partition: numb
 
 /** Empty for the whole topic. */
 export function rangeText(
-  { partition, fromOffset, fromMs, untilMs }: SearchRange,
+  { partition, fromOffset, fromGroup, fromMs, untilMs }: SearchRange,
   zone: Parameters<typeof formatDateTime>[1],
 ): string {
   return [
     ...(partition === null ? [] : [`in partition ${partition}`]),
     ...(fromOffset === undefined ? [] : [`from offset ${formatInteger(fromOffset)}`]),
+    ...(fromGroup === undefined ? [] : [`from the committed offsets of ${fromGroup.group}`]),
     ...(fromMs === undefined ? [] : [`from ${formatDateTime(fromMs, zone)}`]),
     ...(untilMs === undefined ? [] : [`until ${formatDateTime(untilMs, zone)}`]),
   ].join(" ");

@@ -5,7 +5,8 @@ import type { SearchRange } from "../../../rest/search-records.ts";
 import { Button } from "../../../ui/button.tsx";
 import { Options } from "../../../ui/options.tsx";
 import { parseInteger } from "../../../url/search.ts";
-import { lastCount, startText } from "./start-choice.ts";
+import { GroupSelect } from "./group-select.tsx";
+import { isNearEnd, lastCount, startText } from "./start-choice.ts";
 import type { Start } from "./start-choice.ts";
 
 const kinds: readonly { readonly id: Start["kind"]; readonly label: string }[] = [
@@ -14,6 +15,7 @@ const kinds: readonly { readonly id: Start["kind"]; readonly label: string }[] =
   { id: "earliest", label: "From beginning" },
   { id: "offset", label: "From offset" },
   { id: "time", label: "From timestamp" },
+  { id: "group", label: "Unread by group" },
 ];
 
 type RangeChange = Record<"from" | "until" | "p", string | undefined>;
@@ -31,12 +33,13 @@ export function useStartForm(start: Start, { partition, untilMs }: SearchRange) 
   useEffect(() => setFields(initial), [startText(start), untilMs]);
   const at = { zone: usePreference("zone"), nowMs: Date.now() };
   const { kind, text, until } = fields;
-  const next = kind === "offset" ? offsetStart(text) : kind === "time" ? timeStart(text, at) : { kind };
+  const next = startOf(kind, text, at);
   const hasEnd = kind === "time" && until.trim() !== "";
   const end = hasEnd ? timeStart(until, at) : null;
   const p = partition === null ? undefined : String(partition);
   let error: string | null = null;
   if (next === null && kind === "offset") error = "The offset must be an integer.";
+  else if (next === null && kind === "group") error = "Select a consumer group.";
   else if (next === null || (hasEnd && end === null))
     error = `Enter a time such as ${TIME_EXAMPLES}, or an epoch timestamp.`;
   else if (next.kind === "time" && end !== null && end.timeMs <= next.timeMs)
@@ -57,12 +60,17 @@ export function useStartForm(start: Start, { partition, untilMs }: SearchRange) 
 
 /** Selects the start position and the partition. An offset or time applies when the form is submitted. */
 export function StartPicker({
+  topic,
   start,
+  isLive,
   form: { fields, setFields, change, error, description, p },
   partitions,
   onChange,
 }: {
+  topic: string;
   start: Start;
+  /** Whether the list follows new records. Otherwise it cannot start at the end. */
+  isLive: boolean;
   form: ReturnType<typeof useStartForm>;
   partitions: number;
   onChange: (change: Partial<RangeChange>) => void;
@@ -71,7 +79,8 @@ export function StartPicker({
   const typed = kind === "offset" || kind === "time";
   const pick = (picked: Start["kind"]) => {
     setFields({ kind: picked, text: "", until: "" });
-    if (picked !== "offset" && picked !== "time") onChange({ from: startText({ kind: picked }), until: undefined, p });
+    if (picked !== "offset" && picked !== "time" && picked !== "group")
+      onChange({ from: startText({ kind: picked }), until: undefined, p });
   };
   return (
     <form
@@ -88,8 +97,15 @@ export function StartPicker({
         className="field"
         data-testid="tail-start"
       >
-        <Options of={kinds.map(({ id, label }) => [id, label])} />
+        <Options of={kinds.filter(({ id }) => isLive || !isNearEnd(id)).map(({ id, label }) => [id, label])} />
       </select>
+      {kind === "group" && (
+        <GroupSelect
+          topic={topic}
+          value={text}
+          onChange={(group) => onChange({ from: startText({ kind: "group", group }), until: undefined, p })}
+        />
+      )}
       {typed && (
         <>
           <input
@@ -138,7 +154,13 @@ export function StartPicker({
   );
 }
 
+function startOf(kind: Start["kind"], text: string, at: TimeContext): Start | null {
+  if (kind === "group") return text === "" ? null : { kind, group: text };
+  return kind === "offset" ? offsetStart(text) : kind === "time" ? timeStart(text, at) : { kind };
+}
+
 function initialText(start: Start): string {
+  if (start.kind === "group") return start.group;
   return start.kind === "offset"
     ? String(start.offset)
     : start.kind === "time"

@@ -1,4 +1,5 @@
 import type { TopicSerdes } from "@vitrine/api";
+import { CONSUMER_OFFSETS_TOPIC } from "@vitrine/core";
 import { useEffect, useMemo, useRef, useState } from "react";
 import { visibleText, windowOf, windowText } from "../../../format/stored-part.ts";
 import { useSerdes } from "../../../rest/use-serdes.ts";
@@ -13,6 +14,7 @@ import { MapTable } from "../../../ui/table/map-table.tsx";
 import { useInteraction } from "../../../ui/table/use-interaction.ts";
 import { useViewState } from "../../../url/use-search.ts";
 import { fieldCell, parseFieldColumns } from "./field-columns.ts";
+import { withGroupRecordColumns } from "./group-record-columns.tsx";
 import { SelectedRecords } from "./selected-records.tsx";
 
 /**
@@ -25,6 +27,7 @@ export function TailTable({
   follow,
   selected,
   jumps,
+  isByKey = false,
   onOpen,
   onInteraction,
 }: {
@@ -34,6 +37,8 @@ export function TailTable({
   selected: string | null;
   /** Incrementing it scrolls to the newest record. */
   jumps: number;
+  /** A narrow table hides the offset instead of the key. */
+  isByKey?: boolean;
   onOpen: (key: string) => void;
   /** Must have a stable identity. */
   onInteraction: (isInteracting: boolean) => void;
@@ -57,9 +62,13 @@ export function TailTable({
   const serdes = useSerdes(topic);
   const shown = useMemo(() => {
     // Empty columns would take room from the values.
-    const filled = columns.filter(({ id }) => (id !== "headers" || hasHeaders) && (id !== "size" || hasTruncated));
-    return withFieldColumns(withWindowColumn(filled, serdes), parseFieldColumns(cols));
-  }, [hasHeaders, hasTruncated, cols, serdes]);
+    const filled = (isByKey ? columnsByKey : columns).filter(
+      ({ id }) => (id !== "headers" || hasHeaders) && (id !== "size" || hasTruncated),
+    );
+    const ofTopic =
+      topic === CONSUMER_OFFSETS_TOPIC ? withGroupRecordColumns(filled) : withWindowColumn(filled, serdes);
+    return withFieldColumns(ofTopic, parseFieldColumns(cols));
+  }, [topic, isByKey, hasHeaders, hasTruncated, cols, serdes]);
   const boxRef = useRef<HTMLDivElement>(null);
   const atBottom = useRef(true);
   const { isInteracting, handlers, setScrolled } = useInteraction();
@@ -98,7 +107,7 @@ export function TailTable({
           selected={selected}
           onActivate={onOpen}
           picking={{ picked, onPick: pick, noun: "record", canPick: always }}
-          height="calc(100dvh - 22rem)"
+          height="calc(100dvh - 25rem)"
         />
       </div>
       {pickedRecords.length > 0 && (
@@ -246,3 +255,7 @@ const columns: readonly Column<TailRecord>[] = [
       record.fullBytes === null ? "" : <span className="text-ink-2">{formatBytes(record.fullBytes)}</span>,
   },
 ];
+
+const columnsByKey = columns.map((column) =>
+  column.id === "key" ? { ...column, priority: 0 } : column.id === "offset" ? { ...column, priority: 1 } : column,
+);

@@ -37,6 +37,8 @@ const empty: TopicSearchState = {
 };
 
 const previewBytes = 16_384;
+/** The latest records per key have no cursor, so more of them take a second search with a higher limit. */
+export const latestLimits = { first: 500, max: 5_000 } as const;
 
 /**
  * Runs a search that can be stopped and resumed, and restarts it when `query` changes. `query` must be memoized.
@@ -47,8 +49,15 @@ export function useTopicSearch(query: Search) {
   /** Where the search resumes, and the number of offsets scanned before that. */
   const position = useRef<{ cursor: string | null; looked: number }>({ cursor: null, looked: 0 });
 
+  const latestLimit = useRef<number>(latestLimits.first);
+
   const resume = useCallback(() => {
     running.current?.abort();
+    const isLatest = query.isLatestPerKey === true;
+    if (isLatest) {
+      position.current = { cursor: null, looked: 0 };
+      setSearch(empty);
+    }
     const stop = new AbortController();
     running.current = stop;
     const startedMs = performance.now();
@@ -89,7 +98,12 @@ export function useTopicSearch(query: Search) {
       });
     searchRecords(
       query,
-      { order: "newest", cursor: position.current.cursor, previewBytes },
+      {
+        order: "newest",
+        cursor: position.current.cursor,
+        previewBytes,
+        ...(isLatest && { limit: latestLimit.current }),
+      },
       { found, progress },
       stop.signal,
     ).catch((error: unknown) => {
@@ -99,6 +113,7 @@ export function useTopicSearch(query: Search) {
 
   useEffect(() => {
     position.current = { cursor: null, looked: 0 };
+    latestLimit.current = latestLimits.first;
     setSearch(empty);
     resume();
     return () => running.current?.abort();
@@ -108,7 +123,11 @@ export function useTopicSearch(query: Search) {
     running.current?.abort();
     setSearch((known) => ({ ...known, state: "stopped" }));
   }, []);
-  return { search, stop, resume };
+  const more = () => {
+    if (search.state === "limit") latestLimit.current = latestLimits.max;
+    resume();
+  };
+  return { search, stop, resume: more };
 }
 
 function errorMessageOf({ title, detail }: Problem): { title: string; text: string } {

@@ -15,7 +15,9 @@ import { type Header, headerBase64, schemaHeaderOf, textAsBase64 } from "../reco
 /** Reads the record's bytes again: lists hold previews, and JSON without its line breaks. */
 export async function readDraft(topic: string, partition: number, offset: number): Promise<Draft> {
   const path = `/topics/${encodeURIComponent(topic)}/partitions/${partition}/records/${offset}`;
-  const record = await http.json<ReadRecord>("GET", path, { query: { value_format: "base64" } });
+  const record = await http.json<ReadRecord>("GET", path, {
+    query: { value_format: "base64", isolation: "uncommitted" },
+  });
   const key = record.key_b64 ?? textAsBase64(record.key ?? null);
   const value = record.value as string | null;
   const headers = record.headers as readonly Header[];

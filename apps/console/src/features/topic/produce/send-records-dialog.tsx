@@ -1,3 +1,4 @@
+import { upperFirst } from "@vitrine/core";
 import { PencilLine, Send, Square } from "lucide-react";
 import { useEffect, useMemo, useRef, useState } from "react";
 import { onTopic } from "../../../access/permission.ts";
@@ -5,7 +6,7 @@ import { formatInteger, plural } from "../../../format/numbers.ts";
 import { usePreference } from "../../../prefs/preferences.ts";
 import { collectEnvelopes, searchEnvelopes, resendCommand, produceCommand } from "../../../rest/search-envelopes.ts";
 import { explain } from "../../../rest/problem-error.ts";
-import type { Search } from "../../../rest/search-records.ts";
+import { exportOrder, type Search } from "../../../rest/search-records.ts";
 import { type Sent, sendEnvelopes } from "../../../rest/send-envelopes.ts";
 import { Button } from "../../../ui/button.tsx";
 import { CommandLine } from "../../../ui/command-line.tsx";
@@ -21,7 +22,7 @@ type Run =
   | { readonly state: "ready" | "sending" | "sent" | "stopped" }
   | { readonly state: "failed"; readonly message: string };
 
-const none: Sent = { written: 0, rejected: 0, reason: null };
+const none: Sent = { written: 0, rejected: 0, reason: null, warning: null };
 const ready: Run = { state: "ready" };
 
 /** Produces all matching records to a topic, optionally after editing. Used to replay a dead letter queue. */
@@ -94,7 +95,10 @@ export function SendRecordsDialog({
     <Dialog
       onClose={onClose}
       title={title}
-      description="Produces a copy of each record, oldest first, with its key, headers and value. The originals are not changed."
+      description={
+        `Produces a copy of each record, ${exportOrder(search)} first, with its key, headers and value. ` +
+        "The originals are not changed."
+      }
       width={text === null ? "normal" : "wide"}
       testId="send-records"
       footer={
@@ -219,6 +223,7 @@ export function SendRecordsDialog({
             {plural(count - sent.written - sent.rejected, "record")} could no longer be found in {search.topic}.
           </p>
         )}
+        {run.state !== "ready" && sent.warning !== null && <p className="text-warn">{upperFirst(sent.warning)}.</p>}
         {run.state === "failed" && <p className="text-bad">{run.message}</p>}
         {editError !== null && <p className="text-bad">{editError}</p>}
       </div>

@@ -12,10 +12,12 @@ import { saveProduceState } from "../produce/produce-state.ts";
 import { readDraft } from "../produce/record-draft.ts";
 import { TargetTopic } from "../produce/target-topic.tsx";
 import { usePartitionCount } from "../use-partition-count.ts";
+import { useIsolation } from "./use-isolation.ts";
 
 /** Buttons that go to the previous or next record, or open this one in the produce form. */
 export function RecordActions({ topic, record }: { topic: string; record: TailRecord }) {
   const [, change] = useViewState();
+  const isolation = useIsolation();
   const navigate = useNavigate();
   const id = useClusterId();
   const [target, setTarget] = useState(topic);
@@ -27,7 +29,7 @@ export function RecordActions({ topic, record }: { topic: string; record: TailRe
     run().catch((error: unknown) => setError(explain(error).text));
   };
   const step = async (where: "before" | "after") => {
-    const position = { topic, partition, offset, signal: AbortSignal.timeout(10_000) };
+    const position = { topic, partition, offset, isolation, signal: AbortSignal.timeout(10_000) };
     const next = await (where === "after" ? recordAfter(position) : recordBefore(position));
     if (next === null) setEdge(where === "after" ? "last" : "first");
     else change({ record: recordKey(next) });

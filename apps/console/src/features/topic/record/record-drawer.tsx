@@ -1,5 +1,6 @@
 import { useQuery } from "@tanstack/react-query";
 import type { ReadRecord } from "@vitrine/api";
+import { CONSUMER_OFFSETS_TOPIC } from "@vitrine/core";
 import { FileText } from "lucide-react";
 import { lazy, Suspense, useState } from "react";
 import { partText, storedBytes, visibleText } from "../../../format/stored-part.ts";
@@ -22,6 +23,7 @@ import { Tag } from "../../../ui/status.tsx";
 import { RecordActions } from "./record-actions.tsx";
 import { RecordKey } from "./record-key.tsx";
 import { SchemaValue, mayHaveSchema } from "./schema-value.tsx";
+import { useIsolation } from "./use-isolation.ts";
 import { ValueText } from "./value-text.tsx";
 
 const BytesView = lazy(() => import("./bytes-view.tsx"));
@@ -42,14 +44,15 @@ export function RecordDrawer({
 }) {
   // The list holds decoded values, so a record with a schema or a serde is read again for its raw bytes.
   const serdes = useSerdes(topic);
-  const record = listed?.schema === null && serdes.value === "auto" ? listed : null;
+  const isolation = useIsolation();
+  const record = listed?.schema === null && serdes.value === "auto" && topic !== CONSUMER_OFFSETS_TOPIC ? listed : null;
   const position = /^(\d+):(\d+)$/.exec(wanted ?? "");
   const partition = Number(position?.[1] ?? -1);
   const offset = Number(position?.[2] ?? -1);
   const read = useQuery({
-    queryKey: ["record", topic, partition, offset],
+    queryKey: ["record", topic, partition, offset, isolation],
     enabled: position !== null && record === null,
-    queryFn: ({ signal }) => readRecords({ topic, partition, offset, limit: 1, signal }),
+    queryFn: ({ signal }) => readRecords({ topic, partition, offset, limit: 1, isolation, signal }),
   });
   if (position === null) return null;
   const shown = record ?? read.data?.find((found) => found.offset === offset) ?? null;
@@ -71,7 +74,8 @@ export function RecordDrawer({
             ? `${explain(read.error).title}. ${explain(read.error).text}`
             : read.isPending
               ? "Loading the record."
-              : "No record at this offset: it was deleted, removed by compaction, or is a control record."}
+              : "No record at this offset: it was deleted, removed by compaction, " +
+                `${isolation === "committed" ? "is not committed, " : ""}or is a control record.`}
         </p>
       )}
     </Drawer>
@@ -83,14 +87,15 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
   const [pretty, setPretty] = useState(true);
   const serde = useSerdes(topic).value;
   const recordPath = `/topics/${encodeURIComponent(topic)}/partitions/${record.partition}/records/${record.offset}`;
-  const path = `${recordPath}/value`;
+  const path = `${recordPath}/value${useIsolation() === "uncommitted" ? "?isolation=uncommitted" : ""}`;
   // Lists have JSON without its line breaks.
   const isExact = record.fullBytes === null && record.encoding !== "json" && serde === "auto";
   const fullValue = useQuery({
     queryKey: ["value", recordPath, record.timestampMs, serde],
     enabled: !isExact && record.value !== null && record.fullBytes === null,
     queryFn: async ({ signal }) => {
-      const { value } = await http.json<ReadRecord>("GET", recordPath, { query: { value_format: "base64" }, signal });
+      const query = { value_format: "base64", isolation: "uncommitted" };
+      const { value } = await http.json<ReadRecord>("GET", recordPath, { query, signal });
       return partText(storedBytes(value as string, true), serde);
     },
   });
@@ -180,7 +185,7 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
             <Tag tone="note">tombstone</Tag>{" "}
             <span className="ml-1 text-ink-2">A null value, which deletes the key on a compacted topic.</span>
           </p>
-        ) : !mayBeNumber && mayHaveSchema(record, "value") ? (
+        ) : topic === CONSUMER_OFFSETS_TOPIC || (!mayBeNumber && mayHaveSchema(record, "value")) ? (
           <SchemaValue topic={topic} record={record}>
             {asWritten(body)}
           </SchemaValue>

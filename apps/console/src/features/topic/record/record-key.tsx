@@ -2,7 +2,7 @@ import { useQuery } from "@tanstack/react-query";
 import { type TopicSerdes, unquoteJson } from "@vitrine/api";
 import { visibleText, windowOf, windowText } from "../../../format/stored-part.ts";
 import { usePreference } from "../../../prefs/preferences.ts";
-import { firstMatch } from "../../../rest/search-records.ts";
+import { firstMatch, type Search } from "../../../rest/search-records.ts";
 import { useSerdes } from "../../../rest/use-serdes.ts";
 import { recordKey, type TailRecord } from "../../../live/tail-record.ts";
 import { CopyButton } from "../../../ui/command-line.tsx";
@@ -17,8 +17,8 @@ export function RecordKey({ topic, record }: { topic: string; record: TailRecord
   const hasSerde = serdes.key !== "auto" || serdes.window !== "none";
   const withSerde = useKeyJson(topic, record, hasSerde ? serdes : null);
   const withSchema = useDecodedRecord(topic, record, "key", !hasSerde).data;
-  const { schema = null, error = null, text: json = "" } = (hasSerde ? null : withSchema) ?? {};
-  const decoded = schema === null ? unquoteJson(withSerde) : json;
+  const { schema = null, error = null, isJson = false, text: json = "" } = (hasSerde ? null : withSchema) ?? {};
+  const decoded = isJson ? json : unquoteJson(withSerde);
   const text = decoded ?? record.key;
   const isBase64 = decoded === null && record.keyBase64;
   const window = windowOf(record, serdes);
@@ -63,7 +63,14 @@ export function RecordKey({ topic, record }: { topic: string; record: TailRecord
 
 /** The server decodes it, because the key before a window may have a schema. */
 function useKeyJson(topic: string, record: TailRecord, serdes: TopicSerdes | null): string | null {
-  const search = { topic, filter: "", partition: null, positions: recordKey(record), ...(serdes && { serdes }) };
+  const search: Search = {
+    topic,
+    filter: "",
+    partition: null,
+    positions: recordKey(record),
+    isolation: "uncommitted",
+    ...(serdes && { serdes }),
+  };
   const { data } = useQuery({
     queryKey: ["decoded-key", search, record.key],
     queryFn: ({ signal }) => firstMatch(search, { order: "oldest", cursor: null }, signal),

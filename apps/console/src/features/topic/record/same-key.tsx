@@ -7,6 +7,7 @@ import { explain } from "../../../rest/problem-error.ts";
 import { nextOfKey } from "../../../rest/same-key.ts";
 import { Button } from "../../../ui/button.tsx";
 import { useViewState } from "../../../url/use-search.ts";
+import { useIsolation } from "./use-isolation.ts";
 
 /** Without a key index, the search may scan the whole partition. */
 const WAIT_TIMEOUT_MS = 60_000;
@@ -25,11 +26,12 @@ export function SameKey({ topic, record, text }: { topic: string; record: TailRe
   const [error, setError] = useState<string | null>(null);
   const filter = `key = ${quoteOperand(text)}`;
   const serdes = useSerdes(topic);
+  const search = { topic, filter, serdes, isolation: useIsolation() };
   const go = async (direction: Direction) => {
     setPending(direction);
     setError(null);
     try {
-      const found = await nextOfKey({ topic, filter, serdes }, record, direction, AbortSignal.timeout(WAIT_TIMEOUT_MS));
+      const found = await nextOfKey(search, record, direction, AbortSignal.timeout(WAIT_TIMEOUT_MS));
       if (found === null) setEnds((known) => [...known, direction]);
       else change({ record: recordKey(found) });
     } catch (error) {
@@ -62,7 +64,7 @@ export function SameKey({ topic, record, text }: { topic: string; record: TailRe
         tone="ghost"
         icon={<History aria-hidden size={13} />}
         disabledReason={tooLong}
-        onClick={() => change({ find: filter, q: filter, record: undefined }, { push: true })}
+        onClick={() => change({ find: filter, q: filter, latest: undefined, record: undefined }, { push: true })}
         data-testid="record-same-key"
       >
         All with this key

@@ -1,5 +1,6 @@
 import { useQuery } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
+import { CONSUMER_OFFSETS_TOPIC } from "@vitrine/core";
 import type { ReactNode } from "react";
 import { prettyJson } from "../../../format/pretty-json.ts";
 import type { TailRecord } from "../../../live/tail-record.ts";
@@ -25,7 +26,7 @@ export function useDecodedRecord(topic: string, record: TailRecord, part: Record
     queryKey: ["decoded", topic, partition, offset],
     queryFn: ({ signal }) => readDecoded({ topic, partition, offset }, signal),
     select: ({ key, value }) => (part === "key" ? key : value),
-    enabled: isEnabled && mayHaveSchema(record, part),
+    enabled: isEnabled && (topic === CONSUMER_OFFSETS_TOPIC || mayHaveSchema(record, part)),
     retry: false,
   });
 }
@@ -34,14 +35,20 @@ export function useDecodedRecord(topic: string, record: TailRecord, part: Record
 export function SchemaValue({ topic, record, children }: { topic: string; record: TailRecord; children: ReactNode }) {
   const read = useDecodedRecord(topic, record, "value");
   if (read.isPending) return <p className="text-sm text-ink-2">Loading the schema.</p>;
+  const isGroupRecord = topic === CONSUMER_OFFSETS_TOPIC;
   const error = read.isError ? explain(read.error).text : read.data.error;
-  const { schema = null, text = "" } = read.data ?? {};
-  if (schema === null)
+  const { schema = null, isJson = false, text = "" } = read.data ?? {};
+  if (schema === null && !(isGroupRecord && isJson))
     return (
       <>
         {error !== null && (
           <p className="mb-2 text-xs text-warn" role="status" data-testid="record-schema-fault">
             Schema decoding failed: {error}
+          </p>
+        )}
+        {isGroupRecord && error === null && (
+          <p className="mb-2 text-xs text-ink-2">
+            Not decoded: the record has an unknown type or version, or is malformed.
           </p>
         )}
         {children}
@@ -51,7 +58,7 @@ export function SchemaValue({ topic, record, children }: { topic: string; record
     <>
       <div className="mb-2 flex items-center gap-1 text-xs text-ink-2">
         <p data-testid="record-schema">
-          <SchemaName schema={schema} />
+          {schema === null ? "Decoded as a group coordinator record" : <SchemaName schema={schema} />}
         </p>
         <CopyButton text={text} label="Copy as JSON" />
       </div>

@@ -1,0 +1,37 @@
+import { groupColumns } from "@vitrine/api";
+import { useLiveView, useRows } from "../../../live/selectors.ts";
+import { Options } from "../../../ui/options.tsx";
+
+const offeredMax = 1_000;
+
+/** Selects one of a topic's consumer groups. An empty value means none. */
+export function GroupSelect({
+  topic,
+  value,
+  onChange,
+}: {
+  topic: string;
+  value: string;
+  onChange: (group: string) => void;
+}) {
+  const isReady = useLiveView("groups");
+  const groups = useRows("groups")
+    .filter((row) => groupColumns.get(row, "topics").includes(topic))
+    .map((row) => groupColumns.get(row, "id"))
+    .toSorted()
+    .slice(0, offeredMax);
+  return (
+    <select
+      aria-label="Consumer group"
+      value={value}
+      onChange={(event) => onChange(event.target.value)}
+      className="field max-w-64"
+      data-testid="tail-group"
+    >
+      {value === "" && (
+        <option value="">{!isReady ? "Loading groups" : groups.length === 0 ? "No groups" : "Select a group"}</option>
+      )}
+      <Options of={new Set(value === "" ? groups : [...groups, value])} />
+    </select>
+  );
+}

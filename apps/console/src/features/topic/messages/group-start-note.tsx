@@ -1,0 +1,56 @@
+import { groupPartitionColumns } from "@vitrine/api";
+import { RefreshCw } from "lucide-react";
+import { plural } from "../../../format/numbers.ts";
+import { formatTime } from "../../../format/time.ts";
+import { useLiveView, useRows } from "../../../live/selectors.ts";
+import { usePreference } from "../../../prefs/preferences.ts";
+import { GroupLink } from "../../../shell/links.tsx";
+import { Button } from "../../../ui/button.tsx";
+import { topicLagOf } from "../topic-lag.ts";
+import type { GroupStartState } from "./use-group-start.ts";
+
+const listedMax = 6;
+
+/** States where the unread records begin, and how far behind the group is now. */
+export function GroupStartNote({
+  topic,
+  group,
+  partition,
+  state: { readMs, uncommitted, refresh },
+}: {
+  topic: string;
+  group: string;
+  partition: number | null;
+  state: GroupStartState;
+}) {
+  const zone = usePreference("zone");
+  useLiveView(`group:${group}`);
+  const isShown = (p: number) => (partition ?? p) === p;
+  const rows = useRows(`group:${group}`).filter((row) => isShown(groupPartitionColumns.get(row, "p")));
+  const lag = topicLagOf(rows, topic).records;
+  const missing = uncommitted.filter(isShown);
+  return (
+    <div className="flex flex-wrap items-center gap-x-2 text-xs text-ink-2">
+      <p className="min-w-0 wrap-anywhere" data-testid="tail-group-note">
+        From the committed offsets of <GroupLink group={group} className="link underline" /> at{" "}
+        <span className="num">{formatTime(readMs, zone).replace(/\.\d+/, "")}</span>.
+        {missing.length > 0 && ` It has no offset for ${partitionsText(missing)}, shown from the beginning.`}
+        {lag !== null && ` Its lag ${missing.length > 0 ? "elsewhere " : ""}is now ${plural(lag, "record")}.`}
+      </p>
+      <Button
+        size="small"
+        tone="ghost"
+        icon={<RefreshCw aria-hidden size={12} />}
+        onClick={refresh}
+        data-testid="tail-group-refresh"
+      >
+        Reload offsets
+      </Button>
+    </div>
+  );
+}
+
+function partitionsText(partitions: readonly number[]): string {
+  if (partitions.length > listedMax) return plural(partitions.length, "partition");
+  return `${partitions.length === 1 ? "partition" : "partitions"} ${partitions.join(", ")}`;
+}
