@@ -5,19 +5,24 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { ProblemList } from "@vitrine/api";
+import type { ClusterProblem, ProblemList, TopicDetail } from "@vitrine/api";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { type RunningCluster, startCluster } from "../../fixtures/cluster/cluster.ts";
+import { produce } from "../../fixtures/cluster/topics.ts";
 import { vitrineEntry } from "../../fixtures/cluster/vitrine-entry.ts";
 
 const ENTRY = await vitrineEntry();
 const POLL = { timeout: 40_000, interval: 200 };
 
+const dataDir = await mkdtemp(join(tmpdir(), "vitrine-problems-"));
 let cluster: RunningCluster;
 beforeAll(async () => {
-  cluster = await startCluster({ args: ["--brokers", "1"] });
+  cluster = await startCluster({ args: ["--brokers", "1"], dataDir });
 });
-afterAll(() => cluster?.stop());
+afterAll(async () => {
+  await cluster?.stop();
+  await rm(dataDir, { recursive: true, force: true });
+});
 
 const text = async (path: string) => (await cluster.fetch(path)).text();
 const send = async (method: string, path: string, body?: object) => {
@@ -73,4 +78,33 @@ test("records that a group lost are in its lag report, and stay listed after a r
   expect([await send("DELETE", path), await send("DELETE", path)]).toEqual([204, 404]);
   expect(await problemsOf("billing")).toEqual([]);
   await expect.poll(() => text("/actions"), POLL).toContain("/cluster/problems/");
+});
+
+test("PB31: a loss, a dismissal and a topic's last write survive a restart", async () => {
+  await send("PUT", "/topics/parcels", { partitions: 1 });
+  const lastWriteMs = async () => (await cluster.json<TopicDetail>("/topics/parcels")).last_write_ms;
+  expect(await lastWriteMs()).toBeUndefined();
+  const beforeMs = Date.now() - 1_000;
+  for (let count = 0; count < 10; count++) await produce(cluster, "parcels", "1");
+  await expect.poll(lastWriteMs, POLL).toBeGreaterThan(beforeMs);
+  await send("PUT", "/groups/moved-on/offsets", { parcels: { 0: 1 } });
+  await send("PUT", "/groups/abandoned/offsets", { parcels: { 0: 1 } });
+  await send("DELETE", "/topics/parcels/partitions/0/records?before=5");
+  for (const group of ["moved-on", "abandoned"]) await expect.poll(() => problemsOf(group), POLL).toHaveLength(1);
+  await send("PUT", "/groups/moved-on/offsets", { parcels: { 0: 10 } });
+  const [{ id, title, since }] = (await problemsOf("moved-on")) as [ClusterProblem];
+  expect(await send("DELETE", `/cluster/problems/${(await problemsOf("abandoned"))[0]!.id}`)).toBe(204);
+
+  await cluster.stop();
+  cluster = await startCluster({ args: ["--brokers", "1"], dataDir });
+  await expect.poll(() => problemsOf("moved-on"), POLL).toMatchObject([{ id, title, since }]);
+  await expect.poll(lastWriteMs, POLL).toBeGreaterThan(beforeMs);
+  // This loss takes as long to be found as the dismissed one would.
+  await send("PUT", "/groups/latecomer/offsets", { parcels: { 0: 1 } });
+  await expect.poll(() => problemsOf("latecomer"), POLL).toHaveLength(1);
+  expect(await problemsOf("abandoned")).toEqual([]);
+
+  const verdictAt = async (url: string) => (await fetch(`${url}/v1/live?view=groups`)).text();
+  expect(await verdictAt(cluster.url.replace(/\/$/, ""))).toContain("Lost records");
+  expect(await verdictAt(cluster.ready.brokers[0]!.http)).toMatch(/"ok","unknown","Not evaluated/);
 });

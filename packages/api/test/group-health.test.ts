@@ -170,3 +170,12 @@ test("a new group's rate is measured from its first commit", () => {
   expect(evaluatePartition(commits, "member").rate).toBe(10);
   expect(evaluatePartition(commits.slice(0, 2), "member").rate).toBe(0);
 });
+
+test("V12 a broker states only what needs no alarm", () => {
+  const evaluate = (verdict: PartitionHealth["verdict"]) => {
+    const partitions = [{ name: "orders/0", lag: 5, verdict, rate: 0, lagRate: 0 }];
+    return evaluateGroup({ ...input, alarms: [], isBehindGateway: true, partitions });
+  };
+  expect(evaluate("caught_up")).toMatchObject({ verdict: "caught_up", level: "ok" });
+  expect(evaluate("stopped")).toMatchObject({ verdict: "unknown", text: expect.stringContaining("the gateway") });
+});

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import {
   commitColumns,
   describeEvent,
+  groupEventReason,
   foldFrame,
   type GroupEvent,
   type GroupFields,
@@ -109,4 +110,16 @@ test.each([
   [event({}), "Group billing is stable in generation 3 with 2 members"],
 ])("describes a group event", (e, text) => {
   expect(describeEvent(e)).toBe(text);
+});
+
+test.each([
+  ["not provided", null],
+  ["left", null],
+  ["left; client reason: not provided", null],
+  ["left; client reason: the consumer is being closed", "the consumer is being closed"],
+  ["new member m1; client reason: not provided", "new member m1"],
+  ["removed by group.instance.id; reason: not provided", "removed by group.instance.id"],
+  ["session expired", "session expired"],
+])("the reason %j of a group event is shown as %j", (reason, shown) => {
+  expect(groupEventReason({ reason })).toBe(shown);
 });

@@ -20,6 +20,8 @@ export interface PartitionPositions {
   /** All replicas, the leader's own log included. */
   readonly replicas: readonly ReplicaPositions[];
   readonly sizeBytes: number;
+  /** The largest record timestamp. Negative or absent if there is none. */
+  readonly maxTimestampMs?: number;
   /** Bytes appended here since the process began; rates are derived from it. */
   readonly bytesIn: number;
 }
@@ -31,6 +33,12 @@ export interface ProducerReport {
   readonly lastSequence: number;
   readonly lastOffset: number;
   readonly lastTimestampMs: number;
+}
+
+/** A topic that does not exist, and the last client that requested it. */
+export interface MissingTopicReport {
+  readonly topic: string;
+  readonly clientId: string;
 }
 
 /** What one client has appended to the partitions of a topic that this node leads. */

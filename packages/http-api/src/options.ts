@@ -75,6 +75,7 @@ export interface HttpContext {
   readonly closing: AbortSignal;
   readonly compactionOf: (topic: string) => Compaction | null;
   readonly damageOf: (topic: string) => ReplicaDamage[];
+  readonly lastWriteOf: (topic: string) => number | null;
   readonly registry: Registry<OpenMetricsContentType>;
   readonly version: string;
   /** A reverse proxy's path prefix, such as `/kafka`, or "". */
@@ -144,6 +145,7 @@ export interface HttpApiOptions {
   /** A topic's compaction progress, from the live views. */
   readonly compactionOf?: (topic: string) => Compaction | null;
   readonly damageOf?: (topic: string) => ReplicaDamage[];
+  readonly lastWriteOf?: (topic: string) => number | null;
   /** The console's built files. Without them, `/` always serves the JSON index. */
   readonly consoleDir?: string;
   /** The built client for pages, served at /client.js. The file queues.js beside it is served too. */

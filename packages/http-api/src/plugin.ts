@@ -55,6 +55,7 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
     processControl: options.processControl ?? null,
     closing: closing.signal,
     damageOf: options.damageOf ?? (() => []),
+    lastWriteOf: options.lastWriteOf ?? (() => null),
     compactionOf: options.compactionOf ?? (() => null),
     registry: options.metrics ?? openMetrics(),
     version: options.version ?? VERSION,

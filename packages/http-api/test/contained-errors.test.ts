@@ -36,7 +36,7 @@ test("B57 an invalid group does not hide the others", () => {
       state_since: null,
     } as const;
     const protocol = { type: "classic", protocol_type: "consumer", protocol: "range", generation: 4 };
-    live.groups.take(1, "coordinated", coordinatedColumns.row({ ...fields, ...protocol, members }));
+    live.groups.take(1, "coordinated", coordinatedColumns.row({ ...fields, ...protocol, members, last_topics: [] }));
   };
   report("broken", '[{"member_id":"m","client_id":"c","assigned":null}]');
   report("whole", "[]");

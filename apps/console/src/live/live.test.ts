@@ -132,6 +132,7 @@ describe("the store", () => {
     internal: false,
     groups: 0,
     group_lag: null,
+    write_ts: null,
   });
   const cols = [...viewCols({ kind: "topics" })];
   test("only changed rows get a new version, and a snapshot after a restart replaces all rows", () => {

@@ -13,6 +13,7 @@ import {
   type ServedClusters,
 } from "@vitrine/http-api";
 import type { HttpInstance } from "@vitrine/http-server";
+import type { StateFileOptions } from "@vitrine/monitoring";
 import { MetricHistory, LiveCluster, type LiveSource, PolledFeed } from "@vitrine/monitoring/live-state";
 import { schemaValuesOnDemand } from "@vitrine/schema-registry/on-demand";
 import { type AttachedSpec, readProperties } from "./attached-specs.ts";
@@ -30,6 +31,8 @@ export interface AttachedParts extends Pick<HttpApiOptions, "serviceReports"> {
   readonly security?: ApiSecurity | undefined;
   /** Present if each caller has its own engine. `engine` then only fills the caches. */
   readonly perUser?: PerUser;
+  /** Only a gateway with a data directory has one. */
+  readonly problemsFile?: StateFileOptions | undefined;
 }
 
 interface PerUser {
@@ -111,8 +114,9 @@ export async function serveAttached(parts: AttachedParts): Promise<AttachedClust
     ...gatewayHttpOptions(options, engine.clusterId || path.replaceAll("/", "_"), { token: null, ticket: null }),
     pathPrefix,
     version: VERSION,
-    live: liveEndpoints(live, own === null ? {} : { sourceOf: own.liveOf }),
+    live: liveEndpoints(live, own === null ? { problemsFile: parts.problemsFile } : { sourceOf: own.liveOf }),
     schemas: own?.schemas ?? schemaValuesOnDemand(() => engine),
+    lastWriteOf: (topic) => live.lastWriteOf(topic),
     hasMetricsPerCaller: own !== null,
     errors,
     ...(clusters === null ? {} : { clusters }),

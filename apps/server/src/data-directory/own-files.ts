@@ -19,7 +19,7 @@ const FILES = [
 
 /** What a failed first start removes. */
 export const CLUSTER_ENTRY =
-  /^(?:(?:broker|controller)-\d+|cluster\.json|charts\.ndjson|established|security|sql-state)$/;
+  /^(?:(?:broker|controller)-\d+|cluster\.json|charts\.ndjson|established|security|problem-state|sql-state)$/;
 export const LOG_ENTRY = new RegExp(
   String.raw`^(?:(?:broker|controller)-\d+|gateway|${SERVICE_LOGS.join("|")})\.(?:log|out)$`,
 );
@@ -30,7 +30,7 @@ export function ignoreClusterFiles(directory: string): void {
   ignoreInGit(directory, [
     ...securityPatterns(),
     ...FILES.map((name) => `/${name}*`),
-    ...[...NODES, "sql-state"].map((name) => `/${name}/`),
+    ...[...NODES, "problem-state", "sql-state"].map((name) => `/${name}/`),
     ...PROCESSES.flatMap((name) => [`/logs/${name}.log*`, `/logs/${name}.out*`]),
     "/seeding-[0-9a-f][0-9a-f][0-9a-f][0-9a-f]*.json*",
   ]);

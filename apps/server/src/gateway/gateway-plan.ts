@@ -83,6 +83,7 @@ export function planGateway(raw: RawGatewayOptions): Outcome<GatewayLaunch> {
     attached: [],
     logFile: null,
     chartsFile: null,
+    problemsDirectory: null,
     rows: null,
   };
   const url = `${httpSchemeOf(security)}://${hostPort(reachable(host), parsedPort.value)}`;

@@ -1,5 +1,6 @@
 /** Wires the gateway: an observer of the metadata log, the engine on top of it, the HTTP API and the console. */
 import { randomBytes } from "node:crypto";
+import { join } from "node:path";
 import { Broker } from "@vitrine/broker";
 import { sharedCluster } from "@vitrine/kafka-client/engine";
 import { openNodeConnection } from "@vitrine/live-client";
@@ -155,9 +156,13 @@ export async function openGateway({
         }
       : {}),
     topicRates: () => live.topicRates(),
-    live: liveEndpoints(live, { certificateExpiryMs: nodeSecurity.certificateExpiryMs }),
+    live: liveEndpoints(live, {
+      certificateExpiryMs: nodeSecurity.certificateExpiryMs,
+      problemsFile: problemsFileOf(start, OWN_NAME, logger),
+    }),
     schemas: schemaValuesOnDemand(() => engine),
     compactionOf: (topic) => live.compactionOf(topic),
+    lastWriteOf: (topic) => live.lastWriteOf(topic),
     damageOf: (topic) => live.damageOf(topic),
     errors: broker.errors,
     asyncapi: () => asyncApiDocument(VERSION, pathPrefix),
@@ -201,20 +206,29 @@ function anonymousClients(logger: Logger): TcpPeerNetwork {
 
 /** Serves each attached cluster at `/clusters/NAME`. One that is down becomes available once it responds. */
 async function serveAttachedClusters(
-  { options, attached }: GatewayStart,
+  start: GatewayStart,
   clusters: ClusterList,
   { errors, logger, security: own }: { errors: ContainedErrors; logger: Logger; security: ApiSecurity | undefined },
 ): Promise<readonly AttachedCluster[]> {
+  const { options, attached } = start;
   const security = own && (await import("@vitrine/http-api/security")).administratorsOnly(own);
   return Promise.all(
     attached.map(async (one) => {
       const engine = awaitKafkaEngine(engineOptions(one, { errors, warn: (message) => logger("warn", message) }));
       const path = `/clusters/${one.name}`;
-      const served = await serveAttached({ engine, options, path, clusters, errors, security, services: () => ({}) });
+      const parts = { engine, options, path, clusters, errors, security, services: () => ({}) };
+      const served = await serveAttached({ ...parts, problemsFile: problemsFileOf(start, one.name!, logger) });
       clusters.add(one.name!, { engine, instance: served.instance, path: `${options.httpAccess.pathPrefix}${path}/` });
       return served;
     }),
   );
+}
+
+function problemsFileOf({ problemsDirectory }: GatewayStart, name: string, logger: Logger) {
+  if (problemsDirectory === null) return undefined;
+  const path = join(problemsDirectory, `${name}.json`);
+  const onError = (error: unknown) => logger("warn", `cannot use the problem state in ${path}: ${String(error)}`);
+  return { path, onError };
 }
 
 function untilClusterReady(broker: Broker): Promise<void> {

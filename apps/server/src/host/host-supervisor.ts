@@ -91,7 +91,11 @@ export class HostSupervisor {
     const services = await openGatewayServices(launch, dataDir, onLine);
     this.#services = services;
     if (this.#stopping) return null;
-    const files = { logFile: this.#logFile("gateway.log"), chartsFile: join(dataDir, "charts.ndjson") };
+    const files = {
+      logFile: this.#logFile("gateway.log"),
+      chartsFile: join(dataDir, "charts.ndjson"),
+      problemsDirectory: join(dataDir, "problem-state"),
+    };
     this.#gateway = new GatewayProcess(
       {
         entry: INSTALLATION.gatewayEntry,

@@ -48,6 +48,8 @@ export interface GatewayStart {
   readonly logFile: string | null;
   /** The file that stores a day of chart data; null keeps it in memory. */
   readonly chartsFile: string | null;
+  /** Has one file of dismissals and losses for each served cluster; null keeps them in memory. */
+  readonly problemsDirectory: string | null;
   /** null without process control. */
   readonly rows: readonly ProcessRow[] | null;
 }

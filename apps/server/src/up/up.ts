@@ -219,6 +219,7 @@ async function run(plan: Run): Promise<StartFailure | null> {
         services: services.addresses,
         logFile: join(directory.path, "logs", "gateway.log"),
         chartsFile: join(directory.path, "charts.ndjson"),
+        problemsDirectory: join(directory.path, "problem-state"),
       },
     },
     restartOnCrash: options.restartOnCrash,

@@ -1,4 +1,4 @@
-/** A consumer group's health status and its message, determined by the group's worst partition (V7 to V11). */
+/** A consumer group's health status and its message, determined by the group's worst partition (V7 to V12). */
 import { counted, partitionKey, partitionText, unreachable } from "@vitrine/core";
 import { isRebalancing, type GroupState } from "../views/group-rows.ts";
 import type { GroupStatus, HealthLevel } from "./health-status.ts";
@@ -13,9 +13,9 @@ export interface GroupHealth {
   readonly drainS: number | null;
 }
 
-/** A listed problem with a group's progress in a topic. */
+/** A listed problem of a group in a topic. */
 export interface GroupAlarm {
-  readonly status: "stalled" | "stopped" | "growing";
+  readonly status: "stalled" | "restarting" | "stopped" | "growing" | "lost" | "expiring" | "missing-topic";
   readonly level: HealthLevel;
   readonly topic: string;
   readonly partitions: readonly number[];
@@ -24,6 +24,8 @@ export interface GroupAlarm {
 export interface GroupHealthInput {
   /** Undefined if the server has no current problem list. */
   readonly alarms?: readonly GroupAlarm[] | undefined;
+  /** The server is a broker, which has neither the other brokers' offsets nor the gateway's dismissals. */
+  readonly isBehindGateway?: boolean | undefined;
   readonly state: GroupState;
   readonly members: number;
   readonly coordinator: number;
@@ -48,6 +50,20 @@ const WORST_FIRST: readonly GroupStatus[] = [
   "idle",
 ];
 
+/** From the most to the least telling. The texts name no topic, because a viewer may not see it. */
+const ALARMS = new Map<GroupAlarm["status"], { readonly verdict?: GroupStatus; readonly text?: string }>([
+  ["stalled", { verdict: "stalled" }],
+  ["restarting", { verdict: "stalled", text: "Stalled: its consumers keep leaving before their first commit" }],
+  ["lost", { text: "Lost records: they were deleted before the group read them" }],
+  ["stopped", { verdict: "stopped" }],
+  ["growing", { verdict: "growing" }],
+  ["expiring", { text: "About to lose records: unread records are close to a retention limit" }],
+  ["missing-topic", { text: "Waiting for a topic: its members subscribe to one that does not exist" }],
+]);
+
+/** These need no alarm, so a broker may state them. */
+const HARMLESS: ReadonlySet<GroupStatus> = new Set(["caught_up", "idle", "draining", "rebalancing", "unknown"]);
+
 /** Corrects the statuses of a group's partitions, so that they agree with the problem list (V11). */
 export function withAlarms<At extends { topic: string; partition: number; health: PartitionHealth }>(
   partitions: At[],
@@ -58,24 +74,44 @@ export function withAlarms<At extends { topic: string; partition: number; health
   for (const { status, topic, partitions: affected } of alarms)
     for (const partition of affected)
       if (status !== "growing" || !statuses.has(partitionKey(topic, partition)))
-        statuses.set(partitionKey(topic, partition), status);
-  const waiting = partitions.some(({ health }) => health.verdict === "draining") ? "draining" : "unknown";
+        statuses.set(partitionKey(topic, partition), ALARMS.get(status)?.verdict ?? "unknown");
+  // A member that works through one partition leaves its others waiting.
+  const isDraining = partitions.some(
+    ({ health: { verdict, lagRate } }) => verdict === "draining" || (verdict === "caught_up" && lagRate < 0),
+  );
   return partitions.map((at) => {
     const alarm = statuses.size > 0 ? statuses.get(partitionKey(at.topic, at.partition)) : undefined;
-    const verdict = alarm ?? (at.health.verdict === "stalled" ? waiting : undefined);
-    return verdict === undefined ? at : { ...at, health: { ...at.health, verdict } };
+    const verdict = alarm ?? withoutAlarm(at.health, isDraining);
+    return verdict === at.health.verdict ? at : { ...at, health: { ...at.health, verdict } };
   });
 }
 
+function withoutAlarm({ verdict, rate }: PartitionHealth, isDraining: boolean): GroupStatus {
+  if (verdict === "stalled") return isDraining ? "draining" : "unknown";
+  if (verdict !== "growing" && verdict !== "behind") return verdict;
+  return isDraining && rate === 0 ? "draining" : "behind";
+}
+
 export function evaluateGroup(group: GroupHealthInput): GroupHealth {
-  const worst =
-    WORST_FIRST.find((kind) => group.alarms?.some(({ status }) => status === kind)) ??
-    WORST_FIRST.find((kind) => group.partitions.some((partition) => partition.verdict === kind));
+  const alarms = [...(group.alarms?.length ? ALARMS : [])].flatMap(([status, shown]) =>
+    group.alarms?.some((alarm) => alarm.status === status) ? shown : [],
+  );
+  const alarmed = alarms.find(({ verdict }) => verdict !== undefined)?.verdict;
+  const health = progressHealth(group, alarmed);
+  if (group.coordinator < 0) return health;
+  if (group.isBehindGateway && !HARMLESS.has(health.verdict))
+    return of("unknown", "ok", `Not evaluated: lag of ${records(group.lag ?? 0)}; the gateway has the status`, null);
+  const text = alarms[0]?.text;
+  return text === undefined ? health : { ...health, level: levelOf(health.verdict, group), text };
+}
+
+function progressHealth(group: GroupHealthInput, alarmed: GroupStatus | undefined): GroupHealth {
+  const worst = alarmed ?? WORST_FIRST.find((kind) => group.partitions.some(({ verdict }) => verdict === kind));
   const drainS = worst === "draining" ? drainOf(group) : null;
   if (group.coordinator < 0) {
     return of("unknown", "warning", "Coordinator unreachable: showing the last known state", drainS);
   }
-  if (isRebalancing(group.state)) {
+  if (isRebalancing(group.state) && alarmed === undefined) {
     const since = group.stateSinceMs === null ? "" : ` for ${durationText(group.nowMs - group.stateSinceMs)}`;
     return of(
       "rebalancing",
@@ -85,7 +121,8 @@ export function evaluateGroup(group: GroupHealthInput): GroupHealth {
     );
   }
   if (worst === undefined) return of("idle", "ok", noPartitions(group), null);
-  if (worst === "stalled" && group.commitMs === null)
+  const mayStoreElsewhere = worst === "stalled" || (worst === "unknown" && group.members > 0);
+  if (mayStoreElsewhere && alarmed === undefined && group.commitMs === null)
     return of("unknown", "ok", "No committed offsets: only the group's members know their positions", null);
   return of(worst, levelOf(worst, group), statusMessage(worst, group, drainS), drainS);
 }
@@ -132,7 +169,7 @@ function statusMessage(kind: GroupStatus, group: GroupHealthInput, drainS: numbe
     case "growing":
       return `Falling behind: records arrive faster than they are committed; ${waiting}`;
     case "behind":
-      return `Behind: steady ${waiting}`;
+      return `Behind: ${waiting}`;
     case "draining":
       return `Draining: ${waiting}${drainS === null ? "" : `, about ${durationText(drainS * 1_000)} remaining`}`;
     case "caught_up":
@@ -157,10 +194,14 @@ function noPartitions(group: GroupHealthInput): string {
 function drainOf({ partitions }: GroupHealthInput): number | null {
   const draining = partitions.filter(({ verdict }) => verdict === "draining");
   const moving = draining.filter(({ lag, lagRate }) => lag !== null && lagRate < 0);
-  if (moving.length === 0) return null;
   const totalLag = draining.reduce((sum, { lag }) => sum + (lag ?? 0), 0);
-  const totalRate = partitions.reduce((sum, { lagRate }) => sum - Math.min(0, lagRate), 0);
-  return Math.ceil(Math.max(totalLag / totalRate, ...moving.map(({ lag, lagRate }) => lag! / -lagRate)));
+  const rateOf = (some: typeof partitions) => some.reduce((sum, { lagRate }) => sum - Math.min(0, lagRate), 0);
+  // When a member has just turned to its next partition, only the finished one shows how fast it is.
+  const finishedRate = rateOf(partitions.filter(({ lag }) => lag === 0));
+  const totalRate = Math.max(rateOf(moving), finishedRate);
+  if (totalRate === 0) return null;
+  const slowest = moving.map(({ lag, lagRate }) => lag! / Math.max(-lagRate, finishedRate));
+  return Math.ceil(Math.max(totalLag / totalRate, ...slowest));
 }
 
 function records(count: number): string {

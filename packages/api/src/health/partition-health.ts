@@ -14,6 +14,8 @@ export interface LagSample {
 
 /** The period of samples that a health status is based on. */
 export const HEALTH_WINDOW_MS = 60_000;
+/** Covers two commits at the longest default interval, which is Kafka Connect's. */
+const HEALTH_WINDOW_MAX_MS = 150_000;
 /** The minimum span of samples needed to detect a trend. */
 const TREND_SPAN_MS_MIN = 10_000;
 /** A commit this recent indicates an active consumer. It is twice the default auto-commit interval. */
@@ -36,6 +38,26 @@ export interface PartitionHealth {
 
 /** `samples` are ordered oldest first, and the last one is current. */
 export function evaluatePartition(samples: readonly LagSample[], reader: PartitionReader): PartitionHealth {
+  const whole = evaluateSamples(samples, reader);
+  if (!["growing", "behind", "draining"].includes(whole.verdict)) return whole;
+  // After a burst or a pause, the samples before the highest lag say nothing about the time remaining.
+  const peak = samples.reduce((most, { lag }, at) => (lag >= samples[most]!.lag ? at : most), 0);
+  const sincePeak = samples.slice(peak);
+  if (peak === 0 || commitsIn(sincePeak).count < 2) return whole;
+  const recent = evaluateSamples(sincePeak, reader);
+  return recent.verdict === "draining" ? { ...recent, rate: whole.rate } : whole;
+}
+
+/** Whether the oldest sample is no longer needed. A member that commits rarely needs more than the usual window. */
+export function isOldestExpired(samples: readonly LagSample[], reader: PartitionReader): boolean {
+  const ageMs = samples.length > 2 ? samples.at(-1)!.atMs - samples[1]!.atMs : 0;
+  if (ageMs < HEALTH_WINDOW_MS) return false;
+  if (reader !== "member" || ageMs >= HEALTH_WINDOW_MAX_MS || samples[1]!.lag + samples[0]!.lag === 0) return true;
+  const { count, hasRewound } = commitsIn(samples.slice(1));
+  return count >= 2 || hasRewound;
+}
+
+function evaluateSamples(samples: readonly LagSample[], reader: PartitionReader): PartitionHealth {
   const first = samples[0];
   const last = samples.at(-1);
   if (first === undefined || last === undefined) return { verdict: "unknown", rate: 0, lagRate: 0 };
@@ -73,7 +95,7 @@ function statusOf(
   { first, last, spanMs, reader, isRead, commits, trend }: Window,
 ): GroupStatus {
   if (commits.hasRewound) return "rewound";
-  if (last.lag === 0) return reader === "member" ? "caught_up" : "idle";
+  if (last.lag === 0) return isRead && reader !== "changing" ? "caught_up" : "idle";
   if (reader === "changing") return "rebalancing";
   if (!isRead) return "stopped";
   if (behindMs(samples, last) <= Math.max(CAUGHT_UP_MS, 2 * commits.intervalMs)) return "caught_up";

@@ -119,6 +119,9 @@ export const TopicDetail = Type.Object({
   compaction: Type.Union([Compaction, Type.Null()], {
     description: "null: the topic is not compacted, or no broker has checked it yet",
   }),
+  last_write_ms: Type.Optional(
+    Type.Integer({ description: "when it was last written, in milliseconds since 1970; absent if empty or unknown" }),
+  ),
   damage: Type.Optional(
     Type.Array(ReplicaDamage, { description: "present while a running broker has a damaged replica" }),
   ),

@@ -306,13 +306,21 @@ function describeProcess(e: ProcessEvent): string {
   }
 }
 
+/** The reason of a group event, without the coordinator's placeholders and without repeating "left". */
+export function groupEventReason({ reason }: Pick<GroupEvent, "reason">): string | null {
+  const text = (reason ?? "").replace(/(?:^|;? ?(?:client )?reason: )not provided$/, "");
+  return text.replace(/^left(?:$|; client reason: )/, "") || null;
+}
+
 function describeGroup(e: GroupEvent): string {
-  const reason = e.reason === null ? "" : `: ${e.reason}`;
+  const cause = groupEventReason(e);
+  const reason = cause === null ? "" : `: ${cause}`;
   const members = e.members === 1 ? "1 member" : `${e.members} members`;
   const member = e.member === null ? "A member" : `Member ${e.member}`;
   switch (e.change) {
     case "member-joined":
-      return `${member} joined group ${e.group}, ${members} now${reason}`;
+      // The count is taken later, when the member may have left again.
+      return `${member} joined group ${e.group}${e.members === 0 ? "" : `, ${members} now`}${reason}`;
     case "member-left":
       return `${member} left group ${e.group}, ${members} now${reason}`;
     case "coordinator":

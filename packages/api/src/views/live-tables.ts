@@ -13,6 +13,8 @@ export type TableName =
   | "clients"
   | "producers"
   | "writers"
+  | "last_writes"
+  | "missing_topics"
   | "transactions"
   | "client_metrics"
   | "compactions"

@@ -27,6 +27,11 @@ export interface CoordinatedFields {
   readonly generation: number;
   /** `GroupMemberInfo[]` as JSON, so that all members are updated atomically. */
   readonly members: string;
+  /**
+   * The subscription of the last member that joined, because one that crashes at once is in no frame. Brokers of
+   * earlier releases omit it.
+   */
+  readonly last_topics: readonly string[] | null;
 }
 
 export const coordinatedColumns = columns<CoordinatedFields>()([
@@ -40,6 +45,7 @@ export const coordinatedColumns = columns<CoordinatedFields>()([
   "protocol",
   "generation",
   "members",
+  "last_topics",
 ]);
 
 /** The offsets that a group has committed in one topic; arrays in the order of `partitions`. */
@@ -92,3 +98,24 @@ export const writerColumns = columns<WriterFields>()([
   "rejected",
   "rejection",
 ]);
+
+/** When a leader last appended to a topic. */
+export interface LastWriteFields {
+  /** `broker/topic`. */
+  readonly id: string;
+  readonly topic: string;
+  readonly topic_id: string;
+  readonly ts: number;
+}
+
+export const lastWriteColumns = columns<LastWriteFields>()(["id", "topic", "topic_id", "ts"]);
+
+/** A topic that does not exist, and that a client has requested from one broker in the last seconds. */
+export interface MissingTopicFields {
+  /** `broker/topic`. */
+  readonly id: string;
+  readonly topic: string;
+  readonly client_id: string;
+}
+
+export const missingTopicColumns = columns<MissingTopicFields>()(["id", "topic", "client_id"]);

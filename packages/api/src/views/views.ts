@@ -278,6 +278,8 @@ export interface TopicFields {
   readonly groups: number;
   /** The largest lag of any group on any of its partitions. Null if there are no groups or it is unknown. */
   readonly group_lag: number | null;
+  /** When it was last written, to the second. Null if it is empty or the time is unknown. */
+  readonly write_ts: number | null;
 }
 
 export const topicColumns = columns<TopicFields>()([
@@ -299,4 +301,5 @@ export const topicColumns = columns<TopicFields>()([
   "internal",
   "groups",
   "group_lag",
+  "write_ts",
 ]);

@@ -131,16 +131,13 @@ export const produce: Handler = (parts, request, from, reply) => {
               batchIndexErrorMessage,
             }));
             // The client causes these errors, so they are shown with its connection.
-            if (appended.error === "INVALID_RECORD" || appended.error === "CORRUPT_MESSAGE")
-              from.recordRejection?.(`sent an invalid batch to ${partition.label}: ${appended.message}`);
-            if (CONTENT_ERRORS.has(appended.error))
-              parts.traffic.writers.addRejection(
-                partition.topicName,
-                clientId,
-                user,
-                appended.error,
-                parts.runtime.nowMs,
-              );
+            if (CONTENT_ERRORS.has(appended.error)) {
+              const { error, message } = appended;
+              const isOversized = error === "MESSAGE_TOO_LARGE" || error === "RECORD_LIST_TOO_LARGE";
+              const batch = isOversized ? "an oversized batch" : "an invalid batch";
+              from.recordRejection?.(`sent ${batch} to ${partition.label}: ${message}`);
+              parts.traffic.writers.addRejection(partition.topicName, clientId, user, error, parts.runtime.nowMs);
+            }
             reject(appended);
             return;
           }

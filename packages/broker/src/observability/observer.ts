@@ -8,6 +8,7 @@ import type {
   PartitionPositions,
   ProducerReport,
   QuorumReport,
+  MissingTopicReport,
   WriterReport,
 } from "@vitrine/core";
 import type { LogKey } from "@vitrine/storage/log";
@@ -108,6 +109,10 @@ export class Observer {
     return this.#parts.traffic.writers.report(this.#now());
   }
 
+  missingTopics(): readonly MissingTopicReport[] {
+    return this.#parts.traffic.missingTopics.report(this.#now());
+  }
+
   quorum(): QuorumReport {
     const { quorum, runtime } = this.#parts;
     const view = quorum.raft.view();
@@ -152,6 +157,7 @@ export class Observer {
         durableEnd: replica.durableEndOffset ?? -1,
       })),
       sizeBytes: log.sizeBytes,
+      maxTimestampMs: log.maxTimestampMs,
       bytesIn: this.#parts.traffic.of(key)?.bytesIn ?? 0,
     };
   }

@@ -1,6 +1,7 @@
 import type { Principal } from "@vitrine/core";
 import type { FastifyRequest } from "fastify";
 import { registerLiveRoutes } from "./live-sse.ts";
+import type { StateFileOptions } from "@vitrine/monitoring";
 import type { LiveSource } from "@vitrine/monitoring/live-state";
 import { LiveViews, ViewHub } from "@vitrine/monitoring/live-state";
 import type { HttpExtension } from "../options.ts";
@@ -20,12 +21,14 @@ interface Options extends LiveEndpointsOptions {
   readonly sourceOf?: (principal: Principal) => LiveSource | undefined;
   /** When the first of a gateway's TLS certificates expires. Brokers report theirs in their rows. */
   readonly certificateExpiryMs?: () => number | null;
+  /** Where the problem list stores what it must remember across restarts. */
+  readonly problemsFile?: StateFileOptions | undefined;
 }
 
 /** The WebSocket and SSE endpoints for a source: `createHttpServer({ ..., live: liveEndpoints(cluster) })`. */
 export function liveEndpoints(
   source: LiveSource,
-  { sourceOf, certificateExpiryMs, ...options }: Options = {},
+  { sourceOf, certificateExpiryMs, problemsFile, ...options }: Options = {},
 ): HttpExtension {
   return (app, context, gate) => {
     const hub = new ViewHub(source, { errors: context.errors });
@@ -34,6 +37,7 @@ export function liveEndpoints(
       shared: source,
       sourceOf: ({ principal }) => sourceOf?.(principal) ?? source,
       certificateExpiryMs,
+      stateFile: problemsFile,
     });
     app.decorateRequest("live", {
       getter(this: FastifyRequest) {

@@ -29,7 +29,14 @@ export function contextAt(context: RequestContext, at: string | undefined): Requ
 }
 
 export function contextOf(context: RequestContext, { engine }: PastCluster): RequestContext {
-  return { ...context, engine, processControl: null, compactionOf: () => null, damageOf: () => [] };
+  return {
+    ...context,
+    engine,
+    processControl: null,
+    compactionOf: () => null,
+    damageOf: () => [],
+    lastWriteOf: () => null,
+  };
 }
 
 /** Finds a topic now or at `at`. A historical lookup does not wait for metadata. */

@@ -1,5 +1,5 @@
 /** Gives each live source a monitor, and connects the monitors to the routes and `/metrics`. */
-import { ProblemMonitor } from "@vitrine/monitoring";
+import { ProblemMonitor, type StateFileOptions } from "@vitrine/monitoring";
 import { LiveCluster, type LiveSource } from "@vitrine/monitoring/live-state";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { HttpContext } from "../options.ts";
@@ -10,6 +10,7 @@ interface Sources {
   readonly shared: LiveSource;
   readonly sourceOf: (request: FastifyRequest) => LiveSource;
   readonly certificateExpiryMs?: (() => number | null) | undefined;
+  readonly stateFile?: StateFileOptions | undefined;
 }
 
 /** Nothing is cached for a principal with its own source, so each read of its pipeline sends requests. */
@@ -19,7 +20,7 @@ const OWN_PIPELINE_INTERVAL_MS = 5_000;
 export function serveProblems(
   app: FastifyInstance,
   context: HttpContext,
-  { shared, sourceOf, certificateExpiryMs }: Sources,
+  { shared, sourceOf, certificateExpiryMs, stateFile }: Sources,
 ): (request: FastifyRequest) => unknown {
   const monitorOf = (source: LiveSource, request?: FastifyRequest) => {
     if (!(source instanceof LiveCluster)) return undefined;
@@ -30,6 +31,7 @@ export function serveProblems(
       pipelineIntervalMs: source === shared ? 0 : OWN_PIPELINE_INTERVAL_MS,
       isAlwaysOn: source === shared && context.role === "gateway",
       certificateExpiryMs,
+      stateFile: source === shared ? stateFile : undefined,
     }));
   };
   const ofRequest = (request: FastifyRequest) => monitorOf(sourceOf(request), request);

@@ -200,13 +200,14 @@ const EMPTY_LOG = { logStart: 0, end: 0 };
 
 /** `newFrom`: the first partition that this request created. */
 async function describe(
-  { engine, compactionOf, damageOf }: RequestContext,
+  { engine, compactionOf, damageOf, lastWriteOf }: RequestContext,
   topic: TopicInfo,
   newFrom = Infinity,
 ): Promise<TopicDetail> {
   const queried = topic.partitions.slice(0, newFrom + NEW_PARTITIONS_QUERIED).map((row) => row.partition);
   const bounds = await logBounds(new Admin(engine), topic, queried, OFFSETS_MS);
   const damage = damageOf(topic.name);
+  const lastWriteMs = lastWriteOf(topic.name);
   return {
     name: topic.name,
     topic_id: topic.topicId,
@@ -225,6 +226,7 @@ async function describe(
     })),
     config: engine.visibility?.canSee("topic-config", topic.name) === false ? {} : Object.fromEntries(topic.config),
     compaction: compactionOf(topic.name),
+    ...(lastWriteMs !== null && { last_write_ms: lastWriteMs }),
     ...(damage.length > 0 && { damage }),
   };
 }

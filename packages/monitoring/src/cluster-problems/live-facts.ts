@@ -4,6 +4,8 @@ import {
   type HeldPartition,
   isRebalancing,
   groupColumns,
+  missingTopicColumns,
+  type MissingTopicFields,
   nodeColumns,
   partitionColumns,
   topicColumns,
@@ -11,7 +13,7 @@ import {
   writerColumns,
   type WriterFields,
 } from "@vitrine/api";
-import { partitionKey } from "@vitrine/core";
+import { isHiddenTopic, partitionKey } from "@vitrine/core";
 import type { LiveCluster } from "@vitrine/monitoring/live-state";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import type { BrokerFacts } from "./rules/broker-rules.ts";
@@ -59,6 +61,16 @@ export function rejectedWriters({ tables }: LiveCluster): WriterFields[] {
     .map((row) => writerColumns.fields(row));
 }
 
+/** Omits the topics that a group waits for, because the group's problem says more. */
+export function requestedTopics({ engine, groups, tables }: LiveCluster): MissingTopicFields[] {
+  const requests = tables.snapshot("missing_topics").map((row) => missingTopicColumns.fields(row));
+  if (requests.length === 0) return [];
+  const subscribed = new Set([...groups.groups()].flatMap(({ members }) => members.flatMap(({ topics }) => topics)));
+  return requests.filter(
+    ({ topic }) => engine.topic(topic) === undefined && !subscribed.has(topic) && !isHiddenTopic(topic, new Set()),
+  );
+}
+
 /** `defaults` has the brokers' values of the topic configs. */
 export function* groupFacts(
   live: LiveCluster,
@@ -72,6 +84,7 @@ export function* groupFacts(
       for (const [topic, partitions] of Object.entries(assigned))
         for (const partition of partitions) owners.set(partitionKey(topic, partition), member);
     const positions: Position[] = [];
+    let isIncomplete = false;
     for (const [name, ofTopic] of commits) {
       const info = engine.topic(name);
       if (info === undefined) continue;
@@ -79,7 +92,9 @@ export function* groupFacts(
       for (const [partition, { offset: committed, commitMs }] of ofTopic) {
         const key = partitionKey(name, partition);
         const row = tables.get("partitions", key);
-        if (row === undefined || committed < 0 || partitionColumns.get(row, "positions_epoch") < 0) continue;
+        const isReported = row !== undefined && partitionColumns.get(row, "positions_epoch") >= 0;
+        isIncomplete ||= !isReported && partition < info.partitions.length;
+        if (!isReported || committed < 0) continue;
         positions.push({
           topic,
           partition,
@@ -94,18 +109,39 @@ export function* groupFacts(
       }
     }
     const row = tables.get("groups", id);
-    // An attached cluster also omits the topics that the gateway may not describe.
-    const subscribed = new Set(engine.isAttached ? [] : members.flatMap(({ topics }) => topics));
+    const subscribed = [...new Set(members.flatMap(({ topics }) => topics))];
     yield {
       id,
-      missingTopics: [...subscribed].filter((name) => engine.topic(name) === undefined),
+      // An attached cluster also omits the topics that the gateway may not describe.
+      missingTopics: engine.isAttached ? [] : subscribed.filter((name) => engine.topic(name) === undefined),
+      membership: {
+        generation: fields.generation,
+        topics: members.length > 0 ? subscribed : (fields.last_topics ?? []),
+        members: members.map((member) => ({
+          id: member.member_id,
+          isAssigned: Object.values(member.assigned).some((partitions) => partitions.length > 0),
+          sessionTimeoutMs: member.session_timeout_ms,
+          rebalanceTimeoutMs: member.rebalance_timeout_ms,
+        })),
+      },
+      unstarted: (topic) => (commits.has(topic) ? [] : partitionsWithRecords(live, topic)),
       positions,
+      isIncomplete,
       atMs: polledMs ?? nowMs,
       members: members.length,
       isRebalancing: isRebalancing(fields.state),
       hasCoordinator: row === undefined || groupColumns.get(row, "coordinator") >= 0,
     };
   }
+}
+
+function partitionsWithRecords({ engine, tables }: LiveCluster, topic: string) {
+  return (engine.topic(topic)?.partitions ?? []).flatMap(({ partition }) => {
+    const row = tables.get("partitions", partitionKey(topic, partition));
+    if (row === undefined) return [];
+    const { log_start: logStart, lso: end } = partitionColumns.fields(row);
+    return end > logStart ? { partition, logStart, end } : [];
+  });
 }
 
 function retentionOf({ name, topicId, config }: TopicInfo, defaults: ReadonlyMap<string, string>): TopicRetention {

@@ -1,11 +1,12 @@
 /** Evaluates the rules about once per second, and publishes their result as a live view and as events. */
 import { hash } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import type { GroupAlarm, PipelineSnapshot, ProblemList } from "@vitrine/api";
 import type { LiveCluster, ProblemSource, PublishedProblems } from "@vitrine/monitoring/live-state";
 import type { Visibility } from "@vitrine/kafka-client/engine";
 import { waitAtMost } from "@vitrine/operations";
 import { EMPTY_PIPELINE } from "../pipeline/pipeline-source.ts";
-import { brokerFacts, groupFacts, heldPartitions, rejectedWriters } from "./live-facts.ts";
+import { brokerFacts, groupFacts, heldPartitions, rejectedWriters, requestedTopics } from "./live-facts.ts";
 import { Lookups } from "./lookups.ts";
 import { brokerFindings, unreachableCluster } from "./rules/broker-rules.ts";
 import { CLUSTER, everyViewer, type Finding, type LostRecords, NO_QUORUM } from "./rules/finding.ts";
@@ -13,8 +14,9 @@ import { GroupRules } from "./rules/group-rules.ts";
 import { lossFindings } from "./rules/loss-rules.ts";
 import { PipelineRules } from "./rules/pipeline-rules.ts";
 import { ProblemTracker } from "./rules/problem-tracker.ts";
-import { ProducerRules } from "./rules/producer-rules.ts";
+import { ProducerRules, requestedTopicFindings } from "./rules/producer-rules.ts";
 import { TransactionRules } from "./rules/transaction-rules.ts";
+import { StateFile, type StateFileOptions } from "./state-file.ts";
 
 interface MonitorOptions {
   readonly readPipeline: () => Promise<PipelineSnapshot>;
@@ -22,6 +24,8 @@ interface MonitorOptions {
   /** Otherwise it runs only while the list is in use. */
   readonly isAlwaysOn: boolean;
   readonly certificateExpiryMs?: (() => number | null) | undefined;
+  /** Without it, a restart forgets dismissals, losses and which groups have run. */
+  readonly stateFile?: StateFileOptions | undefined;
 }
 
 /** The pause after an evaluation, as a multiple of its duration. */
@@ -30,6 +34,8 @@ const PAUSE_MAX_MS = 2_500;
 const IN_USE_MS = 300_000;
 const FIRST_READ_MS = 2_000;
 const PIPELINE_AGE_MAX_MS = 15_000;
+/** Applies to changes without an event, such as a group that was seen running. */
+const SAVE_INTERVAL_MS = 3_000;
 
 export class ProblemMonitor implements ProblemSource {
   readonly #live: LiveCluster;
@@ -43,6 +49,9 @@ export class ProblemMonitor implements ProblemSource {
   readonly #pipelineRules = new PipelineRules();
   /** By viewer, or by this monitor for those who see everything. */
   readonly #lists = new WeakMap<object, { list: ProblemList; text: string; round: number; version: number }>();
+  readonly #stateFile: StateFile | undefined;
+  /** Null until the file has been read, which needs the cluster's id. */
+  #savedMs: number | null = null;
   #groupAlarms = new Map<string, GroupAlarm[]>();
   #pipeline = EMPTY_PIPELINE;
   #pipelineRead: Promise<void> = Promise.resolve();
@@ -56,6 +65,7 @@ export class ProblemMonitor implements ProblemSource {
     this.#live = live;
     this.#options = options;
     this.#lookups = new Lookups(live.engine, live.errors);
+    this.#stateFile = options.stateFile && new StateFile(options.stateFile);
   }
 
   second(): void {
@@ -96,6 +106,7 @@ export class ProblemMonitor implements ProblemSource {
   dismiss(finding: Finding): void {
     finding.dismiss?.();
     this.#evaluate();
+    this.#save(Date.now());
   }
 
   #isActive(): boolean {
@@ -126,11 +137,40 @@ export class ProblemMonitor implements ProblemSource {
       .flatMap(({ progress, severity }) =>
         progress && severity !== "unknown" ? { ...progress, level: severity } : [],
       );
-    this.#groupAlarms = Map.groupBy(alarms, ({ group }) => group);
+    this.#setGroupAlarms(Map.groupBy(alarms, ({ group }) => group));
     const published: PublishedProblems = { round: ++this.#round, shownTo: (viewer) => this.#shownTo(viewer) };
     live.tables.setInfo("problems", published);
     for (const { event, audience } of announcements) live.publish([event], audience);
+    if (announcements.length > 0 || startMs - (this.#savedMs ?? 0) >= SAVE_INTERVAL_MS) this.#save(nowMs);
     this.#dueMs = startMs + Math.min(PAUSE_FACTOR * (performance.now() - startMs), PAUSE_MAX_MS);
+  }
+
+  /** A group's row changes together with the list, and not at its next round. */
+  #setGroupAlarms(alarms: Map<string, GroupAlarm[]>): void {
+    const before = this.#groupAlarms;
+    this.#groupAlarms = alarms;
+    for (const id of new Set([...before.keys(), ...alarms.keys()]))
+      if (!isDeepStrictEqual(before.get(id), alarms.get(id))) this.#live.groups.markChanged(id);
+    this.#live.refresh();
+  }
+
+  #restore(): void {
+    if (this.#savedMs !== null) return;
+    this.#savedMs = performance.now();
+    const saved = this.#stateFile?.read(this.#live.clusterId);
+    this.#groups.restore(saved?.groups ?? []);
+    this.#pipelineRules.restore(saved?.counters ?? []);
+  }
+
+  #save(nowMs: number): void {
+    if (this.#savedMs === null) return;
+    this.#savedMs = performance.now();
+    this.#stateFile?.write({
+      formatVersion: 1,
+      clusterId: this.#live.clusterId,
+      groups: this.#groups.saved(nowMs),
+      counters: this.#pipelineRules.saved(nowMs),
+    });
   }
 
   *#findings(nowMs: number): Generator<Finding> {
@@ -143,6 +183,7 @@ export class ProblemMonitor implements ProblemSource {
     yield* brokerFindings({ ...brokers, adding: lookups.adding, gatewayCertificateExpiryMs }, nowMs);
     if (brokers.isStarting)
       return yield unknown("starting", "The cluster's metadata has not been loaded yet", "Wait for the controllers.");
+    this.#restore();
     yield* lossFindings(live.engine.losses?.list() ?? [], nowMs);
     if (live.selfId !== null && live.engine.brokers().length > 1)
       yield unknown(
@@ -154,6 +195,7 @@ export class ProblemMonitor implements ProblemSource {
     const { findings, owners } = this.#pipelineRules.evaluate(this.#pipeline, nowMs);
     yield* findings;
     yield* this.#producers.findings(rejectedWriters(live), nowMs);
+    yield* requestedTopicFindings(requestedTopics(live));
     yield* this.#transactions.findings(heldPartitions(live), nowMs);
     yield* this.#groups.findings(groupFacts(live, lookups.topicDefaults, nowMs), owners, nowMs);
     const hasLaggingReplicas = brokers.degraded.length > 0 && brokers.hasQuorum;

@@ -49,7 +49,7 @@ describe("the connections of a broker", () => {
       { id: "2/client-1", broker: 2, client_id: "billing", software: "kafkajs", request_rate: 10, in_bytes: 1_000 },
     ]);
     rows.second(2_000, [report({ requests: 13, bytesIn: 1_500, bytesOut: 20_000, lastRequestMs: 1_900 })]);
-    expect(clientsOf(tables)).toMatchObject([{ requests: 13, request_rate: 3, in_bytes: 500, out_bytes: 0 }]);
+    expect(clientsOf(tables)).toMatchObject([{ requests: 13, request_rate: 6.5, in_bytes: 750, out_bytes: 10_000 }]);
     rows.second(3_000, []);
     expect(clientsOf(tables)).toEqual([]);
   });

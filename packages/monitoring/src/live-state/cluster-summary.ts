@@ -18,6 +18,7 @@ import type { NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import type { NodeTracker } from "./nodes/node-tracker.ts";
 import type { PartitionSums } from "./topics/partition-sums.ts";
+import { tenths } from "./smoothed-rate.ts";
 
 export interface SummaryParts {
   readonly engine: Engine;
@@ -103,7 +104,7 @@ export class ClusterSummary {
     const sample = metricsColumns.row({
       ts,
       in_msgs: inMsgs,
-      out_msgs: outMsgs,
+      out_msgs: tenths(outMsgs),
       in_bytes: inBytes,
       out_bytes: outBytes,
       worst_lag: sums.worstLag(),

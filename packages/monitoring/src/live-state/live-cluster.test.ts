@@ -8,6 +8,7 @@ import {
   newClusterView,
   parseView,
   type SnapFrame,
+  topicColumns,
 } from "@vitrine/api";
 import fc from "fast-check";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
@@ -366,13 +367,22 @@ describe("a broker's own positions", () => {
     dirty = [positionsOf("a", 0, 50, 0)];
     nowMs += 1000;
     cluster.second();
-    expect(inMsgs()).toBe(50);
-    nowMs += 1000;
-    cluster.second();
-    expect(inMsgs()).toBe(0);
+    const pass = (seconds: number) =>
+      Array.from({ length: seconds }, () => {
+        nowMs += 1000;
+        cluster.second();
+        return inMsgs();
+      });
+    expect([inMsgs(), ...pass(5)]).toEqual([50, 25, 16.7, 12.5, 10, 0]);
+    dirty = [positionsOf("a", 0, 51, 0)];
+    expect(pass(6)).toEqual([0.2, 0.2, 0.2, 0.2, 0.2, 0]);
+    expect(topicColumns.get(cluster.tables.get("topics", "a")!, "write_ts")).toBe(nowMs - 5000);
     const { version } = cluster.tables;
     cluster.refresh();
     expect(cluster.tables.version).toBe(version);
+    engine.delete("a");
+    engine.create("a", 2);
+    expect(cluster.lastWriteOf("a")).toBeNull();
   });
 });
 

@@ -14,6 +14,7 @@ import type { MetricHistory } from "./charts/metric-history.ts";
 import { ClusterSummary } from "./cluster-summary.ts";
 import { topicCompaction } from "./topics/compaction-rows.ts";
 import { topicDamage } from "./topics/damage-rows.ts";
+import { lastWriteOf } from "./topics/last-writes.ts";
 import { EventRing, type RingEntry } from "./events/event-ring.ts";
 import { GroupTracker } from "./groups/group-tracker.ts";
 import { GroupEnds } from "./groups/group-ends.ts";
@@ -51,7 +52,7 @@ export interface LiveClusterOptions {
   readonly isQuorumUnknown?: boolean;
   /**
    * For a broker behind a gateway. Until a view other than `node` is watched, it maintains only the rows of partitions
-   * that it leads, and no totals.
+   * that it leads, and no totals. It leaves the alarms about groups to the gateway (V12).
    */
   readonly isLazy?: boolean;
   /** Whether processes can be controlled through this node. */
@@ -150,7 +151,8 @@ export class LiveCluster implements LiveSource {
     this.#metadata = new MetadataRows({ engine, partitions, nodes, hasQuorum, onlyLedBy });
     this.#groupRows = new GroupRows({
       tables,
-      alarmsOf: (group) => this.problems?.groupAlarms(group),
+      alarmsOf: (group) => (options.isLazy ? [] : this.problems?.groupAlarms(group)),
+      isBehindGateway: options.isLazy === true,
       tracker: this.groups,
       errors: this.errors,
       ends: new GroupEnds(engine, tables),
@@ -189,6 +191,11 @@ export class LiveCluster implements LiveSource {
   /** A topic's compaction progress, from the leaders that are reporting. */
   compactionOf(topic: string): Compaction | null {
     return topicCompaction(this.tables, topic);
+  }
+
+  lastWriteOf(name: string): number | null {
+    const topic = this.engine.topic(name);
+    return topic === undefined ? null : lastWriteOf(this.tables, topic);
   }
 
   groupReads(group: string): readonly GroupRead[] {

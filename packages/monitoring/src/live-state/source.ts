@@ -20,6 +20,7 @@ import type {
   CompactionReport,
   ConnectedClient,
   PushingClient,
+  MissingTopicReport,
   WriterReport,
 } from "@vitrine/core";
 import type { PastCluster, Visibility } from "@vitrine/kafka-client/engine";
@@ -201,6 +202,7 @@ export interface NodePositions {
   clientMetrics?(): readonly PushingClient[];
   /** The clients that have recently written to this node. */
   writers?(): readonly WriterReport[];
+  missingTopics?(): readonly MissingTopicReport[];
   /** Compacted topics with a partition that this node leads. */
   compactions?(): readonly CompactionReport[];
   /** A partition's most recent producers, newest first. Null if this node is not its leader. */

@@ -1,5 +1,6 @@
 /** Turns cumulative counters into episodes of failures, which have a start and an end (PB20). */
 import { SUSTAINED_MS } from "./finding.ts";
+import type { SavedCounter } from "./saved-state.ts";
 
 interface Reading {
   readonly failed: number;
@@ -32,6 +33,23 @@ const RETAINED_MS = 3_600_000;
 
 export class FailureCounters {
   readonly #counters = new Map<string, Counter>();
+
+  constructor(saved: readonly SavedCounter[] = []) {
+    for (const { name, episode, ...last } of saved) {
+      const counter: Counter = { last, episode: null };
+      if (episode) counter.episode = { ...episode, dismiss: () => void (counter.episode = null) };
+      this.#counters.set(name, counter);
+    }
+  }
+
+  /** Successes are saved only during an episode, so that a healthy pipeline causes no writes. */
+  saved(): SavedCounter[] {
+    return [...this.#counters].flatMap(([name, { last, episode }]): SavedCounter[] => {
+      if (episode === null) return last.failed > 0 ? [{ name, failed: last.failed, succeeded: 0 }] : [];
+      const { dismiss: _, ...fields } = episode;
+      return [{ name, failed: last.failed, succeeded: last.succeeded, episode: fields }];
+    });
+  }
 
   read(name: string, reading: Reading, nowMs: number): Episode | null {
     const counter = this.#counters.get(name) ?? { last: { failed: reading.settled ?? 0, succeeded: 0 }, episode: null };

@@ -48,6 +48,8 @@ export const BRIEF_MS = 3_000;
 export const SUSTAINED_MS = 10_000;
 /** Twice the longest default commit interval, which is Kafka Connect's. */
 export const PROLONGED_MS = 120_000;
+/** Consumers often start before the producer that creates their topic. */
+export const MISSING_TOPIC_MS = 60_000;
 export const LOSS_RETAINED_MS = 86_400_000;
 
 export const CLUSTER: ProblemResource = { type: "cluster", name: "" };

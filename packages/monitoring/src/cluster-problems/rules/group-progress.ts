@@ -1,5 +1,7 @@
 /** Follows one group's commits, to distinguish a stuck consumer from one that commits rarely (PB11 to PB15). */
+import { CRASH_LOOP_STARTS, EarlyExits, type Membership, RESTART_DELAY_MAX_MS } from "./early-exits.ts";
 import { BRIEF_MS, LOSS_RETAINED_MS, PROLONGED_MS, SUSTAINED_MS } from "./finding.ts";
+import type { SavedGroup, SavedWait } from "./saved-state.ts";
 
 export interface TopicRetention {
   readonly name: string;
@@ -29,11 +31,16 @@ export interface GroupFacts {
   /** When its offsets were read. An attached cluster's groups are polled in turn. */
   readonly atMs: number;
   readonly members: number;
+  readonly membership: Membership;
   readonly isRebalancing: boolean;
   readonly hasCoordinator: boolean;
   readonly positions: readonly Position[];
+  /** Some positions are missing, because their leaders have not reported yet. */
+  readonly isIncomplete?: boolean;
   /** The topics to which members subscribe and that do not exist. */
   readonly missingTopics: readonly string[];
+  /** A topic's partitions that hold records, if the group has no committed offset in it. */
+  unstarted(topic: string): readonly Pick<Position, "partition" | "logStart" | "end">[];
 }
 
 /** What a read from the committed offset found. */
@@ -60,8 +67,14 @@ export interface Wait {
   isLossDismissed?: boolean;
   /** How often the group has got members again during this wait. */
   starts: number;
+  /** How many members that may have had the partition have exited early during this wait. */
+  exits: number;
   /** The group has stopped during this wait, and has not advanced any offset since. */
   hasStopped?: boolean;
+  /** When it was last found stalled. */
+  stalledMs?: number;
+  /** Far more records arrived within the allowance than the group has ever committed in such a time. */
+  isFlooded?: boolean;
   risk: { readonly sinceMs: number; readonly lag: number } | null;
 }
 
@@ -78,14 +91,16 @@ const ESTABLISHED_MS = 5_000;
 const RISK_SHARE = 0.8;
 /** A consumer with a backlog has not read this many times its last commit's records since then. */
 const OVERRUN_STEPS = 4;
+/** The Java consumer commits only between two polls, and by default takes this many records with each. */
+const FLOOD_RECORDS_MIN = 500;
+const FLOOD_FACTOR = 3;
 const COMMIT_GAPS_RETAINED = 5;
-/** The first start is normal, and the second may be a deployment. */
-const CRASH_LOOP_STARTS = 3;
-/** Kubernetes waits up to five minutes before it restarts a container. */
-const RESTART_DELAY_MAX_MS = 330_000;
+/** A loss that continues is saved with this precision, and not every second. */
+const SEEN_PRECISION_MS = 600_000;
 
 export const lagAt = ({ committed, logStart, end }: Position) => end - Math.max(committed, logStart);
 export const unreadShare = (at: Position) => lagAt(at) / Math.max(1, at.end - at.logStart);
+export const attemptsAt = ({ starts, exits }: Wait) => Math.max(starts, exits);
 export const oldestUnreadMs = (wait: Wait) => wait.next?.timestampMs ?? wait.earlierTimestampMs ?? null;
 
 export class GroupProgress {
@@ -93,6 +108,9 @@ export class GroupProgress {
   #waits = new Map<string, Map<number, Wait>>();
   /** By topic id. */
   readonly losses = new Map<string, Loss>();
+  readonly exits = new EarlyExits();
+  /** It changes with every commit that moves an offset. */
+  #offsetsSum = 0;
   #last: Omit<GroupFacts, "positions"> | null = null;
   #active: { readonly firstMs: number; lastMs: number } | null = null;
   #memberSeenMs = -Infinity;
@@ -102,6 +120,8 @@ export class GroupProgress {
   #commitGapsMs: number[] = [];
   #commitIntervalMs = Infinity;
   #longestNormalWaitMs = 0;
+  /** The highest rate at which it has committed in one partition. */
+  #peakPerMs = 0;
   /** When each member last advanced an offset. */
   readonly #advancedMs = new Map<string | null, number>();
   /** When each member last advanced an offset and still left older records unread. */
@@ -109,6 +129,30 @@ export class GroupProgress {
   #hasAdvanced = false;
   /** Its stop was dismissed, so it is expected to run only at times. */
   #isBatchJob = false;
+  /** The waits from before a restart whose partitions have not been reported since, by `waitKey`. */
+  readonly #restored = new Map<string, SavedWait>();
+
+  constructor({ ran, isBatchJob = false, losses = [], waits = [] }: SavedGroup = {}, nowMs: number) {
+    // The time without a monitor does not count against the group.
+    if (ran) this.#active = { firstMs: nowMs - ESTABLISHED_MS, lastMs: nowMs };
+    if (ran === "members") this.#memberSeenMs = nowMs - SUSTAINED_MS;
+    this.#isBatchJob = isBatchJob;
+    for (const { topicId, ...loss } of losses) this.losses.set(topicId, loss);
+    for (const wait of waits) this.#restored.set(waitKey(wait.topicId, wait.partition), wait);
+  }
+
+  saved(): SavedGroup {
+    const losses = Array.from(this.losses, ([topicId, loss]) => {
+      return { topicId, ...loss, seenMs: Math.ceil(loss.seenMs / SEEN_PRECISION_MS) * SEEN_PRECISION_MS };
+    });
+    const waits = [...this.#restored.values(), ...this.waits().flatMap(savedWait)];
+    return {
+      ...(this.#isEstablished() && { ran: this.#isStandalone() ? "standalone" : "members" }),
+      ...(this.#isBatchJob && { isBatchJob: true }),
+      ...(losses.length > 0 && { losses }),
+      ...(waits.length > 0 && { waits }),
+    };
+  }
 
   *waits(): Generator<Wait> {
     for (const ofTopic of this.#waits.values()) yield* ofTopic.values();
@@ -121,44 +165,68 @@ export class GroupProgress {
     for (const at of positions) {
       const { topicId } = at.topic;
       const wait = this.#follow(this.#waits.get(topicId)?.get(at.partition), at, atMs);
+      if (this.#restored.size > 0) this.#restore(wait, at, group.members);
       if (wait) waits.set(topicId, (waits.get(topicId) ?? new Map<number, Wait>()).set(at.partition, wait));
     }
     this.#waits = waits;
-    for (const [topicId, { seenMs }] of this.losses)
-      if (atMs - seenMs > LOSS_RETAINED_MS || !positions.some(({ topic }) => topic.topicId === topicId))
-        this.losses.delete(topicId);
+    if (!group.isIncomplete) this.#restored.clear();
+    for (const [topicId, { seenMs }] of group.isIncomplete ? [] : this.losses) {
+      const ofTopic = positions.filter(({ topic }) => topic.topicId === topicId);
+      const hasMovedPast = ofTopic.every(({ committed, logStart }) => committed >= logStart);
+      if (ofTopic.length === 0 || (hasMovedPast && atMs - seenMs > LOSS_RETAINED_MS)) this.losses.delete(topicId);
+    }
     for (const [member, ms] of this.#advancedMs) if (atMs - ms > this.#allowedMs()) this.#advancedMs.delete(member);
     for (const [member, ms] of this.#catchingUpMs)
       if (atMs - ms > Math.max(this.#allowedMs(), PROLONGED_MS)) this.#catchingUpMs.delete(member);
+    const offsetsSum = positions.reduce((sum, { committed }) => sum + committed, 0);
+    this.exits.update(group.membership, offsetsSum !== this.#offsetsSum, atMs);
+    this.#offsetsSum = offsetsSum;
     this.#noteActivity(group, this.#noteCommits(positions));
+    const allowedMs = this.#allowedMs();
+    const floodRecords = Math.max(FLOOD_RECORDS_MIN, FLOOD_FACTOR * this.#peakPerMs * allowedMs);
     for (const wait of this.waits()) {
-      if (this.#catchingUpMs.get(wait.at.member) === atMs) wait.starts = 0;
+      const { member, topic } = wait.at;
+      if (this.exits.added > 0 && !this.exits.isSettled(member, atMs)) wait.exits += this.exits.added;
+      const { topics } = this.exits;
+      const isSubscribed = member !== null || topics.length === 0 || topics.includes(topic.name);
+      if (!isSubscribed || this.#catchingUpMs.get(member) === atMs) wait.starts = wait.exits = 0;
+      if (atMs - wait.sinceMs <= allowedMs) wait.isFlooded ||= lagAt(wait.at) >= floodRecords;
+      if (this.isStalled(wait, atMs)) wait.stalledMs = atMs;
       if (this.#hasAdvanced || this.#isBatchJob) wait.hasStopped = false;
       else if (group.members === 0) wait.hasStopped ||= this.isStopped(wait, atMs);
     }
   }
 
   /** Whether consumers keep starting and leaving without passing the committed offset. */
-  isCrashLoop({ starts }: Wait, nowMs: number): boolean {
-    return starts >= CRASH_LOOP_STARTS && nowMs - this.#memberSeenMs < RESTART_DELAY_MAX_MS;
+  isCrashLoop(wait: Wait, nowMs: number): boolean {
+    return attemptsAt(wait) >= CRASH_LOOP_STARTS && nowMs - this.#memberSeenMs < RESTART_DELAY_MAX_MS;
+  }
+
+  /** Whether consumers keep exiting early, and the group has advanced no offset meanwhile. */
+  isFailingToStart(): boolean {
+    return !this.#isBatchJob && (this.exits.series?.count ?? 0) >= CRASH_LOOP_STARTS;
   }
 
   /** Whether the partition's member has failed to commit for longer than this group normally takes. */
-  isStalled({ at, sinceMs }: Wait, nowMs: number): boolean {
+  isStalled({ at, sinceMs, stalledMs = -Infinity, isFlooded }: Wait, nowMs: number): boolean {
     if (at.member === null && this.#last?.isRebalancing !== true) return false;
+    // Clients work through what they have fetched of one partition before they turn to the next.
+    const startMs = Math.max(sinceMs, this.#catchingUpMs.get(at.member) ?? sinceMs);
+    // The rebalance that replaces a stalled consumer is no progress.
+    if (stalledMs > startMs) return true;
+    if (isFlooded && nowMs - sinceMs < PROLONGED_MS) return false;
     const allowedMs = this.#allowedMs();
     const isBusy = this.#advancedMs.has(at.member) || nowMs - this.#rebalanceSeenMs < allowedMs;
-    // Clients work through what they have fetched of one partition before they turn to the next.
-    const waitedMs = nowMs - Math.max(sinceMs, this.#catchingUpMs.get(at.member) ?? sinceMs);
-    return waitedMs >= (isBusy ? Math.max(allowedMs, PROLONGED_MS) : allowedMs);
+    return nowMs - startMs >= (isBusy ? Math.max(allowedMs, PROLONGED_MS) : allowedMs);
   }
 
   /** Whether the consumers of an established group have gone. */
-  isStopped({ sinceMs, hasStopped }: Wait, nowMs: number): boolean {
+  isStopped({ sinceMs, hasStopped, stalledMs = -Infinity }: Wait, nowMs: number): boolean {
     if (this.#isBatchJob) return false;
     // A consumer that returns may crash again, so only a commit ends the stop.
     if (hasStopped || this.#last?.members !== 0) return hasStopped === true;
-    if (this.#active === null || this.#active.lastMs - this.#active.firstMs < ESTABLISHED_MS) return false;
+    if (this.#active === null || !this.#isEstablished()) return false;
+    if (stalledMs > sinceMs) return true;
     const allowedMs = this.#isStandalone() ? this.#allowedMs() : SUSTAINED_MS;
     return nowMs - Math.max(sinceMs, this.#active.lastMs) >= allowedMs;
   }
@@ -175,6 +243,22 @@ export class GroupProgress {
 
   markFinished(): void {
     this.#isBatchJob = true;
+  }
+
+  #isEstablished(): boolean {
+    return this.#active !== null && this.#active.lastMs - this.#active.firstMs >= ESTABLISHED_MS;
+  }
+
+  #restore(wait: Wait | null, { topic, partition, committed }: Position, members: number): void {
+    const saved = this.#restored.get(waitKey(topic.topicId, partition));
+    this.#restored.delete(waitKey(topic.topicId, partition));
+    if (saved === undefined || wait === null) return;
+    wait.lostUntil = Math.max(wait.lostUntil, saved.lostUntil);
+    if (saved.committed !== committed) return;
+    wait.isLossDismissed = saved.isLossDismissed;
+    if (saved.stoppedSinceMs === undefined || members > 0) return;
+    wait.hasStopped = true;
+    wait.sinceMs = saved.stoppedSinceMs;
   }
 
   #allowedMs(): number {
@@ -219,7 +303,7 @@ export class GroupProgress {
     // A consumer in a crash loop returns sooner, and gets no fresh start.
     if (hasReturned && atMs - this.#memberSeenMs >= SUSTAINED_MS) for (const wait of this.waits()) wait.sinceMs = atMs;
     if (group.isRebalancing || members !== last.members || !group.hasCoordinator) this.#rebalanceSeenMs = atMs;
-    if (members > 0) this.#memberSeenMs = atMs;
+    if (members > 0 || this.exits.added > 0) this.#memberSeenMs = atMs;
     this.#last = group;
   }
 
@@ -227,7 +311,7 @@ export class GroupProgress {
     // Checked first, because the consumer may already have reset its offset past the deleted records.
     if (before) this.#countLoss(before, at, nowMs);
     const hasMoved = before?.at.committed !== at.committed;
-    if (before && hasMoved) this.#learn(before, nowMs);
+    if (before && hasMoved) this.#learn(before, at, nowMs);
     this.#hasAdvanced ||= before !== undefined && hasMoved;
     if (at.committed >= at.end) return null;
     const wait = before && !hasMoved ? before : newWait(before, at, nowMs);
@@ -247,12 +331,14 @@ export class GroupProgress {
     return wait;
   }
 
-  #learn({ at, sinceMs, next }: Wait, nowMs: number): void {
+  #learn({ at, sinceMs, next, isFlooded }: Wait, { committed }: Position, nowMs: number): void {
     this.#advancedMs.set(at.member, nowMs);
-    if (next?.timestampMs === undefined || !this.#mayBeReading() || sinceMs <= this.#rebalanceSeenMs) return;
     const waitedMs = nowMs - sinceMs;
+    this.#peakPerMs = Math.max(this.#peakPerMs, (committed - at.committed) / Math.max(1_000, waitedMs));
+    if (next?.timestampMs === undefined || !this.#mayBeReading() || sinceMs <= this.#rebalanceSeenMs) return;
     // A stall must not delay the detection of the next one, unless the group has never committed more often.
-    if (waitedMs < this.#allowedMs() || waitedMs <= 1.5 * this.#commitIntervalMs)
+    const allowedMs = isFlooded ? Math.max(this.#allowedMs(), PROLONGED_MS) : this.#allowedMs();
+    if (waitedMs < allowedMs || waitedMs <= 1.5 * this.#commitIntervalMs)
       this.#longestNormalWaitMs = Math.max(this.#longestNormalWaitMs, waitedMs);
   }
 
@@ -275,6 +361,16 @@ export class GroupProgress {
   }
 }
 
+const waitKey = (topicId: string, partition: number) => `${topicId}/${partition}`;
+
+/** An ordinary wait is not saved, because it changes with every commit. */
+function savedWait({ at, lostUntil, isLossDismissed = false, hasStopped, sinceMs }: Wait): SavedWait[] {
+  const { topic, partition, committed } = at;
+  if (lostUntil <= committed && !isLossDismissed && !hasStopped) return [];
+  const stop = hasStopped ? { stoppedSinceMs: sinceMs } : {};
+  return [{ topicId: topic.topicId, partition, committed, lostUntil, isLossDismissed, ...stop }];
+}
+
 function newWait(before: Wait | undefined, at: Position, nowMs: number): Wait {
   // One offset may be the marker that ends a transaction.
   const hasBacklog = before !== undefined && at.committed > before.at.committed && at.committed < before.initialEnd - 1;
@@ -283,6 +379,7 @@ function newWait(before: Wait | undefined, at: Position, nowMs: number): Wait {
     sinceMs: nowMs,
     initialEnd: at.end,
     starts: 0,
+    exits: 0,
     backlogStep: hasBacklog ? at.committed - before.at.committed : Infinity,
     earlierTimestampMs: hasBacklog && unreadShare(at) >= 0.5 ? oldestUnreadMs(before) : undefined,
     lostUntil: Math.max(at.committed, before?.lostUntil ?? 0),

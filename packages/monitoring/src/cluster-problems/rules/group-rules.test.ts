@@ -26,6 +26,8 @@ class Scene {
   /** A second partition of the same member. */
   other: { committed: number; end: number } | null = null;
   missingTopics: string[] = [];
+  topics = ["orders"];
+  generation = 0;
   id = "billing";
   nowMs = 0;
   members = 1;
@@ -82,6 +84,8 @@ class Scene {
       hasCoordinator: true,
       positions,
       missingTopics: this.missingTopics,
+      membership: { generation: this.generation, members: [], topics: this.topics },
+      unstarted: () => [],
     };
     const held = lastStable < end ? [{ topic: topic.name, p: 0, lso: lastStable, hw: end }] : [];
     const findings = [...this.transactions.findings(held, nowMs), ...this.rules.findings([group], this.owners, nowMs)];
@@ -211,6 +215,16 @@ test.each([1, 5, 60])(
     expect(scene.raised.filter((kind) => kind === "group-falling-behind")).toHaveLength(1);
   },
 );
+
+test("PB27: restarts do not count against a topic to which the group no longer subscribes", () => {
+  const scene = caughtUp({ topics: ["invoices"] });
+  Object.assign(scene, { members: 0 }).run(11);
+  scene.dismiss();
+  const restart = () => Object.assign(scene, { generation: scene.generation + 6 }).run(10);
+  expect(restart()).toEqual([]);
+  scene.topics = ["orders"];
+  expect(restart()).toEqual(["group-stalled"]);
+});
 
 test("PB28: rising traffic, a burst and a steady backlog are not reported", () => {
   const scene = caughtUp();

@@ -1,4 +1,4 @@
-/** Consumer groups that are stuck, fall behind, or lose records to retention (PB11 to PB16, PB27, PB28, PB30). */
+/** Consumer groups that are stuck, fall behind, or lose records to retention (PB11 to PB16, PB27, PB28, PB32). */
 import { durationText, type GroupAlarm, type ProblemResource } from "@vitrine/api";
 import { isHiddenGroup } from "@vitrine/core";
 import {
@@ -7,12 +7,14 @@ import {
   BRIEF_MS,
   type Finding,
   findingKey,
+  MISSING_TOPIC_MS,
   NO_QUORUM,
   PROLONGED_MS,
   SUSTAINED_MS,
   topicOutages,
 } from "./finding.ts";
 import {
+  attemptsAt,
   type GroupFacts,
   GroupProgress,
   lagAt,
@@ -22,6 +24,7 @@ import {
   type Wait,
 } from "./group-progress.ts";
 import { type Growth, LagGrowth } from "./lag-growth.ts";
+import { type SavedGroup, type SavedState, Unclaimed } from "./saved-state.ts";
 
 /** The connector, query or Streams application that consumes as a group. */
 export interface GroupOwner {
@@ -48,8 +51,6 @@ interface Context {
 
 /** Kafka's command-line tools generate these ids, and never use them again. */
 const TOOL_GROUP = /^(?:console|perf)-consumer-\d+$/;
-/** Consumers often start before the producer that creates their topic. */
-const MISSING_TOPIC_MS = 60_000;
 const OFFSETS_OUTAGES = topicOutages(["__consumer_offsets"]);
 
 interface GroupState {
@@ -61,6 +62,17 @@ interface GroupState {
 
 export class GroupRules {
   readonly #groups = new Map<string, GroupState>();
+  #unclaimed = new Unclaimed<SavedGroup>([]);
+
+  restore(saved: SavedState["groups"]): void {
+    this.#unclaimed = new Unclaimed(saved);
+  }
+
+  saved(nowMs: number): SavedState["groups"] {
+    const all = this.#unclaimed.remaining(nowMs);
+    for (const [id, { progress }] of this.#groups) all.push([id, progress.saved()]);
+    return all.filter(([, group]) => Object.keys(group).length > 0);
+  }
 
   /** The waits whose next record should be read, to learn whether it exists and how old it is. */
   *unread(nowMs: number): Generator<Wait> {
@@ -82,13 +94,15 @@ export class GroupRules {
       const subject = isHiddenGroup(group.id) ? owner?.subject : groupSubject(group.id);
       if (subject === undefined || TOOL_GROUP.test(group.id)) continue;
       const before = this.#groups.get(group.id);
-      const [progress, growths] = [before?.progress ?? new GroupProgress(), new Map<string, LagGrowth>()];
+      const progress = before?.progress ?? new GroupProgress(this.#unclaimed.claim(group.id), group.atMs);
+      const growths = new Map<string, LagGrowth>();
       this.#groups.set(group.id, { progress, growths, seenMs: nowMs });
       progress.update(group);
       const context = { group, progress, subject, owner };
       yield* losses(context);
       if (!group.hasCoordinator) yield unknownGroup(subject);
-      for (const topic of group.missingTopics) yield missingTopic(subject, topic);
+      for (const topic of group.missingTopics) yield missingTopic(context, topic);
+      if (progress.isFailingToStart() && (owner?.progress ?? "expected") === "expected") yield* failingToStart(context);
       let positions: Map<string, Position[]> | undefined;
       for (const [topic, waits] of Map.groupBy(progress.waits(), ({ at }) => at.topic.name)) {
         const { topicId } = waits[0]!.at.topic;
@@ -132,10 +146,11 @@ function unknownGroup({ resource, label, audience }: Subject): Finding {
   };
 }
 
-function missingTopic(subject: Subject, topic: string): Finding {
+function missingTopic({ group, subject }: Context, topic: string): Finding {
   return {
     ...onTopic(subject, topic),
     kind: "topic-missing",
+    progress: progressOf(group, "missing-topic", topic, []),
     severity: "warning",
     title: `${subject.label} waits for ${topic}, which does not exist`,
     evidence: ["Its members subscribe to that topic, and receive nothing from it"],
@@ -193,13 +208,45 @@ function* stuck({ group, progress, subject, owner }: Context, topic: string, all
           severity: "critical",
           title: `${subject.label} is stalled on ${topic}`,
           nextStep: looping[0]
-            ? `Its consumers have started ${looping[0].starts} times without passing this offset. Check their log ` +
-              "and the next record. To skip the record, stop them and reset the group's offset."
+            ? loopAdvice(progress, `have started ${attemptsAt(looping[0])} times without passing this offset`)
             : group.isRebalancing
               ? "The group is still rebalancing. Look for members that restart or exceed max.poll.interval.ms."
               : "Check the consumer's log and the next record. To skip the record, reset the group's offset.",
         }),
   };
+}
+
+/** Only a warning: a consumer that starts at the end of an idle topic commits nothing either. */
+function* failingToStart({ group, progress, subject, owner }: Context): Generator<Finding> {
+  const { series, topics } = progress.exits;
+  for (const topic of topics) {
+    const partitions = group.unstarted(topic);
+    if (partitions[0] === undefined || series === null) continue;
+    yield {
+      ...onTopic(subject, topic),
+      kind: "group-stalled",
+      severity: "warning",
+      sinceMs: series.sinceMs,
+      progress: { group: group.id, status: "restarting", topic, partitions: partitions.map((at) => at.partition) },
+      title: `${subject.label} keeps ${series.isTimeout ? "rebalancing" : "restarting"} before its first commit in ${topic}`,
+      evidence: partitions.map(
+        ({ partition, logStart, end }) =>
+          `${topic}-${partition} has no committed offset, and ${amount(end - logStart, "record")} from offset ${logStart}`,
+      ),
+      record: { topic, partition: partitions[0].partition, offset: partitions[0].logStart },
+      nextStep: `${loopAdvice(progress, `have ended ${series.count} times without a commit`)} Dismiss this if they never commit.`,
+      causes: [...(owner?.failures ?? []), ...topicOutages([topic]), ...OFFSETS_OUTAGES, NO_QUORUM],
+      dismiss: () => progress.markFinished(),
+    };
+  }
+}
+
+function loopAdvice({ exits }: GroupProgress, what: string): string {
+  return exits.series?.isTimeout
+    ? `Its consumers ${what}, because they exceed max.poll.interval.ms and the group rebalances. Raise that ` +
+        "setting, or process fewer records between two polls."
+    : `Its consumers ${what}. Check their log and the next record. To skip the record, stop them and reset the ` +
+        "group's offset.";
 }
 
 function progressOf({ id }: GroupFacts, status: GroupAlarm["status"], topic: string, waits: readonly Wait[]) {
@@ -259,6 +306,7 @@ function* expiring(
   yield {
     ...onTopic(subject, topic),
     kind: "records-expiring",
+    progress: progressOf(group, "expiring", topic, []),
     severity: "warning",
     title: `${subject.label} is about to lose unread records of ${topic} to retention`,
     evidence: [
@@ -288,6 +336,7 @@ function* losses({ group, progress, subject }: Context): Generator<Finding> {
     yield {
       ...onTopic(subject, topic),
       kind: "records-lost",
+      progress: progressOf(group, "lost", topic, []),
       severity: "critical",
       sinceMs,
       lost: { group: group.id, topic, records: count },

@@ -185,3 +185,20 @@ test("PB20: dead letters are only a warning where successes are not counted", ()
 test("PB20: a busy query that begins to skip every record is critical", () => {
   expect(statuses(query(5, 0), query(10, 3), query(20, 13), query(30, 14))).toBe("ok warning critical warning");
 });
+
+test("PB31: lost jobs and dismissed skips are remembered until their owners are listed again", () => {
+  const findingsOf = (rules: PipelineRules, snapshot: Partial<PipelineSnapshot>) =>
+    rules.evaluate({ ...EMPTY_PIPELINE, ...snapshot }, 0).findings;
+  const [before, after] = [new PipelineRules(), new PipelineRules()];
+  const failing = { ...query(10, 5), ...queue({ lost: 4 }) };
+  findingsOf(before, queue({}));
+  findingsOf(before, failing).find(({ kind }) => kind === "records-skipped")!.dismiss!();
+  after.restore(structuredClone(before.saved(0)));
+  findingsOf(after, {});
+  expect(after.saved(0)).toEqual(before.saved(0));
+  expect(findingsOf(after, failing).map(({ title }) => title)).toEqual(["Queue mail lost 4 jobs"]);
+
+  const orphaned = new PipelineRules();
+  orphaned.restore(before.saved(0));
+  expect([orphaned.saved(0).length, orphaned.saved(3_600_001).length]).toEqual([2, 0]);
+});

@@ -32,6 +32,7 @@ import {
 } from "./finding.ts";
 import type { GroupOwner, Subject } from "./group-rules.ts";
 import { queueFindings } from "./queue-rules.ts";
+import { type SavedCounter, type SavedState, Unclaimed } from "./saved-state.ts";
 
 const LABELS = { connector: "Connector", query: "Query", streams: "Streams application", queue: "Queue" } as const;
 const CLUSTER_OUTAGES = [NO_QUORUM, ...topicOutages(["__consumer_offsets"])];
@@ -62,6 +63,17 @@ function subjectOf(type: keyof typeof LABELS, name: string, audience: Audience):
 
 export class PipelineRules {
   #counters = new Map<string, FailureCounters>();
+  #unclaimed = new Unclaimed<SavedCounter[]>([]);
+
+  restore(saved: SavedState["counters"]): void {
+    this.#unclaimed = new Unclaimed(saved);
+  }
+
+  saved(nowMs: number): SavedState["counters"] {
+    const all = this.#unclaimed.remaining(nowMs);
+    for (const [label, counters] of this.#counters) all.push([label, counters.saved()]);
+    return all.filter(([, counters]) => counters.length > 0);
+  }
 
   evaluate(pipeline: PipelineSnapshot, nowMs: number): { findings: Finding[]; owners: Map<string, GroupOwner> } {
     const findings = [...pipeline.services.flatMap(serviceFindings), ...pipeline.gaps.map(gapFinding)];
@@ -74,7 +86,7 @@ export class PipelineRules {
       isStale: boolean,
       rule: (counters: FailureCounters) => Iterable<Finding>,
     ) => {
-      const counters = this.#counters.get(subject.label) ?? new FailureCounters();
+      const counters = this.#counters.get(subject.label) ?? new FailureCounters(this.#unclaimed.claim(subject.label));
       retained.set(subject.label, counters);
       const found = isStale ? staleFindings(list, subject, [...rule(counters)]) : [...rule(counters)];
       findings.push(...found);

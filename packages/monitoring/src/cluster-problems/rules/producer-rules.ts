@@ -1,6 +1,6 @@
-/** Producers whose batches the brokers keep rejecting (PB29). */
-import type { WriterFields } from "@vitrine/api";
-import { amount, clusterViewers, type Finding, SUSTAINED_MS, topicViewers } from "./finding.ts";
+/** Clients whose batches the brokers keep rejecting (PB29), or that keep requesting a missing topic (PB30). */
+import type { MissingTopicFields, WriterFields } from "@vitrine/api";
+import { amount, clusterViewers, type Finding, MISSING_TOPIC_MS, SUSTAINED_MS, topicViewers } from "./finding.ts";
 
 /** Rejections that follow each other within `QUIET_MS`. */
 interface Series {
@@ -48,6 +48,25 @@ export class ProducerRules {
       };
     }
   }
+}
+
+export function* requestedTopicFindings(requests: readonly MissingTopicFields[]): Generator<Finding> {
+  for (const [topic, all] of Map.groupBy(requests, (request) => request.topic))
+    yield {
+      kind: "topic-missing",
+      resource: { type: "topic", name: topic },
+      severity: "warning",
+      title: `A client waits for ${topic}, which does not exist`,
+      evidence: [
+        "It keeps requesting the topic's metadata",
+        ...[...new Set(all.map(({ client_id: id }) => id))].flatMap((id) =>
+          id ? { text: `From client ${id}`, audience: clusterViewers } : [],
+        ),
+      ],
+      nextStep: "Create the topic, or correct its name in the client.",
+      audience: topicViewers(topic),
+      pendingMs: MISSING_TOPIC_MS,
+    };
 }
 
 const countOf = ({ writer, initial }: Series) => writer.rejected - initial;

@@ -12,6 +12,7 @@ import {
   type GroupState,
   type LiveTables,
   type Row,
+  TOPICS_SHOWN,
 } from "@vitrine/api";
 import { type ContainedErrors, type NodeId, unreachable } from "@vitrine/core";
 import { readAssignment, readSubscription } from "@vitrine/kafka-client/group-member";
@@ -31,6 +32,8 @@ export class GroupFeed {
   readonly #errors: ContainedErrors;
   /** Topics with a commit row, by group. */
   readonly #topics = new Map<string, ReadonlySet<string>>();
+  /** The subscription of the last member that joined, by group. */
+  readonly #lastTopics = new Map<string, readonly string[]>();
   readonly #stop: () => void;
 
   constructor(parts: {
@@ -84,10 +87,11 @@ export class GroupFeed {
     if (group === null) {
       for (const topic of this.#topics.get(id) ?? []) this.#remove("commits", commitKey(id, topic));
       this.#topics.delete(id);
+      this.#lastTopics.delete(id);
       this.#remove("coordinated", id);
       return;
     }
-    this.#put("coordinated", id, coordinatedRow(group));
+    this.#put("coordinated", id, coordinatedRow(group, this.#noteTopics(group)));
     const topics = Map.groupBy(group.offsets, (row) => row.topic);
     for (const [topic, rows] of topics) {
       const ordered = rows.toSorted((a, b) => a.partition - b.partition);
@@ -105,6 +109,14 @@ export class GroupFeed {
     for (const topic of this.#topics.get(id) ?? [])
       if (!topics.has(topic)) this.#remove("commits", commitKey(id, topic));
     this.#topics.set(id, new Set(topics.keys()));
+  }
+
+  /** A subscription is known only once the group has chosen its protocol. Returns the last known one. */
+  #noteTopics({ groupId, members }: CoordinatedGroup): readonly string[] {
+    const newest = members.at(-1);
+    const topics = (newest && readSubscription(newest.subscription)?.topics) ?? [];
+    if (topics.length > 0) this.#lastTopics.set(groupId, topics.slice(0, TOPICS_SHOWN));
+    return this.#lastTopics.get(groupId) ?? [];
   }
 
   #put(table: "coordinators" | "coordinated" | "commits", key: string, row: Row): void {
@@ -140,6 +152,7 @@ export class GroupFeed {
 
   #event(group: string, fields: Partial<GroupEvent>): GroupEvent {
     const now = this.#groups.describe(group);
+    if (now !== null) this.#noteTopics(now);
     return {
       type: "group",
       group,
@@ -157,7 +170,7 @@ export class GroupFeed {
   }
 }
 
-function coordinatedRow(group: CoordinatedGroup): Row {
+function coordinatedRow(group: CoordinatedGroup, lastTopics: readonly string[]): Row {
   return coordinatedColumns.row({
     group: group.groupId,
     coordinator_partition: group.coordinatorPartition,
@@ -169,6 +182,7 @@ function coordinatedRow(group: CoordinatedGroup): Row {
     protocol: group.protocolName,
     generation: group.generation,
     members: JSON.stringify(group.members.map((member) => memberInfo(member, group.leaderId))),
+    last_topics: lastTopics,
   });
 }
 

@@ -7,6 +7,8 @@ import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { Admin, EARLIEST, LATEST } from "@vitrine/kafka-client";
 import type { LiveCluster, PositionFeed } from "../live-cluster.ts";
 import { NO_REPORT, type NodeReport } from "../nodes/node-tracker.ts";
+import { SmoothedRate, tenths } from "../smoothed-rate.ts";
+import { LastWrites } from "../topics/last-writes.ts";
 import { PolledGroups } from "./polled-groups.ts";
 import { pollQuorum } from "./quorum-poll.ts";
 
@@ -19,6 +21,8 @@ const SIZES_EVERY_MS = 5_000;
 interface Seen {
   readonly atMs: number;
   readonly end: number;
+  /** Null while it is idle. */
+  readonly rate: SmoothedRate | null;
 }
 
 /** Totals over a broker's log directories. */
@@ -31,6 +35,7 @@ export class PolledFeed implements PositionFeed {
   readonly #cluster: LiveCluster;
   readonly #engine: Engine;
   readonly #groups: PolledGroups;
+  readonly #lastWrites: LastWrites;
   readonly #seen = new Map<string, Seen>();
   readonly #sizes = new Map<string, number>();
   readonly #disks = new Map<NodeId, Disk>();
@@ -43,6 +48,7 @@ export class PolledFeed implements PositionFeed {
     this.#cluster = parts.cluster;
     this.#engine = parts.engine;
     this.#groups = new PolledGroups(parts);
+    this.#lastWrites = new LastWrites(parts.cluster.tables, parts.engine);
   }
 
   /** Registers the feed with the live cluster, and starts the first round. */
@@ -126,15 +132,16 @@ export class PolledFeed implements PositionFeed {
       }
       const sizeBytes = this.#sizes.get(`${node}/${key}`) ?? 0;
       const before = this.#seen.get(key);
-      const seconds = before === undefined ? 0 : (atMs - before.atMs) / 1_000;
-      const perSecond = (growth: number) => (seconds > 0 ? Math.max(0, Math.round(growth / seconds)) : 0);
-      const inMsgs = perSecond(end - (before?.end ?? end));
+      const growth = end - (before?.end ?? end);
+      const rate = before?.rate ?? (before && growth <= 0 ? null : new SmoothedRate({ wasIdle: before !== undefined }));
+      const inMsgs = rate?.add(growth, atMs - (before?.atMs ?? atMs)) ?? 0;
+      if (growth > 0) this.#lastWrites.note(node, topic.name, Date.now());
       // Sizes are polled rarely, so the byte rate is estimated from the average record size.
       const records = Math.max(1, end - (starts.get(key) ?? 0));
       const inBytes = Math.round((inMsgs * sizeBytes) / records);
       total.inMsgs += inMsgs;
       total.inBytes += inBytes;
-      this.#seen.set(key, { atMs, end });
+      this.#seen.set(key, { atMs, end, rate: before && inMsgs === 0 ? null : rate });
       this.#cluster.partitions.setPositions(topic.name, partition, {
         leaderEpoch: Math.max(0, info.leaderEpoch),
         logStart: starts.get(key) ?? 0,
@@ -176,6 +183,7 @@ export class PolledFeed implements PositionFeed {
 
   /** Removes the state of deleted partitions. */
   #removeDeleted(): void {
+    this.#lastWrites.sweep();
     for (const key of this.#seen.keys()) {
       const slash = key.lastIndexOf("/");
       if (!this.#cluster.hasPartition(key.slice(0, slash), Number(key.slice(slash + 1)))) this.#seen.delete(key);
@@ -193,7 +201,7 @@ export class PolledFeed implements PositionFeed {
 function reportOf(rates: { inMsgs: number; inBytes: number } | undefined, disk: Disk | undefined): NodeReport {
   return {
     ...NO_REPORT,
-    in_msgs: rates?.inMsgs ?? 0,
+    in_msgs: tenths(rates?.inMsgs ?? 0),
     in_bytes: rates?.inBytes ?? 0,
     disk_used: disk?.usedBytes ?? null,
     disk_free: disk?.freeBytes ?? null,

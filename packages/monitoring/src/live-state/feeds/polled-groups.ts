@@ -107,6 +107,7 @@ export class PolledGroups {
       protocol: found.protocol,
       generation: 0,
       members: JSON.stringify(found.members.map(memberInfo)),
+      last_topics: [],
     });
     const { groups } = this.#cluster;
     groups.take(coordinator, "coordinated", row);

@@ -1,9 +1,12 @@
+import { missingTopicColumns } from "@vitrine/api";
 import { partitionKey, type PartitionPositions } from "@vitrine/core";
 import type { LiveCluster, PositionFeed } from "../live-cluster.ts";
 import { ClientMetricRows } from "../nodes/client-metric-rows.ts";
 import { ClientRows } from "../nodes/client-rows.ts";
 import { CompactionRows } from "../topics/compaction-rows.ts";
 import { DamageRows } from "../topics/damage-rows.ts";
+import { LastWrites } from "../topics/last-writes.ts";
+import { SmoothedRate, tenths } from "../smoothed-rate.ts";
 import { GroupFeed } from "./group-feed.ts";
 import type { NodeReport } from "../nodes/node-tracker.ts";
 import { ProducerRows } from "../producers/producer-rows.ts";
@@ -20,7 +23,19 @@ interface Tracked {
   epoch: number;
   inMsgs: number;
   inBytes: number;
+  /** Null while it is idle. */
+  rates: Rates | null;
 }
+
+interface Rates {
+  readonly records: SmoothedRate;
+  readonly bytes: SmoothedRate;
+}
+
+const newRates = (wasIdle: boolean): Rates => ({
+  records: new SmoothedRate({ wasIdle }),
+  bytes: new SmoothedRate({ wasIdle }),
+});
 
 /**
  * Fills a broker's live state from its own positions. Changes that the state machines marked are applied at each tick,
@@ -37,6 +52,8 @@ export class BrokerPositionFeed implements PositionFeed {
   readonly #producers: ProducerRows;
   readonly #writers: WriterRows;
   readonly #writes = new RecentWrites();
+  readonly #lastWrites: LastWrites;
+  readonly #out = newRates(false);
   readonly #groups: GroupFeed | null;
   readonly #tracked = new Map<string, Tracked>();
   /** Written to since the last second, or with a rate that must fall to zero. */
@@ -51,6 +68,7 @@ export class BrokerPositionFeed implements PositionFeed {
     this.#clientMetrics = new ClientMetricRows(cluster.tables, selfId);
     this.#compactions = new CompactionRows(cluster.tables, selfId);
     this.#writers = new WriterRows(cluster.tables, selfId);
+    this.#lastWrites = new LastWrites(cluster.tables, cluster.engine);
     this.#damage =
       node.repairs && new DamageRows(cluster.tables, selfId, node.repairs, (event) => cluster.publish([event]));
     this.#producers = new ProducerRows(cluster.tables, node);
@@ -80,7 +98,7 @@ export class BrokerPositionFeed implements PositionFeed {
     const elapsedMs = this.#last === null ? 0 : nowMs - this.#last.atMs;
     const totals = { inMsgs: 0, inBytes: 0 };
     if (elapsedMs > 0) {
-      for (const key of this.#active) this.#rate(key, elapsedMs, totals);
+      for (const key of this.#active) this.#rate(key, nowMs, elapsedMs, totals);
     }
     const metrics = this.#node.node();
     this.#cluster.nodes.setReport(this.#selfId, this.#report(metrics, totals, elapsedMs), nowMs);
@@ -89,6 +107,8 @@ export class BrokerPositionFeed implements PositionFeed {
     this.#compactions.second(this.#node.compactions?.() ?? []);
     this.#writers.second(nowMs, this.#node.writers?.() ?? []);
     this.#damage?.second();
+    this.#lastWrites.sweep();
+    this.#showMissingTopics();
     this.#producers.sweep((topic, partition) => this.#cluster.hasPartition(topic, partition));
     this.#last = { atMs: nowMs, metrics };
   }
@@ -98,13 +118,17 @@ export class BrokerPositionFeed implements PositionFeed {
     const tracked = this.#tracked.get(key);
     if (tracked === undefined || tracked.epoch !== positions.leaderEpoch) {
       const start = { logEnd: this.#ownEnd(positions), bytesIn: positions.bytesIn, epoch: positions.leaderEpoch };
-      this.#tracked.set(key, { positions, ...start, inMsgs: 0, inBytes: 0 });
+      this.#tracked.set(key, { positions, ...start, inMsgs: 0, inBytes: 0, rates: newRates(false) });
+      // For writes before this leadership, only the records' timestamps are known.
+      const { topic, maxTimestampMs = -1 } = positions;
+      if (maxTimestampMs >= 0 && maxTimestampMs <= Date.now())
+        this.#lastWrites.note(this.#selfId, topic, maxTimestampMs);
     } else tracked.positions = positions;
     this.#active.add(key);
     this.#show(key);
   }
 
-  #rate(key: string, elapsedMs: number, totals: { inMsgs: number; inBytes: number }): void {
+  #rate(key: string, nowMs: number, elapsedMs: number, totals: { inMsgs: number; inBytes: number }): void {
     const tracked = this.#tracked.get(key);
     if (tracked === undefined) {
       this.#active.delete(key);
@@ -112,8 +136,10 @@ export class BrokerPositionFeed implements PositionFeed {
     }
     const logEnd = this.#ownEnd(tracked.positions);
     const hadRate = tracked.inMsgs > 0 || tracked.inBytes > 0;
-    tracked.inMsgs = perSecond(logEnd - tracked.logEnd, elapsedMs);
-    tracked.inBytes = perSecond(tracked.positions.bytesIn - tracked.bytesIn, elapsedMs);
+    const hasGrown = logEnd > tracked.logEnd;
+    const rates = (tracked.rates ??= newRates(true));
+    tracked.inMsgs = rates.records.add(logEnd - tracked.logEnd, elapsedMs);
+    tracked.inBytes = Math.round(rates.bytes.add(tracked.positions.bytesIn - tracked.bytesIn, elapsedMs));
     tracked.logEnd = logEnd;
     tracked.bytesIn = tracked.positions.bytesIn;
     totals.inMsgs += tracked.inMsgs;
@@ -122,7 +148,9 @@ export class BrokerPositionFeed implements PositionFeed {
     if (hadRate || hasRate) this.#show(key);
     const { topic, partition } = tracked.positions;
     this.#producers.refresh(topic, partition, tracked.epoch);
+    if (hasGrown) this.#lastWrites.note(this.#selfId, topic, nowMs);
     if (hasRate) return;
+    tracked.rates = null;
     this.#active.delete(key);
     if (!this.#cluster.hasPartition(topic, partition)) this.#tracked.delete(key);
   }
@@ -131,8 +159,20 @@ export class BrokerPositionFeed implements PositionFeed {
     const tracked = this.#tracked.get(key);
     if (tracked === undefined) return;
     const { positions, inMsgs, inBytes } = tracked;
-    const { topic, partition, bytesIn: _, ...shown } = positions;
+    const { topic, partition, bytesIn: _, maxTimestampMs: __, ...shown } = positions;
     this.#cluster.partitions.setPositions(topic, partition, { ...shown, inMsgs, inBytes });
+  }
+
+  #showMissingTopics(): void {
+    const { tables } = this.#cluster;
+    const ids = new Set<string>();
+    for (const { topic, clientId } of this.#node.missingTopics?.() ?? []) {
+      const id = `${this.#selfId}/${topic}`;
+      ids.add(id);
+      tables.set("missing_topics", id, missingTopicColumns.row({ id, topic, client_id: clientId }));
+    }
+    for (const [id] of tables.snapshot("missing_topics"))
+      if (!ids.has(String(id))) tables.remove("missing_topics", String(id));
   }
 
   #ownEnd(positions: PartitionPositions): number {
@@ -144,10 +184,10 @@ export class BrokerPositionFeed implements PositionFeed {
     return {
       pid: metrics.pid,
       up_since: metrics.upSinceMs,
-      in_msgs: totals.inMsgs,
+      in_msgs: tenths(totals.inMsgs),
       in_bytes: totals.inBytes,
-      out_msgs: perSecond(metrics.recordsOut - before.recordsOut, elapsedMs),
-      out_bytes: perSecond(metrics.bytesOut - before.bytesOut, elapsedMs),
+      out_msgs: this.#out.records.add(metrics.recordsOut - before.recordsOut, elapsedMs),
+      out_bytes: Math.round(this.#out.bytes.add(metrics.bytesOut - before.bytesOut, elapsedMs)),
       disk_used: metrics.diskUsed,
       disk_free: metrics.diskFree,
       rss: metrics.rss,
@@ -161,9 +201,4 @@ export class BrokerPositionFeed implements PositionFeed {
       stray_logs: metrics.strayLogs ?? null,
     };
   }
-}
-
-/** Rounded, so that noise does not cause row updates. */
-function perSecond(growth: number, elapsedMs: number): number {
-  return elapsedMs <= 0 ? 0 : Math.max(0, Math.round((growth * 1000) / elapsedMs));
 }

@@ -4,6 +4,7 @@ import {
   groupColumns,
   groupPartitionColumns,
   type GroupViewInfo,
+  topicColumns,
 } from "@vitrine/api";
 import { expect, test } from "vitest";
 import { LiveCluster } from "../live-cluster.ts";
@@ -42,6 +43,7 @@ function publish(
       protocol: members.length > 0 ? "range" : null,
       generation: 4,
       members: JSON.stringify(members),
+      last_topics: [],
     }),
   );
   live.groups.take(
@@ -228,7 +230,7 @@ test("a topic's row counts its groups and the worst lag on one of its partitions
   position(at, 1, 0, 4);
   publish(at, [4, 3]);
   at.pass(1_000);
-  expect(at.live.tables.get("topics", "orders")!.slice(-2)).toEqual([1, 6]);
+  expect(topicColumns.fields(at.live.tables.get("topics", "orders")!)).toMatchObject({ groups: 1, group_lag: 6 });
 });
 
 test("a group whose coordinator is down has no coordinator", () => {

@@ -59,6 +59,7 @@ export interface GroupRowsParts {
   readonly ends: GroupEnds;
   readonly errors: ContainedErrors;
   readonly alarmsOf: (group: string) => readonly GroupAlarm[] | undefined;
+  readonly isBehindGateway?: boolean;
   /** The coordinator of a `__consumer_offsets` partition, or -1 if it is unreachable. */
   readonly coordinatorOf: (partition: number, reporter: NodeId) => NodeId;
   readonly leaderOf: (topic: string, partition: number) => NodeId;
@@ -308,6 +309,7 @@ export class GroupRows {
       coordinator,
       stateSinceMs: fields.state_since,
       alarms: this.#parts.alarmsOf(id),
+      isBehindGateway: this.#parts.isBehindGateway,
       partitions: progress.map((at) => ({ ...at.health, name: partitionKey(at.topic, at.partition), lag: at.lag })),
       lag,
       commitMs,

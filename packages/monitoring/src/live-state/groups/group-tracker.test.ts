@@ -16,6 +16,7 @@ function group(id: string, epoch: number, members = 0): Row {
     protocol: null,
     generation: epoch,
     members: JSON.stringify(Array.from({ length: members }, (_, i) => ({ member_id: `m${i}` }))),
+    last_topics: [],
   });
 }
 

@@ -64,6 +64,11 @@ export class GroupTracker {
     return changed;
   }
 
+  /** For a change that is not in the coordinator's report. */
+  markChanged(id: string): void {
+    this.#changed.add(id);
+  }
+
   /** Applies a row of a broker's `coordinators`, `coordinated` or `commits` table. */
   take(node: NodeId, table: string, row: Row): void {
     if (table === "coordinators") this.#takeCoordinator(node, row);

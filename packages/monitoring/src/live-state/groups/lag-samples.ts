@@ -3,7 +3,7 @@ import {
   type LagSample,
   type PartitionHealth,
   type PartitionReader,
-  HEALTH_WINDOW_MS,
+  isOldestExpired,
 } from "@vitrine/api";
 
 /** The interval between retained samples. The newest sample is always current. */
@@ -29,7 +29,7 @@ export class LagSamples {
     const replaces = last !== undefined && before !== undefined && now.atMs - before.atMs < SAMPLE_MS;
     if (replaces && now.committed >= last.committed) samples.pop();
     samples.push(now);
-    while (samples.length > 2 && now.atMs - samples[1]!.atMs >= HEALTH_WINDOW_MS) samples.shift();
+    while (isOldestExpired(samples, reader)) samples.shift();
     return evaluatePartition(samples, reader);
   }
 

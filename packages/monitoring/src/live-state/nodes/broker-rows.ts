@@ -8,6 +8,8 @@ const TABLES = [
   "compactions",
   "damage",
   "writers",
+  "last_writes",
+  "missing_topics",
 ] as const satisfies readonly TableName[];
 export type BrokerTable = (typeof TABLES)[number];
 
@@ -76,7 +78,15 @@ export class BrokerRows {
     if (entry === undefined) {
       const rows = () => new Map<string, Row>();
       entry = {
-        rows: { clients: rows(), client_metrics: rows(), compactions: rows(), damage: rows(), writers: rows() },
+        rows: {
+          clients: rows(),
+          client_metrics: rows(),
+          compactions: rows(),
+          damage: rows(),
+          writers: rows(),
+          last_writes: rows(),
+          missing_topics: rows(),
+        },
         omitted: 0,
         isSilent: false,
       };

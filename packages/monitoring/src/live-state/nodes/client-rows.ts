@@ -1,5 +1,6 @@
 import { clientColumns, CLIENTS_SHOWN, type LiveTables } from "@vitrine/api";
 import type { NodeId } from "@vitrine/core";
+import { SmoothedRate } from "../smoothed-rate.ts";
 import type { ClientReport } from "../source.ts";
 
 interface Counted {
@@ -7,6 +8,7 @@ interface Counted {
   readonly requests: number;
   readonly bytesIn: number;
   readonly bytesOut: number;
+  readonly rates: Readonly<Record<"requests" | "bytesIn" | "bytesOut", SmoothedRate>>;
 }
 
 /** Rows of a broker's `clients` table: its connections, with rates computed from their counters once per second. */
@@ -27,9 +29,9 @@ export class ClientRows {
     const counted = new Map<string, Counted>();
     for (const client of shown) {
       const key = this.#keyOf(client.connectionId);
-      const before = this.#counted.get(key);
-      counted.set(key, { atMs: nowMs, ...client });
-      this.#tables.set("clients", key, this.#row(key, client, before ?? sinceStart(client), nowMs));
+      const before = this.#counted.get(key) ?? sinceStart(client);
+      counted.set(key, { atMs: nowMs, ...client, rates: before.rates });
+      this.#tables.set("clients", key, this.#row(key, client, before, nowMs));
     }
     for (const key of this.#counted.keys()) if (!counted.has(key)) this.#tables.remove("clients", key);
     this.#counted = counted;
@@ -42,7 +44,8 @@ export class ClientRows {
 
   #row(key: string, client: ClientReport, before: Counted, nowMs: number) {
     // A closed connection's rates are zero.
-    const elapsedMs = client.closedMs === null ? nowMs - before.atMs : 0;
+    const rateOf = (name: keyof Counted["rates"]) =>
+      client.closedMs === null ? before.rates[name].add(client[name] - before[name], nowMs - before.atMs) : 0;
     return clientColumns.row({
       id: key,
       client_id: client.clientId ?? "",
@@ -54,9 +57,9 @@ export class ClientRows {
       last_request: client.lastRequestMs,
       last_api: client.lastApi,
       requests: client.requests,
-      request_rate: perSecond(client.requests - before.requests, elapsedMs),
-      in_bytes: perSecond(client.bytesIn - before.bytesIn, elapsedMs),
-      out_bytes: perSecond(client.bytesOut - before.bytesOut, elapsedMs),
+      request_rate: rateOf("requests"),
+      in_bytes: rateOf("bytesIn"),
+      out_bytes: rateOf("bytesOut"),
       principal: client.principal,
       refusal: client.refusal,
     });
@@ -65,15 +68,11 @@ export class ClientRows {
 
 /** The baseline for a connection's first rates. */
 function sinceStart(client: ClientReport): Counted {
-  return { atMs: client.connectedSinceMs, requests: 0, bytesIn: 0, bytesOut: 0 };
+  const rates = { requests: new SmoothedRate(), bytesIn: new SmoothedRate(), bytesOut: new SmoothedRate() };
+  return { atMs: client.connectedSinceMs, requests: 0, bytesIn: 0, bytesOut: 0, rates };
 }
 
 function newestFirst(clients: readonly ClientReport[]): ClientReport[] {
   const newest = ({ lastRequestMs, connectedSinceMs }: ClientReport) => lastRequestMs ?? connectedSinceMs;
   return clients.toSorted((a, b) => newest(b) - newest(a));
-}
-
-/** Rounded to a tenth, so that noise causes no row updates but a slow client does not appear idle. */
-function perSecond(growth: number, elapsedMs: number): number {
-  return elapsedMs <= 0 ? 0 : Math.max(0, Math.round((growth * 10_000) / elapsedMs) / 10);
 }

@@ -33,12 +33,16 @@ export class PartitionTally {
   partitions = 0;
   singleReplica = 0;
   underReplicated = 0;
-  inMsgs = 0;
   inBytes = 0;
   sizeBytes = 0;
   records = 0;
+  #inMsgsTenths = 0;
   #leaderless = 0;
   readonly #nodes = new Map<NodeId, NodeCounts>();
+
+  get inMsgs(): number {
+    return this.#inMsgsTenths / 10;
+  }
 
   /** A `sign` of -1 subtracts a previously added row. */
   put(row: Row, sign: 1 | -1): void {
@@ -46,7 +50,7 @@ export class PartitionTally {
     this.partitions += sign;
     if (partitionColumns.get(row, "replicas").length === 1) this.singleReplica += sign;
     if (isUnder) this.underReplicated += sign;
-    this.inMsgs += sign * partitionColumns.get(row, "in_msgs");
+    this.#inMsgsTenths += sign * Math.round(10 * partitionColumns.get(row, "in_msgs"));
     this.inBytes += sign * partitionColumns.get(row, "in_bytes");
     this.sizeBytes += sign * partitionColumns.get(row, "size");
     this.records += sign * (partitionColumns.get(row, "hw") - partitionColumns.get(row, "log_start"));

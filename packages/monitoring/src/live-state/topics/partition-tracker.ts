@@ -3,7 +3,7 @@ import { LiveTables, maskOf, partitionColumns, type Row } from "@vitrine/api";
 import type { PartitionInfo } from "@vitrine/kafka-client/engine";
 
 /** A leader's reported positions, with their rates. */
-export type ShownPositions = Omit<PartitionPositions, "topic" | "partition" | "bytesIn"> & {
+export type ShownPositions = Omit<PartitionPositions, "topic" | "partition" | "bytesIn" | "maxTimestampMs"> & {
   readonly inMsgs: number;
   readonly inBytes: number;
 };

@@ -1,5 +1,6 @@
 import {
   deadNodes,
+  lastWriteColumns,
   type LiveTables,
   partitionColumns,
   type Row,
@@ -11,6 +12,7 @@ import {
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { topicCompaction } from "./compaction-rows.ts";
 import { topicDamage } from "./damage-rows.ts";
+import { lastWriteOf } from "./last-writes.ts";
 import type { TopicGroups } from "../groups/group-rows.ts";
 import type { PartitionSums } from "./partition-sums.ts";
 
@@ -48,13 +50,16 @@ export class TopicRows {
     const changes = this.#tables.changesSince("partitions", this.#version);
     const compactions = this.#tables.changesSince("compactions", this.#version);
     const damage = this.#tables.changesSince("damage", this.#version);
+    const writes = this.#tables.changesSince("last_writes", this.#version);
     this.#version = this.#tables.version;
     const dead = deadNodes(this.#tables.rows("nodes"));
     const isSame = dead.symmetricDifference(this.#dead).size === 0;
     this.#dead = dead;
-    if (!isSame) return this.update(topics.keys(), topics);
+    if (!isSame || writes === "lost") return this.update(topics.keys(), topics);
     const rows = changes === "lost" ? this.#tables.snapshot("partitions") : changes.rows;
-    for (const name of new Set(rows.map((row) => partitionColumns.get(row, "topic")))) {
+    const names = new Set(rows.map((row) => partitionColumns.get(row, "topic")));
+    for (const row of writes.rows) names.add(lastWriteColumns.get(row, "topic"));
+    for (const name of names) {
       const topic = topics.get(name);
       if (topic !== undefined) this.#tables.set("topics", name, this.#row(topic));
     }
@@ -94,6 +99,7 @@ export class TopicRows {
       internal: topic.internal,
       groups: groups.groups,
       group_lag: groups.lag,
+      write_ts: lastWriteOf(this.#tables, topic),
     });
   }
 

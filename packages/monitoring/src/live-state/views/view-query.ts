@@ -287,6 +287,8 @@ const OWN_TABLES: readonly TableName[] = [
   "damage",
   "repair_events",
   "writers",
+  "last_writes",
+  "missing_topics",
   "producers",
 ];
 

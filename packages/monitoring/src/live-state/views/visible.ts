@@ -53,6 +53,8 @@ export function isKeyVisible(visibility: Visibility, table: TableName, key: stri
     case "coordinated":
     case "commits":
     case "writers":
+    case "last_writes":
+    case "missing_topics":
       return false;
     default:
       return unreachable(table);

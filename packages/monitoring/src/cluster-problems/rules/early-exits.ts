@@ -1,0 +1,94 @@
+/** Counts the members of one group that ended without getting far, as in a crash loop or a rebalance storm (PB32). */
+
+export interface Membership {
+  /** Always 0 on an attached cluster. */
+  readonly generation: number;
+  readonly members: readonly {
+    readonly id: string;
+    readonly isAssigned: boolean;
+    /** 0 if unknown. */
+    readonly sessionTimeoutMs: number;
+    readonly rebalanceTimeoutMs: number;
+  }[];
+  /** The topics of its members, or of the last one that joined. Empty if unknown. */
+  readonly topics: readonly string[];
+}
+
+interface Tenure {
+  readonly member: Membership["members"][number];
+  /** When it first had an assignment. -Infinity if that was before the first update. */
+  readonly assignedMs: number | null;
+}
+
+/** The first start is normal, and the second may be a deployment. */
+export const CRASH_LOOP_STARTS = 3;
+/** Kubernetes waits up to five minutes before it restarts a container. */
+export const RESTART_DELAY_MAX_MS = 330_000;
+/** An application that fails on its first records does so within this time. */
+const EARLY_MS = 15_000;
+/** A member may be noticed one evaluation after it got its assignment. */
+const NOTICE_MS = 3_000;
+const DEFAULT_SESSION_TIMEOUT_MS = 45_000;
+const DEFAULT_REBALANCE_TIMEOUT_MS = 300_000;
+
+export class EarlyExits {
+  /** The number that the last update found. */
+  added = 0;
+  /** The exits since the group last advanced an offset. Null if there was none recently. */
+  series: { readonly sinceMs: number; count: number; lastMs: number; longestMs: number; isTimeout: boolean } | null =
+    null;
+  /** The last known subscription. */
+  topics: readonly string[] = [];
+  #tenures = new Map<string, Tenure>();
+  #generation: number | null = null;
+
+  update({ generation, members, topics }: Membership, hasAdvanced: boolean, nowMs: number): void {
+    const before = this.#tenures;
+    // A group that is first seen in its first generation has usually just been created.
+    const startMs = this.#generation === null && generation !== 1 ? -Infinity : nowMs;
+    this.#tenures = new Map(
+      members.map((member) => {
+        const assignedMs = before.get(member.id)?.assignedMs ?? (member.isAssigned ? startMs : null);
+        return [member.id, { member, assignedMs }];
+      }),
+    );
+    if (topics.length > 0) this.topics = topics;
+    const exited = before.values().find((one) => !this.#tenures.has(one.member.id) && isEarly(one, nowMs));
+    // A member that comes and goes between two updates leaves only two generations behind.
+    const isEmpty = before.size === 0 && members.length === 0;
+    const unseen = isEmpty ? Math.max(0, Math.floor((generation - (this.#generation ?? generation)) / 2)) : 0;
+    this.#generation = generation;
+    // Members that leave together are one deployment.
+    this.added = exited ? 1 : unseen;
+    if (hasAdvanced || this.#hasEnded(nowMs)) this.series = null;
+    if (this.added === 0 || hasAdvanced) return;
+    const series = (this.series ??= { sinceMs: nowMs, count: 0, lastMs: nowMs, longestMs: 0, isTimeout: false });
+    const heldMs = nowMs - (exited?.assignedMs ?? nowMs);
+    series.count += this.added;
+    series.lastMs = nowMs;
+    series.longestMs = Math.max(series.longestMs, heldMs);
+    series.isTimeout ||= exited !== undefined && follows(heldMs, rebalanceTimeoutOf(exited));
+  }
+
+  /** Whether the member has had its assignment for too long to be part of the exits. */
+  isSettled(member: string | null, nowMs: number): boolean {
+    const assignedMs = member === null ? null : this.#tenures.get(member)?.assignedMs;
+    return nowMs - (assignedMs ?? nowMs) > (this.series?.longestMs ?? 0) + EARLY_MS;
+  }
+
+  #hasEnded(nowMs: number): boolean {
+    if (this.series === null) return false;
+    if (nowMs - this.series.lastMs >= RESTART_DELAY_MAX_MS) return true;
+    return this.#tenures.size > 0 && this.#tenures.keys().every((member) => this.isSettled(member, nowMs));
+  }
+}
+
+/** A process that dies stays a member until its session expires, and one that is stuck until max.poll.interval.ms. */
+function isEarly(tenure: Tenure, nowMs: number): boolean {
+  const heldMs = nowMs - (tenure.assignedMs ?? nowMs);
+  const delaysMs = [0, tenure.member.sessionTimeoutMs || DEFAULT_SESSION_TIMEOUT_MS, rebalanceTimeoutOf(tenure)];
+  return delaysMs.some((delayMs) => follows(heldMs, delayMs));
+}
+
+const rebalanceTimeoutOf = ({ member }: Tenure) => member.rebalanceTimeoutMs || DEFAULT_REBALANCE_TIMEOUT_MS;
+const follows = (heldMs: number, delayMs: number) => heldMs >= delayMs - NOTICE_MS && heldMs <= delayMs + EARLY_MS;

@@ -1,0 +1,80 @@
+/** What the rules cannot observe again after a restart (PB31). */
+import Type, { type Static } from "typebox";
+
+const SavedWait = Type.Object({
+  topicId: Type.String(),
+  partition: Type.Number(),
+  committed: Type.Number(),
+  lostUntil: Type.Number(),
+  isLossDismissed: Type.Boolean(),
+  stoppedSinceMs: Type.Optional(Type.Number()),
+});
+export type SavedWait = Static<typeof SavedWait>;
+
+const SavedLoss = Type.Object({
+  topicId: Type.String(),
+  topic: Type.String(),
+  count: Type.Number(),
+  sinceMs: Type.Number(),
+  seenMs: Type.Number(),
+});
+
+const SavedGroup = Type.Object({
+  /** How it was seen running. */
+  ran: Type.Optional(Type.Union([Type.Literal("members"), Type.Literal("standalone")])),
+  isBatchJob: Type.Optional(Type.Boolean()),
+  losses: Type.Optional(Type.Array(SavedLoss)),
+  waits: Type.Optional(Type.Array(SavedWait)),
+});
+export type SavedGroup = Static<typeof SavedGroup>;
+
+const SavedCounter = Type.Object({
+  name: Type.String(),
+  failed: Type.Number(),
+  succeeded: Type.Number(),
+  episode: Type.Optional(
+    Type.Object({
+      sinceMs: Type.Number(),
+      failed: Type.Number(),
+      succeeded: Type.Number(),
+      lastFailureMs: Type.Number(),
+      hasRecovered: Type.Boolean(),
+      isTotal: Type.Boolean(),
+      initialSucceeded: Type.Number(),
+    }),
+  ),
+});
+export type SavedCounter = Static<typeof SavedCounter>;
+
+export const SavedState = Type.Object({
+  formatVersion: Type.Literal(1),
+  clusterId: Type.String(),
+  groups: Type.Array(Type.Tuple([Type.String(), SavedGroup])),
+  /** By the label of their connector, query, application or queue. */
+  counters: Type.Array(Type.Tuple([Type.String(), Type.Array(SavedCounter)])),
+});
+export type SavedState = Static<typeof SavedState>;
+
+/** Outlasts the start of a large cluster and of its services. */
+const UNCLAIMED_MS = 3_600_000;
+
+/** Saved entries whose resources have not been observed since the restart. They may have been deleted meanwhile. */
+export class Unclaimed<Saved> {
+  readonly #entries: Map<string, Saved>;
+  #sinceMs: number | undefined;
+
+  constructor(entries: Iterable<readonly [string, Saved]>) {
+    this.#entries = new Map(entries);
+  }
+
+  claim(name: string): Saved | undefined {
+    const saved = this.#entries.get(name);
+    this.#entries.delete(name);
+    return saved;
+  }
+
+  remaining(nowMs: number): [string, Saved][] {
+    if (nowMs - (this.#sinceMs ??= nowMs) > UNCLAIMED_MS) this.#entries.clear();
+    return [...this.#entries];
+  }
+}
