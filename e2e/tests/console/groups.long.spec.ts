@@ -187,9 +187,9 @@ test("the reset dialog rejects an active group and applies exactly its dry run, 
   expect(byPartition.map(({ offset }) => offset)).toEqual(["4", "10", "4"]);
   for (const [p, text] of ["4", "10", "4"].entries())
     await expect(page.getByTestId(`group-partition-again-${p}-committed`)).toHaveText(text);
-  // The problem list has nothing against a group that it never saw running, and the group's page agrees.
+  // The problem list has nothing against a group that it never saw running, and the group's page is neutral.
   await expect(page.getByTestId("group-verdict")).toContainText("lag of 12 records on 2 partitions");
-  await expect(page.getByTestId("group-verdict")).toHaveAttribute("data-level", "ok");
+  await expect(page.getByTestId("group-verdict")).toHaveAttribute("data-level", "unknown");
   await page.getByTestId("nav-overview").click();
   const card = page.getByTestId("picture-consumers-group:rereader");
   await expect(card).toHaveAttribute("title", /lag of 12 records on 2 partitions/);

@@ -19,7 +19,7 @@ import { useFrozen } from "../../ui/use-frozen.ts";
 import { parseInteger } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
 import { EventDrawer } from "./event-drawer.tsx";
-import { nodesOf, matchesFilter, subjectOf, typeLabels } from "./event-attributes.ts";
+import { isInternal, nodesOf, matchesFilter, subjectOf, typeLabels } from "./event-attributes.ts";
 import { EventTimeline } from "./event-timeline.tsx";
 import { EventIcon } from "./event-line.tsx";
 import { collapseEvents, type CollapsedEvents } from "./collapsed-events.ts";
@@ -35,7 +35,6 @@ export function EventsPage() {
     useMemo(() => ({ events: live, total: eventLog.total }), [live]),
     isInteracting,
   );
-  const fresh = eventLog.total - total;
   const brokers = useRowKeys("cluster");
   const type = LIVE_EVENT_TYPES.find((known) => known === search["type"]) ?? null;
   const node = parseInteger(search["node"], { min: 0, max: 2_147_483_647 });
@@ -47,6 +46,9 @@ export function EventsPage() {
     () => events.filter(({ e }) => matchesFilter(e, { type, node, topic, internal })),
     [events, type, node, topic, internal],
   );
+  const countOf = (all: readonly ViewEvent[]) => all.filter(({ e }) => internal || !isInternal(e)).length;
+  const listable = countOf(events);
+  const fresh = eventLog.total > total ? countOf(live.slice(total - eventLog.total)) : 0;
   const [expanded, setExpanded] = useState<ReadonlySet<string>>(new Set());
   const keys = useMemo(() => rowsOf(found, expanded).toReversed(), [found, expanded]);
   const activate = (key: string) => {
@@ -62,7 +64,7 @@ export function EventsPage() {
       meta={
         <span data-testid="event-count">
           {plural(found.length, "event")}
-          {found.length === events.length ? "" : ` of ${events.length}`}, newest first
+          {found.length === listable ? "" : ` of ${listable}`}, newest first
           {fresh > 0 && (
             <span title="The list pauses while you hover over it, focus it or scroll down." data-testid="event-new">
               , {formatInteger(fresh)} new

@@ -17,7 +17,7 @@ import { GroupStateBadge } from "../groups/group-state.tsx";
 import { hasHiddenTotals } from "../groups/hidden-totals.ts";
 import { NoGroups } from "../groups/no-groups.tsx";
 import { RedriveGroupNote, ShareGroupRedirect } from "../queues/queue-links.tsx";
-import { groupHealth, useGroupProblems } from "../groups/group-health.ts";
+import { groupHealth, shownLevel, useGroupProblems } from "../groups/group-health.ts";
 import { ProblemItems } from "../problems/problem-items.tsx";
 import { FlowLinks } from "../flow/flow-links.tsx";
 import { CoordinatorStat } from "./coordinator-stat.tsx";
@@ -105,7 +105,7 @@ export function GroupPage() {
         <>
           <HealthFrame
             label="Health"
-            level={groupHealth(summary, problemsOf).level}
+            level={shownLevel(groupHealth(summary, problemsOf).level, summary)}
             text={
               summary.level === "ok" && problems.length > 0 ? plural(problems.length, "problem") : summary.verdict_text
             }

@@ -391,7 +391,7 @@ test("the lag bar is empty for a caught-up partition", () => {
 
 test.each([
   ["Stopped: lag of 1,530 records on 3 partitions, and the group has no members", "Stopped"],
-  ["Behind: steady lag of 5 records on orders-0", "Behind"],
+  ["Behind: lag of 5 records on orders-0", "Behind"],
   ["No members and no committed offsets", "No members and no committed offsets"],
 ])("lists show the first clause of a health status: %s", (text, word) => {
   expect(shortHealthText(text)).toBe(word);

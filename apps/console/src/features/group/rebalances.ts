@@ -1,4 +1,4 @@
-import { isRebalancing, type GroupEvent, type GroupState, type ViewEvent } from "@vitrine/api";
+import { groupEventReason, isRebalancing, type GroupEvent, type GroupState, type ViewEvent } from "@vitrine/api";
 import { formatInteger, plural } from "../../format/numbers.ts";
 import { formatDuration } from "../../format/time.ts";
 
@@ -72,9 +72,7 @@ export function rebalancesOf(events: readonly { readonly ts: number; readonly e:
 function reasonOf(e: GroupEvent, left: number): string | null {
   const because =
     e.change === "member-left" || (e.change === "state" && e.state === "PreparingRebalance" && left === 0);
-  if (!because || e.reason === null) return null;
-  const reason = e.reason.replace(/;? ?client reason: not provided$/, "");
-  return ["", "not provided", "left"].includes(reason) ? null : reason;
+  return because ? groupEventReason(e) : null;
 }
 
 function nothingYet(): { joined: number; left: number; reasons: string[] } {

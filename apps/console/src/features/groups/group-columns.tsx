@@ -11,7 +11,7 @@ import { Sparkline } from "../../ui/charts/sparkline.tsx";
 import { Status } from "../../ui/status.tsx";
 import { levelTones } from "../problems/health-summary.ts";
 import { GroupStateBadge } from "./group-state.tsx";
-import { groupHealth, useGroupProblems } from "./group-health.ts";
+import { groupHealth, shownLevel, useGroupProblems } from "./group-health.ts";
 import { shortHealthText } from "./short-health-text.ts";
 
 export function NameCell({ group }: { group: GroupFields }) {
@@ -43,7 +43,7 @@ export function HealthCell({ group }: { group: GroupFields }) {
       data-verdict={group.verdict}
       className="block truncate"
     >
-      <Status tone={levelTones[level]}>
+      <Status tone={levelTones[shownLevel(level, group)]}>
         <span className="font-normal text-ink">{shortHealthText(text)}</span>
       </Status>
     </span>

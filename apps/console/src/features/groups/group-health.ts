@@ -18,11 +18,17 @@ export function useGroupProblems(): GroupProblems {
   }, [list]);
 }
 
-/** A group's lag status, or its worst problem if that is more severe: a group that lost records may have no lag. */
+/** A group's lag status, or its worst problem if that is more severe, or a loss, whose title has the count. */
 export function groupHealth(group: GroupFields, problemsOf: GroupProblems): { level: Level; text: string } {
   const level = group.coordinator < 0 ? "warning" : hasHiddenTotals(group) ? "unknown" : group.level;
   const worst = problemsOf(group.id)[0];
-  return worst !== undefined && levelRanks[worst.severity] > levelRanks[level]
+  const excess = worst === undefined ? -1 : levelRanks[worst.severity] - levelRanks[level];
+  return worst !== undefined && (excess > 0 || (excess === 0 && worst.kind === "records-lost"))
     ? { level: worst.severity, text: worst.title }
     : { level, text: group.verdict_text };
+}
+
+/** A group that consumes nothing is not a problem, but a green check would say that it works. */
+export function shownLevel(level: Level, { verdict }: GroupFields): Level {
+  return level === "ok" && ["stopped", "idle", "unknown"].includes(verdict) ? "unknown" : level;
 }

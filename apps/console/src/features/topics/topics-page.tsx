@@ -21,6 +21,7 @@ import { FilterBar, FilterSearch, FilterSwitch } from "../../ui/filter-bar.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { useViewState } from "../../url/use-search.ts";
 import { IsrState } from "./isr-state.tsx";
+import { LastWritten } from "./last-written.tsx";
 import { PickedTopics } from "./picked-topics.tsx";
 import { useTopicOrder } from "./use-topic-order.ts";
 import { isHidden } from "./hidden-topics.ts";
@@ -178,6 +179,15 @@ const columns: readonly Column<TopicFields>[] = [
     align: "end",
     priority: 6,
     cell: (topic) => formatByteRate(topic.in_bytes),
+  },
+  {
+    id: "write_ts",
+    header: "Last written",
+    min: 96,
+    grow: 0.5,
+    align: "end",
+    priority: 3,
+    cell: (topic) => <LastWritten ms={topic.write_ts} testId={`topic-${topic.name}-last-written`} />,
   },
   {
     id: "records",

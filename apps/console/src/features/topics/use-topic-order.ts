@@ -24,6 +24,7 @@ const columns: readonly SortableColumn<Row>[] = [
   { id: "isr", value: severityRank },
   { id: "in_msgs", value: get("in_msgs") },
   { id: "in_bytes", value: get("in_bytes") },
+  { id: "write_ts", value: get("write_ts") },
   { id: "records", value: get("records") },
   { id: "size", value: get("size") },
   { id: "groups", value: get("groups") },
