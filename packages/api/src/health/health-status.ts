@@ -3,7 +3,7 @@
 export type HealthLevel = "ok" | "warning" | "critical";
 
 /**
- * caught_up: no lag, or only very recent records. draining: the lag is shrinking. behind: it is not, and no problem is listed.
+ * caught_up: no lag, or only very recent records. draining: the lag is shrinking. behind: it is not shrinking.
  * growing: commits advance, but the lag grows. stalled: it has a consumer, but commits do not advance.
  * stopped: lag and no consumer. rewound: a committed offset decreased. rebalancing: partitions are being reassigned.
  * idle: no consumer and no lag. unknown: not observed for long enough.

@@ -222,19 +222,21 @@ function* failingToStart({ group, progress, subject, owner }: Context): Generato
   for (const topic of topics) {
     const partitions = group.unstarted(topic);
     if (partitions[0] === undefined || series === null) continue;
+    const action = series.isTimeout ? "rebalancing" : "restarting";
+    const advice = loopAdvice(progress, `have ended ${series.count} times without a commit`);
     yield {
       ...onTopic(subject, topic),
       kind: "group-stalled",
       severity: "warning",
       sinceMs: series.sinceMs,
       progress: { group: group.id, status: "restarting", topic, partitions: partitions.map((at) => at.partition) },
-      title: `${subject.label} keeps ${series.isTimeout ? "rebalancing" : "restarting"} before its first commit in ${topic}`,
+      title: `${subject.label} keeps ${action} before its first commit in ${topic}`,
       evidence: partitions.map(
         ({ partition, logStart, end }) =>
-          `${topic}-${partition} has no committed offset, and ${amount(end - logStart, "record")} from offset ${logStart}`,
+          `${topic}-${partition} has no commit, and ${amount(end - logStart, "record")} from offset ${logStart}`,
       ),
       record: { topic, partition: partitions[0].partition, offset: partitions[0].logStart },
-      nextStep: `${loopAdvice(progress, `have ended ${series.count} times without a commit`)} Dismiss this if they never commit.`,
+      nextStep: `${advice} Dismiss this if they never commit.`,
       causes: [...(owner?.failures ?? []), ...topicOutages([topic]), ...OFFSETS_OUTAGES, NO_QUORUM],
       dismiss: () => progress.markFinished(),
     };
