@@ -53,6 +53,7 @@ export {
 } from "./metadata/topic-lookup.ts";
 
 // Single fetches, for searches and point reads
+export { type FetchedBatch, fetchBatches, visitBatch } from "./read/fetch-batches.ts";
 export { type PartitionChunk, fetchFromLeader } from "./read/fetch-leader.ts";
 export type { LogRecord, RecordHeader } from "./read/log-record.ts";
 export { isBatchError, isPermanentReadError, unreadable } from "./read/read-failures.ts";

@@ -1,4 +1,5 @@
 export * from "./actions.ts";
+export * from "./batches.ts";
 export * from "./brokers.ts";
 export * from "./cluster-problems.ts";
 export * from "./clusters.ts";

@@ -5,6 +5,7 @@ import type { TailGate } from "../read/tail-gate.ts";
 import { dependentRoutes } from "../security/admin/dependent-routes.ts";
 import { acceptLossRoute } from "./accept-loss.ts";
 import { actionRoutes } from "./actions.ts";
+import { batchRoutes } from "./batches.ts";
 import { brokerRoutes } from "./brokers.ts";
 import { rejectIfNeverConnected } from "../access/attached.ts";
 import { afterCatchingUp } from "../access/catching-up.ts";
@@ -83,6 +84,7 @@ function clusterRoutes(app: FastifyInstance, context: HttpContext, options: Rout
   transactionRoutes(app);
   recordRoutes(app, context, gate);
   oneRecordRoutes(app, gate);
+  batchRoutes(app, gate);
   searchRoutes(app, context, gate);
   schemaCodecRoutes(app, context);
   schemaSubjectRoutes(app);

@@ -18,7 +18,7 @@ interface Decoded {
 }
 
 /** Apache Kafka stores batches that Vitrine rejects: old formats, and timestamps in nanoseconds. */
-const ERROR_NAMES: Readonly<Record<BatchError["reason"], ErrorName>> = {
+export const ERROR_NAMES: Readonly<Record<BatchError["reason"], ErrorName>> = {
   magic: "UNSUPPORTED_FOR_MESSAGE_FORMAT",
   number: "INVALID_TIMESTAMP",
   time: "INVALID_TIMESTAMP",
@@ -62,7 +62,7 @@ export function decodeRecords(
 }
 
 /** `read_committed` (KIP-98): hides a producer's batches from an aborted transaction's first offset to its marker. */
-class AbortedFilter {
+export class AbortedFilter {
   readonly #pending: FetchResponseAbortedTransaction[];
   readonly #open = new Set<number>();
 

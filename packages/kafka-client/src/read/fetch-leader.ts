@@ -61,7 +61,7 @@ export interface PartitionChunk {
   readonly logStart: number;
 }
 
-type Outcome<Result> =
+export type Outcome<Result> =
   | ({ readonly ok: true } & Result)
   | { readonly ok: false; readonly reason: CallFailure | ErrorName };
 
@@ -79,6 +79,24 @@ export async function fetchTopicsFromLeader(
   engine: Engine,
   plan: FetchOptions & { readonly topics: readonly FetchTopic[] },
 ): Promise<Outcome<{ readonly topics: readonly TopicChunks[] }>> {
+  const outcome = await fetchRows(engine, plan);
+  if (!outcome.ok) return outcome;
+  const topics = plan.topics.map(({ topic, positions }) => {
+    const chunks: PartitionChunk[] = [];
+    for (const [partition, position] of positions) {
+      const row = outcome.rows.get(partitionKey(topic.name, partition));
+      if (row !== undefined) chunks.push(chunkOf(row, position, plan));
+    }
+    return { chunks };
+  });
+  return { ok: true, topics };
+}
+
+/** The undecoded response of each partition, by `partitionKey`. */
+export async function fetchRows(
+  engine: Engine,
+  plan: FetchOptions & { readonly topics: readonly FetchTopic[] },
+): Promise<Outcome<{ readonly rows: ReadonlyMap<string, FetchResponsePartitionData> }>> {
   const request = newFetchRequest({
     maxWaitMs: plan.waitMs,
     minBytes: plan.waitMs > 0 ? 1 : 0,
@@ -120,15 +138,7 @@ export async function fetchTopicsFromLeader(
   const rows = new Map<string, FetchResponsePartitionData>();
   for (const { topic, topicId, partitions } of result.body.responses)
     for (const row of partitions) rows.set(partitionKey(topic || (names.get(topicId) ?? ""), row.partitionIndex), row);
-  const topics = plan.topics.map(({ topic, positions }) => {
-    const chunks: PartitionChunk[] = [];
-    for (const [partition, position] of positions) {
-      const row = rows.get(partitionKey(topic.name, partition));
-      if (row !== undefined) chunks.push(chunkOf(row, position, plan));
-    }
-    return { chunks };
-  });
-  return { ok: true, topics };
+  return { ok: true, rows };
 }
 
 /** The broker has verified the checksum, so a batch that cannot be decoded is the same on every replica. */
