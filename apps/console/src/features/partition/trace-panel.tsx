@@ -1,71 +1,22 @@
 import { Route, Square } from "lucide-react";
-import { useEffect, useRef, useState } from "react";
 import { onTopic } from "../../access/permission.ts";
-import { formatInteger } from "../../format/numbers.ts";
 import { curl } from "../../rest/curl.ts";
-import { explain } from "../../rest/problem-error.ts";
-import { tracePath, traceRecord } from "../../rest/trace-record.ts";
-import type { TraceStage, TraceState } from "../../rest/trace-record.ts";
+import { tracePath } from "../../rest/trace-record.ts";
 import { Button } from "../../ui/button.tsx";
 import { CommandLine } from "../../ui/command-line.tsx";
 import { Panel } from "../../ui/panel.tsx";
-import { inOrder, describeStage } from "./trace-stages.ts";
-
-interface Trace {
-  readonly state: TraceState | null;
-  readonly stages: readonly TraceStage[];
-  readonly isRunning: boolean;
-  readonly error: string | null;
-}
-
-const idle: Trace = { state: null, stages: [], isRunning: false, error: null };
-
-function useTrace(topic: string, partition: number) {
-  const [trace, setTrace] = useState<Trace>(idle);
-  const running = useRef<AbortController | null>(null);
-  const stop = () => {
-    running.current?.abort();
-    setTrace((before) => ({ ...before, isRunning: false }));
-  };
-  useEffect(() => () => running.current?.abort(), []);
-  const start = async () => {
-    running.current?.abort();
-    const control = new AbortController();
-    running.current = control;
-    setTrace({ ...idle, isRunning: true });
-    const change = (next: (before: Trace) => Partial<Trace>) => {
-      if (!control.signal.aborted) setTrace((before) => ({ ...before, ...next(before) }));
-    };
-    try {
-      await traceRecord(
-        { topic, partition },
-        {
-          state: (state) => change(() => ({ state })),
-          stage: (stage) => change(({ stages }) => ({ stages: [...stages, stage] })),
-        },
-        control.signal,
-      );
-    } catch (error) {
-      change(() => ({ error: explain(error).text }));
-    }
-    change(() => ({ isRunning: false }));
-  };
-  return { trace, start, stop };
-}
+import { TraceProgress } from "./trace-progress.tsx";
+import { useTrace } from "./use-trace.ts";
 
 /** Traces the next record from its producer to the consumer groups. */
 export function TracePanel({ topic, partition, leader }: { topic: string; partition: number; leader: number | null }) {
   const { trace, start, stop } = useTrace(topic, partition);
-  const { state, isRunning } = trace;
-  const stages = inOrder(trace.stages);
-  const acknowledgedMs = stages.findLast(({ stage }) => stage === "answered" || stage === "readable")?.ms;
-  const scaleMs = acknowledgedMs ?? stages.at(-1)?.ms ?? 0;
   return (
     <Panel
       title="Record trace"
       testId="trace"
       aside={
-        isRunning ? (
+        trace.isRunning ? (
           <Button size="small" icon={<Square aria-hidden size={12} />} onClick={stop} data-testid="trace-stop">
             Stop
           </Button>
@@ -84,34 +35,7 @@ export function TracePanel({ topic, partition, leader }: { topic: string; partit
       }
     >
       <div className="flex flex-col gap-3">
-        <p role="status" className="text-sm text-ink-2" data-testid="trace-state" data-state={state?.state ?? "idle"}>
-          {trace.error ?? describeState(state, { isRunning, hasArrived: stages.length > 0 })}
-        </p>
-        {stages.length > 0 && (
-          <ol className="flex flex-col">
-            {stages.map((stage) => (
-              <li
-                key={`${stage.stage} ${stage.broker} ${stage.group} ${stage.client_id} ${stage.remote}`}
-                data-testid="trace-stage"
-                data-stage={stage.stage}
-                data-broker={stage.broker}
-                data-ms={stage.ms}
-                className="grid grid-cols-[5.5rem_1fr] items-center gap-x-3 border-b border-line py-1 text-sm last:border-b-0 sm:grid-cols-[5.5rem_minmax(0,1fr)_minmax(0,1fr)]"
-              >
-                <span className="text-right font-medium num">{inMilliseconds(stage.ms)}</span>
-                <span className="min-w-0 truncate" title={describeStage(stage, stages, leader)}>
-                  {describeStage(stage, stages, leader)}
-                </span>
-                <span aria-hidden className="hidden h-1.5 rounded bg-hover sm:block">
-                  <span
-                    className="block h-full rounded bg-g-blue"
-                    style={{ width: `${scaleMs === 0 ? 0 : Math.min(100, (stage.ms / scaleMs) * 100)}%` }}
-                  />
-                </span>
-              </li>
-            ))}
-          </ol>
-        )}
+        <TraceProgress trace={trace} leader={leader} />
         <CommandLine
           command={curl({ method: "GET", path: tracePath(topic, partition), streams: true })}
           label="Equivalent command"
@@ -119,24 +43,4 @@ export function TracePanel({ topic, partition, leader }: { topic: string; partit
       </div>
     </Panel>
   );
-}
-
-function describeState(
-  state: TraceState | null,
-  { isRunning, hasArrived }: { readonly isRunning: boolean; readonly hasArrived: boolean },
-): string {
-  if (state === null)
-    return isRunning
-      ? "Contacting the leader."
-      : "Traces the next record produced to this partition: through each replica's log and disk to the " +
-          "acknowledgement, then to its consumers and their offset commits.";
-  const offset = formatInteger(state.offset);
-  if (hasArrived) return `Record at offset ${offset}${isRunning ? "; still watching for fetches and commits" : ""}`;
-  if (state.state === "moved") return "The partition's leader changed. Start the trace again.";
-  if (state.state === "nothing") return "No record was produced within a minute.";
-  return isRunning ? `Waiting for the next record, at offset ${offset}.` : "Stopped before a record arrived.";
-}
-
-function inMilliseconds(ms: number): string {
-  return ms < 1_000 ? `${ms.toFixed(ms < 100 ? 2 : 0)} ms` : `${(ms / 1_000).toFixed(2)} s`;
 }

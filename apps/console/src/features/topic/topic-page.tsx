@@ -37,6 +37,7 @@ import { PartitionsTab } from "./partitions/partitions-tab.tsx";
 import { ProduceTab } from "./produce/produce-tab.tsx";
 
 const TopicMap = lazy(async () => ({ default: (await import("../live-map/live-map-page.tsx")).TopicMap }));
+const LogPanel = lazy(() => import("../log/log-panel.tsx"));
 const ImportDialog = lazy(() => import("../import/import-dialog.tsx"));
 const TopicCharts = lazy(() => import("../charts/topic-charts.tsx"));
 
@@ -216,7 +217,11 @@ export function TopicPage() {
           tabs={tabs}
           active={tab}
           onSelect={(next) =>
-            change({ tab: next === "partitions" ? undefined : next, record: undefined, partition: undefined })
+            change({
+              ...(next === "partitions" ? { tab: undefined, find: undefined } : { tab: next }),
+              record: undefined,
+              partition: undefined,
+            })
           }
         />
         <div role="tabpanel" id={`panel-${tab}`} aria-labelledby={`tab-${tab}`} className="pt-4">
@@ -225,6 +230,11 @@ export function TopicPage() {
             <div className="flex flex-col gap-3">
               <Leaderless topic={topic} />
               {!isHistorical && <TopicLeaderImbalance topic={topic} />}
+              {fields !== null && (
+                <Suspense fallback={null}>
+                  <LogPanel key={`${topic} ${fields.topic_id}`} topic={topic} partitions={fields.partitions} />
+                </Suspense>
+              )}
               <PartitionsTab topic={topic} />
             </div>
           )}
