@@ -133,4 +133,12 @@ test("only the drawn partitions are read, and a strip moves through its log and 
   await expect(strip.getByTestId("trace-state")).toContainText("offset 300");
   await expect(last).toHaveAttribute("data-to", "301");
   expect(Math.min(...read)).toBe(14);
+
+  await page.getByTestId("log-first").fill("3");
+  await page.keyboard.press("Enter");
+  await expect(page.getByTestId("log-3")).toContainText("No records");
+  await page.getByTestId("log-toggle").click();
+  await page.reload();
+  await expect(page.getByTestId("log-toggle")).toHaveText("Show");
+  await expect(page.getByTestId("log-3")).toBeHidden();
 });

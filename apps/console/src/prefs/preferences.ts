@@ -16,6 +16,8 @@ export interface Preferences {
   readonly shortcuts: boolean;
   /** Overrides the cluster's shared colour in this browser, unless null. */
   readonly colour: ClusterColour | null;
+  /** Whether a topic's page draws the log, which fetches records from the brokers. */
+  readonly drawsLog: boolean;
 }
 
 export const defaultPreferences: Preferences = {
@@ -24,6 +26,7 @@ export const defaultPreferences: Preferences = {
   zone: "local",
   shortcuts: true,
   colour: null,
+  drawsLog: true,
 };
 
 const storageKey = "vitrine.preferences";
@@ -38,13 +41,14 @@ export function parsePreferences(text: string | null): Preferences {
     return defaultPreferences;
   }
   if (typeof stored !== "object" || stored === null) return defaultPreferences;
-  const { theme, density, zone, shortcuts, colour } = stored as Record<string, unknown>;
+  const { theme, density, zone, shortcuts, colour, drawsLog } = stored as Record<string, unknown>;
   return {
     theme: theme === "light" || theme === "dark" || theme === "system" ? theme : defaultPreferences.theme,
     density: density === "comfortable" || density === "compact" ? density : defaultPreferences.density,
     zone: typeof zone === "string" && isTimeZone(zone) ? zone : defaultPreferences.zone,
     shortcuts: typeof shortcuts === "boolean" ? shortcuts : defaultPreferences.shortcuts,
     colour: colourOf(colour),
+    drawsLog: drawsLog !== false,
   };
 }
 

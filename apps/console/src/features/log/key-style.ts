@@ -32,9 +32,8 @@ export function keyLabel(record: RecordOutline): string {
   if (text === null) return `#${(record.key_hash >>> 23).toString(16).padStart(2, "0")}`;
   const words = text.match(/[\p{L}\p{N}]+/gu) ?? [text];
   const last = words.at(-1)!;
-  const label = /\d$/.test(last)
-    ? Array.from(last.length > 3 ? /\d+$/.exec(last)![0] : last).slice(-3)
-    : Array.from(last);
+  const number = /^\D{3,}(\d+)$/.exec(last)?.[1];
+  const label = Array.from(number ?? last).slice(/\d/.test(last) ? -3 : 0);
   // Characters outside the Latin scripts may be twice as wide.
   return label.slice(0, /^[\u0020-\u024f]*$/.test(last) ? 3 : 2).join("");
 }

@@ -7,6 +7,8 @@ import { serverNow } from "../../live/clock.ts";
 import { usePointInTime } from "../../live/point-in-time.ts";
 import { useTopicInfo } from "../../live/selectors.ts";
 import { liveStore } from "../../live/store.ts";
+import { setPreferences, usePreference } from "../../prefs/preferences.ts";
+import { Button } from "../../ui/button.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { useWidth } from "../../ui/use-width.ts";
 import { parseInteger } from "../../url/search.ts";
@@ -39,10 +41,11 @@ export default function LogPanel({ topic, partitions }: { topic: string; partiti
 
 function Strips({ topic, partitions }: { topic: string; partitions: number }) {
   const [search, change] = useViewState();
+  const isShown = usePreference("drawsLog");
   const box = useRef<HTMLDivElement>(null);
   const widthPx = useWidth(box, 0);
   const revision = useRevision(topic);
-  const { groups, total } = useTopicGroups(topic);
+  const { groups, total } = useTopicGroups(isShown ? topic : null);
   const [hues] = useState(() => new KeyHues());
   const [keyHash, setKeyHash] = useState<number | null>(null);
   const [seen, setSeen] = useState<ReadonlySet<Look>>(new Set());
@@ -66,20 +69,31 @@ function Strips({ topic, partitions }: { topic: string; partitions: number }) {
       flush
       title="Log"
       testId="log"
+      className={isShown ? "" : "[&>header]:border-b-0"}
       aside={
         <>
           {total > groups.length && <span>{`First ${groups.length} of ${total} groups`}</span>}
-          {partitions > shown && (
+          {isShown && partitions > shown && (
             <PartitionPager
               {...{ first, shown, partitions }}
               onFirst={(next) => change({ strips: clamp(next) === 0 ? undefined : String(clamp(next)) })}
             />
           )}
+          <Button
+            size="small"
+            tone="ghost"
+            className="-mr-2"
+            aria-expanded={isShown}
+            onClick={() => setPreferences({ drawsLog: !isShown })}
+            data-testid="log-toggle"
+          >
+            {isShown ? "Hide" : "Show"}
+          </Button>
         </>
       }
     >
       <div ref={box} className="mx-4">
-        {Array.from({ length: shown }, (_, at) => first + at).map((partition) => (
+        {Array.from({ length: isShown ? shown : 0 }, (_, at) => first + at).map((partition) => (
           <PartitionStrip
             key={partition}
             {...{ topic, partition, widthPx, revision, groups, hues, keyHash, onLooks }}
@@ -96,7 +110,7 @@ function Strips({ topic, partitions }: { topic: string; partitions: number }) {
           />
         ))}
       </div>
-      <LogLegend seen={seen} hasGroups={groups.length > 0} />
+      {isShown && <LogLegend seen={seen} hasGroups={groups.length > 0} />}
       <RecordDrawer
         topic={topic}
         wanted={search["record"] ?? null}

@@ -1,4 +1,5 @@
 import { ChevronLeft, ChevronRight } from "lucide-react";
+import { useState } from "react";
 import { formatInteger } from "../../format/numbers.ts";
 import { Button } from "../../ui/button.tsx";
 
@@ -11,6 +12,11 @@ interface Props {
 
 /** Selects which partitions are drawn. */
 export function PartitionPager({ first, shown, partitions, onFirst }: Props) {
+  const [draft, setDraft] = useState<string | null>(null);
+  const apply = () => {
+    if (draft !== null && draft !== "") onFirst(Number(draft));
+    setDraft(null);
+  };
   return (
     <>
       <label className="flex items-center gap-1.5">
@@ -19,11 +25,11 @@ export function PartitionPager({ first, shown, partitions, onFirst }: Props) {
           type="number"
           min={0}
           max={partitions - 1}
-          key={first}
-          defaultValue={first}
+          value={draft ?? first}
+          onChange={({ target }) => setDraft(target.value)}
           aria-label="Partitions, starting at"
-          onKeyDown={({ key, currentTarget }) => key === "Enter" && onFirst(currentTarget.valueAsNumber || 0)}
-          onBlur={({ currentTarget }) => onFirst(currentTarget.valueAsNumber || 0)}
+          onKeyDown={({ key }) => key === "Enter" && apply()}
+          onBlur={apply}
           className="field h-6 w-16 px-1.5 text-xs num"
           data-testid="log-first"
         />

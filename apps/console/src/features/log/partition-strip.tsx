@@ -47,7 +47,7 @@ export function PartitionStrip(props: Props) {
   const endPx = isNarrow ? 52 : 96;
   const widthPx = props.widthPx - 2 * endPx;
   const { pointed, isStill, point } = usePointed();
-  const { fields, drawn, error } = useStrip({ ...props, widthPx, isStill, isOnScreen: useOnScreen(ref) });
+  const { leader, isLeaderless, drawn, error } = useStrip({ ...props, widthPx, isStill, isOnScreen: useOnScreen(ref) });
   const { trace, start, stop } = useTrace(topic, partition);
   const [isTracing, setTracing] = useState(false);
   const isAttached = useIsAttached();
@@ -76,7 +76,6 @@ export function PartitionStrip(props: Props) {
     else void start();
     setTracing(!isTracing);
   };
-  const isLeaderless = fields?.leader === -1;
   const name = `partition ${partition}`;
   return (
     <div
@@ -113,19 +112,20 @@ export function PartitionStrip(props: Props) {
               data-testid="log-to-latest"
             />
           )}
-          <Button
-            size="small"
-            tone="ghost"
-            icon={isTracing ? <X aria-hidden size={13} /> : <Route aria-hidden size={13} />}
-            aria-expanded={isTracing}
-            aria-label={`Trace the next record of ${name}`}
-            title={isTracing ? "Close the trace" : "Trace the next record through the replicas to its consumers"}
-            onClick={toggleTrace}
-            className={classNames(isAttached && "hidden!")}
-            data-testid="log-trace"
-          >
-            Trace
-          </Button>
+          {!isAttached && (
+            <Button
+              size="small"
+              tone="ghost"
+              icon={isTracing ? <X aria-hidden size={13} /> : <Route aria-hidden size={13} />}
+              aria-expanded={isTracing}
+              aria-label={`Trace the next record of ${name}`}
+              title={isTracing ? "Close the trace" : "Trace the next record through the replicas to its consumers"}
+              onClick={toggleTrace}
+              data-testid="log-trace"
+            >
+              Trace
+            </Button>
+          )}
         </div>
       </div>
       <div className="relative h-19" style={{ marginInline: endPx }}>
@@ -174,7 +174,7 @@ export function PartitionStrip(props: Props) {
       {(isLeaderless || error !== null) && (
         <p className="pb-2 text-xs text-ink-2" data-testid="log-problem" style={{ marginLeft: isNarrow ? 0 : endPx }}>
           <Status tone={isLeaderless ? "bad" : "warn"}>{isLeaderless ? "No leader" : "Read failed"}</Status>{" "}
-          <span className="align-middle">
+          <span className="ml-1.5 align-middle">
             {isLeaderless ? "" : `${error} `}
             {drawn !== undefined && "These records were read earlier."}
           </span>
@@ -185,7 +185,7 @@ export function PartitionStrip(props: Props) {
           className="mb-3 flex flex-col gap-2 rounded-md border border-line bg-raised px-3 py-2"
           style={{ marginInline: isNarrow ? 0 : endPx }}
         >
-          <TraceProgress trace={trace} leader={fields?.leader ?? null} />
+          <TraceProgress trace={trace} leader={leader} />
         </div>
       )}
     </div>

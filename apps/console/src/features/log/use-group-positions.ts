@@ -11,13 +11,13 @@ import type { GroupPosition } from "./group-flags.ts";
 const GROUPS_MAX = 8;
 
 /** Subscribes to the first groups that consume a topic. */
-export function useTopicGroups(topic: string): { readonly groups: readonly string[]; readonly total: number } {
-  useLiveView("groups");
+export function useTopicGroups(topic: string | null): { readonly groups: readonly string[]; readonly total: number } {
+  useLiveView(topic === null ? null : "groups");
   const all = useStore(
     liveStore,
     useShallow(({ views }) =>
       [...(views.get("groups")?.rows.values() ?? [])]
-        .filter(({ row }) => groupColumns.get(row, "topics").includes(topic))
+        .filter(({ row }) => topic !== null && groupColumns.get(row, "topics").includes(topic))
         .map(({ row }) => groupColumns.get(row, "id"))
         .toSorted(),
     ),

@@ -1,6 +1,7 @@
-import { partitionColumns, type PartitionFields } from "@vitrine/api";
+import { partitionColumns } from "@vitrine/api";
 import { useEffect, useMemo } from "react";
 import { useRow } from "../../live/selectors.ts";
+import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
 import { useFrozen } from "../../ui/use-frozen.ts";
 import { type Anchor, anchorText, LATEST } from "./anchor.ts";
 import { itemsOf } from "./strip-items.ts";
@@ -29,14 +30,24 @@ export interface Drawn {
   readonly highWatermark: number;
 }
 
+interface Strip {
+  readonly drawn?: Drawn;
+  readonly leader: number;
+  readonly isLeaderless: boolean;
+  readonly error: string | null;
+}
+
 /** Reads and lays out the part of a partition that fits on screen. */
-export function useStrip(options: StripOptions): { fields?: PartitionFields; drawn?: Drawn; error: string | null } {
+export function useStrip(options: StripOptions): Strip {
   const { topic, partition, anchor, widthPx, onAnchor } = options;
   const row = useRow(`topic:${topic}`, String(partition));
   const fields = row === undefined ? undefined : partitionColumns.fields(row);
   const { leader = -1, epoch = -1, hw = -1, lso = -1, log_start: liveStart = -1 } = fields ?? {};
   const [limit, revision] = [capacityOf(widthPx), `${epoch} ${options.revision}`];
-  const isReading = options.isOnScreen && leader !== -1 && widthPx > 0;
+  // Without a controller quorum, the metadata still names a dead leader.
+  const isOffline = useOfflineNodes().has(leader);
+  const isLeaderless = fields !== undefined && (leader === -1 || isOffline);
+  const isReading = options.isOnScreen && fields !== undefined && !isLeaderless && widthPx > 0;
   const read = useLogRange(
     topic,
     partition,
@@ -64,7 +75,7 @@ export function useStrip(options: StripOptions): { fields?: PartitionFields; dra
     // oxlint-disable-next-line react-hooks/exhaustive-deps -- `correction` is the anchor's identity.
   }, [correction]);
 
-  const base = { ...(fields && { fields }), error: read.error };
+  const base = { leader, isLeaderless, error: read.error };
   if (held === null || layout === undefined) return base;
   const { range, target } = held;
   // While following, the live view is briefly ahead of the records, which must not look like having moved back.
