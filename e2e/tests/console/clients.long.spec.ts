@@ -113,6 +113,24 @@ test("a request with an unsupported version is shown as rejected, with the clien
   socket.destroy();
 });
 
+test("an oversized batch is shown with its client, and does not count as a write", async ({ ui }) => {
+  const { page, cluster } = ui;
+  await createTopic(cluster, "narrow", { config: { "max.message.bytes": "1000" } });
+  const producer = kafkaOf(cluster.bootstrapServers, "uploader").producer();
+  await producer.connect();
+  const send = (bytes: number) => producer.send({ topic: "narrow", messages: [{ value: "x".repeat(bytes) }] });
+  await expect(send(2_000)).rejects.toThrow();
+  await ui.open("/clients?refused=1");
+  await expect(page.getByTestId("client-refusals")).toContainText(/uploader.*sent an oversized batch to narrow-0/);
+  await ui.open("/topics");
+  await expect(page.getByTestId("topic-narrow-last-written")).toHaveText("\u2013");
+  await send(10);
+  await expect(page.getByTestId("topic-narrow-last-written")).toHaveText(/just now|\d+ s ago/);
+  await ui.open("/topics/narrow");
+  await expect(page.getByTestId("topic-last-written")).toHaveText(/\d+ s ago/);
+  await producer.disconnect();
+});
+
 test("a client's pushed metrics are shown beside its connection with readable labels", async ({ ui }) => {
   const { page, cluster } = ui;
   const [host, port] = cluster.ready.brokers[0]!.kafka.split(":");

@@ -126,6 +126,7 @@ export const clientTableColumns: readonly Column<ClientFields>[] = [
     id: "refusal",
     header: "Rejected",
     min: 84,
+    grow: 1,
     hint: "Why the client's last request or connection was rejected",
     cell: (client) =>
       client.refusal === null ? (

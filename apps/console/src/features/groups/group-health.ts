@@ -28,7 +28,7 @@ export function groupHealth(group: GroupFields, problemsOf: GroupProblems): { le
     : { level, text: group.verdict_text };
 }
 
-/** A group that consumes nothing is not a problem, but a green check would say that it works. */
+/** A group that is idle, finished or behind may be no problem, but a green check would say that it keeps up. */
 export function shownLevel(level: Level, { verdict }: GroupFields): Level {
-  return level === "ok" && ["stopped", "idle", "unknown"].includes(verdict) ? "unknown" : level;
+  return level === "ok" && !["caught_up", "draining", "rebalancing"].includes(verdict) ? "unknown" : level;
 }

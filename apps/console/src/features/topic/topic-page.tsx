@@ -27,6 +27,7 @@ import { FlowLinks } from "../flow/flow-links.tsx";
 import { AddPartitionsDialog } from "./partitions/add-partitions-dialog.tsx";
 import { CompactionStats } from "./config/compaction-stats.tsx";
 import { ConfigTab } from "./config/config-tab.tsx";
+import { LastWritten } from "../topics/last-written.tsx";
 import { DamagedReplicas } from "./partitions/damaged-replicas.tsx";
 import { DeleteRecordsDialog } from "./messages/delete-records-dialog.tsx";
 import { DeleteTopicDialog } from "./delete-topic-dialog.tsx";
@@ -174,7 +175,7 @@ export function TopicPage() {
     >
       {/* On narrow screens, only the Partitions tab has room for the summary. */}
       <section aria-label="Summary" className={classNames("panel px-4 py-3", tab !== "partitions" && "max-sm:hidden")}>
-        <dl className="grid grid-cols-4 gap-x-4 gap-y-3 xl:grid-cols-[minmax(10.5rem,1.6fr)_repeat(7,minmax(0,1fr))]">
+        <dl className="grid grid-cols-4 gap-x-4 gap-y-3 xl:grid-cols-[minmax(10.5rem,1.6fr)_repeat(8,minmax(0,1fr))]">
           <div className="min-w-0 max-sm:col-span-2">
             <dt className="text-xs text-ink-3">Replicas</dt>
             <dd className="mt-0.5 truncate text-sm">
@@ -205,6 +206,9 @@ export function TopicPage() {
           </Stat>
           <Stat label="Bytes in" testId="topic-in-bytes" isWide>
             {formatByteRate(fields?.in_bytes)}
+          </Stat>
+          <Stat label="Last written" testId="topic-last-written" isWide>
+            <LastWritten ms={fields?.write_ts ?? null} />
           </Stat>
         </dl>
         <CompactionStats topic={topic} />

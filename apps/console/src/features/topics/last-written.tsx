@@ -14,7 +14,7 @@ function poll(onChange: () => void): () => void {
 }
 
 /** How long ago a topic was last written, in the largest unit. */
-export function LastWritten({ ms, testId }: { ms: number | null; testId: string }) {
+export function LastWritten({ ms, testId }: { ms: number | null; testId?: string }) {
   const zone = usePreference("zone");
   const text = useSyncExternalStore(poll, () => (ms === null ? unknown : agoText(serverNow() - ms)));
   return (
