@@ -120,7 +120,8 @@ test("TB2 a body keeps its order, and its repetition has the same batches", asyn
 
 test("TB3 a tombstone on a WebSocket follows a value that is still in flight", async () => {
   const engine = new MemoryEngine();
-  await setUp([LOW], { engine });
+  const { send } = await setUp([LOW], { engine });
+  await send("PUT", "/topics/other", { partitions: PARTITIONS, config: { "cleanup.policy": "compact" } });
   const server = await liveServer(engine);
   const cluster = connect(server.url);
   onTestFinished(async () => {
@@ -135,6 +136,8 @@ test("TB3 a tombstone on a WebSocket follows a value that is still in flight", a
   const value = cluster.produce("t", { key: "ann", value: 2 });
   await until(() => produceCount() > before);
   const deletion = cluster.produce("t", { key: "ann", value: null });
+  // If the first lookup did not wait, it would have ended before this later one.
+  await cluster.produce("other", { key: "ann", value: null });
   held.resolve();
   await Promise.all([value, deletion]);
   expect(stateOf({ engine })).toEqual({ deleted: [LOW, HOME].toSorted((a, b) => a - b), live: [] });
