@@ -33,6 +33,8 @@ export interface ImportReport {
   readonly lastLine: number;
   /** Why the phase is `failed`. */
   readonly error: string | null;
+  /** The first warning about a written record, with its line. */
+  readonly warning: string | null;
 }
 
 /** Posts one body to the topic's `/records` route and returns the response's text. */
@@ -59,6 +61,7 @@ export async function importFile(
     failures: [],
     lastLine: 0,
     error: null,
+    warning: null,
   };
   const update = (change: Partial<ImportReport>) => {
     report = { ...report, ...change };
@@ -78,7 +81,13 @@ export async function importFile(
       const written = report.written + outcome.written;
       const failures = [...report.failures, ...outcome.failures];
       const progress = (written + failures.length) / report.total;
-      update({ written, failures, progress, lastLine: records.at(-1)!.line });
+      update({
+        written,
+        failures,
+        progress,
+        lastLine: records.at(-1)!.line,
+        warning: report.warning ?? outcome.warning,
+      });
       if (outcome.error !== null) throw new Error(outcome.error);
       if (failures.length >= REJECTIONS_MAX && progress < 1)
         throw new Error("Too many records were rejected. Check the format, the key field and the schema.");
@@ -113,6 +122,7 @@ interface Receipt {
   /** Absent: the error ended the request. */
   readonly n?: number;
   readonly error?: Problem;
+  readonly warning?: string;
 }
 
 async function writeBatch(
@@ -120,7 +130,7 @@ async function writeBatch(
   columns: readonly string[],
   options: ImportOptions,
   produce: Produce,
-): Promise<{ written: number; failures: Failure[]; error: string | null }> {
+): Promise<{ written: number; failures: Failure[]; error: string | null; warning: string | null }> {
   const sent = records.filter((record) => "body" in record);
   const failures = records.flatMap((record) =>
     "error" in record ? { line: record.line, reason: record.error, isRejected: true } : [],
@@ -141,9 +151,11 @@ async function writeBatch(
     requestFailure = { reason: explain(error).text, isRejected };
   }
   let error: string | null = null;
+  let warning: string | null = null;
   for (const [n, { line }] of sent.entries()) {
     const receipt = receipts.get(n);
     const problem = receipt?.error;
+    if (receipt?.warning !== undefined) warning ??= `Line ${line}: ${receipt.warning}.`;
     if (receipt !== undefined && problem === undefined) continue;
     const failure =
       problem === undefined ? requestFailure : { reason: problemText(problem), isRejected: wroteNothing(problem) };
@@ -151,7 +163,12 @@ async function writeBatch(
     // Later batches would fail too, or overtake these records.
     if (problem === undefined || problem.retriable || !failure.isRejected) error ??= failure.reason;
   }
-  return { written: records.length - failures.length, failures: failures.toSorted((a, b) => a.line - b.line), error };
+  return {
+    written: records.length - failures.length,
+    failures: failures.toSorted((a, b) => a.line - b.line),
+    error,
+    warning,
+  };
 }
 
 function wroteNothing({ side_effects: effects }: Problem): boolean {
