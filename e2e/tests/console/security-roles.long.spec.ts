@@ -184,6 +184,15 @@ test("a user with one topic sees only that topic, and the console causes no deni
   expect(await (await cluster.fetch("/denials")).text()).not.toContain("User:solo");
 });
 
+test("without READ, a topic's page explains why its log is not drawn, and does not read it", async ({ ui }) => {
+  const { page, cluster } = ui;
+  const acls = [{ ...read("payroll"), operation: "DESCRIBE" as const }];
+  await ui.signIn(await cluster.createUser("onlooker", { acls }), "/topics/payroll");
+  await expect(page.getByTestId("log-unavailable")).toContainText("Requires READ on topic payroll.");
+  await expect(page.getByTestId("partition-0-high-watermark")).toHaveText("1");
+  expect(await (await cluster.fetch("/denials")).text()).not.toContain("User:onlooker");
+});
+
 test("revoking an ACL hides the records being watched, and deleting the user leads to sign-in", async ({ ui }) => {
   const { page, cluster } = ui;
   const acl = { principal: "User:temp", ...read("payroll") };

@@ -28,7 +28,7 @@ const STRIPS_MAX = 6;
 const ATTACHED_REFRESH_MS = 30_000;
 
 /** Draws the log of a topic's partitions, or says in one line why it cannot. */
-export default function LogPanel({ topic, partitions }: { topic: string; partitions: number }) {
+export function LogPanel({ topic, partitions }: { topic: string; partitions: number }) {
   const denial = useDenial(onTopic("READ", topic));
   const isHistorical = usePointInTime() !== null;
   if (denial === null && !isHistorical) return <Strips topic={topic} partitions={partitions} />;

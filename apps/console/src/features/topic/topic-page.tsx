@@ -24,6 +24,7 @@ import { NoHistory } from "../history/no-history.tsx";
 import { topicQuerySearch } from "../sql/topic-query.ts";
 import { IsrState } from "../topics/isr-state.tsx";
 import { FlowLinks } from "../flow/flow-links.tsx";
+import { LogPanel } from "../log/log-panel.tsx";
 import { AddPartitionsDialog } from "./partitions/add-partitions-dialog.tsx";
 import { CompactionStats } from "./config/compaction-stats.tsx";
 import { ConfigTab } from "./config/config-tab.tsx";
@@ -38,7 +39,6 @@ import { PartitionsTab } from "./partitions/partitions-tab.tsx";
 import { ProduceTab } from "./produce/produce-tab.tsx";
 
 const TopicMap = lazy(async () => ({ default: (await import("../live-map/live-map-page.tsx")).TopicMap }));
-const LogPanel = lazy(() => import("../log/log-panel.tsx"));
 const ImportDialog = lazy(() => import("../import/import-dialog.tsx"));
 const TopicCharts = lazy(() => import("../charts/topic-charts.tsx"));
 
@@ -235,9 +235,7 @@ export function TopicPage() {
               <Leaderless topic={topic} />
               {!isHistorical && <TopicLeaderImbalance topic={topic} />}
               {fields !== null && (
-                <Suspense fallback={null}>
-                  <LogPanel key={`${topic} ${fields.topic_id}`} topic={topic} partitions={fields.partitions} />
-                </Suspense>
+                <LogPanel key={`${topic} ${fields.topic_id}`} topic={topic} partitions={fields.partitions} />
               )}
               <PartitionsTab topic={topic} />
             </div>
