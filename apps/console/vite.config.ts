@@ -16,6 +16,8 @@ export default defineConfig({
     assetsDir: "assets",
     assetsInlineLimit: 0,
     modulePreload: { polyfill: false },
+    // Otherwise each module that lazy pages share with the first visit is a chunk, and small chunks compress badly.
+    rolldownOptions: { output: { codeSplitting: { groups: [{ name: "initial", tags: ["$initial"] }] } } },
     chunkSizeWarningLimit: 900,
     reportCompressedSize: true,
     // Ships the licenses of the bundled dependencies.
