@@ -64,6 +64,7 @@ export class Replay implements Disposable {
   /** A console consumer's group is not named after its timeline. */
   group: string;
   second = 0;
+  pipeline = EMPTY_PIPELINE;
   /** Those of the state file. An error in the rules is a listed problem. */
   readonly errors: unknown[] = [];
   live: LiveCluster;
@@ -117,7 +118,7 @@ export class Replay implements Disposable {
     const live = new LiveCluster({ engine: this.#engine, version: "1", run: "r" });
     const onError = (error: unknown) => void this.errors.push(error);
     const monitor = new ProblemMonitor(live, {
-      readPipeline: () => Promise.resolve(EMPTY_PIPELINE),
+      readPipeline: () => Promise.resolve(this.pipeline),
       pipelineIntervalMs: 0,
       isAlwaysOn: true,
       stateFile: this.#statePath === undefined ? undefined : { path: this.#statePath, onError },

@@ -178,6 +178,16 @@ test.each([
   expect(Math.max(...shares)).toBeLessThan(2);
 });
 
+test("PB16: a consumer that stops committing raises no alarm if it is a paused connector's", async () => {
+  using replay = new Replay("java-hangs");
+  const { group } = replay;
+  const none = { error: null, counts: null, lastError: null, lastFailedRecord: null, deadLetterTopic: null };
+  const sink = { name: "sink", type: "sink", state: "PAUSED", isStale: false, group, ...none } as const;
+  replay.pipeline = { ...EMPTY_PIPELINE, connectors: [{ ...sink, tasks: [], topics: [group] }] };
+  expect(new Set(await play(replay))).toEqual(new Set([""]));
+  expect(rowOf(replay)?.verdict_text).toMatch(/^Paused/);
+});
+
 describe("PB31: after a restart of the gateway", () => {
   function statePath(): string {
     const directory = mkdtempSync(join(tmpdir(), "vitrine-problem-state-"));

@@ -13,9 +13,9 @@ export interface GroupHealth {
   readonly drainS: number | null;
 }
 
-/** A listed problem of a group in a topic. */
+/** A listed problem of a group in a topic, or the pause that explains why none is listed. */
 export interface GroupAlarm {
-  readonly status: "stalled" | "restarting" | "stopped" | "growing" | "lost" | "expiring" | "missing-topic";
+  readonly status: "stalled" | "restarting" | "stopped" | "growing" | "lost" | "expiring" | "missing-topic" | "paused";
   readonly level: HealthLevel;
   readonly topic: string;
   readonly partitions: readonly number[];
@@ -59,10 +59,11 @@ const ALARMS = new Map<GroupAlarm["status"], { readonly verdict?: GroupStatus; r
   ["growing", { verdict: "growing" }],
   ["expiring", { text: "About to lose records: unread records are close to a retention limit" }],
   ["missing-topic", { text: "Waiting for a topic: its members subscribe to one that does not exist" }],
+  ["paused", { text: "Paused: its connector or query consumes nothing until it is resumed" }],
 ]);
 
 /** These need no alarm, so a broker may state them. */
-const HARMLESS: ReadonlySet<GroupStatus> = new Set(["caught_up", "idle", "draining", "rebalancing", "unknown"]);
+const HARMLESS: ReadonlySet<GroupStatus> = new Set(["caught_up", "idle", "draining", "rebalancing"]);
 
 /** Corrects the statuses of a group's partitions, so that they agree with the problem list (V11). */
 export function withAlarms<At extends { topic: string; partition: number; health: PartitionHealth }>(
@@ -100,7 +101,7 @@ export function evaluateGroup(group: GroupHealthInput): GroupHealth {
   const health = progressHealth(group, alarmed);
   if (group.coordinator < 0) return health;
   if (group.isBehindGateway && !HARMLESS.has(health.verdict))
-    return of("unknown", "ok", `Not evaluated: lag of ${records(group.lag ?? 0)}; the gateway has the status`, null);
+    return of("unknown", "ok", "Not evaluated: only the gateway has the status of this group", null);
   const text = alarms[0]?.text;
   return text === undefined ? health : { ...health, level: levelOf(health.verdict, group), text };
 }

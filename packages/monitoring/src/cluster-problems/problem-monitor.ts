@@ -36,6 +36,7 @@ const FIRST_READ_MS = 2_000;
 const PIPELINE_AGE_MAX_MS = 15_000;
 /** Applies to changes without an event, such as a group that was seen running. */
 const SAVE_INTERVAL_MS = 3_000;
+const PAUSED: GroupAlarm = { status: "paused", level: "ok", topic: "", partitions: [] };
 
 export class ProblemMonitor implements ProblemSource {
   readonly #live: LiveCluster;
@@ -53,6 +54,7 @@ export class ProblemMonitor implements ProblemSource {
   /** Null until the file has been read, which needs the cluster's id. */
   #savedMs: number | null = null;
   #groupAlarms = new Map<string, GroupAlarm[]>();
+  #pausedGroups: readonly string[] = [];
   #pipeline = EMPTY_PIPELINE;
   #pipelineRead: Promise<void> = Promise.resolve();
   #pipelineDueMs = 0;
@@ -137,7 +139,8 @@ export class ProblemMonitor implements ProblemSource {
       .flatMap(({ progress, severity }) =>
         progress && severity !== "unknown" ? { ...progress, level: severity } : [],
       );
-    this.#setGroupAlarms(Map.groupBy(alarms, ({ group }) => group));
+    const pauses = this.#pausedGroups.map((group) => ({ group, ...PAUSED }));
+    this.#setGroupAlarms(Map.groupBy([...alarms, ...pauses], ({ group }) => group));
     const published: PublishedProblems = { round: ++this.#round, shownTo: (viewer) => this.#shownTo(viewer) };
     live.tables.setInfo("problems", published);
     for (const { event, audience } of announcements) live.publish([event], audience);
@@ -193,6 +196,7 @@ export class ProblemMonitor implements ProblemSource {
       );
     this.#readPipeline();
     const { findings, owners } = this.#pipelineRules.evaluate(this.#pipeline, nowMs);
+    this.#pausedGroups = [...owners].flatMap(([group, { progress }]) => (progress === "paused" ? group : []));
     yield* findings;
     yield* this.#producers.findings(rejectedWriters(live), nowMs);
     yield* requestedTopicFindings(requestedTopics(live));
