@@ -150,7 +150,7 @@ const columns: readonly Column<TopicFields>[] = [
     header: "RF",
     min: 40,
     align: "end",
-    priority: 5,
+    priority: 6,
     hint: "Replication factor",
     cell: (topic) => <span data-testid={`topic-${topic.name}-rf`}>{topic.rf}</span>,
   },
@@ -177,7 +177,7 @@ const columns: readonly Column<TopicFields>[] = [
     min: 84,
     grow: 0.5,
     align: "end",
-    priority: 6,
+    priority: 7,
     cell: (topic) => formatByteRate(topic.in_bytes),
   },
   {
@@ -186,7 +186,7 @@ const columns: readonly Column<TopicFields>[] = [
     min: 96,
     grow: 0.5,
     align: "end",
-    priority: 3,
+    priority: 6,
     cell: (topic) => <LastWritten ms={topic.write_ts} testId={`topic-${topic.name}-last-written`} />,
   },
   {
@@ -234,7 +234,7 @@ const columns: readonly Column<TopicFields>[] = [
     min: 90,
     grow: 0.5,
     align: "end",
-    priority: 7,
+    priority: 8,
     cell: (topic) => <Retention topic={topic} />,
   },
 ];
