@@ -32,14 +32,15 @@ export function JsonView({ text }: { text: string }) {
     const { text: line, closedBy } = lines[at]!;
     const isFolded = folded.has(at);
     return (
-      <div key={at} className="relative pl-4">
+      // A line with a button is 24 px high, so that the buttons of nested lines are far enough apart to tap.
+      <div key={at} className={closedBy === null ? "pl-4" : "relative pl-4 leading-6"}>
         {closedBy !== null && (
           <button
             type="button"
             aria-expanded={!isFolded}
             aria-label={`Line ${at + 1}: ${isFolded ? "expand" : "collapse"}`}
             onClick={() => toggle(at)}
-            className="absolute top-0.5 -left-1 size-4 rounded text-ink-3 hover:bg-hover hover:text-ink"
+            className="absolute top-1 -left-1 size-4 rounded text-ink-3 hover:bg-hover hover:text-ink"
           >
             {isFolded ? <ChevronRight aria-hidden size={14} /> : <ChevronDown aria-hidden size={14} />}
           </button>
