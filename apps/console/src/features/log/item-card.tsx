@@ -1,6 +1,7 @@
 import { formatBytes } from "../../format/numbers.ts";
 import { formatDateTime } from "../../format/time.ts";
 import { usePreference } from "../../prefs/preferences.ts";
+import { classNames } from "../../ui/class-names.ts";
 import { batchText, itemText } from "./item-text.ts";
 import type { Placed } from "./strip-layout.ts";
 
@@ -17,7 +18,10 @@ export function ItemCard({ placed, minX, maxX }: { placed: Placed; minX: number;
       aria-hidden
       data-testid="log-card"
       style={{ left, width: WIDTH_PX }}
-      className="pointer-events-none absolute top-full z-20 rounded-md border border-line-strong bg-surface px-2.5 py-2 text-xs shadow-[var(--shadow-lg)]"
+      className={classNames(
+        "pointer-events-none absolute top-full z-20",
+        "rounded-md border border-line-strong bg-surface px-2.5 py-2 text-xs shadow-[var(--shadow-lg)]",
+      )}
     >
       <div className="flex flex-wrap items-baseline justify-between gap-x-3">
         <span className="min-w-0 font-semibold wrap-anywhere">{title}</span>

@@ -70,7 +70,8 @@ function Label({ flag: { group, side, note } }: { flag: Flag }) {
   return (
     <span
       className={classNames(
-        "flex h-4.5 w-full items-center justify-center gap-1 rounded px-1 text-2xs whitespace-nowrap group-hover:underline [&>svg]:shrink-0",
+        "flex h-4.5 w-full items-center justify-center gap-1 rounded px-1 text-2xs whitespace-nowrap",
+        "group-hover:underline [&>svg]:shrink-0",
         side === "deleted" ? "bg-warn-soft text-warn" : "bg-accent-soft text-accent",
       )}
     >
