@@ -6,7 +6,7 @@ export function ValueText({ children }: { children: ReactNode }) {
     <pre
       tabIndex={0}
       data-testid="record-value"
-      className="max-h-[50vh] overflow-auto rounded-md border border-line bg-ground p-3 text-xs leading-6 break-words whitespace-pre-wrap"
+      className="max-h-[50vh] overflow-auto rounded-md border border-line bg-ground p-3 text-xs leading-5 break-words whitespace-pre-wrap"
     >
       {children}
     </pre>
