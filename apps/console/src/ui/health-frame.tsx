@@ -17,12 +17,15 @@ export function HealthFrame({
   level,
   text,
   testId,
+  severityLabel,
   children,
 }: {
   label: string;
   level: HealthLevel | "unknown";
   text: string;
   testId: string;
+  /** What screen readers hear instead of the name of `level`. */
+  severityLabel?: string | undefined;
   children?: ReactNode;
 }) {
   const { icon: Icon, text: colour, edge, word } = styles[level];
@@ -36,7 +39,7 @@ export function HealthFrame({
       <Icon aria-hidden size={22} strokeWidth={2} className={classNames("mt-px shrink-0", colour)} />
       <div className="min-w-0 flex-1">
         <p className="live-value text-base leading-6 font-semibold break-words text-ink" data-testid={`${testId}-text`}>
-          <span className="sr-only">{word}: </span>
+          <span className="sr-only">{severityLabel ?? word}: </span>
           {text}
         </p>
         {children}

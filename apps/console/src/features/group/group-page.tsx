@@ -105,6 +105,7 @@ export function GroupPage() {
         <>
           <HealthFrame
             label="Health"
+            severityLabel={groupHealth(summary, problemsOf).level === "ok" ? "No problems" : undefined}
             level={shownLevel(groupHealth(summary, problemsOf).level, summary)}
             text={
               summary.level === "ok" && problems.length > 0 ? plural(problems.length, "problem") : summary.verdict_text
