@@ -57,7 +57,10 @@ function encode(frames: readonly Frame[]): Uint8Array {
   return gif.bytes();
 }
 
-/** A quantizer would merge the console's nearly white surfaces. Its flat colours are the most common, so they stay exact. */
+/**
+ * A quantizer would merge the console's nearly white surfaces. Its flat colours are the most common, so they stay
+ * exact.
+ */
 function mostCommonColours(frames: readonly Frame[]): number[][] {
   const counts = new Map<number, number>();
   for (const frame of frames)

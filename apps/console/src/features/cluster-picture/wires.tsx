@@ -107,7 +107,9 @@ function measurePaths(box: Element, wires: readonly Wire[], direction: WiresProp
   return paths;
 }
 
-/** Advances the dots until the returned function is called. Each frame reads the speeds, so a new rate causes no jump. */
+/**
+ * Advances the dots until the returned function is called. Each frame reads the speeds, so a new rate causes no jump.
+ */
 function moveDots(svg: SVGSVGElement): () => void {
   const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
   let lastMs = performance.now();
