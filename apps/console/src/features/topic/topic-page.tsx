@@ -208,7 +208,7 @@ export function TopicPage() {
             {formatByteRate(fields?.in_bytes)}
           </Stat>
           <Stat label="Last written" testId="topic-last-written" isWide>
-            <LastWritten ms={isHistorical ? null : (fields?.write_ts ?? null)} />
+            <LastWritten ms={fields?.write_ts ?? null} />
           </Stat>
         </dl>
         <CompactionStats topic={topic} />

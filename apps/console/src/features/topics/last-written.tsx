@@ -13,8 +13,9 @@ function poll(onChange: () => void): () => void {
   return () => clearInterval(timer);
 }
 
-/** How long ago a topic was last written, in the largest unit. */
-export function LastWritten({ ms, testId }: { ms: number | null; testId?: string }) {
+/** How long ago a topic was last written, in the largest unit. A historical view has NaN for the unknown time. */
+export function LastWritten({ ms: reportedMs, testId }: { ms: number | null; testId?: string }) {
+  const ms = Number.isNaN(reportedMs) ? null : reportedMs;
   const zone = usePreference("zone");
   const text = useSyncExternalStore(poll, () => (ms === null ? unknown : agoText(serverNow() - ms)));
   return (
