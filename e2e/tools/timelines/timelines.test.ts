@@ -211,6 +211,19 @@ describe("PB31: after a restart of the gateway", () => {
     expect(new Set((await play(replay, 100)).slice(second > 60 ? 2 : 12))).toEqual(new Set(["group-stopped"]));
   });
 
+  test.each([
+    ["librdkafka-stops", 70, "group-stopped"],
+    ["librdkafka-loses-records", 120, "records-lost"],
+  ])("PB33: the list of %s is never ok", async (name, second, kind) => {
+    using replay = new Replay(name, statePath());
+    await play(replay, second);
+    replay.restart();
+    expect(listOf(replay).status).not.toBe("ok");
+    const kinds = await play(replay, second + 3);
+    expect(kinds).not.toContain("");
+    expect(kinds.at(-1)).toBe(kind);
+  });
+
   test.each([86, 120])("a loss before second %d keeps its count, and its dismissal holds", async (second) => {
     using replay = new Replay("librdkafka-loses-records", statePath());
     await play(replay, second);

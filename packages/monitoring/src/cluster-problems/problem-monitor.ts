@@ -202,6 +202,12 @@ export class ProblemMonitor implements ProblemSource {
     yield* requestedTopicFindings(requestedTopics(live));
     yield* this.#transactions.findings(heldPartitions(live), nowMs);
     yield* this.#groups.findings(groupFacts(live, lookups.topicDefaults, nowMs), owners, nowMs);
+    const unchecked = this.#groups.unchecked(() => live.engine.topics(), nowMs);
+    if (unchecked.length > 0)
+      yield {
+        ...unknown("restoring", "Groups that had problems before the restart are being checked", "Wait a few seconds."),
+        audience: (viewer) => unchecked.some((audience) => audience(viewer)),
+      };
     const hasLaggingReplicas = brokers.degraded.length > 0 && brokers.hasQuorum;
     if (hasLaggingReplicas) lookups.reassignments();
     lookups.transactions(this.#transactions.unidentified());

@@ -197,6 +197,15 @@ export class GroupProgress {
     }
   }
 
+  /** Whether its stored stops have been matched with their partitions, and their next records have been read. */
+  isChecked(): boolean {
+    const isUnread = ({ at, next, hasStopped }: Wait) =>
+      hasStopped &&
+      next?.timestampMs === undefined &&
+      Math.max(at.committed, at.logStart, next?.offset ?? 0) < at.lastStable;
+    return this.#restored.size === 0 && !this.waits().some(isUnread);
+  }
+
   /** Whether consumers keep starting and leaving without passing the committed offset. */
   isCrashLoop(wait: Wait, nowMs: number): boolean {
     return attemptsAt(wait) >= CRASH_LOOP_STARTS && nowMs - this.#memberSeenMs < RESTART_DELAY_MAX_MS;

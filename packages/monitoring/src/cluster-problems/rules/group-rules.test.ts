@@ -363,3 +363,15 @@ test("PB14: the dismissed loss of an abandoned group returns only after the grou
   scene.run(1, { commitEveryS: 1 });
   expect(overtake()).toEqual(["records-lost"]);
 });
+
+test("PB33: only stored findings in existing topics are awaited, and for at most 30 s", () => {
+  const rules = new GroupRules();
+  const lost = (topicId: string) => ({ losses: [{ topicId, topic: "orders", count: 1, sinceMs: 0, seenMs: 0 }] });
+  rules.restore([
+    ["healthy", { ran: "members" }],
+    ["billing", lost("t")],
+    ["other", lost("deleted")],
+  ]);
+  const countAt = (nowMs: number) => rules.unchecked(() => [{ name: "orders", topicId: "t" }], nowMs).length;
+  expect([0, 29_000, 30_000].map(countAt)).toEqual([1, 1, 0]);
+});

@@ -52,6 +52,8 @@ interface Context {
 /** Kafka's command-line tools generate these ids, and never use them again. */
 const TOOL_GROUP = /^(?:console|perf)-consumer-\d+$/;
 const OFFSETS_OUTAGES = topicOutages(["__consumer_offsets"]);
+/** Outlasts the election and loading of the group coordinators. */
+const RECHECK_MS = 30_000;
 
 interface GroupState {
   readonly progress: GroupProgress;
@@ -63,9 +65,29 @@ interface GroupState {
 export class GroupRules {
   readonly #groups = new Map<string, GroupState>();
   #unclaimed = new Unclaimed<SavedGroup>([]);
+  /** The ids of the topics with stored findings, by group. */
+  readonly #unchecked = new Map<string, ReadonlySet<string>>();
+  #restoredMs: number | undefined;
 
   restore(saved: SavedState["groups"]): void {
     this.#unclaimed = new Unclaimed(saved);
+    for (const [id, { losses: lost = [], waits = [] }] of saved) {
+      const findings = [...lost, ...waits.filter(({ stoppedSinceMs }) => stoppedSinceMs !== undefined)];
+      if (findings.length > 0) this.#unchecked.set(id, new Set(findings.map(({ topicId }) => topicId)));
+    }
+  }
+
+  /** The groups and topics with a stored stop or loss that `findings` has neither reported nor refuted yet (PB33). */
+  unchecked(topics: () => Iterable<{ name: string; topicId: string }>, nowMs: number): Audience[] {
+    if (nowMs - (this.#restoredMs ??= nowMs) >= RECHECK_MS) this.#unchecked.clear();
+    for (const id of this.#unchecked.keys()) if (this.#groups.get(id)?.progress.isChecked()) this.#unchecked.delete(id);
+    if (this.#unchecked.size === 0) return [];
+    const names = new Map<string, string>(Array.from(topics(), ({ topicId, name }) => [topicId, name]));
+    return [...this.#unchecked].flatMap(([id, topicIds]) =>
+      [...topicIds]
+        .flatMap((topicId) => names.get(topicId) ?? [])
+        .map((name) => onTopic(groupSubject(id), name).audience),
+    );
   }
 
   saved(nowMs: number): SavedState["groups"] {
