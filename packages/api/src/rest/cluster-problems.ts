@@ -93,7 +93,9 @@ export type ClusterProblem = Static<typeof ClusterProblem>;
 /** The response of `GET /cluster/problems`, and `info` of the view `problems`. */
 export const ProblemList = Type.Object({
   status: Type.Enum(["ok", "unknown", "warning", "critical"], { description: "the highest severity in the list" }),
-  problems: Type.Array(ClusterProblem, { description: "causes, the most severe first" }),
+  problems: Type.Array(ClusterProblem, {
+    description: "causes: those of nodes and the quorum first, then the most severe",
+  }),
   omitted: Type.Integer(),
 });
 export type ProblemList = Static<typeof ProblemList>;

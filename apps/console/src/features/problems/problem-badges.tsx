@@ -5,7 +5,7 @@ import { useDataState } from "../../live/data-state.ts";
 import { useClusterInfo, useProblemList } from "../../live/selectors.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { Tag, toneIcons, toneText } from "../../ui/status.tsx";
-import { levelTones, summarizeHealth } from "./health-summary.ts";
+import { levelRanks, levelTones, summarizeHealth } from "./health-summary.ts";
 import { problemLink } from "./problem-link.ts";
 
 /** The top bar's link to the problem list. */
@@ -44,7 +44,7 @@ export function ProblemCount({ routes, testId }: { routes: readonly string[]; te
     const to = String(problemLink(problem, id).route.to);
     return routes.some((route) => to.startsWith(route));
   });
-  const [worst] = problems;
+  const [worst] = problems.toSorted((a, b) => levelRanks[b.severity] - levelRanks[a.severity]);
   if (worst === undefined) return null;
   return (
     <span className="live-value ml-auto flex" title={worst.title}>

@@ -2,6 +2,7 @@ import { ZERO_UUID } from "@vitrine/core";
 import type { Visibility } from "@vitrine/kafka-client/engine";
 import { expect, test } from "vitest";
 import { type BrokerFacts, brokerFindings, type NodeFacts } from "./broker-rules.ts";
+import { type Finding, NO_QUORUM } from "./finding.ts";
 import { lossFindings } from "./loss-rules.ts";
 import { ProblemTracker, PROBLEMS_MAX, SYMPTOMS_MAX } from "./problem-tracker.ts";
 
@@ -122,5 +123,40 @@ test("PB22: a partition that a set-aside file keeps offline is a symptom of the 
     tracker.update([...brokerFindings(facts, nowMs), ...lossFindings(losses, nowMs)], nowMs);
   expect(tracker.list(undefined).problems).toMatchObject([
     { kind: "data-loss", symptoms: [{ kind: "partitions-offline" }] },
+  ]);
+});
+
+const stall = (name: string, sinceMs: number): Finding => ({
+  kind: "group-stalled",
+  resource: { type: "group", name },
+  severity: "critical",
+  sinceMs,
+  title: name,
+  evidence: [],
+  nextStep: "",
+  audience: () => true,
+  causes: [NO_QUORUM],
+});
+
+test("PB2: a dead broker precedes an older critical problem, which still determines the status", () => {
+  const tracker = new ProblemTracker();
+  const nodes = [node(2, { state: "down", state_since: 9_000 })];
+  tracker.update([stall("old", 0), ...brokerFindings({ ...HEALTHY, nodes }, 9_000)], 9_000);
+  expect(tracker.list(undefined)).toMatchObject({
+    status: "critical",
+    problems: [{ kind: "node-unavailable", severity: "warning" }, { title: "old" }],
+  });
+});
+
+test("PB34: a lost quorum is not the cause of clearly older problems", () => {
+  const tracker = new ProblemTracker();
+  const old = stall("old", 500_000);
+  tracker.update([old], 510_000);
+  const noQuorum = brokerFindings({ ...HEALTHY, hasQuorum: false }, 600_000);
+  tracker.update([old, stall("restored", 0), stall("commits rarely", 540_000), ...noQuorum], 600_000);
+  expect(tracker.list(undefined).problems).toMatchObject([
+    { kind: "no-quorum", symptoms: [{ title: "commits rarely" }] },
+    { title: "restored" },
+    { title: "old" },
   ]);
 });

@@ -1,15 +1,23 @@
 /** Raises and clears findings, and groups them under their causes for each viewer (PB1 to PB5). */
-import type { ClusterProblem, ProblemEvent, ProblemList, ProblemSeverity, ProblemSymptom } from "@vitrine/api";
+import type {
+  ClusterProblem,
+  ProblemEvent,
+  ProblemKind,
+  ProblemList,
+  ProblemSeverity,
+  ProblemSymptom,
+} from "@vitrine/api";
 import { compareText } from "@vitrine/core";
 import type { Visibility } from "@vitrine/kafka-client/engine";
-import { type Audience, CLUSTER, type Finding, findingKey, isDismissible } from "./finding.ts";
+import { type Audience, CLUSTER, type Finding, findingKey, isDismissible, PROLONGED_MS } from "./finding.ts";
 
 interface Entry {
   finding: Finding;
   readonly id: string;
   readonly foundMs: number;
   readonly sinceMs: number;
-  isRaised: boolean;
+  /** Null while it is pending. */
+  raisedMs: number | null;
   /** The finding as its event described it. */
   announced: Finding | null;
 }
@@ -26,6 +34,17 @@ const SYMPTOM_LOSSES_MAX = 20;
 const EVIDENCE_MAX = 5;
 const EVIDENCE_CHARS_MAX = 500;
 const RANKS: Record<ProblemSeverity, number> = { critical: 0, warning: 1, unknown: 2 };
+/** These are listed first, because the other problems can rarely be fixed without the nodes. */
+const NODE_KINDS: ReadonlySet<ProblemKind> = new Set(["no-quorum", "node-unavailable", "disk-fault"]);
+/** These interrupt clients, so they cannot explain what was wrong before. Other causes may be found after a symptom. */
+const OUTAGE_KINDS: ReadonlySet<ProblemKind> = new Set([
+  "no-quorum",
+  "partitions-offline",
+  "below-min-isr",
+  "transaction-blocking",
+]);
+/** An outage may be noticed this much later than its symptoms. */
+const DETECTION_MS = 30_000;
 
 export class ProblemTracker {
   readonly #idOf: (key: string) => string;
@@ -49,12 +68,13 @@ export class ProblemTracker {
         id: this.#idOf(key),
         foundMs: nowMs,
         sinceMs: Math.round(finding.sinceMs ?? nowMs),
-        isRaised: false,
+        raisedMs: null,
         announced: null,
       };
       entry.finding = finding;
       const { pendingMs = 0 } = finding;
-      entry.isRaised = pendingMs < Infinity && (entry.isRaised || nowMs - entry.foundMs >= pendingMs);
+      if (pendingMs === Infinity) entry.raisedMs = null;
+      else if (nowMs - entry.foundMs >= pendingMs) entry.raisedMs ??= nowMs;
       entries.set(key, entry);
     }
     this.#entries = entries;
@@ -89,6 +109,8 @@ export class ProblemTracker {
       const worst = symptoms[0]?.finding.severity ?? own;
       return { cause, symptoms, severity: RANKS[worst] < RANKS[own] ? worst : own };
     }).sort((a, b) => RANKS[a.severity] - RANKS[b.severity] || byAge(a.cause, b.cause));
+    const status = groups[0]?.severity ?? "ok";
+    groups.sort((a, b) => isListedFirst(b.cause) - isListedFirst(a.cause));
     const problems = groups.slice(0, PROBLEMS_MAX).map(({ cause, symptoms, severity }): ClusterProblem => ({
       ...shown(cause, viewer, LOSSES_MAX),
       severity,
@@ -99,7 +121,7 @@ export class ProblemTracker {
         .map((symptom) => shown(symptom, viewer, SYMPTOM_LOSSES_MAX)),
       symptoms_omitted: Math.max(0, symptoms.length - SYMPTOMS_MAX),
     }));
-    return { status: problems[0]?.severity ?? "ok", problems, omitted: groups.length - problems.length };
+    return { status, problems, omitted: groups.length - problems.length };
   }
 
   /** Hidden findings are removed first, so that the grouping reveals nothing about them. */
@@ -111,8 +133,11 @@ export class ProblemTracker {
       roots.set(entry, null);
       if (!isShown(entry.finding, viewer)) return null;
       let root: Entry | null = null;
-      for (const key of entry.finding.causes ?? []) root ??= rootOf(this.#entries.get(key));
-      if (entry.isRaised) root ??= entry;
+      for (const key of entry.finding.causes ?? []) {
+        const cause = this.#entries.get(key);
+        if (cause && !predates(entry, cause)) root ??= rootOf(cause);
+      }
+      if (entry.raisedMs !== null) root ??= entry;
       roots.set(entry, root);
       return root;
     };
@@ -128,7 +153,14 @@ export class ProblemTracker {
 }
 
 const isNode = ({ finding }: Entry) => Number(finding.kind === "node-unavailable");
+const isListedFirst = ({ finding }: Entry) => Number(NODE_KINDS.has(finding.kind));
 const byAge = (a: Entry, b: Entry) => a.sinceMs - b.sinceMs || compareText(a.finding.title, b.finding.title);
+
+/** A start time may precede the failure by a commit interval. It matters for a finding restored after a restart. */
+function predates({ raisedMs, sinceMs }: Entry, cause: Entry): boolean {
+  if (raisedMs === null || !OUTAGE_KINDS.has(cause.finding.kind)) return false;
+  return Math.min(raisedMs, sinceMs + PROLONGED_MS) < cause.sinceMs - DETECTION_MS;
+}
 
 function isShown({ audience }: { readonly audience: Audience }, viewer: Visibility | undefined): boolean {
   return viewer === undefined || audience(viewer);
