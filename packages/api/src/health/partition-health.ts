@@ -22,6 +22,8 @@ const TREND_SPAN_MS_MIN = 10_000;
 const COMMITTING_MS = 10_000;
 /** A consumer at most this far behind the end is caught up. It is three times the default auto-commit interval. */
 const CAUGHT_UP_MS = 15_000;
+/** The default auto-commit interval, plus the delay until a commit is reported. */
+const SAWTOOTH_MS = 6_000;
 /** A consumer is stalled after this long without a commit, or twice its observed commit interval if that is longer. */
 const STALLED_MS = 30_000;
 
@@ -98,7 +100,8 @@ function statusOf(
   if (last.lag === 0) return isRead && reader !== "changing" ? "caught_up" : "idle";
   if (reader === "changing") return "rebalancing";
   if (!isRead) return "stopped";
-  if (behindMs(samples, last) <= Math.max(CAUGHT_UP_MS, 2 * commits.intervalMs)) return "caught_up";
+  const isRecent = behindMs(samples, last) <= Math.max(CAUGHT_UP_MS, 2 * commits.intervalMs);
+  if (isRecent && !isLosingGround(samples)) return "caught_up";
   if (spanMs < TREND_SPAN_MS_MIN) return "unknown";
   if (last.atMs - (commits.lastMs ?? first.atMs) >= Math.max(STALLED_MS, 2 * commits.intervalMs)) return "stalled";
   if (commits.lastMs === null) return first.lag === 0 ? "caught_up" : "unknown";
@@ -144,6 +147,23 @@ function commitsIn(samples: readonly LagSample[]): Commits {
 function behindMs(samples: readonly LagSample[], { atMs, committed }: LagSample): number {
   const reached = samples.findLast((sample) => Math.max(0, sample.committed) + sample.lag <= committed);
   return reached === undefined ? Infinity : atMs - reached.atMs;
+}
+
+/** Whether the lag has risen from commit to commit, at least twice, and by the full height of a sawtooth. */
+function isLosingGround(samples: readonly LagSample[]): boolean {
+  const commits = samples.filter(({ committed }, at) => committed !== samples[at - 1]?.committed);
+  let [steps, rise, amplitude] = [0, 0, 0];
+  for (let i = commits.length - 1; i > 0; i--) {
+    const [before, after] = [commits[i - 1]!, commits[i]!];
+    // The current sample may follow the previous one too closely to show a rise.
+    if (after.lag <= before.lag && after !== samples.at(-1)) break;
+    const inflow = after.committed + after.lag - Math.max(0, before.committed) - before.lag;
+    const stepMs = Math.max(SAWTOOTH_MS / 1.5, after.atMs - before.atMs);
+    amplitude = Math.max(amplitude, inflow * Math.max(1, SAWTOOTH_MS / stepMs));
+    rise += after.lag - before.lag;
+    steps++;
+  }
+  return steps >= 2 && rise >= amplitude;
 }
 
 function trendOf(samples: readonly LagSample[]): Trend {

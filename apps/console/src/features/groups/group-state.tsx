@@ -60,7 +60,7 @@ export function GroupStateBadge({ state, testId }: { state: GroupState; testId?:
 
 /** Short health labels for table cells. */
 export const healthLabels: Record<GroupStatus, string> = {
-  caught_up: "caught up",
+  caught_up: "keeping up",
   idle: "idle",
   draining: "draining",
   behind: "behind",

@@ -26,3 +26,27 @@ test("V4 V6 recorded sawtooth lag gives a status that does not flap", () => {
   expect(statusesOf("falls behind")).toEqual(["growing"]);
   expect(statusesOf("drains")).toEqual(["draining", "caught_up"]);
 });
+
+/** The status at each second of a consumer whose partition receives 120 records per second. */
+function simulated(readPerSecond: number, commitEveryS: number): string[] {
+  const samples = new LagSamples();
+  return Array.from({ length: 180 }, (_, second) => {
+    const committed = readPerSecond * (second - (second % commitEveryS));
+    return samples.evaluate("t/0", { atMs: second * 1_000, committed, lag: 120 * second - committed }, "member")
+      .verdict;
+  });
+}
+
+test("V4 a consumer that reads half of the inflow is not caught up once that shows", () => {
+  expect(simulated(60, 1).slice(13)).not.toContain("caught_up");
+  expect(simulated(60, 2).slice(13)).not.toContain("caught_up");
+  expect(simulated(60, 5).slice(20)).not.toContain("caught_up");
+});
+
+test.each([1, 2, 3, 4, 5, 6, 7, 10])("V4 a consumer that commits everything every %d s is caught up", (seconds) => {
+  expect(new Set(simulated(120, seconds))).toEqual(new Set(["caught_up"]));
+});
+
+test.each([15, 30])("V4 so is one that commits every %d s, once two commits have shown that interval", (seconds) => {
+  expect(new Set(simulated(120, seconds).slice(2 * seconds))).toEqual(new Set(["caught_up"]));
+});
