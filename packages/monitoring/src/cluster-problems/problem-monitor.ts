@@ -201,7 +201,7 @@ export class ProblemMonitor implements ProblemSource {
     yield* this.#producers.findings(rejectedWriters(live), nowMs);
     yield* requestedTopicFindings(requestedTopics(live));
     yield* this.#transactions.findings(heldPartitions(live), nowMs);
-    yield* this.#groups.findings(groupFacts(live, lookups.topicDefaults, nowMs), owners, nowMs);
+    yield* this.#groups.findings(groupFacts(live, lookups.topicDefaults, nowMs), owners, nowMs, this.#transactions);
     const unchecked = this.#groups.unchecked(() => live.engine.topics(), nowMs);
     if (unchecked.length > 0)
       yield {

@@ -88,7 +88,10 @@ class Scene {
       unstarted: () => [],
     };
     const held = lastStable < end ? [{ topic: topic.name, p: 0, lso: lastStable, hw: end }] : [];
-    const findings = [...this.transactions.findings(held, nowMs), ...this.rules.findings([group], this.owners, nowMs)];
+    const findings = [
+      ...this.transactions.findings(held, nowMs),
+      ...this.rules.findings([group], this.owners, nowMs, this.transactions),
+    ];
     for (const { event } of this.tracker.update(findings, nowMs))
       if (event.change === "raised") this.raised.push(event.kind);
     for (const hold of this.transactions.unidentified()) hold.transactionalId = "tx";
@@ -314,6 +317,17 @@ test("PB17: a blocking transaction is the cause of the groups that wait for it",
   scene.heldAt = null;
   scene.run(10, { commitEveryS: 5 });
   expect([scene.problems, scene.raised]).toEqual([[], ["transaction-blocking"]]);
+});
+
+test("PB17: a blocked group's stall names the transaction to those who may see it, and gives its next step", () => {
+  const scene = caughtUp();
+  scene.heldAt = scene.log.length;
+  scene.run(11);
+  const stall = scene.problems[0]!.symptoms[0]!;
+  expect(stall.evidence[0]).toBe("It waits for transaction tx to commit or abort");
+  expect(stall.next_step).toMatch(/abort the transaction\.$/);
+  const viewer = { seesCluster: false, seesClusterConfig: false, canSee: (type: string) => type !== "transaction" };
+  expect(JSON.stringify(scene.tracker.list(viewer))).not.toContain("transaction tx");
 });
 
 test("PB17: regular long transactions are learned", () => {

@@ -25,6 +25,7 @@ import {
 } from "./group-progress.ts";
 import { type Growth, LagGrowth } from "./lag-growth.ts";
 import { type SavedGroup, type SavedState, Unclaimed } from "./saved-state.ts";
+import { blockedBy, type TransactionRules } from "./transaction-rules.ts";
 
 /** The connector, query or Streams application that consumes as a group. */
 export interface GroupOwner {
@@ -47,6 +48,7 @@ interface Context {
   readonly progress: GroupProgress;
   readonly subject: Subject;
   readonly owner: GroupOwner | undefined;
+  readonly transactions: TransactionRules | undefined;
 }
 
 /** Kafka's command-line tools generate these ids, and never use them again. */
@@ -110,7 +112,12 @@ export class GroupRules {
       }
   }
 
-  *findings(groups: Iterable<GroupFacts>, owners: ReadonlyMap<string, GroupOwner>, nowMs: number): Generator<Finding> {
+  *findings(
+    groups: Iterable<GroupFacts>,
+    owners: ReadonlyMap<string, GroupOwner>,
+    nowMs: number,
+    transactions?: TransactionRules,
+  ): Generator<Finding> {
     for (const group of groups) {
       const owner = owners.get(group.id);
       const subject = isHiddenGroup(group.id) ? owner?.subject : groupSubject(group.id);
@@ -120,7 +127,7 @@ export class GroupRules {
       const growths = new Map<string, LagGrowth>();
       this.#groups.set(group.id, { progress, growths, seenMs: nowMs });
       progress.update(group);
-      const context = { group, progress, subject, owner };
+      const context = { group, progress, subject, owner, transactions };
       yield* losses(context);
       if (!group.hasCoordinator) yield unknownGroup(subject);
       for (const topic of group.missingTopics) yield missingTopic(context, topic);
@@ -181,7 +188,8 @@ function missingTopic({ group, subject }: Context, topic: string): Finding {
   };
 }
 
-function* stuck({ group, progress, subject, owner }: Context, topic: string, all: readonly Wait[]): Generator<Finding> {
+function* stuck(context: Context, topic: string, all: readonly Wait[]): Generator<Finding> {
+  const { group, progress, subject, owner, transactions } = context;
   const unread = all.filter((wait) => lagAt(wait.at) > 0);
   const looping = unread.filter((wait) => progress.isCrashLoop(wait, group.atMs));
   const stalled =
@@ -195,16 +203,21 @@ function* stuck({ group, progress, subject, owner }: Context, topic: string, all
   const isUnconfirmed = readable.length === 0 && overdue.some(mayHaveRecords);
   const isOnlySymptom = (readable.length === 0 && !isUnconfirmed) || owner?.progress === "self-reported";
   const unreadable = readable.length > 0 ? [] : (["transaction-blocking", "replica-damaged"] as const);
+  const holds =
+    isStopped || readable.length > 0 ? [] : waits.flatMap(({ at }) => transactions?.holdOf(topic, at.partition) ?? []);
+  const blocked = holds.length > 0 ? blockedBy(holds) : null;
   yield {
     ...onTopic(subject, topic),
     sinceMs: first.sinceMs,
     progress: progressOf(group, isStopped ? "stopped" : "stalled", topic, waits),
-    evidence: waits
-      .map(
+    evidence: [
+      ...(blocked?.evidence ?? []),
+      ...waits.map(
         ({ at }) =>
           `${topic}-${at.partition} stays at offset ${at.committed}, with a lag of ${amount(lagAt(at), "record")}`,
-      )
-      .concat(isUnconfirmed ? "These offsets could not be read to confirm that they hold records" : []),
+      ),
+      ...(isUnconfirmed ? ["These offsets could not be read to confirm that they hold records"] : []),
+    ],
     record: readable.length > 0 ? nextRecord(first) : null,
     pendingMs: isOnlySymptom ? Infinity : isUnconfirmed || (owner && !isStopped) ? PROLONGED_MS : 0,
     causes: [
@@ -233,7 +246,8 @@ function* stuck({ group, progress, subject, owner }: Context, topic: string, all
             ? loopAdvice(progress, `have started ${attemptsAt(looping[0])} times without passing this offset`)
             : group.isRebalancing
               ? "The group is still rebalancing. Look for members that restart or exceed max.poll.interval.ms."
-              : "Check the consumer's log and the next record. To skip the record, reset the group's offset.",
+              : (blocked?.nextStep ??
+                "Check the consumer's log and the next record. To skip the record, reset the group's offset."),
         }),
   };
 }

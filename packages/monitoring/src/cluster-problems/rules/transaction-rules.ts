@@ -16,13 +16,21 @@ export interface Hold {
 export class TransactionRules {
   readonly #holds = new Map<string, Hold>();
   #open: Hold[] = [];
+  #evaluatedMs = -Infinity;
 
   /** The holds that may soon be reported, and whose transaction has not been looked up. */
   unidentified(): Hold[] {
     return this.#open.filter((hold) => hold.transactionalId === undefined && durationMs(hold) >= SUSTAINED_MS / 2);
   }
 
+  /** The open transaction that holds back a partition, as of the last `findings`. */
+  holdOf(topic: string, partition: number): Hold | undefined {
+    const hold = this.#holds.get(partitionKey(topic, partition));
+    return hold?.seenMs === this.#evaluatedMs ? hold : undefined;
+  }
+
   *findings(held: readonly HeldPartition[], nowMs: number): Generator<Finding> {
+    this.#evaluatedMs = nowMs;
     this.#open = held.map((at) => this.#track(at, nowMs));
     for (const [key, { seenMs }] of this.#holds) if (nowMs - seenMs > PROLONGED_MS) this.#holds.delete(key);
     const blocking = this.#open.filter(
@@ -45,9 +53,7 @@ export class TransactionRules {
         ...described(holds),
         resource: { type: "topic", name },
         title: `Topic ${name} is blocked by ${hanging ? "a hanging" : "an open"} transaction`,
-        nextStep: hanging
-          ? `No coordinator will end it. Find it among the producers of ${name}-${hanging.at.p}, and abort it.`
-          : "Check the topic's transactional producers.",
+        nextStep: hanging ? hangingAdvice(hanging) : "Check the topic's transactional producers.",
         audience: topicViewers(name),
         causes: hanging
           ? []
@@ -68,6 +74,25 @@ export class TransactionRules {
     this.#holds.set(key, hold);
     return hold;
   }
+}
+
+/** What to tell about a group that waits for these holds. Only evidence can hide a transaction's id from a viewer. */
+export function blockedBy(holds: readonly Hold[]): Pick<Finding, "evidence" | "nextStep"> {
+  const hanging = holds.find((hold) => hold.transactionalId === null);
+  const names = new Set(holds.flatMap((hold) => hold.transactionalId ?? []));
+  return {
+    evidence: Array.from(names, (name) => ({
+      text: `It waits for transaction ${name} to commit or abort`,
+      audience: (viewer) => viewer.canSee("transaction", name),
+    })),
+    nextStep: hanging
+      ? `A hanging transaction blocks its consumers. ${hangingAdvice(hanging)}`
+      : "An open transaction blocks its consumers. Check the transaction's producer, or abort the transaction.",
+  };
+}
+
+function hangingAdvice({ at }: Hold): string {
+  return `No coordinator will end it. Find it among the producers of ${at.topic}-${at.p}, and abort it.`;
 }
 
 function durationMs({ sinceMs, seenMs }: Hold): number {
