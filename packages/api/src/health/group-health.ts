@@ -1,6 +1,6 @@
-/** A consumer group's health status and its message, determined by the group's worst partition (V7 to V12). */
+/** A consumer group's health status and its message, determined by the group's worst partition (V7 to V14). */
 import { counted, partitionKey, partitionText, unreachable } from "@vitrine/core";
-import { isRebalancing, type GroupState } from "../views/group-rows.ts";
+import { isRebalancing, type GroupMemberInfo, type GroupState } from "../views/group-rows.ts";
 import type { GroupStatus, HealthLevel } from "./health-status.ts";
 import type { PartitionHealth } from "./partition-health.ts";
 import { durationText } from "./cluster-health.ts";
@@ -32,6 +32,8 @@ export interface GroupHealthInput {
   /** When the group entered its state, or null if unknown. */
   readonly stateSinceMs: number | null;
   readonly partitions: readonly (PartitionHealth & { readonly name: string; readonly lag: number | null })[];
+  /** The partitions of topics that the members no longer subscribe to. They are part of `lag`, not of `partitions`. */
+  readonly leftOver?: readonly { readonly lag: number | null }[];
   readonly lag: number | null;
   readonly commitMs: number | null;
   readonly nowMs: number;
@@ -93,7 +95,26 @@ function withoutAlarm({ verdict, rate }: PartitionHealth, isDraining: boolean): 
   return isDraining && rate === 0 ? "draining" : "behind";
 }
 
+/** Whether the group has members, and none of them consumes the topic. An empty subscription is unknown (V13). */
+export function isLeftOver(members: readonly Pick<GroupMemberInfo, "topics" | "assigned">[], topic: string): boolean {
+  return (
+    members.length > 0 &&
+    members.every(
+      ({ topics, assigned }) => !Object.hasOwn(assigned, topic) && topics.length > 0 && !topics.includes(topic),
+    )
+  );
+}
+
 export function evaluateGroup(group: GroupHealthInput): GroupHealth {
+  const { leftOver = [] } = group;
+  const leftOverLag = leftOver.reduce((sum, { lag }) => sum + (lag ?? 0), 0);
+  const health = subscribedHealth(leftOverLag === 0 ? group : { ...group, lag: (group.lag ?? 0) - leftOverLag });
+  if (leftOverLag === 0) return health;
+  const note = `offsets left over from an earlier subscription add a lag of ${records(leftOverLag)}`;
+  return { ...health, text: `${health.text}; ${note}` };
+}
+
+function subscribedHealth(group: GroupHealthInput): GroupHealth {
   const alarms = [...(group.alarms?.length ? ALARMS : [])].flatMap(([status, shown]) =>
     group.alarms?.some((alarm) => alarm.status === status) ? shown : [],
   );

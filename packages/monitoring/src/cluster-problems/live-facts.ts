@@ -2,6 +2,7 @@
 import {
   type ClusterInfo,
   type HeldPartition,
+  isLeftOver,
   isRebalancing,
   groupColumns,
   missingTopicColumns,
@@ -125,6 +126,7 @@ export function* groupFacts(
         })),
       },
       unstarted: (topic) => (commits.has(topic) ? [] : partitionsWithRecords(live, topic)),
+      leftOverTopics: [...commits.keys()].filter((name) => isLeftOver(members, name)),
       positions,
       isIncomplete,
       atMs: polledMs ?? nowMs,

@@ -37,6 +37,8 @@ export interface GroupFacts {
   readonly positions: readonly Position[];
   /** Some positions are missing, because their leaders have not reported yet. */
   readonly isIncomplete?: boolean;
+  /** The topics with committed offsets to which none of its current members subscribes. */
+  readonly leftOverTopics?: readonly string[];
   /** The topics to which members subscribe and that do not exist. */
   readonly missingTopics: readonly string[];
   /** A topic's partitions that hold records, if the group has no committed offset in it. */
@@ -131,12 +133,15 @@ export class GroupProgress {
   #isBatchJob = false;
   /** The waits from before a restart whose partitions have not been reported since, by `waitKey`. */
   readonly #restored = new Map<string, SavedWait>();
+  /** Since when the members have not subscribed to each of these topics. -Infinity once that outlasts the members. */
+  #leftOver: Map<string, number>;
 
-  constructor({ ran, isBatchJob = false, losses = [], waits = [] }: SavedGroup = {}, nowMs: number) {
+  constructor({ ran, isBatchJob = false, losses = [], waits = [], leftOver = [] }: SavedGroup = {}, nowMs: number) {
     // The time without a monitor does not count against the group.
     if (ran) this.#active = { firstMs: nowMs - ESTABLISHED_MS, lastMs: nowMs };
     if (ran === "members") this.#memberSeenMs = nowMs - SUSTAINED_MS;
     this.#isBatchJob = isBatchJob;
+    this.#leftOver = new Map(leftOver.map((topic) => [topic, -Infinity]));
     for (const { topicId, ...loss } of losses) this.losses.set(topicId, loss);
     for (const wait of waits) this.#restored.set(waitKey(wait.topicId, wait.partition), wait);
   }
@@ -146,7 +151,9 @@ export class GroupProgress {
       return { topicId, ...loss, seenMs: Math.ceil(loss.seenMs / SEEN_PRECISION_MS) * SEEN_PRECISION_MS };
     });
     const waits = [...this.#restored.values(), ...this.waits().flatMap(savedWait)];
+    const leftOver = [...this.#leftOver].flatMap(([topic, sinceMs]) => (sinceMs === -Infinity ? topic : []));
     return {
+      ...(leftOver.length > 0 && { leftOver }),
       ...(this.#isEstablished() && { ran: this.#isStandalone() ? "standalone" : "members" }),
       ...(this.#isBatchJob && { isBatchJob: true }),
       ...(losses.length > 0 && { losses }),
@@ -162,7 +169,9 @@ export class GroupProgress {
     const { atMs } = group;
     const waits = new Map<string, Map<number, Wait>>();
     this.#hasAdvanced = false;
+    this.#noteLeftOver(group, positions);
     for (const at of positions) {
+      if (this.#leftOver.has(at.topic.name)) continue;
       const { topicId } = at.topic;
       const wait = this.#follow(this.#waits.get(topicId)?.get(at.partition), at, atMs);
       if (this.#restored.size > 0) this.#restore(wait, at, group.members);
@@ -172,7 +181,9 @@ export class GroupProgress {
     if (!group.isIncomplete) this.#restored.clear();
     for (const [topicId, { seenMs }] of group.isIncomplete ? [] : this.losses) {
       const ofTopic = positions.filter(({ topic }) => topic.topicId === topicId);
-      const hasMovedPast = ofTopic.every(({ committed, logStart }) => committed >= logStart);
+      const hasMovedPast = ofTopic.every(
+        ({ topic, committed, logStart }) => committed >= logStart || this.#leftOver.has(topic.name),
+      );
       if (ofTopic.length === 0 || (hasMovedPast && atMs - seenMs > LOSS_RETAINED_MS)) this.losses.delete(topicId);
     }
     for (const [member, ms] of this.#advancedMs) if (atMs - ms > this.#allowedMs()) this.#advancedMs.delete(member);
@@ -252,6 +263,23 @@ export class GroupProgress {
 
   markFinished(): void {
     this.#isBatchJob = true;
+  }
+
+  /** Members with different subscriptions leave one by one, so only a lasting change applies to an empty group. */
+  #noteLeftOver(
+    { members, leftOverTopics = [], atMs }: Omit<GroupFacts, "positions">,
+    positions: readonly Position[],
+  ): void {
+    const before = this.#leftOver;
+    if (members > 0) {
+      const sinceOf = (sinceMs = atMs) => (atMs - sinceMs >= PROLONGED_MS ? -Infinity : sinceMs);
+      this.#leftOver = new Map(leftOverTopics.map((topic) => [topic, sinceOf(before.get(topic))]));
+      return;
+    }
+    for (const [topic, sinceMs] of before) if (sinceMs > -Infinity) before.delete(topic);
+    // A consumer that commits without joining may take a topic up again.
+    for (const { topic, commitMs } of positions)
+      if (commitMs > (this.#last?.atMs ?? Infinity)) before.delete(topic.name);
   }
 
   #isEstablished(): boolean {

@@ -26,6 +26,7 @@ class Scene {
   /** A second partition of the same member. */
   other: { committed: number; end: number } | null = null;
   missingTopics: string[] = [];
+  leftOverTopics: string[] = [];
   topics = ["orders"];
   generation = 0;
   id = "billing";
@@ -84,6 +85,7 @@ class Scene {
       hasCoordinator: true,
       positions,
       missingTopics: this.missingTopics,
+      leftOverTopics: this.leftOverTopics,
       membership: { generation: this.generation, members: [], topics: this.topics },
       unstarted: () => [],
     };
@@ -388,4 +390,16 @@ test("PB33: only stored findings in existing topics are awaited, and for at most
   ]);
   const countAt = (nowMs: number) => rules.unchecked(() => [{ name: "orders", topicId: "t" }], nowMs).length;
   expect([0, 29_000, 30_000].map(countAt)).toEqual([1, 1, 0]);
+});
+
+test.each([
+  [130, []],
+  [20, ["records-lost"]],
+])("PB35: a topic that was left over for %d s raises nothing, and %j without members", (seconds, expected) => {
+  const scene = Object.assign(caughtUp(), { leftOverTopics: ["orders"] });
+  scene.run(seconds - 15);
+  scene.logStart = scene.log.length;
+  expect(scene.run(15)).toEqual([]);
+  Object.assign(scene, { members: 0, leftOverTopics: [] });
+  expect(scene.run(5)).toEqual(expected);
 });

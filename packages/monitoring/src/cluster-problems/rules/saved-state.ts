@@ -23,6 +23,8 @@ const SavedGroup = Type.Object({
   /** How it was seen running. */
   ran: Type.Optional(Type.Union([Type.Literal("members"), Type.Literal("standalone")])),
   isBatchJob: Type.Optional(Type.Boolean()),
+  /** The topics that it no longer subscribes to. */
+  leftOver: Type.Optional(Type.Array(Type.String())),
   losses: Type.Optional(Type.Array(SavedLoss)),
   waits: Type.Optional(Type.Array(SavedWait)),
 });

@@ -28,7 +28,10 @@ function publish(
   offsets: readonly number[],
   assigned: Record<string, number[]> = {},
 ) {
-  const members = Object.keys(assigned).length === 0 ? [] : [{ member_id: "m1", client_id: "app", assigned }];
+  const members =
+    Object.keys(assigned).length === 0
+      ? []
+      : [{ member_id: "m1", client_id: "app", topics: Object.keys(assigned), assigned }];
   live.groups.take(
     1,
     "coordinated",
@@ -253,5 +256,18 @@ test("a group whose coordinator is down has no coordinator", () => {
   expect(groupColumns.fields(at.live.tables.get("groups", "billing")!)).toMatchObject({
     coordinator: -1,
     level: "warning",
+  });
+});
+
+test("V13 offsets of a topic that the members no longer subscribe to count as lag, but not for the health", () => {
+  const at = cluster();
+  position(at, 0, 0, 700);
+  publish(at, [6], { invoices: [] });
+  at.pass(5_000);
+  expect(groupColumns.fields(at.live.tables.get("groups", "billing")!)).toMatchObject({
+    lag: 694,
+    verdict: "idle",
+    level: "ok",
+    verdict_text: expect.stringMatching(/; offsets left over from an earlier subscription add a lag of 694 records$/),
   });
 });

@@ -4,6 +4,7 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 import {
+  isLeftOver,
   isRebalancing,
   type GroupAlarm,
   type GroupFields,
@@ -45,6 +46,7 @@ interface PartitionProgress {
   readonly waitingFrom: number | null;
   readonly lagS: number | null;
   readonly health: PartitionHealth;
+  readonly isLeftOver: boolean;
 }
 
 /** The group columns of a topic's row. */
@@ -234,13 +236,15 @@ export class GroupRows {
       for (const [topic, partitions] of Object.entries(member.assigned))
         for (const partition of partitions) owners.set(partitionKey(topic, partition), member);
     }
-    const add = (topic: string, partition: number, commit: TrackedCommit | null) => {
+    const add = (topic: string, partition: number, commit: TrackedCommit | null, isUnsubscribed = false) => {
       const owner = owners.get(partitionKey(topic, partition)) ?? null;
       owners.delete(partitionKey(topic, partition));
-      progress.push(this.#partitionProgress({ group, topic, partition, commit, owner, nowMs }));
+      progress.push(this.#partitionProgress({ group, topic, partition, commit, owner, isUnsubscribed, nowMs }));
     };
-    for (const [topic, commits] of group.commits)
-      for (const [partition, commit] of commits) add(topic, partition, commit);
+    for (const [topic, commits] of group.commits) {
+      const isUnsubscribed = isLeftOver(group.members, topic);
+      for (const [partition, commit] of commits) add(topic, partition, commit, isUnsubscribed);
+    }
     for (const key of owners.keys()) {
       const slash = key.lastIndexOf("/");
       add(key.slice(0, slash), Number(key.slice(slash + 1)), null);
@@ -254,9 +258,10 @@ export class GroupRows {
     readonly partition: number;
     readonly commit: TrackedCommit | null;
     readonly owner: PartitionProgress["owner"];
+    readonly isUnsubscribed: boolean;
     readonly nowMs: number;
   }): PartitionProgress {
-    const { group, topic, partition, owner, nowMs } = at;
+    const { group, topic, partition, owner, isUnsubscribed, nowMs } = at;
     const key = groupPartitionKey(topic, partition, group.id);
     const { commit, bounds } = this.#consistentOffsets.take(
       key,
@@ -268,8 +273,8 @@ export class GroupRows {
     const lag = this.#parts.ends.lagOf(at, committed, bounds);
     const waitingFrom = nextUnreadOffset(committed, bounds);
     const health: PartitionHealth =
-      lag === null
-        ? { verdict: "unknown", rate: 0, lagRate: 0 }
+      lag === null || isUnsubscribed
+        ? { verdict: isUnsubscribed ? "idle" : "unknown", rate: 0, lagRate: 0 }
         : this.#samples.evaluate(key, { atMs: nowMs, committed: committed ?? -1, lag }, readerOf(group, owner));
     if (lag === 0) this.#times.markCaughtUp(key, nowMs);
     const time =
@@ -277,7 +282,7 @@ export class GroupRows {
         ? undefined
         : this.#times.timeOf({ key, topic, partition, offset: waitingFrom }, nowMs);
     const lagS = lag === 0 ? 0 : time === undefined || time === null ? null : secondsSince(time, nowMs);
-    return { topic, partition, commit, owner, ...bounds, lag, waitingFrom, lagS, health };
+    return { topic, partition, commit, owner, ...bounds, lag, waitingFrom, lagS, health, isLeftOver: isUnsubscribed };
   }
 
   #showGroup(group: TrackedGroup, progress: readonly PartitionProgress[], nowMs: number): GroupFields {
@@ -310,7 +315,10 @@ export class GroupRows {
       stateSinceMs: fields.state_since,
       alarms: this.#parts.alarmsOf(id),
       isBehindGateway: this.#parts.isBehindGateway,
-      partitions: progress.map((at) => ({ ...at.health, name: partitionKey(at.topic, at.partition), lag: at.lag })),
+      partitions: progress
+        .filter((at) => !at.isLeftOver)
+        .map((at) => ({ ...at.health, name: partitionKey(at.topic, at.partition), lag: at.lag })),
+      leftOver: progress.filter((at) => at.isLeftOver),
       lag,
       commitMs,
       nowMs,
