@@ -34,6 +34,8 @@ export interface GroupHealthInput {
   readonly partitions: readonly (PartitionHealth & { readonly name: string; readonly lag: number | null })[];
   /** The partitions of topics that the members no longer subscribe to. They are part of `lag`, not of `partitions`. */
   readonly leftOver?: readonly { readonly lag: number | null }[];
+  /** The partitions whose committed offset is beyond their end offset. */
+  readonly pastEnd?: readonly { readonly name: string; readonly committed: number; readonly end: number }[];
   readonly lag: number | null;
   readonly commitMs: number | null;
   readonly nowMs: number;
@@ -108,10 +110,22 @@ export function isLeftOver(members: readonly Pick<GroupMemberInfo, "topics" | "a
 export function evaluateGroup(group: GroupHealthInput): GroupHealth {
   const { leftOver = [] } = group;
   const leftOverLag = leftOver.reduce((sum, { lag }) => sum + (lag ?? 0), 0);
-  const health = subscribedHealth(leftOverLag === 0 ? group : { ...group, lag: (group.lag ?? 0) - leftOverLag });
+  const subscribed = leftOverLag === 0 ? group : { ...group, lag: (group.lag ?? 0) - leftOverLag };
+  const health = withPastEnd(subscribedHealth(subscribed), group);
   if (leftOverLag === 0) return health;
   const note = `offsets left over from an earlier subscription add a lag of ${records(leftOverLag)}`;
   return { ...health, text: `${health.text}; ${note}` };
+}
+
+/** Such a partition has no lag, which would otherwise read as if the group had consumed it (V14). */
+function withPastEnd(health: GroupHealth, { pastEnd = [], alarms }: GroupHealthInput): GroupHealth {
+  if (pastEnd[0] === undefined) return health;
+  const { name, committed, end } = pastEnd[0];
+  const others = pastEnd.length > 1 ? ` (and ${counted(pastEnd.length - 1, "more partition")})` : "";
+  const detail = `${partitionText(name)} ends at ${end}, but its committed offset is ${committed}${others}`;
+  const isQuiet = (health.verdict === "idle" || health.verdict === "caught_up") && !alarms?.length;
+  const text = isQuiet ? `Offset past the end: ${detail}` : `${health.text}; an offset is past the end: ${detail}`;
+  return { ...health, text };
 }
 
 function subscribedHealth(group: GroupHealthInput): GroupHealth {

@@ -271,3 +271,17 @@ test("V13 offsets of a topic that the members no longer subscribe to count as la
     verdict_text: expect.stringMatching(/; offsets left over from an earlier subscription add a lag of 694 records$/),
   });
 });
+
+test("V14 a committed offset that stays past the end is named", () => {
+  const at = cluster();
+  position(at, 0, 0, 15);
+  publish(at, [500]);
+  const row = () => groupColumns.fields(at.live.tables.get("groups", "billing")!);
+  at.pass(1_000);
+  expect(row().verdict_text).not.toContain("past the end");
+  at.pass(5_000);
+  expect(row()).toMatchObject({
+    lag: 0,
+    verdict_text: "Offset past the end: orders-0 ends at 15, but its committed offset is 500",
+  });
+});

@@ -318,6 +318,12 @@ export class GroupRows {
       partitions: progress
         .filter((at) => !at.isLeftOver)
         .map((at) => ({ ...at.health, name: partitionKey(at.topic, at.partition), lag: at.lag })),
+      // The end offset of a partition without a leader may be outdated.
+      pastEnd: progress.flatMap(({ topic, partition, commit, end }) =>
+        commit !== null && end !== null && commit.offset > end && this.#parts.leaderOf(topic, partition) >= 0
+          ? { name: partitionKey(topic, partition), committed: commit.offset, end }
+          : [],
+      ),
       leftOver: progress.filter((at) => at.isLeftOver),
       lag,
       commitMs,
