@@ -11,3 +11,8 @@ test("a transaction blocks a group only where the group has reached the last sta
   ];
   expect(blockedPartitions(partitions, held).map(({ p }) => p)).toEqual([0, 1]);
 });
+
+test("a group that has not committed the previous transaction's marker is blocked too", () => {
+  const held = [{ topic: "orders", p: 0, lso: 10, hw: 50 }];
+  expect(blockedPartitions([{ topic: "orders", p: 0, committed: 9 }], held)).toEqual(held);
+});
