@@ -170,6 +170,14 @@ describe("cluster health", () => {
     );
   });
 
+  test("V15 without a quorum, reads continue only if a leader is alive", () => {
+    const textOf = (leader: number, ...nodes: Row[]) => evaluate(nodes, [partition(0, leader, [1, 2, 3])], false).text;
+    const down = node(1, { state: "down" });
+    expect(textOf(1, down)).toMatch(/; no broker is running, so all reads and writes fail$/);
+    expect(textOf(1, down, node(2))).toMatch(/; every partition is offline/);
+    expect(textOf(2, down, node(2))).toMatch(/; reads continue/);
+  });
+
   test("only a dedicated controller is down", () => {
     const output = evaluate([node(1), node(101, { roles: ["controller"], state: "down" })], []);
     expect(output.text).toBe("Writable; controller 101 has been down for 41 s");

@@ -89,6 +89,8 @@ export interface HttpContext {
   readonly isClusterReady: () => boolean;
   /** Extensions add the expositions that they build for each scraper. */
   readonly callerMetrics: ((request: FastifyRequest) => Promise<string>)[];
+  /** The live extension sets `read`. Without a quorum, the metadata still lists dead nodes as active leaders. */
+  readonly deadNodes: { read: () => ReadonlySet<number> };
 }
 
 /** The server's context together with the handles of one request's caller. */

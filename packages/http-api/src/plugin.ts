@@ -70,6 +70,7 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
       errors,
     }),
     callerMetrics: [],
+    deadNodes: { read: () => new Set() },
     isClusterReady: () => internal.isAttached !== true && internal.clusterId !== "" && !isCatchingUp(internal),
   };
   const table = new RouteTable();

@@ -1,8 +1,11 @@
 /** A broker's /metrics: OpenMetrics format, the names and types that dashboards expect, and bounded cardinality. */
+import { nodeColumns } from "@vitrine/api";
 import type { Uuid } from "@vitrine/core";
+import { LiveCluster } from "@vitrine/monitoring/live-state";
 import { expect, test } from "vitest";
-import type { BrokerReading } from "../src/index.ts";
+import { type BrokerReading, liveEndpoints } from "../src/index.ts";
 import { serve } from "./harness.ts";
+import { MemoryEngine } from "./memory-engine.ts";
 
 const traffic = (n: number) => ({ recordsIn: n, bytesIn: 10 * n, recordsOut: 2 * n, bytesOut: 20 * n });
 
@@ -176,4 +179,23 @@ test("requests are counted by method, route and status, and timed by method and 
     'vitrine_http_request_duration_seconds_bucket{method="GET",route="/v1/topics",le="+Inf"} 3',
     'vitrine_http_request_duration_seconds_count{method="GET",route="/v1/topics"} 3',
   ]);
+});
+
+test("V15 without a quorum, a dead broker is not active and its partitions are leaderless", async () => {
+  const engine = new MemoryEngine();
+  engine.create("orders");
+  const live = new LiveCluster({ engine, version: "1", run: "r" });
+  const h = await serve({ engine, live: liveEndpoints(live) });
+  engine.quorum = false;
+  live.refresh();
+  for (const row of live.tables.snapshot("nodes"))
+    live.tables.set("nodes", String(row[0]), nodeColumns.row({ ...nodeColumns.fields(row), state: "down" }));
+  const page = (await h.send("GET", "/metrics")).text;
+  const partitions = engine.topic("orders")!.partitions.length;
+  expect(sample(page, "vitrine_brokers_active")).toBe("0");
+  expect(sample(page, "vitrine_partitions_leaderless")).toBe(String(partitions));
+  expect(JSON.parse((await h.send("GET", "/cluster")).text)).toMatchObject({
+    brokers_active: 0,
+    leaderless: partitions,
+  });
 });

@@ -203,12 +203,20 @@ function noQuorum(input: HealthInput, nodes: readonly Row[]): HealthCause {
   );
   const explanation =
     unavailable.length === 0 ? "" : ` because ${list(unavailable.map((node) => nodeText(node, input.nowMs)))}`;
+  const dead = deadNodes(nodes);
+  const brokers = nodes.filter((node) => nodeColumns.get(node, "roles").includes("broker"));
+  const { offline, partitions } = input.health;
+  const effect =
+    brokers.length > 0 && brokers.every((node) => dead.has(nodeColumns.get(node, "id")))
+      ? "no broker is running, so all reads and writes fail"
+      : partitions > 0 && offline === partitions
+        ? "every partition is offline, so all reads and writes fail"
+        : "reads continue on partitions with a live leader, and writes with acks=all time out if an in-sync " +
+          "replica is down";
   return {
     kind: "no-quorum",
     level: "critical",
-    text:
-      `No controller quorum${explanation}: no elections or metadata changes; reads continue on partitions with a live ` +
-      "leader, and writes with acks=all time out if an in-sync replica is down",
+    text: `No controller quorum${explanation}: no elections or metadata changes; ${effect}`,
     link: "/quorum",
   };
 }

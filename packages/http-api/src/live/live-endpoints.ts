@@ -1,9 +1,10 @@
+import { deadNodes } from "@vitrine/api";
 import type { Principal } from "@vitrine/core";
 import type { FastifyRequest } from "fastify";
 import { registerLiveRoutes } from "./live-sse.ts";
 import type { StateFileOptions } from "@vitrine/monitoring";
 import type { LiveSource } from "@vitrine/monitoring/live-state";
-import { LiveViews, ViewHub } from "@vitrine/monitoring/live-state";
+import { LiveCluster, LiveViews, ViewHub } from "@vitrine/monitoring/live-state";
 import type { HttpExtension } from "../options.ts";
 import { type LiveEndpointsOptions, serveSessions } from "./sessions.ts";
 import { serveProblems } from "../problems/serve-problems.ts";
@@ -33,6 +34,9 @@ export function liveEndpoints(
   return (app, context, gate) => {
     const hub = new ViewHub(source, { errors: context.errors });
     const hubs = new WeakMap([[source, hub]]);
+    // With a quorum, the controller fences a dead broker within seconds, and the metadata shows it.
+    if (source instanceof LiveCluster)
+      context.deadNodes.read = () => deadNodes(source.engine.hasQuorum() ? [] : source.tables.rows("nodes"));
     const monitor = serveProblems(app, context, {
       shared: source,
       sourceOf: ({ principal }) => sourceOf?.(principal) ?? source,

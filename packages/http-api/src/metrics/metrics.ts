@@ -70,11 +70,10 @@ export function clusterGauges(context: HttpContext, engine: Engine): void {
       for (const topic of engine.topics()) for (const partition of topic.partitions) if (test(partition)) total += 1;
       return total;
     };
-  ofMetadata(
-    "vitrine_brokers_active",
-    "Brokers that are not fenced",
-    () => engine.brokers().filter((broker) => !broker.fenced).length,
-  );
+  ofMetadata("vitrine_brokers_active", "Brokers that are neither fenced nor known to be dead", () => {
+    const dead = context.deadNodes.read();
+    return engine.brokers().filter(({ id, fenced }) => !fenced && !dead.has(id)).length;
+  });
   ofMetadata("vitrine_brokers_registered", "Registered brokers", () => engine.brokers().length);
   ofMetadata("vitrine_topics", "Topics", () => [...engine.topics()].length);
   ofMetadata(
@@ -89,8 +88,11 @@ export function clusterGauges(context: HttpContext, engine: Engine): void {
   );
   ofMetadata(
     "vitrine_partitions_leaderless",
-    "Partitions without a leader",
-    count((p) => p.leader === -1),
+    "Partitions without a leader, or whose leader is known to be dead",
+    () => {
+      const dead = context.deadNodes.read();
+      return count(({ leader }) => leader === -1 || dead.has(leader))();
+    },
   );
   gauge("vitrine_controller_quorum", "1 if a majority of the controllers is reachable", () =>
     engine.hasQuorum() ? 1 : 0,

@@ -64,7 +64,9 @@ export function brokerRoutes(app: FastifyInstance): void {
     handler({ query: { at }, context }, reply) {
       const past = at === undefined ? null : clusterAt(context.engine, at);
       const body =
-        past === null ? clusterReply(context) : { ...clusterReply(contextOf(context, past)), quorum: past.hasQuorum };
+        past === null
+          ? clusterReply(context)
+          : { ...clusterReply(contextOf(context, past), new Set()), quorum: past.hasQuorum };
       return reply.header("cache-control", "no-store").send(body);
     },
   });
@@ -125,7 +127,7 @@ function stateOf(broker: BrokerInfo): BrokerSummary["state"] {
   return broker.inControlledShutdown ? "shutting_down" : "active";
 }
 
-export function clusterReply(context: RequestContext): ClusterReply {
+export function clusterReply(context: RequestContext, dead = context.deadNodes.read()): ClusterReply {
   const { engine } = context;
   const count = { topics: 0, partitions: 0, under: 0, leaderless: 0 };
   for (const topic of engine.topics()) {
@@ -133,7 +135,7 @@ export function clusterReply(context: RequestContext): ClusterReply {
     count.partitions += topic.partitions.length;
     for (const partition of topic.partitions) {
       if (partition.isr.length < partition.replicas.length) count.under += 1;
-      if (partition.leader === -1) count.leaderless += 1;
+      if (partition.leader === -1 || dead.has(partition.leader)) count.leaderless += 1;
     }
   }
   const brokers = engine.brokers();
@@ -145,7 +147,7 @@ export function clusterReply(context: RequestContext): ClusterReply {
     quorum: engine.hasQuorum(),
     metadata: { ...engine.metadataPosition() },
     brokers: brokers.length,
-    brokers_active: brokers.filter((broker) => !broker.fenced).length,
+    brokers_active: brokers.filter(({ id, fenced }) => !fenced && !dead.has(id)).length,
     topics: count.topics,
     partitions: count.partitions,
     under_replicated: count.under,
