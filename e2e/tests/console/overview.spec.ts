@@ -65,6 +65,10 @@ test("a broker that is killed from Overview goes dark, its leaders move, and its
   await page.getByTestId("process-confirm").press("Enter");
   const card = page.getByTestId(`picture-broker-${victim}`);
   await expect(card).toHaveAttribute("data-state", "down");
+  await expect(page.getByTestId("process-dialog")).toBeHidden();
+  await expect(
+    page.getByTestId(`broker-${victim}-kill`).or(page.getByRole("main")).and(page.locator(":focus")),
+  ).toBeVisible();
   await untilIsr(cluster, "orders", 2);
   for (const topic of ["orders", "demo-orders"]) await expectDrawingEqualsApi(ui, topic, victim);
   await expect(page.getByTestId("picture-topic-orders").getByTestId("picture-isr")).toHaveText("ISR 2/3");

@@ -1,4 +1,4 @@
-import type { ButtonHTMLAttributes, MouseEvent, ReactNode } from "react";
+import { type ButtonHTMLAttributes, type MouseEvent, type ReactNode, useId, useLayoutEffect } from "react";
 import { type Requirement } from "../access/permission.ts";
 import { useDenial } from "../access/use-access.ts";
 import { useReadOnlyReason } from "../clusters/read-only.tsx";
@@ -51,10 +51,18 @@ export function Button({
   const denial = useDenial(requires);
   const disabledReason = (mutates ? (readOnlyReason ?? historicalReason) : null) ?? denial ?? ownReason;
   const disabled = disabledReason !== undefined && disabledReason !== null && disabledReason !== "";
+  // Adding or removing the tooltip replaces the element, which must not cost a keyboard user the focus.
+  const id = useId();
+  const selector = `[data-button="${id}"]`;
+  const hadFocus = document.activeElement?.matches(`${selector}:focus-visible`) === true;
+  useLayoutEffect(() => {
+    if (hadFocus && document.activeElement === document.body) document.querySelector<HTMLElement>(selector)?.focus();
+  });
   const button = (
     <button
       type="button"
       {...rest}
+      data-button={id}
       aria-disabled={disabled || undefined}
       aria-description={disabled ? disabledReason : undefined}
       onClick={(event: MouseEvent<HTMLButtonElement>) => {
