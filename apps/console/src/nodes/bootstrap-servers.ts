@@ -4,15 +4,16 @@ import { liveStore } from "../live/store.ts";
 
 const serversMax = 3; // enough for any client to find the others
 
-/** A `bootstrap.servers` value for this cluster: up to three online brokers. */
+/** A `bootstrap.servers` value for this cluster: up to three brokers, preferring those that are online. */
 export function useBootstrapServers(): string {
   return useStore(liveStore, ({ views }) => {
     const rows = [...(views.get("cluster")?.rows.values() ?? [])].map(({ row }) => nodeColumns.fields(row));
     const brokers = rows
-      .filter((node) => node.roles.includes("broker") && !isUnavailable(node.state) && node.kafka_port > 0)
-      .toSorted((a, b) => a.id - b.id);
+      .filter((node) => node.roles.includes("broker") && node.kafka_port > 0)
+      .toSorted((a, b) => Number(isUnavailable(a.state)) - Number(isUnavailable(b.state)) || a.id - b.id);
     return brokers
       .slice(0, serversMax)
+      .toSorted((a, b) => a.id - b.id)
       .map((node) => `${node.host}:${node.kafka_port}`)
       .join(",");
   });
