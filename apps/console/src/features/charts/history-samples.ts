@@ -57,7 +57,9 @@ export function marksOf(steps: readonly HistoryStep[], fromMs: number, topic: st
     const text = [...(before === undefined ? [] : [before.text]), ...relevant.map((event) => event.text)]
       .slice(0, 4)
       .join("\n");
-    marks.set(minute, { ts, at, text });
+    const fenced = relevant.flatMap(({ e }) => (e.type === "broker" && e.change === "fenced" ? e.broker : []));
+    const label = fenced.length === 0 ? before?.label : `Broker ${fenced.join(", ")} fenced`;
+    marks.set(minute, { ts, at, text, ...(label !== undefined && { label, isFailure: true }) });
   }
   return [...marks.values()].slice(-marksMax);
 }

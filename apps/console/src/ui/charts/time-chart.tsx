@@ -80,6 +80,7 @@ export const TimeChart = memo(function TimeChart<Name extends string>({
   const zone = usePreference("zone");
   const now = samples.at(-1);
   const end = endMs ?? now?.ts ?? 0;
+  const current = shownMs === null ? now : samples.findLast(({ ts }) => ts <= shownMs);
   const spanMs = chart.minutes * 60_000;
   const marks = allMarks.filter(({ ts }) => ts >= end - spanMs && ts <= end);
   const labelled = labelledMarks(marks, spanMs);
@@ -112,7 +113,7 @@ export const TimeChart = memo(function TimeChart<Name extends string>({
                 />
               </svg>
               {series.label}
-              <span className="live-value font-medium text-ink num">{valueText(chart, now?.[series.name])}</span>
+              <span className="live-value font-medium text-ink num">{valueText(chart, current?.[series.name])}</span>
             </li>
           ))}
         </ul>
