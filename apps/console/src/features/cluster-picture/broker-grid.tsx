@@ -5,6 +5,7 @@ import { formatRate, plural } from "../../format/numbers.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { TopicLink } from "../../shell/links.tsx";
 import { classNames } from "../../ui/class-names.ts";
+import { ShortName } from "../../ui/short-name.tsx";
 import { useSliding } from "../../ui/use-sliding.ts";
 import { useWidth } from "../../ui/use-width.ts";
 import { ProcessDialog, type ProcessRequest } from "../brokers/process-dialog.tsx";
@@ -72,8 +73,8 @@ export function BrokerGrid({ brokers, topics }: { brokers: readonly number[]; to
           >
             {drawn.map(({ name }, at) => (
               <div key={name} className={cell} data-topic={name}>
-                <span className={hasLabels ? "sr-only" : "line-clamp-2 text-2xs font-medium wrap-anywhere"}>
-                  {name}
+                <span className={hasLabels ? "sr-only" : "text-2xs font-medium wrap-anywhere"}>
+                  {hasLabels ? name : <ShortName name={name} />}
                 </span>
                 <ReplicaSets topic={name} broker={broker} placement={placements[at] ?? null} isCompact={isCompact} />
               </div>
@@ -117,8 +118,10 @@ function TopicSummary({ topic, placement }: { topic: TopicFields; placement: Pla
       <TopicLink
         topic={topic.name}
         title={topic.name}
-        className="line-clamp-2 min-h-6 py-0.5 font-medium wrap-anywhere hover:underline"
-      />
+        className="block py-[3px] text-xs font-medium wrap-anywhere hover:underline"
+      >
+        <ShortName name={topic.name} />
+      </TopicLink>
       <p className={figures}>
         <span title="Records per second">{formatRate(topic.in_msgs)}/s</span>
         {placement !== null && <Replication placement={placement} minIsr={topic.min_isr} />}
@@ -137,7 +140,8 @@ function Replication({ placement: { worst, leaderless }, minIsr }: { placement: 
         {plural(leaderless, "partition")} offline
       </span>
     );
-  const tone = inSync < minIsr ? "font-medium text-bad" : inSync < replicas ? "font-medium text-warn" : "";
+  // A topic with fewer replicas than min.insync.replicas is healthy while all of them are in sync.
+  const tone = inSync === replicas ? "" : inSync < minIsr ? "font-medium text-bad" : "font-medium text-warn";
   return (
     <span
       data-testid="picture-isr"

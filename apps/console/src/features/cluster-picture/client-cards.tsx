@@ -5,6 +5,7 @@ import { useRow } from "../../live/selectors.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { ResourceLink } from "../../shell/resource-link.tsx";
 import { classNames } from "../../ui/class-names.ts";
+import { ShortName } from "../../ui/short-name.tsx";
 import { toneIcons, toneText } from "../../ui/status.tsx";
 import { KINDS, nameOf, problemOf, STATUSES } from "../flow/flow-labels.tsx";
 import { healthLabels } from "../groups/group-state.tsx";
@@ -79,7 +80,11 @@ function ClientCard({ side, client, highestLag }: { side: Side; client: Client; 
   const StatusIcon = toneIcons[status.tone];
   const groupRow = useRow("groups", node.kind === "group" ? node.name : "");
   const group = groupRow === undefined ? null : groupColumns.fields(groupRow);
-  const name = <span className="line-clamp-2 wrap-anywhere">{nameOf(node)}</span>;
+  const name = (
+    <span className="block wrap-anywhere">
+      <ShortName name={nameOf(node)} />
+    </span>
+  );
   return (
     <li
       data-port={clientPort(side, client)}

@@ -54,6 +54,7 @@ describe("the drawn topics", () => {
   test("are the offline ones, then the busiest, by name", () => {
     expect(chooseTopics(topics([0, 1, 2, 30, 40, 50, 60, 70], 0), [])).toEqual(["t0", "t3", "t4", "t5", "t6", "t7"]);
     expect(chooseTopics(topics([0, 0, 0, 0, 0, 0, 0]), [])).toHaveLength(7);
+    expect(chooseTopics(topics([9, 9, 9, 9, 9, 9, 9, 0]), [], (topic) => topic === "t7")).toContain("t7");
   });
 
   test("stay until another topic is twice as busy", () => {

@@ -29,14 +29,15 @@ function choose(candidates: readonly Candidate[], previous: readonly string[], c
     .toSorted(compareText);
 }
 
-/** The topics that reject writes, then the busiest, sorted by name. */
+/** The topics that reject writes or have a problem, then the busiest, sorted by name. */
 export function chooseTopics(
   topics: readonly Pick<TopicFields, "name" | "in_msgs" | "offline" | "below_min_isr">[],
   previous: readonly string[],
+  hasProblem: (topic: string) => boolean = () => false,
 ): readonly string[] {
   const candidates = topics.map(({ name, in_msgs: rate, offline, below_min_isr: belowMinIsr }) => ({
     id: name,
-    severity: offline > 0 ? 2 : belowMinIsr > 0 ? 1 : 0,
+    severity: offline > 0 ? 2 : belowMinIsr > 0 || hasProblem(name) ? 1 : 0,
     activity: rate,
   }));
   // A row for one other topic would take as much room as the topic.
@@ -86,7 +87,8 @@ export function chooseClients(
   const candidates = all.map(({ node, rate, lag }) => ({
     id: node.id,
     severity: SEVERITIES[node.status],
-    activity: (rate ?? 0) + (lag ?? 0),
+    // A minute of traffic counts as much as the same lag, so a busy client outranks one that is left over.
+    activity: (rate ?? 0) * 60 + (lag ?? 0),
   }));
   const chosen = new Set(choose(candidates, previous, CLIENTS_DRAWN));
   const meanRow = ({ rates }: Client) =>

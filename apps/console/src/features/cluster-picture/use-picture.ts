@@ -3,7 +3,7 @@ import { type FlowGraph, flowNodeId, topicColumns, type TopicFields } from "@vit
 import { useEffect, useMemo, useState } from "react";
 import { useStore } from "zustand";
 import { connection } from "../../live/connection.ts";
-import { useRows } from "../../live/selectors.ts";
+import { useProblemList, useRows } from "../../live/selectors.ts";
 import { liveStore } from "../../live/store.ts";
 import { useOfflineNodes } from "../../nodes/offline-nodes.ts";
 import { isHidden } from "../topics/hidden-topics.ts";
@@ -27,7 +27,13 @@ export function useDrawnTopics(): DrawnTopics {
   const rows = useRows("topics");
   const [previous, setPrevious] = useState<readonly string[]>([]);
   const all = useMemo(() => rows.map((row) => topicColumns.fields(row)).filter(({ name }) => !isHidden(name)), [rows]);
-  const names = useSameJson(useMemo(() => chooseTopics(all, previous), [all, previous]));
+  const problems = useProblemList()?.problems;
+  const chosen = useMemo(() => {
+    // Symptoms do not count, or a dead broker would replace the drawn topics.
+    const causes = new Set(problems?.flatMap(({ resource }) => (resource.type === "topic" ? resource.name : [])));
+    return chooseTopics(all, previous, (topic) => causes.has(topic));
+  }, [all, previous, problems]);
+  const names = useSameJson(chosen);
   useEffect(() => setPrevious(names), [names]);
   return useMemo(() => {
     const drawn = names.flatMap((name) => all.find((topic) => topic.name === name) ?? []);

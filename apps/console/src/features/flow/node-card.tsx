@@ -1,13 +1,13 @@
 import type { FlowNode } from "@vitrine/api";
-import { Fragment, memo } from "react";
+import { memo } from "react";
 import { formatRate } from "../../format/numbers.ts";
 import { ResourceLink } from "../../shell/resource-link.tsx";
 import { classNames } from "../../ui/class-names.ts";
+import { ShortName } from "../../ui/short-name.tsx";
 import { Status, toneText } from "../../ui/status.tsx";
 import { KINDS, nameOf, problemOf, STATUSES } from "./flow-labels.tsx";
 import { NODE_HEIGHT_PX, NODE_WIDTH_PX, type Point } from "./pipeline-layout.ts";
 
-const NAME_LENGTH_MAX = 32;
 const FRAMES = {
   critical: "border-g-red bg-bad-soft ring-1 ring-g-red",
   warning: "border-g-orange bg-warn-soft ring-1 ring-g-orange",
@@ -70,12 +70,7 @@ export const NodeCard = memo(function NodeCard({
           )}
         </span>
         <span className="line-clamp-2 leading-4 font-semibold wrap-anywhere">
-          {nameParts(nameOf(node)).map((part, index) => (
-            <Fragment key={index}>
-              {part}
-              <wbr />
-            </Fragment>
-          ))}
+          <ShortName name={nameOf(node)} />
         </span>
         {node.detail !== null && <span className="truncate text-2xs text-ink-2">{node.detail}</span>}
         {problem !== null && (
@@ -100,8 +95,3 @@ export const NodeCard = memo(function NodeCard({
     </li>
   );
 });
-
-/** Splits a name where a line may break. A long name loses its middle, because related names share a prefix. */
-function nameParts(name: string): string[] {
-  return name.length > NAME_LENGTH_MAX ? [`${name.slice(0, 14)}\u2026`, name.slice(-16)] : name.split(/(?<=[._])/);
-}
