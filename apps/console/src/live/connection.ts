@@ -19,7 +19,7 @@ import type { TailRecord } from "./tail-record.ts";
 interface RecordsRequest {
   readonly topic: string;
   /** null: all. */
-  readonly partition: number | null;
+  readonly partitions: readonly number[] | null;
   readonly from: string;
   readonly previewBytes: number;
   readonly serdes: TopicSerdes;
@@ -147,7 +147,7 @@ class Connection {
     return this.#socket.records(
       {
         topics: [request.topic],
-        ...(request.partition === null ? {} : { partitions: [request.partition] }),
+        ...(request.partitions === null ? {} : { partitions: request.partitions }),
         from: request.from,
         credit: request.credit,
         autoCredit: false,

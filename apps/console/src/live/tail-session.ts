@@ -5,6 +5,7 @@ import { type SearchProgress, type SearchRange, searchRecords } from "../rest/se
 import { plural } from "../format/numbers.ts";
 import { connection, describeGap } from "./connection.ts";
 import type { RecordsHandle } from "./connection.ts";
+import { type Availability, includesAny, type Partitions, startOf, unreadPartitions } from "./tail-partitions.ts";
 import type { TailRecord } from "./tail-record.ts";
 import { TailRing } from "./tail-ring.ts";
 
@@ -32,6 +33,15 @@ export interface TailState {
   readonly problem: Problem | null;
 }
 
+/** One subscription. Partitions that had no leader at the start get their own, so the others are not interrupted. */
+interface Reader {
+  readonly partitions: Partitions;
+  readonly handle: RecordsHandle;
+  status: "opening" | "reading" | "live";
+  /** The remaining credit in records. */
+  granted: number;
+}
+
 /** Records per page of history. */
 const pageRecords = 500;
 const pageBytes = 4 * 1_048_576;
@@ -48,9 +58,14 @@ export class TailSession {
   readonly #ring = new TailRing();
   readonly #listeners = new Set<() => void>();
   readonly #request: TailRequest;
-  readonly #closed = new AbortController();
+  /** Ends the search for a page of merged history. */
+  #search = new AbortController();
+  /** The partitions of that search. */
+  #searched: Partitions = null;
   /** null while merged history is read. */
-  #handle: RecordsHandle | null = null;
+  #readers: Reader[] | null = null;
+  #isClosed = false;
+  #availability: Availability = { count: 0, leaderless: [] };
   /** Where merged history continues. */
   #cursor: string | null = null;
   /** The session starts at or near the log end, so it does not pause between pages. */
@@ -59,7 +74,6 @@ export class TailSession {
   #gaps: string[] = [];
   #status: TailState["status"] = "opening";
   #problem: Problem | null = null;
-  #granted = pageRecords;
   #flushTimer: ReturnType<typeof setTimeout> | null = null;
   #flushedMs = -Infinity;
   /** The total record count at the last live flush; null before the first. */
@@ -72,9 +86,33 @@ export class TailSession {
     else this.#follow();
   }
 
+  /** Omits the partitions without a leader, and adds them when they have one. Loaded records are retained. */
+  setAvailability(availability: Availability): void {
+    this.#availability = availability;
+    if (this.#isClosed || this.#status === "failed") return;
+    if (this.#readers !== null) return this.#follow();
+    const { partition } = this.#request.range;
+    const isWaiting = this.#status === "opening" || this.#status === "reading";
+    const hasReturned = unreadPartitions(partition, availability, [this.#searched])?.length !== 0;
+    if (!hasReturned && !(isWaiting && includesAny(this.#searched, availability.leaderless))) return;
+    if (hasReturned) this.#cursor = null;
+    this.#status = "reading";
+    this.#schedule();
+    void this.#readPage();
+  }
+
   async #readPage(): Promise<void> {
     const { topic, range, previewBytes, serdes } = this.#request;
-    const { signal } = this.#closed;
+    this.#search.abort();
+    const { signal } = (this.#search = new AbortController());
+    const partitions = unreadPartitions(range.partition, this.#availability, []);
+    const isPartial = range.partition === null ? partitions !== null : partitions?.length === 0;
+    if (isPartial && range.untilMs === undefined) {
+      if (range.partition === null) this.#addGap("From here on, partitions are not merged by time.");
+      return this.#follow();
+    }
+    this.#searched = partitions;
+    if (partitions?.length === 0) return;
     const reports: SearchProgress[] = [];
     const found = (records: readonly TailRecord[]) => {
       this.#ring.add(records);
@@ -85,9 +123,8 @@ export class TailSession {
       this.#cursor = report.next;
     };
     const page = { order: "oldest", cursor: this.#cursor, previewBytes } as const;
-    const error = await searchRecords({ topic, filter: "", serdes, ...range }, page, { found, progress }, signal).catch(
-      (thrown: unknown) => thrown,
-    );
+    const search = { topic, filter: "", serdes, ...range, ...(partitions && { partitions }) };
+    const error = await searchRecords(search, page, { found, progress }, signal).catch((thrown: unknown) => thrown);
     if (signal.aborted) return;
     const [last] = reports;
     if (last !== undefined && last.skipped > 0)
@@ -111,33 +148,49 @@ export class TailSession {
     this.#problem = httpProblem({ status: 503, slug: "unreadable", title, detail });
   }
 
+  /** Subscribes to the partitions that have a leader and no subscription. */
   #follow(): void {
+    // A subscription cannot open without every leader. Once it is open, it waits for a lost one and reads the others.
+    const isBlocked = ({ status, partitions }: Reader) =>
+      status === "opening" && includesAny(partitions, this.#availability.leaderless);
+    for (const reader of this.#readers ?? []) if (isBlocked(reader)) reader.handle.close();
+    this.#readers = (this.#readers ?? []).filter((reader) => !isBlocked(reader));
+    const read = this.#readers.map(({ partitions }) => partitions);
+    const partitions = unreadPartitions(this.#request.range.partition, this.#availability, read);
+    if (partitions?.length !== 0) this.#readers.push(this.#subscribeTo(partitions));
+  }
+
+  #subscribeTo(partitions: Partitions): Reader {
     const { topic, range, from, previewBytes, serdes } = this.#request;
-    this.#handle = connection.records(
+    const handle = connection.records(
       {
         topic,
-        partition: range.partition,
-        from: this.#cursor ?? from,
+        partitions,
+        from: startOf(this.#cursor ?? from, partitions),
         previewBytes,
         serdes,
         isolation: range.isolation ?? "committed",
         credit: { records: pageRecords, bytes: pageBytes },
       },
       {
-        records: (records, bytes) => this.#onRecords(records, bytes),
-        caughtUp: () => this.#onCaughtUp(),
+        records: (records, bytes) => this.#onRecords(reader, records, bytes),
+        caughtUp: () => this.#onCaughtUp(reader),
         gap: (gap) => this.#onGap(gap),
         opened: () => {
+          if (reader.status === "opening") reader.status = "reading";
           if (this.#status === "opening") this.#status = "reading";
           this.#schedule();
         },
         failed: (problem) => {
+          for (const other of this.#readers ?? []) if (other !== reader) other.handle.close();
           this.#status = "failed";
           this.#problem = problem;
           this.#schedule();
         },
       },
     );
+    const reader: Reader = { partitions, handle, status: "opening", granted: pageRecords };
+    return reader;
   }
 
   get state(): TailState {
@@ -157,30 +210,31 @@ export class TailSession {
   /** The next page of history. */
   more(): void {
     if (this.#status !== "full") return;
-    if (this.#handle === null) void this.#readPage();
-    else this.#grant(pageRecords, pageBytes);
+    if (this.#readers === null) void this.#readPage();
+    else for (const reader of this.#readers) if (reader.granted <= 0) this.#grant(reader, pageRecords, pageBytes);
     this.#status = "reading";
     this.#schedule();
   }
 
   close(): void {
-    this.#closed.abort();
-    this.#handle?.close();
+    this.#isClosed = true;
+    this.#search.abort();
+    for (const { handle } of this.#readers ?? []) handle.close();
     if (this.#flushTimer !== null) clearTimeout(this.#flushTimer);
     this.#listeners.clear();
   }
 
-  #grant(records: number, bytes: number): void {
-    this.#granted += records;
-    this.#handle?.credit(records, bytes);
+  #grant(reader: Reader, records: number, bytes: number): void {
+    reader.granted += records;
+    reader.handle.credit(records, bytes);
   }
 
-  #onRecords(records: readonly TailRecord[], bytes: number): void {
+  #onRecords(reader: Reader, records: readonly TailRecord[], bytes: number): void {
     this.#ring.add(records);
-    this.#granted -= records.length;
+    reader.granted -= records.length;
     // A live tail replenishes its credit. History waits for the user to request the next page.
-    if (this.#status === "live" || this.#beginsNearEnd) this.#grant(records.length, bytes);
-    else if (this.#granted <= 0) this.#status = "full";
+    if (reader.status === "live" || this.#beginsNearEnd) this.#grant(reader, records.length, bytes);
+    else if (reader.granted <= 0) this.#status = "full";
     this.#schedule();
   }
 
@@ -194,10 +248,11 @@ export class TailSession {
     this.#schedule();
   }
 
-  #onCaughtUp(): void {
-    if (this.#status !== "live" && this.#granted < pageRecords)
-      this.#grant(pageRecords - Math.max(0, this.#granted), pageBytes);
-    this.#status = "live";
+  #onCaughtUp(reader: Reader): void {
+    if (reader.status !== "live" && reader.granted < pageRecords)
+      this.#grant(reader, pageRecords - Math.max(0, reader.granted), pageBytes);
+    reader.status = "live";
+    if (this.#readers?.every(({ status }) => status !== "reading") === true) this.#status = "live";
     this.#schedule();
   }
 

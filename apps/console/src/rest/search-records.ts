@@ -50,6 +50,8 @@ export interface SearchRange {
 export interface Search extends SearchRange {
   readonly topic: string;
   readonly filter: string;
+  /** Takes precedence over `partition`. */
+  readonly partitions?: readonly number[];
   /** The filter sees only the latest record per key and partition. Such a search is newest first, and has no cursor. */
   readonly isLatestPerKey?: boolean;
   /** From `useSerdes`. */
@@ -83,6 +85,7 @@ export const urlCharactersMax = 6_000;
 /** Parameters that are always short. */
 function queryOf({
   partition,
+  partitions = partition === null ? undefined : [partition],
   fromOffset,
   fromMs,
   untilMs,
@@ -92,7 +95,7 @@ function queryOf({
   serdes = DEFAULT_SERDES,
 }: Search): string[] {
   return [
-    ...(partition === null ? [] : [`partitions=${partition}`]),
+    ...(partitions === undefined ? [] : [`partitions=${partitions.join()}`]),
     ...(fromOffset === undefined ? [] : [`start=${partition ?? 0}:${fromOffset}`]),
     ...(fromMs === undefined ? [] : [`timestamp=${new Date(fromMs).toISOString()}`]),
     ...(untilMs === undefined ? [] : [`until=${new Date(untilMs).toISOString()}`]),

@@ -7,9 +7,8 @@ import { usePreference } from "../../../prefs/preferences.ts";
 import { GroupLink } from "../../../shell/links.tsx";
 import { Button } from "../../../ui/button.tsx";
 import { topicLagOf } from "../topic-lag.ts";
+import { partitionsText } from "./partitions-text.ts";
 import type { GroupStartState } from "./use-group-start.ts";
-
-const listedMax = 6;
 
 /** States where the unread records begin, and how far behind the group is now. */
 export function GroupStartNote({
@@ -48,9 +47,4 @@ export function GroupStartNote({
       </Button>
     </div>
   );
-}
-
-function partitionsText(partitions: readonly number[]): string {
-  if (partitions.length > listedMax) return plural(partitions.length, "partition");
-  return `${partitions.length === 1 ? "partition" : "partitions"} ${partitions.join(", ")}`;
 }

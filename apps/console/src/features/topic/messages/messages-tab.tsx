@@ -22,6 +22,7 @@ import { ColumnPicker } from "./column-picker.tsx";
 import { RecordDrawer } from "../record/record-drawer.tsx";
 import { useIsolation } from "../record/use-isolation.ts";
 import { GroupStartNote } from "./group-start-note.tsx";
+import { OmittedPartitions, useUnavailablePartitions } from "./omitted-partitions.tsx";
 import { cursorOf, isNearEnd, parseStart, rangeOf, type Start } from "./start-choice.ts";
 import { SearchResults } from "./search-results.tsx";
 import { SerdePicker } from "./serde-picker.tsx";
@@ -67,6 +68,10 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
   const serdes = useSerdes(topic);
   const previewBytes = hasLongPreviews || hasGroupRecords ? 16_384 : 1_024;
   const session = useTail({ topic, range, from, isMerged, serdes, previewBytes }, hasStart && !isLatest);
+  const leaderless = useUnavailablePartitions(topic);
+  useEffect(() => session?.setAvailability({ count: partitions, leaderless }), [session, partitions, leaderless]);
+  const omitted = leaderless.filter((one) => (partition ?? one) === one);
+  const isUnreadable = omitted.length === (partition === null ? partitions : 1);
   const state = useSyncExternalStore(session?.subscribe ?? subscribeNothing, () => session?.state ?? none);
   // Fields may lie beyond a short preview. Longer ones restart the tail, so they are requested only when needed.
   if (!hasLongPreviews && (wantsFields || hasColumns) && state.records.some(({ fullBytes }) => fullBytes !== null))
@@ -188,6 +193,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
           Includes the records of open and aborted transactions, which read_committed consumers do not receive.
         </p>
       )}
+      {!isSearch && <OmittedPartitions partitions={omitted} />}
       <BlockingTransactions held={held} />
       {state.gaps.length > 0 && (
         <ul className="rounded-md bg-warn-soft px-3 py-2 text-xs text-ink" data-testid="tail-gaps">
@@ -221,7 +227,7 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
       ) : (
         <Panel flush>
           <div className="flex flex-wrap items-center gap-x-3 gap-y-2 px-4 py-2.5">
-            <TailStatus status={isListPaused || isPaused ? "paused" : state.status} />
+            <TailStatus status={isListPaused || isPaused ? "paused" : isUnreadable ? "offline" : state.status} />
             <span className="grow text-sm text-ink-2" data-testid="tail-count">
               {plural(shown.length, "record")}
               {state.dropped > 0 ? `, ${formatInteger(state.dropped)} older no longer shown` : ""}
@@ -259,7 +265,9 @@ export function MessagesTab({ topic, partitions }: { topic: string; partitions: 
               title={
                 records.length > 0
                   ? "No loaded records match this filter"
-                  : emptyTitle(state.status, start, held.length > 0)
+                  : isUnreadable
+                    ? "No leader to read from"
+                    : emptyTitle(state.status, start, held.length > 0, omitted.length > 0)
               }
               testId="tail-empty"
               {...(records.length > 0 || state.status !== "live" || held.length > 0 || hasGroupRecords
@@ -321,9 +329,10 @@ function tailPath(topic: string, start: Start, range: SearchRange): string {
   return `/topics/${topic}/records?follow=1${cursor === undefined ? from : `&cursor=${cursor}`}${isolation}`;
 }
 
-function emptyTitle(status: TailState["status"], start: Start, isBlocked: boolean): string {
+function emptyTitle(status: TailState["status"], start: Start, isBlocked: boolean, isPartial: boolean): string {
   if (status !== "live" && status !== "ended") return "Loading records";
   if (isBlocked) return "An open transaction blocks reading";
+  if (isPartial) return "No records to show from the available partitions";
   if (status === "ended") return "No records in this range";
   if (start.kind === "group") return "No unread records";
   return start.kind === "latest" ? "Waiting for the next record" : "No records yet";
@@ -351,15 +360,18 @@ function useTail(
   return session;
 }
 
-const statusStyles: Partial<Record<TailState["status"] | "paused", readonly [Tone, string]>> = {
+type ShownStatus = TailState["status"] | "paused" | "offline";
+
+const statusStyles: Partial<Record<ShownStatus, readonly [Tone, string]>> = {
   paused: ["note", "paused"],
   live: ["good", "live"],
   full: ["quiet", "page loaded"],
   ended: ["quiet", "end of range"],
   failed: ["bad", "failed"],
+  offline: ["bad", "no leader"],
 };
 
-function TailStatus({ status }: { status: TailState["status"] | "paused" }) {
+function TailStatus({ status }: { status: ShownStatus }) {
   const [tone, text] = statusStyles[status] ?? ["accent", "loading"];
   return (
     <Status tone={tone} soft testId="tail-status">

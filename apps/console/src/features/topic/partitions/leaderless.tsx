@@ -1,4 +1,5 @@
 import { partitionColumns } from "@vitrine/api";
+import { useMemo } from "react";
 import { useStore } from "zustand";
 import { formatInteger, plural } from "../../../format/numbers.ts";
 import { liveStore } from "../../../live/store.ts";
@@ -8,10 +9,9 @@ import { useViewState } from "../../../url/use-search.ts";
 
 const namedMax = 12;
 
-/** Lists the offline partitions, which could otherwise be far down the table. */
-export function Leaderless({ topic }: { topic: string }) {
+/** The partitions without a leader, in order. Without a controller quorum, the metadata still names a dead leader. */
+export function useLeaderless(topic: string): readonly number[] {
   const offline = useOfflineNodes();
-  const [, change] = useViewState();
   const text = useStore(liveStore, ({ views }) =>
     [...(views.get(`topic:${topic}`)?.rows ?? [])]
       .filter(
@@ -21,8 +21,14 @@ export function Leaderless({ topic }: { topic: string }) {
       .toSorted((a, b) => Number(a) - Number(b))
       .join(),
   );
-  if (text === "") return null;
-  const partitions = text.split(",");
+  return useMemo(() => (text === "" ? [] : text.split(",").map(Number)), [text]);
+}
+
+/** Lists the offline partitions, which could otherwise be far down the table. */
+export function Leaderless({ topic }: { topic: string }) {
+  const [, change] = useViewState();
+  const partitions = useLeaderless(topic);
+  if (partitions.length === 0) return null;
   return (
     <section
       aria-label="Partitions without a leader"
@@ -36,7 +42,7 @@ export function Leaderless({ topic }: { topic: string }) {
           type="button"
           className="link min-h-6 min-w-6 font-medium num"
           aria-label={`Partition ${partition}`}
-          onClick={() => change({ partition }, { push: true })}
+          onClick={() => change({ partition: String(partition) }, { push: true })}
         >
           {partition}
         </button>
