@@ -14,7 +14,7 @@ export const toneText: Record<Tone, string> = {
   accent: "text-accent",
 };
 
-const toneSoft: Record<Tone, string> = {
+export const toneSoft: Record<Tone, string> = {
   good: "bg-good-soft text-good",
   warn: "bg-warn-soft text-warn",
   bad: "bg-bad-soft text-bad",

@@ -1,11 +1,13 @@
 /** Places the labels of consumer groups above a strip, as near to their positions as they fit. */
 import { formatCompact } from "../../format/numbers.ts";
+import { type GroupProblem, rankOf } from "./group-choice.ts";
 import { CHARACTER_PX, type Layout, positionOf } from "./strip-layout.ts";
 
 export interface GroupPosition {
   readonly group: string;
   readonly committed: number;
   readonly lag: number | null;
+  readonly problem?: GroupProblem | undefined;
 }
 
 export interface Flag extends GroupPosition {
@@ -28,10 +30,10 @@ interface Strip {
 
 const NAME_CHARACTERS_MAX = 22;
 const PADDING_PX = 14;
-const ARROW_PX = 12;
+const ICON_PX = 14;
 const SPACE_PX = 4;
 
-/** If not all labels fit, those of the groups that are furthest behind are kept. */
+/** If not all labels fit, those of groups with problems are kept, and then those that are furthest behind. */
 export function placeFlags(
   groups: readonly GroupPosition[],
   layout: Layout,
@@ -39,16 +41,20 @@ export function placeFlags(
 ): { readonly flags: Flag[]; readonly omitted: Flag[] } {
   const { widthPx, marginPx } = strip;
   const all = groups
-    .toSorted((a, b) => a.committed - b.committed || a.group.localeCompare(b.group))
+    .toSorted(
+      (a, b) => rankOf(a.problem) - rankOf(b.problem) || a.committed - b.committed || a.group.localeCompare(b.group),
+    )
     .map((position) => flagOf(position, layout, strip));
   let used = -SPACE_PX;
   const fitting = all.filter(({ width }) => (used += width + SPACE_PX) <= widthPx + 2 * marginPx);
   let free = -marginPx;
-  const pushed = fitting.map((flag) => {
-    const left = Math.max(free, flag.x - flag.width / 2);
-    free = left + flag.width + SPACE_PX;
-    return { ...flag, left };
-  });
+  const pushed = fitting
+    .toSorted((a, b) => a.committed - b.committed)
+    .map((flag) => {
+      const left = Math.max(free, flag.x - flag.width / 2);
+      free = left + flag.width + SPACE_PX;
+      return { ...flag, left };
+    });
   let end = widthPx + marginPx;
   const flags = pushed.toReversed().map((flag) => {
     const left = Math.min(flag.left, end - flag.width);
@@ -70,6 +76,7 @@ function flagOf(position: GroupPosition, layout: Layout, { logStart, widthPx, is
         ? ""
         : `lag ${formatCompact(lag)}`;
   const characters = Math.min(NAME_CHARACTERS_MAX, group.length) + note.length;
-  const width = Math.min(widthPx, Math.ceil(characters * CHARACTER_PX) + PADDING_PX + (side === "on" ? 0 : ARROW_PX));
+  const icons = Number(side !== "on") + Number(position.problem !== undefined && side !== "deleted");
+  const width = Math.min(widthPx, Math.ceil(characters * CHARACTER_PX) + PADDING_PX + icons * ICON_PX);
   return { ...position, side, x: x ?? (side === "later" ? layout.width : 0), left: 0, width, note };
 }

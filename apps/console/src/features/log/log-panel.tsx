@@ -45,7 +45,8 @@ function Strips({ topic, partitions }: { topic: string; partitions: number }) {
   const box = useRef<HTMLDivElement>(null);
   const widthPx = useWidth(box, 0);
   const revision = useRevision(topic);
-  const { groups, total } = useTopicGroups(isShown ? topic : null);
+  const groups = useTopicGroups(isShown ? topic : null);
+  const drawnGroups = groups.groups.length;
   const [hues] = useState(() => new KeyHues());
   const [keyHash, setKeyHash] = useState<number | null>(null);
   const [seen, setSeen] = useState<ReadonlySet<Look>>(new Set());
@@ -72,7 +73,9 @@ function Strips({ topic, partitions }: { topic: string; partitions: number }) {
       className={isShown ? "" : "[&>header]:border-b-0"}
       aside={
         <>
-          {total > groups.length && <span>{`First ${groups.length} of ${total} groups`}</span>}
+          {groups.total > drawnGroups && (
+            <span title="Groups with problems are drawn first">{`${drawnGroups} of ${groups.total} groups`}</span>
+          )}
           {isShown && partitions > shown && (
             <PartitionPager
               {...{ first, shown, partitions }}
@@ -110,7 +113,7 @@ function Strips({ topic, partitions }: { topic: string; partitions: number }) {
           />
         ))}
       </div>
-      {isShown && <LogLegend seen={seen} hasGroups={groups.length > 0} />}
+      {isShown && <LogLegend seen={seen} hasGroups={drawnGroups > 0} />}
       <RecordDrawer
         topic={topic}
         wanted={search["record"] ?? null}

@@ -1,6 +1,7 @@
 import type { BatchesReply, BatchOutline, RecordOutline } from "@vitrine/api";
 import { describe, expect, test } from "vitest";
 import { LATEST, parseAnchors, withAnchor } from "./anchor.ts";
+import { chooseGroups } from "./group-choice.ts";
 import { placeFlags } from "./group-flags.ts";
 import { KeyHues, keyLabel } from "./key-style.ts";
 import { type Held, nextRead, pauseAfter, type Target, withReply } from "./read-plan.ts";
@@ -93,6 +94,22 @@ describe("group flags", () => {
     const { flags, omitted } = placeFlags(groups(110, 110, 110, 110, 101), layout, { ...strip, widthPx: 100 });
     expect([flags.length, omitted.length, flags[0]!.committed]).toEqual([3, 2, 101]);
     expect(flags.every(({ left, width }, at) => left >= 0 && left + width <= (flags[at + 1]?.left ?? 100))).toBe(true);
+  });
+
+  const stalled = { severity: "critical", title: "Stalled" } as const;
+
+  test("a group with a problem keeps its label, in the order of offsets", () => {
+    const all = [...groups(101, 102, 103), { group: "z", committed: 110, lag: 0, problem: stalled }];
+    expect(placeFlags(all, layout, { ...strip, widthPx: 80 }).flags.map(({ group }) => group)).toEqual(["g0", "z"]);
+  });
+
+  test("groups with problems are drawn first, and groups without commits take no slot", () => {
+    const {
+      groups: drawn,
+      watched,
+      total,
+    } = chooseGroups("a b c d e f g h i z".split(" "), new Map([["z", stalled]]), ["b"]);
+    expect([drawn.join(""), watched.join(""), total]).toEqual(["zacdefgh", "zabcdefgh", 9]);
   });
 });
 

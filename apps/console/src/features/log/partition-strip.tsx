@@ -13,6 +13,7 @@ import { StripEnds } from "./strip-ends.tsx";
 import { StripGroups } from "./strip-groups.tsx";
 import { type Move, StripItemsList } from "./strip-items-list.tsx";
 import { type Look, lookOf } from "./strip-items.ts";
+import type { TopicGroups } from "./use-group-positions.ts";
 import { useOnScreen } from "./use-on-screen.ts";
 import { useStrip } from "./use-strip.ts";
 
@@ -26,7 +27,7 @@ interface Props {
   widthPx: number;
   anchor: Anchor;
   revision: string;
-  groups: readonly string[];
+  groups: TopicGroups;
   hues: KeyHues;
   /** The key that the user points at, on any strip. */
   keyHash: number | null;

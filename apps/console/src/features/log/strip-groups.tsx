@@ -1,10 +1,12 @@
-import { ChevronLeft, ChevronRight, TriangleAlert } from "lucide-react";
+import { ChevronLeft, ChevronRight } from "lucide-react";
 import { Link } from "@tanstack/react-router";
 import { formatInteger } from "../../format/numbers.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { classNames } from "../../ui/class-names.ts";
+import { type Tone, toneIcons, toneSoft } from "../../ui/status.tsx";
+import { levelTones } from "../problems/health-summary.ts";
 import { type Flag, placeFlags } from "./group-flags.ts";
-import { useGroupPositions } from "./use-group-positions.ts";
+import { type TopicGroups, useGroupPositions } from "./use-group-positions.ts";
 import type { Drawn } from "./use-strip.ts";
 
 const MORE_PX = 28;
@@ -12,7 +14,7 @@ const MORE_PX = 28;
 interface Props {
   topic: string;
   partition: number;
-  groups: readonly string[];
+  groups: TopicGroups;
   drawn: Drawn;
   widthPx: number;
   /** How far labels may extend beyond each end of the strip. */
@@ -42,6 +44,7 @@ export function StripGroups({ topic, partition, groups, drawn, widthPx, marginPx
           "data-testid": `log-group-${flag.group}`,
           "data-committed": flag.committed,
           "data-side": flag.side,
+          "data-severity": flag.problem?.severity,
         };
         return flag.side === "on" || flag.side === "deleted" ? (
           <Link key={flag.group} to="/c/$id/groups/$group" params={{ id, group: flag.group }} {...shared}>
@@ -66,25 +69,35 @@ export function StripGroups({ topic, partition, groups, drawn, widthPx, marginPx
   );
 }
 
-function Label({ flag: { group, side, note } }: { flag: Flag }) {
+function toneOf({ problem, side }: Flag): Tone {
+  if (problem !== undefined) return levelTones[problem.severity];
+  return side === "deleted" ? "warn" : "accent";
+}
+
+function Label({ flag }: { flag: Flag }) {
+  const { group, side, note, problem } = flag;
+  const tone = toneOf(flag);
+  const Icon = toneIcons[tone];
   return (
     <span
       className={classNames(
         "flex h-4.5 w-full items-center justify-center gap-1 rounded px-1 text-2xs whitespace-nowrap",
         "group-hover:underline [&>svg]:shrink-0",
-        side === "deleted" ? "bg-warn-soft text-warn" : "bg-accent-soft text-accent",
+        toneSoft[tone],
       )}
     >
       {side === "earlier" && <ChevronLeft aria-hidden size={11} />}
-      {side === "deleted" && <TriangleAlert aria-hidden size={11} />}
+      {tone !== "accent" && <Icon aria-hidden size={11} />}
       <span className="truncate font-semibold">{group}</span>
       {note !== "" && <span className="num">{note}</span>}
+      {problem !== undefined && <span className="sr-only">{problem.title}</span>}
       {side === "later" && <ChevronRight aria-hidden size={11} />}
     </span>
   );
 }
 
-function describe({ group, committed, side }: Flag): string {
+function describe({ group, committed, side, problem }: Flag): string {
   const where = side === "deleted" ? ", which is below the log start offset" : "";
-  return `Group ${group} has committed offset ${formatInteger(committed)}${where}`;
+  const position = `Group ${group} has committed offset ${formatInteger(committed)}${where}`;
+  return problem === undefined ? position : `${position}. ${problem.title}`;
 }
