@@ -32,6 +32,7 @@ const NAME_CHARACTERS_MAX = 22;
 const PADDING_PX = 14;
 const ICON_PX = 14;
 const SPACE_PX = 4;
+const CORNER_PX = 8;
 
 /** If not all labels fit, those of groups with problems are kept, and then those that are furthest behind. */
 export function placeFlags(
@@ -62,6 +63,11 @@ export function placeFlags(
     return { ...flag, left };
   });
   return { flags: flags.toReversed(), omitted: all.slice(fitting.length) };
+}
+
+/** Where a label's connector starts: the point of its lower edge that is nearest to its line. */
+export function connectorStart({ x, left, width }: Flag): number {
+  return Math.max(left + CORNER_PX, Math.min(x, left + width - CORNER_PX));
 }
 
 function flagOf(position: GroupPosition, layout: Layout, { logStart, widthPx, isFollowing }: Strip): Flag {

@@ -2,7 +2,7 @@ import type { BatchesReply, BatchOutline, RecordOutline } from "@vitrine/api";
 import { describe, expect, test } from "vitest";
 import { LATEST, parseAnchors, withAnchor } from "./anchor.ts";
 import { chooseGroups } from "./group-choice.ts";
-import { placeFlags } from "./group-flags.ts";
+import { connectorStart, placeFlags } from "./group-flags.ts";
 import { KeyHues, keyLabel } from "./key-style.ts";
 import { type Held, nextRead, pauseAfter, type Target, withReply } from "./read-plan.ts";
 import { itemsOf, lookOf } from "./strip-items.ts";
@@ -94,6 +94,16 @@ describe("group flags", () => {
     const { flags, omitted } = placeFlags(groups(110, 110, 110, 110, 101), layout, { ...strip, widthPx: 100 });
     expect([flags.length, omitted.length, flags[0]!.committed]).toEqual([3, 2, 101]);
     expect(flags.every(({ left, width }, at) => left >= 0 && left + width <= (flags[at + 1]?.left ?? 100))).toBe(true);
+  });
+
+  test("each connector starts on its own label, and connectors do not cross", () => {
+    const { flags } = placeFlags(groups(103, 102, 70, 102, 101, 70), layout, strip);
+    const lines = flags.filter(({ side }) => side === "on");
+    for (const [at, flag] of lines.entries()) {
+      expect(connectorStart(flag)).toBeGreaterThan(flag.left);
+      expect(connectorStart(flag)).toBeLessThan(flag.left + flag.width);
+      expect(flag.x).toBeGreaterThanOrEqual(lines[at - 1]?.x ?? 0);
+    }
   });
 
   const stalled = { severity: "critical", title: "Stalled" } as const;

@@ -77,6 +77,9 @@ export function PartitionStrip(props: Props) {
     else void start();
     setTracing(!isTracing);
   };
+  // Group labels are level with the heading, or below it on a narrow screen, and need room for their connectors.
+  const hasGroups = props.groups.groups.length > 0;
+  const headingMargin = isNarrow ? hasGroups && "mb-3.5" : hasGroups ? "-mb-2.5" : "-mb-6";
   const name = `partition ${partition}`;
   return (
     <div
@@ -86,7 +89,7 @@ export function PartitionStrip(props: Props) {
       data-testid={`log-${partition}`}
       className="relative border-b border-line pt-2.5 pb-1 last:border-b-0"
     >
-      <div className={classNames("flex h-6 items-start gap-0.5", !isNarrow && "-mb-6")}>
+      <div className={classNames("flex h-6 items-start gap-0.5", headingMargin)}>
         <h3 className="mr-auto text-xs font-semibold">Partition {partition}</h3>
         <div className="-mt-1 -mr-2 flex">
           {anchor.kind === "latest" ? (

@@ -3,9 +3,10 @@ import { Link } from "@tanstack/react-router";
 import { formatInteger } from "../../format/numbers.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { classNames } from "../../ui/class-names.ts";
-import { type Tone, toneIcons, toneSoft } from "../../ui/status.tsx";
+import { type Tone, toneIcons, toneSoft, toneText } from "../../ui/status.tsx";
 import { levelTones } from "../problems/health-summary.ts";
-import { type Flag, placeFlags } from "./group-flags.ts";
+import { rankOf } from "./group-choice.ts";
+import { connectorStart, type Flag, placeFlags } from "./group-flags.ts";
 import { type TopicGroups, useGroupPositions } from "./use-group-positions.ts";
 import type { Drawn } from "./use-strip.ts";
 
@@ -33,12 +34,18 @@ export function StripGroups({ topic, partition, groups, drawn, widthPx, marginPx
     all.omitted.length === 0 ? all : placeFlags(positions, layout, { ...log, widthPx: widthPx - MORE_PX });
   return (
     <>
-      {[...flags, ...omitted].map(
-        ({ group, side, x }) => side === "on" && <span key={group} className="log-pole" style={{ left: x }} />,
-      )}
+      <svg aria-hidden className="pointer-events-none absolute top-0 left-0 size-px overflow-visible">
+        {/* The most severe line is drawn last, because groups at one offset share it. */}
+        {flags
+          .filter(({ side }) => side === "on")
+          .toSorted((a, b) => rankOf(b.problem) - rankOf(a.problem))
+          .map((flag) => (
+            <Line key={flag.group} flag={flag} />
+          ))}
+      </svg>
       {flags.map((flag) => {
         const shared = {
-          className: "group absolute top-0 flex h-6 items-start justify-center",
+          className: "group absolute -top-3.5 flex h-6 items-start justify-center",
           style: { left: flag.left, width: flag.width },
           title: describe(flag),
           "data-testid": `log-group-${flag.group}`,
@@ -59,7 +66,7 @@ export function StripGroups({ topic, partition, groups, drawn, widthPx, marginPx
       {omitted.length > 0 && (
         <span
           style={{ right: -marginPx }}
-          className="absolute top-0 text-2xs text-ink-3"
+          className="absolute -top-3.5 text-2xs text-ink-3"
           title={omitted.map(describe).join("\n")}
         >
           +{omitted.length}
@@ -72,6 +79,19 @@ export function StripGroups({ topic, partition, groups, drawn, widthPx, marginPx
 function toneOf({ problem, side }: Flag): Tone {
   if (problem !== undefined) return levelTones[problem.severity];
   return side === "deleted" ? "warn" : "accent";
+}
+
+/** Connects a label, which its neighbours may have pushed aside, to its offset. */
+function Line({ flag }: { flag: Flag }) {
+  const [start, x] = [connectorStart(flag), flag.x];
+  return (
+    <g className={toneText[toneOf(flag)]} stroke="currentColor" fill="none">
+      <circle cx={start} cy={4} r={1.5} fill="currentColor" />
+      <path d={`M${start} 4L${x} 18`} strokeWidth={1.25} />
+      <path d={`M${x} 18V54`} strokeWidth={2} />
+      <path d={`M${x - 3} 18.5h6l-3 4z`} fill="currentColor" />
+    </g>
+  );
 }
 
 function Label({ flag }: { flag: Flag }) {
