@@ -195,7 +195,7 @@ export function TopicPage() {
           >
             {formatInteger(fields?.min_isr)}
           </Stat>
-          <Stat label="Records" testId="topic-records" hint="Offsets between log start and high watermark">
+          <Stat label="Offsets" testId="topic-records" hint="Offsets between log start and high watermark">
             {formatInteger(fields?.records)}
           </Stat>
           <Stat label="Size" testId="topic-size">

@@ -191,7 +191,7 @@ const columns: readonly Column<TopicFields>[] = [
   },
   {
     id: "records",
-    header: "Records",
+    header: "Offsets",
     min: 90,
     grow: 0.5,
     align: "end",
