@@ -85,6 +85,7 @@ test("the strip follows a log through a compaction, an aborted transaction and a
 
   await strip.getByRole("option", { name: "dee, offset 6" }).click();
   await expect(page.getByTestId("record-key")).toHaveText("dee");
+  await expect(page.getByTestId("record-transaction")).toHaveText("Aborted");
   await page.keyboard.press("Escape");
   await expect(strip.getByRole("listbox")).toBeFocused();
   for (const key of ["ArrowLeft", "ArrowLeft", "Enter"]) await page.keyboard.press(key);

@@ -23,6 +23,7 @@ import { Tag } from "../../../ui/status.tsx";
 import { RecordActions } from "./record-actions.tsx";
 import { RecordKey } from "./record-key.tsx";
 import { SchemaValue, mayHaveSchema } from "./schema-value.tsx";
+import { TransactionBadge } from "./transaction-badge.tsx";
 import { useIsolation } from "./use-isolation.ts";
 import { ValueText } from "./value-text.tsx";
 
@@ -87,7 +88,8 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
   const [pretty, setPretty] = useState(true);
   const serde = useSerdes(topic).value;
   const recordPath = `/topics/${encodeURIComponent(topic)}/partitions/${record.partition}/records/${record.offset}`;
-  const path = `${recordPath}/value${useIsolation() === "uncommitted" ? "?isolation=uncommitted" : ""}`;
+  const isUncommitted = useIsolation() === "uncommitted";
+  const path = `${recordPath}/value${isUncommitted ? "?isolation=uncommitted" : ""}`;
   // Lists have JSON without its line breaks.
   const isExact = record.fullBytes === null && record.encoding !== "json" && serde === "auto";
   const fullValue = useQuery({
@@ -123,6 +125,7 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
   return (
     <div className="flex flex-col gap-4">
       <RecordActions topic={topic} record={record} />
+      {isUncommitted && <TransactionBadge topic={topic} record={record} />}
       <dl className="grid grid-cols-[6rem_1fr] gap-x-3 gap-y-1.5 text-sm">
         <dt className="text-ink-3">Partition</dt>
         <dd data-testid="record-partition">{record.partition}</dd>
