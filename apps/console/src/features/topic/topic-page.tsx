@@ -24,6 +24,7 @@ import { NoHistory } from "../history/no-history.tsx";
 import { topicQuerySearch } from "../sql/topic-query.ts";
 import { IsrState } from "../topics/isr-state.tsx";
 import { FlowLinks } from "../flow/flow-links.tsx";
+import { QuorumNotice } from "../live-map/quorum-notice.tsx";
 import { LogPanel } from "../log/log-panel.tsx";
 import { AddPartitionsDialog } from "./partitions/add-partitions-dialog.tsx";
 import { CompactionStats } from "./config/compaction-stats.tsx";
@@ -214,6 +215,8 @@ export function TopicPage() {
         <CompactionStats topic={topic} />
         {!isHistorical && <FlowLinks kind="topic" name={topic} className="mt-2 -mb-2 border-t border-line pt-1" />}
       </section>
+      {/* The live map has its own notice. */}
+      {tab !== "map" && <QuorumNotice />}
       <DamagedReplicas topic={topic} />
       <div>
         <TabBar
@@ -233,7 +236,7 @@ export function TopicPage() {
           {tab === "partitions" && (
             <div className="flex flex-col gap-3">
               <Leaderless topic={topic} />
-              {!isHistorical && <TopicLeaderImbalance topic={topic} />}
+              {!isHistorical && noQuorum === null && <TopicLeaderImbalance topic={topic} />}
               {fields !== null && (
                 <LogPanel key={`${topic} ${fields.topic_id}`} topic={topic} partitions={fields.partitions} />
               )}

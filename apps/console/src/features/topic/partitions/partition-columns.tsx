@@ -65,10 +65,11 @@ function Leader({ partition }: { partition: PartitionRow }) {
 function Isr({ partition }: { partition: PartitionRow }) {
   const replicas = replicasOf(partition.row);
   const members = replicas.filter((replica) => replica.inIsr).map((replica) => replica.node);
+  const offline = useOfflineNodes();
   const tone =
     get(partition, "leader") < 0 || isBelowMinIsr(partition.row)
       ? "bad"
-      : members.length < replicas.length
+      : members.length < replicas.length || members.some((node) => offline.has(node))
         ? "warn"
         : "good";
   return (

@@ -1,7 +1,9 @@
 import { useMemo } from "react";
-import { useLiveView, useRow, useRowKeys } from "../../../live/selectors.ts";
+import { useClusterInfo, useLiveView, useRow, useRowKeys } from "../../../live/selectors.ts";
 import { DataTable } from "../../../ui/table/data-table.tsx";
 import { Panel } from "../../../ui/panel.tsx";
+import { useDelayedFlag } from "../../../ui/use-delayed-flag.ts";
+import { electionMs } from "../../history/stops.ts";
 import { parseInteger } from "../../../url/search.ts";
 import { useViewState } from "../../../url/use-search.ts";
 import { PartitionDrawer } from "./partition-drawer.tsx";
@@ -19,6 +21,7 @@ export function PartitionsTab({ topic }: { topic: string }) {
   const [search, change] = useViewState();
   const selected = search["partition"];
   const partition = parseInteger(selected, { min: 0, max: 999_999_999 });
+  const isIsrFrozen = useDelayedFlag(useClusterInfo()?.quorum.has === false, electionMs);
   const useRowOfView = useMemo(() => rowHook(view), [view]);
   return (
     <Panel flush {...(keys.length <= smoothMax ? { className: "animated-bars" } : {})}>
@@ -33,6 +36,11 @@ export function PartitionsTab({ topic }: { topic: string }) {
         onActivate={(key) => change({ partition: key }, { push: true })}
         empty={ready ? "No partitions." : "Loading partitions."}
       />
+      {isIsrFrozen && (
+        <p className="border-t border-line px-4 py-2 text-xs text-ink-2" data-testid="isr-frozen">
+          The ISR cannot change without a controller quorum, so it may still include offline replicas.
+        </p>
+      )}
       <Legend />
       {partition !== null && (
         <PartitionDrawer topic={topic} partition={partition} onClose={() => change({ partition: undefined })} />
