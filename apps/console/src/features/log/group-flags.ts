@@ -7,12 +7,14 @@ export interface GroupPosition {
   readonly group: string;
   readonly committed: number;
   readonly lag: number | null;
+  /** The committed offset is above the high watermark, and not only because that was reported earlier. */
+  readonly isPastEnd?: boolean;
   readonly problem?: GroupProblem | undefined;
 }
 
 export interface Flag extends GroupPosition {
   /** `deleted`: the committed offset is below the log start offset. */
-  readonly side: "on" | "earlier" | "later" | "deleted";
+  readonly side: "on" | "earlier" | "later" | "deleted" | "past-end";
   /** The committed offset's position, or the end of the strip that is nearest to it. */
   readonly x: number;
   readonly left: number;
@@ -34,7 +36,7 @@ const ICON_PX = 14;
 const SPACE_PX = 4;
 const CORNER_PX = 8;
 
-/** If not all labels fit, those of groups with problems are kept, and then those that are furthest behind. */
+/** If not all labels fit, the priority is: groups with problems, past the end, furthest behind. */
 export function placeFlags(
   groups: readonly GroupPosition[],
   layout: Layout,
@@ -43,7 +45,11 @@ export function placeFlags(
   const { widthPx, marginPx } = strip;
   const all = groups
     .toSorted(
-      (a, b) => rankOf(a.problem) - rankOf(b.problem) || a.committed - b.committed || a.group.localeCompare(b.group),
+      (a, b) =>
+        rankOf(a.problem) - rankOf(b.problem) ||
+        Number(b.isPastEnd === true) - Number(a.isPastEnd === true) ||
+        a.committed - b.committed ||
+        a.group.localeCompare(b.group),
     )
     .map((position) => flagOf(position, layout, strip));
   let used = -SPACE_PX;
@@ -74,15 +80,18 @@ function flagOf(position: GroupPosition, layout: Layout, { logStart, widthPx, is
   const { group, committed, lag } = position;
   // A commit can be reported before a following strip has read the records that it covers.
   const x = positionOf(layout, isFollowing ? Math.min(committed, layout.to) : committed);
-  const side = committed < logStart ? "deleted" : x !== null ? "on" : committed < layout.from ? "earlier" : "later";
+  const inLog = x !== null ? "on" : committed < layout.from ? "earlier" : "later";
+  const side = position.isPastEnd === true ? "past-end" : committed < logStart ? "deleted" : inLog;
   const note =
     side === "deleted"
       ? `missed ${formatCompact(logStart - committed)}`
-      : lag === null || lag === 0
-        ? ""
-        : `lag ${formatCompact(lag)}`;
+      : side === "past-end"
+        ? "past the end"
+        : lag === null || lag === 0
+          ? ""
+          : `lag ${formatCompact(lag)}`;
   const characters = Math.min(NAME_CHARACTERS_MAX, group.length) + note.length;
-  const icons = Number(side !== "on") + Number(position.problem !== undefined && side !== "deleted");
+  const icons = Number(side !== "on") + Number(position.problem !== undefined && side === inLog);
   const width = Math.min(widthPx, Math.ceil(characters * CHARACTER_PX) + PADDING_PX + icons * ICON_PX);
-  return { ...position, side, x: x ?? (side === "later" ? layout.width : 0), left: 0, width, note };
+  return { ...position, side, x: x ?? (inLog === "later" ? layout.width : 0), left: 0, width, note };
 }

@@ -106,6 +106,14 @@ describe("group flags", () => {
     }
   });
 
+  test("a commit past the end is marked, also while the strip follows the log", () => {
+    const ahead = [{ group: "g", committed: 500, lag: 0, isPastEnd: true }];
+    for (const isFollowing of [true, false])
+      expect(placeFlags(ahead, layout, { ...strip, isFollowing }).flags).toMatchObject([
+        { side: "past-end", note: "past the end", x: layout.width },
+      ]);
+  });
+
   const stalled = { severity: "critical", title: "Stalled" } as const;
 
   test("a group with a problem keeps its label, in the order of offsets", () => {

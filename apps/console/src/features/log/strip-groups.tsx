@@ -1,6 +1,8 @@
+import { partitionColumns } from "@vitrine/api";
 import { ChevronLeft, ChevronRight } from "lucide-react";
 import { Link } from "@tanstack/react-router";
 import { formatInteger } from "../../format/numbers.ts";
+import { useRow } from "../../live/selectors.ts";
 import { useClusterId } from "../../shell/cluster-id.ts";
 import { classNames } from "../../ui/class-names.ts";
 import { type Tone, toneIcons, toneSoft, toneText } from "../../ui/status.tsx";
@@ -8,6 +10,7 @@ import { levelTones } from "../problems/health-summary.ts";
 import { rankOf } from "./group-choice.ts";
 import { connectorStart, type Flag, placeFlags } from "./group-flags.ts";
 import { type TopicGroups, useGroupPositions } from "./use-group-positions.ts";
+import { usePastEnd } from "./use-past-end.ts";
 import type { Drawn } from "./use-strip.ts";
 
 const MORE_PX = 28;
@@ -27,7 +30,10 @@ interface Props {
 export function StripGroups({ topic, partition, groups, drawn, widthPx, marginPx, onShow }: Props) {
   const id = useClusterId();
   const { layout, logStart, anchor } = drawn;
-  const positions = useGroupPositions(groups, topic, partition);
+  // The strip's own high watermark stands still while it is off screen or pointed at.
+  const row = useRow(`topic:${topic}`, String(partition));
+  const highWatermark = row === undefined ? -1 : partitionColumns.get(row, "hw");
+  const positions = usePastEnd(useGroupPositions(groups, topic, partition), highWatermark);
   const log = { marginPx, logStart, isFollowing: anchor.kind === "latest" };
   const all = placeFlags(positions, layout, { ...log, widthPx });
   const { flags, omitted } =
@@ -53,7 +59,7 @@ export function StripGroups({ topic, partition, groups, drawn, widthPx, marginPx
           "data-side": flag.side,
           "data-severity": flag.problem?.severity,
         };
-        return flag.side === "on" || flag.side === "deleted" ? (
+        return flag.side !== "earlier" && flag.side !== "later" ? (
           <Link key={flag.group} to="/c/$id/groups/$group" params={{ id, group: flag.group }} {...shared}>
             <Label flag={flag} />
           </Link>
@@ -78,7 +84,7 @@ export function StripGroups({ topic, partition, groups, drawn, widthPx, marginPx
 
 function toneOf({ problem, side }: Flag): Tone {
   if (problem !== undefined) return levelTones[problem.severity];
-  return side === "deleted" ? "warn" : "accent";
+  return side === "deleted" || side === "past-end" ? "warn" : "accent";
 }
 
 /** Connects a label, which its neighbours may have pushed aside, to its offset. */
@@ -117,7 +123,12 @@ function Label({ flag }: { flag: Flag }) {
 }
 
 function describe({ group, committed, side, problem }: Flag): string {
-  const where = side === "deleted" ? ", which is below the log start offset" : "";
+  const where =
+    side === "deleted"
+      ? ", which is below the log start offset"
+      : side === "past-end"
+        ? ", which is above the high watermark"
+        : "";
   const position = `Group ${group} has committed offset ${formatInteger(committed)}${where}`;
   return problem === undefined ? position : `${position}. ${problem.title}`;
 }

@@ -1,12 +1,14 @@
 import { groupPartitionColumns } from "@vitrine/api";
 import { RefreshCw } from "lucide-react";
-import { plural } from "../../../format/numbers.ts";
+import { formatInteger, plural } from "../../../format/numbers.ts";
 import { formatTime } from "../../../format/time.ts";
 import { useLiveView, useRows } from "../../../live/selectors.ts";
 import { usePreference } from "../../../prefs/preferences.ts";
 import { GroupLink } from "../../../shell/links.tsx";
 import { Button } from "../../../ui/button.tsx";
+import { Notice } from "../../../ui/notice.tsx";
 import { topicLagOf } from "../topic-lag.ts";
+import type { PastEnd } from "./group-offsets.ts";
 import { partitionsText } from "./partitions-text.ts";
 import type { GroupStartState } from "./use-group-start.ts";
 
@@ -15,7 +17,7 @@ export function GroupStartNote({
   topic,
   group,
   partition,
-  state: { readMs, uncommitted, refresh },
+  state: { readMs, uncommitted, pastEnd, refresh },
 }: {
   topic: string;
   group: string;
@@ -45,6 +47,23 @@ export function GroupStartNote({
       >
         Reload offsets
       </Button>
+      <PastEndNotice commits={pastEnd.filter((commit) => isShown(commit.partition))} />
+    </div>
+  );
+}
+
+function PastEndNotice({ commits }: { commits: readonly PastEnd[] }) {
+  const [first] = commits;
+  if (first === undefined) return null;
+  const where = partitionsText(commits.map(({ partition }) => partition));
+  return (
+    <div className="mt-2 w-full">
+      <Notice tone="warn" testId="tail-past-end">
+        {commits.length === 1
+          ? `The committed offset ${formatInteger(first.committed)} is past the end of ${where}, so the list starts ` +
+            `at its high watermark, ${formatInteger(first.end)}.`
+          : `The committed offsets are past the end of ${where}, so the list starts at their high watermarks.`}
+      </Notice>
     </div>
   );
 }
