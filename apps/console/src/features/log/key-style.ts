@@ -30,6 +30,7 @@ export function keyLabel(record: RecordOutline): string {
   if (record.key_hash === null) return "";
   const text = keyText(record);
   if (text === null) return `#${(record.key_hash >>> 23).toString(16).padStart(2, "0")}`;
+  if (text === "") return '""';
   const words = text.match(/[\p{L}\p{N}]+/gu) ?? [text];
   const last = words.at(-1)!;
   const number = /^\D{3,}(\d+)$/.exec(last)?.[1];

@@ -174,6 +174,7 @@ test("anchors survive the URL, and invalid ones are ignored", () => {
 test("a key's label is its distinctive part, and the first twelve keys have different hues", () => {
   const keys = ["alice", "user-17", "order12", "0e-77b4", "eu.paris", "A1", "東京都庁", "\u0000\u0001", null];
   expect(keys.map((key) => keyLabel(record(0, key))).join()).toBe("ali,17,12,7b4,par,A1,東京,#00,#00");
+  expect(["", "日本語🔑", "🔑"].map((key) => keyLabel(record(0, key)))).toEqual(['""', "日本", "🔑"]);
   const hues = new KeyHues();
   expect(new Set([...offsets(0, 12), 0].map((hash) => hues.of(hash * 12))).size).toBe(12);
 });

@@ -2,7 +2,7 @@ import { maskOf, partitionColumns } from "@vitrine/api";
 import { expect, test } from "vitest";
 import type { TraceStage } from "../../rest/trace-record.ts";
 import { offsetGrid } from "./offset-cells.ts";
-import { inOrder, describeStage } from "./trace-stages.ts";
+import { barShare, inOrder, describeStage } from "./trace-stages.ts";
 
 function partition({
   leo,
@@ -76,4 +76,9 @@ test("stages are sorted by time, and a delivery names its group if that is unamb
     "Delivered to b (h:2)",
     "Committed by group billing",
   ]);
+});
+
+test("stages of milliseconds and of seconds have visibly different bars", () => {
+  expect([0, 2, 29, 624, 3_640].map((ms) => Math.round(barShare(ms, 3_640) * 100))).toEqual([0, 13, 41, 79, 100]);
+  expect(barShare(0, 0)).toBe(0);
 });

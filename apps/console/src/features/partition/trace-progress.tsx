@@ -1,14 +1,13 @@
 import { formatInteger } from "../../format/numbers.ts";
 import type { TraceState } from "../../rest/trace-record.ts";
-import { describeStage, inOrder } from "./trace-stages.ts";
+import { barShare, describeStage, inOrder } from "./trace-stages.ts";
 import type { Trace } from "./use-trace.ts";
 
 /** A trace's state, and its stages so far. */
 export function TraceProgress({ trace, leader }: { trace: Trace; leader: number | null }) {
   const { state, isRunning } = trace;
   const stages = inOrder(trace.stages);
-  const acknowledgedMs = stages.findLast(({ stage }) => stage === "answered" || stage === "readable")?.ms;
-  const scaleMs = acknowledgedMs ?? stages.at(-1)?.ms ?? 0;
+  const longestMs = stages.at(-1)?.ms ?? 0;
   return (
     <>
       <p role="status" className="text-sm text-ink-2" data-testid="trace-state" data-state={state?.state ?? "idle"}>
@@ -32,13 +31,14 @@ export function TraceProgress({ trace, leader }: { trace: Trace; leader: number 
               <span aria-hidden className="hidden h-1.5 rounded bg-hover sm:block">
                 <span
                   className="block h-full rounded bg-g-blue"
-                  style={{ width: `${scaleMs === 0 ? 0 : Math.min(100, (stage.ms / scaleMs) * 100)}%` }}
+                  style={{ width: `${barShare(stage.ms, longestMs) * 100}%` }}
                 />
               </span>
             </li>
           ))}
         </ol>
       )}
+      {stages.length > 0 && <p className="hidden text-right text-2xs text-ink-3 sm:block">Logarithmic scale</p>}
     </>
   );
 }

@@ -43,3 +43,8 @@ export function describeStage(stage: TraceStage, stages: readonly TraceStage[], 
       return stage.stage;
   }
 }
+
+/** A bar's length from 0 to 1. The scale is logarithmic, because the stages differ by orders of magnitude. */
+export function barShare(ms: number, longestMs: number): number {
+  return longestMs <= 0 ? 0 : Math.log1p(Math.max(0, ms)) / Math.log1p(longestMs);
+}

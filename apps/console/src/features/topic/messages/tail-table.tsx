@@ -214,6 +214,8 @@ const columns: readonly Column<TailRecord>[] = [
     cell: (record) =>
       record.key === null ? (
         <span className="text-ink-3">none</span>
+      ) : (record.keyJson ?? record.key) === "" ? (
+        <span className="text-ink-3">empty</span>
       ) : (
         <span className="mono">{record.keyJson ?? visibleText(record.key)}</span>
       ),

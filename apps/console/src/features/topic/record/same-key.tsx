@@ -13,8 +13,12 @@ import { useIsolation } from "./use-isolation.ts";
 const WAIT_TIMEOUT_MS = 60_000;
 
 const DIRECTIONS = {
-  previous: { label: "Previous", testId: "record-key-previous", none: "This is the first record with this key." },
-  next: { label: "Next", testId: "record-key-next", none: "This is the latest record with this key." },
+  previous: {
+    label: "Previous with key",
+    testId: "record-key-previous",
+    none: "This is the first record with this key.",
+  },
+  next: { label: "Next with key", testId: "record-key-next", none: "This is the latest record with this key." },
 } as const;
 type Direction = keyof typeof DIRECTIONS;
 
@@ -51,7 +55,6 @@ export function SameKey({ topic, record, text }: { topic: string; record: TailRe
             size="small"
             icon={<Icon aria-hidden size={13} />}
             disabledReason={tooLong ?? (ends.includes(direction) ? none : pending === null ? null : "Searching.")}
-            aria-label={`${label} record with this key`}
             onClick={() => void go(direction)}
             data-testid={testId}
           >
