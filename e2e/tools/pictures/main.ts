@@ -66,12 +66,13 @@ const FLOW_SIZE = { width: 1360, height: 680 };
 const ANIMATION_SIZE = { width: 1340, height: 760 };
 const ANIMATION_MAX_BYTES = 1_500_000;
 
-const USAGE = `Usage: pnpm pictures [--demo | --kill | --all DIR [--only PAGE,PAGE]]
+const USAGE = `Usage: pnpm pictures [--demo | --kill | --pages | --all DIR [--only PAGE,PAGE]]
 
 Retakes the manual's screenshots of the console, on a temporary cluster with traffic.
 
   --demo              retake only the data flow of the demo pipeline
   --kill              retake only the animation of a kill
+  --pages             retake only the other screenshots
   --all DIR           save every page to DIR instead: both themes, ${WIDTHS.join(", ")} px wide, healthy and with a failed broker
   --only PAGE,PAGE    only these pages: ${PAGES.map(([name]) => name).join(", ")}
 `;
@@ -80,6 +81,7 @@ const { values } = parseArgs({
   options: {
     demo: { type: "boolean" },
     kill: { type: "boolean" },
+    pages: { type: "boolean" },
     all: { type: "string" },
     only: { type: "string" },
     help: { type: "boolean", short: "h" },
@@ -97,9 +99,10 @@ const browser = await chromium.launch({
   env: { ...(process.env as Record<string, string>), ...withSystemFonts(scratch) },
 });
 try {
-  if (values.all === undefined && !values.kill) await takeDemoPipeline();
-  if (values.all === undefined && !values.demo) await takeKill();
-  if (!values.demo && !values.kill) await takeScene();
+  const takesEverything = !values.demo && !values.kill && !values.pages && values.all === undefined;
+  if (takesEverything || values.demo) await takeDemoPipeline();
+  if (takesEverything || values.kill) await takeKill();
+  if (takesEverything || values.pages || values.all !== undefined) await takeScene();
 } finally {
   await browser.close();
   rmSync(scratch, { recursive: true, force: true });
