@@ -32,7 +32,10 @@ export async function buildPackage(outDir: string): Promise<void> {
   emitDeclarations([...Object.values(LIBRARY_ENTRIES), STREAMS_ENTRY], join(outDir, "types"));
   process.stderr.write("building the console ...\n");
   buildConsole(join(outDir, "console"));
-  for (const name of ["docs", "examples"]) cpSync(join(ROOT, "apps", name), join(outDir, name), { recursive: true });
+  // Only the repository's README shows the animation, which is larger than all of the manual's images together.
+  const filter = (source: string) => !source.endsWith("kill.gif");
+  for (const name of ["docs", "examples"])
+    cpSync(join(ROOT, "apps", name), join(outDir, name), { recursive: true, filter });
   writeFileSync(join(outDir, "THIRD-PARTY-NOTICES.txt"), thirdPartyNotices(files));
 }
 
