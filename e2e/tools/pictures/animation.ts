@@ -1,7 +1,7 @@
 /** Records a page as an animated GIF, at its real speed. */
 import type { Page } from "@playwright/test";
 import gifenc from "gifenc";
-import { PNG } from "pngjs";
+import { decodePng, paletteOf } from "./palette.ts";
 
 interface Frame {
   readonly png: Buffer;
@@ -31,16 +31,12 @@ export async function recordGif(page: Page, act: () => Promise<void>): Promise<U
 }
 
 function encode(frames: readonly Frame[]): Uint8Array {
-  const palette = mostCommonColours(frames.filter((_, at) => at % PALETTE_STEP === 0));
-  const indexes = new Map<number, number>();
-  const indexOf = (colour: number) => {
-    if (!indexes.has(colour)) indexes.set(colour, gifenc.nearestColorIndex(palette, channelsOf(colour)));
-    return indexes.get(colour)!;
-  };
+  const samples = frames.filter((_, at) => at % PALETTE_STEP === 0).map(({ png }) => decodePng(png));
+  const { palette, indexOf } = paletteOf(samples, UNCHANGED);
   const gif = gifenc.GIFEncoder();
   let previous: Uint32Array | null = null;
   for (const [at, frame] of frames.entries()) {
-    const { width, height, colours } = decode(frame);
+    const { width, height, colours } = decodePng(frame.png);
     const changes = new Uint8Array(colours.length);
     for (let pixel = 0; pixel < colours.length; pixel++)
       changes[pixel] = colours[pixel] === previous?.[pixel] ? UNCHANGED : indexOf(colours[pixel]!);
@@ -55,29 +51,4 @@ function encode(frames: readonly Frame[]): Uint8Array {
   }
   gif.finish();
   return gif.bytes();
-}
-
-/**
- * A quantizer would merge the console's nearly white surfaces. Its flat colours are the most common, so they stay
- * exact.
- */
-function mostCommonColours(frames: readonly Frame[]): number[][] {
-  const counts = new Map<number, number>();
-  for (const frame of frames)
-    for (const colour of decode(frame).colours) counts.set(colour, (counts.get(colour) ?? 0) + 1);
-  return [...counts]
-    .toSorted(([, a], [, b]) => b - a)
-    .slice(0, UNCHANGED)
-    .map(([colour]) => channelsOf(colour));
-}
-
-function decode({ png }: Frame): { width: number; height: number; colours: Uint32Array } {
-  const { width, height, data } = PNG.sync.read(png);
-  const colours = new Uint32Array(width * height);
-  for (let pixel = 0; pixel < colours.length; pixel++) colours[pixel] = data.readUInt32BE(pixel * 4) >>> 8;
-  return { width, height, colours };
-}
-
-function channelsOf(colour: number): number[] {
-  return [colour >> 16, (colour >> 8) & 0xff, colour & 0xff];
 }

@@ -1,5 +1,7 @@
+import { writeFileSync } from "node:fs";
 import type { Browser, Page } from "@playwright/test";
 import { type RunningCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
+import { toIndexedPng } from "./palette.ts";
 
 const SIZE = { width: 1360, height: 850 } as const;
 /** Time for a page's requests to finish and its rates to settle. */
@@ -38,7 +40,7 @@ export class Camera {
     await this.page.emulateMedia({ colorScheme });
     // Charts resize asynchronously after the window.
     await waitFor(() => this.page.evaluate<boolean>(chartsFitTheirBoxes), { what: "the charts to fit their boxes" });
-    await this.page.screenshot({ path: file, animations: "disabled" });
+    writeFileSync(file, toIndexedPng(await this.page.screenshot({ animations: "disabled" })));
     console.log(file);
   }
 }

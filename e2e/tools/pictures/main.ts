@@ -107,6 +107,8 @@ try {
   await browser.close();
   rmSync(scratch, { recursive: true, force: true });
 }
+// The scene's clients can keep the process alive after their cluster has stopped.
+process.exit(0);
 
 /** The README's animation. The pauses give the reader time to look. */
 async function takeKill(): Promise<void> {
