@@ -2,7 +2,8 @@ import { expect, test } from "vitest";
 import { stripSpaces } from "./strip-spaces.ts";
 
 test.each([
-  ["function add(a, b) {\n\treturn a + +b;\n}\n", "function add(a,b){\nreturn a + +b;\n}\n"],
+  ["function add(a, b) {\n\treturn a + +b;\n}\n", "function add(a,b){\nreturn a+ +b;\n}\n"],
+  ["if (a < b - -1 && c-- > d * g) e += f / 2;", "if(a<b- -1&&c-- >d*g)e+=f / 2;"],
   ['const text = "é, 😀 = (b)", next = 1;', 'const text="é, 😀 = (b)",next=1;'],
   ["const text = `a, \n\t${f(1, ` ( `)} = b`;", "const text=`a, \n\t${f(1,` ( `)} = b`;"],
   ["const found = /[ ,] (a)/.test(b) ? .5 : 1;", "const found=/[ ,] (a)/.test(b)?.5:1;"],

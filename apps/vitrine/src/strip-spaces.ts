@@ -5,7 +5,10 @@
 import { minifySync, parseSync, Visitor } from "rolldown/utils";
 
 /** The space after `class` stays, because a bundled library recognizes classes by their source text. */
-const OPTIONAL_SPACES = /(?<=[\n,;:(){}[\]=?&|])[ \t]+|(?<!\bclass)[ \t]+(?=[,;:(){}[\]=?&|])/g;
+const AROUND_PUNCTUATION = /(?<=[\n,;:(){}[\]=?&|])[ \t]+|(?<!\bclass)[ \t]+(?=[,;:(){}[\]=?&|])/;
+/** Only next to a name or a number, because two operators could merge, as in `a - -b`. */
+const AROUND_OPERATORS = /(?<=[\w$]) (?=[-+*%<>!^])|(?<=[-+*%<>^]) (?=[\w$])/;
+const OPTIONAL_SPACES = new RegExp(`${AROUND_PUNCTUATION.source}|${AROUND_OPERATORS.source}`, "g");
 /** The bundler precedes each module with its path. The name of a dependency is enough to find the file. */
 const INSTALL_DIRECTORY = /^\/\/ \S*node_modules\//gm;
 
