@@ -322,9 +322,6 @@ importers:
       lz4-napi:
         specifier: 2.10.0
         version: 2.10.0
-      re2js:
-        specifier: 2.10.0
-        version: 2.10.0
       react:
         specifier: '>=18'
         version: 19.3.1

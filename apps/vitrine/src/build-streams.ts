@@ -1,6 +1,6 @@
 /**
- * Builds `vitrine/streams`. It shares no file with the programs, so importing it cannot load broker code, and its lazy
- * `require` of the registry formats does not slow down their start.
+ * Builds `vitrine/streams`. It shares only `re2js` with the programs, so importing it cannot load broker code, and its
+ * lazy `require` of the registry formats does not slow down their start.
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -8,6 +8,7 @@ import { rolldown } from "rolldown";
 import { COMPACT_OUTPUT, EXTERNAL } from "./build.ts";
 import { BUILD_TARGET } from "./build-target.ts";
 import { ROOT } from "./root.ts";
+import { buildRe2js, sharedRe2js } from "./shared-re2js.ts";
 
 export const STREAMS_ENTRY = "packages/streams/src/index.ts";
 
@@ -22,6 +23,7 @@ export async function buildStreams(outDir: string): Promise<readonly string[]> {
     input: join(ROOT, STREAMS_ENTRY),
     platform: "node",
     external: EXTERNAL,
+    plugins: [sharedRe2js],
     transform: { target: BUILD_TARGET },
   });
   const file = join(outDir, LIBRARY);
@@ -34,5 +36,5 @@ export async function buildStreams(outDir: string): Promise<readonly string[]> {
     `const { ${names} } = require("./${LIBRARY}");\nmodule.exports = { ${names} };\n`,
   );
   writeFileSync(join(outDir, "streams.js"), `export { ${names} } from "./streams.cjs";\n`);
-  return output[0].moduleIds;
+  return [...output[0].moduleIds, ...(await buildRe2js(outDir, COMPACT_OUTPUT))];
 }

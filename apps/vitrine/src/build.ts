@@ -8,6 +8,7 @@ import { type Plugin, rolldown } from "rolldown";
 import { buildForPages } from "./build-for-pages.ts";
 import { BUILD_TARGET } from "./build-target.ts";
 import { ROOT } from "./root.ts";
+import { buildRe2js, sharedRe2js } from "./shared-re2js.ts";
 
 /** The programs and threads that are started by file name. */
 const ENTRIES = {
@@ -134,7 +135,7 @@ export async function build(outDir: string, checkout: string | null): Promise<re
     input: Object.fromEntries(Object.entries(ENTRIES).map(([name, source]) => [name, join(ROOT, source)])),
     platform: "node",
     external: EXTERNAL,
-    plugins: [adjacentFiles, stubUnusedModules, builtinsByRequire],
+    plugins: [adjacentFiles, stubUnusedModules, builtinsByRequire, sharedRe2js],
     transform: {
       target: BUILD_TARGET,
       define: { "process.env.VITRINE_CHECKOUT": checkout === null ? "undefined" : JSON.stringify(checkout) },
@@ -149,6 +150,6 @@ export async function build(outDir: string, checkout: string | null): Promise<re
     ...COMPACT_OUTPUT,
   });
   await bundle.close();
-  const pageFiles = await buildForPages(outDir);
-  return [...output.flatMap((file) => (file.type === "chunk" ? file.moduleIds : [])), ...pageFiles];
+  const otherFiles = [...(await buildForPages(outDir)), ...(await buildRe2js(outDir, COMPACT_OUTPUT))];
+  return [...output.flatMap((file) => (file.type === "chunk" ? file.moduleIds : [])), ...otherFiles];
 }
