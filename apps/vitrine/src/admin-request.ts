@@ -4,17 +4,23 @@ import { request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
 import type { ReadyReport } from "../../server/src/up/ready-file.ts";
 
-/** Acts as the administrator on a secured cluster. Rejects with `failure` and the response unless it succeeds. */
-export function adminRequest(
-  { gateway, security }: ReadyReport,
+/**
+ * Acts as the administrator on a secured cluster, and with the start-up token on any other. Resolves with the JSON
+ * response, if there is one. Rejects with `failure` and the response unless it succeeds.
+ */
+export function adminRequest<Reply = void>(
+  { gateway, token, security }: ReadyReport,
   failure: string,
   method: string,
   path: string,
   body?: object,
-): Promise<void> {
+): Promise<Reply> {
   const options = {
     method,
-    headers: body === undefined ? {} : { "content-type": "application/json" },
+    headers: {
+      ...(body && { "content-type": "application/json" }),
+      ...(!security && { authorization: `Bearer ${token}` }),
+    },
     // A pooled connection would keep a finished test run waiting.
     agent: false,
     ...(security && { ca: readFileSync(security.ca_file), auth: `${security.username}:${security.password}` }),
@@ -25,10 +31,21 @@ export function adminRequest(
       let text = "";
       response.setEncoding("utf8").on("data", (chunk: string) => (text += chunk));
       response.on("error", reject).on("end", () => {
-        if (response.statusCode! < 300) resolve();
-        else reject(new Error(`${failure}: ${response.statusCode} ${text}`));
+        const status = response.statusCode!;
+        if (status < 300) resolve((text === "" ? undefined : JSON.parse(text)) as Reply);
+        else reject(Object.assign(new Error(`${failure}: ${status} ${problemText(text)}`), { status }));
       });
     });
     request.on("error", reject).end(body && JSON.stringify(body));
   });
+}
+
+/** The detail and the hint of a problem document; any other response as it is. */
+function problemText(text: string): string {
+  try {
+    const { detail = text, hint } = JSON.parse(text) as { detail?: string; hint?: string };
+    return hint === undefined ? detail : `${detail}; ${hint}`;
+  } catch {
+    return text;
+  }
 }

@@ -7,10 +7,13 @@ import { errorMessageOf } from "../../../packages/core/src/error-message.ts";
 import { type Outcome, failure } from "../../server/src/outcome.ts";
 import { type ReadyEvent, untilReady } from "../../server/src/up/up-events.ts";
 import { adminRequest } from "./admin-request.ts";
+import { type BrokerControl, brokerControl } from "./broker-control.ts";
+import { type FaultOptions, type InjectedFault, injectFault, type Send } from "./fault-injection.ts";
 import type { InitAcl, InitUser, VitrineInit } from "./init-types.ts";
 import { findNodeForCluster } from "./runtime/newer-node.ts";
 
-export type { VitrineInit };
+export type { FaultHit, FaultRequest, FaultStatus } from "./fault-injection.ts";
+export type { FaultOptions, InjectedFault, VitrineInit };
 
 export interface VitrineOptions {
   /** Number of brokers. One starts fastest; use three for replication. Default: 1. */
@@ -27,7 +30,7 @@ export interface VitrineOptions {
   readonly startTimeoutMs?: number;
 }
 
-export interface RunningVitrine extends AsyncDisposable {
+export interface RunningVitrine extends BrokerControl, AsyncDisposable {
   /** The value for `bootstrap.servers`: comma-separated addresses such as `127.0.0.1:40123`. */
   readonly bootstrapServers: string;
   /** Base URL of the HTTP API, the WebSocket API and the console. */
@@ -38,7 +41,16 @@ export interface RunningVitrine extends AsyncDisposable {
   readonly connectUrl: string;
   /** Base URL of the SQL service, which has ksqlDB's REST API; empty if its port was unavailable. */
   readonly ksqlUrl: string;
-  /** Deletes all topics, groups, users and ACLs, except the administrator, then restores `topics` and `init`. */
+  /** The start-up token, for fault rules and process actions over HTTP: `Authorization: Bearer TOKEN`. */
+  readonly token: string;
+  /** Adds a rule that fails, delays or disconnects client requests. Resolves when every running broker applies it. */
+  inject(options: FaultOptions): Promise<InjectedFault>;
+  /** Removes all fault rules, and releases the requests that they delay. */
+  clearFaults(): Promise<void>;
+  /**
+   * Deletes all fault rules, topics, groups, users and ACLs, except the administrator, then restores `topics` and
+   * `init`.
+   */
   reset(): Promise<void>;
   /** Stops the cluster and deletes its data. Further calls have no effect. */
   stop(): Promise<void>;
@@ -112,6 +124,7 @@ export async function startVitrine(options: VitrineOptions = {}): Promise<Runnin
     const ready = await readyWithin(child, startTimeoutMs);
     // A test runner that has finished must not wait for a cluster that is still running.
     for (const handle of [child, child.channel, child.stdout, child.stderr]) (handle as { unref?(): void })?.unref?.();
+    const send: Send = (...request) => adminRequest(ready, ...request);
     return {
       bootstrapServers: ready.brokers.map(({ kafka }) => kafka).join(","),
       url: ready.gateway,
@@ -119,6 +132,10 @@ export async function startVitrine(options: VitrineOptions = {}): Promise<Runnin
       connectUrl: ready.connect ?? "",
       ksqlUrl: ready.ksql ?? "",
       ...(ready.security && securedMembers(ready)),
+      token: ready.token,
+      ...brokerControl(send),
+      inject: (rule) => injectFault(send, rule),
+      clearFaults: async () => void (await send("Vitrine could not remove the fault rules", "DELETE", "/v1/faults")),
       reset: () => adminRequest(ready, "Vitrine could not be reset", "POST", "/v1/reset"),
       stop,
       [Symbol.asyncDispose]: stop,

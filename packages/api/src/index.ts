@@ -29,6 +29,7 @@ export * from "./ws/ws-groups.ts";
 export * from "./ws/ws-produce.ts";
 export * from "./ws/ws-queues.ts";
 export * from "./http-access.ts";
+export * from "./fault-requests.ts";
 export * from "./flow-nodes.ts";
 export * from "./lab.ts";
 export * from "./transaction-states.ts";

@@ -9,6 +9,7 @@
 import {
   ANONYMOUS,
   ContainedErrors,
+  type FaultPoint,
   invariant,
   type NodeId,
   type Principal,
@@ -27,6 +28,8 @@ import type { BrokerConfig } from "./config/config.ts";
 import { type Requester, ControllerChannel, type ChannelResult } from "./controller/controller-channel.ts";
 import { DeadBrokers } from "./controller/dead-brokers.ts";
 import { DiskHealth } from "./disk-health/disk-health.ts";
+import { FaultGate } from "./faults/fault-gate.ts";
+import { NodeFaults } from "./faults/node-faults.ts";
 import { isEncodable } from "./requests/encodable.ts";
 import type { GroupObserver } from "./groups/groups.ts";
 import { TOPICS_KEY } from "./handlers/03-metadata.ts";
@@ -83,6 +86,8 @@ export class Broker {
   /** The state of this node for the live views. */
   readonly observer: Observer;
   readonly disk: DiskHealth;
+  /** The fault rules in force on this node, which also apply to the HTTP API in its process. */
+  readonly faults: FaultPoint;
   readonly #options: BrokerOptions;
   readonly #traces: RecordTraces;
   readonly #runtime: Runtime;
@@ -101,6 +106,7 @@ export class Broker {
   readonly #cleaner: LogCleaner;
   readonly #parts: BrokerParts;
   readonly #startup: StartupGate;
+  readonly #faultGate: FaultGate;
   /** In the order in which they receive ticks and metadata changes. */
   readonly #partList: readonly BrokerPart[];
   readonly #ticker: PartTicker;
@@ -205,6 +211,9 @@ export class Broker {
       this.#active?.onCaughtUp();
       this.#leaders.emit();
     });
+    const faults = new NodeFaults(runtime, this.#loop.purgatory);
+    this.faults = faults.point();
+    this.#faultGate = new FaultGate(parts, faults, (request, from, reply) => this.#startup.serve(request, from, reply));
     this.#partList = [
       this.#quorum,
       this.#active,
@@ -219,6 +228,7 @@ export class Broker {
       this.#metadata,
       this.#metadataRepair,
       this.#startup,
+      faults,
       this.disk,
       { tick: () => this.#tickMetadata() },
     ].filter((part) => part !== null);
@@ -344,7 +354,7 @@ export class Broker {
       this.#options.scheduler.soon(() => reply("close"));
       return;
     }
-    const serve = () => this.#startup.serve(request, from, reply);
+    const serve = () => this.#faultGate.serve(request, from, reply);
     if (DESCRIBES_TOPICS.has(request.apiKey)) return this.#runtime.enqueue(() => this.#metadata.afterReplay(serve));
     const isProduce = request.apiKey === ApiKey.Produce;
     // A fetch of the metadata log steps the quorum, and that ends the data-only turn.

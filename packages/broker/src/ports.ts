@@ -72,6 +72,8 @@ export interface RequestContext {
   readonly recordRejection?: (reason: string) => void;
   /** Calls the listener once the connection is closed; at once if it already is. Absent if there is no connection. */
   readonly onClosed?: (listener: () => void) => void;
+  /** Absent if there is no connection. */
+  readonly isClosed?: () => boolean;
   /** The response is written to a connection, so record batches may be returned in pieces (`recordsInPieces`). */
   readonly takesPieces?: boolean;
 }

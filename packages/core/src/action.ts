@@ -26,6 +26,7 @@ export const ACTION_TYPES = [
   "alter-connectors",
   "alter-schemas",
   "alter-sql",
+  "alter-fault-rules",
   "http-request",
 ] as const;
 export type ActionType = (typeof ACTION_TYPES)[number];

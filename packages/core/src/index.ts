@@ -13,6 +13,7 @@ export * from "./deadline-heap.ts";
 export { closest, editDistance } from "./did-you-mean.ts";
 export * from "./error-message.ts";
 export * from "./errors.ts";
+export * from "./fault-rule.ts";
 export * from "./group-partition.ts";
 export * from "./hidden-resources.ts";
 export * from "./ids.ts";

@@ -1,13 +1,13 @@
 /** Options of the HTTP API: the cluster it serves, the access guard, and endpoints that other packages add. */
 import type { ServiceAddresses } from "./services/service-routes.ts";
 import type { Compaction, ReplicaDamage, ServiceReport, TopicSerdes } from "@vitrine/api";
-import type { ContainedErrors, Principal } from "@vitrine/core";
+import type { ContainedErrors, FaultPoint, Principal } from "@vitrine/core";
 import type { Cluster, Engine } from "@vitrine/kafka-client/engine";
 import type { RecordLimit } from "@vitrine/http-server";
 import type { PipelineSource } from "@vitrine/monitoring";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import type { OpenMetricsContentType, Registry } from "prom-client";
-import type { Lab, ProcessControl } from "@vitrine/operations";
+import type { FaultRules, Lab, ProcessControl } from "@vitrine/operations";
 import type { BrokerReading } from "./metrics/broker-metrics.ts";
 import type { SharedLimit } from "./access/shared-limit.ts";
 import type { ServedClusters } from "./clusters/dispatch.ts";
@@ -71,6 +71,10 @@ export interface HttpContext {
   readonly security: ApiSecurity | undefined;
   readonly limits: HttpLimits;
   readonly processControl: ProcessControl | null;
+  /** The fault rules that apply to this server's requests. */
+  readonly faults: FaultPoint | null;
+  /** The fault rules that were added through this server. Null without process control. */
+  readonly faultRules: FaultRules | null;
   /** Aborted when shutdown starts. Tails then end, and WebSockets send `goodbye`. */
   readonly closing: AbortSignal;
   readonly compactionOf: (topic: string) => Compaction | null;
@@ -128,6 +132,8 @@ export interface HttpApiOptions {
   /** Version of Vitrine, for the index and OpenAPI. */
   readonly version?: string;
   readonly processControl?: ProcessControl;
+  /** The fault rules of the node in this process. Absent on an attached cluster. */
+  readonly faults?: FaultPoint;
   /** Without it, the lab routes respond with 501. */
   readonly lab?: Lab;
   /** Records produced per second by topic, from the live views. */

@@ -5,11 +5,13 @@
 import { ContainedErrors, NODE_PRINCIPAL, VERSION } from "@vitrine/core";
 import { auditRoutes, guardRequests, lingerBeforeClose, PAGE_TOKEN_ROUTES } from "@vitrine/http-server";
 import { PipelineMonitor } from "@vitrine/monitoring";
+import { FaultRules } from "@vitrine/operations";
 import type { FastifyInstance } from "fastify";
 import { AUDIT_EXEMPTIONS } from "./access/audit-exemptions.ts";
 import { watchUploads } from "./access/revocation.ts";
 import { abortFailedStreams, RouteTable, sendProblem, setErrorReplies } from "./errors/error-reply.ts";
 import { createControlGuard } from "./access/control-guard.ts";
+import { injectRouteFaults } from "./faults/route-faults.ts";
 import { openMetrics } from "./metrics/caller-metrics.ts";
 import { clusterGauges, instrument, serverGauges } from "./metrics/metrics.ts";
 import { queueMetrics } from "./metrics/queue-metrics.ts";
@@ -53,6 +55,11 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
     security: options.security,
     limits: { ...DEFAULT_LIMITS, ...options.limits },
     processControl: options.processControl ?? null,
+    faults: options.faults ?? null,
+    faultRules:
+      options.faults && options.processControl
+        ? new FaultRules(cluster.engineFor({ principal: NODE_PRINCIPAL }), options.faults, closing.signal)
+        : null,
     closing: closing.signal,
     damageOf: options.damageOf ?? (() => []),
     lastWriteOf: options.lastWriteOf ?? (() => null),
@@ -137,6 +144,7 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
   await addOpenApi(app, context);
 
   const gate = new TailGate(context.limits.tailsMax, context.closing);
+  if (options.faults !== undefined) injectRouteFaults(app, options.faults, gate, context.closing);
   if (options.hasMetricsPerCaller !== true) clusterGauges(context, cluster.internal);
   serverGauges(context, {
     produceQueueBytes: () => services.produceBudget.usedBytes,

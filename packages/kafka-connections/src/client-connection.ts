@@ -1,10 +1,11 @@
 import { encodeRequest, type ApiKeyNumber, type RequestOf, type ResponseOf } from "@vitrine/protocol";
-import { RequestChannel, type ChannelAuth, type TlsChoice } from "./request-channel.ts";
+import { RequestChannel, type ChannelAuth, type Software, type TlsChoice } from "./request-channel.ts";
 
 export interface ClientOptions {
   readonly host: string;
   readonly port: number;
   readonly clientId?: string;
+  readonly software?: Software;
   /** Credentials for a peer listener. */
   readonly auth?: ChannelAuth;
   readonly tls?: TlsChoice;
@@ -38,6 +39,7 @@ export class ClientConnection {
         host: options.host,
         port: options.port,
         clientId,
+        software: options.software ?? null,
         auth: options.auth ?? null,
         tls: options.tls ?? null,
         connectTimeoutMs: options.connectTimeoutMs ?? 5_000,

@@ -3,6 +3,7 @@ export { describeBatches } from "./batches/describe-batches.ts";
 export type { Lab, LabPreview, LabRun } from "./cluster/lab.ts";
 export type { ProcessCommand, ProcessControl, ProcessResult } from "./cluster/process-control.ts";
 export { resetCluster } from "./cluster/reset-cluster.ts";
+export { FaultRules } from "./faults/fault-rules.ts";
 export { CommittedTimes, type TimeQuery } from "./groups/committed-times.ts";
 export { asOffsets, groupDetail, groupSummaries, revokingOf } from "./groups/group-details.ts";
 export { endsOf, groupLag, secondsSince } from "./groups/group-lag.ts";

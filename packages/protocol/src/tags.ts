@@ -67,6 +67,9 @@ export const SHARE_STATE_TAG = FIRST_PRIVATE_TAG + 14;
  */
 export const DISK_HEALTH_TAG = FIRST_PRIVATE_TAG + 20;
 
+/** On DescribeCluster, from a gateway: its fault rules. On the response: the requests that they select. Both JSON. */
+export const FAULTS_TAG = FIRST_PRIVATE_TAG + 61;
+
 /** The bytes of a tag, or null when the struct does not carry it. */
 export function tagData(struct: { readonly unknownTags?: readonly UnknownTag[] }, tag: number): Uint8Array | null {
   return struct.unknownTags?.find((entry) => entry.tag === tag)?.data ?? null;

@@ -155,6 +155,7 @@ export async function openGateway({
           lab: new ClusterLab(processControl, (listener) => live.followEvents(listener), labCredentials),
         }
       : {}),
+    faults: broker.faults,
     topicRates: () => live.topicRates(),
     live: liveEndpoints(live, {
       certificateExpiryMs: nodeSecurity.certificateExpiryMs,

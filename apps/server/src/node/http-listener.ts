@@ -99,6 +99,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
     pathPrefix: config.pathPrefix,
     clientFile: join(import.meta.dirname, "client.js"),
     version: VERSION,
+    faults: broker.faults,
     live: liveEndpoints(live),
     schemas,
     compactionOf: (topic) => live.compactionOf(topic),

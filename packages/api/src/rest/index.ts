@@ -5,6 +5,7 @@ export * from "./cluster-problems.ts";
 export * from "./clusters.ts";
 export * from "./common.ts";
 export * from "./damage.ts";
+export * from "./faults.ts";
 export * from "./flow.ts";
 export * from "./group-members.ts";
 export * from "./groups.ts";

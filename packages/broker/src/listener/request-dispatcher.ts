@@ -48,6 +48,7 @@ export class RequestDispatcher {
       software: () => host.client.software,
       recordRejection: (reason) => host.client.recordRejection(reason),
       onClosed: (listener) => (this.#closeListeners ? this.#closeListeners.push(listener) : listener()),
+      isClosed: () => this.#closeListeners === null,
       takesPieces: true,
     };
     this.sasl = accepted.security.sasl && new SaslGate(accepted.security.sasl, this.#gateHost());

@@ -30,6 +30,7 @@ export async function addOpenApi(app: FastifyInstance, context: HttpContext): Pr
           name: "process control",
           description: "Stop, kill, freeze, isolate and restart processes; requires the start-up token",
         },
+        { name: "faults", description: "Fail, delay or disconnect single requests; requires the start-up token" },
         { name: "lab", description: "Guided failure scenarios; requires the start-up token" },
         { name: "live", description: "Live views and events as SSE" },
         { name: "security", description: "Sign-in, users, ACLs and tokens" },

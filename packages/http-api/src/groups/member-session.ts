@@ -124,6 +124,10 @@ export class MemberSession {
     return this.#isStable && (this.#from === "earliest" || this.#consumer.assignment().every((at) => at.position));
   }
 
+  get topics(): readonly string[] {
+    return this.#topics;
+  }
+
   get assigned(): Record<string, number[]> {
     return byTopic(this.#consumer.assignment());
   }

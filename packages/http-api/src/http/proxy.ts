@@ -1,6 +1,7 @@
 /** Proxies a request to another process unchanged and relays the response. */
 import { type ClientRequest, type IncomingMessage, request as httpRequest, type RequestOptions } from "node:http";
 import { request as httpsRequest } from "node:https";
+import { FAULTS_HEADER } from "@vitrine/api";
 import { actorHeaders, actorOf, discardRest, pageTokenHeaders } from "@vitrine/http-server";
 import { ProblemError } from "@vitrine/operations";
 import type { FastifyReply, FastifyRequest } from "fastify";
@@ -77,6 +78,8 @@ export function requestAsCaller(
   const calls = context.security?.nodeCalls;
   const headers = {
     ...options.headers,
+    // Fault rules have already been applied in this process.
+    [FAULTS_HEADER]: "off",
     ...pageTokenHeaders(request),
     ...actorHeaders(actorOf(request)),
     ...(calls && { authorization: calls.authorization(identity.principal) }),

@@ -28,6 +28,11 @@ export abstract class MessageWriter {
   /** `code` is a WebSocket close code. */
   abstract close(code: number, reason: string): void;
 
+  /** Cuts the connection without a close frame. */
+  destroy(): void {
+    this.#stream.destroy();
+  }
+
   /** From now on, a client on a slow network can see that a long message is arriving. */
   showProgress(): void {}
 

@@ -12,6 +12,7 @@ import type { RawData } from "ws";
 import { actorOf } from "../access/caller.ts";
 import { SharedLimit } from "../access/shared-limit.ts";
 import { sendProblem } from "../errors/error-reply.ts";
+import { isExempt, onDisconnectRule } from "../faults/injected-fault.ts";
 import type { HttpContext } from "../options.ts";
 import type { TailGate } from "../read/tail-gate.ts";
 import { parseMessage } from "../subscriptions/client-frames.ts";
@@ -79,6 +80,10 @@ export function serveSessions(
     for (const session of sessions)
       session.drain("restart", randomInt(timing.reconnectMs / 8, timing.reconnectMs), options.alt?.() ?? []);
   });
+  if (context.faults !== null)
+    onDisconnectRule(context.faults, context.closing, (rule) => {
+      for (const session of sessions) session.offerSubscriptions(rule);
+    });
   // Members in their reconnection grace period must leave too.
   app.addHook("preClose", () => groups.closeAll("its server is stopping"));
   app.addHook("onClose", (_app, done) => {
@@ -98,6 +103,7 @@ export function serveSessions(
       groups,
       subscriptions,
       timing,
+      faults: isExempt(request) ? null : context.faults,
       gate,
       closed,
       engine,
@@ -117,7 +123,7 @@ export function serveSessions(
       method: "GET",
       url,
       config: { permission: { checkedBy: "each frame has its own permission" } },
-      // Query parameters of a WebSocket URL are ignored.
+      // Query parameters of a WebSocket URL are ignored, except `faults`.
       schema: { hide: true, querystring: { type: "object", additionalProperties: true } },
       preHandler(request, reply, done) {
         const problem = request.ws ? upgradeProblem(request, sockets) : null;

@@ -11,6 +11,8 @@ import { processCapacity } from "../http/capacity.ts";
 const ENDED = new DOMException("This operation was aborted", "AbortError");
 
 export class TailGate {
+  /** The responses that `count` is running. */
+  readonly replies = new Set<FastifyReply>();
   readonly #limit: SharedLimit;
   readonly #closing: AbortSignal;
   /** One for each open response. */
@@ -61,11 +63,13 @@ export class TailGate {
     return reply;
   }
 
-  async count<Result>({ request }: FastifyReply, run: () => Promise<Result>): Promise<Result> {
-    const release = this.take(request.principal);
+  async count<Result>(reply: FastifyReply, run: () => Promise<Result>): Promise<Result> {
+    const release = this.take(reply.request.principal);
+    this.replies.add(reply);
     try {
       return await run();
     } finally {
+      this.replies.delete(reply);
       release();
     }
   }

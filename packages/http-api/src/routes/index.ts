@@ -14,6 +14,7 @@ import { clusterLabelRoutes } from "./cluster-label.ts";
 import { configRoutes } from "./config.ts";
 import { connectorRoutes } from "./connectors.ts";
 import { deleteRecordsRoutes } from "./delete-records.ts";
+import { faultRoutes } from "./faults.ts";
 import { explainShareGroups } from "../groups/share-groups.ts";
 import { groupMemberRoutes } from "./group-members.ts";
 import { groupRoutes } from "./groups.ts";
@@ -110,6 +111,7 @@ function clusterRoutes(app: FastifyInstance, context: HttpContext, options: Rout
   aclRoutes(app, context);
   decisionRoutes(app, context, options.security?.local);
   labRoutes(app, context, options);
+  faultRoutes(app, context, gate);
   resetRoutes(app, options);
 }
 

@@ -4,6 +4,7 @@ import type { FastifyInstance } from "fastify";
 import { rejectRequest, resetCluster, withSideEffects } from "@vitrine/operations";
 import type { RouteOptions } from "../options.ts";
 import { addRoute } from "./add-route.ts";
+import { removeFaults } from "./faults.ts";
 import { NO_CONTENT_SCHEMA, replies } from "./schemas.ts";
 
 export function resetRoutes(app: FastifyInstance, options: RouteOptions): void {
@@ -12,7 +13,7 @@ export function resetRoutes(app: FastifyInstance, options: RouteOptions): void {
     tags: ["cluster"],
     operationId: "resetCluster",
     permission: ADMINISTRATOR_ONLY,
-    summary: "Delete all topics, records, groups, settings, quotas, user accounts and ACLs",
+    summary: "Delete all topics, records, groups, settings, quotas, user accounts, ACLs and fault rules",
     description:
       "Only for ephemeral clusters (`vitrine up --ephemeral`), on the gateway. State declared with " +
       "`--topic` or `--init` is restored. Topics created during the reset " +
@@ -30,6 +31,9 @@ export function resetRoutes(app: FastifyInstance, options: RouteOptions): void {
             "only a cluster started with --ephemeral can be reset, and only on its gateway; delete topics " +
             "individually with DELETE /topics/NAME",
         });
+      // First, so that a delayed write cannot reach a recreated topic, and no rule fails the seed records.
+      const { faultRules } = request.context;
+      if (faultRules !== null) await removeFaults(request, faultRules);
       const local = options.security?.local;
       const keepsUser = (name: string) =>
         name === request.principal.name || local!.authorizer.isSuperUser({ type: "User", name });

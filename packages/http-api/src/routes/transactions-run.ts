@@ -1,4 +1,5 @@
 /** POST /transactions:run: atomically writes records to several topics and commits group offsets. */
+import type { FaultSubject } from "@vitrine/core";
 import { denialOf, type Identity } from "@vitrine/http-server";
 import { throwProblem } from "@vitrine/operations";
 import type { FastifyInstance } from "fastify";
@@ -6,6 +7,7 @@ import { RunTransactionReply } from "@vitrine/api";
 import { authorize, authorizeTopics } from "../access/permissions.ts";
 import { mediaType } from "../body/media-type.ts";
 import { toUtf8 } from "../body/text-encoding.ts";
+import { injectFault } from "../faults/route-faults.ts";
 import type { MemberIdentity } from "../groups/member-identity.ts";
 import { hostingBroker, forwardToBroker } from "../groups/member-forward.ts";
 import type { MemberSessions } from "../groups/member-sessions.ts";
@@ -53,6 +55,9 @@ export function transactionRunRoutes(app: FastifyInstance, gate: TailGate): void
       const { charset } = mediaType(request.headers["content-type"]);
       const transaction = parseTransactionBody(toUtf8(body, charset), Date.now());
       authorizeTransaction(request.identity, producers, transaction);
+      // The hook that applies fault rules to the other routes cannot know the topics in this body.
+      const { faults } = request.context;
+      if (faults?.ruleCount && !(await injectFault(faults, reply, faultSubjectOf(transaction)))) return reply;
       // Only the process that hosts a member knows its generation. If the members are on different brokers, the target
       // rejects those that it does not host.
       const names = [...transaction.members.values()].filter((member) => typeof member === "string");
@@ -68,6 +73,11 @@ export function transactionRunRoutes(app: FastifyInstance, gate: TailGate): void
       return { committed: true, records: ranges, offsets: offsetsByGroup(transaction.offsets), warning };
     },
   });
+}
+
+function faultSubjectOf({ records }: TransactionBody): FaultSubject {
+  const topics = Array.from(new Set(records.map(({ topic }) => topic)), (name) => ({ name, partitions: null }));
+  return { request: "Produce", via: "http", topics };
 }
 
 /** The brokers check the same, but only after other parts of the transaction were written. */

@@ -98,6 +98,16 @@ export class SessionSubscriptions {
     return false;
   }
 
+  /** The frames that opened the record subscriptions. */
+  recordFrames(): (SubRecordsFrame | SubGroupFrame)[] {
+    return [...this.#subs.values()].flatMap((sub) => (sub.kind === "records" ? [sub.records.frame] : []));
+  }
+
+  groupOf(id: SubId): string | undefined {
+    const records = this.#records(id);
+    return records instanceof GroupSubscription ? records.frame.group : undefined;
+  }
+
   /** An invalid subscription gets an `error` frame. A duplicate id closes the socket. */
   subscribe(frame: SubRecordsFrame | SubViewFrame | SubGroupFrame): void {
     if (this.#subs.has(frame.id)) {

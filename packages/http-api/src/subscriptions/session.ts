@@ -5,10 +5,11 @@
  */
 import { randomUUID } from "node:crypto";
 import { type ClientFrame, CLOSE, type Problem, type SubId, WS_LIMITS } from "@vitrine/api";
-import { unreachable } from "@vitrine/core";
+import { type FaultPoint, type FaultRule, unreachable } from "@vitrine/core";
 import type { Identity } from "@vitrine/http-server";
 import { throwProblem } from "@vitrine/operations";
 import { toProblem } from "../errors/to-problem.ts";
+import { FrameFaults } from "../faults/frame-faults.ts";
 import type { MessageWriter } from "../live/message-writer.ts";
 import { type QueueHost, SessionQueues } from "../queues/session-queues.ts";
 import { type ProduceHost, SessionProduce } from "../socket-produce/session-produce.ts";
@@ -25,6 +26,8 @@ import {
 
 export interface SessionHost extends SubscriptionHost, AccessHost, QueueHost, ProduceHost {
   readonly timing: SessionTiming;
+  /** null if fault rules do not apply to this connection. */
+  readonly faults: FaultPoint | null;
   closed(session: Session): void;
 }
 
@@ -70,6 +73,8 @@ export class Session implements SessionConnection {
   #timer: NodeJS.Timeout;
   #heartbeat: NodeJS.Timeout | undefined;
   #produces: SessionProduce | undefined;
+  /** Created when the connection first meets a fault rule. */
+  #faults: FrameFaults | undefined;
   #ready = false;
   #resumed: string | undefined;
   #ended = false;
@@ -85,7 +90,7 @@ export class Session implements SessionConnection {
     this.#subs = new SessionSubscriptions(this, host);
     this.#queues = new SessionQueues(this, host);
     this.#access = new SessionAccess(this, host, this.#subs, this.#queues);
-    this.#deferred = new DeferredFrames(host.engine, (frame) => this.#tryFrame(frame));
+    this.#deferred = new DeferredFrames(host.engine, (frame) => this.#takeFrame(frame));
     this.#timer = setTimeout(() => this.close(CLOSE.helloTimeout, "timed out waiting for hello"), host.timing.helloMs);
     writer.onDrain(() => this.#subs.wake());
   }
@@ -178,6 +183,32 @@ export class Session implements SessionConnection {
     }
     if (!this.#deferred.isFull) this.#deferred.take(read.frame);
     else this.close(CLOSE.tooMany, `more than ${DEFERRED_FRAMES_MAX} frames are waiting for this process to start`);
+  }
+
+  #takeFrame(frame: ClientFrame): void {
+    const faults = this.#host.faults?.ruleCount ? this.#frameFaults() : this.#faults;
+    // A frame that is not permitted gets its denial, and is no hit.
+    if (faults === undefined || frameDenial(this.identity, frame) !== null) this.#tryFrame(frame);
+    else faults.take(frame);
+  }
+
+  /** Lets a new rule that disconnects take this connection's record subscriptions. */
+  offerSubscriptions(rule: FaultRule): void {
+    const frames = this.#host.faults === null ? [] : this.#subs.recordFrames();
+    if (frames.length > 0) void this.#frameFaults().offer(frames, rule);
+  }
+
+  #frameFaults(): FrameFaults {
+    return (this.#faults ??= new FrameFaults(this.#host.faults!, {
+      serve: (frame) => this.#ended || this.#tryFrame(frame),
+      write: (text, onUnsent) => this.#write(text, onUnsent),
+      close: (code, reason) => this.close(code, reason),
+      destroy: () => {
+        this.#writer.destroy();
+        this.end();
+      },
+      groupOf: (id) => this.#subs.groupOf(id),
+    }));
   }
 
   #tryFrame(frame: ClientFrame): void {
@@ -293,6 +324,10 @@ export class Session implements SessionConnection {
   }
 
   send(text: string, onUnsent?: () => void): void {
+    if (this.#faults?.intercept(text, onUnsent) !== true) this.#write(text, onUnsent);
+  }
+
+  #write(text: string, onUnsent?: () => void): void {
     if (this.#checkWritable()) this.#writer.send(text, onUnsent);
     else onUnsent?.();
   }
@@ -315,6 +350,7 @@ export class Session implements SessionConnection {
     clearTimeout(this.#timer);
     clearInterval(this.#heartbeat);
     this.#deferred.clear();
+    this.#faults?.end();
     this.#access.end();
     this.#queues.end();
     this.#subs.end({ grace: true });

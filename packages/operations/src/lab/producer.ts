@@ -3,7 +3,7 @@
  * response. Like a Kafka client, it discovers the leader, retries retriable errors and gives up after a timeout.
  */
 import type { LabClient } from "@vitrine/api";
-import { errorFromCode, type ErrorName, type NodeId, ZERO_UUID } from "@vitrine/core";
+import { errorFromCode, type ErrorName, type NodeId, VERSION, ZERO_UUID } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { sleep } from "@vitrine/kafka-client";
 import { type ChannelAuth, ClientConnection, type TlsChoice } from "@vitrine/kafka-connections";
@@ -162,7 +162,9 @@ export class Producer {
     const { host, port } = broker.internal ?? { host: broker.host, port: broker.kafkaPort };
     const clientId = `lab ${this.plan.name}`;
     const options = { host, port, clientId, connectTimeoutMs: CONNECT_MS, ...(broker.internal && this.#credentials()) };
-    const connection = await ClientConnection.open(options).catch(() => null);
+    // Fault rules recognize the lab by its software name, and leave it alone.
+    const software = { name: "vitrine-lab", version: VERSION };
+    const connection = await ClientConnection.open({ ...options, software }).catch(() => null);
     if (connection !== null) this.#link = { node, connection };
     return connection;
   }

@@ -171,6 +171,12 @@ export class FetchSessions {
     }
   }
 
+  /** All partitions of a session; null if there is no such session. */
+  partitionsOf(sessionId: number): FetchSpec[] | null {
+    const session = this.#sessions.get(sessionId);
+    return session ? Array.from(session.partitions.values(), ({ spec }) => spec) : null;
+  }
+
   /** Marks every partition of every consumer's session as changed. */
   touchConsumers(): void {
     for (const session of this.#sessions.values()) {

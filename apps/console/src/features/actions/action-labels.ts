@@ -28,6 +28,7 @@ export const actionLabels: ReadonlyMap<string, string> = new Map([
   ["alter-connectors", "Connectors changed"],
   ["alter-schemas", "Schemas changed"],
   ["alter-sql", "SQL catalog changed"],
+  ["alter-fault-rules", "Fault rules changed"],
   ["http-request", "Other request"],
 ]);
 

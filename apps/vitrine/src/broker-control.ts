@@ -1,0 +1,60 @@
+/** The process actions of `startVitrine()`. */
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Send } from "./fault-injection.ts";
+
+/** The actions need `brokers` above 1, because a single broker runs in the process that would carry them out. */
+export interface BrokerControl {
+  /** The id of the partition's leader. After a failure, it waits up to 30 s until a running broker has taken over. */
+  leaderOf(topic: string, partition?: number): Promise<number>;
+  /** Ends the broker's process with SIGKILL. */
+  kill(brokerId: number): Promise<void>;
+  /** A controlled shutdown, which moves the broker's leaderships first. */
+  stopBroker(brokerId: number): Promise<void>;
+  /** Starts the broker, after stopping it if it is running. */
+  restart(brokerId: number): Promise<void>;
+  /** Suspends the process with SIGSTOP. Its connections stay open. */
+  freeze(brokerId: number): Promise<void>;
+  unfreeze(brokerId: number): Promise<void>;
+  /** Disconnects the broker from the other nodes, but not from its clients. */
+  isolate(brokerId: number): Promise<void>;
+  rejoin(brokerId: number): Promise<void>;
+}
+
+interface TopicReply {
+  readonly partitions: readonly { readonly leader: number | null }[];
+}
+interface ClusterReply {
+  readonly processes: readonly { readonly id: number; readonly state: string }[];
+}
+
+const LEADER_TIMEOUT_MS = 30_000;
+const LEADER_POLL_MS = 50;
+
+export function brokerControl(send: Send): BrokerControl {
+  const action = (verb: string) => async (brokerId: number) => {
+    await send(`Vitrine could not ${verb} broker ${brokerId}`, "POST", `/v1/brokers/${brokerId}/${verb}`);
+  };
+  return {
+    async leaderOf(topic, partition = 0) {
+      const failure = `Vitrine could not find the leader of ${topic}-${partition}`;
+      const deadlineMs = performance.now() + LEADER_TIMEOUT_MS;
+      do {
+        const { partitions } = await send<TopicReply>(failure, "GET", `/v1/topics/${encodeURIComponent(topic)}`);
+        const leader = partitions[partition]?.leader;
+        if (leader === undefined) throw new Error(`${failure}: its last partition is ${partitions.length - 1}`);
+        // The metadata names a failed broker until the controller has noticed.
+        const { processes } = await send<ClusterReply>(failure, "GET", "/v1/cluster");
+        if (processes.some(({ id, state }) => id === leader && state === "running")) return leader!;
+        await sleep(LEADER_POLL_MS);
+      } while (performance.now() < deadlineMs);
+      throw new Error(`${failure}: no running broker took over within ${LEADER_TIMEOUT_MS} ms; restart a replica`);
+    },
+    kill: action("kill"),
+    stopBroker: action("stop"),
+    restart: action("restart"),
+    freeze: action("freeze"),
+    unfreeze: action("unfreeze"),
+    isolate: action("isolate"),
+    rejoin: action("rejoin"),
+  };
+}

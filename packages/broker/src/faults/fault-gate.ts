@@ -1,0 +1,171 @@
+/** The one place where fault rules act on Kafka requests: between the listener and everything that serves them. */
+import { type FaultSubject, type FaultSync, type InjectedFault, isNode } from "@vitrine/core";
+import {
+  ApiKey,
+  apiName,
+  FAULTS_TAG,
+  type FetchResponse,
+  jsonTag,
+  newDescribeClusterResponse,
+  tagJson,
+} from "@vitrine/protocol/types";
+import { type ApiRequest, HTTP_CLIENT_ID, type Reply, type RequestContext } from "../ports.ts";
+import { unwrapForwarded } from "../requests/forwarding.ts";
+import type { BrokerParts } from "../requests/request.ts";
+import { type AnyTarget, FAULT_TARGETS, failureOf, topicNamesOf, withSessionPartitions } from "./fault-targets.ts";
+import type { NodeFaults } from "./node-faults.ts";
+
+type Serve = (request: ApiRequest, from: RequestContext, reply: Reply) => void;
+
+interface Exchange {
+  readonly request: ApiRequest;
+  readonly from: RequestContext;
+  readonly reply: Reply;
+}
+
+/** The software names of the cluster's own processes, which use the client listeners of an unsecured cluster. */
+const OWN_SOFTWARE: ReadonlySet<string | null | undefined> = new Set([
+  HTTP_CLIENT_ID,
+  "vitrine-connect",
+  "vitrine-lab",
+  "vitrine-mirror",
+  "vitrine-schema-registry",
+  "vitrine-sql",
+  "vitrine-up",
+]);
+
+export class FaultGate {
+  readonly #parts: BrokerParts;
+  readonly #faults: NodeFaults;
+  readonly #serve: Serve;
+  /**
+   * The connections with a request that a rule is holding, and their later requests, which must not overtake it. The
+   * listener limits how many a connection has. "closing": a rule has cut the connection, so nothing more is served.
+   */
+  readonly #blocked = new Map<string, Exchange[] | "closing">();
+
+  constructor(parts: BrokerParts, faults: NodeFaults, serve: Serve) {
+    this.#parts = parts;
+    this.#faults = faults;
+    this.#serve = serve;
+  }
+
+  /** Runs within a turn. */
+  serve(request: ApiRequest, from: RequestContext, reply: Reply): void {
+    if (from.listener !== "client") {
+      if (request.apiKey !== ApiKey.DescribeCluster || !this.#servePoll(request, from, reply))
+        this.#serve(request, from, reply);
+      return;
+    }
+    const waiting = this.#blocked.size === 0 ? undefined : this.#blocked.get(from.connectionId);
+    if (waiting === "closing") this.#reply(reply, "close");
+    else if (waiting !== undefined) waiting.push({ request, from, reply });
+    else if (request.apiKey === ApiKey.Fetch) this.#serveFetch(request, from, reply);
+    else if (this.#faults.ruleCount === 0) this.#serve(request, from, reply);
+    else this.#claim({ request, from, reply });
+  }
+
+  /** Only a holder of the cluster secret can reach the peer listener, and it must act for itself (FI9). */
+  #servePoll(request: ApiRequest, from: RequestContext, reply: Reply): boolean {
+    const poll = tagJson(request.body as object, FAULTS_TAG) as FaultSync | null;
+    if (poll === null) return false;
+    const principals = [from.principal, unwrapForwarded(request, from)[1].principal];
+    if (this.#parts.access.isEnabled && !principals.every(isNode)) return false;
+    this.#faults.sync(poll, (claims) =>
+      this.#reply(reply, newDescribeClusterResponse({ unknownTags: [jsonTag(FAULTS_TAG, claims)] })),
+    );
+    return true;
+  }
+
+  /** A rule acts on the response, so that a fetch that was already waiting cannot deliver a later record (FI4). */
+  #serveFetch(sent: ApiRequest, from: RequestContext, reply: Reply): void {
+    this.#serve(sent, from, (response, muteMs) => {
+      const body = response as FetchResponse | "close";
+      if (this.#faults.ruleCount === 0 || body === "close" || body.errorCode !== 0 || isExempt(from))
+        return reply(body, muteMs);
+      const request = withSessionPartitions(sent, this.#parts.sessions.partitionsOf(body.sessionId));
+      const exchange = { request, from, reply: (faulty: Parameters<Reply>[0]) => reply(faulty, muteMs) };
+      this.#faults.claim(this.#subjectOf(request), (fault) => {
+        if (fault === null) this.#reply(exchange.reply, body);
+        else fault.wait(fault.rule.delayMs, () => this.#respond(exchange, fault, body));
+      });
+    });
+  }
+
+  #claim(exchange: Exchange): void {
+    const { request, from, reply } = exchange;
+    if (!FAULT_TARGETS.has(request.apiKey) || isExempt(from)) return this.#serve(request, from, reply);
+    const waiting: Exchange[] = [];
+    this.#blocked.set(from.connectionId, waiting);
+    const resume = (fault: InjectedFault | null) => {
+      this.#blocked.delete(from.connectionId);
+      if (fault === null) this.#serve(request, from, reply);
+      else this.#inject(exchange, fault);
+      for (const later of waiting) this.serve(later.request, later.from, later.reply);
+    };
+    this.#faults.claim(this.#subjectOf(request), (fault) => {
+      if (fault === null || fault.rule.delayMs === 0) resume(fault);
+      else fault.wait(fault.rule.delayMs, () => resume(fault));
+    });
+  }
+
+  #inject(exchange: Exchange, fault: InjectedFault): void {
+    const { request, from } = exchange;
+    const { disconnect, error, isApplied } = fault.rule;
+    if (disconnect !== null && from.onClosed !== undefined) {
+      this.#blocked.set(from.connectionId, "closing");
+      from.onClosed(() => this.#parts.runtime.enqueue(() => this.#blocked.delete(from.connectionId)));
+    }
+    const isWhole = error === null || isApplied;
+    const body = isWhole ? request.body : targetOf(request).rest(request.body, this.#failureOf(request, fault));
+    if (disconnect === "before" || body === null) return this.#respond(exchange, fault, null);
+    this.#serve({ ...request, body }, from, (response, muteMs) => {
+      // As in Kafka, a producer with acks=0 learns of an error only by losing its connection.
+      const isLost = response === "close" || (response === null && error !== null);
+      const reply: Reply = (faulty) => exchange.reply(isLost ? "close" : faulty, muteMs);
+      this.#respond({ request, from, reply }, fault, isLost ? null : (response as object | null));
+    });
+  }
+
+  /** `response` is that of the part of the request that was served, if any. */
+  #respond({ request, from, reply }: Exchange, fault: InjectedFault, response: object | null): void {
+    const { id, disconnect, error, responseDelayMs } = fault.rule;
+    const send = () => {
+      if (disconnect !== null) {
+        from.recordRejection?.(`sent a ${apiName(request.apiKey)} request, and fault rule ${id} closed the connection`);
+        this.#reply(reply, "close");
+      } else if (error === null) this.#reply(reply, response);
+      else this.#reply(reply, targetOf(request).fail(request.body, this.#failureOf(request, fault), response));
+    };
+    if (responseDelayMs === 0) send();
+    else fault.wait(responseDelayMs, send);
+  }
+
+  #subjectOf(request: ApiRequest): FaultSubject {
+    return {
+      ...targetOf(request).subject(request.body, topicNamesOf(request, this.#parts.image())),
+      request: apiName(request.apiKey),
+      via: "kafka",
+      clientId: request.clientId,
+      broker: this.#parts.runtime.config.nodeId,
+    };
+  }
+
+  #failureOf(request: ApiRequest, { rule }: InjectedFault) {
+    return failureOf(rule, request, this.#parts.image());
+  }
+
+  /** An error while writing a response must not end the turn. */
+  #reply(reply: Reply, body: Parameters<Reply>[0]): void {
+    this.#parts.runtime.errors.run("answer", "a response that a fault rule held", () => reply(body));
+  }
+}
+
+function targetOf({ apiKey }: ApiRequest): AnyTarget {
+  return FAULT_TARGETS.get(apiKey)!;
+}
+
+/** A request from a closed connection, such as a parked fetch, would use up a hit that no client sees (FI5). */
+function isExempt({ principal, software, isClosed }: RequestContext): boolean {
+  return isNode(principal) || OWN_SOFTWARE.has(software?.().name) || isClosed?.() === true;
+}

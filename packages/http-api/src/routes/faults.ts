@@ -1,0 +1,126 @@
+/** Fault rules: /faults. Changing them needs the same authority as killing a broker. */
+import { Fault, FaultBody, FaultList } from "@vitrine/api";
+import { PROCESS_CONTROL } from "@vitrine/http-server";
+import { type FaultRules, rejectRequest } from "@vitrine/operations";
+import type { FastifyInstance, FastifyRequest } from "fastify";
+import Type from "typebox";
+import { rejectIfAttached } from "../access/attached.ts";
+import { readJson } from "../body/read-json.ts";
+import { durationMs } from "../http/parse-date.ts";
+import { DURATION, querySchema } from "../http/query.ts";
+import type { HttpContext } from "../options.ts";
+import type { TailGate } from "../read/tail-gate.ts";
+import { addRoute } from "./add-route.ts";
+import { requireStartupToken } from "./process-control.ts";
+import { bodies, replies } from "./schemas.ts";
+
+const WAIT_MS_MAX = 60_000;
+const FaultParams = Type.Object({ id: Type.Integer({ minimum: 1 }) });
+const WaitQuery = querySchema({
+  hits: Type.Integer({ minimum: 1, description: "with wait: the number of hits to wait for; default 1" }),
+  wait: Type.String({ ...DURATION, description: "how long to wait for the hits; at most 60s" }),
+});
+const COMMON = { tags: ["faults"], permission: PROCESS_CONTROL };
+const CHANGE = { ...COMMON, security: [{ token: [] }] };
+
+export function faultRoutes(app: FastifyInstance, context: HttpContext, gate: TailGate): void {
+  addRoute(app, "POST", "/faults", {
+    ...CHANGE,
+    operationId: "addFault",
+    summary: "Add a rule that fails, delays or disconnects selected client requests",
+    description: "Responds when every running broker applies the rule. An invalid rule gets the valid choices.",
+    body: bodies({ "application/json": FaultBody }),
+    response: replies({ 201: Fault }, [400, 401, 403, 409, 415, 422, 501]),
+    async handler(request, reply) {
+      const rules = rulesToChange(request, context);
+      const body = await readJson(request.raw, FaultBody, { idleMs: context.limits.bufferedBodyIdleMs });
+      const fault = await rules.add(body);
+      request.engine.noteAction("alter-fault-rules", [changeOf(fault, null, fault.description)]);
+      return reply.code(201).header("location", `${context.pathPrefix}/v1/faults/${fault.id}`).send(fault);
+    },
+  });
+  addRoute(app, "GET", "/faults", {
+    ...COMMON,
+    operationId: "listFaults",
+    summary: "List the active and the recently ended fault rules, with their hits",
+    response: replies({ 200: FaultList }, [501]),
+    handler: (request, reply) =>
+      reply.header("cache-control", "no-store").send({ faults: rulesOf(request, context).list() }),
+  });
+  addRoute(app, "GET", "/faults/:id", {
+    ...COMMON,
+    operationId: "getFault",
+    summary: "Read a fault rule, or wait for its hits",
+    description: "With wait, it also responds when the rule ends or the time is up, so compare `hits`.",
+    params: FaultParams,
+    querystring: WaitQuery,
+    response: replies({ 200: Fault }, [404, 422, 501, 503]),
+    async handler(request, reply) {
+      const { hits = 1, wait = "0" } = request.query;
+      const waitMs = Math.min(durationMs(wait) ?? 0, WAIT_MS_MAX);
+      const rules = rulesOf(request, context);
+      const fault = await gate.count(reply, () => rules.get(request.params.id, hits, waitMs, gate.signalOf(reply)));
+      return reply.header("cache-control", "no-store").send(fault ?? rejectUnknown(request.params.id));
+    },
+  });
+  addRoute(app, "DELETE", "/faults/:id", {
+    ...CHANGE,
+    operationId: "removeFault",
+    summary: "Remove a fault rule, and release the requests that it delays",
+    params: FaultParams,
+    response: replies({ 200: Fault }, [401, 403, 404, 501]),
+    async handler(request) {
+      const [fault] = await removeFaults(request, rulesToChange(request, context), request.params.id);
+      return fault ?? rejectUnknown(request.params.id);
+    },
+  });
+  addRoute(app, "DELETE", "/faults", {
+    ...CHANGE,
+    operationId: "clearFaults",
+    summary: "Remove all fault rules, and release the requests that they delay",
+    response: replies({ 200: FaultList }, [401, 403, 501]),
+    handler: async (request) => ({ faults: await removeFaults(request, rulesToChange(request, context)) }),
+  });
+}
+
+/** Removes one rule or all. Only active rules get an audit log entry, because the others no longer had an effect. */
+export async function removeFaults(request: FastifyRequest, rules: FaultRules, id?: number): Promise<Fault[]> {
+  const removed = await rules.remove(id);
+  const active = removed.filter(({ state }) => state === "removed");
+  const changes = active.map((fault) => changeOf(fault, fault.description, null));
+  if (changes.length > 0) request.engine.noteAction("alter-fault-rules", changes);
+  return removed;
+}
+
+function changeOf({ id }: Fault, before: string | null, after: string | null) {
+  return { of: "fault rule", name: String(id), field: "rule", before, after };
+}
+
+function rulesOf({ engine }: FastifyRequest, { faultRules }: HttpContext): FaultRules {
+  rejectIfAttached(engine, "faults cannot be injected");
+  return (
+    faultRules ??
+    rejectRequest({
+      status: 501,
+      slug: "no-process-control",
+      title: "Fault rules not available",
+      detail: "this server does not manage the cluster; use the gateway of vitrine up (port 8080 by default)",
+    })
+  );
+}
+
+function rulesToChange(request: FastifyRequest, context: HttpContext): FaultRules {
+  const rules = rulesOf(request, context);
+  requireStartupToken(request, context);
+  return rules;
+}
+
+function rejectUnknown(id: number): never {
+  rejectRequest({
+    status: 404,
+    slug: "unknown-fault-rule",
+    title: "Unknown fault rule",
+    detail: `fault rule ${id} does not exist; it may have been removed, or cleared by a reset`,
+    hint: "GET /faults lists the rules",
+  });
+}

@@ -1,0 +1,97 @@
+/** A gateway's fault rules and their hits. It decides every hit in the cluster, and does no I/O (FI10 to FI12). */
+import { type Fault, FAULT_LIMITS, type FaultBody, type FaultHit } from "@vitrine/api";
+import { type FaultMatch, type FaultRule, type Random, seededRandom } from "@vitrine/core";
+import { rejectRequest } from "../problems/problem-error.ts";
+import { describeRule, readRule, toFaultRule } from "./read-rule.ts";
+
+export type FaultState = Omit<Fault, "warnings">;
+
+interface Entry {
+  readonly fault: FaultState & { readonly last_hits: FaultHit[] };
+  readonly rule: FaultRule;
+  readonly random: Random;
+}
+
+export class FaultLedger {
+  /** Increases whenever the nodes need a new copy of the rules. */
+  version = 0;
+  /** Oldest first. */
+  readonly #entries = new Map<number, Entry>();
+  #lastId = 0;
+
+  /** The result is updated in place. Throws a problem if the rule is invalid. */
+  add(given: FaultBody, wallMs: number): FaultState {
+    const body = readRule(given);
+    if (this.activeRules().length >= FAULT_LIMITS.activeRules)
+      rejectRequest({
+        status: 409,
+        slug: "too-many-fault-rules",
+        title: "Too many fault rules",
+        detail: `the limit of ${FAULT_LIMITS.activeRules} active fault rules has been reached; remove some first`,
+      });
+    const id = ++this.#lastId;
+    const fault: Entry["fault"] = {
+      id,
+      rule: body,
+      description: describeRule(body),
+      state: "active",
+      created_ms: wallMs,
+      expires_ms: wallMs + body.expires_in_ms!,
+      selected: 0,
+      hits: 0,
+      last_hits: [],
+    };
+    this.#entries.set(id, { fault, rule: toFaultRule(id, body), random: seededRandom(body.seed ?? 0) });
+    this.version++;
+    return fault;
+  }
+
+  get(id: number): FaultState | undefined {
+    return this.#entries.get(id)?.fault;
+  }
+
+  list(): FaultState[] {
+    return Array.from(this.#entries.values(), ({ fault }) => fault);
+  }
+
+  activeRules(): FaultRule[] {
+    return [...this.#entries.values()].filter(({ fault }) => fault.state === "active").map(({ rule }) => rule);
+  }
+
+  /** The first rule that takes the request. One that lets it pass leaves it to the next. */
+  decide(matches: readonly FaultMatch[], wallMs: number): FaultRule | null {
+    for (const { ruleId, clientId, ...match } of matches) {
+      const entry = this.#entries.get(ruleId);
+      if (entry?.fault.state !== "active") continue;
+      const { fault, random } = entry;
+      const { skip = 0, share = 1, times } = fault.rule;
+      if (++fault.selected <= skip || random.nextUint32() >= share * 2 ** 32) continue;
+      const partitions = match.partitions && [...match.partitions];
+      fault.last_hits.push({ time_ms: wallMs, ...match, client_id: clientId, partitions });
+      if (fault.last_hits.length > FAULT_LIMITS.listedHits) fault.last_hits.shift();
+      if (++fault.hits === times) this.#end(fault, "exhausted");
+      return entry.rule;
+    }
+    return null;
+  }
+
+  expire(id: number): void {
+    const fault = this.get(id);
+    if (fault?.state === "active") this.#end(fault, "expired");
+  }
+
+  remove(id: number): void {
+    const fault = this.get(id);
+    if (fault === undefined) return;
+    if (fault.state === "active") fault.state = "removed";
+    this.#entries.delete(id);
+    this.version++;
+  }
+
+  #end(fault: FaultState, state: Fault["state"]): void {
+    fault.state = state;
+    this.version++;
+    const ended = this.list().filter((other) => other.state !== "active" && other !== fault);
+    if (ended.length >= FAULT_LIMITS.endedRules) this.#entries.delete(ended[0]!.id);
+  }
+}

@@ -1,0 +1,161 @@
+/** The fault rules of a gateway: adds and removes them, distributes them to the nodes, and waits for their hits. */
+import { randomUUID } from "node:crypto";
+import type { Fault, FaultBody } from "@vitrine/api";
+import { closest, type FaultClaim, type FaultPoint, type FaultSync, type NodeId } from "@vitrine/core";
+import type { Engine } from "@vitrine/kafka-client/engine";
+import { ApiKey, FAULTS_TAG, jsonTag, newDescribeClusterRequest, tagJson } from "@vitrine/protocol/types";
+import { FaultLedger, type FaultState } from "./fault-ledger.ts";
+import { NodeLink, type PollResult } from "./node-link.ts";
+
+/** A node holds a poll for up to a second. */
+const POLL_TIMEOUT_MS = 5_000;
+/** How long a change waits for an unfenced broker that does not respond. */
+const CONFIRM_WITHIN_MS = 10_000;
+const THIS_PROCESS = "this process";
+
+export class FaultRules {
+  readonly #engine: Engine;
+  readonly #local: FaultPoint;
+  readonly #closing: AbortSignal;
+  readonly #ownerId = randomUUID();
+  readonly #ledger = new FaultLedger();
+  readonly #links = new Map<NodeId | typeof THIS_PROCESS, NodeLink>();
+  readonly #expiryTimers = new Map<number, NodeJS.Timeout>();
+  readonly #waiters = new Set<() => void>();
+
+  /** `engine` must act as the node, which makes it use the brokers' peer listeners. */
+  constructor(engine: Engine, local: FaultPoint, closing: AbortSignal) {
+    this.#engine = engine;
+    this.#local = local;
+    this.#closing = closing;
+    const stopWatching = engine.onMetadata(() => this.#update());
+    closing.addEventListener("abort", () => {
+      stopWatching();
+      this.#update();
+    });
+  }
+
+  /** Resolves when the rule is in force on every running broker (FI6). Throws a problem if it is invalid. */
+  async add(body: FaultBody): Promise<Fault> {
+    const fault = this.#ledger.add(body, Date.now());
+    const expire = () => {
+      this.#ledger.expire(fault.id);
+      this.#update();
+    };
+    this.#expiryTimers.set(fault.id, setTimeout(expire, fault.rule.expires_in_ms).unref());
+    await this.#distribute();
+    return this.#describe(fault);
+  }
+
+  list(): Fault[] {
+    return this.#ledger.list().map((fault) => this.#describe(fault));
+  }
+
+  /** Waits until the rule has this many hits or has ended, for at most `waitMs`. null: there is no such rule. */
+  async get(id: number, hits = 0, waitMs = 0, signal?: AbortSignal): Promise<Fault | null> {
+    const fault = this.#ledger.get(id);
+    if (fault === undefined) return null;
+    await this.#until(() => fault.hits >= hits || fault.state !== "active" || signal?.aborted === true, waitMs);
+    return this.#describe(fault);
+  }
+
+  /** Removes one rule or all, and returns their final state. The requests that they delay continue at once. */
+  async remove(id?: number): Promise<Fault[]> {
+    const removed = this.#ledger.list().filter((fault) => (id ?? fault.id) === fault.id);
+    for (const fault of removed) this.#ledger.remove(fault.id);
+    if (removed.length > 0) await this.#distribute();
+    return removed.map((fault) => this.#describe(fault));
+  }
+
+  #distribute(): Promise<void> {
+    const { version } = this.#ledger;
+    this.#update();
+    const isAwaited = (node: NodeId | typeof THIS_PROCESS, { confirmedVersion, failure }: NodeLink) =>
+      confirmedVersion < version &&
+      failure !== "down" &&
+      failure !== "unsupported" &&
+      (node === THIS_PROCESS || this.#engine.broker(node)?.fenced === false);
+    return this.#until(() => ![...this.#links].some(([node, link]) => isAwaited(node, link)), CONFIRM_WITHIN_MS);
+  }
+
+  #update(): void {
+    if (this.#ledger.version === 0) return;
+    for (const [id, timer] of this.#expiryTimers) {
+      if (this.#ledger.get(id)?.state === "active") continue;
+      clearTimeout(timer);
+      this.#expiryTimers.delete(id);
+    }
+    const others = this.#engine.brokers().filter(({ id }) => id !== this.#engine.selfId);
+    for (const node of [THIS_PROCESS, ...others.map(({ id }) => id)] as const) {
+      if (!this.#links.has(node)) this.#links.set(node, this.#openLink(node));
+      this.#links.get(node)!.update();
+    }
+    for (const check of this.#waiters) check();
+  }
+
+  #openLink(node: NodeId | typeof THIS_PROCESS): NodeLink {
+    return new NodeLink({
+      ownerId: this.#ownerId,
+      ledger: this.#ledger,
+      send: (poll, signal) =>
+        node === THIS_PROCESS ? this.#pollLocally(poll, signal) : this.#pollBroker(node, poll, signal),
+      isWanted: () => !this.#closing.aborted && (node === THIS_PROCESS || this.#engine.broker(node) !== undefined),
+      onPolled: () => this.#update(),
+    });
+  }
+
+  #pollLocally(poll: FaultSync, signal: AbortSignal): Promise<PollResult> {
+    return new Promise((resolve) => {
+      signal.addEventListener("abort", () => resolve("no-response"));
+      this.#local.sync(poll, resolve);
+    });
+  }
+
+  /** DescribeCluster only carries the tag. A broker that does not know the tag responds without it. */
+  async #pollBroker(node: NodeId, poll: FaultSync, signal: AbortSignal): Promise<PollResult> {
+    const request = newDescribeClusterRequest({ unknownTags: [jsonTag(FAULTS_TAG, poll)] });
+    const options = { to: { node }, timeoutMs: POLL_TIMEOUT_MS, longPoll: true, signal };
+    const result = await this.#engine.call(ApiKey.DescribeCluster, request, options);
+    if (!result.ok) return result.reason === "refused" ? "down" : "no-response";
+    return (tagJson(result.body, FAULTS_TAG) as FaultClaim[] | null) ?? "unsupported";
+  }
+
+  #until(isDone: () => boolean, waitMs: number): Promise<void> {
+    if (waitMs === 0 || isDone()) return Promise.resolve();
+    return new Promise((resolve) => {
+      const finish = () => {
+        clearTimeout(timer);
+        this.#waiters.delete(check);
+        resolve();
+      };
+      const check = () => (isDone() || this.#closing.aborted ? finish() : undefined);
+      const timer = setTimeout(finish, waitMs);
+      this.#waiters.add(check);
+    });
+  }
+
+  #describe(fault: FaultState): Fault {
+    const warnings = fault.state === "active" ? [...this.#selectorWarnings(fault.rule), ...this.#linkWarnings()] : [];
+    return { ...fault, last_hits: [...fault.last_hits], warnings };
+  }
+
+  /** These are not errors, because a test may add a rule before the topic is created. */
+  *#selectorWarnings({ topic: name, partition, broker }: FaultBody): Iterable<string> {
+    if (broker !== undefined && this.#engine.broker(broker) === undefined) yield `broker ${broker} does not exist`;
+    if (name === undefined) return;
+    const topic = this.#engine.topic(name);
+    if (topic === undefined) {
+      const names = Array.from(this.#engine.topics(), (other) => other.name);
+      const near = closest(name, names);
+      yield `topic ${name} does not exist${near === undefined ? "" : `; did you mean ${near}?`}`;
+    } else if (partition !== undefined && partition >= topic.partitions.length)
+      yield `${name}-${partition} does not exist: the topic's last partition is ${topic.partitions.length - 1}`;
+  }
+
+  *#linkWarnings(): Iterable<string> {
+    for (const [node, { failure }] of this.#links) {
+      if (failure === "unsupported") yield `broker ${node} runs a release without fault rules; upgrade it`;
+      if (failure === "no-response") yield `broker ${node} does not respond to the gateway, and may not apply the rule`;
+    }
+  }
+}
