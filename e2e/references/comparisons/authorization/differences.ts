@@ -14,7 +14,7 @@ const DIFFERENCES: readonly Difference[] = [
     vitrine: /^(?!.*(records|TOPIC_AUTHORIZATION)).*CLUSTER_AUTHORIZATION_FAILED/,
   },
   {
-    reason: "Only brokers may send these versions, even if a client has CLUSTER_ACTION.",
+    reason: "Besides CLUSTER_ACTION, a client needs WRITE on the transactional id and the topics.",
     request: /^AddPartitionsToTxn v[45] /,
     kafka: /^resultsByTransaction/,
     vitrine: /^errorCode=CLUSTER_AUTHORIZATION_FAILED$/,

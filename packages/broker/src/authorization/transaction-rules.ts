@@ -32,7 +32,11 @@ export const initProducerId: Rule<"InitProducerId"> = ({ transactionalId: id, en
 
 export const addPartitionsToTxn: Rule<"AddPartitionsToTxn"> = (request, { access, image, version }) => {
   if (version >= 4) {
-    if (access.check("CLUSTER_ACTION", "CLUSTER")) return null;
+    // Kafka needs only CLUSTER_ACTION, which would let a Connect worker add partitions to any user's transaction.
+    const mayWrite = ({ transactionalId, topics }: (typeof request.transactions)[number]) =>
+      access.check("WRITE", "TRANSACTIONAL_ID", transactionalId) &&
+      topics.every(({ name }) => !isInternalTopic(name) && access.check("WRITE", "TOPIC", name));
+    if (access.check("CLUSTER_ACTION", "CLUSTER") && request.transactions.every(mayWrite)) return null;
     return { rejection: newAddPartitionsToTxnResponse({ errorCode: CLUSTER_DENIED }) };
   }
   const topics = request.v3AndBelowTopics;

@@ -1,4 +1,6 @@
-/** For each Kafka request that fault rules cover: what they select it by, and where its response has the error (FI3). */
+/**
+ * For each Kafka request that fault rules cover: what they select it by, and where its response has the error (FI3).
+ */
 import {
   errorCode,
   type ErrorName,
@@ -246,24 +248,40 @@ const added = new PartitionList<Request<"AddPartitionsToTxn">["v3AndBelowTopics"
   (index) => index,
 );
 
-/** Clients send versions up to 3. The request is atomic, so the other partitions are not attempted. */
+function transactionsOf(request: Request<"AddPartitionsToTxn">, version: number) {
+  const { v3AndBelowTransactionalId: transactionalId, v3AndBelowTopics: topics } = request;
+  return version < 4 ? [{ transactionalId, topics }] : request.transactions;
+}
+
+/** The request is atomic, so the other partitions are not attempted. */
 const addPartitionsToTxn: TargetOf<"AddPartitionsToTxn"> = {
-  subject: (request, names) => ({
-    transactionalIds: [request.v3AndBelowTransactionalId],
-    topics: added.named(request.v3AndBelowTopics, names),
-  }),
+  subject(request, names) {
+    const transactions = transactionsOf(request, names.version);
+    return {
+      transactionalIds: transactions.map(({ transactionalId }) => transactionalId),
+      topics: transactions.flatMap(({ topics }) => added.named(topics, names)),
+    };
+  },
   rest: () => null,
-  fail: ({ v3AndBelowTopics }, failure) =>
-    wire.newAddPartitionsToTxnResponse({
-      resultsByTopicV3AndBelow: v3AndBelowTopics.map(({ name, partitions }) => ({
+  fail(request, failure) {
+    const codeOf = (name: string, partition: number) =>
+      !failure.isAboutTopic || failure.selectsPartition({ name }, partition)
+        ? failure.errorCode
+        : errorCode("OPERATION_NOT_ATTEMPTED");
+    const results = transactionsOf(request, failure.version).map(({ transactionalId, topics }) => ({
+      transactionalId,
+      topicResults: topics.map(({ name, partitions }) => ({
         name,
-        resultsByPartition: partitions.map((partitionIndex) => {
-          const isSelected = !failure.isAboutTopic || failure.selectsPartition({ name }, partitionIndex);
-          const partitionErrorCode = isSelected ? failure.errorCode : errorCode("OPERATION_NOT_ATTEMPTED");
-          return { partitionIndex, partitionErrorCode };
-        }),
+        resultsByPartition: partitions.map((index) => ({
+          partitionIndex: index,
+          partitionErrorCode: codeOf(name, index),
+        })),
       })),
-    }),
+    }));
+    return wire.newAddPartitionsToTxnResponse(
+      failure.version < 4 ? { resultsByTopicV3AndBelow: results[0]!.topicResults } : { resultsByTransaction: results },
+    );
+  },
 };
 
 /** For a request whose response has one error, at its top level. */

@@ -3,7 +3,8 @@
  * marker when it ends.
  *
  * - Clients send versions 0 to 3, for one transaction. Brokers send v4+, for several: they add partitions for
- *   transactions v2 clients and only verify them for older clients (KIP-890).
+ *   transactions v2 clients and only verify them for older clients (KIP-890). As in Kafka, a client may
+ *   send them too, and @platformatic/kafka does.
  * - One unknown partition fails all partitions of that transaction in the request; the others get
  *   OPERATION_NOT_ATTEMPTED.
  */
@@ -21,14 +22,10 @@ import { gather } from "./gather.ts";
 /** The first version for brokers. */
 const BATCHED_SINCE = 4;
 
-export const addPartitionsToTxn: Handler = (parts, request, from, reply) => {
+export const addPartitionsToTxn: Handler = (parts, request, _from, reply) => {
   const body = request.body as AddPartitionsToTxnRequest;
   const apiVersion = versionOf(request);
   const isBatched = apiVersion >= BATCHED_SINCE;
-  if (isBatched && from.listener === "client") {
-    reply(newAddPartitionsToTxnResponse({ errorCode: errorCode("CLUSTER_AUTHORIZATION_FAILED") }));
-    return;
-  }
   const add = (transaction: Transaction, complete: (result: Result) => void) => {
     const missing = unknownPartitions(parts, transaction);
     if (missing) complete(missing);
