@@ -96,7 +96,9 @@ export interface InjectedFault extends AsyncDisposable {
   remove(): Promise<void>;
 }
 
-/** Sends a request to the cluster, and resolves with the JSON response. An error response rejects, with its `status`. */
+/**
+ * Sends a request to the cluster, and resolves with the JSON response. An error response rejects, with its `status`.
+ */
 export type Send = <Reply>(failure: string, method: string, path: string, body?: object) => Promise<Reply>;
 
 interface FaultReply extends Omit<FaultStatus, "lastHits"> {

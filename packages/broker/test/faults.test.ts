@@ -1,0 +1,298 @@
+/** Fault rules on one broker. The test plays the gateway, and gives each claim to the oldest rule that selects it. */
+import { faultRequestTypes } from "../../api/src/fault-requests.ts";
+import {
+  ANONYMOUS,
+  errorCode,
+  type FaultClaim,
+  type FaultDecision,
+  type FaultRule,
+  type FaultSync,
+  seededRandom,
+  ZERO_UUID,
+} from "@vitrine/core";
+import { buildBatch, CLIENT_ADVERTISED, decodeRequest, encodeRequest, encodeResponse } from "@vitrine/protocol";
+import * as wire from "@vitrine/protocol/types";
+import { expect, test } from "vitest";
+import { APIS } from "../../protocol/messages/index.ts";
+import { sampleMessage } from "../../protocol/test/sample.ts";
+import { FAULT_TARGETS } from "../src/faults/fault-targets.ts";
+import type { RequestContext } from "../src/ports.ts";
+import { GroupClient } from "./group-client.ts";
+import { SmallCluster } from "./small-cluster.ts";
+import { TestClient } from "./test-client.ts";
+
+const { ApiKey } = wire;
+const UNSET = { via: null, topic: null, partition: null, group: null, clientId: null, transactionalId: null };
+const NO_EFFECT = { broker: null, delayMs: 0, error: null, isApplied: false, responseDelayMs: 0, disconnect: null };
+
+class Gateway {
+  readonly cluster = new SmallCluster();
+  readonly client = new TestClient(this.cluster);
+  hits = 0;
+  isSilent = false;
+  #rules: FaultRule[] = [];
+  #times = Infinity;
+  #poll: FaultSync = { ownerId: "gateway", sequence: 0, version: 0, rules: [], retainedIds: [], decisions: [] };
+  readonly #node: number;
+
+  /** Node 1 leads both topics. */
+  constructor(node?: (gateway: Gateway) => number) {
+    for (const name of ["orders", "stock"]) this.client.createTopic(name, { replicas: [1, 2, 3] });
+    this.#node = node?.(this) ?? 1;
+  }
+
+  /** Replaces the rule; null removes it. */
+  inject(rule: (Partial<FaultRule> & { request: string }) | null, times = Infinity): void {
+    const version = this.#poll.version + 1;
+    this.#rules = rule === null ? [] : [{ id: version, ...UNSET, ...NO_EFFECT, ...rule }];
+    this.#poll = { ...this.#poll, version, retainedIds: this.#rules.map(({ id }) => id) };
+    [this.hits, this.#times] = [0, times];
+    this.#sync([]);
+    this.cluster.pass(1);
+  }
+
+  #sync(decisions: readonly FaultDecision[]): void {
+    const poll = { ...this.#poll, sequence: this.#poll.sequence + 1, rules: this.#rules, decisions };
+    this.#poll = poll;
+    this.cluster.broker(this.#node).faults.sync(poll, (claims) => {
+      if (this.#poll === poll && !this.isSilent) this.#sync(claims.map((claim) => this.#decide(claim)));
+    });
+  }
+
+  #decide({ id }: FaultClaim): FaultDecision {
+    const isHit = this.#rules.length > 0 && this.hits < this.#times;
+    if (isHit) this.hits++;
+    return { claimId: id, rule: isHit ? this.#rules[0]! : null };
+  }
+
+  /** Sends a request on a connection that can be closed, without waiting. */
+  send<Body>(apiKey: number, apiVersion: number, body: object, from: Partial<RequestContext> = {}) {
+    const response: { body?: Body | "close" | null } = {};
+    const connection = { listener: "client", connectionId: "c", remote: "", principal: ANONYMOUS } as const;
+    const context = { ...connection, onClosed: () => {}, ...from };
+    const request = { apiKey, apiVersion, clientId: "shop", body };
+    this.cluster.broker(this.#node).submit(request, context, (reply) => (response.body = reply as Body));
+    return response;
+  }
+
+  write(value: string, topics = ["orders"], from: Partial<RequestContext> = {}, acks = -1) {
+    const partitionData = () => [
+      { index: 0, records: buildBatch([{ key: null, value: Buffer.from(value), timestampMs: 1 }]) },
+    ];
+    const topicData = topics.map((name) => ({ name, topicId: ZERO_UUID, partitionData: partitionData() }));
+    const request = wire.newProduceRequest({ acks, timeoutMs: 2_000, topicData });
+    return this.send<wire.ProduceResponse>(ApiKey.Produce, 9, request, from);
+  }
+}
+
+const errorsOf = ({ body }: ReturnType<Gateway["write"]>) =>
+  typeof body === "object" && body !== null
+    ? body.responses.map(({ name, partitionResponses }) => `${name} ${partitionResponses[0]!.errorCode}`).toSorted()
+    : body;
+
+test("FI3 every request type returns each of its errors in every version, in a field that the version has", () => {
+  const types = Object.entries(faultRequestTypes());
+  expect([...FAULT_TARGETS.keys()].map(wire.apiName).toSorted()).toEqual(types.map(([name]) => name).toSorted());
+  const gateway = new Gateway();
+  const random = seededRandom(3);
+  for (const [request, { errors }] of types) {
+    const api = APIS.find(({ name }) => name === request)!;
+    const { min, max } = CLIENT_ADVERTISED.get(api.key)!;
+    for (let apiVersion = Math.max(min, wire.apiRow(api.key)!.min), hits = 0; apiVersion <= max; hits = 0) {
+      for (let round = 0; hits < 3 && round < 200; round++) {
+        const error = errors[random.nextUint32() % errors.length]!;
+        gateway.inject({ request, error });
+        const header = { apiKey: api.key, apiVersion, correlationId: 1, clientId: "" };
+        const sample = { ...(sampleMessage(api.request, apiVersion, random) as object), ...PLAIN_FIELDS };
+        const { body } = decodeRequest(encodeRequest(header, sample).subarray(4));
+        const response = gateway.send<object>(api.key, apiVersion, body as object, { connectionId: `${round}` });
+        gateway.cluster.until(() => response.body !== undefined, request);
+        if (gateway.hits === 0 || response.body === "close") continue;
+        // These name nothing that could carry the error, which no real client's request does.
+        const { coordinatorKeys, groups } = body as { coordinatorKeys?: unknown[]; groups?: unknown[] };
+        if ((apiVersion >= 4 && coordinatorKeys?.length === 0) || (apiVersion >= 8 && groups?.length === 0)) continue;
+        if (request === "OffsetFetch" && !JSON.stringify(response.body).includes(`"errorCode":${errorCode(error)}`))
+          continue;
+        hits++;
+        const encode = (reply: object) => Buffer.from(encodeResponse(api.key, apiVersion, 1, reply)).toString("hex");
+        const codes = [error, ...(error === "PRODUCER_FENCED" ? (["INVALID_PRODUCER_EPOCH"] as const) : [])].map(
+          errorCode,
+        );
+        expect(encode(response.body!), `${request} v${apiVersion} ${error}`).not.toBe(
+          encode(withoutErrors(response.body, codes) as object),
+        );
+      }
+      expect(hits, `${request} v${apiVersion++}`).toBe(3);
+    }
+  }
+  expect([...gateway.cluster.broker(1).errors.counts]).toEqual([]);
+});
+
+/** Keeps random requests from waiting, creating topics, continuing a session or posing as a follower. */
+const PLAIN_FIELDS = {
+  acks: 1,
+  maxWaitMs: 0,
+  sessionId: 0,
+  sessionEpoch: -1,
+  replicaId: -1,
+  replicaState: { replicaId: -1, replicaEpoch: -1 },
+};
+
+function withoutErrors(value: unknown, codes: readonly number[]): unknown {
+  if (Array.isArray(value)) return value.map((item) => withoutErrors(item, codes));
+  if (typeof value !== "object" || value === null || value instanceof Uint8Array) return value;
+  const fields = Object.entries(value).map(([name, item]: [string, unknown]) => [
+    name,
+    /errorCode$/i.test(name) && codes.includes(item as number) ? 0 : withoutErrors(item, codes),
+  ]);
+  return Object.fromEntries(fields);
+}
+
+test("FI1 FI3 a write fails only for the selected topic, and is stored only if the rule is applied", () => {
+  const gateway = new Gateway();
+  const { cluster, client } = gateway;
+  gateway.inject({ request: "Produce", topic: "orders", error: "NOT_ENOUGH_REPLICAS" });
+  const writes = [gateway.write("a", ["orders", "stock"]), gateway.write("b", ["stock"])];
+  const unacknowledged = gateway.write("c", ["orders"], {}, 0);
+  cluster.pass(100);
+  expect([...writes, unacknowledged].map(errorsOf)).toEqual([["orders 19", "stock 0"], ["stock 0"], "close"]);
+  expect([gateway.hits, client.values("orders"), client.values("stock")]).toEqual([2, [], ["a", "b"]]);
+  gateway.inject({ request: "Produce", topic: "orders", error: "REQUEST_TIMED_OUT", isApplied: true });
+  const timedOut = gateway.write("d", ["orders", "stock"]);
+  cluster.pass(100);
+  expect([errorsOf(timedOut), client.values("orders")]).toEqual([["orders 7", "stock 0"], ["d"]]);
+});
+
+test("FI3 a coordinator's error fails a whole commit, and a topic's error only that topic", () => {
+  const gateway = new Gateway(({ cluster }) => new GroupClient(cluster, "billing").coordinator());
+  const call = <Body>(apiKey: number, body: object) => {
+    const response = gateway.send<Body>(apiKey, 7, body);
+    gateway.cluster.until(() => response.body !== undefined, "a response");
+    return response.body as Body;
+  };
+  const commit = (committedOffset: number) => {
+    const partitions = [wire.newOffsetCommitRequestOffsetCommitRequestPartition({ committedOffset })];
+    const topics = ["orders", "stock"].map((name) => ({ name, topicId: ZERO_UUID, partitions }));
+    const request = wire.newOffsetCommitRequest({ groupId: "billing", topics });
+    const response = call<wire.OffsetCommitResponse>(ApiKey.OffsetCommit, request);
+    return response.topics.map((topic) => `${topic.name} ${topic.partitions[0]!.errorCode}`).toSorted();
+  };
+  gateway.cluster.until(() => commit(1).every((line) => line.endsWith(" 0")), "the coordinator");
+  gateway.inject({ request: "OffsetCommit", topic: "orders", error: "NOT_COORDINATOR" });
+  expect(commit(2)).toEqual(["orders 16", "stock 16"]);
+  gateway.inject({ request: "OffsetCommit", topic: "orders", error: "TOPIC_AUTHORIZATION_FAILED" });
+  expect(commit(3)).toEqual(["orders 29", "stock 0"]);
+  const request = wire.newOffsetFetchRequest({ groupId: "billing", topics: null });
+  const { topics } = call<wire.OffsetFetchResponse>(ApiKey.OffsetFetch, request);
+  expect(topics.map(({ name, partitions }) => `${name} ${partitions[0]!.committedOffset}`).toSorted()).toEqual([
+    "orders 1",
+    "stock 3",
+  ]);
+});
+
+test("FI4 a fetch that was already waiting in a session fails, and the next one returns its record", () => {
+  const gateway = new Gateway();
+  const { cluster } = gateway;
+  const partitions = [wire.newFetchRequestFetchPartition({ partitionMaxBytes: 1_000 })];
+  const fetch = (fields: Partial<wire.FetchRequest>) =>
+    gateway.send<wire.FetchResponse>(
+      ApiKey.Fetch,
+      12,
+      wire.newFetchRequest({ minBytes: 1, maxWaitMs: 500, ...fields }),
+    );
+  const outcome = (response: ReturnType<typeof fetch>) => {
+    cluster.until(() => response.body !== undefined, "a fetch response");
+    const { sessionId, responses } = response.body as wire.FetchResponse;
+    const data = responses[0]?.partitions[0];
+    return { sessionId, errorCode: data?.errorCode, hasRecords: Boolean(data?.records?.length) };
+  };
+  const { sessionId } = outcome(
+    fetch({ sessionEpoch: 0, topics: [{ topic: "orders", topicId: ZERO_UUID, partitions }] }),
+  );
+  const waiting = fetch({ sessionId, sessionEpoch: 1 });
+  cluster.pass(10);
+  gateway.inject({ request: "Fetch", topic: "orders", error: "KAFKA_STORAGE_ERROR" }, 2);
+  gateway.write("a", ["orders"], { connectionId: "writer" });
+  expect(outcome(waiting)).toMatchObject({ errorCode: 56, hasRecords: false });
+  expect(outcome(fetch({ sessionId, sessionEpoch: 2 }))).toMatchObject({ errorCode: 56, hasRecords: false });
+  expect(outcome(fetch({ sessionId, sessionEpoch: 3 }))).toEqual({ sessionId, errorCode: 0, hasRecords: true });
+});
+
+test("FI5 FI8 later requests wait behind a delayed one, until its rule is removed", () => {
+  const gateway = new Gateway();
+  const { cluster, client } = gateway;
+  gateway.inject({ request: "Produce", topic: "orders", delayMs: 60_000 }, 1);
+  gateway.write("a");
+  gateway.write("b");
+  gateway.write("other connection", ["orders"], { connectionId: "other" });
+  cluster.pass(2_000);
+  expect(client.values("orders")).toEqual(["other connection"]);
+  gateway.inject(null);
+  cluster.pass(100);
+  expect(client.values("orders")).toEqual(["other connection", "a", "b"]);
+});
+
+test("FI3 a delayed response is that of a write that is already stored", () => {
+  const gateway = new Gateway();
+  gateway.inject({ request: "Produce", responseDelayMs: 1_000 });
+  const write = gateway.write("a");
+  gateway.cluster.pass(900);
+  expect([write.body, gateway.client.values("orders")]).toEqual([undefined, ["a"]]);
+  gateway.cluster.pass(200);
+  expect(errorsOf(write)).toEqual(["orders 0"]);
+});
+
+test.each([
+  ["before", []],
+  ["after", ["a"]],
+] as const)("FI5 no request follows a disconnect %s a write", (disconnect, values) => {
+  const gateway = new Gateway();
+  gateway.inject({ request: "Produce", disconnect }, 1);
+  const writes = [gateway.write("a"), gateway.write("b")];
+  gateway.cluster.pass(100);
+  writes.push(gateway.write("c"));
+  gateway.cluster.pass(100);
+  expect([writes.map(errorsOf), gateway.client.values("orders")]).toEqual([["close", "close", "close"], values]);
+});
+
+test("FI5 replication, the cluster's own services and closed connections are not selected", () => {
+  const gateway = new Gateway();
+  gateway.inject({ request: "Fetch", disconnect: "before" });
+  const replicated = gateway.write("replicated");
+  gateway.cluster.pass(1_000);
+  expect([errorsOf(replicated), gateway.hits]).toEqual([["orders 0"], 0]);
+  gateway.inject({ request: "Produce", error: "NOT_ENOUGH_REPLICAS" });
+  const exempt: Partial<RequestContext>[] = [
+    { listener: "local" },
+    { software: () => ({ name: "vitrine-connect", version: null }) },
+    { isClosed: () => true },
+  ];
+  const writes = exempt.map((from) => gateway.write("a", ["orders"], from));
+  gateway.cluster.pass(100);
+  expect([...writes.flatMap(errorsOf), gateway.hits]).toEqual(["orders 0", "orders 0", "orders 0", 0]);
+});
+
+test("FI8 the rules of a silent gateway end, and the requests that waited for it are served", () => {
+  const gateway = new Gateway();
+  const { cluster } = gateway;
+  gateway.inject({ request: "Produce", error: "NOT_ENOUGH_REPLICAS" });
+  gateway.isSilent = true;
+  const write = gateway.write("a");
+  cluster.pass(9_000);
+  expect(write.body).toBeUndefined();
+  cluster.pass(1_100);
+  expect([errorsOf(write), cluster.broker(1).faults.ruleCount]).toEqual([["orders 0"], 0]);
+  expect(cluster.logger.join()).toMatch(/dropped 1 fault rule: .* serving 1 waiting request without a fault/);
+});
+
+test("FI7 FI9 a client cannot install rules, and a late poll does not bring old ones back", () => {
+  const cluster = new SmallCluster();
+  const rulesAfter = (listener: RequestContext["listener"], sequence: number, count: number) => {
+    const rules = Array.from({ length: count }, (_, id) => ({ id, request: "Produce", ...UNSET, ...NO_EFFECT }));
+    const poll = { ownerId: "gateway", sequence, version: sequence, rules, retainedIds: [], decisions: [] };
+    const request = wire.newDescribeClusterRequest({ unknownTags: [wire.jsonTag(wire.FAULTS_TAG, poll)] });
+    cluster.call(1, ApiKey.DescribeCluster, request, 0, listener);
+    return cluster.broker(1).faults.ruleCount;
+  };
+  expect([rulesAfter("client", 1, 1), rulesAfter("peer", 3, 1), rulesAfter("peer", 2, 2)]).toEqual([0, 1, 1]);
+});
