@@ -1,4 +1,6 @@
 /** Fault rules over HTTP and WebSocket, through the functions of `startVitrine()`, on a cluster with a gateway. */
+import { once } from "node:events";
+import { connect } from "node:net";
 import type { FaultRequestName } from "@vitrine/api";
 import { afterAll, afterEach, beforeAll, expect, expectTypeOf, test } from "vitest";
 import { adminRequest } from "../../../apps/vitrine/src/admin-request.ts";
@@ -94,6 +96,25 @@ test("FI8 FI13 removing a rule releases the requests and responses that it holds
   expect([statuses, await early.hits()]).toEqual([[201, 201], 1]);
   expect(await valuesOf(cluster, topic)).toEqual(["held response", "held request"]);
 });
+
+test("FI13 a delayed write takes effect after its client has given up", async () => {
+  const topic = await newTopic();
+  const fault = await inject({ request: "Produce", topic, delayMs: 300_000 });
+  const { socket, hasClosed } = postAndWait(`${cluster.url}/topics/${topic}/values`, "late");
+  await fault.waitForHits();
+  socket.end();
+  await hasClosed;
+  await fault.remove();
+  await waitFor(async () => (await valuesOf(cluster, topic)).includes("late"), { what: "the late write" });
+});
+
+/** The connection closes once the server has seen the client's end of it. */
+function postAndWait(url: string, body: string) {
+  const { hostname, port, host, pathname } = new URL(url);
+  const socket = connect(Number(port), hostname).resume();
+  socket.write(`POST ${pathname} HTTP/1.1\r\nhost: ${host}\r\ncontent-length: ${body.length}\r\n\r\n${body}`);
+  return { socket, hasClosed: once(socket, "close") };
+}
 
 test("FI13 reads, transactions, commits and queue receives are selected", async () => {
   const topic = await newTopic();

@@ -1,5 +1,5 @@
 /** The one place where fault rules act on HTTP requests: a hook on the routes that read and write records (FI13). */
-import type { ServerResponse } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import type { FaultRequestName } from "@vitrine/api";
 import type { FaultPoint, FaultSubject, InjectedFault } from "@vitrine/core";
 import { routeName } from "@vitrine/http-server";
@@ -84,7 +84,9 @@ async function subjectOf({ params, query, services }: FastifyRequest, request: s
 
 /** Resolves with whether the request is to be served, or rejects with the injected error. */
 export async function injectFault(point: FaultPoint, reply: FastifyReply, subject: FaultSubject): Promise<boolean> {
-  const fault = isExempt(reply.request) ? null : await claimFault(point, subject);
+  if (isExempt(reply.request)) return true;
+  keepReceivedBody(reply.request.raw);
+  const fault = await claimFault(point, subject);
   if (fault === null) return true;
   const { rule } = fault;
   // A read of a topic changes nothing, and its response may never end.
@@ -97,6 +99,15 @@ export async function injectFault(point: FaultPoint, reply: FastifyReply, subjec
   if (rule.error !== null) throwProblem(injectedProblem(rule));
   if (rule.disconnect !== null) reply.hijack().raw.destroy();
   return rule.disconnect === null;
+}
+
+/**
+ * Node discards an unread body when its connection closes. A delayed request must take effect even if its client has
+ * given up, as it would on a slow server.
+ */
+function keepReceivedBody(raw: IncomingMessage): void {
+  const destroy = raw.destroy.bind(raw);
+  raw.destroy = (error) => (raw.complete && raw.readableLength > 0 ? raw : destroy(error));
 }
 
 /** Works on the raw response, because a streamed write sends its receipts without Fastify's hooks. */
