@@ -19,7 +19,7 @@ import type { LiveCluster } from "@vitrine/monitoring/live-state";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import type { BrokerFacts } from "./rules/broker-rules.ts";
 import { BRIEF_MS } from "./rules/finding.ts";
-import type { GroupFacts, Position, TopicRetention } from "./rules/group-progress.ts";
+import type { GroupFacts, Position, TopicRetention } from "./rules/group-facts.ts";
 
 export function brokerFacts(live: LiveCluster): Omit<BrokerFacts, "adding" | "gatewayCertificateExpiryMs"> {
   const { engine, tables } = live;

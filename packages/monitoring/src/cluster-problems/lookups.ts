@@ -3,7 +3,7 @@ import { type ContainedErrors, partitionKey } from "@vitrine/core";
 import { Admin } from "@vitrine/kafka-client";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { CommittedTimes, expectedProblem, partitionProducers } from "@vitrine/operations";
-import type { Wait } from "./rules/group-progress.ts";
+import type { Wait } from "./rules/wait.ts";
 import { ReadBackoff } from "./rules/read-backoff.ts";
 import type { Hold } from "./rules/transaction-rules.ts";
 

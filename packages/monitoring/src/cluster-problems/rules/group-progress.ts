@@ -1,84 +1,9 @@
 /** Follows one group's commits, to distinguish a stuck consumer from one that commits rarely (PB11 to PB15). */
-import { CRASH_LOOP_STARTS, EarlyExits, type Membership, RESTART_DELAY_MAX_MS } from "./early-exits.ts";
+import { CRASH_LOOP_STARTS, EarlyExits, RESTART_DELAY_MAX_MS } from "./early-exits.ts";
 import { BRIEF_MS, LOSS_RETAINED_MS, PROLONGED_MS, SUSTAINED_MS } from "./finding.ts";
+import type { GroupFacts, Position } from "./group-facts.ts";
 import type { SavedGroup, SavedWait } from "./saved-state.ts";
-
-export interface TopicRetention {
-  readonly name: string;
-  readonly topicId: string;
-  /** Whether retention or a request may delete unread records. */
-  readonly canLoseRecords: boolean;
-  /** Infinity if unlimited or unknown. */
-  readonly retentionMs: number;
-  readonly retentionBytes: number;
-}
-
-/** A partition in which the group has committed an offset. */
-export interface Position {
-  readonly topic: TopicRetention;
-  readonly partition: number;
-  readonly committed: number;
-  readonly commitMs: number;
-  readonly logStart: number;
-  readonly lastStable: number;
-  readonly end: number;
-  readonly sizeBytes: number;
-  readonly member: string | null;
-}
-
-export interface GroupFacts {
-  readonly id: string;
-  /** When its offsets were read. An attached cluster's groups are polled in turn. */
-  readonly atMs: number;
-  readonly members: number;
-  readonly membership: Membership;
-  readonly isRebalancing: boolean;
-  readonly hasCoordinator: boolean;
-  readonly positions: readonly Position[];
-  /** Some positions are missing, because their leaders have not reported yet. */
-  readonly isIncomplete?: boolean;
-  /** The topics with committed offsets to which none of its current members subscribes. */
-  readonly leftOverTopics?: readonly string[];
-  /** The topics to which members subscribe and that do not exist. */
-  readonly missingTopics: readonly string[];
-  /** A topic's partitions that hold records, if the group has no committed offset in it. */
-  unstarted(topic: string): readonly Pick<Position, "partition" | "logStart" | "end">[];
-}
-
-/** What a read from the committed offset found. */
-export interface NextRecord {
-  /** After any markers, aborted records and compacted offsets. */
-  readonly offset: number;
-  /** Undefined: there is no record before `offset`, and none was found at it. Null: it has no timestamp. */
-  readonly timestampMs: number | null | undefined;
-}
-
-/** The time for which a committed offset stays below the end offset. */
-export interface Wait {
-  at: Position;
-  sinceMs: number;
-  readonly initialEnd: number;
-  /** How far the last commit advanced, if it left older records unread. Otherwise Infinity. */
-  readonly backlogStep: number;
-  /** Set by the caller of `GroupRules.unread`. */
-  next?: NextRecord;
-  /** A backlog's last known timestamp, because its offset may move faster than it is read. */
-  readonly earlierTimestampMs: number | null | undefined;
-  /** Losses are counted up to this offset. */
-  lostUntil: number;
-  isLossDismissed?: boolean;
-  /** How often the group has got members again during this wait. */
-  starts: number;
-  /** How many members that may have had the partition have exited early during this wait. */
-  exits: number;
-  /** The group has stopped during this wait, and has not advanced any offset since. */
-  hasStopped?: boolean;
-  /** When it was last found stalled. */
-  stalledMs?: number;
-  /** Far more records arrived within the allowance than the group has ever committed in such a time. */
-  isFlooded?: boolean;
-  risk: { readonly sinceMs: number; readonly lag: number } | null;
-}
+import { attemptsAt, isNearRetention, lagAt, newWait, savedWait, type Wait, waitKey } from "./wait.ts";
 
 interface Loss {
   readonly topic: string;
@@ -89,8 +14,6 @@ interface Loss {
 
 /** A group that was active for less time is a one-off consumer. */
 const ESTABLISHED_MS = 5_000;
-/** The share of a retention limit from which unread records are at risk. */
-const RISK_SHARE = 0.8;
 /** A consumer with a backlog has not read this many times its last commit's records since then. */
 const OVERRUN_STEPS = 4;
 /** The Java consumer commits only between two polls, and by default takes this many records with each. */
@@ -99,11 +22,6 @@ const FLOOD_FACTOR = 3;
 const COMMIT_GAPS_RETAINED = 5;
 /** A loss that continues is saved with this precision, and not every second. */
 const SEEN_PRECISION_MS = 600_000;
-
-export const lagAt = ({ committed, logStart, end }: Position) => end - Math.max(committed, logStart);
-export const unreadShare = (at: Position) => lagAt(at) / Math.max(1, at.end - at.logStart);
-export const attemptsAt = ({ starts, exits }: Wait) => Math.max(starts, exits);
-export const oldestUnreadMs = (wait: Wait) => wait.next?.timestampMs ?? wait.earlierTimestampMs ?? null;
 
 export class GroupProgress {
   /** By topic id and partition. */
@@ -396,40 +314,4 @@ export class GroupProgress {
     if (known) known.count += count;
     else this.losses.set(topic.topicId, { topic: topic.name, count, sinceMs: nowMs, seenMs: nowMs });
   }
-}
-
-const waitKey = (topicId: string, partition: number) => `${topicId}/${partition}`;
-
-/** An ordinary wait is not saved, because it changes with every commit. */
-function savedWait({ at, lostUntil, isLossDismissed = false, hasStopped, sinceMs }: Wait): SavedWait[] {
-  const { topic, partition, committed } = at;
-  if (lostUntil <= committed && !isLossDismissed && !hasStopped) return [];
-  const stop = hasStopped ? { stoppedSinceMs: sinceMs } : {};
-  return [{ topicId: topic.topicId, partition, committed, lostUntil, isLossDismissed, ...stop }];
-}
-
-function newWait(before: Wait | undefined, at: Position, nowMs: number): Wait {
-  // One offset may be the marker that ends a transaction.
-  const hasBacklog = before !== undefined && at.committed > before.at.committed && at.committed < before.initialEnd - 1;
-  return {
-    at,
-    sinceMs: nowMs,
-    initialEnd: at.end,
-    starts: 0,
-    exits: 0,
-    backlogStep: hasBacklog ? at.committed - before.at.committed : Infinity,
-    earlierTimestampMs: hasBacklog && unreadShare(at) >= 0.5 ? oldestUnreadMs(before) : undefined,
-    lostUntil: Math.max(at.committed, before?.lostUntil ?? 0),
-    risk: hasBacklog ? before.risk : null,
-  };
-}
-
-function isNearRetention(wait: Wait, nowMs: number): boolean {
-  const { topic, sizeBytes } = wait.at;
-  const oldestMs = oldestUnreadMs(wait);
-  if (!topic.canLoseRecords || oldestMs === null || lagAt(wait.at) <= 0) return false;
-  return (
-    nowMs - oldestMs >= RISK_SHARE * topic.retentionMs ||
-    unreadShare(wait.at) * sizeBytes >= RISK_SHARE * topic.retentionBytes
-  );
 }

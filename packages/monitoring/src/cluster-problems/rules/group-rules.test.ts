@@ -1,7 +1,7 @@
 import type { ClusterProblem } from "@vitrine/api";
 import { expect, test } from "vitest";
 import { unreachableCluster } from "./broker-rules.ts";
-import type { Position } from "./group-progress.ts";
+import type { Position } from "./group-facts.ts";
 import { type GroupOwner, GroupRules } from "./group-rules.ts";
 import { ProblemTracker } from "./problem-tracker.ts";
 import { ReadBackoff } from "./read-backoff.ts";

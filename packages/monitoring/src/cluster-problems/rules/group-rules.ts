@@ -13,19 +13,12 @@ import {
   SUSTAINED_MS,
   topicOutages,
 } from "./finding.ts";
-import {
-  attemptsAt,
-  type GroupFacts,
-  GroupProgress,
-  lagAt,
-  oldestUnreadMs,
-  type Position,
-  unreadShare,
-  type Wait,
-} from "./group-progress.ts";
+import type { GroupFacts, Position } from "./group-facts.ts";
+import { GroupProgress } from "./group-progress.ts";
 import { type Growth, LagGrowth } from "./lag-growth.ts";
 import { type SavedGroup, type SavedState, Unclaimed } from "./saved-state.ts";
 import { blockedBy, type TransactionRules } from "./transaction-rules.ts";
+import { attemptsAt, lagAt, oldestUnreadMs, unreadShare, type Wait } from "./wait.ts";
 
 /** The connector, query or Streams application that consumes as a group. */
 export interface GroupOwner {
