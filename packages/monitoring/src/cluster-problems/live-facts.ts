@@ -3,6 +3,7 @@ import {
   type ClusterInfo,
   type HeldPartition,
   isLeftOver,
+  type GroupMemberInfo,
   isRebalancing,
   groupColumns,
   missingTopicColumns,
@@ -19,7 +20,7 @@ import type { LiveCluster } from "@vitrine/monitoring/live-state";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import type { BrokerFacts } from "./rules/broker-rules.ts";
 import { BRIEF_MS } from "./rules/finding.ts";
-import type { GroupFacts, Position, TopicRetention } from "./rules/group-facts.ts";
+import type { GroupFacts, Position, Readers, TopicRetention } from "./rules/group-facts.ts";
 
 export function brokerFacts(live: LiveCluster): Omit<BrokerFacts, "adding" | "gatewayCertificateExpiryMs"> {
   const { engine, tables } = live;
@@ -76,6 +77,7 @@ export function requestedTopics({ engine, groups, tables }: LiveCluster): Missin
 export function* groupFacts(
   live: LiveCluster,
   defaults: ReadonlyMap<string, string>,
+  hasExpired: GroupFacts["hasExpired"],
   nowMs: number,
 ): Generator<GroupFacts> {
   const { engine, tables } = live;
@@ -126,7 +128,8 @@ export function* groupFacts(
         })),
       },
       unstarted: (topic) => (commits.has(topic) ? [] : partitionsWithRecords(live, topic)),
-      leftOverTopics: [...commits.keys()].filter((name) => isLeftOver(members, name)),
+      readers: new Map(commits.keys().map((name) => [name, readersOf(members, name)])),
+      hasExpired,
       positions,
       isIncomplete,
       atMs: polledMs ?? nowMs,
@@ -135,6 +138,14 @@ export function* groupFacts(
       hasCoordinator: row === undefined || groupColumns.get(row, "coordinator") >= 0,
     };
   }
+}
+
+function readersOf(members: readonly GroupMemberInfo[], topic: string): Readers {
+  if (isLeftOver(members, topic)) return "none";
+  const readers = members.filter(({ topics, assigned }) => Object.hasOwn(assigned, topic) || topics.includes(topic));
+  if (readers.length === 0) return "unknown";
+  // A member whose subscription is not known yet is no evidence of a difference.
+  return members.some((member) => isLeftOver([member], topic)) ? readers.map(({ member_id: id }) => id) : "all";
 }
 
 function partitionsWithRecords({ engine, tables }: LiveCluster, topic: string) {

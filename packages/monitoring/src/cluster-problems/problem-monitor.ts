@@ -6,6 +6,7 @@ import type { LiveCluster, ProblemSource, PublishedProblems } from "@vitrine/mon
 import type { Visibility } from "@vitrine/kafka-client/engine";
 import { waitAtMost } from "@vitrine/operations";
 import { EMPTY_PIPELINE } from "../pipeline/pipeline-source.ts";
+import { ExpiredMembers } from "./expired-members.ts";
 import { brokerFacts, groupFacts, heldPartitions, rejectedWriters, requestedTopics } from "./live-facts.ts";
 import { Lookups } from "./lookups.ts";
 import { brokerFindings, unreachableCluster } from "./rules/broker-rules.ts";
@@ -45,6 +46,7 @@ export class ProblemMonitor implements ProblemSource {
   /** Ids are hashes, because the audit log shows them to viewers who may not see the resource. */
   readonly #tracker = new ProblemTracker((key) => hash("sha256", key).slice(0, 16));
   readonly #groups = new GroupRules();
+  readonly #expired = new ExpiredMembers();
   readonly #producers = new ProducerRules();
   readonly #transactions = new TransactionRules();
   readonly #pipelineRules = new PipelineRules();
@@ -201,7 +203,9 @@ export class ProblemMonitor implements ProblemSource {
     yield* this.#producers.findings(rejectedWriters(live), nowMs);
     yield* requestedTopicFindings(requestedTopics(live));
     yield* this.#transactions.findings(heldPartitions(live), nowMs);
-    yield* this.#groups.findings(groupFacts(live, lookups.topicDefaults, nowMs), owners, nowMs, this.#transactions);
+    this.#expired.update(live);
+    const groups = groupFacts(live, lookups.topicDefaults, this.#expired.has, nowMs);
+    yield* this.#groups.findings(groups, owners, nowMs, this.#transactions);
     const unchecked = this.#groups.unchecked(() => live.engine.topics(), nowMs);
     if (unchecked.length > 0)
       yield {

@@ -217,7 +217,7 @@ function Dismiss({ problem, part }: PartProps) {
       size="small"
       title={
         problem.kind === "group-stopped"
-          ? "Treats the group as a batch job for all users: its stops are not reported"
+          ? "For all users: treats the group as a batch job, or the topic as no longer read if only its consumer has gone"
           : "Removes this problem for all users, until it happens again"
       }
       disabledReason={dismiss.isPending ? "The request is in progress." : null}

@@ -24,6 +24,9 @@ export interface Position {
   readonly member: string | null;
 }
 
+/** The members that subscribe to a topic or are assigned to it. Their ids are listed if others do not. */
+export type Readers = "all" | "none" | "unknown" | readonly string[];
+
 export interface GroupFacts {
   readonly id: string;
   /** When its offsets were read. An attached cluster's groups are polled in turn. */
@@ -35,8 +38,10 @@ export interface GroupFacts {
   readonly positions: readonly Position[];
   /** Some positions are missing, because their leaders have not reported yet. */
   readonly isIncomplete?: boolean;
-  /** The topics with committed offsets to which none of its current members subscribes. */
-  readonly leftOverTopics?: readonly string[];
+  /** For each topic with committed offsets. */
+  readonly readers: ReadonlyMap<string, Readers>;
+  /** Whether a former member is known to have left because of a timeout. */
+  readonly hasExpired: (member: string) => boolean;
   /** The topics to which members subscribe and that do not exist. */
   readonly missingTopics: readonly string[];
   /** A topic's partitions that hold records, if the group has no committed offset in it. */

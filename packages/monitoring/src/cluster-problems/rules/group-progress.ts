@@ -3,6 +3,7 @@ import { CRASH_LOOP_STARTS, EarlyExits, RESTART_DELAY_MAX_MS } from "./early-exi
 import { BRIEF_MS, LOSS_RETAINED_MS, PROLONGED_MS, SUSTAINED_MS } from "./finding.ts";
 import type { GroupFacts, Position } from "./group-facts.ts";
 import type { SavedGroup, SavedWait } from "./saved-state.ts";
+import { TopicReaders } from "./topic-readers.ts";
 import { attemptsAt, isNearRetention, lagAt, newWait, savedWait, type Wait, waitKey } from "./wait.ts";
 
 interface Loss {
@@ -29,6 +30,7 @@ export class GroupProgress {
   /** By topic id. */
   readonly losses = new Map<string, Loss>();
   readonly exits = new EarlyExits();
+  readonly readers: TopicReaders;
   /** It changes with every commit that moves an offset. */
   #offsetsSum = 0;
   #last: Omit<GroupFacts, "positions"> | null = null;
@@ -51,15 +53,14 @@ export class GroupProgress {
   #isBatchJob = false;
   /** The waits from before a restart whose partitions have not been reported since, by `waitKey`. */
   readonly #restored = new Map<string, SavedWait>();
-  /** Since when the members have not subscribed to each of these topics. -Infinity once that outlasts the members. */
-  #leftOver: Map<string, number>;
 
-  constructor({ ran, isBatchJob = false, losses = [], waits = [], leftOver = [] }: SavedGroup = {}, nowMs: number) {
+  constructor(saved: SavedGroup = {}, nowMs: number) {
+    const { ran, isBatchJob = false, losses = [], waits = [] } = saved;
     // The time without a monitor does not count against the group.
     if (ran) this.#active = { firstMs: nowMs - ESTABLISHED_MS, lastMs: nowMs };
     if (ran === "members") this.#memberSeenMs = nowMs - SUSTAINED_MS;
     this.#isBatchJob = isBatchJob;
-    this.#leftOver = new Map(leftOver.map((topic) => [topic, -Infinity]));
+    this.readers = new TopicReaders(saved, nowMs);
     for (const { topicId, ...loss } of losses) this.losses.set(topicId, loss);
     for (const wait of waits) this.#restored.set(waitKey(wait.topicId, wait.partition), wait);
   }
@@ -69,9 +70,8 @@ export class GroupProgress {
       return { topicId, ...loss, seenMs: Math.ceil(loss.seenMs / SEEN_PRECISION_MS) * SEEN_PRECISION_MS };
     });
     const waits = [...this.#restored.values(), ...this.waits().flatMap(savedWait)];
-    const leftOver = [...this.#leftOver].flatMap(([topic, sinceMs]) => (sinceMs === -Infinity ? topic : []));
     return {
-      ...(leftOver.length > 0 && { leftOver }),
+      ...this.readers.saved(),
       ...(this.#isEstablished() && { ran: this.#isStandalone() ? "standalone" : "members" }),
       ...(this.#isBatchJob && { isBatchJob: true }),
       ...(losses.length > 0 && { losses }),
@@ -87,9 +87,9 @@ export class GroupProgress {
     const { atMs } = group;
     const waits = new Map<string, Map<number, Wait>>();
     this.#hasAdvanced = false;
-    this.#noteLeftOver(group, positions);
+    this.#noteReaders(group, positions);
     for (const at of positions) {
-      if (this.#leftOver.has(at.topic.name)) continue;
+      if (this.readers.isDropped(at.topic.name)) continue;
       const { topicId } = at.topic;
       const wait = this.#follow(this.#waits.get(topicId)?.get(at.partition), at, atMs);
       if (this.#restored.size > 0) this.#restore(wait, at, group.members);
@@ -100,7 +100,7 @@ export class GroupProgress {
     for (const [topicId, { seenMs }] of group.isIncomplete ? [] : this.losses) {
       const ofTopic = positions.filter(({ topic }) => topic.topicId === topicId);
       const hasMovedPast = ofTopic.every(
-        ({ topic, committed, logStart }) => committed >= logStart || this.#leftOver.has(topic.name),
+        ({ topic, committed, logStart }) => committed >= logStart || this.readers.isDropped(topic.name),
       );
       if (ofTopic.length === 0 || (hasMovedPast && atMs - seenMs > LOSS_RETAINED_MS)) this.losses.delete(topicId);
     }
@@ -121,8 +121,10 @@ export class GroupProgress {
       if (!isSubscribed || this.#catchingUpMs.get(member) === atMs) wait.starts = wait.exits = 0;
       if (atMs - wait.sinceMs <= allowedMs) wait.isFlooded ||= lagAt(wait.at) >= floodRecords;
       if (this.isStalled(wait, atMs)) wait.stalledMs = atMs;
-      if (this.#hasAdvanced || this.#isBatchJob) wait.hasStopped = false;
-      else if (group.members === 0) wait.hasStopped ||= this.isStopped(wait, atMs);
+      const isAbandoned = this.readers.abandonment(topic.name) !== undefined;
+      wait.wasAbandoned ||= isAbandoned;
+      if ((this.#hasAdvanced && !wait.wasAbandoned) || this.#isBatchJob) wait.hasStopped = false;
+      else if (group.members === 0 || isAbandoned) wait.hasStopped ||= this.isStopped(wait, atMs);
     }
   }
 
@@ -148,6 +150,7 @@ export class GroupProgress {
   /** Whether the partition's member has failed to commit for longer than this group normally takes. */
   isStalled({ at, sinceMs, stalledMs = -Infinity, isFlooded }: Wait, nowMs: number): boolean {
     if (at.member === null && this.#last?.isRebalancing !== true) return false;
+    if (this.readers.abandonment(at.topic.name)) return false;
     // Clients work through what they have fetched of one partition before they turn to the next.
     const startMs = Math.max(sinceMs, this.#catchingUpMs.get(at.member) ?? sinceMs);
     // The rebalance that replaces a stalled consumer is no progress.
@@ -158,9 +161,12 @@ export class GroupProgress {
     return nowMs - startMs >= (isBusy ? Math.max(allowedMs, PROLONGED_MS) : allowedMs);
   }
 
-  /** Whether the consumers of an established group have gone. */
-  isStopped({ sinceMs, hasStopped, stalledMs = -Infinity }: Wait, nowMs: number): boolean {
+  /** Whether the consumers of an established group have gone, or those of this topic. */
+  isStopped({ at, sinceMs, hasStopped, stalledMs = -Infinity }: Wait, nowMs: number): boolean {
     if (this.#isBatchJob) return false;
+    const abandonedMs = this.readers.abandonment(at.topic.name)?.sinceMs;
+    if (abandonedMs !== undefined && !hasStopped)
+      return stalledMs > sinceMs || nowMs - Math.max(sinceMs, abandonedMs) >= SUSTAINED_MS;
     // A consumer that returns may crash again, so only a commit ends the stop.
     if (hasStopped || this.#last?.members !== 0) return hasStopped === true;
     if (this.#active === null || !this.#isEstablished()) return false;
@@ -183,21 +189,17 @@ export class GroupProgress {
     this.#isBatchJob = true;
   }
 
-  /** Members with different subscriptions leave one by one, so only a lasting change applies to an empty group. */
-  #noteLeftOver(
-    { members, leftOverTopics = [], atMs }: Omit<GroupFacts, "positions">,
-    positions: readonly Position[],
-  ): void {
-    const before = this.#leftOver;
-    if (members > 0) {
-      const sinceOf = (sinceMs = atMs) => (atMs - sinceMs >= PROLONGED_MS ? -Infinity : sinceMs);
-      this.#leftOver = new Map(leftOverTopics.map((topic) => [topic, sinceOf(before.get(topic))]));
-      return;
-    }
-    for (const [topic, sinceMs] of before) if (sinceMs > -Infinity) before.delete(topic);
-    // A consumer that commits without joining may take a topic up again.
-    for (const { topic, commitMs } of positions)
-      if (commitMs > (this.#last?.atMs ?? Infinity)) before.delete(topic.name);
+  /** A subscriber that returns gets a fresh start, like the members of a group that was empty. */
+  #noteReaders(group: Omit<GroupFacts, "positions">, positions: readonly Position[]): void {
+    const isOverdue = ({ at }: Wait) =>
+      group.atMs - (this.readers.abandonment(at.topic.name)?.sinceMs ?? Infinity) >= SUSTAINED_MS;
+    const overdue = this.waits().filter(isOverdue).toArray();
+    this.readers.update(group, positions);
+    for (const wait of overdue) if (!isOverdue(wait)) wait.sinceMs = group.atMs;
+  }
+
+  #hasNoReader(topic: string, members: number | undefined): boolean {
+    return members === 0 || this.readers.abandonment(topic) !== undefined;
   }
 
   #isEstablished(): boolean {
@@ -211,7 +213,7 @@ export class GroupProgress {
     wait.lostUntil = Math.max(wait.lostUntil, saved.lostUntil);
     if (saved.committed !== committed) return;
     wait.isLossDismissed = saved.isLossDismissed;
-    if (saved.stoppedSinceMs === undefined || members > 0) return;
+    if (saved.stoppedSinceMs === undefined || !this.#hasNoReader(topic.name, members)) return;
     wait.hasStopped = true;
     wait.sinceMs = saved.stoppedSinceMs;
   }
@@ -310,7 +312,7 @@ export class GroupProgress {
       : nowMs - wait.sinceMs >= BRIEF_MS || committed === wait.at.committed;
     if (!isIdle && count <= OVERRUN_STEPS * wait.backlogStep) return;
     wait.lostUntil = logStart;
-    if (wait.isLossDismissed && this.#last?.members === 0) return;
+    if (wait.isLossDismissed && this.#hasNoReader(topic.name, this.#last?.members)) return;
     if (known) known.count += count;
     else this.losses.set(topic.topicId, { topic: topic.name, count, sinceMs: nowMs, seenMs: nowMs });
   }

@@ -2,7 +2,8 @@ import type { ClusterProblem } from "@vitrine/api";
 import { expect, test } from "vitest";
 import { unreachableCluster } from "./broker-rules.ts";
 import type { Position } from "./group-facts.ts";
-import { type GroupOwner, GroupRules } from "./group-rules.ts";
+import type { GroupOwner } from "./group-finding.ts";
+import { GroupRules } from "./group-rules.ts";
 import { ProblemTracker } from "./problem-tracker.ts";
 import { ReadBackoff } from "./read-backoff.ts";
 import { TransactionRules } from "./transaction-rules.ts";
@@ -85,7 +86,8 @@ class Scene {
       hasCoordinator: true,
       positions,
       missingTopics: this.missingTopics,
-      leftOverTopics: this.leftOverTopics,
+      readers: new Map(this.leftOverTopics.map((name) => [name, "none"] as const)),
+      hasExpired: () => false,
       membership: { generation: this.generation, members: [], topics: this.topics },
       unstarted: () => [],
     };

@@ -1,5 +1,4 @@
 /** Consumer groups that are stuck, fall behind, or lose records to retention (PB11 to PB16, PB27, PB28, PB32). */
-import { durationText, type GroupAlarm, type ProblemResource } from "@vitrine/api";
 import { isHiddenGroup } from "@vitrine/core";
 import {
   amount,
@@ -14,35 +13,13 @@ import {
   topicOutages,
 } from "./finding.ts";
 import type { GroupFacts, Position } from "./group-facts.ts";
+import { type Context, type GroupOwner, nextRecord, onTopic, progressOf, type Subject } from "./group-finding.ts";
 import { GroupProgress } from "./group-progress.ts";
 import { type Growth, LagGrowth } from "./lag-growth.ts";
+import { expiring, losses } from "./retention-findings.ts";
 import { type SavedGroup, type SavedState, Unclaimed } from "./saved-state.ts";
 import { blockedBy, type TransactionRules } from "./transaction-rules.ts";
-import { attemptsAt, lagAt, oldestUnreadMs, unreadShare, type Wait } from "./wait.ts";
-
-/** The connector, query or Streams application that consumes as a group. */
-export interface GroupOwner {
-  /** Replaces a hidden group in findings. */
-  readonly subject: Subject;
-  /** self-reported: it may hold back commits by design, so its lag is only a symptom of its own failures. */
-  readonly progress: "paused" | "self-reported" | "expected";
-  readonly failures: readonly string[];
-}
-
-export interface Subject {
-  readonly resource: ProblemResource;
-  /** Such as "Group billing". */
-  readonly label: string;
-  readonly audience: Audience;
-}
-
-interface Context {
-  readonly group: GroupFacts;
-  readonly progress: GroupProgress;
-  readonly subject: Subject;
-  readonly owner: GroupOwner | undefined;
-  readonly transactions: TransactionRules | undefined;
-}
+import { attemptsAt, lagAt, unreadShare, type Wait } from "./wait.ts";
 
 /** Kafka's command-line tools generate these ids, and never use them again. */
 const TOOL_GROUP = /^(?:console|perf)-consumer-\d+$/;
@@ -149,10 +126,6 @@ function groupSubject(name: string): Subject {
   };
 }
 
-function onTopic({ resource, audience }: Subject, topic: string): Pick<Finding, "resource" | "part" | "audience"> {
-  return { resource, part: topic, audience: (viewer) => audience(viewer) && viewer.canSee("topic", topic) };
-}
-
 function unknownGroup({ resource, label, audience }: Subject): Finding {
   return {
     kind: "state-unknown",
@@ -205,6 +178,7 @@ function* stuck(context: Context, topic: string, all: readonly Wait[]): Generato
     progress: progressOf(group, isStopped ? "stopped" : "stalled", topic, waits),
     evidence: [
       ...(blocked?.evidence ?? []),
+      ...abandonmentEvidence(context, topic),
       ...waits.map(
         ({ at }) =>
           `${topic}-${at.partition} stays at offset ${at.committed}, with a lag of ${amount(lagAt(at), "record")}`,
@@ -225,11 +199,7 @@ function* stuck(context: Context, topic: string, all: readonly Wait[]): Generato
           kind: "group-stopped",
           severity: "warning",
           title: `${subject.label} has stopped consuming ${topic}`,
-          nextStep:
-            group.members === 0
-              ? "The group has no members. Start its consumers, or dismiss this if it runs only at times."
-              : "Its consumers have returned. This clears when they commit.",
-          dismiss: () => progress.markFinished(),
+          ...stopRemedy(context, topic),
         }
       : {
           kind: "group-stalled",
@@ -242,6 +212,28 @@ function* stuck(context: Context, topic: string, all: readonly Wait[]): Generato
               : (blocked?.nextStep ??
                 "Check the consumer's log and the next record. To skip the record, reset the group's offset."),
         }),
+  };
+}
+
+function abandonmentEvidence({ group, progress }: Context, topic: string): string[] {
+  const abandonment = progress.readers.abandonment(topic);
+  if (abandonment === undefined || group.members === 0) return [];
+  const end = abandonment.hasExpired ? "timed out" : "left";
+  return [`The last member that subscribed to ${topic} ${end}, and the remaining members read other topics`];
+}
+
+function stopRemedy({ group, progress }: Context, topic: string): Pick<Finding, "nextStep" | "dismiss"> {
+  if (group.members > 0 && progress.readers.abandonment(topic))
+    return {
+      nextStep: `Start the consumer of ${topic}. If the group no longer reads it, dismiss this or delete its offsets.`,
+      dismiss: () => progress.readers.drop(topic),
+    };
+  return {
+    nextStep:
+      group.members === 0
+        ? "The group has no members. Start its consumers, or dismiss this if it runs only at times."
+        : "Its consumers have returned. This clears when they commit.",
+    dismiss: () => progress.markFinished(),
   };
 }
 
@@ -280,10 +272,6 @@ function loopAdvice({ exits }: GroupProgress, what: string): string {
         "group's offset.";
 }
 
-function progressOf({ id }: GroupFacts, status: GroupAlarm["status"], topic: string, waits: readonly Wait[]) {
-  return { group: id, status, topic, partitions: waits.map(({ at }) => at.partition) };
-}
-
 function fallingBehind(context: Context, topic: string, waits: readonly Wait[], growth: Growth): Finding {
   const { group, subject, owner } = context;
   const { hot } = growth;
@@ -318,64 +306,4 @@ function fallingBehind(context: Context, topic: string, waits: readonly Wait[], 
 /** A single offset may be the marker that ends a transaction. */
 function mayHaveRecords({ at, next }: Wait): boolean {
   return at.lastStable - Math.max(at.committed, at.logStart, next?.offset ?? 0) > 1;
-}
-
-function nextRecord({ at, next }: Wait) {
-  return { topic: at.topic.name, partition: at.partition, offset: Math.max(next?.offset ?? at.committed, at.logStart) };
-}
-
-function* expiring(
-  { group, progress, subject, owner }: Context,
-  topic: string,
-  all: readonly Wait[],
-): Generator<Finding> {
-  const waits = all.filter((wait) => progress.isAtRisk(wait, group.atMs));
-  if (waits[0] === undefined) return;
-  const { retentionMs, retentionBytes } = waits[0].at.topic;
-  const oldestMs = waits.reduce((oldest, wait) => Math.min(oldest, oldestUnreadMs(wait) ?? oldest), group.atMs);
-  const limits = Object.entries({ "retention.ms": retentionMs, "retention.bytes": retentionBytes });
-  yield {
-    ...onTopic(subject, topic),
-    kind: "records-expiring",
-    progress: progressOf(group, "expiring", topic, []),
-    severity: "warning",
-    title: `${subject.label} is about to lose unread records of ${topic} to retention`,
-    evidence: [
-      {
-        text: `The oldest unread record is ${durationText(group.atMs - oldestMs)} old`,
-        audience: (viewer) => viewer.canSee("records", topic),
-      },
-      {
-        text: limits.flatMap(([name, limit]) => (limit < Infinity ? `${name} is ${limit}` : [])).join(", "),
-        audience: (viewer) => viewer.canSee("topic-config", topic),
-      },
-      ...waits.map(({ at }) => `${topic}-${at.partition} has a lag of ${amount(lagAt(at), "record")}`),
-    ],
-    nextStep: "Extend the topic's retention, or start or add consumers. Delete the group if it is no longer used.",
-    record: nextRecord(waits[0]),
-    causes: [
-      ...(["group-stalled", "group-stopped", "records-lost"] as const).map((kind) =>
-        findingKey(kind, subject.resource, topic),
-      ),
-      ...(owner?.failures ?? []),
-    ],
-  };
-}
-
-function* losses({ group, progress, subject }: Context): Generator<Finding> {
-  for (const [topicId, { topic, count, sinceMs }] of progress.losses)
-    yield {
-      ...onTopic(subject, topic),
-      kind: "records-lost",
-      progress: progressOf(group, "lost", topic, []),
-      severity: "critical",
-      sinceMs,
-      lost: { group: group.id, topic, records: count },
-      title: `${subject.label} lost ${amount(count, "unread record")} of ${topic}`,
-      evidence: [`Retention or a record deletion removed ${amount(count, "offset")} that the group had not committed`],
-      nextStep:
-        "Extend the topic's retention and produce the records again if you need them, then dismiss this." +
-        (group.members === 0 ? " Delete the group if it is no longer used." : ""),
-      dismiss: () => progress.dismissLoss(topicId),
-    };
 }

@@ -30,7 +30,7 @@ import {
   SUSTAINED_MS,
   topicOutages,
 } from "./finding.ts";
-import type { GroupOwner, Subject } from "./group-rules.ts";
+import type { GroupOwner, Subject } from "./group-finding.ts";
 import { queueFindings } from "./queue-rules.ts";
 import { type SavedCounter, type SavedState, Unclaimed } from "./saved-state.ts";
 

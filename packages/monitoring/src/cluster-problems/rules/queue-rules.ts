@@ -12,7 +12,7 @@ import {
   SUSTAINED_MS,
   topicOutages,
 } from "./finding.ts";
-import type { Subject } from "./group-rules.ts";
+import type { Subject } from "./group-finding.ts";
 
 export function* queueFindings(
   { detail, workers }: ObservedQueue,

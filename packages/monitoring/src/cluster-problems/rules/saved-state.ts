@@ -25,6 +25,10 @@ const SavedGroup = Type.Object({
   isBatchJob: Type.Optional(Type.Boolean()),
   /** The topics that it no longer subscribes to. */
   leftOver: Type.Optional(Type.Array(Type.String())),
+  /** The topics to which only some members subscribe. */
+  partlyRead: Type.Optional(Type.Array(Type.String())),
+  /** The topics that have lost their last subscriber. */
+  abandoned: Type.Optional(Type.Array(Type.Object({ topic: Type.String(), hasExpired: Type.Boolean() }))),
   losses: Type.Optional(Type.Array(SavedLoss)),
   waits: Type.Optional(Type.Array(SavedWait)),
 });

@@ -30,6 +30,8 @@ export interface Wait {
   exits: number;
   /** The group has stopped during this wait, and has not advanced any offset since. */
   hasStopped?: boolean;
+  /** Its topic had no subscriber during this wait, so commits in other topics do not end the stop. */
+  wasAbandoned?: boolean;
   /** When it was last found stalled. */
   stalledMs?: number;
   /** Far more records arrived within the allowance than the group has ever committed in such a time. */

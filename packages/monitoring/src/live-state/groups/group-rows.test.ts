@@ -272,6 +272,20 @@ test("V13 offsets of a topic that the members no longer subscribe to count as la
   });
 });
 
+test("V13 a topic without subscribers is not left over while the problem list reports its stop", () => {
+  const at = cluster();
+  const alarms = [{ status: "stopped", level: "warning", topic: "orders", partitions: [0] }];
+  at.live.problems = { second: () => {}, groupAlarms: () => alarms } as unknown as LiveCluster["problems"];
+  position(at, 0, 0, 700);
+  publish(at, [6], { invoices: [] });
+  at.pass(5_000);
+  expect(groupColumns.fields(at.live.tables.get("groups", "billing")!)).toMatchObject({
+    verdict: "stopped",
+    level: "warning",
+    verdict_text: expect.stringMatching(/^Stopped: lag of 694 records on orders-0, and no member is assigned to it/),
+  });
+});
+
 test("V14 a committed offset that stays past the end is named", () => {
   const at = cluster();
   position(at, 0, 0, 15);

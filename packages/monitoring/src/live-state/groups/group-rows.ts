@@ -241,15 +241,17 @@ export class GroupRows {
       owners.delete(partitionKey(topic, partition));
       progress.push(this.#partitionProgress({ group, topic, partition, commit, owner, isUnsubscribed, nowMs }));
     };
+    const alarms = this.#parts.alarmsOf(group.id);
     for (const [topic, commits] of group.commits) {
-      const isUnsubscribed = isLeftOver(group.members, topic);
+      const hasStopped = alarms?.some((alarm) => alarm.status === "stopped" && alarm.topic === topic) === true;
+      const isUnsubscribed = !hasStopped && isLeftOver(group.members, topic);
       for (const [partition, commit] of commits) add(topic, partition, commit, isUnsubscribed);
     }
     for (const key of owners.keys()) {
       const slash = key.lastIndexOf("/");
       add(key.slice(0, slash), Number(key.slice(slash + 1)), null);
     }
-    return withAlarms(progress, this.#parts.alarmsOf(group.id));
+    return withAlarms(progress, alarms);
   }
 
   #partitionProgress(at: {

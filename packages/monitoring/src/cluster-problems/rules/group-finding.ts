@@ -1,0 +1,46 @@
+/** The parts that all findings about a group share. */
+import type { GroupAlarm, ProblemResource } from "@vitrine/api";
+import type { Audience, Finding } from "./finding.ts";
+import type { GroupFacts } from "./group-facts.ts";
+import type { GroupProgress } from "./group-progress.ts";
+import type { TransactionRules } from "./transaction-rules.ts";
+import type { Wait } from "./wait.ts";
+
+/** The connector, query or Streams application that consumes as a group. */
+export interface GroupOwner {
+  /** Replaces a hidden group in findings. */
+  readonly subject: Subject;
+  /** self-reported: it may hold back commits by design, so its lag is only a symptom of its own failures. */
+  readonly progress: "paused" | "self-reported" | "expected";
+  readonly failures: readonly string[];
+}
+
+export interface Subject {
+  readonly resource: ProblemResource;
+  /** Such as "Group billing". */
+  readonly label: string;
+  readonly audience: Audience;
+}
+
+export interface Context {
+  readonly group: GroupFacts;
+  readonly progress: GroupProgress;
+  readonly subject: Subject;
+  readonly owner: GroupOwner | undefined;
+  readonly transactions: TransactionRules | undefined;
+}
+
+export function onTopic(
+  { resource, audience }: Subject,
+  topic: string,
+): Pick<Finding, "resource" | "part" | "audience"> {
+  return { resource, part: topic, audience: (viewer) => audience(viewer) && viewer.canSee("topic", topic) };
+}
+
+export function progressOf({ id }: GroupFacts, status: GroupAlarm["status"], topic: string, waits: readonly Wait[]) {
+  return { group: id, status, topic, partitions: waits.map(({ at }) => at.partition) };
+}
+
+export function nextRecord({ at, next }: Wait) {
+  return { topic: at.topic.name, partition: at.partition, offset: Math.max(next?.offset ?? at.committed, at.logStart) };
+}
