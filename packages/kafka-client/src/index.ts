@@ -57,4 +57,4 @@ export { type FetchedBatch, fetchBatches, visitBatch } from "./read/fetch-batche
 export { type PartitionChunk, fetchFromLeader } from "./read/fetch-leader.ts";
 export type { LogRecord, RecordHeader } from "./read/log-record.ts";
 export { isBatchError, isPermanentReadError, unreadable } from "./read/read-failures.ts";
-export { type TailStart, earlierPositions, startPositions } from "./read/start-position.ts";
+export { type TailStart, earlierPositions, logEndOffsets, startPositions } from "./read/start-position.ts";

@@ -1,5 +1,5 @@
-/** Finds the partitions that have records with given keys, within a time limit (TB2, TB6). */
-import { KafkaError, type LogRecord, startPositions } from "@vitrine/kafka-client";
+/** Finds the partitions that have records with given keys, within a time limit (TB2, TB6, TB8). */
+import { Backoff, KafkaError, logEndOffsets, type LogRecord, startPositions } from "@vitrine/kafka-client";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { type OffsetRange, TopicSearch, waitAtMost } from "@vitrine/operations";
 import { INDEXED_KEYS_MAX, keyLookup } from "../shared-tail/key-history.ts";
@@ -8,12 +8,16 @@ const LOOKUPS_MAX = 8;
 const HELD_BYTES_MAX = 1024 * 1024;
 /** Scanning this many offsets costs about as much as one index query. */
 const OFFSETS_PER_QUERY = 2_000;
+/** A frozen follower must not make every lookup hold its turn until the time limit. */
+const REPLICATION_WAIT_MS = 2_000;
 
 export interface KeyLocations {
   /** By `keyText`. */
   readonly partitionsByKey: ReadonlyMap<string, ReadonlySet<number>>;
   /** The partitions that were not searched completely. */
   readonly unchecked: readonly number[];
+  /** Those of them whose high watermark was below their log end offset. */
+  readonly unreplicated: readonly number[];
 }
 
 type Ranges = ReadonlyMap<number, OffsetRange>;
@@ -66,8 +70,10 @@ class KeyLookup {
   readonly #keys: readonly string[];
   readonly #deadline: number;
   readonly #found = new Map<string, Set<number>>();
-  /** By partition: the number of keys that are known to be in it, or not to be. */
-  readonly #decided = new Map<number, number>();
+  /** By partition: the number of keys that were found in it. */
+  readonly #foundCounts = new Map<number, number>();
+  readonly #checked = new Set<number>();
+  readonly #lagged = new Set<number>();
 
   constructor(engine: Engine, topic: TopicInfo, keys: readonly string[], timeoutMs: number) {
     this.#engine = engine;
@@ -78,39 +84,72 @@ class KeyLookup {
 
   locations(): KeyLocations {
     const all = this.#topic.partitions.map(({ partition }) => partition);
-    const unchecked = all.filter((partition) => this.#decided.get(partition) !== this.#keys.length);
-    return { partitionsByKey: this.#found, unchecked };
+    const unchecked = all.filter((partition) => !this.#checked.has(partition));
+    const unreplicated = unchecked.filter((partition) => this.#lagged.has(partition));
+    return { partitionsByKey: this.#found, unchecked, unreplicated };
   }
 
   async run(): Promise<void> {
     try {
-      const ranges = await this.#ranges();
-      const offsets = [...ranges.values()].reduce((sum, { from, until }) => sum + until - from, 0);
-      // Apache Kafka has no key index, so each group of keys would be another scan.
-      const scans = this.#engine.isAttached === true || this.#keys.length * OFFSETS_PER_QUERY > offsets;
-      const size = scans ? this.#keys.length : INDEXED_KEYS_MAX;
-      for (let at = 0; at < this.#keys.length; at += size) await this.#search(this.#keys.slice(at, at + size), ranges);
+      await this.#searchToLogEnds();
     } catch (error) {
       // The partitions stay unchecked.
       if (!(error instanceof KafkaError)) throw error;
     }
   }
 
-  /** Omits partitions without a leader, which would use up the time of the others. */
-  async #ranges(): Promise<Ranges> {
-    const partitions = this.#topic.partitions.flatMap(({ partition, leader }) => (leader === -1 ? [] : partition));
-    const terms = { topic: this.#topic, partitions, isolation: "uncommitted", deadline: this.#deadline } as const;
-    const list = (from: "earliest" | "latest") => startPositions(this.#engine, { ...terms, start: { from } });
-    const [starts, ends] = await Promise.all([list("earliest"), list("latest")]);
-    return new Map(partitions.map((at) => [at, { from: starts.get(at)!.offset, until: ends.get(at)!.offset }]));
+  /** Searches what is readable first, so that a partition whose replication lags does not delay the others. */
+  async #searchToLogEnds(): Promise<void> {
+    const terms = { topic: this.#topic, isolation: "uncommitted", deadline: this.#deadline } as const;
+    // Partitions without a leader would use up the time of the others.
+    let partitions = this.#topic.partitions.flatMap(({ partition, leader }) => (leader === -1 ? [] : partition));
+    const list = (from: "earliest" | "latest") =>
+      startPositions(this.#engine, { ...terms, partitions, start: { from } });
+    const [logStarts, logEnds] = await Promise.all([
+      list("earliest"),
+      logEndOffsets(this.#engine, { ...terms, partitions }),
+    ]);
+    let starts = logStarts;
+    let backoff: Backoff | undefined;
+    do {
+      const ends = await list("latest");
+      const ranges = new Map(
+        partitions.map((at) => [at, { from: starts.get(at)!.offset, until: ends.get(at)!.offset }]),
+      );
+      const lagging: number[] = [];
+      await this.#searchAll(ranges, (partition) => {
+        const hasAll = this.#foundCounts.get(partition) === this.#keys.length;
+        if (hasAll || ends.get(partition)!.offset >= logEnds.get(partition)!) this.#checked.add(partition);
+        else lagging.push(partition);
+      });
+      for (const partition of lagging) this.#lagged.add(partition);
+      [partitions, starts] = [lagging, ends];
+      backoff ??= new Backoff({ timeoutMs: REPLICATION_WAIT_MS, signal: this.stop.signal });
+    } while (partitions.length > 0 && (await backoff.wait()));
   }
 
-  async #search(keys: readonly string[], ranges: Ranges): Promise<void> {
+  /** Reports each partition whose range has been searched for all keys. */
+  async #searchAll(ranges: Ranges, onSearched: (partition: number) => void): Promise<void> {
+    const offsets = [...ranges.values()].reduce((sum, { from, until }) => sum + until - from, 0);
+    // Apache Kafka has no key index, so each group of keys would be another scan.
+    const scans = this.#engine.isAttached === true || this.#keys.length * OFFSETS_PER_QUERY > offsets;
+    const size = scans ? this.#keys.length : INDEXED_KEYS_MAX;
+    const decidedCounts = new Map<number, number>();
+    for (let at = 0; at < this.#keys.length; at += size) {
+      const keys = this.#keys.slice(at, at + size);
+      await this.#search(keys, ranges, (partition) => {
+        decidedCounts.set(partition, (decidedCounts.get(partition) ?? 0) + keys.length);
+        if (decidedCounts.get(partition) === this.#keys.length) onSearched(partition);
+      });
+    }
+  }
+
+  async #search(keys: readonly string[], ranges: Ranges, onDecided: (partition: number) => void): Promise<void> {
     const { signal } = this.stop;
     const open = new Map(ranges);
     const foundCounts = new Map<number, number>();
     const decide = (partition: number) => {
-      if (open.delete(partition)) this.#decided.set(partition, (this.#decided.get(partition) ?? 0) + keys.length);
+      if (open.delete(partition)) onDecided(partition);
     };
     let search = this.#searchOf(keys, open);
     while (open.size > 0 && !signal.aborted) {
@@ -140,6 +179,7 @@ class KeyLookup {
     const partitions = this.#found.get(text) ?? new Set();
     if (partitions.has(partition)) return false;
     this.#found.set(text, partitions.add(partition));
+    this.#foundCounts.set(partition, (this.#foundCounts.get(partition) ?? 0) + 1);
     return true;
   }
 

@@ -116,7 +116,13 @@ async function targetsOf(
 
   await earlierWrites?.();
   const lookupMs = Math.min(LOOKUP_MS.base + LOOKUP_MS.perKey * (keys.size - 1), LOOKUP_MS.max, timeoutMs);
-  const { partitionsByKey, unchecked } = await findKeys(services.engine, topic, [...keys.keys()], lookupMs);
+  const { partitionsByKey, unchecked, unreplicated } = await findKeys(
+    services.engine,
+    topic,
+    [...keys.keys()],
+    lookupMs,
+  );
+  const lagging = new Set(unreplicated);
   const holders = new Map(Array.from(keys.keys(), (text) => [text, new Set(partitionsByKey.get(text))]));
   for (const placed of body) {
     const { key } = placed.record;
@@ -129,7 +135,9 @@ async function targetsOf(
     if (partitions.length === 0 || (unchecked.includes(hashed(key)) && !holding.has(hashed(key))))
       partitions.push(hashed(key));
     const missed = unchecked.filter((partition) => !partitions.includes(partition));
-    const reason = `${listOf(missed)} could not be searched within ${lookupMs} ms`;
+    const reason = missed.every((partition) => lagging.has(partition))
+      ? `the newest records of ${listOf(missed)} are not replicated yet`
+      : `${listOf(missed)} could not be searched within ${lookupMs} ms`;
     const warning = missed.length === 0 ? undefined : warningOf(reason);
     targets.set(text, { partitions: partitions.toSorted((a, b) => a - b), warning });
   }

@@ -7,7 +7,7 @@ import { type LeaderQuery, type ListedOffset, offsetsOfLeader } from "./offsets-
 export const LATEST = -1;
 export const EARLIEST = -2;
 
-export interface OffsetsQuery extends Pick<LeaderQuery, "timestamp" | "isolation" | "timeoutMs" | "signal"> {
+export interface OffsetsQuery extends Omit<LeaderQuery, "node" | "partitions"> {
   readonly partitions: readonly number[];
 }
 

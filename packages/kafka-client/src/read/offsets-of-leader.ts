@@ -16,6 +16,8 @@ export interface LeaderQuery {
   /** `EARLIEST`, `LATEST` or a time. */
   readonly timestamp: number;
   readonly isolation: "committed" | "uncommitted";
+  /** `LATEST` then includes the records that are not replicated yet. */
+  readonly asReplica?: boolean;
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
 }
@@ -25,7 +27,7 @@ export async function offsetsOfLeader(engine: Engine, query: LeaderQuery): Promi
   const { node, partitions, timestamp, isolation, timeoutMs, signal } = query;
   const topics = Map.groupBy(partitions, ({ topic }) => topic);
   const request = newListOffsetsRequest({
-    replicaId: -1,
+    replicaId: query.asReplica === true ? node : -1,
     isolationLevel: isolation === "committed" ? 1 : 0,
     timeoutMs,
     topics: Array.from(topics, ([name, rows]) => ({

@@ -66,6 +66,14 @@ export async function startPositions(engine: Engine, query: StartQuery): Promise
   );
 }
 
+/** The leaders' log end offsets, which may be above their high watermarks. Throws if a leader is unavailable. */
+export function logEndOffsets(
+  engine: Engine,
+  query: Pick<StartQuery, "topic" | "partitions" | "deadline">,
+): Promise<Map<number, number>> {
+  return listWithRetries(engine, { ...query, isolation: "uncommitted", asReplica: true }, LATEST);
+}
+
 /** Omits the partitions whose position a cursor gives. */
 async function startOffsets(engine: Engine, query: StartQuery): Promise<ReadonlyMap<number, number>> {
   const { start, partitions } = query;
@@ -97,8 +105,12 @@ async function startOffsets(engine: Engine, query: StartQuery): Promise<Readonly
   }
 }
 
-async function listWithRetries(engine: Engine, query: StartQuery, timestamp: number): Promise<Map<number, number>> {
-  const { isolation, deadline } = query;
+async function listWithRetries(
+  engine: Engine,
+  query: Omit<StartQuery, "start"> & { readonly asReplica?: boolean },
+  timestamp: number,
+): Promise<Map<number, number>> {
+  const { isolation, deadline, asReplica = false } = query;
   const offsets = new Map<number, number>();
   for (let pending = query.partitions; pending.length > 0;) {
     const topic = engine.topicById(query.topic.topicId) ?? query.topic;
@@ -110,7 +122,7 @@ async function listWithRetries(engine: Engine, query: StartQuery, timestamp: num
       if (partitions.some((partition) => hasNewLeader(engine, topic, partition))) abandon.abort();
     });
     const timeoutMs = Math.max(50, Math.ceil(deadline - performance.now()));
-    const listed = await listOffsets(engine, topic, { partitions, timestamp, isolation, timeoutMs, signal });
+    const listed = await listOffsets(engine, topic, { partitions, timestamp, isolation, asReplica, timeoutMs, signal });
     stopMetadata();
     for (const [partition, { error, offset }] of listed) {
       const isRetriable = RETRIABLE.has(error) || (error === "timeout" && signal.aborted);
