@@ -16,3 +16,13 @@ test("a lab scenario shows its plan, its progress, its counts and the cluster's 
   await expect(duplicated("with-a-transactional-id")).toHaveText("0");
   await expect(page.getByTestId("lab-play")).toBeVisible();
 });
+
+test("the delivery semantics scenario marks each lost and duplicated order", async ({ ui }) => {
+  const { page } = ui;
+  await ui.open("/lab?scenario=delivery-semantics");
+  await page.getByTestId("lab-play").click();
+  const strips = page.getByTestId("lab-output");
+  await expect(strips).toContainText("6 lost, 0 duplicated", { timeout: 45_000 });
+  await expect(strips.locator("[data-copies='0']")).toHaveCount(6);
+  await expect(strips.locator("[data-copies='2']")).toHaveCount(4);
+});

@@ -133,6 +133,44 @@ test("zombie-producer: with a transactional id every order is written once", asy
   await clear(topics);
 });
 
+test("LB9 delivery-semantics: a crash loses or duplicates part of a batch, unless it is in a transaction", async () => {
+  const { topics, clients } = await play("delivery-semantics");
+  const log = await inTheLog(topics);
+  const ordersWith = (name: string, copies: number) =>
+    [...log.get("orders")!.keys()].filter((order) => (log.get(name)!.get(order) ?? 0) === copies);
+  expect(Array.from(clients.keys(), (name) => [name, ordersWith(name, 0), ordersWith(name, 2)])).toEqual([
+    ["at-most-once", [25, 26, 27, 28, 29, 30], []],
+    ["at-least-once", [], [21, 22, 23, 24]],
+    ["exactly-once", [], []],
+  ]);
+  expect([...clients.values()]).toMatchObject([
+    { found: 34, lost: 6, doubled: 0, aborted: 0 },
+    { found: 40, lost: 0, doubled: 4, aborted: 0 },
+    { found: 40, lost: 0, doubled: 0, aborted: 4, read_again: 4 },
+  ]);
+  await clear(topics);
+});
+
+test("LB4 LB9 delivery-semantics runs in a single process, and cleans up if it is stopped after the crash", async () => {
+  await using single = await startCluster({ ephemeral: true, args: ["--brokers", "1"] });
+  const headers = { authorization: `Bearer ${single.ready.token}` };
+  const run = async (stopsAt: string | null) => {
+    let output = "";
+    for await (const text of (await single.control("/lab/delivery-semantics")).body!.pipeThrough(
+      new TextDecoderStream(),
+    )) {
+      output += text;
+      if (stopsAt !== null && text.includes(stopsAt)) await single.fetch("/lab", { method: "DELETE", headers });
+    }
+    for (const path of ["/topics", "/groups"]) expect(JSON.stringify(await single.json(path))).not.toContain("lab-");
+    return output;
+  };
+  expect(await run("All three crash")).toContain('"outcome":"stopped"');
+  const output = await run(null);
+  expect(output).toContain("removed (no heartbeat within its session timeout)");
+  expect(output).toContain("at-most-once: 6 orders lost, 0 duplicated");
+});
+
 test("slow-consumer: a slow member is evicted, but stays with smaller polls", async () => {
   const { topics, clients } = await play("slow-consumer");
   expect(clients.get("slow, 50 at once")!.thrown_out).toBeGreaterThan(0);

@@ -11,6 +11,7 @@ export const LAB_SCENARIO_NAMES = [
   "full-disk",
   "damaged-replica",
   "zombie-producer",
+  "delivery-semantics",
   "slow-consumer",
   "rebalance-storm",
 ] as const;
@@ -43,6 +44,7 @@ export const LAB_COUNTS = [
   "found",
   "lost",
   "doubled",
+  "aborted",
   "read",
   "read_again",
   "thrown_out",
@@ -53,12 +55,22 @@ export const LAB_COUNTS = [
 ] as const;
 export type LabCount = (typeof LAB_COUNTS)[number];
 
+/** What a consumer that crashed has written to its output topic. */
+export interface LabOutput {
+  /** For each input record, in order, how many results it has. */
+  readonly copies: readonly number[];
+  /** The number of input records that it had processed at the crash. */
+  readonly crashed_after: number;
+}
+
 /** One client of a scenario: a producer, a member, or a whole group. */
 export interface LabClient {
   readonly name: string;
   /** What distinguishes this client from the others. */
   readonly about: string;
   readonly counts: Partial<Readonly<Record<LabCount, number>>>;
+  /** Only in the last line of a run. */
+  readonly output?: LabOutput;
 }
 
 /** A progress line. Times are in milliseconds since the start of the run. */
@@ -115,6 +127,7 @@ const COUNT_LABELS: Readonly<Record<LabCount, string>> = {
   found: "found",
   lost: "lost",
   doubled: "duplicated",
+  aborted: "aborted",
   read: "read",
   read_again: "reprocessed",
   thrown_out: "evicted",
@@ -238,6 +251,21 @@ export const LAB_SCENARIOS: readonly LabScenario[] = [
     verbs: [],
     disturbs: false,
     seconds: 6,
+  },
+  {
+    name: "delivery-semantics",
+    title: "A consumer crash: at most, at least and exactly once",
+    question: "A consumer crashes in the middle of a batch. Which records are lost, and which are duplicated?",
+    expect: [
+      "At most once commits before it processes, so the rest of the batch is lost.",
+      "At least once commits after it processes, so the start of the batch is duplicated.",
+      "Exactly once commits its output and offsets in one transaction. The unfinished one is aborted, so nothing is " +
+        "lost or duplicated.",
+    ],
+    brokers: 1,
+    verbs: [],
+    disturbs: false,
+    seconds: 11,
   },
   {
     name: "slow-consumer",

@@ -31,9 +31,30 @@ export function labLineText(line: LabLine, paint: Paint): string | null {
       const detail = line.problem === undefined ? [] : [paint.red(line.problem.detail), ""];
       const stopped = line.outcome === "stopped" ? ["The scenario was stopped early.", ""] : [];
       const seen = line.seen.length === 0 ? [] : ["Observed", ...line.seen.map((message) => `  ${message}`), ""];
-      return ["", ...clientTable(line.clients), "", ...detail, ...stopped, ...seen, health].join("\n");
+      return [
+        "",
+        ...outputStrips(line.clients, paint),
+        ...clientTable(line.clients),
+        "",
+        ...detail,
+        ...stopped,
+        ...seen,
+        health,
+      ].join("\n");
     }
   }
+}
+
+/** One character per input record. */
+function outputStrips(clients: readonly LabClient[], paint: Paint): string[] {
+  const width = Math.max(...clients.map(({ name }) => name.length));
+  const strips = clients.flatMap(({ name, output }) => {
+    if (output === undefined) return [];
+    const cells = output.copies.map((count) => (count === 1 ? "." : paint.red(String(count))));
+    return `${name.padEnd(width)}  ${cells.toSpliced(output.crashed_after, 0, "|").join("")}`;
+  });
+  const legend = paint.dim(`${"".padEnd(width)}  . once   0 lost   2 duplicated   | crash`);
+  return strips.length === 0 ? [] : [...strips, legend, ""];
 }
 
 /** Names are left-aligned and numbers right-aligned. */

@@ -13,6 +13,7 @@ import {
   listenHttp,
   liveEndpoints,
 } from "@vitrine/http-api";
+import { ClusterLab } from "@vitrine/operations/lab";
 import type { SchemaValues } from "@vitrine/schema-registry/on-demand";
 import type { openSqliteLogStore } from "@vitrine/storage/sqlite";
 import { HostSnapshots } from "../backup/host-snapshots.ts";
@@ -91,11 +92,16 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
   live.setFeed(new BrokerPositionFeed(live, config.nodeId, positions));
   broker.observer.onDirty = () => live.markChanged();
   live.start();
+  const auth = { user: `node-${config.nodeId}`, secret: parts.secret };
+  const labCredentials = () => ({ auth, tls: parts.nodeSecurity.peerTls() });
   const hostDir = [config.secretFile, config.dataDir].map(dirname).find(isBundleDirectory);
   const app = await createHttpServer({
     cluster,
     security,
     ...(embeddedGateway ?? brokerRoutes(config, address)),
+    ...(embeddedGateway?.processControl && {
+      lab: new ClusterLab(embeddedGateway.processControl, (listener) => live.followEvents(listener), labCredentials),
+    }),
     pathPrefix: config.pathPrefix,
     clientFile: join(import.meta.dirname, "client.js"),
     version: VERSION,

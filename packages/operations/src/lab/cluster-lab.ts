@@ -46,7 +46,7 @@ export class ClusterLab implements Lab {
       if (reason !== undefined) return `the scenario must ${action} a broker: ${reason}`;
     }
     if (name === "full-disk" && processControl.playFullDisk === undefined)
-      return "this cluster cannot simulate a full disk; start it with `vitrine up`";
+      return "this cluster cannot simulate a full disk; start it with `vitrine up`, without --ephemeral or with more brokers";
     if (name === "damaged-replica" && processControl.damageLabReplica === undefined)
       return "this cluster cannot damage a replica; start it with `vitrine up`";
     const problem = healthProblem(engine, processControl);

@@ -3,8 +3,7 @@
  * number.
  */
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { fail, LATEST, openRecordTail } from "@vitrine/kafka-client";
-import { ApiKey, newListOffsetsRequest } from "@vitrine/protocol";
+import { fail, KafkaError, logEndOffsets, openRecordTail, startPositions } from "@vitrine/kafka-client";
 import type { SequenceCounts } from "./ledger.ts";
 
 /** The value of a lab record: its producer and sequence number. */
@@ -18,12 +17,14 @@ const TEXT = new TextDecoder();
 
 export type ReadBack = ReadonlyMap<string, SequenceCounts>;
 
-export async function readBack(engine: Engine, topic: string, signal: AbortSignal): Promise<ReadBack> {
+export async function readBack(
+  engine: Engine,
+  topic: string,
+  isolation: "committed" | "uncommitted",
+  signal: AbortSignal,
+): Promise<ReadBack> {
   const found = new Map<string, Map<number, number>>();
-  const tail = await openRecordTail(
-    { engine, closing: signal },
-    { topic, start: { from: "earliest" }, isolation: "committed" },
-  );
+  const tail = await openRecordTail({ engine, closing: signal }, { topic, start: { from: "earliest" }, isolation });
   try {
     for (;;) {
       const event = await tail.next(signal);
@@ -42,21 +43,17 @@ export async function readBack(engine: Engine, topic: string, signal: AbortSigna
 }
 
 /** Whether the last stable offset of every partition has reached its log end offset (LB7). */
-export async function isFullyReadable(engine: Engine, topic: string): Promise<boolean> {
-  for (const { partition, leader } of engine.topic(topic)?.partitions ?? []) {
-    const endOffsetFor = async (replicaId: number) => {
-      const partitions = [{ partitionIndex: partition, currentLeaderEpoch: -1, timestamp: LATEST }];
-      const request = newListOffsetsRequest({ replicaId, isolationLevel: 1, topics: [{ name: topic, partitions }] });
-      const result = await engine.call(ApiKey.ListOffsets, request, {
-        to: { node: leader },
-        timeoutMs: REQUEST_TIMEOUT_MS,
-      });
-      const row = result.ok ? result.body.topics[0]?.partitions[0] : undefined;
-      return row?.errorCode === 0 ? row.offset : null;
-    };
-    // Only a request with a replica id gets the log end offset.
-    const logEndOffset = await endOffsetFor(leader);
-    if (logEndOffset === null || logEndOffset !== (await endOffsetFor(-1))) return false;
+export async function isFullyReadable(engine: Engine, name: string): Promise<boolean> {
+  const topic = engine.topic(name);
+  if (topic === undefined) return true;
+  const partitions = topic.partitions.map(({ partition }) => partition);
+  const query = { topic, partitions, deadline: performance.now() + REQUEST_TIMEOUT_MS };
+  try {
+    const logEnds = await logEndOffsets(engine, query);
+    const stable = await startPositions(engine, { ...query, start: { from: "latest" }, isolation: "committed" });
+    return partitions.every((partition) => stable.get(partition)!.offset === logEnds.get(partition));
+  } catch (error) {
+    if (error instanceof KafkaError) return false;
+    throw error;
   }
-  return true;
 }

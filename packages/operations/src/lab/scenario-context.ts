@@ -196,8 +196,8 @@ export class ScenarioContext {
   }
 
   /** The records that a consumer can read at this moment. */
-  readNow(topic: string): Promise<ReadBack> {
-    return readBack(this.engine, topic, this.stopped);
+  readNow(topic: string, isolation: "committed" | "uncommitted" = "committed"): Promise<ReadBack> {
+    return readBack(this.engine, topic, isolation, this.stopped);
   }
 
   /**

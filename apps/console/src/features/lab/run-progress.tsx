@@ -7,6 +7,7 @@ import { isRunActive } from "./lab-runner.ts";
 import type { LabRun } from "./lab-runner.ts";
 import { LiveGroup } from "./live-group.tsx";
 import { LiveTopic } from "./live-topic.tsx";
+import { OutputStrips } from "./output-strips.tsx";
 
 /** A scenario's progress and results. */
 export function RunProgress({ run }: { run: LabRun }) {
@@ -64,6 +65,7 @@ function Results({ end: { clients, seen, healthy, outcome, problem } }: { end: N
             {problem.detail}
           </p>
         )}
+        <OutputStrips clients={clients} />
         {seen.length > 0 && (
           <ul className="list-disc space-y-1.5 pl-5 text-base">
             {seen.map((text) => (

@@ -2,6 +2,7 @@ import type { LabScenarioName } from "@vitrine/api";
 import type { Script } from "../script.ts";
 import { acks } from "./acks.ts";
 import { damagedReplica } from "./damaged-replica.ts";
+import { deliverySemantics } from "./delivery-semantics.ts";
 import { frozenFollower } from "./frozen-follower.ts";
 import { fullDisk } from "./full-disk.ts";
 import { minInsync } from "./min-insync.ts";
@@ -18,6 +19,7 @@ export const SCRIPTS: Readonly<Record<LabScenarioName, Script>> = {
   "full-disk": fullDisk,
   "damaged-replica": damagedReplica,
   "zombie-producer": zombieProducer,
+  "delivery-semantics": deliverySemantics,
   "slow-consumer": slowConsumer,
   "rebalance-storm": rebalanceStorm,
 };
