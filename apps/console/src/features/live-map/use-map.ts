@@ -2,6 +2,7 @@ import { isHiddenGroup } from "@vitrine/core";
 import { groupColumns, nodeColumns, partitionColumns } from "@vitrine/api";
 import { useEffect, useLayoutEffect, useMemo, useState } from "react";
 import { useStore } from "zustand";
+import { useShallow } from "zustand/react/shallow";
 import { useRowKeys } from "../../live/selectors.ts";
 import { liveStore } from "../../live/store.ts";
 import { isHidden } from "../topics/hidden-topics.ts";
@@ -34,21 +35,17 @@ export function topicOfKey(key: string): string {
   return key.slice(0, key.lastIndexOf("/"));
 }
 
-/** Compares the list as JSON, so that it keeps its identity until its contents change. */
-function useList(select: () => readonly (string | number)[]): readonly string[] {
-  const text = useStore(liveStore, () => JSON.stringify(select()));
-  return useMemo(() => (JSON.parse(text) as (string | number)[]).map(String), [text]);
-}
-
 /** The ids of all brokers, including offline ones. */
 export function useBrokerIds(): readonly number[] {
-  const ids = useList(() =>
-    [...(liveStore.getState().views.get("cluster")?.rows.values() ?? [])]
-      .filter(({ row }) => nodeColumns.get(row, "roles").includes("broker"))
-      .map(({ row }) => nodeColumns.get(row, "id"))
-      .toSorted((a, b) => a - b),
+  return useStore(
+    liveStore,
+    useShallow(({ views }) =>
+      [...(views.get("cluster")?.rows.values() ?? [])]
+        .filter(({ row }) => nodeColumns.get(row, "roles").includes("broker"))
+        .map(({ row }) => nodeColumns.get(row, "id"))
+        .toSorted((a, b) => a - b),
+    ),
   );
-  return useMemo(() => ids.map(Number), [ids]);
 }
 
 /**
@@ -63,10 +60,13 @@ export function useReadingGroups(topic: string | null, { internal }: MapFilter):
         ? topics.length > 0 && (internal || !isHiddenGroup(groupColumns.get(row, "id")))
         : topics.includes(topic);
     });
-  const ids = useList(() =>
-    groups()
-      .map(({ row }) => groupColumns.get(row, "id"))
-      .toSorted(),
+  const ids = useStore(
+    liveStore,
+    useShallow(() =>
+      groups()
+        .map(({ row }) => groupColumns.get(row, "id"))
+        .toSorted(),
+    ),
   );
   return useMemo(() => {
     const lags = new Map(groups().map(({ row }) => [groupColumns.get(row, "id"), groupColumns.get(row, "lag") ?? 0]));
@@ -76,18 +76,20 @@ export function useReadingGroups(topic: string | null, { internal }: MapFilter):
 
 /** How many of the partitions each broker leads. */
 export function useLeads(view: string, keys: readonly string[], brokers: readonly number[]): readonly number[] {
-  const counts = useList(() => {
-    const rows = liveStore.getState().views.get(view)?.rows;
-    const byBroker = new Map(brokers.map((id) => [id, 0]));
-    for (const key of keys) {
-      const row = rows?.get(key)?.row;
-      const leader = row === undefined ? -1 : partitionColumns.get(row, "leader");
-      const count = byBroker.get(leader);
-      if (count !== undefined) byBroker.set(leader, count + 1);
-    }
-    return [...byBroker.values()];
-  });
-  return useMemo(() => counts.map(Number), [counts]);
+  return useStore(
+    liveStore,
+    useShallow(({ views }) => {
+      const rows = views.get(view)?.rows;
+      const byBroker = new Map(brokers.map((id) => [id, 0]));
+      for (const key of keys) {
+        const row = rows?.get(key)?.row;
+        const leader = row === undefined ? -1 : partitionColumns.get(row, "leader");
+        const count = byBroker.get(leader);
+        if (count !== undefined) byBroker.set(leader, count + 1);
+      }
+      return [...byBroker.values()];
+    }),
+  );
 }
 
 /** Tracks high watermarks while the map is mounted. */
