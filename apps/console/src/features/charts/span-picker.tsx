@@ -1,5 +1,6 @@
 import { usePointInTime } from "../../live/point-in-time.ts";
 import { serverNow } from "../../live/clock.ts";
+import { Choice } from "../../ui/choice.tsx";
 import { oneOf } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
 
@@ -28,50 +29,13 @@ export function SpanPicker({ minutes }: { minutes: number | null }) {
     ["24h", "1 day"],
   ];
   return (
-    <SegmentedChoice
-      legend="Time range"
+    <Choice
+      look="segments"
+      label="Time range"
       name="span"
       value={span}
-      choices={choices}
+      options={choices}
       onChange={(value) => change({ span: value === "minutes" ? undefined : value })}
     />
-  );
-}
-
-/** Radio buttons side by side. Test ids are `NAME-VALUE`. */
-export function SegmentedChoice<Value extends string>({
-  legend,
-  name,
-  value: chosen,
-  choices,
-  onChange,
-}: {
-  legend: string;
-  name: string;
-  value: Value;
-  choices: readonly (readonly [value: Value, label: string])[];
-  onChange: (value: Value) => void;
-}) {
-  return (
-    <fieldset className="flex w-fit gap-px rounded-md border border-line-strong bg-raised p-0.5">
-      <legend className="sr-only">{legend}</legend>
-      {choices.map(([value, label]) => (
-        <label
-          key={value}
-          className="cursor-pointer rounded px-2 py-0.5 text-xs text-ink-2 has-checked:bg-surface has-checked:font-medium has-checked:text-ink has-focus-visible:outline-2 has-focus-visible:outline-accent"
-        >
-          <input
-            type="radio"
-            name={name}
-            value={value}
-            checked={chosen === value}
-            onChange={() => onChange(value)}
-            className="sr-only"
-            data-testid={`${name}-${value}`}
-          />
-          {label}
-        </label>
-      ))}
-    </fieldset>
   );
 }

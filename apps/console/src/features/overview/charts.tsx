@@ -7,7 +7,8 @@ import { type ChartSpec, TimeChart } from "../../ui/charts/time-chart.tsx";
 import { useViewState } from "../../url/use-search.ts";
 import { chartsWithData } from "../charts/history-samples.ts";
 import { HistoryCharts } from "../charts/history-charts.tsx";
-import { SegmentedChoice, SpanPicker, useSpan } from "../charts/span-picker.tsx";
+import { Choice } from "../../ui/choice.tsx";
+import { SpanPicker, useSpan } from "../charts/span-picker.tsx";
 import { isInternal } from "../events/event-attributes.ts";
 import { eventMarks } from "./event-marks.ts";
 
@@ -85,11 +86,12 @@ export default function Charts() {
     <div className="flex flex-col gap-3">
       <div className="flex flex-wrap justify-between gap-2">
         <SpanPicker minutes={minutes} />
-        <SegmentedChoice
-          legend="Unit of throughput"
+        <Choice
+          look="segments"
+          label="Unit of throughput"
           name="unit"
           value={unit}
-          choices={[
+          options={[
             ["records", "Records"],
             ["bytes", "Bytes"],
           ]}

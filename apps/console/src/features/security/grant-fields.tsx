@@ -3,7 +3,7 @@ import { resourceNoun } from "../../access/permission.ts";
 import { InputField, SelectField } from "../../ui/field.tsx";
 import { Options } from "../../ui/options.tsx";
 import { oneOf } from "../../url/search.ts";
-import { Choice } from "../settings/choice.tsx";
+import { Choice } from "../../ui/choice.tsx";
 import { type GrantForm, operationsFor, RESOURCE_TYPES, resourceTypeOf, wildcardWarning } from "./grant-form.ts";
 
 export function resourceLabel(type: AclResourceType): string {

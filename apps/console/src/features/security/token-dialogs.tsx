@@ -9,7 +9,7 @@ import { Dialog, FormDialog } from "../../ui/dialog.tsx";
 import { InputField } from "../../ui/field.tsx";
 import { FormError } from "../../ui/form-error.tsx";
 import { parseInteger } from "../../url/search.ts";
-import { Choice } from "../settings/choice.tsx";
+import { Choice } from "../../ui/choice.tsx";
 import { grantText } from "./acl-text.ts";
 import { GrantFields } from "./grant-fields.tsx";
 import { blankGrantForm, grantFormError, grantsOf } from "./grant-form.ts";

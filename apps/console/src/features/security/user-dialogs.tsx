@@ -13,7 +13,7 @@ import { FormError } from "../../ui/form-error.tsx";
 import { Notice } from "../../ui/notice.tsx";
 import { TypedConfirmDialog } from "../../ui/typed-confirm-dialog.tsx";
 import { generatePassword, passwordError } from "../account/password.ts";
-import { Choice } from "../settings/choice.tsx";
+import { Choice } from "../../ui/choice.tsx";
 import { SECURITY_QUERIES, send, userPath } from "./security-http.ts";
 import { Dependents, useDependents } from "./user-dependents.tsx";
 import { PasswordField, RoleField } from "./user-fields.tsx";

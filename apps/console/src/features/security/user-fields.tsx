@@ -3,7 +3,7 @@ import { Button } from "../../ui/button.tsx";
 import { CopyButton } from "../../ui/command-line.tsx";
 import { Field } from "../../ui/field.tsx";
 import { generatePassword, PASSWORD_RULE } from "../account/password.ts";
-import { Choice } from "../settings/choice.tsx";
+import { Choice } from "../../ui/choice.tsx";
 import { grantText } from "./acl-text.ts";
 import { RuleList } from "./rule-list.tsx";
 

@@ -14,7 +14,7 @@ import { Button } from "../../ui/button.tsx";
 import { InputField } from "../../ui/field.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { ShellCommands } from "../../ui/shell-commands.tsx";
-import { Choice } from "./choice.tsx";
+import { Choice } from "../../ui/choice.tsx";
 
 /** Edits the cluster's shared name and colour. */
 export function ClusterPanel() {

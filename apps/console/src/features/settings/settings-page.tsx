@@ -10,7 +10,7 @@ import { shortcutList } from "../../shell/shortcuts.ts";
 import { InputField } from "../../ui/field.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { root } from "../../url/root.ts";
-import { Choice } from "./choice.tsx";
+import { Choice } from "../../ui/choice.tsx";
 import { ClusterPanel, Colour } from "./cluster-panel.tsx";
 
 /** The Settings page: cluster name, browser preferences, shortcuts and version. */
