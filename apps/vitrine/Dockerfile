@@ -18,12 +18,14 @@ RUN apt-get update \
 COPY --from=build /opt/vitrine /opt/vitrine
 COPY --from=build /scripts /
 ENV PATH=/opt/vitrine/bin:$PATH
+# The default is inside the installation, which belongs to root.
+ENV NODE_COMPILE_CACHE=/var/cache/vitrine
 # Start commands edit the scripts, and a named volume inherits the owner of its mount point.
 # The link is for login shells, which reset the PATH.
 RUN mkdir -p /var/lib/kafka/data /bitnami/kafka/data /etc/kafka/secrets /opt/kafka/data /opt/kafka/logs \
       /opt/kafka/kafka-logs \
  && for dir in /etc/confluent /etc/kafka /opt/kafka /opt/bitnami /bitnami /kafka /data /var/lib/kafka /var/lib/kraft \
-      /var/kafka-logs /tmp/kafka-logs /tmp/kraft-combined-logs; do \
+      /var/cache/vitrine /var/kafka-logs /tmp/kafka-logs /tmp/kraft-combined-logs; do \
       mkdir -p $dir && chown -R 1000:0 $dir && chmod -R g+w $dir || exit 1; \
     done \
  && chmod a+rwx /tmp/kafka-logs /tmp/kraft-combined-logs \
