@@ -26,7 +26,10 @@ export interface VitrineOptions {
   readonly init?: string | VitrineInit;
   /** Turns on TLS, authentication and deny-by-default ACLs on every port. Default: false. */
   readonly secure?: boolean;
-  /** Start-up timeout, excluding the one-time download of a newer Node on Node 20. Default: 30,000. */
+  /**
+   * Start-up timeout, excluding the one-time download of a newer Node on Node 20. By default, the start continues while
+   * it makes progress.
+   */
   readonly startTimeoutMs?: number;
 }
 
@@ -78,7 +81,8 @@ export interface SecuredVitrine extends RunningVitrine {
   createUser(name: string, options?: NewUserOptions): Promise<VitrineLogin>;
 }
 
-const START_TIMEOUT_MS = 30_000;
+/** A starting cluster reports every 10 s, and limits its own waits. */
+const SILENCE_MAX_MS = 120_000;
 const STOP_TIMEOUT_MS = 10_000;
 
 /** Shared by all clusters of this process, so that the notice about a newer Node appears once. */
@@ -99,7 +103,7 @@ export async function startVitrine(options: VitrineOptions = {}): Promise<Runnin
     supportedNode = undefined;
     throw new Error(`Vitrine did not start: ${errorMessageOf(error)}`);
   });
-  const { brokers = 1, settings = {}, topics = [], init, startTimeoutMs = START_TIMEOUT_MS } = options;
+  const { brokers = 1, settings = {}, topics = [], init, startTimeoutMs } = options;
   const args = ["up", "--ephemeral", "--brokers", String(brokers), "--port", "0", "--json"];
   args.push(...topics.map((topic) => `--topic=${topic}`));
   if (options.secure) args.push("--secure");
@@ -171,16 +175,22 @@ function asEnvironment(settings: Readonly<Record<string, string>>): Record<strin
   );
 }
 
-async function readyWithin(child: ChildProcess, timeoutMs: number): Promise<ReadyEvent> {
+async function readyWithin(child: ChildProcess, timeoutMs: number | undefined): Promise<ReadyEvent> {
   let timer: NodeJS.Timeout | undefined;
   const timedOut = new Promise<Outcome<ReadyEvent>>((resolve) => {
-    const message = `the cluster was not ready after ${timeoutMs} ms; increase startTimeoutMs`;
-    timer = setTimeout(() => resolve(failure(message)), timeoutMs);
+    const message =
+      timeoutMs === undefined
+        ? `the cluster reported nothing for ${SILENCE_MAX_MS} ms; set startTimeoutMs to wait longer`
+        : `the cluster was not ready after ${timeoutMs} ms; increase startTimeoutMs`;
+    timer = setTimeout(() => resolve(failure(message)), timeoutMs ?? SILENCE_MAX_MS);
   });
+  const onOutput = () => timer?.refresh();
+  if (timeoutMs === undefined) child.stdout!.on("data", onOutput);
   const ready = await Promise.race([
     untilReady(child, (message) => process.emitWarning(`Vitrine: ${message}`)),
     timedOut,
   ]);
+  child.stdout!.off("data", onOutput);
   clearTimeout(timer);
   if (!ready.ok) throw new Error(`Vitrine did not start: ${ready.message}`);
   return ready.value;

@@ -29,3 +29,6 @@ export function readPathPrefix(text: string): string | null {
   const path = text.trim().replace(/\/+$/, "");
   return path === "" || /^(?:\/[A-Za-z0-9_~-][A-Za-z0-9._~-]*)+$/.test(path) ? path : null;
 }
+
+/** Marks the requests that create declared state, which do not wait for it as other requests do. */
+export const INIT_HEADER = "vitrine-init";

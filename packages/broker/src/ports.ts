@@ -21,6 +21,8 @@ export interface Clock {
   nowMs(): number;
   /** Wall clock, milliseconds since 1970: timestamps only. */
   wallMs(): number;
+  /** How long a thread of this process has waited for a CPU since the previous call. Absent: never (DH2). */
+  readonly cpuWaitedMs?: () => number;
 }
 
 export interface Scheduler {
@@ -32,6 +34,17 @@ export interface Scheduler {
 
 /** The client id of all HTTP traffic, from any process, so that quotas treat it as one client. */
 export const HTTP_CLIENT_ID = "vitrine-http";
+
+/** The software names of the cluster's own processes, which use the client listeners of an unsecured cluster. */
+export const OWN_SOFTWARE: ReadonlySet<string | null | undefined> = new Set([
+  HTTP_CLIENT_ID,
+  "vitrine-connect",
+  "vitrine-lab",
+  "vitrine-mirror",
+  "vitrine-schema-registry",
+  "vitrine-sql",
+  "vitrine-up",
+]);
 
 /** Validates batches outside the turn, because decompression takes too long for a turn. */
 export interface BatchChecks {

@@ -9,3 +9,4 @@ export { nodeSocket } from "./live/node-socket.ts";
 export type { LiveEndpointsOptions } from "./live/sessions.ts";
 export { asyncApiDocument } from "./docs/asyncapi.ts";
 export type * from "./security/api-security.ts";
+export type { ClientHold } from "./access/client-hold.ts";

@@ -17,6 +17,7 @@ import type { ApiSecurity } from "./security/api-security.ts";
 import type { TailGate } from "./read/tail-gate.ts";
 import type { SchemaValues } from "./schemas/schema-values.ts";
 import type { CallerTails } from "./shared-tail/tail-member.ts";
+import type { ClientHold } from "./access/client-hold.ts";
 import type { RecordFollower } from "./trace/record-follower.ts";
 
 /** One line of `/readyz?verbose=1`. */
@@ -91,6 +92,7 @@ export interface HttpContext {
   readonly pipeline: PipelineSource;
   /** True if every caller's engine has the metadata, so that a request need not create its own to find out. */
   readonly isClusterReady: () => boolean;
+  readonly hold?: ClientHold | undefined;
   /** Extensions add the expositions that they build for each scraper. */
   readonly callerMetrics: ((request: FastifyRequest) => Promise<string>)[];
   /** The live extension sets `read`. Without a quorum, the metadata still lists dead nodes as active leaders. */
@@ -170,6 +172,8 @@ export interface HttpApiOptions {
   readonly followRecords?: RecordFollower;
   /** Additional /readyz checks, such as replica lag, disks and draining. */
   readonly health?: () => readonly HealthCheck[];
+  /** Makes requests wait, and `/readyz` fail, until the declared state exists. */
+  readonly hold?: ClientHold | undefined;
   readonly limits?: Partial<HttpLimits>;
   /** The process's handler for non-fatal errors. Without it, they are counted but not logged. */
   readonly errors?: ContainedErrors;

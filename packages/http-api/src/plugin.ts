@@ -76,6 +76,7 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
       closing: closing.signal,
       errors,
     }),
+    hold: options.hold,
     callerMetrics: [],
     deadNodes: { read: () => new Set() },
     isClusterReady: () => internal.isAttached !== true && internal.clusterId !== "" && !isCatchingUp(internal),

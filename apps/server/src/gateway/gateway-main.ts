@@ -2,9 +2,11 @@
 import { enableCompileCache } from "node:module";
 import type { ServiceReport } from "@vitrine/api";
 import type { GatewayStart, ToGateway } from "../supervisor/control-messages.ts";
+import type { Hold } from "../init/client-hold.ts";
 import { errorCodeOf } from "../outcome.ts";
 import { portErrorMessage } from "../layout/ports.ts";
 import { limitHeapGrowth } from "../supervisor/heap-flags.ts";
+import { followSupervisorHold } from "../supervisor/hold-channel.ts";
 import { onParentExit } from "../supervisor/parent-exit.ts";
 import { RemoteProcessControl } from "../supervisor/remote-process-control.ts";
 import type { RunningGateway } from "./wire.ts";
@@ -13,11 +15,13 @@ enableCompileCache();
 
 const ORPHAN_STOP_WITHIN_MS = 500;
 
+const hold = followSupervisorHold();
 let gateway: RunningGateway | null = null;
 let control: RemoteProcessControl | null = null;
 let frozen: readonly number[] = [];
 let ending = false;
 let onWorkersStopped = () => {};
+let onResetHoldSet = () => {};
 let onServiceReports: (reports: readonly ServiceReport[]) => void = () => {};
 
 function send(message: object): void {
@@ -27,6 +31,11 @@ function send(message: object): void {
 function stopWorkers(): Promise<void> {
   send({ type: "stop-workers" });
   return new Promise((resolve) => (onWorkersStopped = resolve));
+}
+
+function setHold(next: Hold | null): Promise<void> {
+  send({ type: "reset-hold", waitingFor: next?.waitingFor ?? null });
+  return new Promise((resolve) => (onResetHoldSet = resolve));
 }
 
 /** Calls must not overlap. */
@@ -53,7 +62,8 @@ async function begin(start: GatewayStart, awaitQuorum: boolean): Promise<void> {
     gateway = await openGateway({
       start,
       processControl: control,
-      stopWorkers,
+      hold,
+      forReset: { stopWorkers, setHold },
       serviceReports,
       onAdminPassword,
       onFatal: fail,
@@ -91,6 +101,9 @@ process.on("message", (message: ToGateway) => {
       return;
     case "workers-stopped":
       onWorkersStopped();
+      return;
+    case "reset-hold-set":
+      onResetHoldSet();
       return;
     case "service-reports":
       onServiceReports(message.reports);

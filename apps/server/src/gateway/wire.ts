@@ -32,7 +32,9 @@ import { openNodeSecurity } from "../node/security/node-security.ts";
 import { type AttachedCluster, engineOptions, serveAttached } from "../attach/attached-cluster.ts";
 import { OWN_COLOUR, OWN_NAME } from "../attach/attached-specs.ts";
 import type { GatewayStart } from "../supervisor/control-messages.ts";
+import type { ClientHold } from "../init/client-hold.ts";
 import { resetHook } from "../init/init-hooks.ts";
+import type { SetHold } from "../init/startup-hold.ts";
 import { hostPort, reachable } from "../layout/layout.ts";
 import { ClusterList } from "./served-clusters.ts";
 import { gatewayHttpOptions } from "../server-options.ts";
@@ -54,8 +56,9 @@ const AUTHORIZER_SETTINGS = new Set([
 export interface GatewayParts extends Pick<HttpApiOptions, "serviceReports"> {
   readonly start: GatewayStart;
   readonly processControl: ProcessControl | null;
-  /** Stops the supervisor's Connect worker and SQL server, before a reset. */
-  readonly stopWorkers?: () => Promise<void>;
+  readonly hold?: ClientHold;
+  /** For a reset: the supervisor stops its Connect worker and SQL server, and holds the clients of all processes. */
+  readonly forReset?: { readonly stopWorkers: () => Promise<void>; readonly setHold: SetHold };
   /** Receives the password in the administrator file, or null once it has been changed. */
   readonly onAdminPassword?: (password: string | null) => void;
   /** Called on a fatal error; the process must exit. */
@@ -66,7 +69,8 @@ export interface GatewayParts extends Pick<HttpApiOptions, "serviceReports"> {
 export async function openGateway({
   start,
   processControl,
-  stopWorkers,
+  hold,
+  forReset,
   serviceReports,
   onAdminPassword,
   onFatal,
@@ -103,6 +107,7 @@ export async function openGateway({
     logger,
     onFatal,
   });
+  hold?.follow(broker);
   const engine = embeddedEngine({ broker, logger, peers, ...(clients && { clients }), nowMs: () => realClock.nowMs() });
   const cluster = sharedCluster(engine);
   const security = await openHttpSecurity({
@@ -168,7 +173,10 @@ export async function openGateway({
     errors: broker.errors,
     asyncapi: () => asyncApiDocument(VERSION, pathPrefix),
     ephemeral: start.ephemeral,
-    ...(stopWorkers && { aroundReset: resetHook(start.declared ?? null, ownUrl, stopWorkers, start) }),
+    ...(forReset && {
+      aroundReset: resetHook(start.declared ?? null, ownUrl, forReset.stopWorkers, start, forReset.setHold),
+    }),
+    hold,
     services: () => start.services,
     serviceReports,
     health: () => healthOf(broker),

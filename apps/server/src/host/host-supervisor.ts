@@ -3,6 +3,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { ESTABLISHED_VARIABLE, establishedFileOf } from "../data-directory/established.ts";
 import { type GatewayLaunch, openGatewayServices } from "../gateway/gateway-plan.ts";
+import type { Hold } from "../init/client-hold.ts";
 import { INSTALLATION } from "../installation.ts";
 import type { NodeKind } from "../layout/layout.ts";
 import { topicCheck } from "../secure/node-access.ts";
@@ -38,6 +39,7 @@ export class HostSupervisor {
   readonly #nodeStarted = Promise.withResolvers<string | null>();
   #gateway: GatewayProcess | null = null;
   #services: OpenServices | undefined;
+  #hold: Hold | null = null;
   #wasNodeReady = false;
   #stopping = false;
 
@@ -78,6 +80,12 @@ export class HostSupervisor {
     return (await Promise.race(starts)) ?? (await Promise.all(starts)).find((one) => one !== null) ?? null;
   }
 
+  /** Resolves when the node and the gateway have applied the hold. */
+  async setHold(hold: Hold | null): Promise<void> {
+    this.#hold = hold;
+    await Promise.all([this.node.hold.set(hold), this.#gateway?.hold.set(hold)]);
+  }
+
   /** The services stop first, while they can still commit and leave their groups. */
   async stop(): Promise<void> {
     this.#stopping = true;
@@ -116,6 +124,7 @@ export class HostSupervisor {
         onRestart: onChange,
       },
     );
+    void this.#gateway.hold.set(this.#hold);
     this.#gateway.start();
     onChange();
     const error = await this.#gateway.started;

@@ -1,9 +1,10 @@
 /** Creates the declared state through the HTTP API (SPEC.md). */
 import type { QueueDetail } from "@vitrine/api";
 import { counted, objectOf, ownValue } from "@vitrine/core";
-import { ClusterApi, hasStatus, pathSegment, retrying, topicPath } from "../api-client/cluster-api.ts";
+import { type ClusterApi, hasStatus, pathSegment, topicPath } from "../api-client/cluster-api.ts";
+import { initApi, retrying } from "./init-api.ts";
 import { escapeText } from "../terminal-text.ts";
-import { fetchAsNode, type NodeAccess } from "../secure/node-access.ts";
+import type { NodeAccess } from "../secure/node-access.ts";
 import type {
   DeclaredConnector,
   DeclaredQueue,
@@ -29,7 +30,7 @@ const CONNECT = "/services/connect";
 
 /** Returns the reason if a step failed. */
 export async function applyDeclared(state: DeclaredState, target: InitTarget): Promise<string | null> {
-  const api = new ClusterApi({ url: target.url, token: null }, fetchAsNode(target.access));
+  const api = initApi(target.url, target.access);
   const progress: Reporter = {
     line: (text) => target.progress.line(`  ${escapeText(text)}`),
     warn: (message) => target.progress.warn(escapeText(message)),
@@ -37,7 +38,7 @@ export async function applyDeclared(state: DeclaredState, target: InitTarget): P
   const schemaIds = new Map<string, number>();
   const context = { api, dataDir: target.dataDir, schemaIds };
   try {
-    // IN2: topics come first, because a client that connects early would create them with default settings.
+    // IN2
     const created = new Set<DeclaredTopic>();
     for (const topic of state.topics)
       if (await located(topic.at, () => retrying(() => ensureTopic(api, topic, progress)))) created.add(topic);

@@ -2,7 +2,8 @@
 import type { TopicDetail } from "@vitrine/api";
 import { counted } from "@vitrine/core";
 import { formatName, tokenize } from "@vitrine/sql/language";
-import { ApiError, type ClusterApi, hasStatus, retrying, topicPath } from "../api-client/cluster-api.ts";
+import { ApiError, type ClusterApi, hasStatus, topicPath } from "../api-client/cluster-api.ts";
+import { retrying } from "./init-api.ts";
 import { CommandError } from "../api-client/command-error.ts";
 import type { Reporter, SqlStep } from "./declared-state.ts";
 import { InsertLog } from "./insert-log.ts";

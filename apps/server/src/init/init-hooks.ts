@@ -4,6 +4,7 @@ import type { NodeAccess } from "../secure/node-access.ts";
 import type { InitTarget } from "./apply-declared.ts";
 import type { DeclaredState } from "./declared-state.ts";
 import type { InitOptions } from "./load-declared.ts";
+import type { SetHold } from "./startup-hold.ts";
 
 /** null: nothing is declared. */
 export async function declaredStateOf(options: InitOptions): Promise<Outcome<DeclaredState | null>> {
@@ -26,15 +27,21 @@ export function resetHook(
   url: string,
   stopWorkers: () => Promise<void>,
   access: NodeAccess,
+  setHold: SetHold,
 ) {
   let previous: Promise<unknown> = Promise.resolve();
   return (reset: () => Promise<void>): Promise<string | null> => {
     const done = previous.then(async () => {
-      await stopWorkers();
-      await reset();
-      // A request during the reset may have started another worker.
-      await stopWorkers();
-      return createDeclared(state, { url, access, dataDir: null, progress: { line() {}, warn() {} } });
+      if (state !== null) await setHold({ waitingFor: "a reset to finish", only: null });
+      try {
+        await stopWorkers();
+        await reset();
+        // A request during the reset may have started another worker.
+        await stopWorkers();
+        return await createDeclared(state, { url, access, dataDir: null, progress: { line() {}, warn() {} } });
+      } finally {
+        if (state !== null) await setHold(null);
+      }
     });
     previous = done.catch(() => {});
     return done;

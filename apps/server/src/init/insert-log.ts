@@ -1,6 +1,7 @@
 /** Records which INSERT statements have run (IN13). It is a topic, so backups and resets treat it like the data. */
 import type { ReadReply } from "@vitrine/api";
-import { type ClusterApi, retrying, topicPath } from "../api-client/cluster-api.ts";
+import { type ClusterApi, topicPath } from "../api-client/cluster-api.ts";
+import { retrying } from "./init-api.ts";
 import { endOffsets } from "./seed-topic.ts";
 
 const PATH = topicPath("_vitrine-init");

@@ -9,11 +9,13 @@ import {
   type ReadReply,
   type TopicDetail,
 } from "@vitrine/api";
-import { type ClusterApi, retrying, topicPath } from "../api-client/cluster-api.ts";
+import { type ClusterApi, topicPath } from "../api-client/cluster-api.ts";
+import { initApi, retrying } from "./init-api.ts";
 import { CommandError } from "../api-client/command-error.ts";
 import { errorMessageOf } from "@vitrine/core";
 import { errorCodeOf } from "../outcome.ts";
 import { removeFile, writeAtomically } from "../data-directory/atomic-file.ts";
+import type { NodeAccess } from "../secure/node-access.ts";
 import type { DeclaredTopic, SeedRecord } from "./declared-state.ts";
 import { LocatedError, located } from "./located-error.ts";
 import { type EncodedSeed, remainingBatches, type SeedProgress, startingPoint } from "./seed-plan.ts";
@@ -33,7 +35,7 @@ export async function seedTopic(context: SeedContext, topic: DeclaredTopic, isNe
   const { api, dataDir } = context;
   const path = topicPath(topic.name);
   const { id, ends } = await endOffsets(api, path);
-  const file = dataDir === null ? null : join(dataDir, `seeding-${Buffer.from(id).toString("hex")}.json`);
+  const file = progressFileOf(dataDir, id);
   const start = startingPoint(file === null ? null : readProgress(file), ends, isNew);
   if (start === null) return 0;
   const outside = topic.records.find(({ partition }) => (partition ?? 0) >= start.partitions);
@@ -58,6 +60,20 @@ export async function seedTopic(context: SeedContext, topic: DeclaredTopic, isNe
   }
   if (file !== null) removeFile(file);
   return count;
+}
+
+/** IN4: whether an existing topic gets no more seed records. Rejects if it is missing. */
+export async function isSeeded(
+  { url, access, dataDir }: { readonly url: string; readonly access: NodeAccess; readonly dataDir: string | null },
+  name: string,
+): Promise<boolean> {
+  const { id, ends } = await endOffsets(initApi(url, access), topicPath(name));
+  const file = progressFileOf(dataDir, id);
+  return startingPoint(file === null ? null : readProgress(file), ends, false) === null;
+}
+
+function progressFileOf(dataDir: string | null, topicId: string): string | null {
+  return dataDir === null ? null : join(dataDir, `seeding-${Buffer.from(topicId).toString("hex")}.json`);
 }
 
 /** Listing offsets waits for leaders, and for a new leader's high watermark to catch up with its log. */

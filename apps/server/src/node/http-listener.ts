@@ -17,6 +17,7 @@ import { ClusterLab } from "@vitrine/operations/lab";
 import type { SchemaValues } from "@vitrine/schema-registry/on-demand";
 import type { openSqliteLogStore } from "@vitrine/storage/sqlite";
 import { HostSnapshots } from "../backup/host-snapshots.ts";
+import type { ClientHold } from "../init/client-hold.ts";
 import { isBundleDirectory } from "../secure/is-bundle-directory.ts";
 import type { NodeConfig } from "./config.ts";
 import type { NodeLogger } from "./logger.ts";
@@ -40,6 +41,7 @@ export interface HttpListenerParts {
   readonly schemas: () => Promise<SchemaValues>;
   readonly store: LogStore;
   readonly address: HostPort;
+  readonly hold: ClientHold | undefined;
   /** null if the cluster has a gateway process. */
   readonly embeddedGateway: EmbeddedGateway | null;
   /** The current number of Kafka protocol connections. */
@@ -115,6 +117,7 @@ export async function openHttpListener(parts: HttpListenerParts): Promise<() => 
     asyncapi: () => asyncApiDocument(VERSION, config.pathPrefix),
     ...(config.roles.broker ? { followRecords: broker.observer } : {}),
     ...(hostDir !== undefined && { backups: new HostSnapshots(config.dataDir, hostDir) }),
+    hold: parts.hold,
     health: () => healthOf(broker),
     brokerMetrics: () => ({
       ...brokerReading({ broker, engine, store, connections, stats: () => store.stats() }),

@@ -5,6 +5,7 @@
 import { readFileSync } from "node:fs";
 import { ESTABLISHED_VARIABLE } from "../data-directory/established.ts";
 import { limitHeapGrowth } from "../supervisor/heap-flags.ts";
+import { followSupervisorHold } from "../supervisor/hold-channel.ts";
 import { onShutdownRequest } from "../up/shutdown-triggers.ts";
 import { parseNodeConfig, secretFrom } from "./config.ts";
 import { joinSupervision } from "./supervision.ts";
@@ -45,6 +46,7 @@ export async function runNode(path: string | undefined, { isSupervised = false }
     },
     onOrphaned: () => end({ transferLeadership: false, withinMs: ORPHAN_STOP_WITHIN_MS }),
   });
+  const hold = isSupervised ? followSupervisorHold() : undefined;
   if (!isSupervised) onShutdownRequest(() => end({ transferLeadership: true, withinMs: SIGNAL_STOP_WITHIN_MS }), "npx");
   const fail = async (message: string) => {
     process.stderr.write(`vitrine: ${message}\n`);
@@ -71,6 +73,7 @@ export async function runNode(path: string | undefined, { isSupervised = false }
   const started = await startNode({
     config,
     secret,
+    hold,
     establishedFile: isSupervised ? process.env[ESTABLISHED_VARIABLE] : undefined,
     onReady: () => supervision.ready(),
     onFatal(reason) {

@@ -9,7 +9,9 @@ import { TcpPeerNetwork } from "@vitrine/kafka-connections";
 import { listen, type Listener } from "@vitrine/broker/listener";
 import { LOG_FILE_GLOBS, openSqliteLogStore } from "@vitrine/storage/sqlite";
 import { addonWarnings } from "@vitrine/protocol";
+import { ownCpuWait } from "../cpu-meter.ts";
 import { checkFileSystem } from "../data-directory/file-system.ts";
+import type { ClientHold } from "../init/client-hold.ts";
 import { CheckThreads } from "./batch-checks/check-threads.ts";
 import { checkSchemaIds } from "./batch-checks/registered-schemas.ts";
 import { schemaValuesOnDemand } from "@vitrine/schema-registry/on-demand";
@@ -17,6 +19,7 @@ import { type ClientListener, listenOnceRegistered } from "./client-listener.ts"
 import type { NodeConfig } from "./config.ts";
 import { checkDirectory, recordMembership } from "./directory-checks.ts";
 import { ignoreInGit } from "./git-ignore.ts";
+import { HeldRequests } from "./held-requests.ts";
 import type { EmbeddedGateway, HttpListenerParts } from "./http-listener.ts";
 import { type NodeLogger, openLogger } from "./logger.ts";
 import { realClock, realRandom, realScheduler, uniqueUuid } from "./real-time.ts";
@@ -31,6 +34,8 @@ export interface NodeOptions {
   readonly secret: string;
   /** Where a supervisor records that the cluster has run (ND5). */
   readonly establishedFile?: string | undefined;
+  /** Absent without a supervisor, which is what creates declared state. */
+  readonly hold?: ClientHold | undefined;
   /** Set if this node also acts as the gateway. */
   readonly embeddedGateway?: EmbeddedGateway;
   /** Receives the password in the administrator file, or null once it has been changed. */
@@ -60,7 +65,7 @@ type LogStore = Awaited<ReturnType<typeof openSqliteLogStore>>;
 const READY_CHECK_MS = 5;
 
 export async function startNode(options: NodeOptions): Promise<NodeStart> {
-  const { config, secret } = options;
+  const { config, secret, hold } = options;
   const logger = openLogger({ file: config.logFile, level: config.logLevel, node: config.nodeId });
   for (const name of config.unknown)
     logger.write("warn", `unknown setting ${name} is ignored; GET /brokers/N/config lists the known settings`);
@@ -109,7 +114,7 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
   const scheduler = realScheduler();
   const broker: Broker = new Broker({
     config: brokerConfig(config, incarnationId),
-    clock: realClock,
+    clock: { ...realClock, cpuWaitedMs: ownCpuWait() },
     scheduler,
     network,
     store,
@@ -125,6 +130,7 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
   });
   followDynamicStores(broker, nodeSecurity);
   followPasswordChanges(broker, nodeSecurity);
+  hold?.follow(broker);
   const openHttpListener = (await httpListener)?.openHttpListener ?? null;
   const { embeddedGateway = null } = options;
   // A gateway process connects to a broker's HTTP port as soon as the broker registers. Without one, the election and
@@ -141,6 +147,7 @@ export async function startNode(options: NodeOptions): Promise<NodeStart> {
     schemas,
     store,
     logger,
+    hold,
     embeddedGateway,
     openHttpListener,
     beforeHttp,
@@ -239,7 +246,7 @@ interface Listeners {
 async function openListeners(
   parts: ListenerParts,
 ): Promise<{ ok: true; listeners: Listeners } | { ok: false; message: string }> {
-  const { config, kafkaListeners, broker, store, logger } = parts;
+  const { config, kafkaListeners, broker, store, logger, hold } = parts;
   const requestBytesMax = config.properties.get("socket.request.max.bytes");
   const common = {
     handler: broker,
@@ -253,12 +260,14 @@ async function openListeners(
     const peer = await listen({ ...common, ...config.listen.peer, listener: "peer", security: kafkaListeners.peer });
     opened.push(peer);
     const [first, ...otherAddresses] = kafkaListeners.clients;
+    const saslListeners = kafkaListeners.clients.filter(({ security }) => security.sasl).map(({ name }) => name);
     const client = first
       ? await listenOnceRegistered(broker, {
           ...common,
           ...first,
           otherAddresses,
           listener: "client",
+          handler: hold ? new HeldRequests(broker, hold, saslListeners) : broker,
           admission: broker.connections,
         })
       : null;

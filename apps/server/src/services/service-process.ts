@@ -7,13 +7,14 @@ import type { ServiceWork } from "@vitrine/api";
 import type { HttpSecurity } from "@vitrine/http-server";
 import { exitReason } from "../supervisor/exit-reason.ts";
 import { heapFlags } from "../supervisor/heap-flags.ts";
+import { StartupWatch } from "../supervisor/startup-watch.ts";
 import { acceptTls, relay } from "./early-tls.ts";
 import type { FromService, RelayedClient, ServiceStart, ToService } from "./service-messages.ts";
 
 /** Connections that may wait for the process to start. Further ones get a 503 response. */
 const WAITING_MAX = 1_000;
 /** A start needs two seconds of CPU time, which an overloaded machine supplies slowly. The gateway waits for 90 s. */
-const READY_WITHIN_MS = 80_000;
+const START_STALL_MS = 80_000;
 const STOP_WITHIN_MS = 3_000;
 /** How long a rejected client has to read its error response. */
 const FINAL_OUTPUT_MS = 2_000;
@@ -27,7 +28,7 @@ export class ServiceProcess {
   readonly #plan: ServicePlan;
   readonly #child: ChildProcess;
   readonly #exited: Promise<void>;
-  readonly #timer: NodeJS.Timeout;
+  readonly #startup: StartupWatch;
   /** Connections that wait for the process; null once it is ready. */
   #waiting: Socket[] | null = [];
   #handshakes = 0;
@@ -74,10 +75,11 @@ export class ServiceProcess {
       this.#failure = error.message;
       if (child.pid === undefined) end();
     });
-    this.#timer = setTimeout(() => {
-      this.#failure = `the process was not ready within ${READY_WITHIN_MS / 1_000} s`;
+    this.#startup = new StartupWatch({ pids: () => [this.pid], stallMs: START_STALL_MS });
+    void this.#startup.expired.then((reason) => {
+      this.#failure = `the process ${reason}`;
       child.kill("SIGKILL");
-    }, READY_WITHIN_MS);
+    });
     this.#send({ type: "start", start: { ...plan.start, port } });
   }
 
@@ -185,7 +187,7 @@ export class ServiceProcess {
       return;
     }
     this.#wasReady = true;
-    clearTimeout(this.#timer);
+    this.#startup.stop();
     const waiting = this.#waiting ?? [];
     this.#waiting = null;
     for (const socket of waiting) this.#transfer(socket);
@@ -204,7 +206,7 @@ export class ServiceProcess {
 
   #end(): void {
     this.#ended = true;
-    clearTimeout(this.#timer);
+    this.#startup.stop();
     // The caller is not authenticated, and the reason may name files and settings.
     const isSecured = this.#plan.start.security !== undefined;
     const reason = isSecured ? "see its log" : this.#failure;

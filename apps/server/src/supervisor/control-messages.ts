@@ -1,6 +1,6 @@
 /**
  * IPC messages between the supervisor and its child processes. Incoming messages are `unknown` until a reader in this
- * file has validated them.
+ * file has validated them. `hold-channel.ts` has two more.
  */
 import type { ProcessRow, ServiceReport } from "@vitrine/api";
 import { PROCESS_ACTIONS } from "@vitrine/api";
@@ -62,6 +62,7 @@ export type ToGateway =
    */
   | { readonly type: "start"; readonly start: GatewayStart; readonly awaitQuorum: boolean }
   | { readonly type: "workers-stopped" }
+  | { readonly type: "reset-hold-set" }
   | { readonly type: "service-reports"; readonly reports: readonly ServiceReport[] }
   | { readonly type: "processes"; readonly rows: readonly ProcessRow[] }
   | { readonly type: "result"; readonly requestId: number; readonly result: ProcessResult };
@@ -76,6 +77,8 @@ export type FromChild =
   | { readonly type: "isolation"; readonly isolated: boolean }
   /** From the gateway, before a reset. The supervisor replies with "workers-stopped". */
   | { readonly type: "stop-workers" }
+  /** From the gateway: hold all clients for a reset, or release them with null. The reply is "reset-hold-set". */
+  | { readonly type: "reset-hold"; readonly waitingFor: string | null }
   /** From the gateway. The supervisor replies with "service-reports". */
   | { readonly type: "report-services" }
   /** From the gateway: the password in the administrator file, or null if it has been changed since. */
@@ -96,6 +99,8 @@ export function readFromChild(message: unknown): FromChild | null {
       return { type: "ready" };
     case "stop-workers":
       return { type: "stop-workers" };
+    case "reset-hold":
+      return { type: "reset-hold", waitingFor: typeof fields["waitingFor"] === "string" ? fields["waitingFor"] : null };
     case "report-services":
       return { type: "report-services" };
     case "admin-password":

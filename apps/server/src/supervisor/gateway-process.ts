@@ -4,9 +4,11 @@ import { randomBytes } from "node:crypto";
 import type { ProcessRow, ServiceReport } from "@vitrine/api";
 import { errorMessageOf } from "@vitrine/core";
 import type { ProcessCommand, ProcessResult } from "@vitrine/operations";
+import type { SetHold } from "../init/startup-hold.ts";
 import { type GatewayStart, readFromChild, type ToGateway } from "./control-messages.ts";
 import { exitReason } from "./exit-reason.ts";
 import { forkChild } from "./fork-child.ts";
+import { HoldChannel } from "./hold-channel.ts";
 import { RestartBackoff } from "./restart-backoff.ts";
 
 export interface GatewayPlan {
@@ -32,12 +34,15 @@ interface ControlHooks {
 export interface GatewayHooks {
   /** Absent if the console has no process control. */
   readonly control?: ControlHooks;
+  /** For a reset. Absent if the cluster cannot be ephemeral. */
+  readonly setHold?: SetHold;
   onExit(): void;
   onCrash?(reason: string, restartDelayMs: number): void;
   onRestart(ticket: string): void;
 }
 
 export class GatewayProcess {
+  readonly hold = new HoldChannel();
   readonly #plan: GatewayPlan;
   readonly #env: NodeJS.ProcessEnv;
   readonly #hooks: GatewayHooks;
@@ -47,6 +52,7 @@ export class GatewayProcess {
   #wasReady = false;
   #failure: string | null = null;
   #stopping = false;
+  #holdsForReset = false;
   readonly #started = Promise.withResolvers<string | null>();
 
   constructor(plan: GatewayPlan, env: NodeJS.ProcessEnv, hooks: GatewayHooks) {
@@ -57,6 +63,10 @@ export class GatewayProcess {
 
   get pid(): number | null {
     return this.#child?.pid ?? null;
+  }
+
+  get wasReady(): boolean {
+    return this.#wasReady;
   }
 
   /** Resolves with null when the first start has succeeded, or with an error message. */
@@ -70,6 +80,7 @@ export class GatewayProcess {
     try {
       const { child, output } = forkChild(this.#plan.entry, [], this.#env, this.#plan.outputFile);
       this.#child = child;
+      this.hold.attach(child);
       child.on("message", (message) => this.#onMessage(child, message));
       child.on("exit", (code, signal) => this.#onExit(child, exitReason(output, code, signal)));
       // A process that failed to spawn has no exit event.
@@ -86,10 +97,9 @@ export class GatewayProcess {
   }
 
   /** Resolves with null when the gateway is ready, or with an error message. */
-  waitUntilReady(withinMs: number): Promise<string | null> {
-    const message = `the gateway is not ready after ${withinMs / 1000} s; see ${this.#outputName}`;
-    const timer = setTimeout(() => this.#started.resolve(message), withinMs);
-    return this.started.finally(() => clearTimeout(timer));
+  waitUntilReady(expired: Promise<string>): Promise<string | null> {
+    void expired.then((reason) => this.#started.resolve(`the gateway ${reason}; see ${this.#outputName}`));
+    return this.started;
   }
 
   async stop(withinMs: number): Promise<void> {
@@ -132,6 +142,9 @@ export class GatewayProcess {
       case "stop-workers":
         void this.#plan.stopWorkers().then(() => this.send({ type: "workers-stopped" }));
         return;
+      case "reset-hold":
+        void this.#holdForReset(message.waitingFor).then(() => this.send({ type: "reset-hold-set" }));
+        return;
       case "report-services":
         void this.#plan.serviceReports().then((reports) => this.send({ type: "service-reports", reports }));
         return;
@@ -150,9 +163,16 @@ export class GatewayProcess {
     }
   }
 
+  async #holdForReset(waitingFor: string | null): Promise<void> {
+    this.#holdsForReset = waitingFor !== null;
+    await this.#hooks.setHold?.(waitingFor === null ? null : { waitingFor, only: null });
+  }
+
   #onExit(child: ChildProcess | null, reason: string): void {
     if (child !== this.#child) return;
     this.#child = null;
+    // The reset has ended with the process.
+    if (this.#holdsForReset) void this.#holdForReset(null);
     this.#hooks.onExit();
     if (this.#stopping) return;
     if (!this.#wasReady)

@@ -17,6 +17,7 @@ import { assertOwner } from "../data-directory/node-directory.ts";
 import { readFromChild, type ToGateway, type ToNode } from "./control-messages.ts";
 import { exitReason, type ProcessOutput } from "./exit-reason.ts";
 import { forkChild } from "./fork-child.ts";
+import { HoldChannel } from "./hold-channel.ts";
 import type { NodeSpec } from "../layout/layout.ts";
 import { unsupportedOn, actionsAllowedIn } from "./process-actions.ts";
 import { RestartBackoff } from "./restart-backoff.ts";
@@ -52,6 +53,7 @@ type ExitReason = "asked" | "killed" | null;
 export class ManagedProcess<Spec extends NodeIdentity = NodeSpec> {
   readonly spec: Spec;
   readonly name: string;
+  readonly hold = new HoldChannel();
   readonly #launch: NodeLaunch & NodeFiles;
   readonly #hooks: ManagedProcessHooks<Spec>;
   readonly #backoff = new RestartBackoff();
@@ -125,6 +127,7 @@ export class ManagedProcess<Spec extends NodeIdentity = NodeSpec> {
       return this.#onExit(null, null, null);
     }
     this.#child = child;
+    this.hold.attach(child);
     child.on("message", (message) => this.#onMessage(child, message));
     child.on("exit", (code, signal) => this.#onExit(child, code, signal));
     child.on("error", (error) => this.#onSpawnError(child, error));
@@ -171,8 +174,8 @@ export class ManagedProcess<Spec extends NodeIdentity = NodeSpec> {
     this.#enter(this.#beforeFreeze);
   }
 
-  /** Resolves with true when the state is reached, or false on timeout. */
-  waitFor(done: (state: ProcessState) => boolean, withinMs: number): Promise<boolean> {
+  /** Resolves with true when the state is reached, or false after a time or when a promise resolves. */
+  waitFor(done: (state: ProcessState) => boolean, limit: number | Promise<unknown>): Promise<boolean> {
     if (done(this.#current)) return Promise.resolve(true);
     return new Promise((resolve) => {
       const waiter = {
@@ -182,10 +185,11 @@ export class ManagedProcess<Spec extends NodeIdentity = NodeSpec> {
           resolve(true);
         },
       };
-      const timer = setTimeout(() => {
+      const giveUp = () => {
         this.#waiters = this.#waiters.filter((other) => other !== waiter);
         resolve(false);
-      }, withinMs);
+      };
+      const timer = typeof limit === "number" ? setTimeout(giveUp, limit) : void limit.then(giveUp);
       this.#waiters.push(waiter);
     });
   }
@@ -210,6 +214,7 @@ export class ManagedProcess<Spec extends NodeIdentity = NodeSpec> {
       case "command":
       case "admin-password":
       case "stop-workers":
+      case "reset-hold":
       case "report-services":
       case "full-disk":
       case "damage-lab-replica":

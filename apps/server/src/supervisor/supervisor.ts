@@ -5,9 +5,11 @@
 import type { ProcessRow, ProcessAction } from "@vitrine/api";
 import type { ProcessCommand, ProcessResult } from "@vitrine/operations";
 import { GatewayProcess, type GatewayPlan } from "./gateway-process.ts";
+import type { Hold } from "../init/client-hold.ts";
 import type { Layout } from "../layout/layout.ts";
 import { ManagedProcess, nodeFilesOf, type NodeLaunch } from "./managed-process.ts";
 import { unsupportedOn, actionConflict } from "./process-actions.ts";
+import { StartupWatch } from "./startup-watch.ts";
 
 export interface SupervisorOptions {
   readonly layout: Layout;
@@ -26,7 +28,6 @@ export interface SupervisorOptions {
 const STOP_WITHIN_MS = 10_000;
 /** Shorter, because no leadership is transferred when the whole cluster stops. */
 const STOP_ALL_WITHIN_MS = 5_000;
-const READY_WITHIN_MS = 60_000;
 const ISOLATE_WITHIN_MS = 5_000;
 
 const RECOVERY_ACTIONS: ReadonlyMap<ManagedProcess["state"], ProcessAction> = new Map([
@@ -64,6 +65,7 @@ export class Supervisor {
         playFullDisk: (broker, forMs) => brokerOf(broker)?.send({ type: "full-disk", forMs }),
         damageLabReplica: (broker) => brokerOf(broker)?.send({ type: "damage-lab-replica" }),
       },
+      setHold: (hold) => this.setHold(hold),
       onExit: () => {
         this.#changed(null);
         void this.#revertFaults();
@@ -76,6 +78,21 @@ export class Supervisor {
     return this.processes.map((process) => process.row());
   }
 
+  /** The processes that have not become ready yet. */
+  starting(): { readonly name: string; readonly pid: number | null }[] {
+    const gateway = this.gateway.wasReady ? [] : [{ name: "the gateway", pid: this.gateway.pid }];
+    return [...this.processes.filter(({ state }) => state === "starting"), ...gateway];
+  }
+
+  /** Resolves when the processes that serve clients have applied the hold. The others apply it before they do. */
+  async setHold(hold: Hold | null): Promise<void> {
+    const applied = this.processes.map((process) => {
+      const confirmed = process.hold.set(hold);
+      return process.state === "running" || process.state === "isolated" ? confirmed : Promise.resolve();
+    });
+    await Promise.all([...applied, this.gateway.hold.set(hold)]);
+  }
+
   /**
    * Starts all processes concurrently. Resolves with null when the cluster is ready, or with an error message. It
    * starts without the nodes whose failure `tolerates` accepts, as long as a broker and a majority of voters remain.
@@ -83,20 +100,21 @@ export class Supervisor {
   async start(tolerates: (process: ManagedProcess, message: string) => boolean): Promise<string | null> {
     for (const process of this.processes) process.start();
     this.gateway.start();
+    const watch = new StartupWatch({ pids: () => this.starting().map(({ pid }) => pid) });
     const served = [
       ...this.processes.map(async (process) => {
-        const message = await this.#waitUntilReady(process);
+        const message = await this.#waitUntilReady(process, watch);
         if (message === null || !tolerates(process, message)) return message;
         this.startFailures.set(process, message);
         return this.#canServe() ? null : message;
       }),
-      this.gateway.waitUntilReady(READY_WITHIN_MS),
+      this.gateway.waitUntilReady(watch.expired),
     ];
     const settled = Promise.withResolvers<string | null>();
     // Reports the first failure immediately: the other nodes could wait for the failed one until they time out.
     for (const each of served) void each.then((message) => message !== null && settled.resolve(message));
     void Promise.all(served).then((messages) => settled.resolve(messages.find((one) => one !== null) ?? null));
-    return settled.promise;
+    return settled.promise.finally(() => watch.stop());
   }
 
   /** Runs one process action. Never rejects. */
@@ -188,16 +206,15 @@ export class Supervisor {
     else if (process.state !== "exited") await this.#stopOne(process);
     if (!(await process.waitFor((state) => state === "exited", STOP_WITHIN_MS))) return `${process.name} did not exit`;
     process.start();
-    return this.#waitUntilReady(process);
+    const watch = new StartupWatch({ pids: () => [process.pid] });
+    return this.#waitUntilReady(process, watch).finally(() => watch.stop());
   }
 
-  async #waitUntilReady(process: ManagedProcess): Promise<string | null> {
-    const settled = await process.waitFor((state) => state !== "starting", READY_WITHIN_MS);
+  async #waitUntilReady(process: ManagedProcess, { expired }: StartupWatch): Promise<string | null> {
+    const settled = await process.waitFor((state) => state !== "starting", expired);
     if (process.state === "exited")
       return process.failedWith ?? `${process.name} exited during start-up (${process.row().exit?.reason ?? "?"})`;
-    return settled
-      ? null
-      : `${process.name} is not ready after ${READY_WITHIN_MS / 1000} s; see the logs in the data directory`;
+    return settled ? null : `${process.name} ${await expired}; see the logs in the data directory`;
   }
 
   async #waitForState(

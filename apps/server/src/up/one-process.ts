@@ -7,9 +7,13 @@ import type { ProcessControl } from "@vitrine/operations";
 import type { RunningNode } from "../node/index.ts";
 import { childEnv } from "../supervisor/child-env.ts";
 import { prepareRun, type Run, type StartFailure } from "./cluster-run.ts";
+import { ClientHold, type Hold } from "../init/client-hold.ts";
 import { createDeclared, resetHook } from "../init/init-hooks.ts";
+import { DECLARED_STATE, StartupHold } from "../init/startup-hold.ts";
 import type { NodeSpec } from "../layout/layout.ts";
 import { gatewayHttpOptions } from "../server-options.ts";
+import { StartupWatch } from "../supervisor/startup-watch.ts";
+import { reportingSlowStart } from "./slow-start.ts";
 
 const STOP_WITHIN_MS = 2_000;
 const NO_PROCESS_CONTROL =
@@ -40,9 +44,13 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
   const { config } = parsed;
   // `VITRINE_SET_` variables can override these in the node's configuration.
   const httpAccess = { ...options.httpAccess, allowedOrigins: config.allowedOrigins, pathPrefix: config.pathPrefix };
-  const served = Promise.withResolvers<void>();
-  const started = await startNode({
+  const served = Promise.withResolvers<null>();
+  const clients = new ClientHold();
+  const setHold = async (next: Hold | null) => clients.set(next);
+  const hold = new StartupHold(plan.declared, true, setHold);
+  const starting = startNode({
     config,
+    hold: clients,
     secret: cluster.secret,
     embeddedGateway: {
       ...gatewayHttpOptions({ ...options, httpAccess }, config.clusterId, prepared),
@@ -50,7 +58,7 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
       services: () => services.addresses,
       serviceReports: services.reports,
       processControl: noProcessControl(spec),
-      aroundReset: resetHook(plan.declared, gateway, () => services.stopWorkers(), access),
+      aroundReset: resetHook(plan.declared, gateway, () => services.stopWorkers(), access, setHold),
     },
     onAdminPassword(password) {
       prepared.setAdminPassword(password);
@@ -58,17 +66,24 @@ export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
       directory.recordProcesses([], report());
       prepared.writeReadyFile(report());
     },
-    onReady: () => served.resolve(),
+    onReady: () => served.resolve(null),
     onFatal(reason) {
       progress.fail(`The broker stopped after a fatal error: ${reason}`);
       process.exit(2);
     },
   });
+  const started = await reportingSlowStart(starting, () => "the broker", plan);
   if (!started.ok) return fail(started.message);
   ({ node } = started);
-  await served.promise;
+  const watch = new StartupWatch({ pids: () => [process.pid] });
+  const expired = await reportingSlowStart(Promise.race([served.promise, watch.expired]), () => "the broker", plan);
+  watch.stop();
   if (stop.begun) return null;
-  const initError = await createDeclared(plan.declared, { url: gateway, access, dataDir: null, progress });
+  if (expired !== null) return fail(`The broker ${expired}.`);
+  hold.onNodesReady();
+  const created = createDeclared(plan.declared, { url: gateway, access, dataDir: null, progress });
+  const initError = await reportingSlowStart(created, () => DECLARED_STATE, plan);
+  if (initError === null) await hold.release();
   if (stop.begun) return null;
   if (initError !== null) return fail(initError);
   isAnnounced = true;

@@ -19,6 +19,7 @@ import { checkFileSystem } from "../data-directory/file-system.ts";
 import { onShutdown } from "./shutdown-triggers.ts";
 import { openEphemeralDirectory } from "../data-directory/ephemeral-directory.ts";
 import { createDeclared, declaredStateOf } from "../init/init-hooks.ts";
+import { DECLARED_STATE, StartupHold } from "../init/startup-hold.ts";
 import { INSTALLATION } from "../installation.ts";
 import type { ManagedProcess } from "../supervisor/managed-process.ts";
 import { choosePorts, type ClusterPorts, isPortTaken } from "../layout/ports.ts";
@@ -28,6 +29,7 @@ import type { Outcome } from "../outcome.ts";
 import { createProgress, type Progress } from "./progress.ts";
 import { finishGrowth, prepareQuorum } from "../quorum/up-hooks.ts";
 import { removeReadyFile } from "./ready-file.ts";
+import { reportingSlowStart } from "./slow-start.ts";
 import { topicCheck } from "../secure/node-access.ts";
 import { Supervisor } from "../supervisor/supervisor.ts";
 import { parseUpOptions, type RawUpOptions, type UpOptions } from "./up-options.ts";
@@ -248,10 +250,15 @@ async function run(plan: Run): Promise<StartFailure | null> {
   };
   process.on("uncaughtException", onUncaught);
 
+  const target = { url: gateway, access, dataDir: options.ephemeral ? null : directory.path, progress };
+  const hold = new StartupHold(plan.declared, directory.isNew, (next) => supervisor.setHold(next));
+  void supervisor.gateway.started.then(async (error) => error ?? hold.releaseSeeded(target));
   // A new cluster has no data to keep available, and a port conflict is fixed by choosing other ports.
-  const message = await supervisor.start(
+  const started = supervisor.start(
     ({ spec }, message) => !directory.isNew && (message.includes(spec.dir) || !isPortTaken(message)),
   );
+  const namesStarting = () => Array.from(supervisor.starting(), ({ name }) => name).join(", ");
+  const message = await reportingSlowStart(started, namesStarting, plan);
   if (stop.begun) return null;
   if (message !== null) {
     const isExplained = isPortTaken(message) || supervisor.processes.some(({ failedWith }) => failedWith === message);
@@ -264,8 +271,9 @@ async function run(plan: Run): Promise<StartFailure | null> {
     );
   markEstablished();
   await finishGrowth({ directory, bootstrap: layout.internalBootstrap, access, progress, stop });
-  const dataDir = options.ephemeral ? null : directory.path;
-  const initError = await createDeclared(plan.declared, { url: gateway, access, dataDir, progress });
+  hold.onNodesReady();
+  const initError = await reportingSlowStart(createDeclared(plan.declared, target), () => DECLARED_STATE, plan);
+  if (initError === null) await hold.release();
   if (stop.begun) return null;
   if (initError !== null) return { message: initError, hasServed, needsLogs: false };
   isReady = true;

@@ -16,6 +16,8 @@ interface DiskHealthParts {
   readonly image: () => MetadataImage;
 }
 
+const STARVATION_LOG_INTERVAL_MS = 60_000;
+
 export class DiskHealth implements BrokerPart {
   readonly #runtime: Runtime;
   readonly #parts: DiskHealthParts;
@@ -23,12 +25,13 @@ export class DiskHealth implements BrokerPart {
   readonly #monitor: DiskMonitor;
   #avoidsLeadership = false;
   #faultCount = 0;
+  #starvationLoggedMs = -Infinity;
 
   constructor(runtime: Runtime, parts: DiskHealthParts) {
     this.#runtime = runtime;
     this.#parts = parts;
     this.#timings = diskTimingsOf(runtime.config.properties);
-    this.#monitor = new DiskMonitor(this.#timings.stallMs, runtime.nowMs);
+    this.#monitor = new DiskMonitor(this.#timings.stallMs, runtime.nowMs, runtime.clock.cpuWaitedMs);
   }
 
   /** Includes the recovery period. */
@@ -92,6 +95,14 @@ export class DiskHealth implements BrokerPart {
           `there are any. Unless this log names a locked file, check the device of ${this.#runtime.settings.logDir}`,
       );
     } else if (fault === null && before !== null) logger("info", "the disk of this node has recovered");
+    if (monitor.isStarved && nowMs - this.#starvationLoggedMs >= STARVATION_LOG_INTERVAL_MS) {
+      this.#starvationLoggedMs = nowMs;
+      logger(
+        "warn",
+        "reads or writes are slow because this process is short of CPU time or was paused. This does not count as a " +
+          "disk fault; reduce the load on the machine, or raise the process's CPU limit",
+      );
+    }
     const avoidsLeadership = fault !== null || !hasRoom(freeBytes);
     if (activeFault !== activeBefore || avoidsLeadership !== this.#avoidsLeadership) {
       this.#avoidsLeadership = avoidsLeadership;

@@ -16,26 +16,65 @@ const READ_TIMEOUTS = 2;
 const RECOVERY_TIMEOUTS_MIN = 2;
 const RECOVERY_TIMEOUTS_MAX = 16;
 const RELAPSE_TIMEOUTS = 120;
+/** So that a disk fault on an overloaded machine is still found. */
+const DISK_SHARE_MIN = 0.1;
+
+/** The monitor's clocks. */
+interface Times {
+  wallMs: number;
+  /** Does not advance while the process is paused (DH2). */
+  runningMs: number;
+  /** Advances while a thread waits for a CPU during a slow operation (DH2). */
+  starvedMs: number;
+}
 
 /** Measures how long the same operation has been the oldest unfinished one. */
 class Wait {
   id: number | null = null;
-  #sinceMs = 0;
+  readonly #now: Readonly<Times>;
+  readonly #since: Times = { wallMs: 0, runningMs: 0, starvedMs: 0 };
 
-  durationMs(id: number | null, nowMs: number): number {
-    if (id === null || id !== this.id) this.#sinceMs = nowMs;
+  constructor(now: Readonly<Times>) {
+    this.#now = now;
+  }
+
+  get wallMs(): number {
+    return this.#now.wallMs - this.#since.wallMs;
+  }
+
+  get runningMs(): number {
+    return this.#now.runningMs - this.#since.runningMs;
+  }
+
+  /** The part for which the disk is responsible. */
+  get diskMs(): number {
+    const { runningMs } = this;
+    return Math.max(runningMs - (this.#now.starvedMs - this.#since.starvedMs), runningMs * DISK_SHARE_MIN);
+  }
+
+  isStarved(timeoutMs: number): boolean {
+    return this.wallMs >= timeoutMs && this.diskMs < this.wallMs / 2;
+  }
+
+  observe(id: number | null): void {
+    if (id === null || id !== this.id) {
+      this.#since.wallMs = this.#now.wallMs;
+      this.#since.runningMs = this.#now.runningMs;
+      this.#since.starvedMs = this.#now.starvedMs;
+    }
     this.id = id;
-    return nowMs - this.#sinceMs;
   }
 }
 
 export class DiskMonitor {
   readonly #stallMs: number;
-  readonly #write = new Wait();
-  readonly #read = new Wait();
-  #sampledMs: number;
-  /** A clock that does not advance while the process is paused (DH2). */
-  #runningMs = 0;
+  readonly #cpuWaitedMs: () => number;
+  readonly #now: Times = { wallMs: 0, runningMs: 0, starvedMs: 0 };
+  readonly #write = new Wait(this.#now);
+  readonly #read = new Wait(this.#now);
+  /** null while no operation is slow. */
+  #cpuMeasuredMs: number | null = null;
+  #isStarved = false;
   #failedReads = 0;
   #failures: { readonly firstMs: number; lastMs: number } | null = null;
   #activeFault: DiskFault | null = null;
@@ -43,9 +82,16 @@ export class DiskMonitor {
   #lastFaultMs = -Infinity;
   #recoveryTimeouts = RECOVERY_TIMEOUTS_MIN;
 
-  constructor(stallMs: number, nowMs: number) {
+  /** `cpuWaitedMs` returns the wait for a CPU since its previous call. */
+  constructor(stallMs: number, nowMs: number, cpuWaitedMs = () => 0) {
     this.#stallMs = stallMs;
-    this.#sampledMs = nowMs;
+    this.#now.wallMs = nowMs;
+    this.#cpuWaitedMs = cpuWaitedMs;
+  }
+
+  /** An operation is overdue, but the process was paused or short of CPU time for much of it. */
+  get isStarved(): boolean {
+    return this.#isStarved;
   }
 
   /** The fault that the last sample showed. */
@@ -61,17 +107,23 @@ export class DiskMonitor {
   /** An idle, healthy disk needs no timer. */
   get nextDeadlineMs(): number {
     const isIdle = this.#write.id === null && this.#read.id === null && this.#failures === null && this.fault === null;
-    return isIdle ? Infinity : this.#sampledMs + this.#stallMs / SAMPLES_PER_TIMEOUT;
+    return isIdle ? Infinity : this.#now.wallMs + this.#stallMs / SAMPLES_PER_TIMEOUT;
   }
 
   sample(sample: DiskSample, nowMs: number): void {
     const stallMs = this.#stallMs;
-    this.#runningMs += Math.min(nowMs - this.#sampledMs, stallMs / SAMPLES_PER_TIMEOUT);
-    this.#sampledMs = nowMs;
-    const writeMs = this.#write.durationMs(sample.oldestWrite, this.#runningMs);
-    const readMs = Math.max(this.#read.durationMs(sample.oldestRead, this.#runningMs), this.#failingMs(sample));
+    const [write, read] = [this.#write, this.#read];
+    this.#now.runningMs += Math.min(nowMs - this.#now.wallMs, stallMs / SAMPLES_PER_TIMEOUT);
+    this.#now.wallMs = nowMs;
+    write.observe(sample.oldestWrite);
+    read.observe(sample.oldestRead);
+    this.#measureCpuWait(nowMs);
+    // A fault ends when the operation does, and not because the machine has become busy since.
+    const writeMs = this.#activeFault === "stalled" ? write.runningMs : write.diskMs;
+    const readMs = Math.max(this.#activeFault === "unreadable" ? read.runningMs : read.diskMs, this.#failingMs(sample));
     const ioFault = writeMs >= stallMs ? "stalled" : readMs >= READ_TIMEOUTS * stallMs ? "unreadable" : null;
     this.#activeFault = ioFault ?? (sample.isNearlyFull ? "full" : null);
+    this.#isStarved = ioFault === null && (write.isStarved(stallMs) || read.isStarved(READ_TIMEOUTS * stallMs));
     const quietMs = nowMs - this.#lastFaultMs;
     if (ioFault !== null) {
       if (quietMs >= RELAPSE_TIMEOUTS * stallMs) this.#recoveryTimeouts = RECOVERY_TIMEOUTS_MIN;
@@ -83,9 +135,21 @@ export class DiskMonitor {
       this.#recoveringFrom = null;
   }
 
+  /** Measuring costs system calls, so it starts only when an operation is slow. */
+  #measureCpuWait(nowMs: number): void {
+    const intervalMs = this.#stallMs / SAMPLES_PER_TIMEOUT;
+    if (Math.max(this.#write.wallMs, this.#read.wallMs) < intervalMs) this.#cpuMeasuredMs = null;
+    else if (nowMs - (this.#cpuMeasuredMs ?? -Infinity) >= intervalMs) {
+      const waitedMs = this.#cpuWaitedMs();
+      // The first result covers the time before this operation.
+      if (this.#cpuMeasuredMs !== null) this.#now.starvedMs += waitedMs;
+      this.#cpuMeasuredMs = nowMs;
+    }
+  }
+
   /** The duration of the current series of failed reads. It also ends when nothing is read any more. */
   #failingMs({ failedReads }: DiskSample): number {
-    const nowMs = this.#runningMs;
+    const nowMs = this.#now.runningMs;
     const hasEnded = failedReads < this.#failedReads || nowMs - (this.#failures?.lastMs ?? nowMs) > this.#stallMs;
     if (hasEnded) this.#failures = null;
     if (failedReads > this.#failedReads) (this.#failures ??= { firstMs: nowMs, lastMs: nowMs }).lastMs = nowMs;

@@ -9,7 +9,7 @@ import {
   newDescribeClusterResponse,
   tagJson,
 } from "@vitrine/protocol/types";
-import { type ApiRequest, HTTP_CLIENT_ID, type Reply, type RequestContext } from "../ports.ts";
+import { type ApiRequest, OWN_SOFTWARE, type Reply, type RequestContext } from "../ports.ts";
 import { unwrapForwarded } from "../requests/forwarding.ts";
 import type { BrokerParts } from "../requests/request.ts";
 import { type AnyTarget, FAULT_TARGETS, failureOf, topicNamesOf, withSessionPartitions } from "./fault-targets.ts";
@@ -22,17 +22,6 @@ interface Exchange {
   readonly from: RequestContext;
   readonly reply: Reply;
 }
-
-/** The software names of the cluster's own processes, which use the client listeners of an unsecured cluster. */
-const OWN_SOFTWARE: ReadonlySet<string | null | undefined> = new Set([
-  HTTP_CLIENT_ID,
-  "vitrine-connect",
-  "vitrine-lab",
-  "vitrine-mirror",
-  "vitrine-schema-registry",
-  "vitrine-sql",
-  "vitrine-up",
-]);
 
 export class FaultGate {
   readonly #parts: BrokerParts;

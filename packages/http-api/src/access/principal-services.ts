@@ -23,7 +23,7 @@ export interface Services {
   readonly reassignments: Reassignments;
 }
 
-type ProcessLimits = Pick<HttpContext, "limits" | "members" | "closing">;
+type ProcessLimits = Pick<HttpContext, "limits" | "members" | "closing" | "hold">;
 
 const PRINCIPALS_MAX = 1_000;
 const IDLE_MS = 10 * 60_000;
@@ -78,7 +78,7 @@ export class PrincipalServices {
 
   /** The visitors of a page share the services, which must not act as the first of them. */
   #create({ principal: { visitorId: _visitorId, ...principal }, visibility }: Caller): Services {
-    const { members, closing } = this.#context;
+    const { members, closing, hold } = this.#context;
     const engine = this.#cluster.engineFor({ principal, visibility });
     // A transient rejection is reported, because the HTTP client decides whether to retry.
     const producerOptions = { budget: this.produceBudget, shouldRetry: () => false };
@@ -90,7 +90,7 @@ export class PrincipalServices {
         (transactionalId) => new Producer(engine, { ...producerOptions, transactionalId }),
         principal,
       ),
-      topics: new TopicAutoCreator(engine, settings),
+      topics: new TopicAutoCreator(engine, settings, hold),
       cleanupPolicy: new CleanupPolicy(settings),
       times: new CommittedTimes(engine),
       sessions: new MemberSessions(engine, () => members.take(principal)),

@@ -8,6 +8,7 @@ import { isInternalTopic } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { Admin, checkName, FRESHNESS_MS, hiddenTopic, KafkaError, sleep, untilMetadata } from "@vitrine/kafka-client";
 import { problemOf, throwProblem, rejectAs } from "@vitrine/operations";
+import { type ClientHold, requireWritable } from "../access/client-hold.ts";
 
 const CREATE_TIMEOUT_MS = 2_000;
 /** How long to wait for a new topic to appear in the local metadata before retrying the creation. */
@@ -17,13 +18,15 @@ const PAUSE_MS = 100;
 export class TopicAutoCreator {
   readonly #engine: Engine;
   readonly #settings: Engine;
+  readonly #hold: ClientHold | undefined;
   /** Creations in progress, bounded by the requests in flight. */
   readonly #creations = new Map<string, Promise<boolean>>();
 
   /** `settings` reads the broker config, which a producer is usually not authorized to describe. */
-  constructor(engine: Engine, settings = engine) {
+  constructor(engine: Engine, settings = engine, hold?: ClientHold) {
     this.#engine = engine;
     this.#settings = settings;
+    this.#hold = hold;
   }
 
   /** The topic, if it exists and clients may write to it. */
@@ -49,6 +52,10 @@ export class TopicAutoCreator {
       if (topic !== undefined) return topic;
       const leftMs = deadline - performance.now();
       if (leftMs <= 0) throwProblem(this.#timeoutProblem(name, timeoutMs));
+      if (this.#hold?.blocks(name, true)) {
+        await requireWritable(this.#hold, name, leftMs);
+        continue;
+      }
       let creation = this.#creations.get(name);
       if (creation === undefined) {
         creation = this.#create(name, Math.min(CREATE_TIMEOUT_MS, leftMs), caller).finally(() =>

@@ -81,7 +81,7 @@ export function healthRoutes(app: FastifyInstance, context: HttpContext, options
   });
 }
 
-function clusterChecks(engine: Engine, { closing, role }: HttpContext): HealthCheck[] {
+function clusterChecks(engine: Engine, { closing, role, hold }: HttpContext): HealthCheck[] {
   const active = engine.brokers().filter((broker) => !broker.fenced).length;
   const self = engine.selfId;
   const registered = self === null ? active > 0 : engine.broker(self)?.fenced === false;
@@ -107,6 +107,7 @@ function clusterChecks(engine: Engine, { closing, role }: HttpContext): HealthCh
             ? `broker ${self} is active`
             : `broker ${self} is fenced or not registered`,
     },
+    ...(hold?.waitingFor ? [{ name: "init", ok: false, detail: `waiting for ${hold.waitingFor}` }] : []),
     { name: "draining", ok: !closing.aborted, detail: closing.aborted ? "this process is stopping" : "no" },
   ];
 }

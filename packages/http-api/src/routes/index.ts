@@ -9,6 +9,7 @@ import { batchRoutes } from "./batches.ts";
 import { brokerRoutes } from "./brokers.ts";
 import { rejectIfNeverConnected } from "../access/attached.ts";
 import { afterCatchingUp } from "../access/catching-up.ts";
+import { afterHold } from "../access/client-hold.ts";
 import { clusterListRoutes } from "./clusters.ts";
 import { clusterLabelRoutes } from "./cluster-label.ts";
 import { configRoutes } from "./config.ts";
@@ -64,6 +65,7 @@ export function apiRoutes(app: FastifyInstance, context: HttpContext, options: R
     // Needs no metadata: it is how an operator brings back the quorum that this process waits for.
     processControlRoutes(connected, context);
     void connected.register((caughtUp, _caughtUpOptions, registered) => {
+      if (context.hold !== undefined) caughtUp.addHook("onRequest", afterHold(context.hold));
       const waitForMetadata = afterCatchingUp();
       caughtUp.addHook("onRequest", (request, reply, next) =>
         context.isClusterReady() ? next() : waitForMetadata(request, reply, next),

@@ -6,6 +6,7 @@ import { failureOf, type NewRecord, type ProduceOutcome, producerIdOf, untilMeta
 import { problemOf, throwProblem, rejectAs } from "@vitrine/operations";
 import { rejectIfNeverConnected } from "../access/attached.ts";
 import { isCatchingUp, requireCaughtUp } from "../access/catching-up.ts";
+import { requireWritable } from "../access/client-hold.ts";
 import type { Services } from "../access/principal-services.ts";
 import { checkQuota } from "../access/quota.ts";
 import { readOnlyProblem } from "../access/read-only.ts";
@@ -111,6 +112,8 @@ export class SessionProduce {
       rejectIfNeverConnected(engine);
       await requireCaughtUp(engine);
     }
+    const { hold } = this.#host.context;
+    if (hold?.blocks(frame.topic, true)) await requireWritable(hold, frame.topic, remainingMs(deadlineMs));
     const topic = await services.topics.topicFor(frame.topic, remainingMs(deadlineMs), engine);
     const count = topic.partitions.length;
     if (count === 0) rejectAs("LEADER_NOT_AVAILABLE", `${topic.name} has no partitions yet`);

@@ -1,7 +1,8 @@
 /** CM9: members take turns to create their declared state. The order of their records in one partition decides. */
 import { setTimeout as delay } from "node:timers/promises";
 import type { BrokerSummary, ProduceReply, ReadReply } from "@vitrine/api";
-import { type ClusterApi, retrying, topicPath } from "../../api-client/cluster-api.ts";
+import { type ClusterApi, topicPath } from "../../api-client/cluster-api.ts";
+import { retrying } from "../../init/init-api.ts";
 import type { Progress } from "../../up/progress.ts";
 
 const PATH = topicPath("_vitrine-init-lock");

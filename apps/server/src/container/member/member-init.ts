@@ -3,11 +3,12 @@ import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { errorMessageOf } from "@vitrine/core";
-import { ClusterApi, retrying } from "../../api-client/cluster-api.ts";
+import type { ClusterApi } from "../../api-client/cluster-api.ts";
+import { initApi, retrying } from "../../init/init-api.ts";
 import type { GatewayLaunch } from "../../gateway/gateway-plan.ts";
 import type { DeclaredState } from "../../init/declared-state.ts";
 import { createDeclared } from "../../init/init-hooks.ts";
-import { fetchAsNode } from "../../secure/node-access.ts";
+import { StartupHold, type SetHold } from "../../init/startup-hold.ts";
 import type { Progress } from "../../up/progress.ts";
 import { withInitLock } from "./init-lock.ts";
 import type { MemberPlan } from "./member-plan.ts";
@@ -18,31 +19,42 @@ const BROKERS_WITHIN_MS = 15_000;
 const NEEDED_BROKERS_WITHIN_MS = 300_000;
 const POLL_INTERVAL_MS = 250;
 
+const markerOf = (dataDir: string) => join(dataDir, "has-been-ready");
+
+/** CM11. Call it before the node starts. */
+export function memberHold({ options }: MemberPlan, declared: DeclaredState | null, setHold: SetHold): StartupHold {
+  return new StartupHold(declared, declared !== null && !existsSync(markerOf(options.dataDir)), setHold);
+}
+
 /** Returns the reason if the state could not be created. */
 export async function initialiseCluster(
   { node, identity, options: { dataDir } }: MemberPlan,
   declared: DeclaredState | null,
   { url, start: access }: GatewayLaunch,
+  hold: StartupHold,
   progress: Progress,
 ): Promise<string | null> {
-  const api = new ClusterApi({ url, token: null }, fetchAsNode(access));
+  const api = initApi(url, access);
+  const target = { url, access, dataDir, progress };
+  void hold.releaseSeeded(target);
   const byDefault = Number(node["default.replication.factor"] ?? 1);
   const needed = Math.max(1, ...(declared?.topics.map(({ replication }) => replication ?? byDefault) ?? []));
   const isExclusive = declared !== null && needsLock(declared);
   await awaitBrokers(api, Math.max(needed, isExclusive ? byDefault : 1), NEEDED_BROKERS_WITHIN_MS, progress);
   await awaitBrokers(api, byDefault, BROKERS_WITHIN_MS, progress);
-  const create = () => createDeclared(declared, { url, access, dataDir, progress });
+  hold.onNodesReady();
+  const create = () => createDeclared(declared, target);
   const error = await (isExclusive ? withInitLock(api, identity.nodeId, progress, create) : create()).catch(
     (thrown: unknown) => `Cannot create the declared state: ${errorMessageOf(thrown)}`,
   );
   // CM10
-  const marker = join(dataDir, "has-been-ready");
-  if (existsSync(marker)) {
-    if (error !== null) progress.warn(error);
-    return null;
-  }
-  if (error === null) writeFileSync(marker, "");
-  return error;
+  const marker = markerOf(dataDir);
+  if (!existsSync(marker)) {
+    if (error !== null) return error;
+    writeFileSync(marker, "");
+  } else if (error !== null) progress.warn(error);
+  await hold.release();
+  return null;
 }
 
 /** The controller already orders the creation of topics, users and ACLs. */

@@ -15,7 +15,7 @@ import type { Progress } from "../../up/progress.ts";
 import { type ReadyReport, removeReadyFile, saveReadyFile } from "../../up/ready-file.ts";
 import { onShutdown } from "../../up/shutdown-triggers.ts";
 import type { RawUpOptions } from "../../up/up-options.ts";
-import { initialiseCluster } from "./member-init.ts";
+import { initialiseCluster, memberHold } from "./member-init.ts";
 import type { MemberPlan } from "./member-plan.ts";
 import { SECRET_VARIABLE } from "./member-security.ts";
 import { writeVolume } from "./member-volume.ts";
@@ -72,11 +72,12 @@ export async function runMember(plan: MemberPlan, raw: RawUpOptions, progress: P
   progress.line(`Vitrine: starting node ${nodeId} (${roles.join(" and ")}) of cluster ${clusterId} in ${dataDir}`);
   const lost = roles.includes("controller") && plan.voters.length > 1 && lostDirectoryNotice(dataDir, clusterId, dir);
   if (lost) progress.warn(lost);
+  const hold = memberHold(plan, gateway && declared.value, (next) => supervisor.setHold(next));
   const stopReporting = reportWaiting(plan, progress);
   const error = await supervisor
     .start()
     .finally(stopReporting)
-    .then((failed) => failed ?? (gateway && initialiseCluster(plan, declared.value, gateway, progress)))
+    .then((failed) => failed ?? (gateway && initialiseCluster(plan, declared.value, gateway, hold, progress)))
     .catch(errorMessageOf);
   if (error !== null && !stop.begun) {
     progress.fail(error);
