@@ -14,6 +14,7 @@ import {
   KAFKA_VERSION,
   JDK_TOOL_FLAGS,
   SHORT_LIVED_JVM_FLAGS,
+  streamsJars,
 } from "../../fixtures/kafka/kafka-jars.ts";
 import { ROOT } from "../../tools/run-command.ts";
 import { AgentProcess, type ClientAgent, type Codec, CODECS } from "./agent.ts";
@@ -101,9 +102,15 @@ export const JAVA_FLAGS: readonly string[] = [
   "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
 ];
 
-/** The class path with this Java program compiled into it. Programs in `debezium/` get Debezium's jars. */
+/** Programs in other directories get Kafka's jars. */
+const JARS_BY_DIRECTORY = new Map([
+  ["debezium", debeziumJars],
+  ["streams", streamsJars],
+]);
+
+/** The class path with this Java program compiled into it. */
 export function javaProgram(source: string): { ok: true; classPath: string } | { ok: false; reason: string } {
-  const jars = dirname(source) === "debezium" ? debeziumJars() : kafkaJars();
+  const jars = (JARS_BY_DIRECTORY.get(dirname(source)) ?? kafkaJars)();
   if (!jars.ok) return jars;
   // Starting the compiler costs more than compiling, so all programs of a directory are compiled together.
   const directory = dirname(join(HERE, source));
