@@ -16,7 +16,7 @@ import kafkajs from "kafkajs";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { waitFor } from "../../fixtures/cluster/cluster.ts";
 import { followPage } from "../../fixtures/browser/follow-page.ts";
-import { codeBlocks, printedCommands } from "../../fixtures/manual/manual-blocks.ts";
+import { type CodeBlock, codeBlocks, printedCommands } from "../../fixtures/manual/manual-blocks.ts";
 import { writeExample } from "../../fixtures/manual/testing-example.ts";
 import {
   INSTALL_TIMEOUT_MS,
@@ -146,7 +146,12 @@ describe.each([TARBALL, GIT_URL])("installed from %s", (source) => {
   });
 
   test("Getting started works as printed", async () => {
-    const page = await followPage(user(), codeBlocks("getting-started.md").slice(1));
+    const blocks = codeBlocks("getting-started.md").slice(1);
+    // The page sends users of Node 20 to the KafkaJS version of its client, and the commands that run it.
+    const clientAt = (page: CodeBlock[]) => page.findIndex(({ code }) => code.startsWith("// client.mjs"));
+    const others = codeBlocks("compatibility.md");
+    if (source === GIT_URL) blocks.splice(clientAt(blocks), 2, ...others.slice(clientAt(others)).slice(0, 2));
+    const page = await followPage(user(), blocks);
     expect(page.outputOf("from curl")).toMatch(/"value":"from curl"/);
     expect(page.outputOf("groups describe")).toContain("billing");
     expect(page.outputOf("vitrine open")).toContain(`${page.gateway}/?ticket=`);
@@ -181,12 +186,12 @@ describe.each([TARBALL, GIT_URL])("installed from %s", (source) => {
     const blocks = codeBlocks("testing.md");
     const initFile = blocks.findIndex(({ language }) => language === "yaml");
     await followPage(user(), blocks.slice(initFile, initFile + 3));
-    // The workspace's vitest and KafkaJS stand in for the user's.
+    // The workspace's vitest and Kafka client stand in for the user's.
     const project = join(user().dir, "tests");
-    mkdirSync(join(project, "node_modules"), { recursive: true });
+    mkdirSync(join(project, "node_modules/@platformatic"), { recursive: true });
     writeExample("orders.test.ts", project);
     symlinkSync(join(ROOT, "node_modules/vitest"), join(project, "node_modules/vitest"));
-    symlinkSync(join(ROOT, "e2e/node_modules/kafkajs"), join(project, "node_modules/kafkajs"));
+    symlinkSync(join(ROOT, "e2e/node_modules/@platformatic/kafka"), join(project, "node_modules/@platformatic/kafka"));
     const run = await runCommand("vitest", ["run", "--root", project], { cwd: project });
     expect(run.exitCode, run.output).toBe(0);
   });
