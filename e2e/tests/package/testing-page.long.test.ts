@@ -1,8 +1,8 @@
 /**
- * The examples of "Kafka in your tests" for other languages, as printed, each with its own toolchain and a cluster of
- * its own.
+ * The examples of "Kafka in your tests" for Playwright and other languages, as printed, each with its own toolchain and
+ * a cluster of its own.
  */
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
@@ -11,6 +11,7 @@ import { findPython } from "../../references/clients/python.ts";
 import { GO_BUILD_ENV } from "../../fixtures/system/go-env.ts";
 import { JDK_TOOL_FLAGS, kafkaJars, mavenJars } from "../../fixtures/kafka/kafka-jars.ts";
 import { printedCommands } from "../../fixtures/manual/manual-blocks.ts";
+import { BROWSER_CONFIG, playwrightProject } from "../../fixtures/manual/playwright-project.ts";
 import { writeExample } from "../../fixtures/manual/testing-example.ts";
 import { vitrineEntry } from "../../fixtures/cluster/vitrine-entry.ts";
 import { runCommand } from "../../tools/run-command.ts";
@@ -39,6 +40,16 @@ const succeeds = async (program: string, args: readonly string[], cwd = dir) => 
   if (run.exitCode !== 0) console.log(run.output.slice(-2000));
   return run.exitCode === 0;
 };
+
+test("Playwright", { timeout: TIMEOUT_MS }, async () => {
+  const { project: user, gateway } = await playwrightProject(join(dir, "playwright"));
+  const temporary = mkdtempSync(join(dir, "tmp-"));
+  user.env["TMPDIR"] = temporary;
+  const run = printedCommands("testing.md", "playwright test").trim().split("\n").at(-1);
+  expect((await user.run(`${run} --config ${BROWSER_CONFIG}`)).stdout).toContain("2 passed");
+  await expect(fetch(gateway)).rejects.toThrow("fetch failed");
+  expect(readdirSync(temporary).filter((name) => name.startsWith("vitrine-ephemeral-"))).toEqual([]);
+});
 
 test("pytest", { timeout: TIMEOUT_MS }, async ({ skip }) => {
   const python = findPython();
