@@ -1,5 +1,6 @@
-import type { GroupLagReply, QueueDetail } from "@vitrine/api";
+import type { FaultList, GroupLagReply, QueueDetail } from "@vitrine/api";
 import { type Console, expect, test } from "../../fixtures/browser/browser-cluster.ts";
+import { clearFaults, injectFault } from "../../fixtures/cluster/fault-rules.ts";
 import { createTopic } from "../../fixtures/cluster/topics.ts";
 import { callJson } from "../../fixtures/http/json-call.ts";
 
@@ -27,6 +28,9 @@ test("the demo pipeline runs across a reload, and its removal spares a user's qu
   ui,
 }) => {
   const { page, cluster } = ui;
+  // Fault rules must not apply to the console's consumers.
+  for (const request of ["Produce", "Fetch", "JoinGroup", "OffsetCommit", "ShareFetch", "ShareAcknowledge"])
+    await injectFault(cluster, { request, error: "UNKNOWN_SERVER_ERROR" });
   const suffix = await openDemo(ui);
   await page.getByTestId("demo-start").click();
   await expect(page).toHaveURL(/\/flow$/, SLOW);
@@ -35,6 +39,8 @@ test("the demo pipeline runs across a reload, and its removal spares a user's qu
   await expect.poll(async () => (await lag()).partitions?.some(({ committed }) => (committed ?? 0) > 0)).toBe(true);
   await ui.open();
   await expect.poll(accepted).toBeGreaterThan((await accepted()) + 10);
+  expect((await cluster.json<FaultList>("/faults")).faults.filter(({ selected }) => selected > 0)).toEqual([]);
+  await clearFaults(cluster);
 
   const sql = async (body: string) => expect((await cluster.fetch("/sql", { method: "POST", body })).status).toBe(200);
   await sql(`CREATE STREAM mine AS SELECT * FROM demo_large_${suffix};`);

@@ -58,7 +58,7 @@ for (const strips of [true, false])
     await page.goto(`${url}/?ticket=${ticket}`);
     await expect(page.getByTestId("data-age")).toHaveAttribute("data-state", "live");
     expect(page.url()).toMatch(new RegExp(`^${url}/c/[^/?]+$`));
-    expect(sockets).toEqual([`${url.replace("http", "ws")}/v1/ws`]);
+    expect(sockets).toEqual([`${url.replace("http", "ws")}/v1/ws?faults=off`]);
 
     // Covers a command, a lazily loaded page and a direct load of its URL.
     const topic = strips ? "taken-off" : "passed-on";

@@ -24,6 +24,7 @@ import { rememberReply } from "./body/read-body.ts";
 import { withoutCluster } from "./clusters/cluster-path.ts";
 import { dispatchToClusters } from "./clusters/dispatch.ts";
 import { addPrefix } from "./http/path-prefix.ts";
+import { acceptFaultsParameter } from "./http/faults-parameter.ts";
 import { parameterParser, type ParameterLocation } from "./http/query.ts";
 import { rejectWrite } from "./access/read-only.ts";
 import { preventSharedCaching } from "./read/caching.ts";
@@ -113,6 +114,7 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
     if (!request.ws) rememberReply(request.raw.socket, reply.raw);
     // No further requests are read from the connection of a rejected upgrade.
     if (offersWebSocket(request.raw)) reply.header("connection", "close");
+    acceptFaultsParameter(request);
     done();
   });
   guardRequests(app, {

@@ -229,6 +229,8 @@ export type Token = string | (() => string | PageToken | Response | Promise<stri
 export interface ConnectOptions {
   /** For a secured cluster. */
   readonly token?: Token;
+  /** false: the cluster's fault rules do not apply to this client, which suits the checks of a test. */
+  readonly faults?: boolean;
 }
 
 export interface ConnectionStatus {

@@ -1,4 +1,5 @@
 import type { ClientFrame } from "@vitrine/api";
+import { faultHeaders } from "./fault-exemption.ts";
 import { ProblemError, problemOf } from "./problem-error.ts";
 import { sseBatches, type SseEvent } from "./sse-events.ts";
 
@@ -11,10 +12,11 @@ export async function* requestFrames(
   token: string | undefined,
   body: { readonly frames: readonly ClientFrame[]; readonly caller?: string | undefined },
   signal: AbortSignal,
+  faults: boolean | undefined,
 ): AsyncGenerator<readonly SseEvent[]> {
   const response = await fetch(`${baseUrl}/v1/frames`, {
     method: "POST",
-    headers: token === undefined ? {} : { authorization: `Bearer ${token}` },
+    headers: { ...faultHeaders(faults), ...(token !== undefined && { authorization: `Bearer ${token}` }) },
     body: JSON.stringify(body),
     signal,
   });

@@ -1,5 +1,6 @@
 import type { ProduceReply } from "@vitrine/api";
 import { definedFields } from "./defined-fields.ts";
+import { faultHeaders } from "./fault-exemption.ts";
 import { noResponse, ProblemError, problemOf } from "./problem-error.ts";
 import type { TokenSource } from "./token-source.ts";
 
@@ -11,6 +12,8 @@ export interface HttpClientOptions {
   /** Replaces `token`. A request that gets 401 is retried once with a new token. */
   readonly tokens?: TokenSource | undefined;
   readonly timeoutMs?: number;
+  /** false: the cluster's fault rules do not apply to this client. */
+  readonly faults?: boolean | undefined;
   /** Overrides the global `fetch`. */
   readonly fetch?: typeof globalThis.fetch;
 }
@@ -101,6 +104,7 @@ export class HttpCalls {
     const type = options.contentType ?? (options.json === undefined ? undefined : "application/json");
     return {
       accept: options.accept ?? "application/json",
+      ...faultHeaders(this.#options.faults),
       ...definedFields({
         "content-type": type,
         ...this.conditions?.(options),

@@ -265,6 +265,7 @@ export class LiveConnection {
         },
       },
       token,
+      this.#options.faults,
     );
     this.#transport = transport;
     this.#watchdog = setInterval(() => this.#watch(startedAt), token === undefined ? CHECK_MS : TOKEN_CHECK_MS);

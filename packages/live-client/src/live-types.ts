@@ -12,6 +12,8 @@ export interface LiveSocketOptions {
   readonly transport?: "auto" | "websocket" | "sse";
   /** Without it, the connection has only the browser's cookie. */
   readonly tokens?: TokenSource | undefined;
+  /** false: the cluster's fault rules do not apply to this client. */
+  readonly faults?: boolean | undefined;
   /** Numbers in [0, 1) for jitter. */
   readonly random?: () => number;
   /** Overrides the transports, as tests do. */

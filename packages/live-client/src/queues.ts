@@ -34,7 +34,12 @@ export function openQueue<Value = unknown>(queue: string, options: QueueOptions)
   const http = new HttpQueue(queue, options);
   const producer = new Producer({
     post: (topic, body, delayMs) => http.produce(topic, body, delayMs),
-    socketOptions: () => ({ gateways: http.gateways, tokens: http.tokens, client: "vitrine-queue" }),
+    socketOptions: () => ({
+      gateways: http.gateways,
+      tokens: http.tokens,
+      faults: http.faults,
+      client: "vitrine-queue",
+    }),
   });
   return {
     async add(jobs, addOptions) {

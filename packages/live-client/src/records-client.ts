@@ -33,11 +33,11 @@ export interface OpenedClient {
 }
 
 /** Throws a TypeError if the URL is invalid. */
-export function openRecordsClient(address: string | undefined, { token }: ConnectOptions = {}): OpenedClient {
+export function openRecordsClient(address: string | undefined, { token, faults }: ConnectOptions = {}): OpenedClient {
   const page = (globalThis as { location?: { readonly origin: string } }).location;
   const url = baseUrlOf("connect()", address ?? page?.origin);
   const tokens = token === undefined ? undefined : new TokenSource(token);
-  const socketOptions = () => ({ gateways: [url], client: "vitrine-browser", tokens });
+  const socketOptions = () => ({ gateways: [url], client: "vitrine-browser", tokens, faults });
   const subscriptions = new Set<WaitingSubscription>();
   const socket = new LiveSocket(socketOptions(), {
     frame: (frame) => producer.onFrame(frame),
@@ -45,7 +45,7 @@ export function openRecordsClient(address: string | undefined, { token }: Connec
     userChanged: (isSameUser) => subscriptions.forEach((subscription) => subscription.restart(isSameUser)),
   });
   const { connection } = socket;
-  const http = new HttpCalls({ baseUrl: url, tokens });
+  const http = new HttpCalls({ baseUrl: url, tokens, faults });
   const producer: Producer = new Producer(
     {
       post: async (topic, body) => http.produce(topic, body),

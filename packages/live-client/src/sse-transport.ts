@@ -41,7 +41,7 @@ interface Subscribed {
   isConfirmed?: boolean;
 }
 
-export function openSse(baseUrl: string, events: TransportEvents, token?: string): Transport {
+export function openSse(baseUrl: string, events: TransportEvents, token?: string, faults?: boolean): Transport {
   const subs = new Map<SubId | undefined, Subscribed>();
   let request: AbortController | undefined;
   let requestedMs = 0;
@@ -131,7 +131,7 @@ export function openSse(baseUrl: string, events: TransportEvents, token?: string
       if (frame) frames.push(frame);
     }
     try {
-      for await (const batch of requestFrames(baseUrl, token, { frames }, signal)) {
+      for await (const batch of requestFrames(baseUrl, token, { frames }, signal, faults)) {
         events.progress?.();
         isInMessage = batch.length === 0;
         for (const { type, data } of batch) {

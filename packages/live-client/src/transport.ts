@@ -23,7 +23,7 @@ export interface Transport {
 }
 
 /** Opens a connection to a gateway by its base URL (`http://host:port`). */
-export type OpenTransport = (baseUrl: string, events: TransportEvents, token?: string) => Transport;
+export type OpenTransport = (baseUrl: string, events: TransportEvents, token?: string, faults?: boolean) => Transport;
 
 /** Splits a message into frames. The server charges credit per message, so the first frame carries all of it. */
 export function deliverMessage(text: string, events: TransportEvents): void {

@@ -5,9 +5,10 @@ import { deliverMessage, type Transport, type TransportEvents } from "./transpor
 const OPEN = 1;
 
 /** Uses the global WebSocket of the browser or Node. */
-export function openWebSocket(baseUrl: string, events: TransportEvents, token?: string): Transport {
+export function openWebSocket(baseUrl: string, events: TransportEvents, token?: string, faults?: boolean): Transport {
   const protocols = token === undefined ? [WS_SUBPROTOCOL] : [WS_SUBPROTOCOL, WS_BEARER_PREFIX + token];
-  return socketTransport(new WebSocket(webSocketUrl(baseUrl), protocols), events);
+  const url = webSocketUrl(baseUrl) + (faults === false ? "?faults=off" : "");
+  return socketTransport(new WebSocket(url, protocols), events);
 }
 
 export function webSocketUrl(baseUrl: string): string {

@@ -2,7 +2,7 @@
  * The signed-in user and their permissions, outside React. A page load belongs to one user: when the session ends or
  * the user changes, the page reloads, so no store, query cache or draft carries over.
  */
-import type { SessionReply, SessionUser, SignInBody } from "@vitrine/api";
+import { FAULTS_HEADER, type SessionReply, type SessionUser, type SignInBody } from "@vitrine/api";
 import { HttpClient } from "@vitrine/live-client";
 import { createStore } from "zustand/vanilla";
 import { root } from "../url/root.ts";
@@ -94,9 +94,11 @@ function refreshDelayMs(): number {
   return Math.min(REFRESH_MAX_MS, Math.max(REFRESH_MIN_MS, (lastReply?.length ?? 0) / REFRESH_CHARACTERS_PER_MS));
 }
 
-/** `fetch` that checks the session when the server rejects the credentials or denies the request. */
+/** `fetch` that is exempt from fault rules, and checks the session when the server responds with 401 or 403. */
 export async function sessionFetch(input: RequestInfo | URL, init?: RequestInit): Promise<Response> {
-  const response = await fetch(input, init);
+  const headers = new Headers(init?.headers);
+  headers.set(FAULTS_HEADER, "off");
+  const response = await fetch(input, { ...init, headers });
   if (response.status === 401 || response.status === 403) void refreshSession();
   return response;
 }

@@ -4,13 +4,12 @@
  * tab pauses its subscriptions on the server.
  */
 import { type Problem, serdeParameters, type TopicSerdes } from "@vitrine/api";
-import { LiveSocket } from "@vitrine/live-client";
 import type { LiveStatus, RecordsGap, RecordsHandle } from "@vitrine/live-client";
 import { currentUser, refreshSession } from "../access/session.ts";
-import { address } from "../url/root.ts";
 import { recordServerTime } from "./clock.ts";
 import { pointInTimeStore } from "./point-in-time.ts";
 import { readHistoricalView } from "./historical-view.ts";
+import { openSocket } from "./open-socket.ts";
 import { startSampler } from "./sampler.ts";
 import { foldFrames, forgetView, liveStore, publish } from "./store.ts";
 import type { LinkState, TaggedFrame } from "./store.ts";
@@ -55,7 +54,7 @@ const eventsFrom = "earliest";
 
 class Connection {
   readonly staleAfterMs = staleAfterMs;
-  readonly #socket = new LiveSocket({ gateways: [address], client: "vitrine-console/0.1" });
+  readonly #socket = openSocket("vitrine-console/0.1");
   readonly #watches = new Map<string, Watch>();
   /** Watched views that the server denied. */
   readonly #denied = new Set<string>();

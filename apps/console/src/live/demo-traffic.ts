@@ -3,14 +3,14 @@
  * with two real consumer groups, one of which is too slow.
  */
 import type { GroupLagReply } from "@vitrine/api";
-import { joinGroup, LiveSocket, ProblemError } from "@vitrine/live-client";
+import { joinGroup, type LiveSocket, ProblemError } from "@vitrine/live-client";
 import type { GroupHandle } from "@vitrine/live-client";
 import { toast } from "sonner";
 import { createStore } from "zustand/vanilla";
 import { onGroup, onTopic, type Requirement } from "../access/permission.ts";
 import { explain } from "../rest/problem-error.ts";
 import { liveHttp } from "../rest/http.ts";
-import { address } from "../url/root.ts";
+import { openSocket } from "./open-socket.ts";
 
 export const trafficTopic = "demo-orders";
 const [fastGroup, slowGroup] = ["demo-fast", "demo-slow"];
@@ -54,7 +54,7 @@ class DemoTraffic {
       return this.#end(error);
     }
     if (!trafficStore.getState().running) return;
-    const socket = new LiveSocket({ gateways: [address], client: "vitrine-console/traffic" });
+    const socket = openSocket("vitrine-console/traffic");
     this.#socket = socket;
     const join = (group: string, perSecond: number) =>
       joinGroup(

@@ -6,7 +6,7 @@ import { root } from "../url/root.ts";
 export function DownloadLink({ path, testId, children }: { path: string; testId: string; children: ReactNode }) {
   return (
     <a
-      href={`${root}/v1${path}`}
+      href={`${root}/v1${path}${path.includes("?") ? "&" : "?"}faults=off`}
       download
       className="inline-flex h-6 items-center gap-1.5 rounded-md border border-line-strong px-2 text-xs font-medium hover:bg-hover"
       data-testid={testId}

@@ -1,6 +1,7 @@
 /** HTTP requests from the supervisor or the gateway to the cluster's own API. */
 import { readFileSync } from "node:fs";
 import type { RequestOptions } from "node:https";
+import { FAULTS_HEADER } from "@vitrine/api";
 import { httpSchemeOf, type Settings } from "./secure-settings.ts";
 
 const CHECK_TIMEOUT_MS = 120_000;
@@ -11,15 +12,17 @@ export interface NodeAccess {
   readonly security?: Settings | undefined;
 }
 
-/** A `fetch` that acts as the cluster itself. */
+/** A `fetch` that acts as the cluster itself, so fault rules do not apply to it. */
 export function fetchAsNode({ secret, security }: NodeAccess): typeof fetch {
-  if (security === undefined) return (input, init) => fetch(input, init);
-  return async (input, init) => {
+  return async (input, given) => {
+    const headers = new Headers(given?.headers);
+    headers.set(FAULTS_HEADER, "off");
+    const init = { ...given, headers };
+    if (security === undefined) return fetch(input, init);
     const { nodeAuthorization, nodeFetch } = await import("@vitrine/security/authentication");
     if (httpSchemeOf(security) === "https") return nodeFetch({ secret, ca: authorityOf(security) })(input, init);
-    const headers = new Headers(init?.headers);
     headers.set("authorization", nodeAuthorization(secret));
-    return fetch(input, { ...init, headers });
+    return fetch(input, init);
   };
 }
 

@@ -209,8 +209,9 @@ export class Producer {
     const { frame } = framed;
     const signal = AbortSignal.timeout(REQUEST_MS + uploadMs(framed));
     let result: Extract<SubscriptionFrame, { t: "produced" | "error" }> | undefined;
+    const { faults } = this.#host.socketOptions();
     // Reading to the end lets the connection be used again.
-    for await (const events of requestFrames(url, token, { frames: [frame], caller: this.#caller }, signal))
+    for await (const events of requestFrames(url, token, { frames: [frame], caller: this.#caller }, signal, faults))
       for (const { data } of events) {
         const response = JSON.parse(data) as ServerFrame;
         if (response.t === "welcome") this.#identify(response.caller);

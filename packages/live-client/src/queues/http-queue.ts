@@ -12,12 +12,13 @@ export class HttpQueue implements QueueCalls {
   readonly isOrdered = false;
   readonly urls: readonly string[];
   readonly tokens: TokenSource | undefined;
+  readonly faults: boolean | undefined;
   readonly #path: string;
   readonly #requests = new Set<AbortController>();
   #urlIndex = 0;
   #isClosed = false;
 
-  constructor(queue: string, { url, token }: Partial<ClusterOptions> = {}) {
+  constructor(queue: string, { url, token, faults }: Partial<ClusterOptions> = {}) {
     // A URL cannot have "." or ".." as a path segment, even if it is percent-encoded.
     if (typeof queue !== "string" || /^(\s*|\.\.?)$/.test(queue))
       throw new TypeError(`the queue must be a name such as "emails", but got ${JSON.stringify(queue)}`);
@@ -25,6 +26,7 @@ export class HttpQueue implements QueueCalls {
     this.queue = queue;
     this.urls = [first, ...others].map((address) => baseUrlOf("the url option", address));
     this.tokens = token === undefined ? undefined : new TokenSource(token);
+    this.faults = faults;
     this.#path = `/queues/${encodeURIComponent(queue)}`;
   }
 
@@ -64,7 +66,8 @@ export class HttpQueue implements QueueCalls {
     cancelled?: AbortSignal,
   ): Promise<Result> {
     const index = this.#urlIndex;
-    const http = new HttpCalls({ baseUrl: this.urls[index]!, tokens: this.tokens, timeoutMs: waitMs + RESPONSE_MS });
+    const { tokens, faults } = this;
+    const http = new HttpCalls({ baseUrl: this.urls[index]!, tokens, faults, timeoutMs: waitMs + RESPONSE_MS });
     const request = new AbortController();
     const abort = () => request.abort(cancelled?.reason);
     if (this.#isClosed || cancelled?.aborted === true) abort();

@@ -38,7 +38,13 @@ export class SocketQueue implements QueueCalls {
     this.queue = http.queue;
     this.#http = http;
     this.#connection = new LiveConnection(
-      { gateways: http.urls, tokens: http.tokens, client: "vitrine-worker", transport: "websocket" },
+      {
+        gateways: http.urls,
+        tokens: http.tokens,
+        faults: http.faults,
+        client: "vitrine-worker",
+        transport: "websocket",
+      },
       { welcomed() {}, records() {}, isWatching: () => false, frame: (frame, text) => this.#onFrame(frame, text) },
     );
     // Node 20 has no WebSocket.

@@ -1,5 +1,6 @@
-import { joinGroup, LiveSocket, ProblemError } from "@vitrine/live-client";
+import { joinGroup, ProblemError } from "@vitrine/live-client";
 import { worker } from "@vitrine/live-client/queues";
+import { openSocket } from "../../live/open-socket.ts";
 import { explain } from "../../rest/problem-error.ts";
 import { address } from "../../url/root.ts";
 import type { DemoNames } from "./demo-names.ts";
@@ -16,7 +17,7 @@ export function startConsumers({ group, queue, resultTopic }: DemoNames): () => 
     setConsuming(false);
     if (demoStore.getState().progress === null) demoStore.setState({ error: explain(error).text });
   };
-  const socket = new LiveSocket({ gateways: [address], client: "vitrine-console/demo" });
+  const socket = openSocket("vitrine-console/demo");
   const member = joinGroup(
     socket,
     { group, topics: [resultTopic] },
@@ -24,7 +25,13 @@ export function startConsumers({ group, queue, resultTopic }: DemoNames): () => 
   );
   socket.start();
   // The worker retries the errors that it passes to `onError`.
-  const jobs = worker(queue, () => {}, { url: address, name: "console-demo", concurrency: 10, onError: () => {} });
+  const jobs = worker(queue, () => {}, {
+    url: address,
+    faults: false,
+    name: "console-demo",
+    concurrency: 10,
+    onError: () => {},
+  });
   jobs.done.catch(fail);
   return () => {
     isStopped = true;
