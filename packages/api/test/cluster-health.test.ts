@@ -46,6 +46,7 @@ function node(id: number, change: Partial<NodeFields> = {}): Row {
     write_ms: null,
     certificate_expiry: null,
     stray_logs: null,
+    fault_rules: null,
     ...change,
   });
 }

@@ -41,6 +41,7 @@ export function nodeMetricsReader(parts: NodeMetricsParts): () => NodeMetrics {
       diskUsed: disk.usedBytes,
       diskFree: health.freeBytes,
       strayLogs: broker.safeguards().strayLogs,
+      faultRules: broker.faults.ruleCount,
       uncommittedBytes: health.uncommittedBytes,
       durability: health.durability,
       commitMs: commits === 0 ? null : Math.round(commitMs.p50 * 100) / 100,
@@ -100,6 +101,7 @@ export function brokerReading({
     led: ledPartitions(broker, engine),
     pushing: broker.clientMetrics(),
     safeguards: broker.safeguards(),
+    faultRules: broker.faults.ruleCount,
     cleaner: broker.cleanerReport(),
     quorum: broker.observer.quorum(),
   };

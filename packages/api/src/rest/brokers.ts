@@ -51,5 +51,10 @@ export const ClusterReply = Type.Object({
   under_replicated: Type.Integer(),
   leaderless: Type.Integer(),
   processes: Type.Array(ProcessRow),
+  fault_rules: Type.Optional(
+    Type.Integer({
+      description: "active fault rules, if there are any; a broker counts those of all gateways, a gateway its own",
+    }),
+  ),
 });
 export type ClusterReply = Static<typeof ClusterReply>;

@@ -161,6 +161,8 @@ export interface NodeFields {
   readonly certificate_expiry: number | null;
   /** Logs on its disk that the metadata neither assigns to it nor lists as deleted. */
   readonly stray_logs: number | null;
+  /** The active fault rules that it applies, of all gateways. */
+  readonly fault_rules: number | null;
 }
 
 export const nodeColumns = columns<NodeFields>()([
@@ -195,6 +197,7 @@ export const nodeColumns = columns<NodeFields>()([
   "write_ms",
   "certificate_expiry",
   "stray_logs",
+  "fault_rules",
 ]);
 
 /**

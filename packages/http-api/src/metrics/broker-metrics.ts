@@ -68,6 +68,7 @@ export interface BrokerReading {
     readonly metadataRepairs: number;
     readonly clockJumpMs: number;
   };
+  readonly faultRules?: number;
   /** Log cleaner metrics, named as in Kafka. */
   readonly cleaner: {
     readonly maxDirtyPercent: number;
@@ -131,6 +132,7 @@ export function brokerMetrics(registry: Metrics, read: () => BrokerReading, erro
     cleanerFamilies(registry),
     quorumFamilies(registry),
     certificateFamily(registry),
+    faultRuleFamily(registry),
   );
 }
 
@@ -140,6 +142,11 @@ function certificateFamily(registry: Metrics): Update {
   return ({ certificates = [] }) => {
     for (const { listener, expiresMs } of certificates) expiry.set({ listener }, expiresMs / 1000);
   };
+}
+
+function faultRuleFamily(registry: Metrics): Update {
+  const rules = gauge(registry, "vitrine_fault_rules", "Active rules that fail, delay or disconnect client requests");
+  return ({ faultRules = 0 }) => rules.set(faultRules);
 }
 
 function safeguardFamilies(registry: Metrics): Update {

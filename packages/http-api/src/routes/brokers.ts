@@ -63,9 +63,10 @@ export function brokerRoutes(app: FastifyInstance): void {
     response: replies({ 200: ClusterReply }, [410, 422, 503]),
     handler({ query: { at }, context }, reply) {
       const past = at === undefined ? null : clusterAt(context.engine, at);
+      const faultRules = context.faults?.ruleCount ?? 0;
       const body =
         past === null
-          ? clusterReply(context)
+          ? { ...clusterReply(context), ...(faultRules > 0 && { fault_rules: faultRules }) }
           : { ...clusterReply(contextOf(context, past), new Set()), quorum: past.hasQuorum };
       return reply.header("cache-control", "no-store").send(body);
     },

@@ -86,6 +86,7 @@ export interface NodeMetrics {
   readonly diskFree: number | null;
   readonly certificateExpiryMs?: number | null;
   readonly strayLogs?: number;
+  readonly faultRules?: number;
   /** Bytes appended and not yet committed to disk. */
   readonly uncommittedBytes: number;
   /** The durability mode, such as "fsync". */

@@ -199,6 +199,7 @@ export class BrokerPositionFeed implements PositionFeed {
       write_ms: this.#writes.second(metrics.writeStages),
       certificate_expiry: metrics.certificateExpiryMs ?? null,
       stray_logs: metrics.strayLogs ?? null,
+      fault_rules: metrics.faultRules ?? null,
     };
   }
 }

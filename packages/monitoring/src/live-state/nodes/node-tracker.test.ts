@@ -32,6 +32,7 @@ const report = {
   write_ms: null,
   certificate_expiry: null,
   stray_logs: null,
+  fault_rules: null,
 };
 
 test("a starting process does not show the previous process's uptime or connections", () => {

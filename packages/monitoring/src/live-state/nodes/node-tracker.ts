@@ -55,6 +55,7 @@ export const NO_REPORT = {
   write_ms: null,
   certificate_expiry: null,
   stray_logs: null,
+  fault_rules: null,
 };
 
 /**
