@@ -8,6 +8,7 @@ import { defineClusterCommands } from "./definitions/cluster.ts";
 import { defineComponentCommands } from "./definitions/components.ts";
 import { defineContainerCommand } from "./definitions/container.ts";
 import { defineDataCommands } from "./definitions/data.ts";
+import { defineFaultCommands } from "./definitions/faults.ts";
 import { defineKafkaToolCommand, shieldToolArguments } from "./definitions/kafka-tool.ts";
 import { defineOperationCommands } from "./definitions/operations.ts";
 import { defineSecurityCommands } from "./definitions/security.ts";
@@ -28,6 +29,7 @@ defineSqlCommands(program);
 defineKafkaToolCommand(program);
 defineSecurityCommands(program.commandsGroup("Manage access to a secured cluster:"));
 defineOperationCommands(program.commandsGroup("Operate clusters:"));
+defineFaultCommands(program);
 defineComponentCommands(program.commandsGroup("Run a single component:"));
 program.commandsGroup("Help:").helpCommand("help [command]", "print help for a command");
 

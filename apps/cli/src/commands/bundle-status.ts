@@ -8,6 +8,7 @@ import { commandFor } from "@vitrine/app-server/command-name";
 import { failCommand } from "@vitrine/app-server/outcome";
 import { withoutSecrets } from "@vitrine/app-server/ready-file";
 import { escapeText, table } from "@vitrine/app-server/terminal-text";
+import { faultLines, readFaults } from "./status-faults.ts";
 import { type Health, healthLines, unknownHealth } from "./status-problems.ts";
 
 const TIMEOUT_MS = 5_000;
@@ -46,6 +47,11 @@ export async function bundleStatus(dataDir: string, lock: LockFile | null, isJso
     broker: { address: host.kafka, ready: brokerError === null, error: brokerError },
     gateway: { address: host.gatewayUrl, ready: gatewayError === null, error: gatewayError },
   }));
+  const faults = await readFaults(
+    source.send,
+    serving.map(({ host }) => host.brokerUrl),
+    probes.filter(({ gatewayError }) => gatewayError === null).map(({ host }) => host.gatewayUrl),
+  );
   const report = {
     state,
     dataDir,
@@ -54,6 +60,7 @@ export async function bundleStatus(dataDir: string, lock: LockFile | null, isJso
     partitions,
     ...expiry,
     health,
+    faults,
   };
   if (isJson) return void process.stdout.write(`${JSON.stringify(report)}\n`);
 
@@ -79,6 +86,7 @@ export async function bundleStatus(dataDir: string, lock: LockFile | null, isJso
         ]
       : []),
     ...expiryLines(expiry).map((line) => `  Expires    ${escapeText(line)}`),
+    ...faultLines(faults, (gateway) => commandFor(`faults clear --url ${gateway}`, "data")),
     ...healthLines(health, commandLine, isDegraded ? "No other problems." : undefined),
   ];
   process.stdout.write(`${lines.join("\n")}\n`);

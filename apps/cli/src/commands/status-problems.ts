@@ -3,6 +3,7 @@ import type { ProblemList } from "@vitrine/api";
 import { counted, errorMessageOf } from "@vitrine/core";
 import { fetchFor } from "./credentials.ts";
 import { locateCluster } from "./locate-cluster.ts";
+import { type ActiveFaults, readFaults } from "./status-faults.ts";
 
 const TIMEOUT_MS = 5_000;
 
@@ -11,14 +12,24 @@ export type Health = ProblemList & { readonly error?: string };
 
 export const unknownHealth = (error: string): Health => ({ status: "unknown", problems: [], omitted: 0, error });
 
-/** Never rejects or prompts, because scripts rely on the command's exit code. */
-export async function readHealth(dataDir: string): Promise<Health> {
+/** Never rejects or prompts, because scripts rely on the command's exit code. `brokers` are their HTTP addresses. */
+export async function readCondition(
+  dataDir: string,
+  brokers: readonly string[],
+): Promise<{ readonly health: Health; readonly faults?: ActiveFaults }> {
   const found = locateCluster({ dataDir });
-  if (!found.ok) return unknownHealth(found.message);
+  if (!found.ok) return { health: unknownHealth(found.message) };
   const { url, login } = found.value;
-  if (login?.password === null) return unknownHealth(`no password for ${login.username}; set VITRINE_PASSWORD`);
+  if (login?.password === null)
+    return { health: unknownHealth(`no password for ${login.username}; set VITRINE_PASSWORD`) };
+  const send = await fetchFor(found.value).catch(errorMessageOf);
+  if (typeof send === "string") return { health: unknownHealth(send) };
+  const [health, faults] = await Promise.all([readHealth(send, url), readFaults(send, brokers, [url])]);
+  return { health, faults };
+}
+
+async function readHealth(send: typeof fetch, url: string): Promise<Health> {
   try {
-    const send = await fetchFor(found.value);
     const response = await send(`${url}/v1/cluster/problems`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
     const body = await response.text();
     return response.ok ? (JSON.parse(body) as ProblemList) : unknownHealth(`${url} responded with ${response.status}`);

@@ -9,7 +9,8 @@ import { isBundleDirectory } from "@vitrine/app-server/is-bundle-directory";
 import { isAlive } from "@vitrine/app-server/process-identity";
 import { withoutSecrets } from "@vitrine/app-server/ready-file";
 import { serviceLines } from "@vitrine/app-server/summary";
-import { healthLines, readHealth } from "./status-problems.ts";
+import { faultLines } from "./status-faults.ts";
+import { healthLines, readCondition } from "./status-problems.ts";
 
 /** Longer than the supervisor's shutdown timeout for its processes. */
 const DOWN_WITHIN_MS = 60_000;
@@ -48,10 +49,11 @@ export async function status(options: { readonly dataDir: string; readonly json?
   const print = (text: string) => process.stdout.write(`${text}\n`);
   const expiry = lock?.ready?.security ? readExpiry(dataDir, Date.now()) : null;
   const isController = lock?.ready?.gateway === "";
-  const health = state === "running" && !isController ? await readHealth(dataDir) : undefined;
+  const brokerUrls = lock?.ready?.brokers.map(({ http }) => http) ?? [];
+  const condition = state === "running" && !isController ? await readCondition(dataDir, brokerUrls) : undefined;
   if (options.json)
     return void print(
-      JSON.stringify({ state, dataDir, ...(lock?.ready && withoutSecrets(lock.ready)), ...expiry, health }),
+      JSON.stringify({ state, dataDir, ...(lock?.ready && withoutSecrets(lock.ready)), ...expiry, ...condition }),
     );
   if (lock === null) return void print(`No cluster is running in ${dataDir}.`);
   if (lock.ready === null) return void print(`The cluster in ${dataDir} is starting (supervisor process ${lock.pid}).`);
@@ -66,7 +68,9 @@ export async function status(options: { readonly dataDir: string; readonly json?
   if (expiry) for (const line of expiryLines(expiry)) print(`  Expires    ${line}`);
   print(`  To stop    ${commandFor("down", dataDir)}`);
   const commandLine = (command: string) => commandFor(command, dataDir);
-  if (health) for (const line of healthLines(health, commandLine)) print(line);
+  if (condition?.faults)
+    for (const line of faultLines(condition.faults, () => commandLine("faults clear"))) print(line);
+  if (condition) for (const line of healthLines(condition.health, commandLine)) print(line);
 }
 
 /** Shuts the cluster down and waits for its last process. Also exits with 0 if no cluster was running. */
