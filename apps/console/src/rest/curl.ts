@@ -53,6 +53,6 @@ function quote(text: string): string {
   return `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
-function quoteWhereNeeded(text: string): string {
+export function quoteWhereNeeded(text: string): string {
   return /^[A-Za-z0-9_./:@%+=,-]+$/.test(text) ? text : quote(text);
 }

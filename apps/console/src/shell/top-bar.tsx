@@ -4,6 +4,7 @@ import { useUser } from "../access/use-access.ts";
 import { ClusterSwitch } from "../clusters/cluster-switch.tsx";
 import { ReadOnlyBadge } from "../clusters/read-only.tsx";
 import { DemoChip } from "../features/demo/demo-chip.tsx";
+import { FaultChip } from "../features/faults/fault-chip.tsx";
 import { ProblemStatus } from "../features/problems/problem-badges.tsx";
 import { formatAge } from "../format/time.ts";
 import { connection } from "../live/connection.ts";
@@ -40,6 +41,7 @@ export function TopBar({ onMenu, onPalette }: { onMenu: () => void; onPalette: (
       <div className="ml-auto flex min-w-0 items-center gap-1 sm:gap-2">
         <DemoChip />
         <TrafficChip />
+        <FaultChip />
         <ProblemStatus />
         <DataAge />
         <PauseButton />

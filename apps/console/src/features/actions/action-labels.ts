@@ -52,6 +52,8 @@ export function actionSummary({ action, changes, more }: Pick<ActionRow, "action
     const rest = changes.length - 1 + more;
     return `${first.after ?? first.before}${rest === 0 ? "" : ` and ${formatInteger(rest)} more`}`;
   }
+  if (action === "alter-fault-rules" && changes.length === 1)
+    return `Rule ${first.name} ${first.after === null ? "removed" : "added"}: ${first.after ?? first.before}`;
   if (action === "http-request") return first.name;
   if ((action === "alter-sql" || action === "alter-connectors") && first.field === "state")
     return `${resourceName(first)} ${first.after}${others === 0 ? "" : ` and ${formatInteger(others + more)} more`}`;

@@ -13,8 +13,15 @@ import { FlowLinks } from "../flow/flow-links.tsx";
 import { softwareText } from "./client-columns.tsx";
 import { ClientMetrics } from "./client-metrics.tsx";
 
+interface ClientDrawerProps {
+  readonly wanted: string | null;
+  /** The buttons for a client that has an ID. */
+  readonly actions: (clientId: string) => ReactNode;
+  readonly onClose: () => void;
+}
+
 /** Details of one client connection. */
-export function ClientDrawer({ wanted, onClose }: { wanted: string | null; onClose: () => void }) {
+export function ClientDrawer({ wanted, actions, onClose }: ClientDrawerProps) {
   const row = useRow("clients", wanted ?? "");
   if (wanted === null) return null;
   const client = row === undefined ? null : clientColumns.fields(row);
@@ -29,13 +36,13 @@ export function ClientDrawer({ wanted, onClose }: { wanted: string | null; onClo
           The connection was closed, or its broker is unreachable. A client that reconnects appears as a new connection.
         </p>
       ) : (
-        <ClientDetails client={client} />
+        <ClientDetails client={client} actions={client.client_id === "" ? null : actions(client.client_id)} />
       )}
     </Drawer>
   );
 }
 
-function ClientDetails({ client }: { client: ClientFields }) {
+function ClientDetails({ client, actions }: { client: ClientFields; actions: ReactNode }) {
   const zone = usePreference("zone");
   const id = useClusterId();
   const now = serverNow();
@@ -77,6 +84,7 @@ function ClientDetails({ client }: { client: ClientFields }) {
           </div>
         ))}
       </dl>
+      {actions && <div className="mt-4">{actions}</div>}
       <FlowLinks kind="producer" name={producerName(client)} className="panel mt-4 px-4 py-1.5" />
       <ClientMetrics client={client} />
     </>

@@ -1,5 +1,5 @@
 import { clientColumns } from "@vitrine/api";
-import { Cable } from "lucide-react";
+import { Cable, Zap } from "lucide-react";
 import { useDeferredValue, useMemo } from "react";
 import { useUser } from "../../access/use-access.ts";
 import { formatInteger, plural, shownOf } from "../../format/numbers.ts";
@@ -7,17 +7,21 @@ import { fieldsHook, useClientsInfo, useLiveView, useRowKeys, useRows } from "..
 import { useBootstrapServers } from "../../nodes/bootstrap-servers.ts";
 import { connectionOptions } from "../../rest/kafka-tools.ts";
 import { Page } from "../../shell/page.tsx";
+import { Button } from "../../ui/button.tsx";
 import { DataTable } from "../../ui/table/data-table.tsx";
 import { EmptyState } from "../../ui/empty-state.tsx";
 import { FilterBar, FilterSearch, FilterSelect, FilterSwitch } from "../../ui/filter-bar.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { parseInteger } from "../../url/search.ts";
 import { useViewState } from "../../url/use-search.ts";
+import { FaultRulesPanel } from "../faults/fault-rules-panel.tsx";
+import { InjectDialog } from "../faults/inject-dialog.tsx";
+import { useFaults } from "../faults/use-faults.ts";
 import { ClientDrawer } from "./client-drawer.tsx";
 import { clientTableColumns, clientTestId, principalColumn, softwareText } from "./client-columns.tsx";
 import { useClientOrder } from "./use-client-order.ts";
 
-/** The Clients page: every Kafka connection with its software, rates and last rejection. */
+/** The Clients page: every Kafka connection with its software, rates and last rejection, and the fault rules. */
 export function ClientsPage() {
   const ready = useLiveView("clients");
   const isSecured = useUser() !== null;
@@ -30,6 +34,18 @@ export function ClientsPage() {
   const rejectedOnly = search["refused"] === "1";
   const { keys: ids, sort, total } = useClientOrder({ text: useDeferredValue(text), broker, rejectedOnly });
   const selected = search["client"] ?? null;
+  const faults = useFaults();
+  const injectButton = (label: string, testId: string, clientId?: string) =>
+    faults && (
+      <Button
+        {...faults.guard}
+        icon={<Zap aria-hidden size={14} />}
+        onClick={() => change({ inject: "1", client_id: clientId, client: undefined }, { push: true })}
+        data-testid={testId}
+      >
+        {label}
+      </Button>
+    );
   return (
     <Page
       title="Clients"
@@ -39,7 +55,9 @@ export function ClientsPage() {
           {omitted > 0 && `, and ${formatInteger(omitted)} more that are not shown`}
         </span>
       }
+      actions={injectButton("Inject a fault", "fault-inject")}
     >
+      {faults && <FaultRulesPanel faults={faults} />}
       <Rejections />
       <FilterBar
         onClear={
@@ -95,7 +113,18 @@ export function ClientsPage() {
           />
         )}
       </Panel>
-      <ClientDrawer wanted={selected} onClose={() => change({ client: undefined })} />
+      <ClientDrawer
+        wanted={selected}
+        actions={(clientId) => injectButton("Inject a fault for this client ID", "client-inject", clientId)}
+        onClose={() => change({ client: undefined })}
+      />
+      {faults && search["inject"] === "1" && (
+        <InjectDialog
+          clientId={search["client_id"] ?? ""}
+          guard={faults.guard}
+          onClose={() => change({ inject: undefined, client_id: undefined })}
+        />
+      )}
     </Page>
   );
 }
