@@ -211,9 +211,8 @@ export class Broker {
       this.#active?.onCaughtUp();
       this.#leaders.emit();
     });
-    const faults = new NodeFaults(runtime, this.#loop.purgatory);
-    this.faults = faults.point();
-    this.#faultGate = new FaultGate(parts, faults, (request, from, reply) => this.#startup.serve(request, from, reply));
+    this.#faultGate = new FaultGate(parts, new NodeFaults(runtime, this.#loop.purgatory), this.#startup);
+    this.faults = this.#faultGate.faults.point();
     this.#partList = [
       this.#quorum,
       this.#active,
@@ -228,7 +227,7 @@ export class Broker {
       this.#metadata,
       this.#metadataRepair,
       this.#startup,
-      faults,
+      this.#faultGate.faults,
       this.disk,
       { tick: () => this.#tickMetadata() },
     ].filter((part) => part !== null);
@@ -365,17 +364,12 @@ export class Broker {
     else this.#loop.enqueue(input);
   }
 
-  /**
-   * Calls the listener with every metadata change, inside the turn that applied it. Returns an unsubscribe function.
-   */
+  /** Calls the listener with every metadata change, in the turn that applied it. Returns an unsubscribe function. */
   onDelta(listener: (delta: MetadataDelta) => void): () => void {
     return this.#changes.listen(listener);
   }
 
-  /**
-   * Calls the listener when the quorum leader changes or is lost, and when this node has caught up. Returns an
-   * unsubscribe function.
-   */
+  /** Like `onDelta`, for when the quorum leader changes or is lost, and when this node has caught up. */
   onQuorumChange(listener: () => void): () => void {
     return this.#leaders.listen(listener);
   }

@@ -131,7 +131,7 @@ export const GATEWAY_VERSIONS: Advertised = new Map([
   [ApiKey.OffsetCommit, { min: 2, max: 9 }],
   [ApiKey.OffsetFetch, { min: 1, max: 9 }],
   [ApiKey.FindCoordinator, { min: 0, max: 5 }],
-  // Versions 4 and later are for brokers only.
+  // Apache Kafka accepts versions 4 and later only from brokers.
   [ApiKey.AddPartitionsToTxn, { min: 0, max: 3 }],
 ]);
 

@@ -15,7 +15,9 @@ import type { BrokerParts } from "../requests/request.ts";
 import { type AnyTarget, FAULT_TARGETS, failureOf, topicNamesOf, withSessionPartitions } from "./fault-targets.ts";
 import type { NodeFaults } from "./node-faults.ts";
 
-type Serve = (request: ApiRequest, from: RequestContext, reply: Reply) => void;
+interface Server {
+  serve(request: ApiRequest, from: RequestContext, reply: Reply): void;
+}
 
 interface Exchange {
   readonly request: ApiRequest;
@@ -24,33 +26,33 @@ interface Exchange {
 }
 
 export class FaultGate {
+  readonly faults: NodeFaults;
   readonly #parts: BrokerParts;
-  readonly #faults: NodeFaults;
-  readonly #serve: Serve;
+  readonly #next: Server;
   /**
    * The connections with a request that a rule is holding, and their later requests, which must not overtake it. The
    * listener limits how many a connection has. "closing": a rule has cut the connection, so nothing more is served.
    */
   readonly #blocked = new Map<string, Exchange[] | "closing">();
 
-  constructor(parts: BrokerParts, faults: NodeFaults, serve: Serve) {
+  constructor(parts: BrokerParts, faults: NodeFaults, next: Server) {
     this.#parts = parts;
-    this.#faults = faults;
-    this.#serve = serve;
+    this.faults = faults;
+    this.#next = next;
   }
 
   /** Runs within a turn. */
   serve(request: ApiRequest, from: RequestContext, reply: Reply): void {
     if (from.listener !== "client") {
       if (request.apiKey !== ApiKey.DescribeCluster || !this.#servePoll(request, from, reply))
-        this.#serve(request, from, reply);
+        this.#next.serve(request, from, reply);
       return;
     }
     const waiting = this.#blocked.size === 0 ? undefined : this.#blocked.get(from.connectionId);
     if (waiting === "closing") this.#reply(reply, "close");
     else if (waiting !== undefined) waiting.push({ request, from, reply });
     else if (request.apiKey === ApiKey.Fetch) this.#serveFetch(request, from, reply);
-    else if (this.#faults.ruleCount === 0) this.#serve(request, from, reply);
+    else if (this.faults.ruleCount === 0) this.#next.serve(request, from, reply);
     else this.#claim({ request, from, reply });
   }
 
@@ -60,7 +62,7 @@ export class FaultGate {
     if (poll === null) return false;
     const principals = [from.principal, unwrapForwarded(request, from)[1].principal];
     if (this.#parts.access.isEnabled && !principals.every(isNode)) return false;
-    this.#faults.sync(poll, (claims) =>
+    this.faults.sync(poll, (claims) =>
       this.#reply(reply, newDescribeClusterResponse({ unknownTags: [jsonTag(FAULTS_TAG, claims)] })),
     );
     return true;
@@ -68,13 +70,13 @@ export class FaultGate {
 
   /** A rule acts on the response, so that a fetch that was already waiting cannot deliver a later record (FI4). */
   #serveFetch(sent: ApiRequest, from: RequestContext, reply: Reply): void {
-    this.#serve(sent, from, (response, muteMs) => {
+    this.#next.serve(sent, from, (response, muteMs) => {
       const body = response as FetchResponse | "close";
-      if (this.#faults.ruleCount === 0 || body === "close" || body.errorCode !== 0 || isExempt(from))
+      if (this.faults.ruleCount === 0 || body === "close" || body.errorCode !== 0 || isExempt(from))
         return reply(body, muteMs);
       const request = withSessionPartitions(sent, this.#parts.sessions.partitionsOf(body.sessionId));
       const exchange = { request, from, reply: (faulty: Parameters<Reply>[0]) => reply(faulty, muteMs) };
-      this.#faults.claim(this.#subjectOf(request), (fault) => {
+      this.faults.claim(this.#subjectOf(request), (fault) => {
         if (fault === null) this.#reply(exchange.reply, body);
         else fault.wait(fault.rule.delayMs, () => this.#respond(exchange, fault, body));
       });
@@ -83,16 +85,16 @@ export class FaultGate {
 
   #claim(exchange: Exchange): void {
     const { request, from, reply } = exchange;
-    if (!FAULT_TARGETS.has(request.apiKey) || isExempt(from)) return this.#serve(request, from, reply);
+    if (!FAULT_TARGETS.has(request.apiKey) || isExempt(from)) return this.#next.serve(request, from, reply);
     const waiting: Exchange[] = [];
     this.#blocked.set(from.connectionId, waiting);
     const resume = (fault: InjectedFault | null) => {
       this.#blocked.delete(from.connectionId);
-      if (fault === null) this.#serve(request, from, reply);
+      if (fault === null) this.#next.serve(request, from, reply);
       else this.#inject(exchange, fault);
       for (const later of waiting) this.serve(later.request, later.from, later.reply);
     };
-    this.#faults.claim(this.#subjectOf(request), (fault) => {
+    this.faults.claim(this.#subjectOf(request), (fault) => {
       if (fault === null || fault.rule.delayMs === 0) resume(fault);
       else fault.wait(fault.rule.delayMs, () => resume(fault));
     });
@@ -108,7 +110,7 @@ export class FaultGate {
     const isWhole = error === null || isApplied;
     const body = isWhole ? request.body : targetOf(request).rest(request.body, this.#failureOf(request, fault));
     if (disconnect === "before" || body === null) return this.#respond(exchange, fault, null);
-    this.#serve({ ...request, body }, from, (response, muteMs) => {
+    this.#next.serve({ ...request, body }, from, (response, muteMs) => {
       // As in Kafka, a producer with acks=0 learns of an error only by losing its connection.
       const isLost = response === "close" || (response === null && error !== null);
       const reply: Reply = (faulty) => exchange.reply(isLost ? "close" : faulty, muteMs);
