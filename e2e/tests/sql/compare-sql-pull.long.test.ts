@@ -8,6 +8,7 @@ import { findPython } from "../../references/clients/python.ts";
 import { ANALYST_QUERIES, analystSources } from "../../references/comparisons/sql-pull/analyst-queries.ts";
 import { asOfCase } from "../../references/comparisons/sql-pull/as-of-queries.ts";
 import { COLUMNS, literalOf, randomQuery, TABLES } from "../../references/comparisons/sql-pull/random-queries.ts";
+import { standardCase } from "../../references/comparisons/sql-pull/standard-queries.ts";
 import { startCluster } from "../../fixtures/cluster/cluster.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
 
@@ -24,7 +25,7 @@ const canonical = (digits: string) => ({
 });
 
 describeWith(findPython(), "pull queries compared with DuckDB", ({ program }) => {
-  test("XV6 XV7 XQ1 XQ6 XQ7 XQ11 filters, joins, groups, orders and subqueries", async () => {
+  test("XV6 XV7 XQ1 XQ6 XQ7 XQ11 XQ12 XQ13 filters, joins, groups, orders and subqueries", async () => {
     await using cluster = await startCluster({ args: ["--brokers", "1"] });
     const post = async (path: string, body: string, headers = {}) => {
       const response = await cluster.fetch(path, { method: "POST", body, headers });
@@ -76,6 +77,10 @@ describeWith(findPython(), "pull queries compared with DuckDB", ({ program }) =>
     }
     setup.push(...asOf.setup);
     queries.push(...asOf.queries);
+    const standard = standardCase(random);
+    await post("/topics/events/records", JSON.stringify(standard.records), { "content-type": "application/json" });
+    setup.push(...standard.setup);
+    queries.push(...standard.queries);
     const input = JSON.stringify({ setup, queries: queries.map(({ duckdb }) => duckdb) });
     const script = join(import.meta.dirname, "../../references/comparisons/sql-pull/run-duckdb.py");
     const duckdb = promisify(execFile)(program, [script], { maxBuffer: 1 << 28 });

@@ -29,10 +29,7 @@ export function asOfCase(random: ReturnType<typeof seededRandom>) {
     ["id, price FROM orders LEFT JOIN prices ON item = sku", `id, price ${asOf}`],
     ["id, ROWTIME, p.ROWTIME FROM orders JOIN prices p ON sku = item", `id, o.ms, p.ms ${asOf} WHERE price >= 0`],
     ["id FROM orders JOIN prices ON item = sku AND id % 2 = price % 2", `id ${asOf} WHERE id % 2 = price % 2`],
-    [
-      "item, SUM(price) FROM orders LEFT JOIN prices ON item = sku GROUP BY 1",
-      `item, COALESCE(SUM(price), 0) ${asOf} GROUP BY 1`,
-    ],
+    ["item, SUM(price) FROM orders LEFT JOIN prices ON item = sku GROUP BY 1", `item, SUM(price) ${asOf} GROUP BY 1`],
     [
       "id, price FROM orders LEFT JOIN (SELECT * FROM prices) p ON item = sku",
       "id, (SELECT price FROM prices WHERE sku = item ORDER BY seq DESC LIMIT 1) FROM orders",

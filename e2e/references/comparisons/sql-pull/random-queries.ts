@@ -72,9 +72,6 @@ const list = (items: readonly Text[], separator = ", "): Text => ({
   duckdb: items.map(({ duckdb }) => duckdb).join(separator),
 });
 
-/** In Vitrine, a comparison with NULL is FALSE, and the sum of no values is 0. */
-const orElse = ({ ours, duckdb }: Text, value: string): Text => ({ ours, duckdb: `COALESCE(${duckdb}, ${value})` });
-
 export function randomQuery(random: Random): RandomQuery {
   const below = (count: number) => randomBelow(random, count);
   const pick = <Item>(items: readonly Item[]) => items[below(items.length)]!;
@@ -98,19 +95,20 @@ export function randomQuery(random: Random): RandomQuery {
     const kind = pick(KINDS);
     const choice = below(depth === 0 ? 5 : 8);
     if (choice === 0) return sql`(${column(kind)} IS ${pick(["", "NOT "])}NULL)`;
-    if (choice === 1) return orElse(sql`(${column(kind)} IN (${list(some(1, 4, () => literal(kind)))}))`, "FALSE");
-    if (choice === 2) return orElse(sql`(x.id ${pick(["=", "<", ">="])} ${below(30)})`, "FALSE");
+    const item = () => (below(8) === 0 ? same("NULL") : literal(kind));
+    if (choice === 1) return sql`(${column(kind)} ${pick(["", "NOT "])}IN (${list(some(1, 4, item))}))`;
+    if (choice === 2) return sql`(x.id ${pick(["=", "<", ">="])} ${below(30)})`;
     if (choice === 5) return sql`(NOT ${condition(depth - 1)})`;
     if (choice > 5) return sql`(${condition(depth - 1)} ${pick(["AND", "OR"])} ${condition(depth - 1)})`;
     const other = choice === 3 ? literal(comparable(kind)) : column(comparable(kind));
-    return orElse(sql`(${value(kind, depth)} ${pick(["=", "<>", "<", "<=", ">", ">="])} ${other})`, "FALSE");
+    return sql`(${value(kind, depth)} ${pick(["=", "<>", "<", "<=", ">", ">="])} ${other})`;
   };
   const aggregate = (): Text => {
     const choice = below(6);
     if (choice === 0) return same("COUNT(*)");
     if (choice === 1) return sql`COUNT(${pick(["", "DISTINCT "])}${value(pick(KINDS))})`;
-    if (choice === 2) return orElse(sql`SUM(${column(pick(["integer", "double"] as const))})`, "0");
-    if (choice === 3) return orElse(sql`SUM(CAST(${column(pick(EXACT))} AS DECIMAL(30, 2)))`, "0");
+    if (choice === 2) return sql`SUM(${column(pick(["integer", "double"] as const))})`;
+    if (choice === 3) return sql`SUM(CAST(${column(pick(EXACT))} AS DECIMAL(30, 2)))`;
     return sql`${pick(["MIN", "MAX"])}(${value(pick(KINDS.filter((kind) => kind !== "boolean")))})`;
   };
 
@@ -125,7 +123,7 @@ export function randomQuery(random: Random): RandomQuery {
     const on = list([...equalities, ...some(0, 1, () => condition(0))], " AND ");
     clauses.push(sql`${pick(["INNER", "LEFT", "RIGHT", "FULL"])} JOIN ${pick(TABLES)} ${alias} ON ${on}`);
   }
-  const keys = orElse(sql`x.id IN (${list(some(1, 9, () => same(String(below(30)))))})`, "FALSE");
+  const keys = sql`x.id IN (${list(some(1, 9, () => same(String(below(30)))))})`;
   const where = [...(below(4) === 0 ? [keys] : []), ...some(0, 1, () => condition(2))];
   if (where.length > 0) clauses.push(sql`WHERE ${list(where, " AND ")}`);
 

@@ -1,8 +1,8 @@
-/** Arithmetic and concatenation (XE7 to XE10). */
+/** Arithmetic and concatenation (XE7 to XE10, XE31). */
 import type { Big } from "big.js";
 import { type Position, SqlError } from "../language/errors.ts";
-import type { ArithmeticOperator } from "../language/expression.ts";
-import { BYTES, formatType, type SqlType, STRING } from "../language/types.ts";
+import type { ArithmeticOperator, ExpressionOf } from "../language/expression.ts";
+import { BIGINT, BYTES, formatType, type SqlType, STRING } from "../language/types.ts";
 import {
   addLongs,
   divideLongs,
@@ -16,8 +16,10 @@ import { commonType, isNumeric } from "../values/cast.ts";
 import { asDecimalType, boundedDecimalType, type DecimalType, divideDecimals, fitDecimal } from "../values/decimal.ts";
 import { divisionByZero } from "../values/invalid-value.ts";
 import { checkLength } from "../values/limits.ts";
-import { cast, describeOperand, isTimeType } from "./coercion.ts";
+import { isTimeText } from "../values/time-text.ts";
+import { asTimestamp, cast, describeOperand, isTimeType } from "./coercion.ts";
 import { type Compiled, constantOf, derive, deriveBinary, deriveUnary } from "./compiled.ts";
+import { literalText } from "./literals.ts";
 
 type Operations<T> = Readonly<Record<ArithmeticOperator, (a: T, b: T) => T>>;
 
@@ -67,12 +69,21 @@ function decimalResultType(operator: ArithmeticOperator, a: DecimalType, b: Deci
   return boundedDecimalType(digits, Math.max(a.scale, b.scale));
 }
 
+function isInstant(operand: Compiled): boolean {
+  const text = literalText(operand);
+  return text === undefined ? ["TIMESTAMP", "DATE", "STRING"].includes(operand.type.kind) : isTimeText(text);
+}
+
 export function compileArithmetic(
   operator: ArithmeticOperator,
   left: Compiled,
   right: Compiled,
   at: Position | undefined,
 ): Compiled {
+  if (operator === "-" && isInstant(left) && isInstant(right)) {
+    const isDays = left.type.kind === "DATE" && right.type.kind === "DATE";
+    return deriveBinary(BIGINT, isDays ? left : asTimestamp(left), isDays ? right : asTimestamp(right), subtractLongs);
+  }
   const type = commonType(left.type, right.type);
   if (type?.kind === "STRING" && operator === "+") return deriveBinary(STRING, left, right, joinStrings);
   if (type === null || !(isNumeric(type) || type.kind === "NULL")) {
@@ -121,13 +132,18 @@ function joinBytes(a: Uint8Array, b: Uint8Array): Uint8Array {
   return joined;
 }
 
-export function compileConcatenation(left: Compiled, right: Compiled, at: Position | undefined): Compiled {
+export function compileConcatenation(
+  left: Compiled,
+  right: Compiled,
+  { isStandard, at }: ExpressionOf<"binary">,
+): Compiled {
   const kind = commonType(left.type, right.type)?.kind;
   if (kind !== "STRING" && kind !== "BYTES" && kind !== "NULL") {
     const operands = `${describeOperand(left)} and ${describeOperand(right)}`;
     throw new SqlError(`cannot apply || to ${operands}; convert them with CAST(... AS STRING)`, at);
   }
   const join = kind === "BYTES" ? joinBytes : joinStrings;
+  if (isStandard) return deriveBinary(kind === "BYTES" ? BYTES : STRING, left, right, join);
   const empty = kind === "BYTES" ? new Uint8Array() : "";
   const first = left.evaluate;
   const second = right.evaluate;

@@ -1,10 +1,11 @@
 /** Implicit and explicit conversion of compiled expressions (XE4 to XE6). */
 import { type Position, SqlError } from "../language/errors.ts";
 import { formatString } from "../language/names.ts";
-import { formatType, isSameType, NULL, type SqlType } from "../language/types.ts";
+import { formatType, isSameType, NULL, type SqlType, TIMESTAMP } from "../language/types.ts";
 import { canCoerce, casterFor, commonType, isNumeric, unchanged } from "../values/cast.ts";
 import { abbreviate } from "../values/invalid-value.ts";
 import { textFormatterFor } from "../values/text.ts";
+import { isTimeText, parseTimeText } from "../values/time-text.ts";
 import { type Compiled, derive, deriveUnary } from "./compiled.ts";
 import { literalText, numberLiteral } from "./literals.ts";
 
@@ -32,6 +33,18 @@ export function cast(operand: Compiled, type: SqlType, at?: Position): Compiled 
   if (caster !== null) return deriveUnary(type, operand, caster);
   const reason = `cannot cast ${formatType(operand.type)} to ${formatType(type)}`;
   throw new SqlError(`${reason}; ${castAlternative(operand.type, type)}`, at);
+}
+
+/** XE31. */
+export function asTimestamp(operand: Compiled): Compiled {
+  return operand.type.kind === "STRING" ? deriveUnary(TIMESTAMP, operand, parseTimeText) : cast(operand, TIMESTAMP);
+}
+
+/** As `cast`, but it also takes the DATE or TIME of text that has both (XE30). */
+export function standardCast(operand: Compiled, type: SqlType, at?: Position): Compiled {
+  if (operand.type.kind !== "STRING" || (type.kind !== "DATE" && type.kind !== "TIME")) return cast(operand, type, at);
+  const [parse, partOf] = [casterFor(operand.type, type)!, casterFor(TIMESTAMP, type)!];
+  return deriveUnary(type, operand, (text: string) => (isTimeText(text) ? partOf(parseTimeText(text)) : parse(text)));
 }
 
 function castAlternative(from: SqlType, to: SqlType): string {

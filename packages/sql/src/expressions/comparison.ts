@@ -1,18 +1,21 @@
-/** Comparisons and IN (XE11 to XE13). */
+/** Comparisons and IN (XE11 to XE13, XE29, XE30). */
 import type { Big } from "big.js";
 import { type Position, SqlError } from "../language/errors.ts";
-import type { ComparisonOperator } from "../language/expression.ts";
+import type { ComparisonOperator, Rules } from "../language/expression.ts";
 import { BIGINT, BOOLEAN, DOUBLE, formatType, type SqlType, TIMESTAMP } from "../language/types.ts";
 import { commonType, isNumeric } from "../values/cast.ts";
 import { comparatorFor, equalityFor, identityFor, isCompound, isPrimitive } from "../values/compare.ts";
 import { fractionDigits, integerDigits } from "../values/decimal.ts";
 import { parseTimestamp } from "../values/time.ts";
+import { timeTextKey } from "../values/time-text.ts";
 import type { Evaluator, Value } from "../values/value.ts";
 import { cast, coerce, describeOperand, isTimeType, unify } from "./coercion.ts";
-import { attempt, type Compiled, constantOf, derive } from "./compiled.ts";
+import { attempt, type Compiled, constantOf, derive, deriveUnary } from "./compiled.ts";
+import { checkingEpochUnits } from "./epoch-units.ts";
 import { literalText, numberLiteral } from "./literals.ts";
 
 type Test = (a: Value, b: Value) => boolean;
+type Site = Rules & { readonly at?: Position | undefined };
 type PlainOperator = Exclude<ComparisonOperator, "IS DISTINCT FROM" | "IS NOT DISTINCT FROM">;
 
 /** They also apply to strings, booleans and bigints. */
@@ -25,6 +28,8 @@ const PRIMITIVE_TESTS: Readonly<Record<PlainOperator, (a: number, b: number) => 
   ">=": (a, b) => a >= b,
 };
 
+const ORDERINGS: ReadonlySet<ComparisonOperator> = new Set(["<", "<=", ">", ">="]);
+
 /** A DOUBLE distinguishes all decimal numbers of this many digits. */
 const DOUBLE_DIGITS = 15;
 
@@ -32,11 +37,13 @@ export function compileComparison(
   operator: ComparisonOperator,
   leftOperand: Compiled,
   rightOperand: Compiled,
-  at: Position | undefined,
+  site: Site,
 ): Compiled {
-  const isOrdering = ["<", "<=", ">", ">="].includes(operator);
-  const left = adapt(leftOperand, rightOperand.type, isOrdering, at);
-  const right = adapt(rightOperand, leftOperand.type, isOrdering, at);
+  const { at } = site;
+  const isOrdering = ORDERINGS.has(operator);
+  const [own, other] = withDatesAsInstants([leftOperand, rightOperand], site) as [Compiled, Compiled];
+  const left = adapt(own, other.type, isOrdering, at);
+  const right = adapt(other, own.type, isOrdering, at);
   const type = commonType(left.type, right.type);
   if (type === null) {
     const operands = `${describeOperand(leftOperand)} with ${describeOperand(rightOperand)}`;
@@ -45,12 +52,32 @@ export function compileComparison(
   if (isOrdering && isCompound(type)) {
     throw new SqlError(`${formatType(type)} values have no order; use = or <>, or compare their elements`, at);
   }
-  const first = cast(left, type, at).evaluate;
-  const second = cast(right, type, at).evaluate;
-  return derive(BOOLEAN, [left, right], evaluatorFor(operator, type, first, second));
+  const first = asCompared(cast(left, type, at), site).evaluate;
+  const second = asCompared(cast(right, type, at), site).evaluate;
+  return derive(BOOLEAN, [left, right], evaluatorFor(operator, type, first, second, site.isStandard ? null : false));
 }
 
-function evaluatorFor(operator: ComparisonOperator, type: SqlType, first: Evaluator, second: Evaluator): Evaluator {
+export function comparesTimeText(type: SqlType, { isStandard, isExactText }: Rules): boolean {
+  return type.kind === "STRING" && isStandard === true && isExactText !== true;
+}
+
+function asCompared(operand: Compiled, rules: Rules): Compiled {
+  return comparesTimeText(operand.type, rules) ? deriveUnary(operand.type, operand, timeTextKey) : operand;
+}
+
+/** Text that is compared with a DATE may have a time of day, so the DATE stands for its midnight. */
+function withDatesAsInstants(operands: readonly Compiled[], { isStandard }: Rules): readonly Compiled[] {
+  if (isStandard !== true || !operands.some(({ type }) => type.kind === "STRING")) return operands;
+  return operands.map((operand) => (operand.type.kind === "DATE" ? cast(operand, TIMESTAMP) : operand));
+}
+
+function evaluatorFor(
+  operator: ComparisonOperator,
+  type: SqlType,
+  first: Evaluator,
+  second: Evaluator,
+  ifNull: false | null,
+): Evaluator {
   if (operator === "IS DISTINCT FROM" || operator === "IS NOT DISTINCT FROM") {
     const isEqual = equalityFor(type);
     const expected = operator === "IS NOT DISTINCT FROM";
@@ -58,12 +85,14 @@ function evaluatorFor(operator: ComparisonOperator, type: SqlType, first: Evalua
   }
   const holds = PRIMITIVE_TESTS[operator];
   const compare = comparatorFor(type);
-  const test: Test = isPrimitive(type) ? (holds as Test) : (a, b) => holds(compare(a, b), 0);
+  const plain: Test = isPrimitive(type) ? (holds as Test) : (a, b) => holds(compare(a, b), 0);
+  const mayBeEpoch = ORDERINGS.has(operator) && ["BIGINT", "DOUBLE", "TIMESTAMP"].includes(type.kind);
+  const test = mayBeEpoch ? checkingEpochUnits(plain) : plain;
   return (row) => {
     const a = first(row);
-    if (a === null) return false;
+    if (a === null) return ifNull;
     const b = second(row);
-    return b !== null && test(a, b);
+    return b === null ? ifNull : test(a, b);
   };
 }
 
@@ -107,12 +136,17 @@ function asEpochMs(operand: Compiled, other: SqlType): Compiled {
   return ms === undefined ? operand : constantOf(BIGINT, ms);
 }
 
-export function compileIn(operand: Compiled, list: readonly Compiled[], at: Position | undefined): Compiled {
-  const operands = [operand, ...list.map((item) => asEpochMs(item, operand.type))];
+export function compileIn(operand: Compiled, list: readonly Compiled[], site: Site): Compiled {
+  const { at, isStandard } = site;
+  const operands = withDatesAsInstants([operand, ...list.map((item) => asEpochMs(item, operand.type))], site);
   const hasTimestamp = operands.some((item) => item.type.kind === "TIMESTAMP");
-  const comparable = operands.map((item) => (hasTimestamp && item.type.kind === "DATE" ? cast(item, TIMESTAMP) : item));
+  const comparable = operands.map((item) => {
+    if (!hasTimestamp || (item.type.kind !== "DATE" && !(isStandard && item.type.kind === "STRING"))) return item;
+    return literalText(item) === undefined ? cast(item, TIMESTAMP) : coerceForComparison(item, TIMESTAMP, at);
+  });
   const { type, items } = unify(comparable, "each value of IN", at);
-  const [{ evaluate } = operand, ...candidates] = items;
+  const [{ evaluate } = operand, ...candidates] = items.map((item) => asCompared(item, site));
+  const ifNull = isStandard ? null : false;
   const identify = identityFor(type);
   const isEqual = equalityFor(type);
   const constants = new Set<Value>();
@@ -121,11 +155,18 @@ export function compileIn(operand: Compiled, list: readonly Compiled[], at: Posi
     if (candidate.constant === undefined) computed.push(candidate.evaluate);
     else constants.add(identify(candidate.constant));
   }
+  const hasNull = candidates.some(({ constant }) => constant === null);
   return derive(BOOLEAN, items, (row) => {
     const value = evaluate(row);
-    if (value === null || Number.isNaN(value)) return false;
+    if (value === null) return ifNull;
+    if (Number.isNaN(value)) return false;
     if (constants.has(identify(value))) return true;
-    for (const candidate of computed) if (isEqual(value, candidate(row))) return true;
-    return false;
+    let otherwise = hasNull ? ifNull : false;
+    for (const candidate of computed) {
+      const item = candidate(row);
+      if (item === null) otherwise = ifNull;
+      else if (isEqual(value, item)) return true;
+    }
+    return otherwise;
   });
 }

@@ -172,6 +172,11 @@ describe("expressions", () => {
       S + 1 ==> rejected: cannot apply + to STRING and INTEGER 1
       S || 1 ==> rejected: cannot apply ||
       -S ==> rejected: cannot apply - to STRING
+      TS - '2019-07-29T23:00:00-00:30' ==> BIGINT 1800000
+      DATE '2019-08-01' - CAST(S AS DATE) ==> BIGINT 2
+      SUBSTRING(S, 1, 4) - S ==> fails: '2019' is not a valid ISO 8601 time
+      UNIX_TIMESTAMP(DATE_TRUNC('year', S)) ==> BIGINT 1546300800000
+      'Été' NOT ILIKE 'é_É' ==> false
       TS - 1 ==> rejected: cannot apply - to TIMESTAMP`);
     const { evaluate } = compileExpression(resolve("X + X", [["X", "STRING"]]));
     expect(() => evaluate(["x".repeat(LENGTH_MAX / 2 + 1)])).toThrow(/the limit is/);
@@ -262,7 +267,8 @@ describe("calls", () => {
       NULL ==> BIGINT
       1.5 ==> DECIMAL(2, 1)
       '2020-01-01' ==> DATE
-      S ==> rejected: F does not accept (STRING); use F(x BIGINT) or
+      S ==> DATE
+      B ==> rejected: F does not accept (BYTES); use F(x BIGINT) or
       NULL, I, L, 1e0 ==> ARRAY<DOUBLE>
       '2020-01-01', TS ==> ARRAY<TIMESTAMP>
       S, 1 ==> rejected: F does not accept
@@ -330,7 +336,7 @@ describe("aggregates", () => {
   const examples = allFunctions().flatMap(({ kind, example }) => (kind === "aggregate" ? [example] : []));
 
   test("examples, variants, nulls and extremes", () => {
-    expect(examples).toHaveLength(20);
+    expect(examples).toHaveLength(25);
     const lines = `${examples.map((example) => example.join(" ==> ")).join("\n")}
       COUNT(*) ==> 4
       SUM(X) OVER NI ==> 0
@@ -364,6 +370,13 @@ describe("aggregates", () => {
       EARLIEST_BY_OFFSET(X, 2, TRUE) OVER NULL, 1, 2, 3 ==> [1,2]
       COLLECT_SET(X) OVER A, A, ARRAY[1] ==> [[1,null,3],[1]]
       COUNT_DISTINCT(X) OVER MAP('a' := 1, 'b' := 2), MAP('b' := 2, 'a' := 1), M ==> 2
+      MAX_BY(X, X) OVER '2026-03-01T09:00:00Z', '2026-03-01T10:00:00+02:00' ==> "2026-03-01T09:00:00Z"
+      MAX_BY(X, 0) OVER 1, 2 ==> 2
+      MIN_BY(X, 0) OVER 1, 2 ==> 1
+      MAX_BY(X, X) OVER A ==> rejected: ARRAY<INTEGER> values have no order
+      MEDIAN(X) OVER NI ==> null
+      PERCENTILE_CONT(0.75) WITHIN GROUP (ORDER BY X) OVER 10, 0, 2 ==> 6.0
+      PERCENTILE_DISC(X, 95) ==> rejected: the fraction must be a constant from 0 to 1
       ATTR(X) OVER 1, 2 ==> null`;
     check(lines, runAggregate);
   });

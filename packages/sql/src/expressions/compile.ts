@@ -10,7 +10,7 @@ import { BIGINT, BOOLEAN, formatType, type SqlType, STRING } from "../language/t
 import type { Evaluator, Row, Value } from "../values/value.ts";
 import { timeLimited } from "../values/work.ts";
 import { compileArithmetic, compileConcatenation, compileSign } from "./arithmetic.ts";
-import { cast, coerce } from "./coercion.ts";
+import { cast, coerce, standardCast } from "./coercion.ts";
 import { compileComparison, compileIn } from "./comparison.ts";
 import { type Compiled, constantOf, derive, NULL_LITERAL } from "./compiled.ts";
 import {
@@ -66,7 +66,7 @@ export function compileAggregate(call: ExpressionOf<"call">): {
 } {
   const definition = definitionOf(call);
   if (definition.kind !== "aggregate") throw new SqlError(`${call.name} is not an aggregate function`, call.at);
-  const { type, args, implementation } = resolveCall(definition, argumentsOf(call, ROOT), call.at);
+  const { type, args, implementation } = resolveCall(definition, argumentsOf(call, ROOT), call.at, call);
   checkTypeIsKnown(type, call.at);
   return { type, args: args.map(({ evaluate }) => timeLimited(evaluate)), accumulator: implementation };
 }
@@ -165,15 +165,15 @@ function compile(node: Expression, scope: Scope): Compiled {
       return derive(BOOLEAN, [operand], (row) => (evaluate(row) === null) !== isNegated);
     }
     case "between":
-      return negateIf(node.isNegated, compileBetween(child(node.operand), child(node.low), child(node.high), at));
+      return negateIf(node.isNegated, compileBetween(child(node.operand), child(node.low), child(node.high), node));
     case "in":
-      return negateIf(node.isNegated, compileIn(child(node.operand), node.items.map(child), at));
+      return negateIf(node.isNegated, compileIn(child(node.operand), node.items.map(child), node));
     case "like":
-      return negateIf(node.isNegated, compileLike(child(node.operand), child(node.pattern), node.escape, at));
+      return negateIf(node.isNegated, compileLike(child(node.operand), child(node.pattern), node));
     case "case":
       return compileBranches(node, child);
     case "cast":
-      return lengthChecked(cast(child(node.operand), node.type, at));
+      return lengthChecked((node.isStandard ? standardCast : cast)(child(node.operand), node.type, at));
     case "call":
       return compileCall(node, scope);
     case "field":
@@ -194,13 +194,14 @@ function compile(node: Expression, scope: Scope): Compiled {
   }
 }
 
-function compileBinary({ operator, at }: ExpressionOf<"binary">, left: Compiled, right: Compiled): Compiled {
+function compileBinary(node: ExpressionOf<"binary">, left: Compiled, right: Compiled): Compiled {
+  const { operator, at } = node;
   if (operator === "AND" || operator === "OR") return compileLogical(operator, left, right, at);
-  if (operator === "||") return compileConcatenation(left, right, at);
+  if (operator === "||") return compileConcatenation(left, right, node);
   if (operator === "+" || operator === "-" || operator === "*" || operator === "/" || operator === "%") {
     return compileArithmetic(operator, left, right, at);
   }
-  return compileComparison(operator, left, right, at);
+  return compileComparison(operator, left, right, node);
 }
 
 /** Evaluates the operand once per row, however often `build` uses it. */
@@ -218,9 +219,14 @@ function withOperand(operand: Compiled, build: (operand: Compiled) => Compiled):
   };
 }
 
-function compileBetween(operand: Compiled, low: Compiled, high: Compiled, at: Position | undefined): Compiled {
+function compileBetween(operand: Compiled, low: Compiled, high: Compiled, node: Expression): Compiled {
   return withOperand(operand, (value) =>
-    compileLogical("AND", compileComparison(">=", value, low, at), compileComparison("<=", value, high, at), at),
+    compileLogical(
+      "AND",
+      compileComparison(">=", value, low, node),
+      compileComparison("<=", value, high, node),
+      node.at,
+    ),
   );
 }
 
@@ -231,7 +237,9 @@ function compileBranches(node: ExpressionOf<"case">, child: (operand: Expression
     return compileCase(conditions, [...results, node.otherwise ? child(node.otherwise) : NULL_LITERAL], node.at);
   };
   if (node.operand === null) return build((when, at) => coerce(when, BOOLEAN, "the condition of WHEN", at));
-  return withOperand(child(node.operand), (value) => build((when, at) => compileComparison("=", value, when, at)));
+  return withOperand(child(node.operand), (value) =>
+    build((when, at) => compileComparison("=", value, when, { ...node, at })),
+  );
 }
 
 function definitionOf({ name, at }: ExpressionOf<"call">): RegisteredFunction {
@@ -251,7 +259,7 @@ function compileCall(call: ExpressionOf<"call">, scope: Scope): Compiled {
     const reason = `the ${definition.kind} function ${call.name} is not allowed here`;
     throw new SqlError(`${reason}; use it in ${places}, outside other ${definition.kind} functions`, call.at);
   }
-  const resolved = resolveCall(definition, argumentsOf(call, scope), call.at);
+  const resolved = resolveCall(definition, argumentsOf(call, scope), call.at, call);
   const { type } = resolved;
   const args = resolved.args.map((argument, index) =>
     call.args[index]?.kind === "lambda" ? argument : asPart(call.args[index]!, metered(argument)),

@@ -19,6 +19,12 @@ export function evaluateReportingParts<Result>(evaluate: (row: Row) => Result, r
   }
 }
 
+/** Returns false if there is no query to report to. */
+export function reportWithoutFailing(error: ValueError): boolean {
+  onFailedPart?.(error);
+  return onFailedPart !== null;
+}
+
 export function nullOnFailure(part: Compiled): Compiled {
   if (part.constant !== undefined) return part;
   const { evaluate } = part;

@@ -1,6 +1,7 @@
 /** LIKE without backtracking: each segment between two `%` takes its leftmost match (XE14). */
 import { RE2JS } from "re2js";
-import { type Position, ValueError } from "../language/errors.ts";
+import { ValueError } from "../language/errors.ts";
+import type { ExpressionOf } from "../language/expression.ts";
 import { BOOLEAN, STRING } from "../language/types.ts";
 import { checkSearch } from "../values/limits.ts";
 import { coerce } from "./coercion.ts";
@@ -94,8 +95,7 @@ function matcherFor(pattern: string, escape: string | null): (text: string) => b
 export function compileLike(
   operand: Compiled,
   pattern: Compiled,
-  escape: string | null,
-  at: Position | undefined,
+  { escape, isStandard, at }: ExpressionOf<"like">,
 ): Compiled {
   const readText = coerce(operand, STRING, "the operand of LIKE", at).evaluate;
   const readPattern = coerce(pattern, STRING, "the pattern of LIKE", at).evaluate;
@@ -104,7 +104,7 @@ export function compileLike(
   return derive(BOOLEAN, [operand, pattern], (row) => {
     const text = readText(row) as string | null;
     const current = readPattern(row) as string | null;
-    if (text === null || current === null) return false;
+    if (text === null || current === null) return isStandard ? null : false;
     if (current !== lastPattern) {
       matches = matcherFor(current, escape);
       lastPattern = current;

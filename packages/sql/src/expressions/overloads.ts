@@ -2,10 +2,11 @@
 import type { Call, FunctionDefinition, Overload } from "../functions/definition.ts";
 import { parseParameters, parseTypePattern, type TypePattern } from "../functions/signature.ts";
 import { type Position, SqlError, ValueError } from "../language/errors.ts";
+import type { Rules } from "../language/expression.ts";
 import { formatType, isSameType, type SqlType } from "../language/types.ts";
 import { canCoerce } from "../values/cast.ts";
 import { boundedDecimalType } from "../values/decimal.ts";
-import { cast, coerce, describeOperand, isTimeType, tryCoerce } from "./coercion.ts";
+import { asTimestamp, cast, coerce, describeOperand, isTimeType, tryCoerce } from "./coercion.ts";
 import type { Compiled } from "./compiled.ts";
 import { checkMapKey } from "./compound.ts";
 import { literalText } from "./literals.ts";
@@ -36,14 +37,16 @@ export function resolveCall<O extends Overload<unknown>>(
   definition: FunctionDefinition<O>,
   args: readonly Argument[],
   at: Position | undefined,
+  { isStandard }: Rules = {},
 ): Resolved<O> {
   for (const parsesStrings of [false, true]) {
     for (const overload of definition.overloads) {
-      const pairs = pairArguments(overload.parameters, args);
+      const written = pairArguments(overload.parameters, args);
+      const pairs = written && parsesStrings ? written.map(withParsedTimeText) : written;
       const bindings = pairs && bindValues(pairs, parsesStrings);
       if (pairs === null || bindings === null) continue;
       const converted = convertArguments(pairs, bindings, definition.name, at);
-      return { overload, args: converted, ...implement(overload, converted, bindings, at) };
+      return { overload, args: converted, ...implement(overload, converted, bindings, at, isStandard === true) };
     }
   }
   const { name, overloads } = definition;
@@ -71,6 +74,14 @@ function pairArguments(signature: string, args: readonly Argument[]): Pair[] | n
     pairs.push([pattern, argument]);
   }
   return pairs;
+}
+
+/** XE31. A literal is checked when it is bound. */
+function withParsedTimeText(pair: Pair): Pair {
+  const [pattern, argument] = pair;
+  if (pattern.kind !== "exact" || pattern.type.kind !== "TIMESTAMP" || argument.kind !== "value") return pair;
+  if (argument.value.type.kind !== "STRING" || literalText(argument.value) !== undefined) return pair;
+  return [pattern, { kind: "value", value: asTimestamp(argument.value) }];
 }
 
 function hasShape(argument: Argument, pattern: TypePattern): boolean {
@@ -149,8 +160,13 @@ function implement<O extends Overload<unknown>>(
   args: readonly Compiled[],
   bindings: Bindings,
   at: Position | undefined,
+  isStandard: boolean,
 ): Pick<Resolved<O>, "type" | "implementation"> {
-  const call: Call = { types: args.map(({ type }) => type), constants: args.map(({ constant }) => constant) };
+  const call: Call = {
+    types: args.map(({ type }) => type),
+    constants: args.map(({ constant }) => constant),
+    isStandard,
+  };
   const { returns } = overload;
   try {
     const type =

@@ -8,6 +8,8 @@ export interface Call {
   readonly types: readonly SqlType[];
   /** The value of each argument that is a literal, otherwise undefined. */
   readonly constants: readonly (Value | undefined)[];
+  /** The call is in a pull query, which follows standard SQL (XE29, XE30). */
+  readonly isStandard: boolean;
 }
 
 export interface Overload<Implementation> {

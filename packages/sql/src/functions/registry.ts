@@ -1,6 +1,8 @@
 /** All functions by name. */
 import { COLLECTING_AGGREGATES } from "./aggregate/collect.ts";
 import { COUNT_DISTINCT } from "./aggregate/count-distinct.ts";
+import { EXTREME_BY_AGGREGATES } from "./aggregate/extreme-by.ts";
+import { PERCENTILE_AGGREGATES } from "./aggregate/percentile.ts";
 import { SELECTING_AGGREGATES } from "./aggregate/select.ts";
 import { STATISTICAL_AGGREGATES } from "./aggregate/statistics.ts";
 import { SUMMING_AGGREGATES } from "./aggregate/sum.ts";
@@ -43,6 +45,8 @@ const AGGREGATE_FUNCTIONS: readonly AggregateFunction[] = [
   ...SUMMING_AGGREGATES,
   ...STATISTICAL_AGGREGATES,
   ...SELECTING_AGGREGATES,
+  ...EXTREME_BY_AGGREGATES,
+  ...PERCENTILE_AGGREGATES,
   ...COLLECTING_AGGREGATES,
   COUNT_DISTINCT,
 ];

@@ -15,74 +15,82 @@ export const UNIT_MS = {
 } as const;
 export type TimeUnit = keyof typeof UNIT_MS;
 
+/** How a node is evaluated. Only the planner of pull queries sets these, so they are never stored. */
+export interface Rules {
+  /** Standard SQL instead of ksqlDB's rules (XE29, XE30). */
+  readonly isStandard?: true;
+  /** The node compares strings as they are, even if they hold times. */
+  readonly isExactText?: true;
+}
+
 /** Unquoted names are in upper case. `a NOT IN b`, `NOT LIKE`, `NOT BETWEEN` and `IS NOT NULL` have `isNegated`. */
-export type Expression = { readonly at?: Position } & (
-  | { readonly kind: "null" }
-  | { readonly kind: "boolean"; readonly value: boolean }
-  | { readonly kind: "string"; readonly value: string }
-  /** As written, with its sign: `1` is an INTEGER or BIGINT, `1.50` a DECIMAL(3, 2), and `1e3` a DOUBLE. */
-  | { readonly kind: "number"; readonly text: string }
-  /** The first argument of functions such as DATEADD. */
-  | { readonly kind: "unit"; readonly unit: TimeUnit }
-  | { readonly kind: "column"; readonly source: string | null; readonly name: string }
-  /** A resolved column: an index into the input row. The parser never creates it. */
-  | { readonly kind: "slot"; readonly index: number; readonly type: SqlType }
-  /** A parameter of an enclosing lambda. */
-  | { readonly kind: "variable"; readonly name: string }
-  | { readonly kind: "lambda"; readonly parameters: readonly string[]; readonly body: Expression }
-  | { readonly kind: "unary"; readonly operator: "-" | "+" | "NOT"; readonly operand: Expression }
-  | {
-      readonly kind: "binary";
-      readonly operator: BinaryOperator;
-      readonly left: Expression;
-      readonly right: Expression;
-    }
-  | { readonly kind: "isNull"; readonly operand: Expression; readonly isNegated: boolean }
-  | {
-      readonly kind: "between";
-      readonly operand: Expression;
-      readonly low: Expression;
-      readonly high: Expression;
-      readonly isNegated: boolean;
-    }
-  | {
-      readonly kind: "in";
-      readonly operand: Expression;
-      readonly items: readonly Expression[];
-      readonly isNegated: boolean;
-    }
-  | {
-      readonly kind: "like";
-      readonly operand: Expression;
-      readonly pattern: Expression;
-      readonly escape: string | null;
-      readonly isNegated: boolean;
-    }
-  | {
-      readonly kind: "case";
-      /** Null in `CASE WHEN condition ...`. */
-      readonly operand: Expression | null;
-      readonly branches: readonly { readonly when: Expression; readonly result: Expression }[];
-      readonly otherwise: Expression | null;
-    }
-  /** Names from CREATE TYPE are already replaced. */
-  | { readonly kind: "cast"; readonly operand: Expression; readonly type: SqlType }
-  /** Scalar, aggregate and table functions. `COUNT(*)` has no arguments; `COUNT(DISTINCT x)` is COUNT_DISTINCT. */
-  | { readonly kind: "call"; readonly name: string; readonly args: readonly Expression[]; readonly isDistinct?: true }
-  /** Only in pull queries, so it is never stored. `operand` is the left side of IN. */
-  | {
-      readonly kind: "subquery";
-      readonly form: "scalar" | "exists" | "in";
-      readonly operand: Expression | null;
-      /** Into the `subqueries` of the enclosing query. */
-      readonly index: number;
-    }
-  | { readonly kind: "field"; readonly operand: Expression; readonly name: string }
-  | { readonly kind: "subscript"; readonly operand: Expression; readonly index: Expression }
-  | { readonly kind: "array"; readonly items: readonly Expression[] }
-  | { readonly kind: "map"; readonly entries: readonly { readonly key: Expression; readonly value: Expression }[] }
-  | { readonly kind: "struct"; readonly fields: readonly { readonly name: string; readonly value: Expression }[] }
-);
+export type Expression = Rules & { readonly at?: Position } & (
+    | { readonly kind: "null" }
+    | { readonly kind: "boolean"; readonly value: boolean }
+    | { readonly kind: "string"; readonly value: string }
+    /** As written, with its sign: `1` is an INTEGER or BIGINT, `1.50` a DECIMAL(3, 2), and `1e3` a DOUBLE. */
+    | { readonly kind: "number"; readonly text: string }
+    /** The first argument of functions such as DATEADD. */
+    | { readonly kind: "unit"; readonly unit: TimeUnit }
+    | { readonly kind: "column"; readonly source: string | null; readonly name: string }
+    /** A resolved column: an index into the input row. The parser never creates it. */
+    | { readonly kind: "slot"; readonly index: number; readonly type: SqlType }
+    /** A parameter of an enclosing lambda. */
+    | { readonly kind: "variable"; readonly name: string }
+    | { readonly kind: "lambda"; readonly parameters: readonly string[]; readonly body: Expression }
+    | { readonly kind: "unary"; readonly operator: "-" | "+" | "NOT"; readonly operand: Expression }
+    | {
+        readonly kind: "binary";
+        readonly operator: BinaryOperator;
+        readonly left: Expression;
+        readonly right: Expression;
+      }
+    | { readonly kind: "isNull"; readonly operand: Expression; readonly isNegated: boolean }
+    | {
+        readonly kind: "between";
+        readonly operand: Expression;
+        readonly low: Expression;
+        readonly high: Expression;
+        readonly isNegated: boolean;
+      }
+    | {
+        readonly kind: "in";
+        readonly operand: Expression;
+        readonly items: readonly Expression[];
+        readonly isNegated: boolean;
+      }
+    | {
+        readonly kind: "like";
+        readonly operand: Expression;
+        readonly pattern: Expression;
+        readonly escape: string | null;
+        readonly isNegated: boolean;
+      }
+    | {
+        readonly kind: "case";
+        /** Null in `CASE WHEN condition ...`. */
+        readonly operand: Expression | null;
+        readonly branches: readonly { readonly when: Expression; readonly result: Expression }[];
+        readonly otherwise: Expression | null;
+      }
+    /** Names from CREATE TYPE are already replaced. */
+    | { readonly kind: "cast"; readonly operand: Expression; readonly type: SqlType }
+    /** Scalar, aggregate and table functions. `COUNT(*)` has no arguments; `COUNT(DISTINCT x)` is COUNT_DISTINCT. */
+    | { readonly kind: "call"; readonly name: string; readonly args: readonly Expression[]; readonly isDistinct?: true }
+    /** Only in pull queries, so it is never stored. `operand` is the left side of IN. */
+    | {
+        readonly kind: "subquery";
+        readonly form: "scalar" | "exists" | "in";
+        readonly operand: Expression | null;
+        /** Into the `subqueries` of the enclosing query. */
+        readonly index: number;
+      }
+    | { readonly kind: "field"; readonly operand: Expression; readonly name: string }
+    | { readonly kind: "subscript"; readonly operand: Expression; readonly index: Expression }
+    | { readonly kind: "array"; readonly items: readonly Expression[] }
+    | { readonly kind: "map"; readonly entries: readonly { readonly key: Expression; readonly value: Expression }[] }
+    | { readonly kind: "struct"; readonly fields: readonly { readonly name: string; readonly value: Expression }[] }
+  );
 
 export type ExpressionOf<Kind extends Expression["kind"]> = Extract<Expression, { kind: Kind }>;
 
@@ -154,6 +162,13 @@ export function findNodes(root: Expression, matches: (node: Expression) => boole
 /** The JSON of a tree or plan without positions. Equal expressions have equal JSON. */
 export function jsonWithoutPositions(tree: object): string {
   return JSON.stringify(tree, (key, value: unknown) => (key === "at" ? undefined : value));
+}
+
+/** The operands of a comparison, BETWEEN or IN. Other nodes have none. */
+export function comparedOperands(node: Expression): Expression[] {
+  if (node.kind === "between") return [node.operand, node.low, node.high];
+  if (node.kind === "in") return [node.operand, ...node.items];
+  return node.kind === "binary" && /^(?:[<=>]|IS )/.test(node.operator) ? [node.left, node.right] : [];
 }
 
 export function conjunctsOf(node: Expression): Expression[] {

@@ -122,10 +122,9 @@ class ExpressionParser {
       const operator = isNegated ? "IS NOT DISTINCT FROM" : "IS DISTINCT FROM";
       return { kind: "binary", operator, left: operand, right: value(), at };
     }
-    if (cursor.is("ILIKE")) cursor.unsupported("ILIKE", "write LCASE(text) LIKE pattern");
-    if (!["NOT", "BETWEEN", "IN", "LIKE"].some((word) => cursor.is(word))) return null;
+    if (!["NOT", "BETWEEN", "IN", "LIKE", "ILIKE"].some((word) => cursor.is(word))) return null;
     const isNegated = cursor.accept("NOT");
-    const keyword = cursor.expectOneOf("BETWEEN", "IN", "LIKE");
+    const keyword = cursor.expectOneOf("BETWEEN", "IN", "LIKE", "ILIKE");
     if (keyword === "BETWEEN") {
       const low = value();
       cursor.expect("AND");
@@ -146,7 +145,11 @@ class ExpressionParser {
     const escape = cursor.accept("ESCAPE") ? cursor.string("the escape character") : null;
     if (escape !== null && !/^.$/su.test(escape))
       throw new SqlError("ESCAPE needs exactly one character, such as '!'", escapeAt);
-    return { kind: "like", operand, pattern, escape, isNegated, at };
+    if (keyword === "LIKE") return { kind: "like", operand, pattern, escape, isNegated, at };
+    if (escape !== null && escape.toLowerCase() !== escape.toUpperCase())
+      throw new SqlError("ILIKE cannot have a letter as its ESCAPE character; use one such as '!'", escapeAt);
+    const lower = (text: Expression) => this.#measured({ kind: "call", name: "LCASE", args: [text], at });
+    return { kind: "like", operand: lower(operand), pattern: lower(pattern), escape, isNegated, at };
   }
 
   #isSubquery(ahead = 0): boolean {
@@ -287,10 +290,23 @@ class ExpressionParser {
       const unitAt = cursor.at;
       return { kind: "unit", unit: readTimeUnit(cursor), at: unitAt };
     });
+    if (cursor.is("WITHIN") && cursor.is("GROUP", 1)) args.unshift(this.#withinGroup(written));
     if (cursor.is("OVER") && cursor.is("(", 1)) cursor.unsupported("OVER", "use WINDOW with GROUP BY");
     if (cursor.is("FILTER") && cursor.is("(", 1)) args[0] = this.#filtered(written, args[0]);
     if (!isDistinct) return { kind: "call", name: written, args, at };
     return { kind: "call", name: written === "COUNT" ? "COUNT_DISTINCT" : written, args, isDistinct, at };
+  }
+
+  #withinGroup(name: string): Expression {
+    const cursor = this.#cursor;
+    if (!name.startsWith("PERCENTILE_"))
+      cursor.unsupported(`WITHIN GROUP after ${name}`, "it follows only PERCENTILE_CONT and PERCENTILE_DISC");
+    cursor.expect("WITHIN", "GROUP", "(", "ORDER", "BY");
+    const value = this.read();
+    if (cursor.is("DESC")) cursor.unsupported("DESC in WITHIN GROUP", "subtract the fraction from 1");
+    cursor.accept("ASC");
+    cursor.expect(")");
+    return value;
   }
 
   #filtered(name: string, result: Expression = { kind: "boolean", value: true }): Expression {

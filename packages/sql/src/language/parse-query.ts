@@ -141,7 +141,6 @@ function readRelation(cursor: Cursor): Relation {
     ? { name: "", written: "", at, query: readSubquery(cursor) }
     : cursor.topicName("a stream, table or topic");
   const relation: Relation = { ...named, alias: readAlias(cursor) };
-  if (cursor.is(",")) cursor.unsupported("a list of sources", "use JOIN ... ON, or CROSS JOIN");
   const common = nesting.commonTables.findLast(({ name }) => name === relation.name);
   if (common !== undefined) {
     nesting.countSubqueries(common.subqueries, at);
@@ -155,12 +154,17 @@ function readJoins(cursor: Cursor): Join[] {
   const joins: Join[] = [];
   for (;;) {
     const { at } = cursor;
-    const isCross = cursor.is("CROSS") && cursor.is("JOIN", 1);
-    if (isCross) cursor.nesting.notePullOnly("CROSS JOIN", cursor.next().at);
-    const type = cursor.accept("JOIN") ? null : cursor.acceptOneOf("INNER", "LEFT", "RIGHT", "FULL", "OUTER");
+    const isComma = cursor.is(",");
+    const isCross = isComma || (cursor.is("CROSS") && cursor.is("JOIN", 1));
+    if (isCross) cursor.nesting.notePullOnly(isComma ? "a list of sources" : "CROSS JOIN", cursor.next().at);
+    const type =
+      isComma || cursor.accept("JOIN") ? null : cursor.acceptOneOf("INNER", "LEFT", "RIGHT", "FULL", "OUTER");
     if (type === undefined) return joins;
     if (type !== null && type !== "INNER" && type !== "OUTER") cursor.accept("OUTER");
     if (type !== null) cursor.expect("JOIN");
+    // In standard SQL, such a join would bind more tightly than the comma, and give other rows.
+    if (type !== null && type !== "INNER" && type !== "LEFT" && joins.some((join) => join.isComma))
+      throw new SqlError(`a ${type} JOIN cannot follow a list of sources; replace the commas with JOIN ... ON`, at);
     if (joins.length === JOINS_MAX) throw new SqlError(`a query can have at most ${JOINS_MAX} joins; split it`, at);
     const relation = readRelation(cursor);
     const within = cursor.accept("WITHIN") ? readJoinWindow(cursor) : null;
@@ -171,6 +175,7 @@ function readJoins(cursor: Cursor): Join[] {
       relation,
       within,
       on: isCross ? { kind: "boolean", value: true, at } : readExpression(cursor),
+      ...(isComma && { isComma }),
       at,
     });
     if (cursor.is("WITHIN")) throw new SqlError("WITHIN is misplaced; move it before ON", cursor.at);

@@ -54,6 +54,8 @@ export interface Join {
   readonly relation: Relation;
   readonly within: JoinWindow | null;
   readonly on: Expression;
+  /** It is written as a comma, so WHERE has its condition. */
+  readonly isComma?: true;
   readonly at: Position;
 }
 

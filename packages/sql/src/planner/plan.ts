@@ -3,7 +3,7 @@
  * so a plan must always build the same topology, with the same internal topics. A change needs a new version.
  */
 import type { Format, KeyWindow, SourceDefinition } from "../catalog/definitions.ts";
-import type { Expression } from "../language/expression.ts";
+import type { Expression, Rules } from "../language/expression.ts";
 import type { JoinType, JoinWindow, SourceKind, WindowClause } from "../language/statement.ts";
 import type { Field, SqlType } from "../language/types.ts";
 
@@ -31,7 +31,7 @@ interface StepOutput {
   readonly rowTypes: readonly SqlType[];
 }
 
-export interface FunctionCall {
+export interface FunctionCall extends Rules {
   readonly name: string;
   readonly args: readonly Expression[];
 }

@@ -1,4 +1,5 @@
 /** Finds the parts of WHERE and ON that narrow a search. The whole condition is still applied to each row (XV6). */
+import { comparesTimeText } from "../expressions/comparison.ts";
 import { compileExpression } from "../expressions/compile.ts";
 import { findFunction } from "../functions/registry.ts";
 import { SqlError, ValueError } from "../language/errors.ts";
@@ -27,6 +28,8 @@ export interface JoinKey {
   readonly left: Expression;
   readonly right: Expression;
   readonly type: SqlType;
+  /** Strings that hold the same instant are equal (XE30). */
+  readonly isTimeText: boolean;
 }
 
 /** The slots of the right table start at `firstRightSlot`. */
@@ -38,7 +41,7 @@ export function joinKeysOf(condition: Expression, firstRightSlot: number): JoinK
     const [left, right] = isOnSide(node.left, false) ? [node.left, node.right] : [node.right, node.left];
     if (!isOnSide(left, false) || !isOnSide(right, true) || isConstant(left) || isConstant(right)) return [];
     const type = comparedType(compileExpression(left).type, compileExpression(right).type);
-    return type === null ? [] : { left, right, type };
+    return type === null ? [] : { left, right, type, isTimeText: comparesTimeText(type, node) };
   });
 }
 
@@ -73,8 +76,8 @@ export function comparedType(first: SqlType, second: SqlType): SqlType | null {
       .map(({ kind }) => kind)
       .toSorted()
       .join(" ") === `${a} ${b}`;
-  if (isPair("DATE", "TIMESTAMP") || isPair("STRING", "TIMESTAMP")) return TIMESTAMP;
-  if (isPair("DATE", "STRING") || isPair("STRING", "TIME")) return first.kind === "STRING" ? second : first;
+  if (isPair("DATE", "TIMESTAMP") || isPair("STRING", "TIMESTAMP") || isPair("DATE", "STRING")) return TIMESTAMP;
+  if (isPair("STRING", "TIME")) return first.kind === "STRING" ? second : first;
   return commonType(first, second);
 }
 

@@ -2,6 +2,7 @@
 import type { Expression } from "../language/expression.ts";
 import { isSameType } from "../language/types.ts";
 import { nullRow } from "../topology/flows.ts";
+import { timeTextKey } from "../values/time-text.ts";
 import type { Row, Value } from "../values/value.ts";
 import { AFTER_ALL, sortKeyFor } from "../views/sort-key.ts";
 import type { JoinKey } from "./conditions.ts";
@@ -153,9 +154,13 @@ export function keyFunction(
   side: "left" | "right",
   context: Context,
 ): (row: Row) => string | null {
-  const parts = keys.map(({ type, [side]: operand }) => {
+  const parts = keys.map(({ type, isTimeText, [side]: operand }) => {
     const converted: Expression = { kind: "cast", operand, type };
-    return { evaluate: valueOf(converted, context, "a join key was set to NULL"), encode: sortKeyFor(type) };
+    const encode = sortKeyFor(type);
+    return {
+      evaluate: valueOf(converted, context, "a join key was set to NULL"),
+      encode: isTimeText ? (value: Value) => encode(timeTextKey(value)) : encode,
+    };
   });
   return (row) => {
     let key = "";

@@ -1,10 +1,11 @@
 /** Plans the scans and joins of one SELECT (XQ3, XQ5, XQ11). */
 import { SqlError } from "../language/errors.ts";
-import type { Expression } from "../language/expression.ts";
+import { conjunctsOf, type Expression } from "../language/expression.ts";
 import { formatName } from "../language/names.ts";
 import type { Join } from "../language/statement.ts";
 import { BIGINT } from "../language/types.ts";
 import { isWindowBound, type ScopeColumn } from "../planner/scope.ts";
+import { idsIn } from "../planner/stage.ts";
 import { rowLayoutOf } from "../views/row-layout.ts";
 import { type JoinKey, joinKeysOf, keyRangesOf, scanBoundsOf } from "./conditions.ts";
 import type { Scan, SelectPlan } from "./plan.ts";
@@ -48,12 +49,16 @@ export function planFrom(builder: StepBuilder, clause: FromClause): PlannedFrom 
   builder.row = first.columns.map(columnOf);
   let time = named(first, "ROWTIME");
   for (const [position, side] of others.entries()) {
-    const { type, within, on, at } = clause.joins[position]!;
+    const { type, within, on, isComma, at } = clause.joins[position]!;
     const isEnrichment = first.scan.kind === "topic" && side.scan.kind === "table";
     const times = [time, isEnrichment ? null : named(side, "ROWTIME")].filter((column) => column !== null);
     if (within !== null && (times.length < 2 || first.scan.kind === "table" || side.scan.kind === "table"))
       throw new SqlError("WITHIN applies only to a join of two streams; remove it", at);
-    const fullOn = withSameWindow(on, first, side);
+    const fullOn = withSameWindow(
+      isComma ? equalitiesOf(clause.where, builder, side).reduce(both, on) : on,
+      first,
+      side,
+    );
     const changes =
       isEnrichment && time !== null && (type === "INNER" || type === "LEFT") ? changesOf(side, clause) : null;
     const primaryKey = changes && primaryKeyIn(matchOf(builder, changes, fullOn).keys, changes, builder.row.length);
@@ -82,6 +87,16 @@ export function planFrom(builder: StepBuilder, clause: FromClause): PlannedFrom 
   }
   const arrival = first.scan.kind === "table" ? [time, named(first, "ROWOFFSET")] : [];
   return { from: first.scan, time, arrival: arrival.filter((column) => column !== null) };
+}
+
+const both = (left: Expression, right: Expression): Expression => ({ kind: "binary", operator: "AND", left, right });
+
+/** The equalities of WHERE between the sources so far and the next one (XQ13). */
+function equalitiesOf(where: Expression | null, builder: StepBuilder, right: Side): Expression[] {
+  const available = new Set([...builder.row, ...right.columns].map(({ index }) => index));
+  return (where === null ? [] : conjunctsOf(where)).filter(
+    (condition) => idsIn([condition]).isSubsetOf(available) && matchOf(builder, right, condition).keys.length > 0,
+  );
 }
 
 /** The joined row, and ON over that row. */
@@ -128,8 +143,7 @@ function withSameWindow(on: Expression, left: Side, right: Side): Expression {
   const [own, other] = [left.columns.filter(isWindowBound), right.columns.filter(isWindowBound)];
   if (left.scan.kind !== "topic" || own.length !== other.length) return on;
   return own.reduce<Expression>((all, bound, at) => {
-    const same: Expression = { kind: "binary", operator: "=", left: columnOf(bound), right: columnOf(other[at]!) };
-    return { kind: "binary", operator: "AND", left: all, right: same };
+    return both(all, { kind: "binary", operator: "=", left: columnOf(bound), right: columnOf(other[at]!) });
   }, on);
 }
 
@@ -185,5 +199,5 @@ export function defineJoinKey(scope: QueryScope, { type, within, on }: Join): vo
   if (on.kind !== "binary" || on.operator !== "=") return;
   const hasColumn = on.left.kind === "slot" || on.right.kind === "slot";
   if (!hasColumn || (type === "FULL" && within !== null))
-    scope.defineSyntheticKey({ kind: "call", name: "COALESCE", args: [on.left, on.right] });
+    scope.defineSyntheticKey({ kind: "call", name: "COALESCE", args: [on.left, on.right], isStandard: true });
 }

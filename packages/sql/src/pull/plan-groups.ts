@@ -33,7 +33,7 @@ export function planGroups(builder: StepBuilder, grouping: Grouping, outputs: re
   const boundCount = window === null ? 0 : window.type === "SESSION" ? 1 : 2;
   const bounds = Array.from({ length: boundCount }, () => scope.newColumn(BIGINT));
   const calls = new CallColumns(scope.reserveIds(COLUMNS_MAX));
-  const latestTime = () => calls.slotFor({ kind: "call", name: "MAX", args: [time!] });
+  const latestTime = () => calls.slotFor({ kind: "call", name: "MAX", args: [time!], isStandard: true });
   const regrouped = new Map<number, Column>();
   const afterGrouping = (root: Expression): Expression =>
     rewrite(root, (node) => {
@@ -101,8 +101,12 @@ function localizeCall(builder: StepBuilder, call: ExpressionOf<"call">, groupSlo
     dependsOnOrder([call]) && slotsIn(argument).length > 0
       ? slotOf({ index: builder.slotsFor([argument])[0]!, type: typeOf(argument) })
       : builder.localize(argument);
-  if (call.isDistinct !== true) return { name: call.name, args: call.args.map(argumentOf) };
+  if (call.isDistinct !== true) return { name: call.name, args: call.args.map(argumentOf), isStandard: true };
   const first = builder.scope.newColumn(typeOf(call.args[0]!));
   builder.add({ kind: "firstOccurrence", slots: [...groupSlots, ...builder.slotsFor(call.args)] }, first);
-  return { name: call.name === "COUNT_DISTINCT" ? "COUNT" : call.name, args: [builder.localize(first)] };
+  return {
+    name: call.name === "COUNT_DISTINCT" ? "COUNT" : call.name,
+    args: [builder.localize(first)],
+    isStandard: true,
+  };
 }

@@ -158,7 +158,12 @@ function planResult(builder: StepBuilder, query: Query, { columns, orderBy }: Cl
         "with DISTINCT, ORDER BY can use only result columns; select this expression",
         query.orderBy[at]!.expression.at,
       );
-    return { slot: slot < 0 ? projected.push(expression) - 1 : slot, isDescending, isNullFirst: nulls === "FIRST" };
+    return {
+      slot: slot < 0 ? projected.push(expression) - 1 : slot,
+      isDescending,
+      isNullFirst: nulls === "FIRST",
+      isTimeText: true,
+    };
   });
   builder.add({ kind: "project", expressions: projected.map(builder.localize), names });
   builder.row = projected.map((expression, at) => builder.scope.newColumn(columns[at]?.type ?? typeOf(expression)));

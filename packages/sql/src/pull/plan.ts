@@ -34,6 +34,8 @@ interface SortColumn {
   readonly slot: number;
   readonly isDescending?: boolean;
   readonly isNullFirst?: boolean;
+  /** Strings that hold times are in the order of time (XE30). */
+  readonly isTimeText?: boolean;
 }
 
 export type Operation =

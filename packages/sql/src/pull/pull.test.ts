@@ -126,6 +126,15 @@ beforeAll(async () => {
     list(3_000, (n) => ["k", { n }, 2 * n]),
   );
   await create("STREAM", "nothing", []);
+  const times = [
+    "2026-03-01T09:00:00.000Z",
+    "2026-03-01T10:00+02:00",
+    "2026-03-01 09:00:00",
+    "2026-03-01T09:00:00.000001Z",
+  ];
+  const timed = times.map((time, n): Written => [time, { n }]);
+  await create("STREAM", "spelled", timed);
+  await create("TABLE", "keyed", timed);
   await create(
     "STREAM",
     "many",
@@ -190,6 +199,28 @@ test.each([
     "2 null",
   ],
   ["XQ7", "WITH s AS (SELECT s.n FROM s JOIN t ON s.k = t.k) SELECT SUM(a.n * b.n) FROM s a CROSS JOIN s b", "49"],
+  ["XQ12", "SELECT COUNT(*) FROM s WHERE n NOT IN (1) OR k NOT LIKE 'a' OR NOT n BETWEEN 1 AND 2", "3"],
+  ["XQ12", "SELECT n IN (1, NULL), n = 1, k || '!' FROM s WHERE ROWPARTITION = 1", "null,false,b! null,null,null"],
+  [
+    "XQ12",
+    "SELECT SUM(n), AVG(n), STDDEV_SAMP(n) FROM s GROUP BY k HAVING COUNT(*) = 1 ORDER BY k",
+    "2,2.0,null null,null,null",
+  ],
+  ["XQ12", "SELECT STDDEV_SAMP(n * 2) FROM spelled WHERE n < 3", "2.0"],
+  ["XQ12", "SELECT n FROM spelled WHERE k BETWEEN '2026-03-01 08' AND '2026-03-01 09:00' ORDER BY k, n", "1 0 2"],
+  [
+    "XQ12",
+    "SELECT MIN(k), MAX(CAST(k AS DATE)) FROM spelled WHERE k > DATE '2026-03-01'",
+    "2026-03-01T10:00+02:00,2026-03-01",
+  ],
+  ["XQ12", "SELECT a.n, b.n FROM spelled a JOIN spelled b ON a.k = b.k AND a.n < b.n", "0,2"],
+  ["XQ12", "SELECT n FROM keyed WHERE k = '2026-03-01 09:00:00' OR n < 0", "2"],
+  ["XQ12", "SELECT COUNT(*) FROM spelled a JOIN keyed b ON a.k = b.k", "4"],
+  ["XQ12", "SELECT ROWTIME < NOW() AS past, COUNT(*) FROM s GROUP BY past", "true,5"],
+  ["XE33", "SELECT MEDIAN(n), PERCENTILE_DISC(n, 0.8), MAX_BY(k, -n), MIN_BY(n, k) FROM s", "2.0,4.0,a,1"],
+  ["XE32", "SELECT COUNT(*) FROM s WHERE n + 1767225600 > '2026-01-01'", "0 epoch_unit:null"],
+  ["XQ13", "SELECT p.n FROM s, prices p WHERE p.k = s.k", "10 60 30"],
+  ["XQ13", "SELECT COUNT(*) FROM many a, many b, t WHERE a.n = b.n", "12000"],
   ["XQ11", "SELECT p.n FROM s LEFT JOIN prices p ON s.k = p.k", "10 60 30 null null"],
   ["XQ11", "SELECT p.n FROM s JOIN prices p ON s.k = p.k WHERE p.ROWTIME < 2000", "10 60"],
   ["XQ11", "SELECT p.n FROM s JOIN prices p ON s.k = p.k AND s.n * 10 = p.n", "10"],
@@ -275,6 +306,7 @@ test.each([
   ["cannot compare INTEGER", "SELECT 1 IN (SELECT k FROM s)"],
   ["select it in the subquery", "SELECT ROWTIME FROM (SELECT k FROM s)"],
   ["move this condition to WHERE", "SELECT 1 FROM s JOIN t ON s.n = (SELECT 1)"],
+  ["cannot follow a list of sources", "SELECT 1 FROM s, t RIGHT JOIN prices p ON t.k = p.k"],
   ["only result columns", "SELECT DISTINCT k FROM s ORDER BY n"],
   ["N is neither grouped", "SELECT (SELECT s.n) FROM s GROUP BY k"],
   ["WINDOWSTART is not available", "SELECT COUNT(*) FROM s WINDOW SESSION (1 DAY) WHERE WINDOWSTART > 1"],
@@ -292,6 +324,15 @@ test.each(["DISTINCT k FROM s", "SUM(DISTINCT n) FROM s", "k FROM (SELECT k FROM
       "only in pull queries",
     ),
 );
+
+test("XP34 advice precedes a query's rows, and is a warning of a persistent query", async () => {
+  const { client } = startService(broker.engine, "advice");
+  await client.run("CREATE STREAM advised (k STRING KEY, n BIGINT) WITH (KAFKA_TOPIC='s', VALUE_FORMAT='JSON')");
+  const select = "SELECT k, REGEXP_EXTRACT(k, '.+') FROM advised";
+  expect(await read(await client.query(`${select} LIMIT 1`))).toBe("swapped_arguments:null a,null");
+  const { warnings } = await client.run(`CREATE STREAM recent AS ${select} WHERE ROWTIME > NOW() - INTERVAL 1 HOUR`);
+  expect(warnings).toEqual([expect.stringContaining("pattern first"), expect.stringContaining("checked once")]);
+});
 
 test("XQ8 a field without a value in the sample takes the type of its values", async () => {
   const early = [9, 10, 2.5].map((n): Written => [null, { n, code: n, deep: { items: [n], map: { n } } }]);

@@ -1,7 +1,7 @@
 /** Adds subqueries, and their references to the outer query, to name resolution. */
 import type { Catalog } from "../catalog/definitions.ts";
 import { SqlError } from "../language/errors.ts";
-import type { Expression, ExpressionOf } from "../language/expression.ts";
+import { comparedOperands, type Expression, type ExpressionOf } from "../language/expression.ts";
 import type { Query } from "../language/statement.ts";
 import { BOOLEAN, DATE, formatType, type SqlType } from "../language/types.ts";
 import { requireNoTableFunction, typeOf } from "../planner/expression-checks.ts";
@@ -19,6 +19,8 @@ export interface Environment {
   /** `parameters` are columns of `outer`. */
   plan(query: Query, outer: QueryScope): { readonly plan: SelectPlan; readonly parameters: readonly Expression[] };
 }
+
+const HAS_RULES: ReadonlySet<Expression["kind"]> = new Set(["binary", "between", "in", "like", "case", "cast", "call"]);
 
 export class QueryScope extends Scope {
   readonly parameters: { readonly inner: Column; readonly outer: Expression }[] = [];
@@ -60,7 +62,22 @@ export class QueryScope extends Scope {
       return { ...this.#parameterFor(outer.resolve(node)), ...(node.at && { at: node.at }) };
     // XQ3: a constant can bound a scan.
     const time = node.kind === "call" && node.args.length === 0 ? clockValue(node.name, nowMs) : null;
-    return time ?? super.resolve(node);
+    return time === null ? this.#asStandard(super.resolve(node)) : this.resolve(time);
+  }
+
+  /** XQ12. A table's key identifies a row by its bytes, which is what lets an equality look it up. */
+  #asStandard(node: Expression): Expression {
+    if (!HAS_RULES.has(node.kind)) return node;
+    const isEquality = node.kind === "in" || (node.kind === "binary" && ["=", "<>"].includes(node.operator));
+    const hasKey = isEquality && comparedOperands(node).some((operand) => this.#isTableKey(operand));
+    return { ...node, isStandard: true, ...(hasKey && { isExactText: true }) };
+  }
+
+  #isTableKey(node: Expression): boolean {
+    const { relation, origin } = this.columnOf(node) ?? {};
+    return (
+      relation?.source.kind === "TABLE" && typeof origin === "number" && relation.source.columns[origin]!.role === "key"
+    );
   }
 
   #has({ source, name }: ExpressionOf<"column">): boolean {
@@ -94,7 +111,8 @@ export class QueryScope extends Scope {
         `cannot compare ${formatType(typeOf(left))} with the subquery's ${formatType(right.type)}; CAST one of them`,
         at,
       );
-    return this.addSubquery({ form, plan, parameters, comparison: { left, right, type } });
+    const isTimeText = type.kind === "STRING" && !this.#isTableKey(left);
+    return this.addSubquery({ form, plan, parameters, comparison: { left, right, type, isTimeText } });
   }
 }
 

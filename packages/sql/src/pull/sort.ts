@@ -1,4 +1,5 @@
 /** ORDER BY, and the removal of duplicates (XV7). */
+import { timeTextKey } from "../values/time-text.ts";
 import type { Row } from "../values/value.ts";
 import { orderKeyFor, rowKeyFor } from "../views/sort-key.ts";
 import type { StepOf } from "./plan.ts";
@@ -8,8 +9,9 @@ import { KeySet, RowIndex, SORT_BYTES_MAX } from "./scratch.ts";
 const TOP_SLACK_ROWS = 200;
 
 export function sortOperator({ by, count, types }: StepOf<"sort">, { scratch }: Context): Operator {
-  const parts = by.map(({ slot, isDescending = false, isNullFirst = false }) => ({
+  const parts = by.map(({ slot, isDescending = false, isNullFirst = false, isTimeText = false }) => ({
     slot,
+    isTimeText,
     encode: orderKeyFor(types[slot]!, isDescending, isNullFirst),
   }));
   return function* (input) {
@@ -21,7 +23,8 @@ export function sortOperator({ by, count, types }: StepOf<"sort">, { scratch }: 
         yield null;
         if (row === null) continue;
         let key = "";
-        for (const { slot, encode } of parts) key += encode(row[slot]!);
+        for (const { slot, isTimeText, encode } of parts)
+          key += encode(isTimeText ? timeTextKey(row[slot]!) : row[slot]!);
         if (cutoff === null || key < cutoff) index.add(key, row);
         if (index.size < 2 * count + TOP_SLACK_ROWS) continue;
         const first = new RowIndex(scratch, types, SORT_BYTES_MAX);

@@ -10,7 +10,7 @@ export interface ResultRow {
   readonly isDeleted: boolean;
 }
 
-/** Explains missing rows or values. A later notice with the same reason replaces the earlier one. */
+/** Explains missing or unexpected rows or values. A later notice with the same reason replaces the earlier one. */
 export interface Notice {
   readonly reason:
     | "started_at_latest"
@@ -24,6 +24,10 @@ export interface Notice {
     | "misplaced_key"
     | "filtered"
     | "window_open"
+    | "swapped_arguments"
+    | "epoch_unit"
+    | "never_expires"
+    | "nonstandard"
     | "error";
   /** What happened, an example, and what to do. */
   readonly message: string;
@@ -32,7 +36,7 @@ export interface Notice {
 }
 
 /** Whether the result lacks records or values that the query asked for (XQ10). */
-export function isLoss({ reason }: Notice): boolean {
+export function isLoss({ reason }: Pick<Notice, "reason">): boolean {
   return ["unreadable", "null_key", "invalid_timestamp", "late", "error"].includes(reason);
 }
 

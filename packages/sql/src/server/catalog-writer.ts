@@ -83,7 +83,7 @@ export class CatalogWriter {
       const changes = auditedChanges(draft.change, context.state, draft.creator);
       actingFor(this.#host.engine, actor).noteAction("alter-sql", changes);
       const { commandId, offset: sequenceNumber, message, queryId } = record;
-      const warnings = await this.#finish(draft, actor);
+      const warnings = [...(draft.warnings ?? []), ...(await this.#finish(draft, actor))];
       return { kind: "command", commandId, sequenceNumber, status: "SUCCESS", message, queryId, warnings };
     } while (await backoff.wait(Math.random() * 20));
     throw new SqlError("other servers keep changing the catalog; retry later", undefined, "notReady");

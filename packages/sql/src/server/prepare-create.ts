@@ -2,9 +2,11 @@
 import { randomBytes } from "node:crypto";
 import type { StoredQuery, StoredSource } from "../catalog/catalog-state.ts";
 import type { QueryDefinition } from "../catalog/command.ts";
+import type { Catalog } from "../catalog/definitions.ts";
 import { SqlError } from "../language/errors.ts";
 import { formatName } from "../language/names.ts";
-import type { Name, StatementOf } from "../language/statement.ts";
+import type { Name, Query, StatementOf } from "../language/statement.ts";
+import { adviceFor } from "../planner/advice.ts";
 import { alterSource, columnsToInfer, defineSource } from "../planner/define-source.ts";
 import { planCreateAs, planInsertSelect, schemasToCheck } from "../planner/plan-persistent.ts";
 import type { PersistentPlan } from "../planner/plan.ts";
@@ -112,6 +114,7 @@ export async function prepareCreateAs(
     ),
     newTopic,
     registered: plan.sink,
+    warnings: warningsFor(statement.query, catalog),
   };
 }
 
@@ -122,7 +125,7 @@ export async function prepareInsertSelect(statement: StatementOf<"insertSelect">
   checkWritable(plan.sink.topic, name.at);
   if (queryId !== null && context.state.queries.has(queryId))
     throw new SqlError(`query ${queryId} already exists; choose another QUERY_ID`, statement.properties[0]?.at);
-  return draftQuery(
+  const draft = draftQuery(
     {
       id: queryId ?? unusedId("INSERTQUERY", context),
       plan: await withLateTopic(plan, context, name.at),
@@ -132,6 +135,11 @@ export async function prepareInsertSelect(statement: StatementOf<"insertSelect">
     name,
     context,
   );
+  return { ...draft, warnings: warningsFor(statement.query, catalog) };
+}
+
+function warningsFor(query: Query, catalog: Catalog): string[] {
+  return adviceFor(query, { catalog, retainsRows: true }).map(({ message }) => message);
 }
 
 /** A QUERY_ID may have taken the usual one. */

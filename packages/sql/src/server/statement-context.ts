@@ -38,6 +38,8 @@ export interface Draft {
   readonly registered?: TopicLayout | undefined;
   /** Their topics and subjects are deleted. */
   readonly deleted?: readonly TopicLayout[];
+  /** Returned with the statement's result. */
+  readonly warnings?: readonly string[];
 }
 
 export type Prepared = Draft | { readonly unchanged: string };

@@ -9,6 +9,7 @@ import { readingForCaller } from "../formats/registry/record-schema.ts";
 import { SqlError } from "../language/errors.ts";
 import { formatName } from "../language/names.ts";
 import type { Query } from "../language/statement.ts";
+import { adviceFor } from "../planner/advice.ts";
 import { PullQueries } from "../pull/pull-queries.ts";
 import type { Notice, QueryEvent, QueryResult } from "../queries/query-result.ts";
 import { runTransient } from "../transient/run.ts";
@@ -48,6 +49,7 @@ export class TransientQueries {
     const { state, session, properties } = context;
     const declared = query.sources.flatMap(({ name }) => state.sources.get(name)?.definition ?? []);
     const { request, catalog, pull: plan, inferred } = await planSelect(query, sql, context);
+    const advice = adviceFor(query, request.plan && { catalog, retainsRows: request.plan.root.produces === "TABLE" });
     // `reconcile` ends only the queries that have a lease.
     for (const source of declared) if (wasDropped(source, state)) throw droppedError(source);
     const lease = this.#reads.open(request, session, properties);
@@ -60,7 +62,7 @@ export class TransientQueries {
     };
     const serve = (result: QueryResult) => {
       const events = quotas.paced(principal, result.events, signal);
-      return leased(result, events, lease, () => noticesOfWriters(request.sources, context));
+      return leased(result, withAdvice(advice, events), lease, () => noticesOfWriters(request.sources, context));
     };
     try {
       if (request.plan === null)
@@ -134,6 +136,13 @@ function wasDropped({ name, kind, topic }: SourceDefinition, { sources }: Catalo
 
 function droppedError({ name, kind }: SourceDefinition): SqlError {
   return new SqlError(`${kind.toLowerCase()} ${formatName(name)} was dropped`);
+}
+
+/** The advice comes first. It stands for a later notice with its reason, which would replace it. */
+async function* withAdvice(advice: readonly Notice[], events: AsyncIterable<QueryEvent>): AsyncGenerator<QueryEvent> {
+  for (const notice of advice) yield { type: "notice", notice };
+  for await (const event of events)
+    if (event.type === "rows" || !advice.some(({ reason }) => reason === event.notice.reason)) yield event;
 }
 
 function leased(

@@ -14,6 +14,11 @@ const FAILED = 0;
 const ROW_COUNT = 1;
 const STATES = 2;
 
+const SUM_OF_NOTHING =
+  "In push and persistent queries, as in ksqlDB, SUM is 0 for a group that has only NULL, which has happened in " +
+  "this query; in standard SQL and pull queries it is NULL. Write SUM(COALESCE(x, 0)) for 0, or " +
+  "CASE WHEN COUNT(x) > 0 THEN SUM(x) END for NULL.";
+
 function hasFailed(state: GroupState, call: number): boolean {
   return state[FAILED] !== null && (state[FAILED] as number[]).includes(call);
 }
@@ -36,6 +41,8 @@ export class Aggregator {
   readonly #accumulators: readonly Accumulator[];
   readonly #args: readonly ((row: Row) => Row)[];
   readonly #onProblem: OnProblem;
+  /** The calls that give 0 without a value, until that has been reported. */
+  readonly #unreportedSums: Set<number>;
 
   /** With `isHopping`, a row is added to many windows in turn, and its arguments are computed only once. */
   constructor(calls: readonly FunctionCall[], onProblem: OnProblem, isHopping = false) {
@@ -49,6 +56,9 @@ export class Aggregator {
     );
     this.#args = isHopping ? argsOfCalls.map(rememberingLast) : argsOfCalls;
     this.#onProblem = onProblem;
+    this.#unreportedSums = new Set(
+      calls.flatMap(({ name, isStandard }, at) => (name === "SUM" && !isStandard ? at : [])),
+    );
     this.stateTypes = [arrayType(INTEGER), BIGINT, ...this.#accumulators.map(({ stateType }) => stateType)];
   }
 
@@ -64,6 +74,8 @@ export class Aggregator {
     for (let call = 0; call < accumulators.length; call++) {
       if (hasFailed(state, call)) continue;
       const args = this.#args[call]!(row);
+      if (args[0] === null && state[ROW_COUNT] === 1 && this.#unreportedSums.delete(call))
+        this.#onProblem({ reason: "nonstandard", message: SUM_OF_NOTHING, at: null });
       try {
         state[STATES + call] = accumulators[call]!.add(state[STATES + call]!, args, offset);
       } catch (error) {

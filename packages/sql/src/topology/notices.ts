@@ -2,7 +2,7 @@
 import type { DropReason, OperatorMetrics, RecordMetadata } from "@vitrine/streams";
 import type { Step, StepOf } from "../planner/plan.ts";
 import { stepsOf } from "../planner/sources.ts";
-import type { Notice } from "../queries/query-result.ts";
+import { isLoss, type Notice } from "../queries/query-result.ts";
 import { windowGraceMs } from "./grace.ts";
 import type { OnProblem, Problem } from "./problems.ts";
 
@@ -18,7 +18,9 @@ function located(at: RecordMetadata | null): string {
   return at === null ? "" : ` (topic ${at.topic}, partition ${at.partition}, offset ${at.offset})`;
 }
 
-const PROBLEM_MESSAGES: Readonly<Record<Problem["reason"], (count: number, example: string) => string>> = {
+const PROBLEM_MESSAGES: Readonly<
+  Record<Exclude<Problem["reason"], "epoch_unit" | "nonstandard">, (count: number, example: string) => string>
+> = {
   unreadable: (count, example) =>
     `Skipped ${counted(count, "unreadable record")}. Example${example}. ` +
     "Compare KEY_FORMAT, VALUE_FORMAT and the column types with the output of PRINT.",
@@ -33,6 +35,7 @@ function sampleOf(message: string): string {
 }
 
 export function problemNotice({ reason, message, at }: Problem, count: number): Notice {
+  if (reason === "epoch_unit" || reason === "nonstandard") return { reason, message, count: null };
   return { reason, message: PROBLEM_MESSAGES[reason](count, `${located(at)}: ${sampleOf(message)}`), count };
 }
 
@@ -128,7 +131,9 @@ export class QueryNotices {
 
   /** The latest error for each reason, without a count or location. */
   lastErrors(): Omit<Notice, "count">[] {
-    return Array.from(this.#problems, ([reason, { last }]) => ({ reason, message: sampleOf(last.message) }));
+    return Array.from(this.#problems, ([reason, { last }]) => ({ reason, message: sampleOf(last.message) })).filter(
+      isLoss,
+    );
   }
 
   /** The notices about records and values that were skipped. `drops` are those of all operators. */

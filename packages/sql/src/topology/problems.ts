@@ -2,11 +2,12 @@
 import { errorMessageOf } from "@vitrine/core";
 import { type ProcessingConfig, type RecordMetadata, StreamsError } from "@vitrine/streams";
 import { withoutDeadLetters } from "@vitrine/streams/embedding";
+import { EpochUnitMismatch } from "../expressions/epoch-units.ts";
 import { evaluateReportingParts } from "../expressions/failed-parts.ts";
 import type { Row } from "../values/value.ts";
 
 export interface Problem {
-  readonly reason: "unreadable" | "invalid_timestamp" | "error";
+  readonly reason: "unreadable" | "invalid_timestamp" | "error" | "epoch_unit" | "nonstandard";
   /** It may quote the record. */
   readonly message: string;
   /** The input record, if it is known. */
@@ -27,7 +28,10 @@ export function guarded<Result>(
   onProblem: OnProblem,
   effect: string,
 ): (row: Row) => Result | null {
-  const onFailedPart = (error: unknown) => reportError(onProblem, "an element or argument was set to NULL", error);
+  const onFailedPart = (error: unknown) => {
+    if (error instanceof EpochUnitMismatch) onProblem({ reason: "epoch_unit", message: error.message, at: null });
+    else reportError(onProblem, "an element or argument was set to NULL", error);
+  };
   return (row) => {
     try {
       return evaluateReportingParts(evaluate, row, onFailedPart);

@@ -184,3 +184,12 @@ describe("calendar windows", () => {
     expect(() => planOf(counting(window))).toThrow(message);
   });
 });
+
+test("XE33: the state of MAX_BY and of a percentile survives a restart", () => {
+  const sql = new SqlTestDriver(`${S}
+    CREATE TABLE out AS SELECT id, MAX_BY(v, LEN(v)) longest, MEDIAN(LEN(v) / 2e0) half FROM s GROUP BY id;
+    INSERT INTO s VALUES ('a', 'xxx'), ('a', NULL), ('a', 'x');`);
+  sql.restart();
+  sql.run("INSERT INTO s VALUES ('a', 'y');");
+  expect(pairs(sql).at(-1)).toEqual([["a"], ["xxx", 0.5]]);
+});

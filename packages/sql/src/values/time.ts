@@ -40,14 +40,17 @@ export function parseTime(text: string): number {
 }
 
 /** Omitted trailing parts are the first month, day, hour and so on. Without an offset, the text is in UTC. */
-export function parseTimestamp(text: string): number {
+export function timestampOrNaN(text: string): number {
   const parts = TIMESTAMP_PATTERN.exec(text);
-  if (parts !== null) {
-    const [, year, month, day, hours, minutes, seconds, fraction, sign, offsetHours, offsetMinutes] = parts;
-    const offsetMs = millisecondsOf(offsetHours, offsetMinutes) * (sign === "-" ? -1 : 1);
-    const ms = daysOf(year, month, day) * DAY_MS + millisecondsOf(hours, minutes, seconds, fraction) - offsetMs;
-    if (!Number.isNaN(ms)) return ms;
-  }
+  if (parts === null) return Number.NaN;
+  const [, year, month, day, hours, minutes, seconds, fraction, sign, offsetHours, offsetMinutes] = parts;
+  const offsetMs = millisecondsOf(offsetHours, offsetMinutes) * (sign === "-" ? -1 : 1);
+  return daysOf(year, month, day) * DAY_MS + millisecondsOf(hours, minutes, seconds, fraction) - offsetMs;
+}
+
+export function parseTimestamp(text: string): number {
+  const ms = timestampOrNaN(text);
+  if (!Number.isNaN(ms)) return ms;
   throw invalidText(text, "TIMESTAMP", "yyyy-MM-ddTHH:mm:ss.SSS, optionally with an offset such as +02:00");
 }
 

@@ -1,7 +1,8 @@
 /** Aggregates that select some of their input values: by size or by offset. They cannot aggregate a table. */
 import { SqlError } from "../../language/errors.ts";
 import { arrayType, BIGINT, formatType, NULL, type SqlType, structType } from "../../language/types.ts";
-import { comparatorFor, isCompound } from "../../values/compare.ts";
+import { isCompound } from "../../values/compare.ts";
+import { extremeComparatorFor } from "../../values/time-text.ts";
 import type { Row, Value } from "../../values/value.ts";
 import type { Accumulator, AggregateFunction, Call } from "../definition.ts";
 
@@ -14,8 +15,8 @@ function countAt({ constants }: Call, index: number): number {
   throw new SqlError(`the number of values must be a constant from 1 to ${SELECTED_MAX}${actual}`);
 }
 
-function orderOf({ types: [type = NULL] }: Call): (a: Value, b: Value) => number {
-  if (!isCompound(type)) return comparatorFor(type);
+function orderOf({ types: [type = NULL], isStandard }: Call): (a: Value, b: Value) => number {
+  if (!isCompound(type)) return extremeComparatorFor(type, isStandard);
   throw new SqlError(`${formatType(type)} values have no order; aggregate an element or field`);
 }
 

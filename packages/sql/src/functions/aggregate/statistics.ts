@@ -76,37 +76,56 @@ function correlation([count, , x, xx, y, yy, xy]: Moments): number {
   return count === 2 ? Math.sign(coefficient) : Math.max(-1, Math.min(1, coefficient));
 }
 
-function overloadsOf(parameters: string, statistic: (moments: Moments) => number): AggregateFunction["overloads"] {
-  const accumulator: Accumulator = {
+const deviation = (moments: Moments): number => Math.sqrt(variance(moments));
+
+type Statistic = (moments: Moments) => number;
+
+/** In standard SQL, a statistic that is undefined is NULL (XE29). */
+function overloadsOf(parameters: string, statistic: Statistic, standard = statistic): AggregateFunction["overloads"] {
+  const standardOrNull = (moments: Moments) => {
+    const value = moments[0] < 2 ? Number.NaN : standard(moments);
+    return Number.isNaN(value) ? null : value;
+  };
+  const accumulatorOf = (result: (moments: Moments) => number | null): Accumulator => ({
     stateType: MOMENTS_TYPE,
     initial: noMoments,
     add: (moments: Moments, args) => update(moments, args, 1),
     subtract: (moments: Moments, args) => update(moments, args, -1),
     merge,
-    result: (moments: Moments) => (moments[1] > 0 ? Number.NaN : statistic(moments)),
-  };
-  return [{ parameters, returns: "DOUBLE", implement: () => accumulator }];
+    result: (moments: Moments) => (moments[1] > 0 ? Number.NaN : result(moments)),
+  });
+  return [
+    {
+      parameters,
+      returns: "DOUBLE",
+      implement: ({ isStandard }) => accumulatorOf(isStandard ? standardOrNull : statistic),
+    },
+  ];
 }
 
 export const STATISTICAL_AGGREGATES: readonly AggregateFunction[] = [
   {
     name: "STDDEV_SAMPLE",
     category: "aggregate",
-    description: "Returns the sample standard deviation of the values that are not NULL, or 0 for fewer than two.",
+    description:
+      "Returns the sample standard deviation of the values that are not NULL. For fewer than two, it is NULL in a " +
+      "pull query, and otherwise 0.",
     example: ["STDDEV_SAMPLE(X)", "0.5773502691896257"],
-    overloads: overloadsOf("value DOUBLE", (moments) => Math.sqrt(variance(moments))),
+    overloads: overloadsOf("value DOUBLE", deviation),
   },
   {
     name: "STDDEV_SAMP",
     category: "aggregate",
-    description: "Returns the sample variance, as in ksqlDB. Use STDDEV_SAMPLE for the standard deviation.",
+    description: "In a pull query, it is STDDEV_SAMPLE. Otherwise it returns the sample variance, as in ksqlDB.",
     example: ["STDDEV_SAMP(X)", "0.3333333333333333"],
-    overloads: overloadsOf("value DOUBLE", variance),
+    overloads: overloadsOf("value DOUBLE", variance, deviation),
   },
   {
     name: "CORRELATION",
     category: "aggregate",
-    description: "Returns Pearson's correlation coefficient of the pairs without NULL, or NaN if x or y never varies.",
+    description:
+      "Returns Pearson's correlation coefficient of the pairs without NULL. If x or y never varies, it is " +
+      "NULL in a pull query, and otherwise NaN.",
     example: ["CORRELATION(X, -X)", "-1.0"],
     overloads: overloadsOf("x DOUBLE, y DOUBLE", correlation),
   },

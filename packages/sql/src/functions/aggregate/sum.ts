@@ -36,6 +36,18 @@ function sumOf(type: SqlType, isList: boolean): Accumulator {
   };
 }
 
+/** In standard SQL, the result is NULL without a value. Such a state is never stored in a changelog. */
+function nullIfEmpty({ isStandard }: Call, inner: Accumulator): Accumulator {
+  if (!isStandard) return inner;
+  return {
+    stateType: inner.stateType,
+    initial: () => null,
+    add: (state, args, ...rest) => (args[0] === null ? state : inner.add(state ?? inner.initial(), args, ...rest)),
+    merge: (first, second) => (first === null || second === null ? (first ?? second) : inner.merge(first, second)),
+    result: (state) => (state === null ? null : inner.result(state)),
+  };
+}
+
 type AverageState = [sum: Value, count: number];
 
 function averageOf({ types: [type = NULL] }: Call): Accumulator {
@@ -72,12 +84,14 @@ export const SUMMING_AGGREGATES: readonly AggregateFunction[] = [
   {
     name: "SUM",
     category: "aggregate",
-    description: "Adds the values that are not NULL. The result has their type, and is NULL while it does not fit.",
+    description:
+      "Adds the values that are not NULL. The result has their type, and is NULL while it does not fit. Without " +
+      "values, it is NULL in a pull query, and otherwise 0.",
     example: ["SUM(X)", "5"],
     overloads: NUMERIC_TYPES.map((name) => ({
       parameters: `value ${name}`,
       returns: name,
-      implement: (_call, type) => sumOf(type, false),
+      implement: (call, type) => nullIfEmpty(call, sumOf(type, false)),
     })),
   },
   {
@@ -94,8 +108,13 @@ export const SUMMING_AGGREGATES: readonly AggregateFunction[] = [
   {
     name: "AVG",
     category: "aggregate",
-    description: "Returns the mean of the values that are not NULL, or 0 if there are none.",
+    description:
+      "Returns the mean of the values that are not NULL. Without values, it is NULL in a pull query, and otherwise 0.",
     example: ["AVG(X)", "1.6666666666666667"],
-    overloads: NUMERIC_TYPES.map((name) => ({ parameters: `value ${name}`, returns: "DOUBLE", implement: averageOf })),
+    overloads: NUMERIC_TYPES.map((name) => ({
+      parameters: `value ${name}`,
+      returns: "DOUBLE",
+      implement: (call) => nullIfEmpty(call, averageOf(call)),
+    })),
   },
 ];

@@ -1,16 +1,17 @@
 /** Functions that choose one of their arguments. */
 import { SqlError } from "../../language/errors.ts";
 import { formatType, type SqlType } from "../../language/types.ts";
-import { comparatorFor, equalityFor, isCompound } from "../../values/compare.ts";
+import { equalityFor, isCompound } from "../../values/compare.ts";
+import { extremeComparatorFor } from "../../values/time-text.ts";
 import type { Value } from "../../values/value.ts";
 import type { ScalarOverload } from "../definition.ts";
 import { acceptingNull, declare, fixed } from "./declare.ts";
 
 /** The largest value that is not NULL, or with a sign of -1 the smallest. */
-export function extremeOf(type: SqlType, sign: 1 | -1): (values: readonly Value[]) => Value {
+export function extremeOf(type: SqlType, sign: 1 | -1, isStandard = false): (values: readonly Value[]) => Value {
   if (isCompound(type))
     throw new SqlError(`values of type ${formatType(type)} have no order; compare one of their parts`);
-  const compare = comparatorFor(type);
+  const compare = extremeComparatorFor(type, isStandard);
   return (values) => {
     let best: Value = null;
     for (const value of values) if (value !== null && (best === null || sign * compare(value, best) > 0)) best = value;
@@ -22,8 +23,8 @@ const extreme = (sign: 1 | -1): ScalarOverload => ({
   parameters: "first T, ...rest T",
   returns: "T",
   acceptsNull: true,
-  implement(_, type) {
-    const choose = extremeOf(type, sign);
+  implement({ isStandard }, type) {
+    const choose = extremeOf(type, sign, isStandard);
     return (...values: Value[]) => choose(values);
   },
 });

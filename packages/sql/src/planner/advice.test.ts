@@ -1,0 +1,42 @@
+import { expect, test } from "vitest";
+import { SqlTestDriver } from "../testing/index.ts";
+import { adviceFor } from "./advice.ts";
+import { catalog, json, parse } from "./test-catalog.ts";
+
+function advice(sql: string): string {
+  const { query } = parse<"select">(`SELECT ${sql}`);
+  const notices = adviceFor(query, query.emit && { catalog, retainsRows: true });
+  return notices.map(({ reason, message }) => `${reason}: ${message}`).join("\n");
+}
+
+test.each([
+  ["REGEXP_EXTRACT(u, 'a(.)', 1) FROM s", /^swapped_arguments: .* Write REGEXP_EXTRACT\('a\(.\)', U, 1\)/],
+  ["* FROM (SELECT (SELECT REGEXP_EXTRACT_ALL('a1', '[0-9]')))", /^swapped_arguments/],
+  ["n FROM s WHERE ROWTIME BETWEEN 1767225600 AND 1767312000", /^epoch_unit: 1767225600 .* ROWTIME/],
+  ["n FROM s WHERE ROWTIME > NOW() - INTERVAL '1' HOUR EMIT CHANGES", /^never_expires: .* HOPPING/],
+  ["n FROM s WHERE n NOT IN (1, 2) EMIT CHANGES", /^nonstandard: .* add AND N IS NOT NULL/],
+  ["n FROM s WHERE NOT (u LIKE 'a%' OR n = 1) EMIT CHANGES", /^nonstandard: .* is FALSE if U is NULL/],
+  ["n > 1 FROM s EMIT CHANGES", /^nonstandard/],
+  ["u || '!' FROM s EMIT CHANGES", /^nonstandard: .* skips NULL/],
+  ["u, AVG(n), STDDEV_SAMP(n) FROM s GROUP BY u EMIT CHANGES", /COUNT\(N\) > 0 .* STDDEV_SAMPLE\(N\)/],
+  ["n FROM s WHERE u > '2026-03-01 07:30:00' EMIT CHANGES", /^nonstandard: .* write TIMESTAMP '2026-03-01 07:30:00'/],
+])("XP34 SELECT %s gets advice", (sql, expected) => expect(advice(sql)).toMatch(expected));
+
+test.each([
+  "REGEXP_EXTRACT('a(.)', u), REGEXP_EXTRACT('[0-9]', 'a+1'), REGEXP_EXTRACT(u, u) FROM s",
+  "AVG(n) FROM s WHERE n NOT IN (1) AND ROWTIME > NOW() - INTERVAL '1' HOUR",
+  "NOW(), CASE WHEN n > 1 THEN 1 END FROM s WHERE n <> 1 OR u IN ('2026-03-01') EMIT CHANGES",
+  "n FROM s WHERE n NOT IN (1) AND n IS NOT NULL AND (u IS NULL OR u NOT LIKE 'a') EMIT CHANGES",
+  "n FROM s WHERE u > TIMESTAMP '2026-03-01 07:30:00' AND NOT ROWTIME > '2026-03-01' EMIT CHANGES",
+  "u, SUM(n), AVG(COALESCE(n, 0)), COUNT(*) > 1 FROM s GROUP BY u EMIT CHANGES",
+])("XP34 SELECT %s gets none", (sql) => expect(advice(sql)).toBe(""));
+
+test("XE32 XT6 a persistent query reports mixed epoch units, and a sum without values", () => {
+  const driver = new SqlTestDriver();
+  driver.run(`CREATE STREAM e (k STRING KEY, seconds BIGINT, n INT) ${json("e", ", PARTITIONS=1")};
+    CREATE TABLE sums AS SELECT k, SUM(n) FROM e WHERE seconds < '2026-03-01' GROUP BY k;
+    INSERT INTO e VALUES ('a', 5, 1), ('a', 5, NULL);`);
+  expect(driver.notices()).toEqual([]);
+  driver.run("INSERT INTO e VALUES ('b', 1790000000, NULL);");
+  expect(driver.notices().map(({ reason }) => reason)).toEqual(["epoch_unit", "nonstandard"]);
+});

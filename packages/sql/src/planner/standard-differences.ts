@@ -1,0 +1,111 @@
+/** Where a push or persistent query, which follows ksqlDB, can differ from the same pull query (XE29, XE30, XP34). */
+import { SqlError } from "../language/errors.ts";
+import { comparedOperands, conjunctsOf, type Expression, mapChildren } from "../language/expression.ts";
+import { formatExpression } from "../language/format.ts";
+import { abbreviate } from "../values/invalid-value.ts";
+import { isTimeText } from "../values/time-text.ts";
+import { typeOf } from "./expression-checks.ts";
+import { PSEUDO_COLUMNS, type Scope } from "./scope.ts";
+import { isSameExpression } from "./stage.ts";
+
+const AS_IN_KSQLDB = "In push and persistent queries, as in ksqlDB,";
+const NEVER_NULL = new Set(["COUNT", "COUNT_DISTINCT", "SUM", "AVG", "NOW"]);
+const KNOWN_MAX = 32;
+
+const shown = (node: Expression) => abbreviate(formatExpression(node));
+
+/** The expressions are as written. There is one message for each kind of difference. */
+export function differencesFromStandard(
+  conditions: readonly Expression[],
+  values: readonly Expression[],
+  scope: Scope,
+): string[] {
+  const messages = new Map<string, string>();
+  const note = (kind: string, text: string) => messages.has(kind) || messages.set(kind, `${AS_IN_KSQLDB} ${text}`);
+  /** With `isCondition`, NULL has the effect of FALSE. `known` are not NULL wherever the node matters. */
+  const visit = (node: Expression, isCondition: boolean, known: readonly Expression[]): void => {
+    if (node.kind === "binary" && (node.operator === "AND" || node.operator === "OR")) {
+      const tested = conditionsTested(node, node.operator);
+      for (const side of [node.left, node.right]) visit(side, isCondition, [...known, ...tested].slice(0, KNOWN_MAX));
+      return;
+    }
+    const operands = node.kind === "like" ? [node.operand, node.pattern] : comparedOperands(node);
+    const isNullSafe = node.kind === "binary" && node.operator.startsWith("IS");
+    const isNegated = "isNegated" in node && node.isNegated;
+    const nullable = isNullSafe || (isCondition && !isNegated) ? undefined : operands.find(mayBeNull(known));
+    if (nullable !== undefined)
+      note(
+        "comparison",
+        `${shown(node)} is ${isNegated ? "TRUE" : "FALSE"} if ${shown(nullable)} is NULL; in standard SQL and pull ` +
+          `queries it is NULL, also after NOT. To exclude such rows, add AND ${shown(nullable)} IS NOT NULL.`,
+      );
+    const time = node.kind === "like" ? undefined : timeComparedAsText(node, operands, scope);
+    if (time !== undefined)
+      note("time", `${shown(node)} compares text, not times. To compare times, write TIMESTAMP ${shown(time)}.`);
+    const difference = valueDifference(node, known);
+    if (difference !== null) note(node.kind === "call" ? node.name : "||", difference);
+    const whens = new Set(node.kind === "case" && node.operand === null ? node.branches.map(({ when }) => when) : []);
+    mapChildren(node, (child) => {
+      visit(child, whens.has(child), known);
+      return child;
+    });
+  };
+  for (const condition of conditions) visit(condition, true, []);
+  for (const value of values) visit(value, false, []);
+  return [...messages.values()];
+}
+
+/** The operands of IS NOT NULL in a chain of AND, or of IS NULL beside OR. */
+function conditionsTested(node: Expression & { kind: "binary" }, operator: "AND" | "OR"): Expression[] {
+  const parts = operator === "AND" ? conjunctsOf(node) : [node.left, node.right];
+  return parts.flatMap((part) =>
+    part.kind === "isNull" && part.isNegated === (operator === "AND") ? part.operand : [],
+  );
+}
+
+function mayBeNull(known: readonly Expression[]): (node: Expression) => boolean {
+  const test = (node: Expression): boolean => {
+    if (known.some((one) => isSameExpression(one, node))) return false;
+    if (node.kind === "column") return !PSEUDO_COLUMNS.has(node.name);
+    if (node.kind === "cast" || node.kind === "unary") return test(node.operand);
+    if (node.kind === "binary") return node.operator !== "||" && (test(node.left) || test(node.right));
+    if (node.kind !== "call") return !["string", "number", "boolean", "unit", "isNull"].includes(node.kind);
+    if (node.name === "COALESCE" || node.name === "IFNULL") return node.args.every(test);
+    return !NEVER_NULL.has(node.name) && node.args.some(test);
+  };
+  return test;
+}
+
+/** Equality with a date alone is left out, because a date has one spelling. */
+function timeComparedAsText(node: Expression, operands: readonly Expression[], scope: Scope): Expression | undefined {
+  const isOrdering = node.kind === "between" || (node.kind === "binary" && /^[<>]=?$/.test(node.operator));
+  const time = operands.find(
+    (one) => one.kind === "string" && isTimeText(one.value) && (isOrdering || one.value.includes(":")),
+  );
+  const other = time && operands.find(({ kind }) => kind !== "string");
+  try {
+    return other !== undefined && typeOf(scope.resolve(other)).kind === "STRING" ? time : undefined;
+  } catch (error) {
+    // A lambda's parameter and a join's key have no type in this scope.
+    if (error instanceof SqlError) return undefined;
+    throw error;
+  }
+}
+
+/** SUM is reported only when it happens (XT6), because most queries have one and few sum only NULL. */
+function valueDifference(node: Expression, known: readonly Expression[]): string | null {
+  if (node.kind === "binary" && node.operator === "||" && [node.left, node.right].some(mayBeNull(known)))
+    return (
+      `${shown(node)} skips NULL; in standard SQL and pull queries it is NULL. ` +
+      "To choose, write CONCAT, which skips NULL, or +, which does not."
+    );
+  if (node.kind !== "call") return null;
+  const argument = node.args[0] && shown(node.args[0]);
+  if (node.name === "STDDEV_SAMP")
+    return `STDDEV_SAMP is the variance. For the standard deviation, write STDDEV_SAMPLE(${argument}).`;
+  if (node.name !== "AVG" || !node.args.some(mayBeNull(known))) return null;
+  return (
+    `${shown(node)} is 0 for a group that has only NULL; in standard SQL and pull queries it is NULL. For that ` +
+    `result, write CASE WHEN COUNT(${argument}) > 0 THEN ${shown(node)} END.`
+  );
+}
