@@ -43,3 +43,29 @@ test("XC20 a join waits for the query that writes its table", async () => {
   expect(await pushed).toEqual([["a", 1]]);
   await until(async () => expect(await client.rows("SELECT price FROM priced")).toEqual([[1]]));
 });
+
+test("after regrouping, partitions count in timestamp order, and each keeps its own order", async () => {
+  const { client } = startService(cluster.engine, "latest");
+  // The keys `a` and `d` are in different partitions, and so are the first and the last value of each group.
+  const rows = [
+    ["a", 1, 1],
+    ["d", 1, 2],
+    ["d", 2, 3],
+    ["a", 2, 4],
+    ["a", 3, 9],
+    ["a", 3, 6],
+  ] as const;
+  const inserts = rows.map(
+    ([k, g, v]) => `INSERT INTO steps (ROWTIME, k, g, v) VALUES (${startMs + v * 60_000}, '${k}', ${g}, ${v});`,
+  );
+  await client.run(`${EARLIEST} ${stream("steps").replace("v INT", "g INT, v INT")} ${inserts.join(" ")}
+    CREATE TABLE ends AS SELECT g, EARLIEST_BY_OFFSET(v) AS o, LATEST_BY_OFFSET(v) AS c FROM steps GROUP BY g;`);
+  expect(await client.rows("SELECT DISTINCT ROWPARTITION FROM steps")).toHaveLength(2);
+  await until(async () =>
+    expect(await client.rows("SELECT g, o, c FROM ends ORDER BY g")).toEqual([
+      [1, 1, 2],
+      [2, 3, 4],
+      [3, 9, 6],
+    ]),
+  );
+});

@@ -37,6 +37,13 @@ interface Slot {
   uncommitted: (readonly [topic: string, partition: number, record: OutputRecord])[];
 }
 
+const SETTLING_SWEEPS = 10;
+
+/** As in production, a task gets marks only while it holds something back. */
+function needsRound({ task }: Slot): boolean {
+  return task?.watermark?.needsRound === true || task?.watermark?.hasTimers === true;
+}
+
 function compacted(log: readonly InputRecord[]): InputRecord[] {
   const latest = new Map(log.map((record) => [toBinaryString(record.key!), record]));
   return [...latest.values()].filter(({ value }) => value !== null).toSorted((a, b) => a.offset - b.offset);
@@ -92,11 +99,11 @@ export class SimulatedRun {
     log.push({ ...record, offset: log.length });
   }
 
-  /** Runs until all records are processed and committed. */
-  run(): void {
+  /** Runs until all records are processed and committed. `live` appends the next input, or returns false at its end. */
+  run(live: () => boolean = () => false): void {
     const isBehind = ({ subtopology, partition, offsets }: Slot) =>
       subtopology.sourceTopics.some((topic) => (offsets.get(topic) ?? 0) < this.log(topic, partition).length);
-    if (this.#conditions.raceRecords !== undefined) this.#race(this.#conditions.raceRecords, isBehind);
+    if (this.#conditions.raceRecords !== undefined) this.#race(this.#conditions.raceRecords, isBehind, live);
     for (let behind = this.#slots.filter(isBehind); behind.length > 0; behind = this.#slots.filter(isBehind))
       this.#step(behind[this.#below(behind.length)]!);
     for (const { task, database } of this.#slots) {
@@ -106,14 +113,30 @@ export class SimulatedRun {
     }
   }
 
-  #race(recordsMax: number, isBehind: (slot: Slot) => boolean): void {
-    const isSettled = (slot: Slot) =>
-      !isBehind(slot) && slot.task !== null && slot.task.watermark?.needsRound !== true && !this.#dirty.has(slot);
-    for (let turn = 0; !this.#slots.every(isSettled); turn++) {
-      if (turn > 20_000) throw new Error("the watermarks do not settle");
+  #race(recordsMax: number, isBehind: (slot: Slot) => boolean, live: () => boolean): void {
+    const isIdle = (slot: Slot) => !isBehind(slot) && slot.task !== null && !needsRound(slot) && !this.#dirty.has(slot);
+    const runSlot = (slot: Slot) => {
+      for (let left = this.#below(recordsMax); left >= 0 && !isIdle(slot); left--) if (!this.#step(slot)) break;
+    };
+    let paused: Slot | undefined;
+    for (let turn = 0, isLive = true; isLive || this.#slots.some(isBehind); turn++) {
+      if (turn > 20_000) throw new Error("the tasks do not process their input");
+      if (this.#below(3) === 0) isLive &&= live();
+      if (turn % 100 === 0) paused = this.#slots[this.#below(2 * this.#slots.length)];
       const slot = this.#slots[this.#below(this.#slots.length)]!;
-      for (let left = this.#below(recordsMax); left >= 0 && !isSettled(slot); left--) if (!this.#step(slot)) break;
+      if (slot !== paused) runSlot(slot);
       if (this.#below(4) === 0) this.#round();
+    }
+    // Time takes a few rounds to pass each task, and a restart loses a task's marks.
+    for (let [sweeps, unchanged, state] = [0, 0, ""]; unchanged < SETTLING_SWEEPS; sweeps++) {
+      if (sweeps > 2_000) throw new Error("the watermarks do not settle");
+      this.#round();
+      for (const slot of this.#slots) runSlot(slot);
+      const now = JSON.stringify(
+        this.#slots.map(({ offsets, progress }) => [[...offsets], [...(progress?.metadata ?? [])]]),
+      );
+      const isQuiet = now === state && this.#dirty.size === 0 && !this.#slots.some(isBehind);
+      [unchanged, state] = [isQuiet ? unchanged + 1 : 0, now];
     }
   }
 
@@ -129,8 +152,8 @@ export class SimulatedRun {
         return slot && { offset: slot.offsets.get(topic)!, ...slot.progress! };
       },
     });
-    for (const { task } of this.#slots)
-      task?.watermark?.onRound(round, task.watermark.seen, (topic) => this.#upstream.markOf(topic));
+    for (const { task } of this.#slots.filter(needsRound))
+      task!.watermark!.onRound(round, task!.watermark!.seen, (topic) => this.#upstream.markOf(topic));
   }
 
   #below(end: number): number {
@@ -181,6 +204,7 @@ export class SimulatedRun {
       ...(this.#conditions.raceRecords !== undefined && {
         timing: {
           reader: this.#flows.readerPlan(subtopology, () => partitionCount),
+          order: this.#flows.orderPlan(subtopology, () => partitionCount),
           peers: [],
           isFollowed: () => true,
         },

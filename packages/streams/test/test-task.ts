@@ -17,7 +17,7 @@ interface Start {
 export function startTask(topology: Topology, config: ProcessingConfig = {}, start: Start = {}) {
   const { storage = new MemoryStorage(), progress = null } = start;
   const subtopology = graphOf(topology).plan("app").subtopologies[0]!;
-  const clock = { nowMs: 0 };
+  const clock = { nowMs: 0, lagCheckedMs: Infinity };
   const lags = new Map<string, number | null>();
   const skipped: RecordError[] = [];
   const sent: string[] = [];
@@ -32,6 +32,7 @@ export function startTask(topology: Topology, config: ProcessingConfig = {}, sta
     send: (topic, _choice, { key, value }) => void sent.push(`${topic} ${text(key)}=${text(value)}`),
     sendChangelog: () => undefined,
     lag: (topic) => (lags.has(topic) ? lags.get(topic)! : 0),
+    lagCheckedMs: () => clock.lagCheckedMs,
     globalStore: () => undefined,
     isTurnOver: start.isTurnOver ?? (() => false),
     wake: () => undefined,

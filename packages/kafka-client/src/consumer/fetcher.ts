@@ -149,6 +149,7 @@ export class Fetcher {
       state,
     }));
     const waitsUntilMs = waitMs === 0 ? 0 : performance.now() + waitMs;
+    const requestedMs = Date.now();
     const inFlight = { leader, requests, waitsUntilMs, abort: new AbortController() };
     byLeader.set(leader, inFlight);
     if (byLeader === this.#fetches) for (const state of states) state.fetching = state.step;
@@ -159,7 +160,12 @@ export class Fetcher {
     if (inFlight.abort.signal.aborted) return;
     this.#end(byLeader, inFlight);
     const nowMs = performance.now();
-    for (const request of requests) this.#state.apply(request, responseTo(request), nowMs);
+    for (const request of requests) {
+      const { state } = request;
+      const { log } = state;
+      this.#state.apply(request, responseTo(request), nowMs);
+      if (state.log !== log && byLeader === this.#fetches) state.logRequestedMs = requestedMs;
+    }
     this.#listener.onResponse();
   }
 

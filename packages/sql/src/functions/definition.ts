@@ -60,8 +60,11 @@ export type TableFunction = FunctionDefinition<Overload<Implementation<readonly 
 export interface Accumulator {
   readonly stateType: SqlType;
   initial(): Value;
-  /** `offset` is that of the record in the partition that the aggregation reads. */
-  add(state: Value, args: readonly Value[], offset: number): Value;
+  /**
+   * `position` is the record's offset, or its timestamp if rows were regrouped from several partitions. The record then
+   * comes after the earlier ones with a position up to `followsUpTo`, and before the others.
+   */
+  add(state: Value, args: readonly Value[], position: number, followsUpTo?: number): Value;
   /** Absent if the function cannot aggregate a table. */
   subtract?(state: Value, args: readonly Value[]): Value;
   /** Combines two sessions. `first` is the earlier one. */

@@ -60,12 +60,18 @@ export function aggregateStream(context: BuildContext, step: Aggregate, input: R
   });
   if (!step.isGroupedByKey && !isSingleTask) rows = rows.repartition(grouped);
   // Tasks are synchronous, so they can share this. The offsets of different partitions are not comparable.
-  let offset = 0;
-  const groups = addOperator<Row, Row>(rows, `${id}-offset`, "read offset", (record, operator) => {
-    offset = isSingleTask ? offset + 1 : (operator.task.cursor.source?.offset ?? offset);
+  let [position, followsUpTo] = [0, Infinity];
+  const readPosition: Parameters<typeof addOperator<Row, Row>>[3] = (record, operator) => {
+    const { source } = operator.task.cursor;
+    // The offsets of a repartition topic only show which of its writers was the fastest.
+    followsUpTo = source?.followsMs ?? Infinity;
+    if (followsUpTo < Infinity) position = Math.min(record.timestampMs, followsUpTo);
+    else position = isSingleTask ? position + 1 : (source?.offset ?? position);
     operator.emit(record);
-  }).groupByKey();
-  const add = (_key: Row, row: Row, state: GroupState) => aggregator.add(state, row, offset);
+  };
+  const role = step.calls.some(({ name }) => name.endsWith("_BY_OFFSET")) ? "depends-on-order" : undefined;
+  const groups = addOperator(rows, `${id}-offset`, "read offset", readPosition, role).groupByKey();
+  const add = (_key: Row, row: Row, state: GroupState) => aggregator.add(state, row, position, followsUpTo);
   if (window === null) return resultRows(step, groups.aggregate(initial, add, materialized), aggregator);
 
   const graceMs = windowGraceMs(window, isFinal);

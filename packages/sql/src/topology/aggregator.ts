@@ -68,7 +68,7 @@ export class Aggregator {
     return state;
   }
 
-  add(state: GroupState, row: Row, offset: number): GroupState {
+  add(state: GroupState, row: Row, position: number, followsUpTo = Infinity): GroupState {
     const accumulators = this.#accumulators;
     (state[ROW_COUNT] as number)++;
     for (let call = 0; call < accumulators.length; call++) {
@@ -77,7 +77,7 @@ export class Aggregator {
       if (args[0] === null && state[ROW_COUNT] === 1 && this.#unreportedSums.delete(call))
         this.#onProblem({ reason: "nonstandard", message: SUM_OF_NOTHING, at: null });
       try {
-        state[STATES + call] = accumulators[call]!.add(state[STATES + call]!, args, offset);
+        state[STATES + call] = accumulators[call]!.add(state[STATES + call]!, args, position, followsUpTo);
       } catch (error) {
         this.#fail(state, call, error);
       }

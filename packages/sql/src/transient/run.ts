@@ -129,6 +129,7 @@ class TransientQuery {
       inputs: reader.inputs,
       statePath: newStatePath(stateDir),
       lag: this.#feed.lag,
+      lagCheckedMs: (topic, partition) => reader.input(topic, partition).logCheckedMs ?? 0,
       upstream: upstream && { ...upstream, engine },
     });
   }

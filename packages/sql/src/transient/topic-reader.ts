@@ -33,6 +33,8 @@ export interface InputPartition {
   position: number;
   /** The latest known end of the committed records. */
   logEnd: number;
+  /** When the request was sent that last confirmed `logEnd`, in milliseconds since 1970. */
+  logCheckedMs?: number;
   isPaused: boolean;
 }
 
@@ -130,10 +132,11 @@ export class TopicReader {
       timeoutMs,
       signal: this.#closing.signal,
     });
-    for (const { topic, partition, position, log } of this.#consumer.assignment()) {
+    for (const { topic, partition, position, log, logRequestedMs } of this.#consumer.assignment()) {
       const input = this.input(topic, partition);
       input.position = position?.offset ?? input.position;
       input.logEnd = log?.end ?? input.logEnd;
+      input.logCheckedMs = logRequestedMs;
     }
     return batches.map(({ topic, partition, records, reset }) => {
       if (reset?.reason === "topic_recreated") throw deletedError(topic);

@@ -30,6 +30,8 @@ export class InputQueue {
   hasPriority = false;
   /** Its records do not advance stream time (SM7). */
   isReadAhead = false;
+  /** Its records count in timestamp order (SM17). */
+  isTimeOrdered = false;
   readonly #plan: SourcePlan;
   readonly #batches: (readonly InputRecord[])[] = [];
   #index = 0;

@@ -14,6 +14,8 @@ import { checkedDuration } from "../api/windows.ts";
 import { Snapshot } from "../bursts/snapshot.ts";
 import type { OperatorCounters, TaskState } from "./task-state.ts";
 import { lateRecordOf } from "./dead-letters.ts";
+import type { EventClock } from "../watermarks/event-clock.ts";
+import type { TimeOrigin } from "../watermarks/time-graph.ts";
 import { heldKey } from "../watermarks/marks.ts";
 
 type AnyRecord = StreamRecord<unknown, unknown>;
@@ -28,6 +30,10 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
   forwarded = 0;
   /** Whether a burst may be interrupted at its output (SB3). */
   isInterruptible = false;
+  /** Limits the time of its windows and buffers. */
+  readonly clock: EventClock;
+  /** Set if time starts here (SM13). */
+  readonly #origin: TimeOrigin | null;
   readonly #processor: AnyProcessor;
   readonly #stores: readonly string[];
   readonly #stage: "processing" | "production";
@@ -38,6 +44,8 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
   constructor(name: string, task: TaskState, processor: AnyProcessor, stores: readonly string[], isSink = false) {
     this.name = name;
     this.task = task;
+    this.clock = task.times.of(name).clock;
+    this.#origin = task.times.origins.get(name) ?? null;
     this.#processor = processor;
     this.#stores = stores;
     this.#copiesLateRecords = task.host.config.lateRecordTopic !== undefined;
@@ -80,6 +88,7 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
     cursor.timestampMs = record.timestampMs;
     cursor.headers = record.headers;
     this.forwarded++;
+    this.#origin?.note(record.timestampMs);
     for (let index = 0; index < children.length; index++) {
       if (deferred.mustDefer(this.isInterruptible)) {
         this.#defer(record, children.slice(index));
@@ -132,34 +141,42 @@ export class Operator<K = unknown, V = unknown> implements ProcessorContext<K, V
     // Operators are initialized children first.
     this.task.deadlineChecks.unshift(check);
     this.task.idleListeners.push(check);
-    this.task.watermarkListeners.unshift({ operator: this, follow: () => check(this.task.streamTimeMs) });
+    this.task.times.of(this.name).listeners.push({ operator: this, follow: () => check(this.task.streamTimeMs) });
   }
 
   /**
    * Returns a function that limits a timestamp to the time that the operator may advance to (SM6, SM10). As the
-   * watermark rises, `listener` gets the rest. `emits` says whether it may release results.
+   * watermark and the time of its origins rise, `listener` gets the rest (SM15). `emits` says whether it may release
+   * results.
    */
   holdBackTime(name: string, emits: boolean, listener: (timeMs: number) => void): (timestampMs: number) => number {
-    const { clock, metadata, watermarkListeners } = this.task;
+    const { metadata, times } = this.task;
+    const { clock } = this;
     const key = heldKey(name);
     let heldMs = metadata.get(key) ?? -1;
     const hold = (timeMs: number) => {
       metadata.set(key, (heldMs = timeMs));
-      if (timeMs > clock.heldMs) clock.heldMs = timeMs;
-      if (emits && timeMs > clock.heldResultsMs) clock.heldResultsMs = timeMs;
+      clock.hold(timeMs, emits);
     };
     if (clock.watermarkMs < Infinity) hold(heldMs);
-    const follow = () => {
-      const timeMs = Math.min(heldMs, clock.watermarkMs);
+    const follow = (reachedMs: number) => {
+      // An origin's time is not committed, and a restart must not lose it.
+      if (reachedMs > clock.watermarkMs && reachedMs > heldMs) hold(reachedMs);
+      const timeMs = Math.min(Math.max(heldMs, reachedMs), clock.watermarkMs);
       if (timeMs >= 0) this.#punctuate(timeMs, listener);
     };
-    watermarkListeners.unshift({ operator: this, follow });
+    times.of(this.name).listeners.push({ operator: this, follow });
     return (timestampMs) => {
       if (clock.isFuture(timestampMs)) return -1;
       if (timestampMs <= clock.watermarkMs) return timestampMs;
       if (timestampMs > heldMs) hold(timestampMs);
       return clock.watermarkMs;
     };
+  }
+
+  /** For a node with `holdsRecords`: returns the earliest timestamp that it can still emit, or Infinity (SM14). */
+  reportHeld(oldestMs: () => number): void {
+    this.task.times.holders.get(this.name)!.oldestMs = oldestMs;
   }
 
   /** Calls `listener` before each commit, once nothing upstream has changes to emit. It returns whether it had any. */

@@ -3,34 +3,49 @@ import { NO_HEADERS, type StreamRecord } from "../api/record.ts";
 import type { Serde } from "../api/serde.ts";
 import { fromBinaryString } from "../serdes/binary-string.ts";
 import { syncSerdeResult } from "../serdes/sync-serde.ts";
+import { holdKey, lastKey, writtenKey } from "../watermarks/marks.ts";
+import { OrderMarker } from "../watermarks/record-order.ts";
+import { oldestHeldMs } from "../watermarks/time-graph.ts";
 import type { SinkPlan } from "./plan.ts";
 import type { PartitionChoice, TaskHost } from "./task-host.ts";
 import type { TaskState } from "./task-state.ts";
-import { writtenKey } from "../watermarks/marks.ts";
 
 /** Serializes records and passes them to the host. */
 export class Sink {
   readonly #plan: SinkPlan;
   readonly #host: TaskHost;
   readonly #task: TaskState;
-  readonly #writtenKey: string;
   readonly #isFollowed: boolean;
-  /** The timestamps of its last two records. */
-  #lastMs: number;
-  #previousMs: number;
+  readonly #order: OrderMarker | null;
 
   constructor(plan: SinkPlan, task: TaskState) {
     this.#plan = plan;
     this.#host = task.host;
     this.#task = task;
-    this.#writtenKey = writtenKey(plan.name);
     this.#isFollowed = typeof plan.topic === "string" && task.host.timing?.isFollowed(plan.topic) === true;
-    this.#lastMs = this.#previousMs = task.metadata.get(this.#writtenKey) ?? -1;
+    this.#order = task.host.timing?.order?.sinks.has(plan.name) ? new OrderMarker(task.clock, task.streamTimeMs) : null;
   }
 
-  /** SM2. */
+  /** SM2. Until an origin has had a record in this run, the committed times stand. */
   publishTime(): void {
-    if (this.#isFollowed) this.#task.metadata.set(this.#writtenKey, Math.min(this.#lastMs, this.#previousMs));
+    if (!this.#isFollowed) return;
+    const { metadata, times } = this.#task;
+    const { name } = this.#plan;
+    const { origins, holders } = times.of(name);
+    const publish = (key: string, timesMs: Iterable<number>) => {
+      const timeMs = Math.max(-1, ...timesMs);
+      metadata.set(key, timeMs < 0 ? (metadata.get(key) ?? -1) : timeMs);
+    };
+    publish(
+      writtenKey(name),
+      origins.values().map(({ lastMs, previousMs }) => Math.min(lastMs, previousMs)),
+    );
+    publish(
+      lastKey(name),
+      origins.values().map(({ lastMs }) => lastMs),
+    );
+    if (holders.size > 0) metadata.set(holdKey(name), oldestHeldMs(holders));
+    else metadata.delete(holdKey(name));
   }
 
   process(record: StreamRecord<unknown, unknown>): void {
@@ -38,11 +53,9 @@ export class Sink {
     const topic = typeof plan.topic === "string" ? plan.topic : plan.topic(record.key, record.value, record);
     const key = serialize(plan.key, record.key, topic, true);
     const value = serialize(plan.value, record.value, topic, false);
-    const { timestampMs, headers } = record;
+    const { timestampMs } = record;
+    const headers = this.#order === null ? record.headers : this.#order.headersOf(record);
     this.#host.send(topic, this.#choice(topic, record, key), { key, value, timestampMs, headers });
-    if (this.#task.clock.isFuture(timestampMs)) return;
-    this.#previousMs = this.#lastMs;
-    this.#lastMs = timestampMs;
   }
 
   #choice(topic: string, record: StreamRecord<unknown, unknown>, key: RecordBytes | null): PartitionChoice | null {

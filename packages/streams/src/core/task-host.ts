@@ -4,7 +4,7 @@ import type { ProcessingConfig, RecordError } from "../api/errors.ts";
 import type { DropReason } from "../api/processor.ts";
 import type { Header, RecordMetadata } from "../api/record.ts";
 import type { CacheBudget, TaskStorage } from "./state.ts";
-import type { ReaderPlan } from "../watermarks/flow-graph.ts";
+import type { OrderPlan, ReaderPlan } from "../watermarks/flow-graph.ts";
 import type { Subtopology } from "./plan.ts";
 
 /** Keys and values are binary strings unless a serde has returned bytes. */
@@ -27,6 +27,8 @@ export interface TaskTiming {
   readonly reader: ReaderPlan | null;
   /** SM9. */
   readonly peers: readonly Subtopology[];
+  /** SM17. */
+  readonly order?: OrderPlan;
   /** Whether other tasks may follow the time that this one has written to the topic (SM2). */
   isFollowed(topic: string): boolean;
 }
@@ -46,6 +48,10 @@ export interface TaskHost {
   sendChangelog(topic: string, record: OutputRecord): void;
   /** How many offsets of an input have not been added to the task yet; null if unknown. */
   lag(topic: string, partition: number): number | null;
+  /** By `nowMs`, when the request was sent that last confirmed an input's lag. Absent if the lag is always current. */
+  lagCheckedMs?(topic: string, partition: number): number;
+  /** Only for a task that runs a whole topology: whether it has written records to the topic that it has not read. */
+  isInTransit?(topic: string): boolean;
   /** Undefined if there is no global store of this name. */
   globalStore(name: string): unknown;
   /** An asynchronous operator has a result, so `process` has work. */

@@ -4,21 +4,18 @@ import type { DropReason } from "../api/processor.ts";
 import { NO_HEADERS, type RecordMetadata, type StreamRecord } from "../api/record.ts";
 import { DeferredWork } from "../bursts/deferred-work.ts";
 import { deadLetterOf, deadLetterTopic } from "./dead-letters.ts";
+import type { Subtopology } from "./plan.ts";
 import { Punctuations } from "./punctuations.ts";
 import type { Cursor, SourceRecord, TaskStore } from "./state.ts";
 import type { TaskHost } from "./task-host.ts";
 import { EventClock } from "../watermarks/event-clock.ts";
+import { TimeGraph } from "../watermarks/time-graph.ts";
 
 export interface OperatorCounters {
   readonly name: string;
   /** Records received. */
   processed: number;
   readonly dropped: Map<DropReason, { count: number; last: RecordMetadata | null }>;
-}
-
-interface WatermarkListener {
-  readonly operator: { readonly forwarded: number };
-  readonly follow: () => void;
 }
 
 export class TaskState {
@@ -33,8 +30,7 @@ export class TaskState {
     this,
     () => this.host.nowMs() + (this.host.config.maxTimestampAheadMs ?? Infinity),
   );
-  /** Run when the watermark has risen, parents first (SM6). */
-  readonly watermarkListeners: WatermarkListener[] = [];
+  readonly times: TimeGraph;
   /** Run before each record, parents first (ST11). */
   readonly deadlineChecks: ((streamTimeMs: number) => void)[] = [];
   /** Run when `flush` has emptied the caches, parents first. Each returns whether it had anything to emit. */
@@ -51,9 +47,10 @@ export class TaskState {
   blockedCount = 0;
   isCommitRequested = false;
 
-  constructor(id: string, host: TaskHost) {
+  constructor(id: string, subtopology: Subtopology, host: TaskHost) {
     this.id = id;
     this.host = host;
+    this.times = new TimeGraph(subtopology, this.clock, host.isInTransit !== undefined);
   }
 
   /** Runs `action` as if this record were being processed. */

@@ -150,6 +150,18 @@ test("ST8: stream time follows the wall clock only after the timeout, and only w
   expect(calls).toEqual([7, 507, 707]);
 });
 
+test("ST8: time for which no fetch has shown the inputs to be empty is not idle", () => {
+  const { task, add, clock } = startTask(streamAndTable(), { idleTimeoutMs: 500 });
+  add("stream", "s", "1", 7);
+  task.process(1);
+  clock.lagCheckedMs = 100;
+  for (clock.nowMs of [0, 60_000]) task.tick();
+  expect(task.progress.streamTimeMs).toBe(7);
+  clock.lagCheckedMs = 59_000;
+  task.tick();
+  expect(task.progress.streamTimeMs).toBe(59_007);
+});
+
 test("ST9: a task continues from its committed progress", () => {
   const progress = { streamTimeMs: 50, metadata: new Map([["window", 40]]) };
   const { task, add } = startTask(streamAndTable(), {}, { progress });

@@ -10,6 +10,7 @@ import type { TaskHost } from "./task-host.ts";
 import { TaskState } from "./task-state.ts";
 import { LeadLimit } from "../watermarks/lead-limit.ts";
 import { HISTORY_KEY, LATEST_KEY, SEEN_KEY, WATERMARK_KEY } from "../watermarks/marks.ts";
+import { readOrder } from "../watermarks/record-order.ts";
 import { TaskWatermark } from "../watermarks/task-watermark.ts";
 import { WatermarkAdvance } from "../watermarks/watermark-advance.ts";
 
@@ -40,14 +41,15 @@ export class Task {
   readonly leadLimit: LeadLimit | null;
   readonly #state: TaskState;
   readonly #sinks: Sink[] = [];
-  #advance!: WatermarkAdvance;
+  /** Null while the task restores. */
+  #advance: WatermarkAdvance | null = null;
   /** When the task ran out of input, and its stream time then; null while it has input. */
   #idleSince: { readonly nowMs: number; readonly streamTimeMs: number } | null = null;
 
   constructor(id: string, subtopology: Subtopology, host: TaskHost) {
     this.id = id;
     this.subtopology = subtopology;
-    this.#state = new TaskState(id, host);
+    this.#state = new TaskState(id, subtopology, host);
     const { reader = null, peers = [] } = host.timing ?? {};
     this.watermark = reader && new TaskWatermark(reader, this.#state);
     this.leadLimit = peers.length === 0 ? null : new LeadLimit(peers);
@@ -86,6 +88,7 @@ export class Task {
     this.#state.streamTimeMs = committed?.streamTimeMs ?? -1;
     clock.watermarkMs = Math.min(this.#state.streamTimeMs, committed?.metadata.get(WATERMARK_KEY) ?? Infinity);
     clock.historyFromMs = committed?.metadata.get(HISTORY_KEY) ?? clock.watermarkMs;
+    for (const [key, own] of this.#state.times.ownClocks()) own.watermarkMs = committed?.metadata.get(key) ?? -1;
   }
 
   /** Creates and initializes the processors, once the stores are restored. */
@@ -106,6 +109,7 @@ export class Task {
         if (!source.topics.includes(topic)) continue;
         const queue = new InputQueue(topic, partition, source, byName.get(source.name)!);
         queue.partitionTimeMs = partitionTimeMs;
+        queue.isTimeOrdered = state.host.timing?.order?.topics.has(topic) === true;
         this.inputs.push(queue);
         this.watermark?.addInput(queue);
       }
@@ -135,8 +139,8 @@ export class Task {
   process(maxRecords: number, preferred: InputQueue | null = null): number {
     const state = this.#state;
     const { cursor } = state;
-    const resumed = this.#resume() + Number(this.#advance.step());
-    if (this.#advance.blocksInput || this.leadLimit?.isReached) return resumed;
+    const resumed = this.#resume() + Number(this.#advance!.step());
+    if (this.#advance!.blocksInput || this.leadLimit?.isReached) return resumed;
     if (this.watermark !== null) this.watermark.isWaiting = false;
     let count = 0;
     let latestMs = -1;
@@ -150,7 +154,7 @@ export class Task {
       latestMs = timeMs;
       for (const check of state.deadlineChecks) check(state.streamTimeMs);
       cursor.source = source;
-      queue.source.emit(record);
+      queue.source.emit(queue.isTimeOrdered ? readOrder(record, source) : record);
       queue.advance();
       if (state.streamTimePunctuations.dueMs <= state.streamTimeMs)
         state.streamTimePunctuations.run(state.streamTimeMs);
@@ -177,15 +181,13 @@ export class Task {
   }
 
   /**
-   * Empties the record caches before a commit (ST4). Returns false while asynchronous operators hold records: call it
-   * again after the host is woken.
+   * Empties the record caches before a commit (ST4), and passes time on to the operators (SM15). Returns false while
+   * asynchronous operators hold records: call it again after the host is woken.
    */
   flush(): boolean {
-    const state = this.#state;
-    this.#resume();
-    if (!state.deferred.isDeferring) this.#flushCaches();
-    state.isCommitRequested = false;
-    return state.suspendedCount === 0;
+    const isFlushed = this.#drain() && (this.#advance?.settle() ?? true);
+    this.#state.isCommitRequested = false;
+    return isFlushed;
   }
 
   /** Closes all processors and stores without flushing, and then throws the first error, if any. */
@@ -225,12 +227,11 @@ export class Task {
     return steps + count;
   }
 
-  /** A flush that no commit follows. */
+  /** Empties the caches. Returns false while records are suspended. */
   #drain(): boolean {
-    const { isCommitRequested } = this.#state;
-    const isDrained = this.flush();
-    this.#state.isCommitRequested = isCommitRequested;
-    return isDrained;
+    this.#resume();
+    if (!this.#state.deferred.isDeferring) this.#flushCaches();
+    return this.#state.suspendedCount === 0;
   }
 
   /** The input with the earliest next record, or null if the task must wait (ST2, ST3). */
@@ -282,12 +283,14 @@ export class Task {
       return false;
     }
     this.#idleSince ??= { nowMs, streamTimeMs: state.streamTimeMs };
-    const idleMs = Math.floor(nowMs - this.#idleSince.nowMs);
+    // After a pause or a freeze, a lag of zero is old news, and the records of that period have yet to arrive.
+    const checkedMs = this.inputs.map(({ topic, partition }) => state.host.lagCheckedMs?.(topic, partition) ?? nowMs);
+    const idleMs = Math.floor(Math.min(nowMs, ...checkedMs) - this.#idleSince.nowMs);
     const timeMs = this.#idleSince.streamTimeMs + idleMs;
     if (idleMs < idleTimeoutMs || timeMs < state.streamTimeMs + Math.min(IDLE_STEP_MS, idleTimeoutMs)) return false;
     // Cached updates must reach the operators downstream before their windows close.
     if (!this.flush()) return true;
-    state.streamTimeMs = timeMs;
+    state.streamTimeMs = state.times.idleMs = timeMs;
     // Operators were initialized children first, and results must flow from parents to children.
     for (const listener of state.idleListeners.toReversed()) {
       listener(timeMs);
@@ -311,12 +314,12 @@ export class Task {
   }
 
   #createStore({ definition, changelogTopic: topic }: StorePlan): TaskStore {
-    const { host, cursor, clock } = this.#state;
+    const { host, cursor, times } = this.#state;
     const isLogged = definition.changelogConfigs !== null;
     return definition.create({
       topic,
       cursor,
-      clock,
+      clock: times.clockOfStore(definition.name),
       keepsHistory: this.watermark?.plan.historyStores.has(definition.name) === true,
       cacheBudget: host.cacheBudget,
       table: (part) => host.storage.table(definition.name, part),

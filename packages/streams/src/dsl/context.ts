@@ -42,6 +42,8 @@ export interface Table extends Flow {
   readonly isVersioned: boolean;
   /** How long after its end a window closes; null if the table is not windowed. */
   readonly graceMs: number | null;
+  /** How far the timestamp of a window's result can be before the window's end. */
+  readonly windowSizeMs?: number | undefined;
   /** Makes changes carry old values. Without `mayMaterialize`, returns false if that would need a new store. */
   enableOldValues(mayMaterialize: boolean): boolean;
   /** For lookups by key. It materializes the table, or the one that it is computed from. */
@@ -67,12 +69,14 @@ export interface Facades {
   table<K, V>(table: Table): KTable<K, V>;
 }
 
-export interface NewProcessor<KIn, VIn, KOut, VOut> {
+export interface NewProcessor<KIn, VIn, KOut, VOut> extends Pick<
+  ProcessorPlan,
+  "timeRole" | "holdsRecords" | "dependsOnOrder" | "timeGroup"
+> {
   readonly name: string;
   readonly label: string;
   readonly parents: readonly string[];
   readonly stores?: readonly string[];
-  readonly timeRole?: ProcessorPlan["timeRole"];
   /** Called when a task starts, so it sees what later operators have requested, such as old values. */
   readonly create: () => BuiltInProcessor<KIn, VIn, KOut, VOut>;
 }
@@ -112,10 +116,10 @@ export class BuildContext {
   }
 
   addProcessor<KIn, VIn, KOut, VOut>(processor: NewProcessor<KIn, VIn, KOut, VOut>): void {
-    const { name, label, parents, stores = [], timeRole, create } = processor;
+    const { parents, stores = [], create, ...node } = processor;
     // A processor's context is always an `Operator`.
     const supplier = create as unknown as ProcessorPlan["supplier"];
-    this.graph.addNode({ kind: "processor", name, label, supplier, timeRole, stores: [...new Set(stores)] }, parents);
+    this.graph.addNode({ ...node, kind: "processor", supplier, stores: [...new Set(stores)] }, parents);
   }
 
   /** Requires equal partition counts of the topics that feed these nodes. Call it after any repartitioning. */

@@ -71,16 +71,17 @@ function derive(parent: Table, derivation: Derivation, storeName: string | null,
     },
   });
 
-  const { graceMs } = parent;
+  const { graceMs, windowSizeMs } = parent;
   if (store !== null) {
     store.connect(name);
-    return { ...store.table(name), graceMs, enableOldValues: sendOldValues };
+    return { ...store.table(name), graceMs, windowSizeMs, enableOldValues: sendOldValues };
   }
   return {
     context,
     node: name,
     ...serdes,
     graceMs,
+    windowSizeMs,
     queryableName: null,
     isVersioned: parent.isVersioned && !hasStoreSettings(options),
     enableOldValues: (mayMaterialize) => parent.enableOldValues(mayMaterialize) && sendOldValues(),

@@ -15,6 +15,7 @@ export function tableSourceProcessor(
     process(record, operator) {
       const { key, value } = record;
       if (key === null) operator.drop("null_key");
+      else if (writer?.isTimeOrdered) writer.updateInTimeOrder(record);
       else if (writer !== undefined) writer.update(record, value, writer.oldValue(key), record.timestampMs);
       else operator.emit(withKeyValue(record, key, { newValue: value, oldValue: null, isLatest: true }));
     },
@@ -27,16 +28,17 @@ export function sourceTable(
   label: string,
   storeName: string,
   options: StoreSettings,
+  dependsOnOrder = false,
 ): Table {
   const { context } = input;
-  const store = new TableStore(context, storeName, options, input, true);
+  const store = new TableStore(context, storeName, options, input, dependsOnOrder ? "repartitioned" : "source");
   let isMaterialized = false;
   const materialize = () => {
     isMaterialized = true;
     store.connect(name);
   };
   const create = () => tableSourceProcessor(isMaterialized ? store : null);
-  context.addProcessor({ name, label, parents: [input.node], create });
+  context.addProcessor({ name, label, parents: [input.node], dependsOnOrder, create });
   if (needsStore(options)) materialize();
   const table = store.table(name);
   return {
@@ -56,5 +58,7 @@ export function toTable(stream: Stream, options: StoreSettings): Table {
   const name = stream.context.nodeName("KSTREAM-TOTABLE-", options.name);
   const storeName = stream.context.storeName("KSTREAM-TOTABLE-", options.store);
   const input = stream.needsRepartition ? repartition(stream, name, options) : stream;
-  return sourceTable(input, name, "toTable", storeName, options);
+  const parent = input.context.graph.nodes.get(input.node)!;
+  const isRepartitioned = parent.kind === "source" && parent.label === "repartition" && !parent.isTable;
+  return sourceTable(input, name, "toTable", storeName, options, isRepartitioned);
 }

@@ -121,7 +121,7 @@ export function addCogroupNodes<KOut>(
   context.copartition(...inputs.map(({ input }) => input));
   const parents = inputs.map(({ input, aggregator }, index) => {
     const name = context.nodeName(COGROUP_PREFIX, givenName, `-cogroup-agg-${index}`);
-    const node = { name, label: "cogroup", parents: [input.node], stores: [storeName] };
+    const node = { name, label: "cogroup", parents: [input.node], stores: [storeName], timeGroup: storeName };
     context.addProcessor({ ...node, create: () => create(aggregator, name) });
     return name;
   });

@@ -48,16 +48,36 @@ export class TableHistory implements TaskStore<PlainRows> {
     return replaced === DELETED ? null : decodeOrNull(values, replaced ?? row);
   }
 
-  put(key: BinaryString, value: unknown, timestampMs: number): void {
+  /** `deletedMs` is the time of the key's last tombstone, or -1. */
+  put(key: BinaryString, value: unknown, timestampMs: number, deletedMs: number): void {
     const { rows, values } = this.api;
     const row = values.encode(value === null ? null : { value, timestampMs });
-    const replaced = this.#rowToRetain(key, row, timestampMs);
-    if (replaced !== null) {
-      const entry = int64String(timestampMs) + key;
-      this.#retain(entry, replaced);
-      this.#host.log(REPLACED_ROW_PREFIX + entry, replaced, timestampMs);
-    }
+    const replaced = this.#rowToRetain(key, row, timestampMs, deletedMs);
+    if (replaced !== null) this.#record(key, timestampMs, replaced);
     rows.put(key, row);
+  }
+
+  /** A key without a row gets a tombstone. An older update that arrives later ends there. */
+  noteRepeatedDeletion(key: BinaryString, timestampMs: number): void {
+    if (this.#byTime.get(int64String(timestampMs) + key) === null) this.#record(key, timestampMs, DELETED);
+  }
+
+  /** Adds an update that precedes the key's latest one. */
+  insertEarlier(key: BinaryString, value: unknown, timestampMs: number, deletedMs: number): void {
+    // The entry of that tombstone has expired, and no stream needs what preceded it.
+    if (timestampMs < deletedMs && deletedMs <= this.#host.clock!.historyFromMs) return;
+    const row = this.api.values.encode(value === null ? null : { value, timestampMs }) ?? DELETED;
+    const prefix = delimited(key);
+    const [next] = this.#byKey.scan(prefix + int64String(timestampMs + 1), prefixEnd(prefix), 1);
+    const old = next?.[1] ?? this.api.rows.get(key) ?? DELETED;
+    // A key's first row replaced nothing, so it has no entry.
+    if (old !== DELETED && int64At(old, 0) > timestampMs) {
+      this.#record(key, int64At(old, 0), row);
+      if (row === DELETED) this.noteRepeatedDeletion(key, timestampMs);
+    } else if (next !== undefined) {
+      if (this.#byTime.get(int64String(timestampMs) + key) === null) this.#record(key, timestampMs, old);
+      this.#record(key, int64At(next[0], prefix.length), row);
+    }
   }
 
   restore(key: BinaryString, value: BinaryString | null, timestampMs: number): void {
@@ -95,14 +115,28 @@ export class TableHistory implements TaskStore<PlainRows> {
   }
 
   /** What `row` replaces; null if no stream can need that, or if it is retained already. */
-  #rowToRetain(key: BinaryString, row: BinaryString | null, timestampMs: number): BinaryString | null {
+  #rowToRetain(
+    key: BinaryString,
+    row: BinaryString | null,
+    timestampMs: number,
+    deletedMs: number,
+  ): BinaryString | null {
     const clock = this.#host.clock!;
     if (timestampMs <= clock.historyFromMs || clock.isFuture(timestampMs)) return null;
     const old = this.api.rows.get(key);
     if (old === row || (old !== null && int64At(old, 0) >= timestampMs)) return null;
     const [prefix, time] = [delimited(key), int64String(timestampMs)];
-    const isFirst = old === null && (this.#newestMs < 0 || this.#byKey.scan(prefix, prefix + time, 1).length === 0);
+    const isFirst =
+      old === null && deletedMs < 0 && (this.#newestMs < 0 || this.#byKey.scan(prefix, prefix + time, 1).length === 0);
     return isFirst || this.#byTime.get(time + key) !== null ? null : (old ?? DELETED);
+  }
+
+  #record(key: BinaryString, replacedMs: number, replaced: BinaryString): void {
+    const clock = this.#host.clock!;
+    if (replacedMs <= clock.historyFromMs || clock.isFuture(replacedMs)) return;
+    const entry = int64String(replacedMs) + key;
+    this.#retain(entry, replaced);
+    this.#host.log(REPLACED_ROW_PREFIX + entry, replaced, replacedMs);
   }
 
   #retain(entry: BinaryString, replaced: BinaryString): void {

@@ -8,14 +8,15 @@ import type { TableOptions } from "../api/options.ts";
 import type { StreamRecord } from "../api/record.ts";
 import type { ValueAndTimestamp } from "../api/stores.ts";
 import type { Operator } from "../core/operator.ts";
-import type { Change, StoreDefinition } from "../core/state.ts";
-import type { BinaryString } from "../serdes/binary-string.ts";
+import type { Change, StoreDefinition, TaskStore } from "../core/state.ts";
+import { type BinaryString, int64At } from "../serdes/binary-string.ts";
 import { defineTimestampedKeyValueStore, defineVersionedStore } from "../stores/definitions.ts";
 import type { TypedKeyValueStore } from "../stores/key-value-store.ts";
 import { TypedVersionedStore } from "../stores/versioned-store.ts";
 import { MATERIALIZED } from "./arguments.ts";
 import type { BuildContext, OptionalSerdes, Table, TableView } from "./context.ts";
 import { ExpiringStore } from "./expiring-store.ts";
+import { TableDeletions } from "./table-deletions.ts";
 import { type PlainRows, TableHistory } from "./table-history.ts";
 
 export type StoreSettings = TableOptions & OptionalSerdes;
@@ -41,10 +42,24 @@ function withHistory(plain: StoreDefinition<RowStore>): StoreDefinition<RowStore
     canKeepHistory: true,
     create(host) {
       const store = plain.create(host);
-      return host.keepsHistory === true ? new TableHistory(store.api as PlainRows, host) : store;
+      return host.keepsHistory === true
+        ? new TableDeletions(new TableHistory(store.api as PlainRows, host), host)
+        : store;
     },
   };
 }
+
+function withDeletions(rows: StoreDefinition<RowStore>): StoreDefinition<RowStore> {
+  return {
+    ...rows,
+    create(host) {
+      const store = rows.create(host);
+      return store instanceof TableDeletions ? store : new TableDeletions(store, host);
+    },
+  };
+}
+
+const rowsOf = (store: TaskStore | undefined) => (store instanceof TableDeletions ? store.rows : store);
 
 export class TableStore {
   readonly definition: StoreDefinition<RowStore>;
@@ -60,7 +75,7 @@ export class TableStore {
     name: string,
     options: StoreSettings,
     inherited: OptionalSerdes,
-    isSource = false,
+    input: "operator" | "source" | "repartitioned" = "operator",
   ) {
     const { logging, caching = true, historyRetentionMs, ttlMs } = options;
     if (historyRetentionMs !== undefined && options.caching === true)
@@ -70,8 +85,11 @@ export class TableStore {
       historyRetentionMs === undefined
         ? defineTimestampedKeyValueStore(name, spec)
         : defineVersionedStore(name, { ...spec, historyRetentionMs });
-    if (ttlMs !== undefined) this.definition = { ...plain, create: (host) => new ExpiringStore(plain, host, ttlMs) };
-    else this.definition = isSource && historyRetentionMs === undefined ? withHistory(plain) : plain;
+    const isVersioned = historyRetentionMs !== undefined;
+    let rows = input === "operator" || isVersioned ? plain : withHistory(plain);
+    if (ttlMs !== undefined) rows = { ...plain, create: (host) => new ExpiringStore(plain, host, ttlMs) };
+    // A versioned store orders its rows itself.
+    this.definition = input === "repartitioned" && !isVersioned ? withDeletions(rows) : rows;
     this.#context = context;
     this.#historyRetentionMs = historyRetentionMs ?? null;
     this.#serdes = { key: options.key ?? inherited.key ?? null, value: options.value ?? inherited.value ?? null };
@@ -94,7 +112,7 @@ export class TableStore {
       stores: [definition.name],
       historyRetentionMs: this.#historyRetentionMs,
       open(operator) {
-        const own = operator.task.stores.get(definition.name);
+        const own = rowsOf(operator.task.stores.get(definition.name));
         const store = own instanceof TableHistory ? own : operator.getStateStore(definition);
         // Not the store itself, because a reader closes its getter.
         return { get: (key, asOfMs) => store.get(key, asOfMs) };
@@ -125,6 +143,7 @@ export class TableWriter {
   readonly #store: RowStore;
   readonly #expiring: ExpiringStore<RowStore> | null;
   readonly #history: TableHistory | null;
+  readonly #deletions: TableDeletions<RowStore> | null;
   readonly #isCached: boolean;
   /** An update reads and writes the same key, which is serialized only once. */
   #lastKey: unknown = null;
@@ -141,10 +160,17 @@ export class TableWriter {
     this.#store = store;
     this.#isCached = !(store instanceof TypedVersionedStore) && store.setFlushListener(emitFlushed, sendsOldValues);
     this.needsOldValue = sendsOldValues && !this.#isCached;
-    const taskStore = stores.get(definition.name);
+    const outer = stores.get(definition.name);
+    const taskStore = rowsOf(outer);
+    this.#deletions = outer instanceof TableDeletions ? outer : null;
     this.#history = taskStore instanceof TableHistory ? taskStore : null;
     this.#expiring = taskStore instanceof ExpiringStore ? taskStore : null;
     if (this.#expiring !== null) this.#startExpiring(this.#expiring);
+  }
+
+  /** Whether the current record must be passed to `updateInTimeOrder`. */
+  get isTimeOrdered(): boolean {
+    return this.#deletions !== null && this.#operator.task.cursor.source?.followsMs !== undefined;
   }
 
   /** The latest row. Each call returns a new object. */
@@ -171,12 +197,30 @@ export class TableWriter {
       const outcome = store.putEncoded(bytes, newValue, timestampMs);
       if (outcome === "expired") return this.#operator.drop("late");
       isLatest = outcome === "latest";
-    } else if (this.#history !== null) this.#history.put(bytes, newValue, timestampMs);
+    } else if (this.#history !== null)
+      this.#history.put(bytes, newValue, timestampMs, this.#deletions!.deletedMs(bytes));
     else store.putEncoded(bytes, newValue === null ? null : { value: newValue, timestampMs });
+    if (newValue === null && (this.#history !== null || this.isTimeOrdered))
+      this.#deletions!.note(bytes, timestampMs, this.#operator.task.host.nowMs());
     if (isLatest) this.#expiring?.noteUpdate(bytes, newValue === null ? null : timestampMs);
     if (this.#isCached) return;
     const value: Change<unknown> = { newValue, oldValue: this.needsOldValue ? oldValue : null, isLatest };
     this.#operator.emit({ key, value, timestampMs, headers });
+  }
+
+  /** An update that is older than the key's row, or than its deletion, changes only the table's history (SM18). */
+  updateInTimeOrder(record: StreamRecord<unknown, unknown>): void {
+    const { key, value, timestampMs } = record;
+    const { clock, cursor } = this.#operator.task;
+    const bytes = this.#encode(key);
+    const row = (this.#store as PlainRows).rows.get(bytes);
+    const deletedMs = this.#deletions!.deletedMs(bytes);
+    const changedMs = row === null ? deletedMs : int64At(row, 0);
+    // A wrong timestamp must not keep a row in place until the wall clock reaches it.
+    if (changedMs > cursor.source!.followsMs! && !clock.isFuture(changedMs))
+      return this.#history?.insertEarlier(bytes, value, timestampMs, deletedMs);
+    if (value === null && row === null) this.#history?.noteRepeatedDeletion(bytes, timestampMs);
+    this.update(record, value, this.oldValue(key), timestampMs);
   }
 
   #encode(key: unknown): BinaryString {

@@ -13,10 +13,11 @@ export function addOperator<K, V, KR = K, VR = V>(
   name: string,
   label: string,
   process: BuiltInProcessor<K, V, KR, VR>["process"],
-  timeRole?: "sets-timestamps",
+  role?: "sets-timestamps" | "depends-on-order",
 ): KStream<KR, VR> {
   const { context, node } = STREAMS.get(input);
-  context.addProcessor({ name, label, parents: [node], timeRole, create: () => ({ process }) });
+  const roles = role === "depends-on-order" ? { dependsOnOrder: true } : { timeRole: role };
+  context.addProcessor({ name, label, parents: [node], ...roles, create: () => ({ process }) });
   return context.facades.stream({ context, node: name, key: null, value: null, needsRepartition: false });
 }
 

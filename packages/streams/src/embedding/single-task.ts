@@ -26,6 +26,8 @@ export interface SingleTaskOptions {
   readonly statePath: string;
   /** How many offsets of an input have not been added to its queue yet. */
   readonly lag: (topic: string, partition: number) => number;
+  /** When the request was sent that last confirmed an input's lag, in milliseconds since 1970. */
+  readonly lagCheckedMs?: (topic: string, partition: number) => number;
   /** With it, the task follows the applications that write its inputs. `process` may then have work at any time. */
   readonly upstream?: (Upstream & { readonly engine: Engine }) | undefined;
 }
@@ -43,7 +45,7 @@ export class SingleTask {
   readonly #closing = new AbortController();
   readonly #internalQueues: InputQueue[];
 
-  constructor(topology: Topology, { config, inputs, statePath, lag, upstream }: SingleTaskOptions) {
+  constructor(topology: Topology, { config, inputs, statePath, lag, lagCheckedMs, upstream }: SingleTaskOptions) {
     const graph = graphOf(topology);
     const plan = graph.plan(APPLICATION_ID);
     const subtopology = merged(plan.subtopologies, [...graph.nodes.keys()]);
@@ -66,6 +68,9 @@ export class SingleTask {
       },
       sendChangelog: () => undefined,
       lag: (topic, partition) => (topics.has(topic) ? 0 : lag(topic, partition)),
+      lagCheckedMs: (topic, partition) =>
+        (topics.has(topic) ? undefined : lagCheckedMs?.(topic, partition)) ?? Date.now(),
+      isInTransit: (topic) => topics.get(topic)?.pending.length !== 0 || this.input(topic, 0).size > 0,
       globalStore: () => undefined,
       wake: () => undefined,
       onSkipped: () => undefined,
@@ -86,7 +91,8 @@ export class SingleTask {
 
   /** Whether windows or records wait for upstream applications. */
   get awaitsWatermark(): boolean {
-    return this.#task.watermark?.needsRound === true;
+    const { watermark } = this.#task;
+    return watermark !== null && (watermark.needsRound || watermark.hasTimers);
   }
 
   /** A partition that the task does not have yet is added. */

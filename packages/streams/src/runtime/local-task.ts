@@ -41,6 +41,8 @@ export interface StateLog extends PartitionBuffer {
 interface Input {
   readonly queue: InputQueue;
   lag: number | null;
+  /** When the fetch that reported the lag was sent. */
+  lagCheckedMs: number;
   isPaused: boolean;
   /** The position at the last commit. */
   committed: number | null;
@@ -119,7 +121,7 @@ export class LocalTask {
     for (const queue of this.task.inputs) {
       const { offset, leaderEpoch: epoch } = starts.find(({ topic }) => topic === queue.topic)!;
       queue.add([], offset);
-      this.inputs.set(queue.topic, { queue, lag: null, isPaused: false, committed: null });
+      this.inputs.set(queue.topic, { queue, lag: null, lagCheckedMs: 0, isPaused: false, committed: null });
       consumer.seek(queue, { offset, epoch });
     }
     consumer.resume(this.task.inputs);
@@ -249,10 +251,12 @@ export class LocalTask {
   }
 
   #timing(): TaskTiming {
-    const { flows, engine, plan, isEngineShared } = this.#context;
+    const { flows, engine, plan, settings, isEngineShared } = this.#context;
     const { subtopology } = this.#spec;
+    const partitionCount = (topic: string) => engine.topic(topic)?.partitions.length;
     return {
-      reader: flows.readerPlan(subtopology, (topic) => engine.topic(topic)?.partitions.length),
+      reader: flows.readerPlan(subtopology, partitionCount, settings.idleTimeoutMs !== undefined),
+      order: flows.orderPlan(subtopology, partitionCount),
       peers: flows.peersOf(subtopology),
       // Another SQL query may start to read any result.
       isFollowed: (topic) =>
@@ -335,6 +339,7 @@ export class LocalTask {
         collector.sendChangelog(changelogs.get(topic)!, stampedForBroker(record, kinds.get(topic)!, Date.now()));
       },
       lag: (topic) => this.inputs.get(topic)?.lag ?? null,
+      lagCheckedMs: (topic) => this.inputs.get(topic)?.lagCheckedMs ?? 0,
       globalStore: (name) => context.globalStore(name),
       wake: context.wake,
       isTurnOver: context.isTurnOver,

@@ -170,6 +170,7 @@ export class TaskRunner {
       const lag = log === null || lastError !== null ? null : Math.max(0, log.end - position.offset);
       hasCaughtUp ||= lag === 0 && input.lag !== 0;
       input.lag = lag;
+      input.lagCheckedMs = status.logRequestedMs;
       input.queue.add([], position.offset);
     }
     return batches.length > 0 || hasCaughtUp;

@@ -57,7 +57,9 @@ export class WatermarkPoller {
     const tasks = this.#host.running();
     if (tasks.some(({ watermark, leadLimit }) => watermark?.isWaiting || leadLimit?.isReached))
       return this.#backoffMs(tasks);
-    if (tasks.some(({ watermark, leadLimit }) => watermark?.needsRound || leadLimit?.needsRound))
+    if (
+      tasks.some(({ watermark, leadLimit }) => watermark?.needsRound || watermark?.hasTimers || leadLimit?.needsRound)
+    )
       return Math.max(INTERVAL_MS, this.#backoffMs(tasks));
     this.#lastWarningMs = performance.now();
     return this.#host.standby().some(({ subtopology }) => usesEventTime(subtopology)) ? STANDBY_INTERVAL_MS : Infinity;
@@ -94,6 +96,12 @@ export class WatermarkPoller {
     host.wake();
     const behind = new Set(tasks.flatMap(({ watermark }) => watermark?.topicsBehind(STALL_WARNING_MS) ?? []));
     if (behind.size > 0) this.#warn(`the tasks that write ${[...behind].join(", ")} are behind, paused or stopped`);
+    const stalled = new Set(tasks.flatMap(({ watermark }) => watermark?.topicsStalled() ?? []));
+    if (stalled.size > 0)
+      this.#warn(
+        `a task before ${[...stalled].join(", ")} holds results, and its source partition has no newer records; ` +
+          "set an idle timeout, so that its time follows the clock",
+      );
   }
 
   async #observe(tasks: readonly Task[]): Promise<Observation> {

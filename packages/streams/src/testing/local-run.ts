@@ -230,6 +230,9 @@ export class LocalRun {
       },
       sendChangelog: (topic, record) => void this.#sent.push([topic, record]),
       lag: () => 0,
+      isInTransit: (topic) =>
+        this.#sent.some(([to]) => to === topic) ||
+        this.#task.inputs.some((queue) => queue.topic === topic && queue.size > 0),
       globalStore: (name) => this.#globalTasks.find(({ stores }) => stores.has(name))?.stores.get(name)!.api,
       wake: () => this.#wake(),
       onSkipped: () => undefined,

@@ -1,4 +1,4 @@
-/** How far a task's operators and stores may let event time pass (SM6, SM10, SM11). */
+/** How far operators and stores may let event time pass (SM6, SM10, SM11, SM14). */
 export class EventClock {
   /** Both are Infinity in a running task without a watermark. */
   watermarkMs = Infinity;
@@ -12,6 +12,8 @@ export class EventClock {
   #hasFutureRows = false;
   readonly #task: { readonly streamTimeMs: number };
   readonly #latestMsNow: () => number;
+  /** The clock of the whole task, whose watermark is never behind this one's. */
+  #root: EventClock = this;
   #latestMs = -1;
 
   constructor(task: { readonly streamTimeMs: number }, latestMsNow: () => number) {
@@ -19,22 +21,38 @@ export class EventClock {
     this.#latestMsNow = latestMsNow;
   }
 
+  /** For an operator behind one that holds records. */
+  child(): EventClock {
+    const child = new EventClock(this.#task, this.#latestMsNow);
+    child.#root = this;
+    child.watermarkMs = -1;
+    return child;
+  }
+
   isFuture(timeMs: number): boolean {
     if (timeMs <= this.#latestMs || timeMs <= (this.#latestMs = this.#latestMsNow())) return false;
-    return (this.#hasFutureRows = true);
+    return (this.#root.#hasFutureRows = true);
   }
 
   limit(timeMs: number): number {
     if (timeMs <= this.watermarkMs) return timeMs;
-    if (timeMs > this.heldMs) this.heldMs = timeMs;
+    this.hold(timeMs, false);
     return this.watermarkMs;
+  }
+
+  /** Records that the watermark has yet to reach this time. `emits`: results wait for it. */
+  hold(timeMs: number, emits: boolean): void {
+    if (timeMs > this.heldMs) this.heldMs = timeMs;
+    if (emits && timeMs > this.heldResultsMs) this.heldResultsMs = timeMs;
+    if (this.#root !== this && timeMs > this.#root.watermarkMs) this.#root.hold(timeMs, emits);
   }
 
   /** The time by which a store with a row of this time expires its other rows. */
   expiryTimeOf(rowTimeMs: number): number {
-    if (this.isRestoring ? this.isFuture(rowTimeMs) : this.#hasFutureRows && rowTimeMs > this.#task.streamTimeMs)
+    const { isRestoring } = this.#root;
+    if (isRestoring ? this.isFuture(rowTimeMs) : this.#root.#hasFutureRows && rowTimeMs > this.#task.streamTimeMs)
       return -1;
-    return this.isRestoring ? Math.min(rowTimeMs, this.watermarkMs) : this.limit(rowTimeMs);
+    return isRestoring ? Math.min(rowTimeMs, this.watermarkMs) : this.limit(rowTimeMs);
   }
 
   /** The same for a row that may be from the future. */

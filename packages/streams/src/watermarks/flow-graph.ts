@@ -1,6 +1,7 @@
 /** The writers of the topics that time-based operators read (SM1). */
 import type { NodePlan, SourcePlan, Subtopology, TopologyPlan } from "../core/plan.ts";
 import { expiresByTime } from "../core/state.ts";
+import { holdsRecords } from "./time-graph.ts";
 
 /** Other applications that write this one's source topics, directly or not. */
 export interface Upstream {
@@ -28,11 +29,20 @@ export interface DerivedInput {
 /** What a task needs to keep a watermark. */
 export interface ReaderPlan {
   readonly derivedInputs: ReadonlyMap<string, DerivedInput>;
+  /** Its only input is in time order, so the marks advance its time but do not limit it. */
+  readonly isOrdered: boolean;
   /** Whether a processor may replace timestamps, so that stream time says nothing about the operators. */
   readonly replacesTime: boolean;
   /** The topics and the stores of SM7. */
   readonly lookupTopics: ReadonlySet<string>;
   readonly historyStores: ReadonlySet<string>;
+}
+
+export interface OrderPlan {
+  /** The repartition topics whose records count in timestamp order. */
+  readonly topics: ReadonlySet<string>;
+  /** The sinks that mark the records which they write out of that order. */
+  readonly sinks: ReadonlySet<string>;
 }
 
 export class FlowGraph {
@@ -86,16 +96,42 @@ export class FlowGraph {
     return [...new Set(groups.filter((group) => group.includes(root)).flat())];
   }
 
-  /** Null if its tasks need no watermark. */
-  readerPlan(reader: Subtopology, partitionCount: (topic: string) => number | undefined): ReaderPlan | null {
-    const isOrdered = (topic: string): boolean => {
-      if (!this.isDerived(topic)) return true;
-      const [input, ...others] = this.sinksTo(topic).flatMap(({ subtopology }) => subtopology.sourceTopics);
-      if (!this.#plan.repartitionTopics.has(topic) || input === undefined || others.length > 0) return false;
-      return partitionCount(input) === 1 && isOrdered(input);
-    };
-    const { sourceTopics } = reader;
-    if (!usesEventTime(reader) || (sourceTopics.length === 1 && isOrdered(sourceTopics[0]!))) return null;
+  /** Whether one task writes the topic in the order of one source partition, if it is derived at all. */
+  isOrdered(topic: string, partitionCount: (topic: string) => number | undefined): boolean {
+    if (!this.isDerived(topic)) return true;
+    const writers = this.sinksTo(topic).map(({ subtopology }) => subtopology);
+    const [input, ...others] = writers.flatMap(({ sourceTopics }) => sourceTopics);
+    if (!this.#plan.repartitionTopics.has(topic) || input === undefined || others.length > 0) return false;
+    if (writers.some(({ nodes }) => nodes.some(holdsRecords))) return false;
+    return partitionCount(input) === 1 && this.isOrdered(input, partitionCount);
+  }
+
+  /** Which of its inputs count in timestamp order, and which of its sinks have an order of their own to keep (SM17). */
+  orderPlan(subtopology: Subtopology, partitionCount: (topic: string) => number | undefined): OrderPlan {
+    const { subtopologies, repartitionTopics } = this.#plan;
+    const isInterleaved = (topic: string) => repartitionTopics.has(topic) && !this.isOrdered(topic, partitionCount);
+    const topics = new Set(subtopologies.flatMap(orderedTopicsOf).filter(isInterleaved));
+    // The updates of a table replace one another in the order in which they are emitted, whatever caused them.
+    const hasTable = subtopology.nodes.some(({ label }) => label === "toStream");
+    const sinks = this.#sinks.filter(
+      (sink) =>
+        sink.subtopology === subtopology && topics.has(sink.topic) && (hasTable || !topicsOf(sink).some(isInterleaved)),
+    );
+    return { topics, sinks: new Set(sinks.map(({ name }) => name)) };
+  }
+
+  /**
+   * Null if its tasks need no watermark. With an idle timeout they always do: an empty input may only mean that its
+   * writer is behind.
+   */
+  readerPlan(
+    reader: Subtopology,
+    partitionCount: (topic: string) => number | undefined,
+    hasIdleTimeout = false,
+  ): ReaderPlan | null {
+    const { sourceTopics, nodes } = reader;
+    const isOrdered = !hasIdleTimeout && sourceTopics.length === 1 && this.isOrdered(sourceTopics[0]!, partitionCount);
+    if (!usesEventTime(reader) || (isOrdered && !nodes.some(holdsRecords))) return null;
     const derivedInputs = new Map<string, DerivedInput>();
     const timed = timedNodes(reader);
     for (const source of sourcesOf(reader)) {
@@ -104,7 +140,10 @@ export class FlowGraph {
         if (this.isDerived(topic)) derivedInputs.set(topic, { keepsTime, isCircular: this.feeds(reader, [topic]) });
     }
     const replacesTime = reader.nodes.some((node) => setsTimeOf(reader, node, timed));
-    return derivedInputs.size === 0 ? null : { derivedInputs, replacesTime, ...lookupsOf(reader) };
+    const lookups = isOrdered
+      ? { lookupTopics: new Set<string>(), historyStores: new Set<string>() }
+      : lookupsOf(reader);
+    return derivedInputs.size === 0 ? null : { derivedInputs, isOrdered, replacesTime, ...lookups };
   }
 }
 
@@ -131,9 +170,18 @@ function descendants({ nodes }: Subtopology, start: NodePlan): NodePlan[] {
   return nodes.filter(({ name }) => names.has(name));
 }
 
+function orderedTopicsOf(subtopology: Subtopology): string[] {
+  const readers = subtopology.nodes.filter((node) => node.kind === "processor" && node.dependsOnOrder === true);
+  return sourcesOf(subtopology).flatMap(({ children, topics }) =>
+    readers.some(({ name }) => children.includes(name)) ? topics : [],
+  );
+}
+
 function timedNodes({ nodes, stores }: Subtopology): NodePlan[] {
   const timed = new Set(stores.flatMap(({ definition: { kind, name } }) => (expiresByTime(kind) ? name : [])));
-  return nodes.filter((node) => isLookup(node) || storesOf(node).some((store) => timed.has(store)));
+  return nodes.filter(
+    (node) => isLookup(node) || holdsRecords(node) || storesOf(node).some((store) => timed.has(store)),
+  );
 }
 
 function setsTimeOf(subtopology: Subtopology, node: NodePlan, targets: readonly NodePlan[]): boolean {

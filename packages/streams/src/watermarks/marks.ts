@@ -10,19 +10,23 @@ export interface Round {
   nextStartMs: number;
   /** By topic and partition. */
   readonly endOffsets: ReadonlyMap<string, readonly number[]>;
-  /** By derived topic: the latest time that any writer had committed. */
+  /** By derived topic: the latest time that its sources are known to have reached (SM4). */
   readonly writtenMs: Map<string, number>;
 }
 
 export interface Mark {
-  /** Every writer has reached this time. */
+  /** The input of every writer has reached this time. */
   readonly timeMs: number;
+  /** The oldest record that a writer, or a task before it, holds back; Infinity if there is none. */
+  readonly holdMs: number;
+  /** A task that holds records has no input, and has fallen far behind the others. */
+  readonly isStalled: boolean;
   /** The latest round that every writer has passed. */
   readonly passed: Round | null;
   readonly isIdle: boolean;
 }
 
-export const NO_MARK: Mark = { timeMs: -1, passed: null, isIdle: false };
+export const NO_MARK: Mark = { timeMs: -1, holdMs: -1, isStalled: false, passed: null, isIdle: false };
 
 export function earlierRound(a: Round | null, b: Round | null): Round | null {
   return a === null || b === null ? null : a.number < b.number ? a : b;
@@ -56,3 +60,6 @@ export const LATEST_KEY = "~latest";
 const shortName = (name: string) => partitionOfBytes(name, 2 ** 31 - 1).toString(36);
 export const writtenKey = (sink: string): string => `>${shortName(sink)}`;
 export const heldKey = (store: string): string => `<${shortName(store)}`;
+export const lastKey = (sink: string): string => `=${shortName(sink)}`;
+export const holdKey = (sink: string): string => `!${shortName(sink)}`;
+export const clockKey = (operator: string): string => `^${shortName(operator)}`;

@@ -1,5 +1,6 @@
 /** Combines the marks of one task's inputs, and decides which records must wait (SM5 to SM8). */
 import type { InputQueue } from "../core/input-queue.ts";
+import type { NodePlan } from "../core/plan.ts";
 import type { TaskState } from "../core/task-state.ts";
 import type { DerivedInput, ReaderPlan } from "./flow-graph.ts";
 import { type Mark, MarkQueue, type Round } from "./marks.ts";
@@ -21,11 +22,17 @@ interface Input extends DerivedInput {
 
 const NOTHING_SEEN: SeenTimes = { streamsMs: -1, allMs: -1 };
 const markOf = ({ queue, marks }: Input) => marks.at(queue.position ?? 0);
+/** What a task holds itself must not limit its time, or it would never be released. */
+const holdOf = (input: Input) => (input.keepsTime && !input.isCircular ? markOf(input).holdMs : Infinity);
+const markTimeOf = (input: Input) =>
+  input.keepsTime && !input.isLookup ? Math.min(markOf(input).timeMs, holdOf(input)) : -1;
 
 export class TaskWatermark {
   readonly plan: ReaderPlan;
   /** Whether the task's next record waits for a round. */
   isWaiting = false;
+  /** Whether an operator holds results, which can become due without any input for this task. */
+  hasTimers = false;
   readonly #state: TaskState;
   readonly #derived: Input[] = [];
   readonly #plainStreams: InputQueue[] = [];
@@ -58,6 +65,31 @@ export class TaskWatermark {
       .map(({ queue }) => queue.topic);
   }
 
+  /** The derived topics whose marks are held by a task without input. */
+  topicsStalled(): string[] {
+    return this.#derived.filter((input) => markOf(input).isStalled).map(({ queue }) => queue.topic);
+  }
+
+  /** The time that a source has reached by the marks of its topics, even without a record; -1 if unknown (SM15). */
+  reachedMs(origin: NodePlan): number {
+    const inputs = this.#derived.filter(({ queue }) => queue.source.name === origin.name);
+    return inputs.length === 0 ? -1 : Math.min(this.#unreadFromMs(), ...inputs.map(markTimeOf));
+  }
+
+  /** Changes whenever a mark has advanced. */
+  marksSum(): number {
+    return this.#derived.reduce((sum, input) => sum + markTimeOf(input), 0);
+  }
+
+  /** The time of the source topics whose records, as of the last round, the task has yet to process. */
+  #unreadFromMs(): number {
+    let timeMs = Infinity;
+    for (const { topic, partition, position, partitionTimeMs } of this.#plainStreams)
+      if ((position ?? 0) < (this.#round?.endOffsets.get(topic)?.[partition] ?? 0))
+        timeMs = Math.min(timeMs, partitionTimeMs);
+    return timeMs;
+  }
+
   addInput(queue: InputQueue): void {
     const isLookup = this.plan.lookupTopics.has(queue.topic);
     const derived = this.plan.derivedInputs.get(queue.topic);
@@ -82,11 +114,7 @@ export class TaskWatermark {
 
   /** No stream has records left that need a row which was replaced by this time. */
   historyTargetMs(): number {
-    let timeMs = Math.min(this.#derivedTimeMs("allMs"), this.#seenAt(this.#round).allMs);
-    for (const { topic, partition, position, partitionTimeMs } of this.#plainStreams)
-      if ((position ?? 0) < (this.#round?.endOffsets.get(topic)?.[partition] ?? 0))
-        timeMs = Math.min(timeMs, partitionTimeMs);
-    return timeMs;
+    return Math.min(this.#derivedTimeMs("allMs"), this.#seenAt(this.#round).allMs, this.#unreadFromMs());
   }
 
   /** For the first record of `next`, while other inputs are empty. */
@@ -114,9 +142,9 @@ export class TaskWatermark {
     let earliestMs = Infinity;
     for (const input of this.#derived) {
       if (input.isLookup) continue;
-      const { timeMs, passed, isIdle } = markOf(input);
+      const { passed, isIdle } = markOf(input);
       const seenMs = isIdle || !input.keepsTime ? this.#seenAt(passed)[kind] : -1;
-      earliestMs = Math.min(earliestMs, Math.max(input.keepsTime ? timeMs : -1, seenMs));
+      earliestMs = Math.min(earliestMs, Math.max(markTimeOf(input), seenMs), holdOf(input));
     }
     return earliestMs;
   }

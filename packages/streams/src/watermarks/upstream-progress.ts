@@ -1,6 +1,17 @@
 /** Turns the committed offsets of upstream tasks into the marks of the topics that they write (SM2 to SM5). */
 import type { FlowGraph, SinkFlow } from "./flow-graph.ts";
-import { earlierRound, type Mark, MarkQueue, type Round, SEEN_KEY, WATERMARK_KEY, writtenKey } from "./marks.ts";
+import {
+  earlierRound,
+  holdKey,
+  lastKey,
+  type Mark,
+  MarkQueue,
+  NO_MARK,
+  type Round,
+  SEEN_KEY,
+  WATERMARK_KEY,
+  writtenKey,
+} from "./marks.ts";
 
 export interface CommittedInput {
   readonly offset: number;
@@ -23,6 +34,18 @@ interface Writer {
   boundMs: number;
   changedInRound: number;
 }
+
+/** One writer in one round. */
+interface WriterMark extends Mark {
+  /** The time that two of its input records have reached, and the timestamp of the last one. */
+  readonly writtenMs: number;
+  readonly lastMs: number;
+  /** Its own time can advance only with new input, and it holds records. */
+  readonly waitsForInput: boolean;
+}
+
+/** How far a task that waits for input may fall behind before it is reported. */
+const STALLED_MS = 60_000;
 
 export class UpstreamProgress {
   readonly #graph: FlowGraph;
@@ -51,16 +74,21 @@ export class UpstreamProgress {
 
   #newMark(topic: string): Mark {
     const round = this.#round!;
-    const mark = { timeMs: Infinity, passed: round as Round | null, isIdle: true };
+    const mark = { timeMs: Infinity, holdMs: Infinity, isStalled: false, passed: round as Round | null, isIdle: true };
     if (!this.#graph.isDerived(topic)) return mark;
-    const writers = this.#graph.sinksTo(topic).flatMap((sink) => {
+    const sinks = this.#graph.sinksTo(topic);
+    const writers = sinks.flatMap((sink) => {
       const length = Math.max(...sink.inputs.map((input) => round.endOffsets.get(input.topic)!.length));
       return Array.from({ length }, (_, partition) => this.#follow(sink, partition));
     });
     // A writer may be added later.
     if (writers.length === 0) return { ...mark, timeMs: -1 };
-    round.writtenMs.set(topic, Math.max(...writers.map(({ writtenMs }) => writtenMs)));
-    for (const { timeMs, passed, isIdle } of writers) {
+    const inputs = sinks.flatMap((sink) => sink.inputs.filter(({ keepsTime }) => keepsTime));
+    const reachedMs = Math.max(latestTimeOf(writers), ...inputs.map((input) => round.writtenMs.get(input.topic) ?? -1));
+    round.writtenMs.set(topic, reachedMs);
+    for (const { timeMs, holdMs, isStalled, passed, isIdle, lastMs, waitsForInput } of writers) {
+      mark.holdMs = Math.min(mark.holdMs, holdMs);
+      mark.isStalled ||= isStalled || (isIdle && waitsForInput && lastMs < reachedMs - STALLED_MS);
       mark.timeMs = Math.min(mark.timeMs, isIdle ? Math.max(timeMs, passed!.writtenMs.get(topic) ?? -1) : timeMs);
       mark.passed = earlierRound(mark.passed, passed);
       mark.isIdle &&= isIdle;
@@ -68,12 +96,14 @@ export class UpstreamProgress {
     return mark;
   }
 
-  #follow(sink: SinkFlow, partition: number): Mark & { readonly writtenMs: number } {
+  #follow(sink: SinkFlow, partition: number): WriterMark {
     const round = this.#round!;
     const { isCircular, byPartition } = this.#writersOf(sink);
     const writer = (byPartition[partition] ??= newWriter(sink));
     let passed: Round | null = round;
     let boundMs = Infinity;
+    let inputHoldMs = Infinity;
+    let isStalled = false;
     let metadata: CommittedInput["metadata"] | undefined;
     for (const [index, { topic, keepsTime }] of sink.inputs.entries()) {
       const endOffset = round.endOffsets.get(topic)![partition];
@@ -83,15 +113,29 @@ export class UpstreamProgress {
       const mark = writer.inputs[index]!.at(committed?.offset ?? 0);
       passed = earlierRound(passed, mark.passed);
       if (this.#graph.isDerived(topic)) boundMs = Math.min(boundMs, keepsTime ? mark.timeMs : -1);
+      if (this.#graph.isDerived(topic) && keepsTime) inputHoldMs = Math.min(inputHoldMs, mark.holdMs);
+      isStalled ||= mark.isStalled;
       metadata ??= committed?.metadata;
     }
     const writtenMs = metadata?.get(writtenKey(sink.name)) ?? -1;
     const watermarkMs = isCircular ? Infinity : (metadata?.get(WATERMARK_KEY) ?? Infinity);
     boundMs = Math.min(boundMs, writtenMs, watermarkMs);
     if (boundMs !== writer.boundMs) Object.assign(writer, { boundMs, changedInRound: round.number });
-    writer.settled.add(metadata?.get(SEEN_KEY) ?? -1, { timeMs: boundMs, passed, isIdle: false });
+    // Its watermark cannot pass what its own writers hold, however much it has seen.
+    const seenMs = Math.min(metadata?.get(SEEN_KEY) ?? -1, inputHoldMs);
+    writer.settled.add(seenMs, { ...NO_MARK, passed });
     ({ passed } = writer.settled.at(watermarkMs));
-    return { timeMs: boundMs, passed, isIdle: passed !== null && passed.number > writer.changedInRound, writtenMs };
+    const ownHoldMs = metadata?.get(holdKey(sink.name)) ?? Infinity;
+    return {
+      timeMs: boundMs,
+      holdMs: Math.min(inputHoldMs, ownHoldMs),
+      isStalled,
+      passed,
+      isIdle: passed !== null && passed.number > writer.changedInRound,
+      writtenMs,
+      lastMs: metadata?.get(lastKey(sink.name)) ?? writtenMs,
+      waitsForInput: ownHoldMs < Infinity && metadata?.has(WATERMARK_KEY) !== true,
+    };
   }
 
   #writersOf(sink: SinkFlow) {
@@ -100,6 +144,15 @@ export class UpstreamProgress {
       this.#writers.set(sink, { isCircular: this.#graph.returnsTo(subtopology, sink.topic), byPartition: [] });
     return this.#writers.get(sink)!;
   }
+}
+
+/** One record with a wrong timestamp must not close the windows of every task, so it takes two, or a sole writer. */
+function latestTimeOf(writers: readonly WriterMark[]): number {
+  const [firstMs = -1, secondMs = firstMs] = writers
+    .map(({ lastMs }) => lastMs)
+    .filter((lastMs) => lastMs >= 0)
+    .toSorted((a, b) => b - a);
+  return Math.max(secondMs, ...writers.map(({ writtenMs }) => writtenMs));
 }
 
 function newWriter({ inputs }: SinkFlow): Writer {

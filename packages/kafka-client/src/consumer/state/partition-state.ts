@@ -30,6 +30,7 @@ export class PartitionState implements TopicPartition {
   /** The step of the fetch that is in flight. */
   fetching: Step | null = null;
   log: LogOffsets | null = null;
+  logRequestedMs = 0;
   isPaused = false;
   /** The rebalance callback that is running for the partition (CO11, CO12). */
   callback: "assigned" | "revoked" | null = null;
@@ -54,8 +55,8 @@ export class PartitionState implements TopicPartition {
   }
 
   get status(): PartitionStatus {
-    const { topic, partition, position, log, isPaused, lastError, failure } = this;
-    return { topic, partition, position, log, isPaused, lastError, failure };
+    const { topic, partition, position, log, logRequestedMs, isPaused, lastError, failure } = this;
+    return { topic, partition, position, log, logRequestedMs, isPaused, lastError, failure };
   }
 
   seek(target: SeekTarget): void {

@@ -45,6 +45,8 @@ export interface PartitionStatus extends TopicPartition {
   readonly position: Position | null;
   /** Null until the leader has responded for the current position. */
   readonly log: LogOffsets | null;
+  /** When the last successful fetch was sent, in milliseconds since 1970. `log` is at least that recent. */
+  readonly logRequestedMs: number;
   readonly isPaused: boolean;
   /** The error of the last request, retriable or not; null after a successful one. */
   readonly lastError: ErrorName | CallFailure | null;

@@ -64,9 +64,9 @@ function topOf(call: Call, stateType: SqlType, isDistinct: boolean): Accumulator
   };
 }
 
-type Entry = readonly [offset: number, value: Value];
+type Entry = readonly [position: number, value: Value];
 
-/** Records are added in the order of their offsets. The offsets are stored to merge sessions, which interleave. */
+/** An offset that was stored before timestamps counted is smaller than any timestamp, so its entry stays the oldest. */
 function byOffset(call: Call, isLatest: boolean, isArray: boolean): Accumulator {
   const count = isArray ? countAt(call, 1) : 1;
   const flagIndex = isArray ? 2 : 1;
@@ -79,10 +79,12 @@ function byOffset(call: Call, isLatest: boolean, isArray: boolean): Accumulator 
   return {
     stateType: arrayType(entryType),
     initial: () => [],
-    add(entries: Entry[], args, offset) {
+    add(entries: Entry[], args, position, followsUpTo = Infinity) {
       const value = args[0] ?? null;
-      if ((value === null && ignoresNulls) || (!isLatest && entries.length >= count)) return entries;
-      if (entries.push([offset, value]) > count) entries.shift();
+      if (value === null && ignoresNulls) return entries;
+      const index = entries.findLastIndex(([earlier]) => earlier <= followsUpTo) + 1;
+      entries.splice(index, 0, [position, value]);
+      if (entries.length > count) entries.splice(isLatest ? 0 : count, 1);
       return entries;
     },
     merge(first: Entry[], second: Entry[]) {

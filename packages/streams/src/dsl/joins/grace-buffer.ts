@@ -2,7 +2,7 @@
 import { StreamsError } from "../../api/errors.ts";
 import type { Header, RecordMetadata } from "../../api/record.ts";
 import type { ByteTable, Row, StoreHost } from "../../core/state.ts";
-import { type BinaryString, int32String, int64String } from "../../serdes/binary-string.ts";
+import { type BinaryString, int32String, int64At, int64String } from "../../serdes/binary-string.ts";
 import { RowIterator } from "../../stores/row-iterator.ts";
 import { decodeEntry, encodeEntry } from "../windows/buffer-entry.ts";
 
@@ -64,6 +64,12 @@ export class GraceBuffer {
   add(record: DelayedRecord, sequence: number): void {
     this.#write(timePrefix(record.timestampMs) + record.key + int32String(sequence), encode(record));
     this.#oldestMs = Math.min(this.#oldestMs, record.timestampMs);
+  }
+
+  /** The timestamp of the oldest record; Infinity if there is none. */
+  oldestMs(): number {
+    const [oldest] = this.#table.scan(timePrefix(this.#oldestMs), null, 1);
+    return oldest === undefined ? Infinity : int64At(oldest[0], 1);
   }
 
   /** Deletes the records up to and including `untilMs` and passes them to `listener`, oldest first. */

@@ -82,6 +82,7 @@ export class DelayedJoiner implements BuiltInProcessor<unknown, unknown, unknown
     metadata.set(this.#timeKey, this.#streamTimeMs).set(this.#sequenceKey, metadata.get(this.#sequenceKey) ?? 0);
     this.#limit = operator.holdBackTime(this.#timeKey, true, (timeMs) => this.#advance(timeMs));
     operator.onIdle((streamTimeMs) => this.#advance(streamTimeMs));
+    operator.reportHeld(() => this.#buffer.oldestMs());
   }
 
   process(record: AnyRecord, operator: Operator): void {

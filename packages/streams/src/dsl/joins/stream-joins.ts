@@ -93,6 +93,7 @@ export function joinStreams(
   const rightName = (base?: string) =>
     base === undefined ? rightGenerated : base + (isLeftOuter ? "-outer-other-join" : "-other-join");
   const mergeName = context.nodeName("KSTREAM-MERGE-", name, "-merge");
+  const timeGroup = leftWriter;
 
   const addSide = (writer: string, input: Stream, storeName: string, value: Serde<unknown>, isOuter: boolean) => {
     const windowSizeMs = windows.beforeMs + windows.afterMs;
@@ -114,6 +115,7 @@ export function joinStreams(
       label: "join window",
       parents: [input.node],
       stores,
+      timeGroup,
       create: () => sideWriter(side),
     });
     return side;
@@ -138,7 +140,9 @@ export function joinStreams(
   const addJoiner = (node: string, writer: string, other: JoinSide) => {
     const stores = join.unmatched === null ? [other.store.name] : [other.store.name, bufferName];
     const create = () => new SideJoiner(join, other === join.right);
-    context.addProcessor({ name: node, label, parents: [writer], stores, create });
+    // The left joiner releases the unmatched records of both sides.
+    const holdsRecords = join.unmatched !== null && other === join.right;
+    context.addProcessor({ name: node, label, parents: [writer], stores, holdsRecords, timeGroup, create });
     return node;
   };
   context.addProcessor({
@@ -175,7 +179,15 @@ function joinTable(
     grace = { ...serdes, periodMs: options.gracePeriodMs, buffer };
   }
   const create = () => (grace === null ? new LookupJoiner(join) : new DelayedJoiner(join, grace));
-  context.addProcessor({ name, label, parents: [input.node], stores, timeRole: "looks-up", create });
+  context.addProcessor({
+    name,
+    label,
+    parents: [input.node],
+    stores,
+    timeRole: "looks-up",
+    holdsRecords: grace !== null,
+    create,
+  });
   return { context, node: name, key, value: null, needsRepartition: false };
 }
 

@@ -85,12 +85,16 @@ export class SideJoiner implements BuiltInProcessor<unknown, unknown, unknown, u
     };
     this.#unmatched = unmatched;
     if (!this.#isLeft) return;
-    const follow = (timeMs: number) => {
+    const release = (timeMs: number) => {
       buffer.advance(timeMs);
       this.#release(unmatched, operator);
     };
+    // Only the test driver repeats the delay that Java adds when the join's own records advance its time (SJ5).
+    const isExact = operator.task.host.timing !== undefined;
+    const follow = (timeMs: number) => (isExact || timeMs > buffer.streamTimeMs ? release(timeMs) : undefined);
     buffer.start(operator.task.metadata, operator.holdBackTime(join.unmatched.name, true, follow));
-    operator.onIdle(follow);
+    operator.onIdle(release);
+    operator.reportHeld(() => buffer.oldestMs());
   }
 
   process(record: AnyRecord, operator: Operator): void {

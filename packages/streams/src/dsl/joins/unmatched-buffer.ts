@@ -81,6 +81,12 @@ export class UnmatchedBuffer {
     if ((isLeft ? this.#left : this.#right).get(rowKey) !== null) this.#write(rowKey, null);
   }
 
+  /** The timestamp of the oldest record; Infinity if there is none. */
+  oldestMs(): number {
+    const oldest = earlierOf(first(this.#left), first(this.#right));
+    return oldest === null ? Infinity : int64At(oldest[0], 0);
+  }
+
   /** Whether a record whose window ends `afterMs` after it should call `release`. */
   isDue(afterMs: number): boolean {
     return this.#markMs + afterMs + this.#windows.graceMs < this.streamTimeMs && this.#markMs !== EMPTY;

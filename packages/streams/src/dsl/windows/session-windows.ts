@@ -30,9 +30,8 @@ export class SessionWindowProcessor extends WindowedProcessor<unknown, SessionAg
 
   override init(operator: Operator): void {
     super.init(operator);
-    const { clock, host } = operator.task;
-    if (clock.watermarkMs === Infinity) return;
-    const table = host.storage.table(this.#storeName, "long-sessions");
+    if (operator.clock.watermarkMs === Infinity) return;
+    const table = operator.task.host.storage.table(this.#storeName, "long-sessions");
     this.#long = indexesByStore.get(this.store) ?? new LongSessions(this.store, table, this.time.timeMs);
     indexesByStore.set(this.store, this.#long);
   }

@@ -57,6 +57,12 @@ export class SuppressBuffer implements TaskStore<SuppressBuffer> {
     return this.#decode(this.#cache.get(key));
   }
 
+  /** Infinity if it is empty. */
+  firstBufferTimeMs(): number {
+    const [first] = this.#byTime.scan(int64String(this.earliestMs === Infinity ? 0 : this.earliestMs), null, 1);
+    return first === undefined ? Infinity : int64At(first[0], 0);
+  }
+
   /** `previous` is the key's current entry. */
   put(key: BinaryString, entry: BufferEntry | null, previous: BufferEntry | null): void {
     this.#account(key, entry, previous);

@@ -20,6 +20,8 @@ const PREFIX = "KTABLE-SUPPRESS-";
 interface Suppression {
   readonly isFinal: boolean;
   readonly waitMs: number;
+  /** How far the timestamp of an entry can be before its buffer time. */
+  readonly leadMs: number;
   readonly maxRecords: number;
   readonly maxBytes: number;
   readonly emitsEarly: boolean;
@@ -41,6 +43,7 @@ class SuppressProcessor implements BuiltInProcessor<unknown, Change<unknown>, un
     this.#operator = operator;
     this.#buffer = operator.getStateStore(this.#definition);
     this.#time = new OperatorTime(operator, this.#definition.name, () => this.#emitDue());
+    operator.reportHeld(() => this.#buffer.firstBufferTimeMs() - this.#rule.leadMs);
   }
 
   process(record: StreamRecord<unknown, Change<unknown>>): void {
@@ -60,7 +63,7 @@ class SuppressProcessor implements BuiltInProcessor<unknown, Change<unknown>, un
     if (!this.#isFull()) return;
     if (this.#rule.emitsEarly) buffer.evict(this.#isFull, this.#emit);
     // The results that wait only for the watermark are on disk, and their number depends on scheduling.
-    else if (buffer.earliestMs > this.#operator.task.clock.heldMs - this.#rule.waitMs) throw this.#fullError();
+    else if (buffer.earliestMs > this.#operator.clock.heldMs - this.#rule.waitMs) throw this.#fullError();
   }
 
   #emitDue(): void {
@@ -119,7 +122,8 @@ function suppressionOf(table: Table, rule: Suppressed): Suppression {
   } = isFinal
     ? checkedOptions("untilWindowCloses", ["maxRecords", "maxBytes"], rule.buffer)
     : checkedOptions("untilTimeLimit", ["maxRecords", "maxBytes", "whenFull"], rule.buffer);
-  return { isFinal, waitMs, maxRecords, maxBytes, emitsEarly: !isFinal && whenFull !== "shutDown" };
+  const leadMs = isFinal ? (table.windowSizeMs ?? 0) : 0;
+  return { isFinal, waitMs, leadMs, maxRecords, maxBytes, emitsEarly: !isFinal && whenFull !== "shutDown" };
 }
 
 function suppressedView(parent: TableView, definition: StoreDefinition<SuppressBuffer>): TableView {
@@ -143,7 +147,7 @@ function suppressedView(parent: TableView, definition: StoreDefinition<SuppressB
 }
 
 export function suppress(table: Table, rule: Suppressed, named: Named): Table {
-  const { context, key, value, graceMs } = table;
+  const { context, key, value, graceMs, windowSizeMs } = table;
   const suppression = suppressionOf(table, rule);
   const name = named.name ?? context.nodeName(PREFIX);
   const storeName = named.name === undefined ? context.storeName(PREFIX) : `${name}-store`;
@@ -157,8 +161,26 @@ export function suppress(table: Table, rule: Suppressed, named: Named): Table {
   table.enableOldValues(true);
   context.graph.addStore(definition);
   const create = () => new SuppressProcessor(definition, suppression);
-  context.addProcessor({ name, label: "suppress", parents: [table.node], stores: [storeName], create });
+  context.addProcessor({
+    name,
+    label: "suppress",
+    parents: [table.node],
+    stores: [storeName],
+    holdsRecords: true,
+    create,
+  });
   const view = () => suppressedView(table.view(), definition);
   const enableOldValues = () => true;
-  return { context, node: name, key, value, graceMs, queryableName: null, isVersioned: false, enableOldValues, view };
+  return {
+    context,
+    node: name,
+    key,
+    value,
+    graceMs,
+    windowSizeMs,
+    queryableName: null,
+    isVersioned: false,
+    enableOldValues,
+    view,
+  };
 }

@@ -146,6 +146,8 @@ function windowedTable(
     queryableName: options.store ?? null,
     isVersioned: false,
     graceMs: store.graceMs,
+    // The timestamp of a session is its end.
+    windowSizeMs: windows.kind === "session" ? 0 : sizeOf(windows),
     enableOldValues: () => (sendsOldValues = true),
     view: () => ({
       stores: [storeName],
@@ -172,7 +174,14 @@ export function aggregateWindows(
   return windowedTable(context, storeName, windowing, options, resultSerdes(grouped, aggregation), (create) => {
     const parents = [partitioned(grouped, storeName).node];
     const label = `windowed ${aggregation.label}`;
-    context.addProcessor({ name, label, parents, stores: [storeName], create: () => create(aggregation) });
+    context.addProcessor({
+      name,
+      label,
+      parents,
+      stores: [storeName],
+      holdsRecords: windowing.emitsFinal,
+      create: () => create(aggregation),
+    });
     return name;
   });
 }

@@ -53,7 +53,7 @@ export abstract class WindowedProcessor<
     const onAdvance = emitsFinal ? (previousMs: number) => this.#emitClosed(previousMs) : null;
     this.time = timesByStore.get(this.store) ?? new OperatorTime(operator, definition.name, onAdvance);
     timesByStore.set(this.store, this.time);
-    if (emitsFinal) return;
+    if (emitsFinal) return operator.reportHeld(() => this.#firstRowFrom(this.openFromMs));
     this.emitsUpdates = !this.store.setFlushListener(
       (key, now, old) => this.#emitStored(key, now, old),
       sendsOldValues,
@@ -114,7 +114,12 @@ export abstract class WindowedProcessor<
     } catch (error) {
       throw emissionError(this.operator, error);
     }
-    const [next] = store.segments.timeIndex!.scan(int64String(openFromMs), null, 1);
-    this.#earliestOpenMs = next === undefined ? Infinity : int64At(next[0], 0);
+    this.#earliestOpenMs = this.#firstRowFrom(openFromMs);
+  }
+
+  /** The time of the first row from this time on; Infinity if there is none. No result has an earlier timestamp. */
+  #firstRowFrom(timeMs: number): number {
+    const [next] = this.store.segments.timeIndex!.scan(int64String(Math.max(0, timeMs)), null, 1);
+    return next === undefined ? Infinity : int64At(next[0], 0);
   }
 }
