@@ -2,7 +2,9 @@
  * The same topologies and inputs give the same results on Apache Kafka's `TopologyTestDriver` and on ours: every
  * topic's records after each input, `describe()`, and the final stores. `VITRINE_TEST_SEED=N` tries other compositions.
  */
+import { graphOf } from "@vitrine/streams/embedding";
 import { beforeAll, expect, test } from "vitest";
+import { buildTopology } from "../../references/comparisons/streams/operators.ts";
 import type { Case, Program, Result } from "../../references/comparisons/streams/case.ts";
 import { DIFFERENCES } from "../../references/comparisons/streams/differences.ts";
 import { dslCases } from "../../references/comparisons/streams/dsl-cases.ts";
@@ -22,6 +24,14 @@ const CASES = [...dslCases(), ...windowCases(), ...joinCases(), ...randomCases(S
 function compare(given: Case, java: Result, ours: Result, differences = DIFFERENCES): string | null {
   const erased = (result: Result) => differences.reduce((rest, { erase }) => erase(rest, given), result);
   return mismatch(given.program, erased(java), erased(ours), ["Java", "ours"]);
+}
+
+/** The default time releases such results earlier than Java. `generated.test.ts` compares those with a batch. */
+function holdsResults({ operators }: Program): boolean {
+  const { subtopologies } = graphOf(buildTopology(operators)).plan("app");
+  return subtopologies.some(({ nodes }) =>
+    nodes.some((node) => node.kind === "processor" && node.holdsRecords === true),
+  );
 }
 
 /** A restart loses unlogged stores and a processor's fields, and schedules punctuators again. */
@@ -49,7 +59,7 @@ describeWith(streamsJars(), "vitrine/streams beside Kafka Streams", ({ classPath
   test.for(CASES.map((given) => [given.name, given] as const))("%s", ([, given]) => {
     const { program } = given;
     const java = referenceOf(program);
-    const ours = runOurs(program);
+    const ours = runOurs(program, "records");
     const found = compare(given, java, ours);
     if (found !== null) expect.fail(found);
 
@@ -58,21 +68,23 @@ describeWith(streamsJars(), "vitrine/streams beside Kafka Streams", ({ classPath
     expect(ours.drops).toEqual(expect.arrayContaining([...given.drops]));
     if (given.drops.length > 0) expect(java.droppedCount).toBeGreaterThan(0);
 
+    if (!holdsResults(program))
+      expect(mismatch(program, ours, runOurs(program, "sources"), ["records", "sources"])).toBeNull();
+
     if (!survivesRestarts(given)) return;
-    const dice = new Dice(`restarts of ${given.name}`);
     const stable = withoutWindowCaches(program);
-    const restarted = runOurs(stable, () => dice.chance(15));
-    const changed = mismatch(stable, stable === program ? ours : runOurs(stable), restarted, [
-      "without restarts",
-      "with restarts",
-    ]);
-    if (changed !== null) expect.fail(`ST9 a restart changed the result: ${changed}`);
+    for (const time of ["records", "sources"] as const) {
+      const dice = new Dice(`restarts of ${given.name}`);
+      const restarted = runOurs(stable, time, () => dice.chance(15));
+      const changed = mismatch(stable, runOurs(stable, time), restarted, ["without restarts", "with restarts"]);
+      if (changed !== null) expect.fail(`ST9 a restart changed the result, with time from the ${time}: ${changed}`);
+    }
   });
 
   test.for(DIFFERENCES.map((one) => [one.name, one] as const))("deliberate difference: %s", ([, difference]) => {
     const others = DIFFERENCES.filter((one) => one !== difference);
     const needsIt = (given: Case) => {
-      const [java, ours] = [referenceOf(given.program), runOurs(given.program)];
+      const [java, ours] = [referenceOf(given.program), runOurs(given.program, "records")];
       return compare(given, java, ours, others) !== null && compare(given, java, ours) === null;
     };
     expect(CASES.filter(({ name }) => difference.example.test(name)).some(needsIt)).toBe(true);

@@ -46,12 +46,17 @@ function linesOf(driver: TopologyTestDriver, { name, type }: Program["stores"][n
 }
 
 /** Restarts the driver before each step for which `restarts` returns true. */
-export function runOurs(program: Program, restarts = () => false): Result & { readonly drops: DropReason[] } {
+export function runOurs(
+  program: Program,
+  timeFollows: "sources" | "records",
+  restarts = () => false,
+): Result & { readonly drops: DropReason[] } {
   const { cache = true, deserialization = "fail", processing = "fail", production = "fail" } = program.config;
   const topology = buildTopology(program.operators);
   const description = topology.describe();
   using driver = new TopologyTestDriver(topology, {
     applicationId: "app",
+    timeFollows,
     deserializationExceptionHandler: deserialization,
     processingExceptionHandler: processing,
     productionExceptionHandler: production,

@@ -62,6 +62,11 @@ export interface ProcessingConfig {
   readonly idleTimeoutMs?: number;
   /** A record further ahead of the wall clock closes no windows. Default: one hour, and no limit in the test driver. */
   readonly maxTimestampAheadMs?: number;
+  /**
+   * With "records", an operator's time advances only with the records that it accepts, as in Java, and it does not wait
+   * for results that earlier operators hold. Default: "sources".
+   */
+  readonly timeFollows?: "sources" | "records";
   /** Gets a copy of each record that an operator drops as late. Default: none. */
   readonly lateRecordTopic?: string;
   /** Replaces the key and value of that copy. Bytes are written as they are, and other values as JSON. */

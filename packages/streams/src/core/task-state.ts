@@ -50,7 +50,10 @@ export class TaskState {
   constructor(id: string, subtopology: Subtopology, host: TaskHost) {
     this.id = id;
     this.host = host;
-    this.times = new TimeGraph(subtopology, this.clock, host.isInTransit !== undefined);
+    this.times = new TimeGraph(subtopology, this.clock, {
+      isWholeTopology: host.isInTransit !== undefined,
+      passesTime: host.config.timeFollows !== "records",
+    });
   }
 
   /** Runs `action` as if this record were being processed. */

@@ -73,6 +73,7 @@ const RULES = new Map(
     maxTaskIdleMs: integer(-1, Number.MAX_SAFE_INTEGER),
     idleTimeoutMs: integer(1, Number.MAX_SAFE_INTEGER),
     maxTimestampAheadMs: integer(0, Number.MAX_SAFE_INTEGER),
+    timeFollows: oneOf("sources", "records"),
     lateRecordTopic: NAME,
     lateRecordMapper: FUNCTION,
   } satisfies Record<keyof StreamsConfig, Rule>),

@@ -56,6 +56,13 @@ export interface NodeTime {
   hasTimers: boolean;
 }
 
+interface TimeOptions {
+  /** Time also passes through the topics that the task writes and then reads. */
+  readonly isWholeTopology: boolean;
+  /** If false, each operator follows only its own records, and none waits for a holder. */
+  readonly passesTime: boolean;
+}
+
 export class TimeGraph {
   /** Parents first. */
   readonly times: NodeTime[] = [];
@@ -65,11 +72,12 @@ export class TimeGraph {
   idleMs = -1;
   readonly #byNode = new Map<string, NodeTime>();
   readonly #byStore = new Map<string, NodeTime>();
+  readonly #passesTime: boolean;
   readonly #clock: EventClock;
 
-  /** With `isWholeTopology`, time also passes through the topics that the task writes and then reads. */
-  constructor({ nodes, stores }: Subtopology, clock: EventClock, isWholeTopology: boolean) {
+  constructor({ nodes, stores }: Subtopology, clock: EventClock, { isWholeTopology, passesTime }: TimeOptions) {
     this.#clock = clock;
+    this.#passesTime = passesTime;
     const parents = parentsOf(nodes, isWholeTopology);
     const timedStores = new Set(
       stores.flatMap(({ definition }) => (expiresByTime(definition.kind) ? definition.name : [])),
@@ -87,7 +95,7 @@ export class TimeGraph {
       for (const store of ownStores) this.#byStore.set(store, time);
       if (time.holders.size > 0 && (ownStores.length > 0 || members.some(holdsRecords))) time.clock = clock.child();
     }
-    const withTimers = new Set(nodes.filter(holdsRecords).map(({ name }) => name));
+    const withTimers = new Set(nodes.filter((node) => passesTime && holdsRecords(node)).map(({ name }) => name));
     for (const node of nodes.toReversed()) {
       if (!withTimers.has(node.name)) continue;
       this.of(node.name).hasTimers = true;
@@ -134,7 +142,7 @@ export class TimeGraph {
     if (origin !== undefined) time.origins.add(origin);
     // The times before it say nothing about the timestamps that it sets.
     if (setsTimestamps(parent)) return;
-    if (holder !== undefined) time.holders.add(holder);
+    if (holder !== undefined && this.#passesTime) time.holders.add(holder);
     if (parent.kind === "sink") time.internalTopics.add(parent.topic as string);
     const { origins, holders, internalTopics } = this.of(parent.name);
     for (const one of origins) time.origins.add(one);
