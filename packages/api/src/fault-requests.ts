@@ -185,5 +185,5 @@ export const FAULT_LIMITS = {
   expiryMsMax: 86_400_000,
 } as const;
 
-/** With this header set to `off`, no rule selects an HTTP request. A WebSocket's URL takes `?faults=off`. */
+/** With this header set to `off`, no rule selects an HTTP request. `?faults=off` does the same. */
 export const FAULTS_HEADER = "vitrine-faults";

@@ -11,8 +11,8 @@ import {
 import type { FastifyRequest } from "fastify";
 
 /** The console, the cluster's own processes and a test's checks opt out. Browsers cannot give a WebSocket a header. */
-export function isExempt({ headers, query, ws }: FastifyRequest): boolean {
-  return headers[FAULTS_HEADER] === "off" || (ws && (query as { faults?: unknown }).faults === "off");
+export function isExempt({ headers }: FastifyRequest): boolean {
+  return headers[FAULTS_HEADER] === "off";
 }
 
 /** Resolves after the rule's delay, or with null if no rule takes the request. */
