@@ -1,6 +1,5 @@
-import { HTTP_CLIENT_ID } from "@vitrine/broker";
 import { onBehalf } from "../src/requests/forwarding.ts";
-import { ANONYMOUS, errorFromCode, type Principal, ZERO_UUID } from "@vitrine/core";
+import { HTTP_CLIENT_ID, ANONYMOUS, errorFromCode, type Principal, ZERO_UUID } from "@vitrine/core";
 import { buildBatch } from "@vitrine/protocol";
 import {
   ApiKey,

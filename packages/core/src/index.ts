@@ -40,3 +40,4 @@ export { SCHEMA_ID_HEADERS, schemaIdHeader } from "./schema-id-header.ts";
 export * from "./disk-fault.ts";
 export { describeNoGoodCopy } from "./no-good-copy.ts";
 export * from "./user-state.ts";
+export * from "./own-clients.ts";

@@ -1,6 +1,6 @@
 /** Holds Kafka clients' requests before they reach the broker, while a `ClientHold` blocks them (IN17 to IN19). */
-import { type ApiRequest, type Broker, OWN_SOFTWARE, type RequestContext } from "@vitrine/broker";
-import { INTERNAL_LISTENER } from "@vitrine/core";
+import { type ApiRequest, type Broker, type RequestContext } from "@vitrine/broker";
+import { OWN_SOFTWARE, INTERNAL_LISTENER } from "@vitrine/core";
 import { ApiKey, type CreateTopicsRequest, type MetadataRequest, type ProduceRequest } from "@vitrine/protocol";
 import type { ClientHold } from "../init/client-hold.ts";
 

@@ -6,7 +6,6 @@
  */
 import {
   dismissLossesRequest,
-  HTTP_CLIENT_ID,
   onBehalf,
   type ApiRequest,
   type Broker,
@@ -18,6 +17,7 @@ import {
   type RequestContext,
 } from "@vitrine/broker";
 import {
+  HTTP_CLIENT_ID,
   type Action,
   type ActionChange,
   type ActionType,

@@ -1,5 +1,5 @@
 /** The one place where fault rules act on Kafka requests: between the listener and everything that serves them. */
-import { type FaultSubject, type FaultSync, type InjectedFault, isNode } from "@vitrine/core";
+import { OWN_SOFTWARE, type FaultSubject, type FaultSync, type InjectedFault, isNode } from "@vitrine/core";
 import {
   ApiKey,
   apiName,
@@ -9,7 +9,7 @@ import {
   newDescribeClusterResponse,
   tagJson,
 } from "@vitrine/protocol/types";
-import { type ApiRequest, OWN_SOFTWARE, type Reply, type RequestContext } from "../ports.ts";
+import { type ApiRequest, type Reply, type RequestContext } from "../ports.ts";
 import { unwrapForwarded } from "../requests/forwarding.ts";
 import type { BrokerParts } from "../requests/request.ts";
 import { type AnyTarget, FAULT_TARGETS, failureOf, topicNamesOf, withSessionPartitions } from "./fault-targets.ts";

@@ -3,9 +3,9 @@
  * immediately, and the connection is muted for the throttle time (KIP-219). Fetches are charged where their responses
  * are built, and controller mutations where they are decided.
  */
-import { ANONYMOUS, isNode, type Principal } from "@vitrine/core";
+import { HTTP_CLIENT_ID, ANONYMOUS, isNode, type Principal } from "@vitrine/core";
 import { ApiKey, type ProduceRequest } from "@vitrine/protocol/types";
-import { HTTP_CLIENT_ID, type ApiRequest, type Reply, type RequestContext } from "../ports.ts";
+import { type ApiRequest, type Reply, type RequestContext } from "../ports.ts";
 import { isFromHttp } from "../requests/forwarding.ts";
 import type { BrokerParts } from "../requests/request.ts";
 import type { QuotaClient } from "./client-limits.ts";

@@ -7,8 +7,16 @@
  * scope and SSO claims; present for a user if the sender has an authorizer), `by:` (the actor). The sender's own id
  * follows. A client's id always comes after `client:`, so that it is never read as a field (BA11).
  */
-import { ANONYMOUS, type Actor, isNode, type Principal, principalText, readPrincipal } from "@vitrine/core";
-import { type ApiRequest, HTTP_CLIENT_ID, type RequestContext } from "../ports.ts";
+import {
+  HTTP_CLIENT_ID,
+  ANONYMOUS,
+  type Actor,
+  isNode,
+  type Principal,
+  principalText,
+  readPrincipal,
+} from "@vitrine/core";
+import { type ApiRequest, type RequestContext } from "../ports.ts";
 
 const PRINCIPAL = /^for:(\d+):/;
 const LIMITS = /^with:(\d+):/;

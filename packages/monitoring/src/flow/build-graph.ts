@@ -7,9 +7,9 @@ import {
   type PipelineSnapshot,
   type ProblemList,
 } from "@vitrine/api";
-import { ANONYMOUS, counted, isHiddenGroup, isHiddenTopic } from "@vitrine/core";
+import { HTTP_CLIENT_ID, ANONYMOUS, counted, isHiddenGroup, isHiddenTopic } from "@vitrine/core";
 import type { TopicTraffic } from "@vitrine/monitoring/live-state";
-import { BROKER_CLIENT_ID, HTTP_CLIENT_ID, SERVICE_CLIENT_IDS, type Stage, stagesOf } from "./stages.ts";
+import { BROKER_CLIENT_ID, SERVICE_CLIENT_IDS, type Stage, stagesOf } from "./stages.ts";
 
 type Figures = Pick<FlowEdge, "rate" | "lag">;
 

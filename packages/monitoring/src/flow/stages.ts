@@ -16,7 +16,6 @@ export interface Stage {
   readonly clientIds: readonly string[];
 }
 
-export const HTTP_CLIENT_ID = "vitrine-http";
 /** Stands for `node-1`, `node-2` and so on, with which brokers write dead letters. */
 export const BROKER_CLIENT_ID = "node-N";
 const SQL_CLIENT_ID = "vitrine-sql";

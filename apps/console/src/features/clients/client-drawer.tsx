@@ -1,5 +1,6 @@
 import { clientColumns } from "@vitrine/api";
 import type { ClientFields } from "@vitrine/api";
+import { OWN_SOFTWARE } from "@vitrine/core";
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import { formatByteRate, formatInteger, formatRate, unknown } from "../../format/numbers.ts";
@@ -36,7 +37,10 @@ export function ClientDrawer({ wanted, actions, onClose }: ClientDrawerProps) {
           The connection was closed, or its broker is unreachable. A client that reconnects appears as a new connection.
         </p>
       ) : (
-        <ClientDetails client={client} actions={client.client_id === "" ? null : actions(client.client_id)} />
+        <ClientDetails
+          client={client}
+          actions={client.client_id === "" || OWN_SOFTWARE.has(client.software) ? null : actions(client.client_id)}
+        />
       )}
     </Drawer>
   );
