@@ -33,11 +33,14 @@ interface Step {
 }
 
 interface Draw {
-  below(end: number): number;
-  pick<T>(choices: readonly T[]): T;
+  readonly below: (end: number) => number;
+  readonly pick: <T>(choices: readonly T[]) => T;
   /** Adds a source topic with about this many records. `firstValues` precede the records of all other topics. */
-  source(count: number, firstValues?: readonly number[]): { readonly topic: string; readonly events: readonly Event[] };
-  table(): { readonly topic: string; readonly rows: ReadonlyMap<string, number> };
+  readonly source: (
+    count: number,
+    firstValues?: readonly number[],
+  ) => { readonly topic: string; readonly events: readonly Event[] };
+  readonly table: () => { readonly topic: string; readonly rows: ReadonlyMap<string, number> };
 }
 
 const MINUTE_MS = 60_000;

@@ -9,7 +9,11 @@ import { LocalRun } from "../testing/local-run.ts";
 
 /** `STREAMS_SEEDS=FROM-TO` runs others. */
 const [FIRST_SEED = 1, LAST_SEED = FIRST_SEED] = (process.env["STREAMS_SEEDS"] ?? "1-24").split("-").map(Number);
-const SEEDS = Array.from({ length: LAST_SEED - FIRST_SEED + 1 }, (_, index) => FIRST_SEED + index);
+/** Its watermark began again after each restart. */
+const FAILED_SEED = 1180;
+const SEEDS = new Set(Array.from({ length: LAST_SEED - FIRST_SEED + 1 }, (_, index) => FIRST_SEED + index)).add(
+  FAILED_SEED,
+);
 
 const recordOf = ({ key, value, timeMs }: Event) => ({ key, value: String(value), timestampMs: timeMs, headers: [] });
 const linesOf = (events: readonly Event[]) =>
@@ -58,13 +62,16 @@ function inTestDriver(program: Program): string[] {
   return resultsOf(program, run.unread("out"));
 }
 
-test.each(SEEDS)("SM13 to SM18: topology %i equals its batch computation, and emits every closed window", (seed) => {
-  const program = generateProgram(seed);
-  const expected = linesOf(program.expected);
-  expect(inTasks(program, seed, false), `as a backlog: ${program.title}`).toEqual(expected);
-  expect(inTasks(program, seed, true), `live: ${program.title}`).toEqual(expected);
-  expect(inTestDriver(program), `in the test driver: ${program.title}`).toEqual(expected);
-});
+test.each([...SEEDS])(
+  "SM13 to SM18: topology %i equals its batch computation, and emits every closed window",
+  (seed) => {
+    const program = generateProgram(seed);
+    const expected = linesOf(program.expected);
+    expect(inTasks(program, seed, false), `as a backlog: ${program.title}`).toEqual(expected);
+    expect(inTasks(program, seed, true), `live: ${program.title}`).toEqual(expected);
+    expect(inTestDriver(program), `in the test driver: ${program.title}`).toEqual(expected);
+  },
+);
 
 test("the generated topologies have results", () => {
   const counts = Array.from({ length: 100 }, (_, seed) => linesOf(generateProgram(seed).expected).length);

@@ -45,6 +45,12 @@ export class TaskWatermark {
     this.#state = state;
   }
 
+  /** False if its derived inputs are in time order, or are only looked up. */
+  get limitsTime(): boolean {
+    const { isOrdered, derivedInputs, lookupTopics } = this.plan;
+    return !isOrdered && derivedInputs.keys().some((topic) => !lookupTopics.has(topic));
+  }
+
   get seen(): SeenTimes {
     let streamsMs = this.#state.clock.heldMs;
     if (!this.plan.replacesTime) streamsMs = Math.max(streamsMs, this.#state.streamTimeMs);

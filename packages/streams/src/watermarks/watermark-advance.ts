@@ -31,7 +31,7 @@ export class WatermarkAdvance {
     // A changed topology may no longer have a watermark, but still hold results.
     if (metadata.has(WATERMARK_KEY)) this.#nextFollower = 0;
     const committedMs = (key: string) => (Number.isFinite(metadata.get(key)) ? metadata.get(key)! : -1);
-    clock.watermarkMs = watermark === null || watermark.plan.isOrdered ? Infinity : committedMs(WATERMARK_KEY);
+    clock.watermarkMs = watermark?.limitsTime ? committedMs(WATERMARK_KEY) : Infinity;
     clock.historyFromMs = watermark?.plan.historyStores.size ? committedMs(HISTORY_KEY) : Infinity;
     for (const [key, own] of times.ownClocks()) own.watermarkMs = committedMs(key);
     this.#publish();
