@@ -29,6 +29,15 @@ const ROUTES: readonly (readonly [RegExp, FaultRequestName])[] = [
   [/^POST \/queues\/:queue\/(?:acknowledge|jobs\/:receipt\/\w+)$/, "ShareAcknowledge"],
 ];
 
+const lostResponses = new WeakSet<ServerResponse>();
+
+/**
+ * Whether a rule has cut the connection after the request took effect, as a network would without the server knowing.
+ */
+export function isLostInTransit(response: ServerResponse): boolean {
+  return lostResponses.has(response);
+}
+
 interface Params {
   readonly topic?: string;
   readonly partition?: number;
@@ -120,7 +129,10 @@ function interceptResponse(reply: FastifyReply, fault: InjectedFault): void {
   const headers = reply.getHeaders() as Record<string, string>;
   const finish = (args: Parameters<ServerResponse["end"]>) => {
     for (const name of Object.keys(replacements)) Reflect.deleteProperty(raw, name);
-    if (rule.disconnect !== null) return void raw.destroy();
+    if (rule.disconnect !== null) {
+      lostResponses.add(raw);
+      return void raw.destroy();
+    }
     if (rule.error === null) return void raw.end(...args);
     const problem = injectedProblem(rule);
     for (const name of raw.getHeaderNames()) raw.removeHeader(name);

@@ -13,6 +13,7 @@ import {
 import { throwProblem, rejectRequest } from "@vitrine/operations";
 import { QUEUE_LIMITS } from "@vitrine/protocol/types";
 import type { FastifyInstance } from "fastify";
+import { isLostInTransit } from "../faults/route-faults.ts";
 import Type, { type TUnsafe } from "typebox";
 import { actorOf } from "../access/caller.ts";
 import { onQueue } from "../access/permissions.ts";
@@ -98,7 +99,8 @@ export function queueJobRoutes(app: FastifyInstance, context: HttpContext, gate:
         throw error;
       });
       if (reply.raw.destroyed) returnJobs();
-      else if (jobs.length > 0) reply.raw.once("close", () => reply.raw.writableFinished || returnJobs());
+      else if (jobs.length > 0)
+        reply.raw.once("close", () => reply.raw.writableFinished || isLostInTransit(reply.raw) || returnJobs());
       return sendJobs(reply, texts);
     },
   });
