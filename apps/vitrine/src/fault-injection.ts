@@ -108,10 +108,21 @@ interface FaultReply extends Omit<FaultStatus, "lastHits"> {
 }
 
 const WAIT_TIMEOUT_MS = 30_000;
+const HTTP_FIELDS = /\b(?:client_id|transactional_id|(?:response_)?delay_ms|expires_in_ms)\b/g;
+
+const toCamelCase = (name: string) => name.replaceAll(/_(.)/g, (_match, letter: string) => letter.toUpperCase());
 
 export async function injectFault(send: Send, options: FaultOptions): Promise<InjectedFault> {
+  if (typeof options !== "object" || options === null)
+    throw new TypeError(`inject() needs a rule, such as { request: "Produce", delayMs: 100 }; got ${String(options)}`);
   const body = renamed(options, (name) => name.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`));
-  const added = await send<FaultReply>("Vitrine could not add the fault rule", "POST", "/v1/faults", body);
+  const added = await send<FaultReply>("Vitrine could not add the fault rule", "POST", "/v1/faults", body).catch(
+    (error: Error) => {
+      // The cluster names the fields as HTTP has them.
+      error.message = error.message.replaceAll(HTTP_FIELDS, toCamelCase);
+      throw error;
+    },
+  );
   const { id, description } = added;
   const path = `/v1/faults/${id}`;
   /** The cluster forgets a removed rule, but a test may still read its hits. */
@@ -154,7 +165,6 @@ export async function injectFault(send: Send, options: FaultOptions): Promise<In
 }
 
 function statusOf({ state, hits, selected, last_hits, warnings }: FaultReply): FaultStatus {
-  const toCamelCase = (name: string) => name.replaceAll(/_(.)/g, (_match, letter: string) => letter.toUpperCase());
   const lastHits = last_hits.map((hit) => renamed(hit, toCamelCase) as FaultHit);
   return { state, hits, selected, lastHits, warnings };
 }

@@ -145,6 +145,32 @@ test("FI13 reads, transactions, commits and queue receives are selected", async 
   }
 });
 
+test("FI8 expiry releases a write, and an exhausted rule counts while it delays one", async () => {
+  const topic = await newTopic();
+  await inject({ request: "Produce", topic, delayMs: 300_000, expiresInMs: 500 });
+  expect((await write(topic, "released")).status).toBe(201);
+  const fault = await inject({ request: "Produce", topic, delayMs: 300_000, times: 1 });
+  const written = write(topic, "held");
+  await fault.waitForHits();
+  expect(await cluster.json(`/faults/${fault.id}`)).toMatchObject({
+    state: "exhausted",
+    holds_until_ms: expect.any(Number),
+  });
+  expect(await cluster.json("/cluster")).toMatchObject({ fault_rules: 1 });
+  await fault.remove();
+  expect((await written).status).toBe(201);
+});
+
+test("FI13 a job whose delivery is lost stays locked", async () => {
+  const topic = await newTopic();
+  await cluster.fetch(`/queues/${topic}`, json("PUT", {}));
+  await write(topic, "job");
+  await inject({ request: "ShareFetch", group: topic, disconnect: "after", times: 1 });
+  const receive = (query: string) => cluster.json(`/queues/${topic}/receive?wait=20s${query}`, { method: "POST" });
+  await expect(receive("&lock_ms=1000")).rejects.toThrow("fetch failed");
+  expect(await receive("")).toMatchObject({ jobs: [{ delivery_count: 2 }] });
+});
+
 test("FI14 frames fail in order, and a lost response leaves its record stored", async () => {
   const topic = await newTopic();
   const live = await LiveClient.open(cluster.url);

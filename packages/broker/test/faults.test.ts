@@ -51,6 +51,11 @@ class Gateway {
     this.cluster.pass(1);
   }
 
+  reset(): void {
+    this.#poll = { ...this.#poll, droppedUpToId: this.#poll.version };
+    this.inject(null);
+  }
+
   #sync(decisions: readonly FaultDecision[]): void {
     const poll = { ...this.#poll, sequence: this.#poll.sequence + 1, rules: this.#rules, decisions };
     this.#poll = poll;
@@ -230,6 +235,18 @@ test("FI5 FI8 later requests wait behind a delayed one, until its rule is remove
   gateway.inject(null);
   cluster.pass(100);
   expect(client.values("orders")).toEqual(["other connection", "a", "b"]);
+});
+
+test("FI8 a write that is delayed at a reset is never stored", () => {
+  const gateway = new Gateway();
+  const { cluster, client } = gateway;
+  gateway.inject({ request: "Produce", delayMs: 60_000 }, 1);
+  gateway.write("before the reset");
+  cluster.pass(100);
+  gateway.reset();
+  gateway.write("after it", ["orders"], { connectionId: "other" });
+  cluster.pass(2_000);
+  expect(client.values("orders")).toEqual(["after it"]);
 });
 
 test("FI3 a delayed response is that of a write that is already stored", () => {

@@ -77,24 +77,29 @@ export interface FaultSync {
   readonly ownerId: string;
   /** Increases with each poll, because an abandoned poll can arrive after its successor. */
   readonly sequence: number;
-  /** Increases whenever `rules` or `retainedIds` change. */
+  /** Increases whenever `rules`, `retainedIds` or `holdingCount` change. */
   readonly version: number;
   readonly rules: readonly FaultRule[];
-  /** The rules that were not removed, including ended ones, whose delays continue. */
+  /** The rules that were not removed and have not expired. Their delays continue. */
   readonly retainedIds: readonly number[];
+  /** How many exhausted rules may still delay a request. */
+  readonly holdingCount?: number;
+  /** A reset removed the rules up to this id, so the requests that they delay must not take effect. */
+  readonly droppedUpToId?: number;
   readonly decisions: readonly FaultDecision[];
 }
 
 /** A rule that has taken a request. */
 export interface InjectedFault {
+  /** Read it again after a delay: a reset turns the rule into one that disconnects. */
   readonly rule: FaultRule;
-  /** Calls `onEnd` after the delay, or as soon as the rule is removed. */
+  /** Calls `onEnd` after the delay, or as soon as the rule is removed or expires. */
   wait(delayMs: number, onEnd: () => void): void;
 }
 
 /** The fault rules in force in one process. Callbacks run within the broker's turn, and must not throw. */
 export interface FaultPoint {
-  /** The number of active rules, from all gateways. */
+  /** The number of rules that are active or still delay a request, from all gateways. */
   readonly ruleCount: number;
   /** Calls `onDecision` once, possibly at once. With `only`, no other rule is considered. */
   claim(subject: FaultSubject, onDecision: (fault: InjectedFault | null) => void, only?: FaultRule): void;

@@ -47,9 +47,9 @@ export async function addFault(api: ClusterApi, options: AddOptions): Promise<vo
 
 export async function listFaults(api: ClusterApi, options: CommonOptions): Promise<void> {
   const { faults } = await api.json<FaultList>("GET", "/faults");
-  const rows = faults.map(({ id, state, hits, expires_ms, description }) => [
+  const rows = faults.map(({ id, state, hits, expires_ms, holds_until_ms, description }) => [
     id,
-    state,
+    typeof holds_until_ms === "number" ? `${state}, still delaying` : state,
     hits,
     state === "active" ? new Date(expires_ms).toISOString() : null,
     description,

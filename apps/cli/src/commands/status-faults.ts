@@ -34,7 +34,7 @@ export async function readFaults(
     Promise.any(urls.map(async (url) => (await read<ClusterReply>(`${url}/v1/cluster`)).fault_rules ?? 0));
   const listAt = async (gateway: string) =>
     (await read<FaultList>(`${gateway}/v1/faults`)).faults
-      .filter(({ state }) => state === "active")
+      .filter((fault) => fault.state === "active" || typeof fault.holds_until_ms === "number")
       .map(({ id, description, hits }) => ({ id, gateway, description, hits }));
   const count = await countAt(brokers)
     .catch(() => countAt(gateways))

@@ -18,7 +18,7 @@ import { reportingSlowStart } from "./slow-start.ts";
 const STOP_WITHIN_MS = 2_000;
 const NO_PROCESS_CONTROL =
   "process control is not available because this cluster runs in a single process; " +
-  "start it without --ephemeral, or with more brokers";
+  "start it with more brokers (--brokers 3, or brokers: 3 in startVitrine), or without --ephemeral";
 
 export async function runInOneProcess(plan: Run): Promise<StartFailure | null> {
   const { directory, progress, stop, onStop } = plan;

@@ -5,7 +5,7 @@ import { FAULT_LIMITS } from "../fault-requests.ts";
 import { literals, Nullable, PartitionSchema, strictObject } from "./common.ts";
 
 const Transport = literals(["kafka", "http", "websocket"]);
-const Name = (description: string) => Type.Optional(Type.String({ maxLength: 1_000, description }));
+const Name = (description: string) => Type.Optional(Type.String({ minLength: 1, maxLength: 1_000, description }));
 const Delay = (description: string) =>
   Type.Optional(Type.Integer({ minimum: 0, maximum: FAULT_LIMITS.delayMs, description }));
 const Count = (minimum: number, description: string) =>
@@ -61,6 +61,7 @@ export const Fault = Type.Object({
   state: literals(["active", "exhausted", "expired", "removed"]),
   created_ms: Type.Integer({ description: "in milliseconds since 1970" }),
   expires_ms: Type.Integer({ description: "in milliseconds since 1970" }),
+  holds_until_ms: Nullable(Type.Integer({ description: "set while an exhausted rule still delays its last hits" })),
   selected: Type.Integer({ description: "requests that it selected, including those that skip and share let pass" }),
   hits: Type.Integer({ description: "requests that it took" }),
   last_hits: Type.Array(FaultHit, { description: `at most ${FAULT_LIMITS.listedHits}, oldest first` }),

@@ -123,7 +123,7 @@ export class FaultGate {
     const { id, disconnect, error, responseDelayMs } = fault.rule;
     const send = () => {
       if (disconnect !== null) {
-        from.recordRejection?.(`sent a ${apiName(request.apiKey)} request, and fault rule ${id} closed the connection`);
+        from.recordRejection?.(`sent ${apiName(request.apiKey)}, and fault rule ${id} closed the connection`);
         this.#reply(reply, "close");
       } else if (error === null) this.#reply(reply, response);
       else this.#reply(reply, targetOf(request).fail(request.body, this.#failureOf(request, fault), response));

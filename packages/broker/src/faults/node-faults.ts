@@ -21,7 +21,7 @@ import type { Runtime } from "../runtime/runtime.ts";
 const POLL_WAIT_MS = 1_000;
 /** A gateway that is silent for this long has died, and its rules end. It is long enough for a starved CI runner. */
 const LEASE_MS = 10_000;
-/** The purgatory key of the delays, which end early when their rule is removed. */
+/** The purgatory key of the delays, which end early when their rule is removed or expires. */
 const DELAYS_KEY = "fault delays";
 
 interface PendingClaim extends FaultClaim {
@@ -142,11 +142,18 @@ export class NodeFaults implements BrokerPart {
       id,
       matches,
       onDecision: (rule) =>
-        rule === null
-          ? this.#askOwners(others, onDecision)
-          : onDecision({ rule, wait: (delayMs, onEnd) => this.#wait(ownerId, rule, delayMs, onEnd) }),
+        rule === null ? this.#askOwners(others, onDecision) : onDecision(this.#faultOf(owner, rule)),
     });
     this.#respond(owner);
+  }
+
+  #faultOf(owner: Owner, rule: FaultRule): InjectedFault {
+    return {
+      get rule(): FaultRule {
+        return rule.id <= (owner.last.droppedUpToId ?? 0) ? { ...rule, error: null, disconnect: "before" } : rule;
+      },
+      wait: (delayMs, onEnd) => this.#wait(owner.last.ownerId, rule, delayMs, onEnd),
+    };
   }
 
   /** `onEnd` is an input of a later turn, because the purgatory settles after a turn's writes were submitted. */
@@ -171,7 +178,10 @@ export class NodeFaults implements BrokerPart {
   }
 
   #countRules(): void {
-    this.ruleCount = [...this.#owners.values()].reduce((count, { last }) => count + last.rules.length, 0);
+    this.ruleCount = [...this.#owners.values()].reduce(
+      (count, { last }) => count + last.rules.length + (last.holdingCount ?? 0),
+      0,
+    );
   }
 }
 

@@ -84,8 +84,12 @@ export function faultRoutes(app: FastifyInstance, context: HttpContext, gate: Ta
 }
 
 /** Removes one rule or all. Only active rules get an audit log entry, because the others no longer had an effect. */
-export async function removeFaults(request: FastifyRequest, rules: FaultRules, id?: number): Promise<Fault[]> {
-  const removed = await rules.remove(id);
+export async function removeFaults(
+  request: FastifyRequest,
+  rules: FaultRules,
+  ...selection: Parameters<FaultRules["remove"]>
+): Promise<Fault[]> {
+  const removed = await rules.remove(...selection);
   const active = removed.filter(({ state }) => state === "removed");
   const changes = active.map((fault) => changeOf(fault, fault.description, null));
   if (changes.length > 0) request.engine.noteAction("alter-fault-rules", changes);

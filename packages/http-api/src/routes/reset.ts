@@ -33,7 +33,7 @@ export function resetRoutes(app: FastifyInstance, options: RouteOptions): void {
         });
       // First, so that a delayed write cannot reach a recreated topic, and no rule fails the seed records.
       const { faultRules } = request.context;
-      if (faultRules !== null) await removeFaults(request, faultRules);
+      if (faultRules !== null) await removeFaults(request, faultRules, undefined, { dropsRequests: true });
       const local = options.security?.local;
       const keepsUser = (name: string) =>
         name === request.principal.name || local!.authorizer.isSuperUser({ type: "User", name });

@@ -15,6 +15,8 @@ interface Entry {
 export class FaultLedger {
   /** Increases whenever the nodes need a new copy of the rules. */
   version = 0;
+  /** The last rule that a reset has removed. */
+  droppedUpToId = 0;
   /** Oldest first. */
   readonly #entries = new Map<number, Entry>();
   #lastId = 0;
@@ -37,6 +39,7 @@ export class FaultLedger {
       state: "active",
       created_ms: wallMs,
       expires_ms: wallMs + body.expires_in_ms!,
+      holds_until_ms: null,
       selected: 0,
       hits: 0,
       last_hits: [],
@@ -69,20 +72,34 @@ export class FaultLedger {
       const partitions = match.partitions && [...match.partitions];
       fault.last_hits.push({ time_ms: wallMs, ...match, client_id: clientId, partitions });
       if (fault.last_hits.length > FAULT_LIMITS.listedHits) fault.last_hits.shift();
+      const holdMs = entry.rule.delayMs + entry.rule.responseDelayMs;
+      if (holdMs > 0 && fault.hits + 1 === times) fault.holds_until_ms = wallMs + holdMs;
       if (++fault.hits === times) this.#end(fault, "exhausted");
       return entry.rule;
     }
     return null;
   }
 
+  /** The exhausted rules whose last hits are still delayed. */
+  holdingCount(): number {
+    return this.list().filter(({ holds_until_ms: untilMs }) => untilMs !== null).length;
+  }
+
+  /** Call it when an active rule's time is up, and when the delays of an exhausted one have passed. */
   expire(id: number): void {
     const fault = this.get(id);
     if (fault?.state === "active") this.#end(fault, "expired");
+    else if (fault !== undefined && fault.holds_until_ms !== null) {
+      fault.holds_until_ms = null;
+      this.version++;
+    }
   }
 
-  remove(id: number): void {
+  remove(id: number, dropsRequests = false): void {
     const fault = this.get(id);
     if (fault === undefined) return;
+    if (dropsRequests) this.droppedUpToId = Math.max(this.droppedUpToId, id);
+    fault.holds_until_ms = null;
     if (fault.state === "active") fault.state = "removed";
     this.#entries.delete(id);
     this.version++;

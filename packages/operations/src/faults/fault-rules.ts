@@ -20,7 +20,7 @@ export class FaultRules {
   readonly #ownerId = randomUUID();
   readonly #ledger = new FaultLedger();
   readonly #links = new Map<NodeId | typeof THIS_PROCESS, NodeLink>();
-  readonly #expiryTimers = new Map<number, NodeJS.Timeout>();
+  readonly #timers = new Map<number, { readonly dueMs: number; readonly timer: NodeJS.Timeout }>();
   readonly #waiters = new Set<() => void>();
 
   /** `engine` must act as the node, which makes it use the brokers' peer listeners. */
@@ -38,11 +38,6 @@ export class FaultRules {
   /** Resolves when the rule is in force on every running broker (FI6). Throws a problem if it is invalid. */
   async add(body: FaultBody): Promise<Fault> {
     const fault = this.#ledger.add(body, Date.now());
-    const expire = () => {
-      this.#ledger.expire(fault.id);
-      this.#update();
-    };
-    this.#expiryTimers.set(fault.id, setTimeout(expire, fault.rule.expires_in_ms).unref());
     await this.#distribute();
     return this.#describe(fault);
   }
@@ -59,10 +54,13 @@ export class FaultRules {
     return this.#describe(fault);
   }
 
-  /** Removes one rule or all, and returns their final state. The requests that they delay continue at once. */
-  async remove(id?: number): Promise<Fault[]> {
+  /**
+   * Removes one rule or all, and returns their final state. The requests that they delay continue at once, or with
+   * `dropsRequests` lose their connection, so that they cannot write into a cluster that has been reset.
+   */
+  async remove(id?: number, { dropsRequests = false } = {}): Promise<Fault[]> {
     const removed = this.#ledger.list().filter((fault) => (id ?? fault.id) === fault.id);
-    for (const fault of removed) this.#ledger.remove(fault.id);
+    for (const fault of removed) this.#ledger.remove(fault.id, dropsRequests);
     if (removed.length > 0) await this.#distribute();
     return removed.map((fault) => this.#describe(fault));
   }
@@ -80,17 +78,33 @@ export class FaultRules {
 
   #update(): void {
     if (this.#ledger.version === 0) return;
-    for (const [id, timer] of this.#expiryTimers) {
-      if (this.#ledger.get(id)?.state === "active") continue;
-      clearTimeout(timer);
-      this.#expiryTimers.delete(id);
-    }
+    this.#setTimers();
     const others = this.#engine.brokers().filter(({ id }) => id !== this.#engine.selfId);
     for (const node of [THIS_PROCESS, ...others.map(({ id }) => id)] as const) {
       if (!this.#links.has(node)) this.#links.set(node, this.#openLink(node));
       this.#links.get(node)!.update();
     }
     for (const check of this.#waiters) check();
+  }
+
+  /** An active rule has a timer for its expiry, and an exhausted one for the end of its delays. */
+  #setTimers(): void {
+    const dueMsOf = (fault?: FaultState) =>
+      fault?.state === "active" ? fault.expires_ms : (fault?.holds_until_ms ?? null);
+    for (const [id, { dueMs, timer }] of this.#timers) {
+      if (dueMs === dueMsOf(this.#ledger.get(id))) continue;
+      clearTimeout(timer);
+      this.#timers.delete(id);
+    }
+    for (const fault of this.#ledger.list()) {
+      const dueMs = dueMsOf(fault);
+      if (dueMs === null || this.#timers.has(fault.id)) continue;
+      const expire = () => {
+        this.#ledger.expire(fault.id);
+        this.#update();
+      };
+      this.#timers.set(fault.id, { dueMs, timer: setTimeout(expire, Math.max(1, dueMs - Date.now())).unref() });
+    }
   }
 
   #openLink(node: NodeId | typeof THIS_PROCESS): NodeLink {

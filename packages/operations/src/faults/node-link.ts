@@ -48,7 +48,7 @@ export class NodeLink {
   #hasWork(): boolean {
     const { ledger } = this.#host;
     if (!this.#host.isWanted()) return false;
-    if (ledger.activeRules().length > 0) return true;
+    if (ledger.activeRules().length > 0 || ledger.holdingCount() > 0) return true;
     // A node that cannot be reached drops its rules when its lease ends.
     return this.failure === null && (this.confirmedVersion !== ledger.version || this.#decisions.length > 0);
   }
@@ -78,7 +78,9 @@ export class NodeLink {
       sequence: ++this.#sequence,
       version,
       rules: ledger.activeRules(),
-      retainedIds: ledger.list().map(({ id }) => id),
+      retainedIds: ledger.list().flatMap(({ id, state }) => (state === "expired" ? [] : id)),
+      holdingCount: ledger.holdingCount(),
+      droppedUpToId: ledger.droppedUpToId,
       decisions: this.#decisions,
     };
     const result = await this.#host.send(poll, abort.signal);

@@ -18,10 +18,15 @@ const HITS_SHOWN = 10;
 /** The brokers' count trails the list by a report. */
 const COUNT_SETTLES_MS = 3_000;
 
-/** Active rules first, then the newest. Renders nothing while there are none. */
+const isInForce = (fault: Fault) => fault.state === "active" || fault.holds_until_ms !== null;
+
+/**
+ * The rules in force, in the order in which they apply, and then the newest of the others. Renders nothing while there
+ * are none.
+ */
 export function FaultRulesPanel({ faults: { rules, activeCount, listError, guard } }: { faults: Faults }) {
-  const active = rules.filter(({ state }) => state === "active").toReversed();
-  const ended = rules.filter(({ state }) => state !== "active").toReversed();
+  const active = rules.filter(isInForce);
+  const ended = rules.filter((fault) => !isInForce(fault)).toReversed();
   const unlisted = activeCount - active.length;
   const isElsewhere = useDelayedFlag(unlisted > 0 && listError === null, COUNT_SETTLES_MS);
   if (rules.length === 0 && !isElsewhere && (activeCount === 0 || listError === null)) return null;
@@ -58,13 +63,13 @@ export function FaultRulesPanel({ faults: { rules, activeCount, listError, guard
 
 function Rule({ fault, guard }: { fault: Fault; guard: Faults["guard"] }) {
   const { id, state, hits, rule } = fault;
-  const isActive = state === "active";
+  const isActive = isInForce(fault);
   return (
     <li className="flex flex-col gap-1 px-4 py-2.5 text-sm" data-testid={`fault-rule-${id}`} data-state={state}>
       <div className="flex flex-wrap items-center gap-x-3 gap-y-1">
         <span className="w-24 shrink-0">
           <Status soft tone={isActive ? "warn" : "quiet"} icon={isActive ? Zap : undefined}>
-            {STATE_LABELS[state]}
+            {fault.holds_until_ms === null ? STATE_LABELS[state] : "Delaying"}
           </Status>
         </span>
         <span className="min-w-0 grow basis-full wrap-anywhere sm:basis-64">
@@ -74,7 +79,7 @@ function Rule({ fault, guard }: { fault: Fault; guard: Faults["guard"] }) {
         <span className="num" data-testid={`fault-rule-${id}-hits`}>
           {rule.times === undefined ? plural(hits, "hit") : `${formatInteger(hits)} of ${plural(rule.times, "hit")}`}
         </span>
-        {isActive && <TimeLeft expiresMs={fault.expires_ms} />}
+        {isActive && <TimeLeft expiresMs={fault.holds_until_ms ?? fault.expires_ms} />}
         <RemoveButton
           {...guard}
           path={`/faults/${id}`}
