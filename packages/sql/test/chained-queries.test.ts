@@ -69,3 +69,26 @@ test("after regrouping, partitions count in timestamp order, and each keeps its 
     ]),
   );
 });
+
+test("rows count in timestamp order after an upstream query that changes their key", async () => {
+  const { client } = startService(cluster.engine, "rekeyed");
+  await client.run(`${EARLIEST} ${stream("ticks").replace("v INT", "g INT, v INT")}
+    CREATE STREAM by_g AS SELECT * FROM ticks PARTITION BY g;
+    CREATE TABLE closes AS SELECT g, LATEST_BY_OFFSET(v) AS c, COUNT(*) AS n FROM by_g GROUP BY g;`);
+  for (const [index, [k, v]] of [
+    ["a", 9],
+    ["d", 2],
+  ].entries()) {
+    await client.run(`INSERT INTO ticks (ROWTIME, k, g, v) VALUES (${startMs + Number(v)}, '${k}', 1, ${v});`);
+    await until(async () => expect(await client.rows("SELECT c, n FROM closes")).toEqual([[9, index + 1]]));
+  }
+});
+
+test("an outer join emits the unmatched row of a quiet partition", async () => {
+  const { client } = startService(cluster.engine, "quiet");
+  await client.run(`${EARLIEST} ${["placed", "paid"].map(stream).join(" ")} ${insert("placed", 1)}
+    ${insert("placed", 20).replace("'a'", "'d'")}
+    CREATE STREAM unpaid AS SELECT o.k, o.v FROM placed o
+      LEFT JOIN paid p WITHIN 1 MINUTE GRACE PERIOD 0 SECONDS ON o.k = p.k WHERE p.v IS NULL;`);
+  await until(async () => expect(await client.rows("SELECT * FROM unpaid")).toEqual([["a", 1]]));
+});

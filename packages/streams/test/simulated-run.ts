@@ -37,7 +37,7 @@ interface Slot {
   uncommitted: (readonly [topic: string, partition: number, record: OutputRecord])[];
 }
 
-const SETTLING_SWEEPS = 10;
+const SETTLING_SWEEPS = 16;
 
 /** As in production, a task gets marks only while it holds something back. */
 function needsRound({ task }: Slot): boolean {

@@ -1,10 +1,11 @@
-/** The queries whose progress a query's windows and joins must follow (XC20). */
+/** The queries whose progress a query's windows, joins and order must follow (XC20). */
 import { graphOf, type Upstream } from "@vitrine/streams/embedding";
 import type { CatalogState } from "../catalog/catalog-state.ts";
 import type { QueryDefinition } from "../catalog/command.ts";
 import type { RegistryAccess } from "../formats/registry-access.ts";
 import type { Step } from "../planner/plan.ts";
 import { sourcesOf, stepsOf } from "../planner/sources.ts";
+import { dependsOnOrder } from "../topology/aggregates.ts";
 import { buildPersistent } from "../topology/build.ts";
 
 export interface UpstreamQueries {
@@ -15,7 +16,9 @@ export interface UpstreamQueries {
 export const NO_UPSTREAM: UpstreamQueries = { queries: [], writtenTopics: [] };
 
 const usesEventTime = (step: Step) =>
-  step.kind === "join" ? step.produces === "STREAM" : step.kind === "aggregate" && step.window !== null;
+  step.kind === "join"
+    ? step.produces === "STREAM"
+    : step.kind === "aggregate" && (step.window !== null || dependsOnOrder(step));
 
 export function upstreamQueriesOf(root: Step, state: CatalogState): UpstreamQueries {
   try {

@@ -19,6 +19,10 @@ export function aggregateTimeSlot({ groupBy, calls }: Aggregate): number {
   return groupBy.length + calls.length;
 }
 
+export function dependsOnOrder({ calls }: Aggregate): boolean {
+  return calls.some(({ name }) => name.endsWith("_BY_OFFSET"));
+}
+
 function partsOf(context: BuildContext, step: Aggregate) {
   const aggregator = new Aggregator(step.calls, context.onProblem, step.window?.type === "HOPPING");
   const { key, value: state } = groupSerdes(context, step, aggregator);
@@ -62,14 +66,17 @@ export function aggregateStream(context: BuildContext, step: Aggregate, input: R
   // Tasks are synchronous, so they can share this. The offsets of different partitions are not comparable.
   let [position, followsUpTo] = [0, Infinity];
   const readPosition: Parameters<typeof addOperator<Row, Row>>[3] = (record, operator) => {
-    const { source } = operator.task.cursor;
-    // The offsets of a repartition topic only show which of its writers was the fastest.
-    followsUpTo = source?.followsMs ?? Infinity;
-    if (followsUpTo < Infinity) position = Math.min(record.timestampMs, followsUpTo);
-    else position = isSingleTask ? position + 1 : (source?.offset ?? position);
+    const { clock, cursor, host, isTimeOrdered } = operator.task;
+    const { source } = cursor;
+    if (isTimeOrdered) {
+      // The offsets of a repartition topic only show which of its writers was the fastest.
+      const { timestampMs } = record;
+      position = clock.isFuture(timestampMs) ? Math.min(source?.followsMs ?? Infinity, host.nowMs()) : timestampMs;
+      followsUpTo = Math.max(position, source?.followsMs ?? -1);
+    } else [position, followsUpTo] = [isSingleTask ? position + 1 : (source?.offset ?? position), Infinity];
     operator.emit(record);
   };
-  const role = step.calls.some(({ name }) => name.endsWith("_BY_OFFSET")) ? "depends-on-order" : undefined;
+  const role = dependsOnOrder(step) ? "depends-on-order" : undefined;
   const groups = addOperator(rows, `${id}-offset`, "read offset", readPosition, role).groupByKey();
   const add = (_key: Row, row: Row, state: GroupState) => aggregator.add(state, row, position, followsUpTo);
   if (window === null) return resultRows(step, groups.aggregate(initial, add, materialized), aggregator);

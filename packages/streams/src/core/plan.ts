@@ -31,7 +31,7 @@ export interface ProcessorPlan extends NodeBase {
   readonly timeRole?: "looks-up" | "sets-timestamps" | undefined;
   /** It emits records when time passes, later than it received them (SM14). */
   readonly holdsRecords?: boolean | undefined;
-  /** Its result depends on the order of the records that it gets straight from a repartition topic (SM17). */
+  /** Its result depends on the order of its records (SM17). */
   readonly dependsOnOrder?: boolean | undefined;
   /** The nodes of one operator that have this name share their time (SM13). */
   readonly timeGroup?: string | undefined;

@@ -47,7 +47,11 @@ export class TaskState {
   blockedCount = 0;
   isCommitRequested = false;
 
+  /** Whether the records of one of its inputs count in timestamp order (SM17). */
+  readonly isTimeOrdered: boolean;
+
   constructor(id: string, subtopology: Subtopology, host: TaskHost) {
+    this.isTimeOrdered = subtopology.sourceTopics.some((topic) => host.timing?.order?.topics.has(topic));
     this.id = id;
     this.host = host;
     this.times = new TimeGraph(subtopology, this.clock, {

@@ -255,7 +255,10 @@ export class LocalTask {
     const { subtopology } = this.#spec;
     const partitionCount = (topic: string) => engine.topic(topic)?.partitions.length;
     return {
-      reader: flows.readerPlan(subtopology, partitionCount, settings.idleTimeoutMs !== undefined),
+      reader: flows.readerPlan(subtopology, partitionCount, {
+        hasIdleTimeout: settings.idleTimeoutMs !== undefined,
+        isShared: isEngineShared,
+      }),
       order: flows.orderPlan(subtopology, partitionCount),
       peers: flows.peersOf(subtopology),
       // Another SQL query may start to read any result.

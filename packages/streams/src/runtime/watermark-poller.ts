@@ -100,7 +100,7 @@ export class WatermarkPoller {
     if (stalled.size > 0)
       this.#warn(
         `a task before ${[...stalled].join(", ")} holds results, and its source partition has no newer records; ` +
-          "set an idle timeout, so that its time follows the clock",
+          "set an idle timeout in the application or query that writes it",
       );
   }
 
@@ -108,8 +108,9 @@ export class WatermarkPoller {
     const { flows, applicationId } = this.#host;
     const startMs = (this.#lastRoundMs = performance.now());
     const inputs = [...new Set(tasks.flatMap((task) => (task.watermark ? task.subtopology.sourceTopics : [])))];
+    const shared = tasks.flatMap(({ watermark }) => watermark?.plan.sharedSinks ?? []).map(({ topic }) => topic);
     const peers = tasks.flatMap(({ leadLimit }) => leadLimit?.peers ?? []);
-    const sinks = flows.sinksBefore(inputs);
+    const sinks = flows.sinksBefore([...inputs, ...shared]);
     const groups = new Set(sinks.map(({ group }) => group));
     if (peers.length > 0 || this.#host.standby().length > 0) groups.add(applicationId);
     const topics = new Set([...inputs, ...sinks.flatMap(topicsOf), ...peers.flatMap((peer) => peer.sourceTopics)]);

@@ -31,6 +31,8 @@ export interface ReaderPlan {
   readonly derivedInputs: ReadonlyMap<string, DerivedInput>;
   /** Its only input is in time order, so the marks advance its time but do not limit it. */
   readonly isOrdered: boolean;
+  /** The sinks whose held results it releases by the time of its sibling tasks, while it has no input (SM16). */
+  readonly sharedSinks: readonly SinkFlow[];
   /** Whether a processor may replace timestamps, so that stream time says nothing about the operators. */
   readonly replacesTime: boolean;
   /** The topics and the stores of SM7. */
@@ -38,8 +40,10 @@ export interface ReaderPlan {
   readonly historyStores: ReadonlySet<string>;
 }
 
+const NO_LOOKUPS = { lookupTopics: new Set<string>(), historyStores: new Set<string>() };
+
 export interface OrderPlan {
-  /** The repartition topics whose records count in timestamp order. */
+  /** The derived topics whose records count in timestamp order. */
   readonly topics: ReadonlySet<string>;
   /** The sinks that mark the records which they write out of that order. */
   readonly sinks: ReadonlySet<string>;
@@ -97,40 +101,47 @@ export class FlowGraph {
   }
 
   /** Whether one task writes the topic in the order of one source partition, if it is derived at all. */
-  isOrdered(topic: string, partitionCount: (topic: string) => number | undefined): boolean {
+  #isOrdered(topic: string, partitionCount: (topic: string) => number | undefined): boolean {
     if (!this.isDerived(topic)) return true;
     const writers = this.sinksTo(topic).map(({ subtopology }) => subtopology);
     const [input, ...others] = writers.flatMap(({ sourceTopics }) => sourceTopics);
     if (!this.#plan.repartitionTopics.has(topic) || input === undefined || others.length > 0) return false;
     if (writers.some(({ nodes }) => nodes.some(holdsRecords))) return false;
-    return partitionCount(input) === 1 && this.isOrdered(input, partitionCount);
+    return partitionCount(input) === 1 && this.#isOrdered(input, partitionCount);
   }
 
-  /** Which of its inputs count in timestamp order, and which of its sinks have an order of their own to keep (SM17). */
+  /** Which inputs count in timestamp order, and which of its sinks have an order of their own to keep (SM17). */
   orderPlan(subtopology: Subtopology, partitionCount: (topic: string) => number | undefined): OrderPlan {
     const { subtopologies, repartitionTopics } = this.#plan;
-    const isInterleaved = (topic: string) => repartitionTopics.has(topic) && !this.isOrdered(topic, partitionCount);
-    const topics = new Set(subtopologies.flatMap(orderedTopicsOf).filter(isInterleaved));
+    const isInterleaved = (topic: string) => this.#isInterleaved(topic, partitionCount);
+    // An upstream query that keeps its keys writes each key from one task, in the order of its source.
+    const isRegrouped = (topic: string): boolean =>
+      repartitionTopics.has(topic) ||
+      (this.isDerived(topic) &&
+        this.sinksTo(topic).some((sink) => changesKeys(sink.subtopology) || topicsOf(sink).some(isRegrouped)));
+    const topics = new Set(
+      subtopologies.flatMap(orderedTopicsOf).filter((topic) => isInterleaved(topic) && isRegrouped(topic)),
+    );
     // The updates of a table replace one another in the order in which they are emitted, whatever caused them.
     const hasTable = subtopology.nodes.some(({ label }) => label === "toStream");
+    const hasOrder = (sink: SinkFlow) => hasTable || !topicsOf(sink).some(isInterleaved);
     const sinks = this.#sinks.filter(
-      (sink) =>
-        sink.subtopology === subtopology && topics.has(sink.topic) && (hasTable || !topicsOf(sink).some(isInterleaved)),
+      (sink) => sink.subtopology === subtopology && topics.has(sink.topic) && hasOrder(sink),
     );
     return { topics, sinks: new Set(sinks.map(({ name }) => name)) };
   }
 
   /**
    * Null if its tasks need no watermark. With an idle timeout they always do: an empty input may only mean that its
-   * writer is behind.
+   * writer is behind. With `isShared`, other applications may follow its results.
    */
   readerPlan(
     reader: Subtopology,
     partitionCount: (topic: string) => number | undefined,
-    hasIdleTimeout = false,
+    { hasIdleTimeout = false, isShared = false } = {},
   ): ReaderPlan | null {
     const { sourceTopics, nodes } = reader;
-    const isOrdered = !hasIdleTimeout && sourceTopics.length === 1 && this.isOrdered(sourceTopics[0]!, partitionCount);
+    const isOrdered = !hasIdleTimeout && sourceTopics.length === 1 && this.#isOrdered(sourceTopics[0]!, partitionCount);
     if (!usesEventTime(reader) || (isOrdered && !nodes.some(holdsRecords))) return null;
     const derivedInputs = new Map<string, DerivedInput>();
     const timed = timedNodes(reader);
@@ -140,10 +151,34 @@ export class FlowGraph {
         if (this.isDerived(topic)) derivedInputs.set(topic, { keepsTime, isCircular: this.feeds(reader, [topic]) });
     }
     const replacesTime = reader.nodes.some((node) => setsTimeOf(reader, node, timed));
-    const lookups = isOrdered
-      ? { lookupTopics: new Set<string>(), historyStores: new Set<string>() }
-      : lookupsOf(reader);
-    return derivedInputs.size === 0 ? null : { derivedInputs, isOrdered, replacesTime, ...lookups };
+    const lookups = isOrdered || derivedInputs.size === 0 ? NO_LOOKUPS : lookupsOf(reader);
+    const hasMarks = derivedInputs.keys().some((topic) => !lookups.lookupTopics.has(topic));
+    const isAlone = sourceTopics.every((topic) => partitionCount(topic) === 1);
+    const sharedSinks = hasMarks || isAlone ? [] : this.#sharedSinksOf(reader, isShared);
+    if (derivedInputs.size === 0 && sharedSinks.length === 0) return null;
+    return { derivedInputs, isOrdered, sharedSinks, replacesTime, ...lookups };
+  }
+
+  /** Those whose hold would stop another operator. Elsewhere a partition keeps its own time, so that it may lag. */
+  #sharedSinksOf(writer: Subtopology, isShared: boolean): SinkFlow[] {
+    const readers = this.#plan.subtopologies.filter(usesEventTime);
+    return this.#sinks.filter(({ subtopology, name, topic }) => {
+      if (subtopology !== writer || !this.isDerived(topic)) return false;
+      const holders = writer.nodes.filter(
+        (node) => holdsRecords(node) && descendants(writer, node).some((later) => later.name === name),
+      );
+      if (readers.some((reader) => this.returnsTo(reader, topic))) return holders.length > 0;
+      return isShared && holders.some(({ label }) => label.endsWith("Join"));
+    });
+  }
+
+  #isInterleaved(topic: string, partitionCount: (topic: string) => number | undefined): boolean {
+    if (this.#plan.repartitionTopics.has(topic)) return !this.#isOrdered(topic, partitionCount);
+    const inputs = this.isDerived(topic) ? this.sinksTo(topic).flatMap(topicsOf) : [];
+    return (
+      inputs.length > 1 ||
+      inputs.some((input) => partitionCount(input) !== 1 || this.#isInterleaved(input, partitionCount))
+    );
   }
 }
 
@@ -170,10 +205,13 @@ function descendants({ nodes }: Subtopology, start: NodePlan): NodePlan[] {
   return nodes.filter(({ name }) => names.has(name));
 }
 
+const changesKeys = ({ nodes }: Subtopology) =>
+  nodes.some(({ label }) => label === "select key" || label === "repartition");
+
 function orderedTopicsOf(subtopology: Subtopology): string[] {
-  const readers = subtopology.nodes.filter((node) => node.kind === "processor" && node.dependsOnOrder === true);
-  return sourcesOf(subtopology).flatMap(({ children, topics }) =>
-    readers.some(({ name }) => children.includes(name)) ? topics : [],
+  const dependsOnOrder = (node: NodePlan) => node.kind === "processor" && node.dependsOnOrder === true;
+  return sourcesOf(subtopology).flatMap((source) =>
+    !source.isTable && descendants(subtopology, source).some(dependsOnOrder) ? source.topics : [],
   );
 }
 

@@ -2,8 +2,10 @@
 import { expect, test } from "vitest";
 import { type Event, generateProgram, isEarly, type Program } from "../../test/generated-program.ts";
 import { SimulatedRun } from "../../test/simulated-run.ts";
+import { JoinWindows, TimeWindows } from "../api/windows.ts";
 import type { OutputRecord } from "../core/task-host.ts";
 import { graphOf } from "../core/topology-registry.ts";
+import { StreamsBuilder } from "../dsl/streams-builder.ts";
 import { toBinaryString } from "../serdes/binary-string.ts";
 import { LocalRun } from "../testing/local-run.ts";
 
@@ -72,6 +74,26 @@ test.each([...SEEDS])(
     expect(inTestDriver(program), `in the test driver: ${program.title}`).toEqual(expected);
   },
 );
+
+test("SM4, SM16: one later record in another partition releases an unmatched record, and closes its window", () => {
+  const builder = new StreamsBuilder();
+  const within = JoinWindows.ofTimeDifferenceAndGrace(10_000, 0);
+  const joined = builder.stream("orders").leftJoin(builder.stream("payments"), () => 1, within);
+  const windows = joined.groupBy(() => "all").windowedBy(TimeWindows.ofSizeAndGrace(60_000, 0));
+  windows
+    .emitStrategy("onWindowClose")
+    .reduce((a, b) => a + b)
+    .toStream()
+    .selectKey(({ key }) => key)
+    .to("out");
+  const conditions = { seed: 1, partitionCount: 3, cacheBytes: 0, commitRecords: 20, raceRecords: 10, directory: null };
+  const run = new SimulatedRun(builder.build(), conditions);
+  run.append("orders", 0, recordOf({ key: "unpaid", value: 1, timeMs: 5_000 }));
+  run.append("orders", 1, recordOf({ key: "later", value: 1, timeMs: 600_000 }));
+  run.run();
+  const counts = run.log("out", run.partitionOf("all"));
+  expect(counts.map(({ value, timestampMs }) => [timestampMs, toBinaryString(value!)])).toEqual([[5_000, "1"]]);
+});
 
 test("the generated topologies have results", () => {
   const counts = Array.from({ length: 100 }, (_, seed) => linesOf(generateProgram(seed).expected).length);

@@ -3,7 +3,7 @@ import type { InputQueue } from "../core/input-queue.ts";
 import type { NodePlan } from "../core/plan.ts";
 import type { TaskState } from "../core/task-state.ts";
 import type { DerivedInput, ReaderPlan } from "./flow-graph.ts";
-import { type Mark, MarkQueue, type Round } from "./marks.ts";
+import { type Mark, MarkQueue, NO_MARK, type Round } from "./marks.ts";
 
 /** Writers that keep up pass a round within a few commit intervals. */
 const BEHIND_MS = 5_000;
@@ -37,6 +37,8 @@ export class TaskWatermark {
   readonly #derived: Input[] = [];
   readonly #plainStreams: InputQueue[] = [];
   readonly #queues: InputQueue[] = [];
+  /** By shared sink: for each of `#plainStreams`, the time that the sibling tasks had reached before an offset. */
+  readonly #siblingMarks = new Map<string, MarkQueue[]>();
   readonly #seenBefore = new WeakMap<Round, SeenTimes>();
   #round: Round | null = null;
 
@@ -76,15 +78,29 @@ export class TaskWatermark {
     return this.#derived.filter((input) => markOf(input).isStalled).map(({ queue }) => queue.topic);
   }
 
-  /** The time that a source has reached by the marks of its topics, even without a record; -1 if unknown (SM15). */
+  /**
+   * The time that an origin has reached by its topics' marks or by its siblings, even without a record; -1 if unknown
+   * (SM15).
+   */
   reachedMs(origin: NodePlan): number {
     const inputs = this.#derived.filter(({ queue }) => queue.source.name === origin.name);
-    return inputs.length === 0 ? -1 : Math.min(this.#unreadFromMs(), ...inputs.map(markTimeOf));
+    if (inputs.length > 0) return Math.min(this.#unreadFromMs(), ...inputs.map(markTimeOf));
+    const { times } = this.#state;
+    const sinks = this.#siblingMarks
+      .keys()
+      .filter((sink) => times.of(sink).origins.has(times.origins.get(origin.name)!));
+    return Math.max(-1, ...sinks.map((sink) => this.#siblingsMs(sink)));
+  }
+
+  #siblingsMs(sink: string): number {
+    const marks = this.#siblingMarks.get(sink)!;
+    return Math.min(...this.#plainStreams.map(({ position }, index) => marks[index]!.at(position ?? 0).timeMs));
   }
 
   /** Changes whenever a mark has advanced. */
   marksSum(): number {
-    return this.#derived.reduce((sum, input) => sum + markTimeOf(input), 0);
+    const siblingsMs = this.#siblingMarks.keys().reduce((sum, sink) => sum + this.#siblingsMs(sink), 0);
+    return this.#derived.reduce((sum, input) => sum + markTimeOf(input), siblingsMs);
   }
 
   /** The time of the source topics whose records, as of the last round, the task has yet to process. */
@@ -111,6 +127,15 @@ export class TaskWatermark {
     this.#seenBefore.set(round, seen);
     for (const { queue, marks } of this.#derived)
       marks.add(round.endOffsets.get(queue.topic)![queue.partition] ?? Infinity, topicMark(queue.topic));
+    for (const { name, topic } of this.#plainStreams.length === 0 ? [] : this.plan.sharedSinks) {
+      // This fills in the round's time of the topic.
+      topicMark(topic);
+      const mark = { ...NO_MARK, timeMs: round.writtenMs.get(topic) ?? -1 };
+      const marks = this.#siblingMarks.get(name) ?? this.#plainStreams.map(() => new MarkQueue());
+      this.#siblingMarks.set(name, marks);
+      for (const [index, queue] of this.#plainStreams.entries())
+        marks[index]!.add(round.endOffsets.get(queue.topic)?.[queue.partition] ?? Infinity, mark);
+    }
   }
 
   /** What the watermark may be raised to. */

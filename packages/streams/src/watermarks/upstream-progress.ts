@@ -46,9 +46,13 @@ interface WriterMark extends Mark {
 
 /** How far a task that waits for input may fall behind before it is reported. */
 const STALLED_MS = 60_000;
+/** After this long without input, a single record is believed. */
+const QUIET_MS = 2_000;
 
 export class UpstreamProgress {
   readonly #graph: FlowGraph;
+  /** By topic: the timestamps of its writers' last records, and since when they have had no others. */
+  readonly #lastTimes = new Map<string, { readonly times: string; readonly sinceMs: number }>();
   readonly #writers = new Map<SinkFlow, { readonly isCircular: boolean; readonly byPartition: Writer[] }>();
   readonly #marks = new Map<string, Mark>();
   #round: Round | null = null;
@@ -84,7 +88,10 @@ export class UpstreamProgress {
     // A writer may be added later.
     if (writers.length === 0) return { ...mark, timeMs: -1 };
     const inputs = sinks.flatMap((sink) => sink.inputs.filter(({ keepsTime }) => keepsTime));
-    const reachedMs = Math.max(latestTimeOf(writers), ...inputs.map((input) => round.writtenMs.get(input.topic) ?? -1));
+    const reachedMs = Math.max(
+      this.#reachedMs(topic, writers),
+      ...inputs.map((input) => round.writtenMs.get(input.topic) ?? -1),
+    );
     round.writtenMs.set(topic, reachedMs);
     for (const { timeMs, holdMs, isStalled, passed, isIdle, lastMs, waitsForInput } of writers) {
       mark.holdMs = Math.min(mark.holdMs, holdMs);
@@ -94,6 +101,18 @@ export class UpstreamProgress {
       mark.isIdle &&= isIdle;
     }
     return mark;
+  }
+
+  /** One record with a wrong timestamp must not close the windows of every task while the others go on (SM4). */
+  #reachedMs(topic: string, writers: readonly WriterMark[]): number {
+    const { startMs } = this.#round!;
+    const timesMs = writers.map(({ lastMs }) => lastMs).filter((lastMs) => lastMs >= 0);
+    const times = timesMs.join();
+    if (this.#lastTimes.get(topic)?.times !== times || writers.some(({ isIdle }) => !isIdle))
+      this.#lastTimes.set(topic, { times, sinceMs: startMs });
+    const [firstMs = -1, secondMs = firstMs] = timesMs.toSorted((a, b) => b - a);
+    const isQuiet = startMs - this.#lastTimes.get(topic)!.sinceMs >= QUIET_MS;
+    return Math.max(isQuiet ? firstMs : secondMs, ...writers.map(({ writtenMs }) => writtenMs));
   }
 
   #follow(sink: SinkFlow, partition: number): WriterMark {
@@ -144,15 +163,6 @@ export class UpstreamProgress {
       this.#writers.set(sink, { isCircular: this.#graph.returnsTo(subtopology, sink.topic), byPartition: [] });
     return this.#writers.get(sink)!;
   }
-}
-
-/** One record with a wrong timestamp must not close the windows of every task, so it takes two, or a sole writer. */
-function latestTimeOf(writers: readonly WriterMark[]): number {
-  const [firstMs = -1, secondMs = firstMs] = writers
-    .map(({ lastMs }) => lastMs)
-    .filter((lastMs) => lastMs >= 0)
-    .toSorted((a, b) => b - a);
-  return Math.max(secondMs, ...writers.map(({ writtenMs }) => writtenMs));
 }
 
 function newWriter({ inputs }: SinkFlow): Writer {
