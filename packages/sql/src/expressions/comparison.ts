@@ -7,7 +7,7 @@ import { commonType, isNumeric } from "../values/cast.ts";
 import { comparatorFor, equalityFor, identityFor, isCompound, isPrimitive } from "../values/compare.ts";
 import { fractionDigits, integerDigits } from "../values/decimal.ts";
 import { parseTimestamp } from "../values/time.ts";
-import { timeTextKey } from "../values/time-text.ts";
+import { checkingTimeOrder, timeTextKey } from "../values/time-text.ts";
 import type { Evaluator, Value } from "../values/value.ts";
 import { cast, coerce, describeOperand, isTimeType, unify } from "./coercion.ts";
 import { attempt, type Compiled, constantOf, derive, deriveUnary } from "./compiled.ts";
@@ -54,7 +54,10 @@ export function compileComparison(
   }
   const first = asCompared(cast(left, type, at), site).evaluate;
   const second = asCompared(cast(right, type, at), site).evaluate;
-  return derive(BOOLEAN, [left, right], evaluatorFor(operator, type, first, second, site.isStandard ? null : false));
+  // A literal gets advice before the query runs (XP34).
+  const checksTimeOrder = type.kind === "STRING" && !site.isStandard && (literalText(left) ?? literalText(right)) === undefined;
+  const ifNull = site.isStandard ? null : false;
+  return derive(BOOLEAN, [left, right], evaluatorFor(operator, type, first, second, { ifNull, checksTimeOrder }));
 }
 
 export function comparesTimeText(type: SqlType, { isStandard, isExactText }: Rules): boolean {
@@ -76,7 +79,7 @@ function evaluatorFor(
   type: SqlType,
   first: Evaluator,
   second: Evaluator,
-  ifNull: false | null,
+  { ifNull, checksTimeOrder }: { ifNull: false | null; checksTimeOrder: boolean },
 ): Evaluator {
   if (operator === "IS DISTINCT FROM" || operator === "IS NOT DISTINCT FROM") {
     const isEqual = equalityFor(type);
@@ -87,7 +90,8 @@ function evaluatorFor(
   const compare = comparatorFor(type);
   const plain: Test = isPrimitive(type) ? (holds as Test) : (a, b) => holds(compare(a, b), 0);
   const mayBeEpoch = ORDERINGS.has(operator) && ["BIGINT", "DOUBLE", "TIMESTAMP"].includes(type.kind);
-  const test = mayBeEpoch ? checkingEpochUnits(plain) : plain;
+  let test = mayBeEpoch ? checkingEpochUnits(plain) : plain;
+  if (checksTimeOrder) test = checkingTimeOrder(plain, (asText, asTimes) => holds(asText, 0) !== holds(asTimes, 0));
   return (row) => {
     const a = first(row);
     if (a === null) return ifNull;

@@ -1,14 +1,11 @@
 /** Detects a comparison of seconds since 1970 with milliseconds (XE32). */
-import { ValueError } from "../language/errors.ts";
+import { DoubtfulValue, reportWithoutFailing } from "../values/reporting.ts";
 import type { Value } from "../values/value.ts";
-import { reportWithoutFailing } from "./failed-parts.ts";
 
 /** The years 2004 to 2036. It excludes the limits that users often write: 10^9, 2^30 and 2^31. */
 const SECONDS = { min: 1.1e9, max: 2.1e9 };
 
 type Test = (a: Value, b: Value) => boolean;
-
-export class EpochUnitMismatch extends ValueError {}
 
 export function isEpochSeconds(value: Value): boolean {
   return typeof value === "number" && value > SECONDS.min && value < SECONDS.max;
@@ -30,7 +27,7 @@ export function checkingEpochUnits(test: Test): Test {
   let isReported = false;
   const report = (seconds: Value, ms: Value) => {
     const message = epochUnitMessage(seconds as number, `${ms as number}, which looks like milliseconds`);
-    isReported = reportWithoutFailing(new EpochUnitMismatch(message));
+    isReported = reportWithoutFailing(new DoubtfulValue("epoch_unit", message));
   };
   return (a, b) => {
     if (isReported) return test(a, b);

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { SqlTestDriver } from "../testing/index.ts";
-import { adviceFor } from "./advice.ts";
+import { adviceFor, includingAdvice } from "./advice.ts";
 import { catalog, json, parse } from "./test-catalog.ts";
 
 function advice(sql: string): string {
@@ -39,4 +39,39 @@ test("XE32 XT6 a persistent query reports mixed epoch units, and a sum without v
   expect(driver.notices()).toEqual([]);
   driver.run("INSERT INTO e VALUES ('b', 1790000000, NULL);");
   expect(driver.notices().map(({ reason }) => reason)).toEqual(["epoch_unit", "nonstandard"]);
+});
+
+/** A persistent query over a stream with the text columns T and U, and a number N. */
+function running(select: string): { driver: SqlTestDriver; insert: (t: string, u: string, n?: number) => string } {
+  const driver = new SqlTestDriver();
+  driver.run(`CREATE STREAM e (k STRING KEY, t STRING, u STRING, n BIGINT) ${json("e", ", PARTITIONS=1")};
+    CREATE ${select.includes("GROUP BY") ? "TABLE" : "STREAM"} out AS SELECT k, ${select};`);
+  const insert = (t: string, u: string, n?: number) => {
+    driver.run(`INSERT INTO e (ROWTIME, k, t, u, n) VALUES (1790000000000, 'a', '${t}', '${u}', ${n ?? "NULL"});`);
+    const notices = driver.notices().filter(({ reason }) => reason !== "filtered");
+    return notices.map(({ reason, message }) => `${reason}: ${message}`).join("\n");
+  };
+  return { driver, insert };
+}
+
+test.each(["t FROM e WHERE t > u", "t FROM e WHERE t BETWEEN u AND '3'", "GREATEST(t, u) FROM e"])(
+  "XE34 %s reports times whose order as text is wrong",
+  (select) => {
+    const { insert } = running(select);
+    expect(insert("2026-03-01 pear", "2026-03-01Tapple")).toBe("");
+    expect(insert("2026-03-01T10:00:00Z", "2026-03-01T09:00:00Z")).toBe("");
+    expect(insert("2026-03-02T10:00:00+02:00", "2026-03-01 09:00")).toBe("");
+    expect(insert("2026-03-01T10:00:00+02:00", "2026-03-01T09:00:00+00:00")).toMatch(/^nonstandard: .*AS TIMESTAMP/);
+  },
+);
+
+test.each(["MAX(t)", "MIN(t)", "TOPK(t, 1)"])("XE34 %s reports such times, beside an earlier difference", (call) => {
+  const { insert } = running(`${call}, SUM(n) FROM e GROUP BY k`);
+  expect(insert("2026-03-01T09:00:00Z", "")).not.toContain("as text");
+  expect(insert("2026-03-01T10:00:00+02:00", "")).toMatch(/^nonstandard: .*SUM is 0.*compared as text/);
+});
+
+test("XP34 advice does not hide a later notice with its reason", () => {
+  const notice = { reason: "nonstandard", message: "Later.", count: null } as const;
+  expect(includingAdvice(notice, [{ ...notice, message: "Advice." }]).message).toBe("Advice. Later.");
 });

@@ -31,6 +31,12 @@ export function adviceFor(query: Query, streaming: { catalog: Catalog; retainsRo
   ];
 }
 
+/** A notice replaces an earlier one with its reason, so one from the running query repeats the advice. */
+export function includingAdvice(notice: Notice, advice: readonly Notice[]): Notice {
+  const earlier = advice.find(({ reason }) => reason === notice.reason);
+  return earlier === undefined ? notice : { ...notice, message: `${earlier.message} ${notice.message}` };
+}
+
 function noticeOf(reason: Notice["reason"], messages: readonly string[]): Notice[] {
   const message = [...new Set(messages)].slice(0, MESSAGES_PER_REASON_MAX).join(" ");
   return message === "" ? [] : [{ reason, message, count: null }];

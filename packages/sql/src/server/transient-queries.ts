@@ -9,7 +9,7 @@ import { readingForCaller } from "../formats/registry/record-schema.ts";
 import { SqlError } from "../language/errors.ts";
 import { formatName } from "../language/names.ts";
 import type { Query } from "../language/statement.ts";
-import { adviceFor } from "../planner/advice.ts";
+import { adviceFor, includingAdvice } from "../planner/advice.ts";
 import { PullQueries } from "../pull/pull-queries.ts";
 import type { Notice, QueryEvent, QueryResult } from "../queries/query-result.ts";
 import { runTransient } from "../transient/run.ts";
@@ -138,11 +138,10 @@ function droppedError({ name, kind }: SourceDefinition): SqlError {
   return new SqlError(`${kind.toLowerCase()} ${formatName(name)} was dropped`);
 }
 
-/** The advice comes first. It stands for a later notice with its reason, which would replace it. */
 async function* withAdvice(advice: readonly Notice[], events: AsyncIterable<QueryEvent>): AsyncGenerator<QueryEvent> {
   for (const notice of advice) yield { type: "notice", notice };
   for await (const event of events)
-    if (event.type === "rows" || !advice.some(({ reason }) => reason === event.notice.reason)) yield event;
+    yield event.type === "rows" ? event : { type: "notice", notice: includingAdvice(event.notice, advice) };
 }
 
 function leased(

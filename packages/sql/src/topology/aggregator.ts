@@ -3,8 +3,9 @@ import { compileAggregate } from "../expressions/compile.ts";
 import type { Accumulator } from "../functions/definition.ts";
 import { arrayType, BIGINT, INTEGER, type SqlType } from "../language/types.ts";
 import type { FunctionCall } from "../planner/plan.ts";
+import { evaluateReporting } from "../values/reporting.ts";
 import type { Row, Value } from "../values/value.ts";
-import { guarded, type OnProblem, reportError } from "./problems.ts";
+import { guarded, type OnProblem, reportError, reporterFor } from "./problems.ts";
 import { rowFunctionOf } from "./row-functions.ts";
 
 /** Stored in changelogs: the indexes of the failed calls or NULL, the row count, and then each call's state. */
@@ -18,6 +19,21 @@ const SUM_OF_NOTHING =
   "In push and persistent queries, as in ksqlDB, SUM is 0 for a group that has only NULL, which has happened in " +
   "this query; in standard SQL and pull queries it is NULL. Write SUM(COALESCE(x, 0)) for 0, or " +
   "CASE WHEN COUNT(x) > 0 THEN SUM(x) END for NULL.";
+
+const ORDERING_AGGREGATES = new Set(["MIN", "MAX", "TOPK", "TOPKDISTINCT"]);
+
+/** Lets the accumulator report the strings that it compares (XE34). */
+function reporting(accumulator: Accumulator, onProblem: OnProblem): Accumulator {
+  const report = reporterFor(onProblem);
+  return {
+    ...accumulator,
+    add: (state, args, position, followsUpTo) =>
+      typeof args[0] === "string"
+        ? evaluateReporting((best) => accumulator.add(best, args, position, followsUpTo), state, report)
+        : accumulator.add(state, args, position, followsUpTo),
+    merge: (first, second) => evaluateReporting((best) => accumulator.merge(best, second), first, report),
+  };
+}
 
 function hasFailed(state: GroupState, call: number): boolean {
   return state[FAILED] !== null && (state[FAILED] as number[]).includes(call);
@@ -48,7 +64,7 @@ export class Aggregator {
   constructor(calls: readonly FunctionCall[], onProblem: OnProblem, isHopping = false) {
     const compiled = calls.map((call) => compileAggregate({ kind: "call", ...call }));
     this.#names = calls.map(({ name }) => name);
-    this.#accumulators = compiled.map(({ accumulator }) => accumulator);
+    this.#accumulators = compiled.map(({ accumulator }, call) => ORDERING_AGGREGATES.has(this.#names[call]!) ? reporting(accumulator, onProblem) : accumulator);
     const argsOfCalls = compiled.map(({ args }, call) =>
       rowFunctionOf(
         args.map((evaluate) => guarded(evaluate, onProblem, `an argument of ${this.#names[call]} was set to NULL`)),

@@ -9,6 +9,8 @@ import type { OnProblem, Problem } from "./problems.ts";
 /** A problem's message may quote a large value. */
 const SAMPLE_CHARS_MAX = 500;
 
+const DIFFERENCES_MAX = 4;
+
 /** Such as "1 record" and "1,200 records". */
 export function counted(count: number, noun: string): string {
   return `${count.toLocaleString("en-US")} ${noun}${count === 1 ? "" : "s"}`;
@@ -119,6 +121,8 @@ function stepNotice(step: Step, counters: Counters): Notice | null {
 export class QueryNotices {
   readonly #steps: readonly Step[];
   readonly #problems = new Map<Problem["reason"], { count: number; last: Problem }>();
+  /** Each is reported only once, so a later one must not replace it. */
+  readonly #differences = new Set<string>();
 
   constructor(root: Step) {
     this.#steps = stepsOf(root);
@@ -126,7 +130,10 @@ export class QueryNotices {
 
   readonly onProblem: OnProblem = (problem) => {
     const count = (this.#problems.get(problem.reason)?.count ?? 0) + 1;
-    this.#problems.set(problem.reason, { count, last: problem });
+    const isDifference = problem.reason === "nonstandard";
+    if (isDifference && this.#differences.size < DIFFERENCES_MAX) this.#differences.add(problem.message);
+    const last = isDifference ? { ...problem, message: [...this.#differences].join(" ") } : problem;
+    this.#problems.set(problem.reason, { count, last });
   };
 
   /** The latest error for each reason, without a count or location. */

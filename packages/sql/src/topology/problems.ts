@@ -2,8 +2,7 @@
 import { errorMessageOf } from "@vitrine/core";
 import { type ProcessingConfig, type RecordMetadata, StreamsError } from "@vitrine/streams";
 import { withoutDeadLetters } from "@vitrine/streams/embedding";
-import { EpochUnitMismatch } from "../expressions/epoch-units.ts";
-import { evaluateReportingParts } from "../expressions/failed-parts.ts";
+import { DoubtfulValue, evaluateReporting } from "../values/reporting.ts";
 import type { Row } from "../values/value.ts";
 
 export interface Problem {
@@ -22,19 +21,24 @@ export function reportError(onProblem: OnProblem, effect: string, error: unknown
   onProblem({ reason: "error", message: `${effect}: ${errorMessageOf(error)}`, at: null });
 }
 
+/** For `evaluateReporting`. */
+export function reporterFor(onProblem: OnProblem): (error: unknown) => void {
+  return (error) => {
+    if (error instanceof DoubtfulValue) onProblem({ reason: error.reason, message: error.message, at: null });
+    else reportError(onProblem, "an element or argument was set to NULL", error);
+  };
+}
+
 /** Returns NULL instead of throwing. `effect` tells the user what that NULL causes. */
 export function guarded<Result>(
   evaluate: (row: Row) => Result,
   onProblem: OnProblem,
   effect: string,
 ): (row: Row) => Result | null {
-  const onFailedPart = (error: unknown) => {
-    if (error instanceof EpochUnitMismatch) onProblem({ reason: "epoch_unit", message: error.message, at: null });
-    else reportError(onProblem, "an element or argument was set to NULL", error);
-  };
+  const report = reporterFor(onProblem);
   return (row) => {
     try {
-      return evaluateReportingParts(evaluate, row, onFailedPart);
+      return evaluateReporting(evaluate, row, report);
     } catch (error) {
       reportError(onProblem, effect, error);
       return null;

@@ -1,7 +1,8 @@
-/** STRING values that hold an ISO 8601 date or time, as JSON fields do (XE30, XE31). */
-import type { SqlType } from "../language/types.ts";
+/** STRING values that hold an ISO 8601 date or time, as JSON fields do (XE30, XE31, XE34). */
+import { type SqlType, STRING } from "../language/types.ts";
 import { comparatorFor } from "./compare.ts";
 import { invalidText } from "./invalid-value.ts";
+import { DoubtfulValue, reportWithoutFailing } from "./reporting.ts";
 import { formatTimestamp, parseTimestamp, timestampOrNaN } from "./time.ts";
 import type { Value } from "./value.ts";
 
@@ -51,5 +52,39 @@ export function timeAwareComparatorFor(type: SqlType): (a: Value, b: Value) => n
 /** For MIN, GREATEST and the like. Spellings of one instant are ordered as text, so the order of rows has no effect. */
 export function extremeComparatorFor(type: SqlType, isStandard: boolean): (a: Value, b: Value) => number {
   const [compare, compareTimes] = [comparatorFor(type), timeAwareComparatorFor(type)];
-  return isStandard && type.kind === "STRING" ? (a, b) => compareTimes(a, b) || compare(a, b) : compare;
+  if (type.kind !== "STRING") return compare;
+  if (isStandard) return (a, b) => compareTimes(a, b) || compare(a, b);
+  return checkingTimeOrder(compare, (textOrder, timeOrder) => textOrder * timeOrder < 0);
+}
+
+function zoneOf(text: string): string {
+  if (text.endsWith("Z")) return "Z";
+  const start = Math.max(text.indexOf("+", DATE_LENGTH), text.indexOf("-", DATE_LENGTH));
+  return start < 0 ? "" : text.slice(start);
+}
+
+/** It rules out ordinary strings, and times of one spelling, without parsing them. */
+function mayDifferInSpelling(a: string, b: string): boolean {
+  if (a.length < DATE_LENGTH || b.length < DATE_LENGTH || a[4] !== "-" || a[7] !== "-" || b[4] !== "-") return false;
+  return a.length !== b.length || a[DATE_LENGTH] !== b[DATE_LENGTH] || zoneOf(a) !== zoneOf(b);
+}
+
+/** Reports the first two strings for which the order of time `changesResult` (XE34). The result stays as it is. */
+export function checkingTimeOrder<Result>(
+  compareText: (a: Value, b: Value) => Result,
+  changesResult: (textOrder: number, timeOrder: number) => boolean,
+): (a: Value, b: Value) => Result {
+  const [textOrderOf, timeOrderOf] = [comparatorFor(STRING), timeAwareComparatorFor(STRING)];
+  let isReported = false;
+  const check = (a: string, b: string) => {
+    if (!changesResult(textOrderOf(a, b), timeOrderOf(a, b)) || !isTimeText(a) || !isTimeText(b)) return;
+    const message =
+      `In push and persistent queries, as in ksqlDB, strings are compared as text. For '${a}' and '${b}', that ` +
+      "gave another result than comparing times. To compare times, write CAST(x AS TIMESTAMP) for each such value.";
+    isReported = reportWithoutFailing(new DoubtfulValue("nonstandard", message));
+  };
+  return (a, b) => {
+    if (!isReported && typeof a === "string" && typeof b === "string" && mayDifferInSpelling(a, b)) check(a, b);
+    return compareText(a, b);
+  };
 }
