@@ -7,7 +7,7 @@ import { commonType, isNumeric } from "../values/cast.ts";
 import { comparatorFor, equalityFor, identityFor, isCompound, isPrimitive } from "../values/compare.ts";
 import { fractionDigits, integerDigits } from "../values/decimal.ts";
 import { parseTimestamp } from "../values/time.ts";
-import { checkingTimeOrder, timeTextKey } from "../values/time-text.ts";
+import { checkingTimeOrder, timeTextKey, withLeadingZeros } from "../values/time-text.ts";
 import type { Evaluator, Value } from "../values/value.ts";
 import { cast, coerce, describeOperand, isTimeType, unify } from "./coercion.ts";
 import { attempt, type Compiled, constantOf, derive, deriveUnary } from "./compiled.ts";
@@ -52,8 +52,9 @@ export function compileComparison(
   if (isOrdering && isCompound(type)) {
     throw new SqlError(`${formatType(type)} values have no order; use = or <>, or compare their elements`, at);
   }
-  const first = asCompared(cast(left, type, at), site).evaluate;
-  const second = asCompared(cast(right, type, at), site).evaluate;
+  const asCompared = comparedFormOf([left, right], site);
+  const first = asCompared(cast(left, type, at)).evaluate;
+  const second = asCompared(cast(right, type, at)).evaluate;
   // A literal gets advice before the query runs (XP34).
   const checksTimeOrder = type.kind === "STRING" && !site.isStandard && (literalText(left) ?? literalText(right)) === undefined;
   const ifNull = site.isStandard ? null : false;
@@ -64,8 +65,11 @@ export function comparesTimeText(type: SqlType, { isStandard, isExactText }: Rul
   return type.kind === "STRING" && isStandard === true && isExactText !== true;
 }
 
-function asCompared(operand: Compiled, rules: Rules): Compiled {
-  return comparesTimeText(operand.type, rules) ? deriveUnary(operand.type, operand, timeTextKey) : operand;
+/** If a literal lacks leading zeros, all operands get them, because the data may be spelled like the literal. */
+function comparedFormOf(operands: readonly Compiled[], rules: Rules): (operand: Compiled) => Compiled {
+  const lacksZeros = operands.map(literalText).some((text) => text !== undefined && withLeadingZeros(text) !== text);
+  const keyOf = lacksZeros ? (text: string) => timeTextKey(withLeadingZeros(text)) : timeTextKey;
+  return (operand) => (comparesTimeText(operand.type, rules) ? deriveUnary(operand.type, operand, keyOf) : operand);
 }
 
 /** Text that is compared with a DATE may have a time of day, so the DATE stands for its midnight. */
@@ -149,7 +153,7 @@ export function compileIn(operand: Compiled, list: readonly Compiled[], site: Si
     return literalText(item) === undefined ? cast(item, TIMESTAMP) : coerceForComparison(item, TIMESTAMP, at);
   });
   const { type, items } = unify(comparable, "each value of IN", at);
-  const [{ evaluate } = operand, ...candidates] = items.map((item) => asCompared(item, site));
+  const [{ evaluate } = operand, ...candidates] = items.map(comparedFormOf(operands, site));
   const ifNull = isStandard ? null : false;
   const identify = identityFor(type);
   const isEqual = equalityFor(type);

@@ -20,6 +20,7 @@ test.each([
   ["u || '!' FROM s EMIT CHANGES", /^nonstandard: .* skips NULL/],
   ["u, AVG(n), STDDEV_SAMP(n) FROM s GROUP BY u EMIT CHANGES", /COUNT\(N\) > 0 .* STDDEV_SAMPLE\(N\)/],
   ["n FROM s WHERE u > '2026-03-01 07:30:00' EMIT CHANGES", /^nonstandard: .* write TIMESTAMP '2026-03-01 07:30:00'/],
+  ["n FROM s WHERE u > '2026-3-1 7:30' EMIT CHANGES", /^nonstandard: .* write TIMESTAMP '2026-03-01 07:30'/],
 ])("XP34 SELECT %s gets advice", (sql, expected) => expect(advice(sql)).toMatch(expected));
 
 test.each([

@@ -3,7 +3,7 @@ import { SqlError } from "../language/errors.ts";
 import { comparedOperands, conjunctsOf, type Expression, mapChildren } from "../language/expression.ts";
 import { formatExpression } from "../language/format.ts";
 import { abbreviate } from "../values/invalid-value.ts";
-import { isTimeText } from "../values/time-text.ts";
+import { isTimeText, withLeadingZeros } from "../values/time-text.ts";
 import { typeOf } from "./expression-checks.ts";
 import { PSEUDO_COLUMNS, type Scope } from "./scope.ts";
 import { isSameExpression } from "./stage.ts";
@@ -79,7 +79,8 @@ function mayBeNull(known: readonly Expression[]): (node: Expression) => boolean 
 /** Equality with a date alone is left out, because a date has one spelling. */
 function timeComparedAsText(node: Expression, operands: readonly Expression[], scope: Scope): Expression | undefined {
   const isOrdering = node.kind === "between" || (node.kind === "binary" && /^[<>]=?$/.test(node.operator));
-  const time = operands.find(
+  const padded = operands.map((one) => (one.kind === "string" ? { ...one, value: withLeadingZeros(one.value) } : one));
+  const time = padded.find(
     (one) => one.kind === "string" && isTimeText(one.value) && (isOrdering || one.value.includes(":")),
   );
   const other = time && operands.find(({ kind }) => kind !== "string");

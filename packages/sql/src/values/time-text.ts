@@ -8,12 +8,21 @@ import type { Value } from "./value.ts";
 
 const DATE_LENGTH = "yyyy-MM-dd".length;
 const STARTS_WITH_DATE = /^\d{4}-\d\d-\d\d/;
+const STARTS_WITH_LOOSE_DATE = /^\d{4}-\d\d?-\d/;
+const LONE_DIGIT = /(?<![\d.])\d(?!\d)/g;
 const DATE_AND_SPACE = /^(\d{4}-\d\d-\d\d) (?=\d\d:)/;
 const DATE_AND_TIME =
   /^\d{4}-\d\d-\d\d[T ](\d\d)(?:(:\d\d)(?:(:\d\d)(?:\.(\d{1,9}))?)?)? ?(?:Z|[+-](\d\d(?::?\d\d)?))?$/i;
 
 export function isTimeText(text: string): boolean {
   return STARTS_WITH_DATE.test(text) && !Number.isNaN(timestampOrNaN(text));
+}
+
+/** Adds the leading zeros that a time such as '2026-3-1 9:00' lacks. Other text stays as it is. */
+export function withLeadingZeros(text: string): string {
+  if (!STARTS_WITH_LOOSE_DATE.test(text)) return text;
+  const padded = text.replace(LONE_DIGIT, "0$&");
+  return padded !== text && isTimeText(padded) ? padded : text;
 }
 
 /** Unlike CAST, it needs a whole date, so that '1999' is not taken for a year. */
