@@ -19,6 +19,7 @@ import { checkLength } from "../values/limits.ts";
 import { isTimeText } from "../values/time-text.ts";
 import { asTimestamp, cast, describeOperand, isTimeType } from "./coercion.ts";
 import { type Compiled, constantOf, derive, deriveBinary, deriveUnary } from "./compiled.ts";
+import { checkingEpochUnits } from "./epoch-units.ts";
 import { literalText } from "./literals.ts";
 
 type Operations<T> = Readonly<Record<ArithmeticOperator, (a: T, b: T) => T>>;
@@ -69,6 +70,11 @@ function decimalResultType(operator: ArithmeticOperator, a: DecimalType, b: Deci
   return boundedDecimalType(digits, Math.max(a.scale, b.scale));
 }
 
+/** XE32. */
+function checked<T extends Long>(operations: Operations<T>, operator: ArithmeticOperator): (a: T, b: T) => T {
+  return operator === "-" ? checkingEpochUnits(operations[operator], "difference") : operations[operator];
+}
+
 function isInstant(operand: Compiled): boolean {
   const text = literalText(operand);
   return text === undefined ? ["TIMESTAMP", "DATE", "STRING"].includes(operand.type.kind) : isTimeText(text);
@@ -96,9 +102,9 @@ export function compileArithmetic(
   }
   if (left.type.kind === "NULL" || right.type.kind === "NULL") return constantOf(type, null);
   if (type.kind === "INTEGER") return deriveBinary(type, left, right, INTEGER_OPERATIONS[operator]);
-  if (type.kind === "BIGINT") return deriveBinary(type, left, right, BIGINT_OPERATIONS[operator]);
+  if (type.kind === "BIGINT") return deriveBinary(type, left, right, checked(BIGINT_OPERATIONS, operator));
   if (type.kind === "DOUBLE")
-    return deriveBinary(type, cast(left, type), cast(right, type), DOUBLE_OPERATIONS[operator]);
+    return deriveBinary(type, cast(left, type), cast(right, type), checked(DOUBLE_OPERATIONS, operator));
   const leftType = asDecimalType(left.type);
   const rightType = asDecimalType(right.type);
   const result = decimalResultType(operator, leftType, rightType);

@@ -94,7 +94,7 @@ function evaluatorFor(
   const compare = comparatorFor(type);
   const plain: Test = isPrimitive(type) ? (holds as Test) : (a, b) => holds(compare(a, b), 0);
   const mayBeEpoch = ORDERINGS.has(operator) && ["BIGINT", "DOUBLE", "TIMESTAMP"].includes(type.kind);
-  let test = mayBeEpoch ? checkingEpochUnits(plain) : plain;
+  let test = mayBeEpoch ? checkingEpochUnits(plain, "comparison") : plain;
   if (checksTimeOrder) test = checkingTimeOrder(plain, (asText, asTimes) => holds(asText, 0) !== holds(asTimes, 0));
   return (row) => {
     const a = first(row);

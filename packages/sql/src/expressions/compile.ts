@@ -1,6 +1,6 @@
 /** Checks the types of an expression and turns it into closures. Columns must already be resolved to slots. */
 import { closest } from "@vitrine/core";
-import type { Accumulator } from "../functions/definition.ts";
+import { type Accumulator, EPOCH_MS_PARAMETER } from "../functions/definition.ts";
 import { allFunctions, findFunction, type RegisteredFunction } from "../functions/registry.ts";
 import { type Position, SqlError } from "../language/errors.ts";
 import { type Expression, type ExpressionOf, UNIT_MS } from "../language/expression.ts";
@@ -22,6 +22,7 @@ import {
   evaluateAll,
   findField,
 } from "./compound.ts";
+import { expectingEpochMs } from "./epoch-units.ts";
 import { nullOnFailure } from "./failed-parts.ts";
 import { type Budget, lambdaOf, type Variable } from "./lambda.ts";
 import { compileLike } from "./like.ts";
@@ -264,6 +265,8 @@ function compileCall(call: ExpressionOf<"call">, scope: Scope): Compiled {
   const args = resolved.args.map((argument, index) =>
     call.args[index]?.kind === "lambda" ? argument : asPart(call.args[index]!, metered(argument)),
   );
+  const epochAt = resolved.overload.parameters.split(", ").indexOf(EPOCH_MS_PARAMETER);
+  if (epochAt >= 0) args[epochAt] = expectingEpochMs(args[epochAt]!, call.name);
   const evaluate = scalarEvaluator({ ...resolved, args });
   return lengthChecked(definition.isVolatile ? { type, evaluate } : derive(type, args, evaluate));
 }

@@ -1,11 +1,12 @@
-/** Detects a comparison of seconds since 1970 with milliseconds (XE32). */
+/** Detects seconds since 1970 in the place of milliseconds (XE32). */
 import { DoubtfulValue, reportWithoutFailing } from "../values/reporting.ts";
 import type { Value } from "../values/value.ts";
+import { type Compiled, deriveUnary } from "./compiled.ts";
 
 /** The years 2004 to 2036. It excludes the limits that users often write: 10^9, 2^30 and 2^31. */
 const SECONDS = { min: 1.1e9, max: 2.1e9 };
 
-type Test = (a: Value, b: Value) => boolean;
+const HOUR_MS = 3_600_000;
 
 export function isEpochSeconds(value: Value): boolean {
   return typeof value === "number" && value > SECONDS.min && value < SECONDS.max;
@@ -15,24 +16,42 @@ function isEpochMs(value: Value): boolean {
   return typeof value === "number" && value > SECONDS.min * 1_000 && value < SECONDS.max * 1_000;
 }
 
-export function epochUnitMessage(seconds: number, other: string): string {
+export function epochUnitMessage(seconds: number, use: string): string {
   return (
-    `${seconds} looks like seconds since 1970, but is compared with ${other}. Times in SQL are milliseconds, ` +
+    `${seconds} looks like seconds since 1970, but is ${use}. Times in SQL are milliseconds, ` +
     "so multiply the seconds by 1000, as in CAST(seconds AS BIGINT) * 1000."
   );
 }
 
-/** Reports the first such pair. The result of the test stays as it is. */
-export function checkingEpochUnits(test: Test): Test {
+function report(seconds: Value, use: string): boolean {
+  return reportWithoutFailing(new DoubtfulValue("epoch_unit", epochUnitMessage(seconds as number, use)));
+}
+
+/** Reports the first such pair. The result stays as it is. */
+export function checkingEpochUnits<Operand extends Value, Result>(
+  operation: (a: Operand, b: Operand) => Result,
+  kind: "comparison" | "difference",
+): (a: Operand, b: Operand) => Result {
+  const use = kind === "comparison" ? "compared with" : "in a subtraction with";
   let isReported = false;
-  const report = (seconds: Value, ms: Value) => {
-    const message = epochUnitMessage(seconds as number, `${ms as number}, which looks like milliseconds`);
-    isReported = reportWithoutFailing(new DoubtfulValue("epoch_unit", message));
+  const check = (seconds: Value, ms: Value) => {
+    // Two or three weeks in milliseconds are as large as epoch seconds.
+    if (kind === "difference" && (seconds as number) % HOUR_MS === 0) return;
+    isReported = report(seconds, `${use} ${ms as number}, which looks like milliseconds`);
   };
   return (a, b) => {
-    if (isReported) return test(a, b);
-    if (isEpochSeconds(a) && isEpochMs(b)) report(a, b);
-    else if (isEpochSeconds(b) && isEpochMs(a)) report(b, a);
-    return test(a, b);
+    if (isReported) return operation(a, b);
+    if (isEpochSeconds(a) && isEpochMs(b)) check(a, b);
+    else if (isEpochSeconds(b) && isEpochMs(a)) check(b, a);
+    return operation(a, b);
   };
+}
+
+/** Reports the first value in seconds of an argument that must be in milliseconds. */
+export function expectingEpochMs(argument: Compiled, functionName: string): Compiled {
+  let isReported = false;
+  return deriveUnary(argument.type, argument, (value: Value) => {
+    if (!isReported && isEpochSeconds(value)) isReported = report(value, `passed to ${functionName}`);
+    return value;
+  });
 }

@@ -12,6 +12,9 @@ export interface Call {
   readonly isStandard: boolean;
 }
 
+/** The argument of a scalar function's parameter with this declaration is checked for epoch seconds (XE32). */
+export const EPOCH_MS_PARAMETER = "milliseconds BIGINT";
+
 export interface Overload<Implementation> {
   /**
    * Such as `text STRING, start INT`, `items ARRAY<T>, fn (T) => U` or `first T, ...rest T`. A single letter is a type

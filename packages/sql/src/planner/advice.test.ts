@@ -21,6 +21,7 @@ test.each([
   ["u, AVG(n), STDDEV_SAMP(n) FROM s GROUP BY u EMIT CHANGES", /COUNT\(N\) > 0 .* STDDEV_SAMPLE\(N\)/],
   ["n FROM s WHERE u > '2026-03-01 07:30:00' EMIT CHANGES", /^nonstandard: .* write TIMESTAMP '2026-03-01 07:30:00'/],
   ["n FROM s WHERE u > '2026-3-1 7:30' EMIT CHANGES", /^nonstandard: .* write TIMESTAMP '2026-03-01 07:30'/],
+  ["FROM_UNIXTIME(1767225600)", /^epoch_unit: 1767225600 .* FROM_UNIXTIME/],
 ])("XP34 SELECT %s gets advice", (sql, expected) => expect(advice(sql)).toMatch(expected));
 
 test.each([
@@ -76,3 +77,12 @@ test("XP34 advice does not hide a later notice with its reason", () => {
   const notice = { reason: "nonstandard", message: "Later.", count: null } as const;
   expect(includingAdvice(notice, [{ ...notice, message: "Advice." }]).message).toBe("Advice. Later.");
 });
+
+test.each(["FROM_UNIXTIME(n)", "DATE_TRUNC('day', n)", "DATE_PART('day', n, 'UTC')", "YEAR(n)", "ROWTIME - n", "n * 1e0 - ROWTIME"])(
+  "XE32 %s reports epoch seconds",
+  (expression) => {
+    const { insert } = running(`${expression} AS x, ROWTIME - 14 * 86400000 AS fortnight_ago FROM e`);
+    expect(insert("", "", 1_767_225_600_000)).toBe("");
+    expect(insert("", "", 1_767_225_600)).toMatch(/^epoch_unit: 1767225600 looks like seconds/);
+  },
+);

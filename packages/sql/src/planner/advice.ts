@@ -81,14 +81,17 @@ function swappedPattern(node: Expression): string[] {
   ];
 }
 
-/** A bound on these columns selects what is read, so the check of compared values (XE32) might see no row. */
+/** The check of values (XE32) misses these: a constant is folded, and a bound on these columns selects what is read. */
 function secondsLiteral(node: Expression): string[] {
-  const operands = comparedOperands(node);
-  const column = operands.find((operand) => operand.kind === "column" && TIME_COLUMNS.has(operand.name));
+  const isConversion = node.kind === "call" && node.name === "FROM_UNIXTIME";
+  const operands = isConversion ? node.args : comparedOperands(node);
   const seconds = operands
     .map((operand) => (operand.kind === "number" ? Number(operand.text) : 0))
     .find(isEpochSeconds);
-  return column === undefined || seconds === undefined ? [] : [epochUnitMessage(seconds, formatExpression(column))];
+  if (seconds === undefined) return [];
+  if (isConversion) return [epochUnitMessage(seconds, `passed to ${node.name}`)];
+  const column = operands.find((operand) => operand.kind === "column" && TIME_COLUMNS.has(operand.name));
+  return column === undefined ? [] : [epochUnitMessage(seconds, `compared with ${formatExpression(column)}`)];
 }
 
 function isClock(node: Expression): boolean {

@@ -223,6 +223,7 @@ test.each([
   ["XQ12", "SELECT ROWTIME < NOW() AS past, COUNT(*) FROM s GROUP BY past", "true,5"],
   ["XE33", "SELECT MEDIAN(n), PERCENTILE_DISC(n, 0.8), MAX_BY(k, -n), MIN_BY(n, k) FROM s", "2.0,4.0,a,1"],
   ["XE32", "SELECT COUNT(*) FROM s WHERE n + 1767225600 > '2026-01-01'", "0 epoch_unit:null"],
+  ["XE32", "SELECT MAX(YEAR(n + 1767225600)) FROM s", "1970 epoch_unit:null"],
   ["XQ13", "SELECT p.n FROM s, prices p WHERE p.k = s.k", "10 60 30"],
   ["XQ13", "SELECT COUNT(*) FROM many a, many b, t WHERE a.n = b.n", "12000"],
   ["XQ11", "SELECT p.n FROM s LEFT JOIN prices p ON s.k = p.k", "10 60 30 null null"],

@@ -3,7 +3,7 @@ import { Calendar, CALENDAR_UNITS, type CalendarUnit } from "@vitrine/streams/ca
 import type { Long } from "../../values/bigint.ts";
 import { DAY_MS, timeOfTimestamp } from "../../values/time.ts";
 import { boundedCache } from "../bounded-cache.ts";
-import type { ScalarOverload } from "../definition.ts";
+import { EPOCH_MS_PARAMETER, type ScalarOverload } from "../definition.ts";
 import { checkInstant, timeZone } from "../time-zone.ts";
 import { checkingLiteral, choice, type Declaration, declare, fixed, withOptional } from "./declare.ts";
 
@@ -51,7 +51,7 @@ const field = choice("field", {
 });
 
 /** BIGINT is for ROWTIME and the window bounds. */
-const INSTANTS = ["value TIMESTAMP", "milliseconds BIGINT"];
+const INSTANTS = ["value TIMESTAMP", EPOCH_MS_PARAMETER];
 
 function overloadsOf(first: string, returns: string, choose: (name: string) => OfInstant): ScalarOverload[] {
   const run = (name: string, ms: Long, zone = "UTC") => choose(name)(checkInstant(ms), zone);

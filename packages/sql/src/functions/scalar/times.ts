@@ -4,7 +4,7 @@ import { type Long, toInteger } from "../../values/bigint.ts";
 import { abbreviate } from "../../values/invalid-value.ts";
 import { dateOfTimestamp, DAY_MS, timeOfTimestamp } from "../../values/time.ts";
 import { datePattern } from "../date-pattern.ts";
-import type { Implementation, ScalarOverload } from "../definition.ts";
+import { EPOCH_MS_PARAMETER, type Implementation, type ScalarOverload } from "../definition.ts";
 import { checkInstant, timeZone } from "../time-zone.ts";
 import { checkingLiteral, type Declaration, declare, fixed, volatile, withOptional } from "./declare.ts";
 
@@ -127,7 +127,7 @@ export const TIME_FUNCTIONS = [
       "FROM_UNIXTIME",
       "The timestamp this many milliseconds after 1970.",
       ["FROM_UNIXTIME(1000)", '"1970-01-01T00:00:01.000"'],
-      fixed("milliseconds BIGINT", "TIMESTAMP", checkInstant),
+      fixed(EPOCH_MS_PARAMETER, "TIMESTAMP", checkInstant),
     ],
     [
       "PARSE_DATE",
