@@ -86,3 +86,9 @@ test.each(["FROM_UNIXTIME(n)", "DATE_TRUNC('day', n)", "DATE_PART('day', n, 'UTC
     expect(insert("", "", 1_767_225_600)).toMatch(/^epoch_unit: 1767225600 looks like seconds/);
   },
 );
+
+test.each(["DATE", "TIME"])("XE30 a failed cast of an ISO time to %s names one that works", (type) => {
+  const [time, fix] = ["2026-03-01T10:00:00+02:00", `CAST(CAST(x AS TIMESTAMP) AS ${type})`];
+  expect(running(`CAST(t AS ${type}) AS part FROM e`).insert(time, "")).toContain(fix);
+  expect(running(`${fix.replace("x", "t")} AS part FROM e`).insert(time, "")).toBe("");
+});

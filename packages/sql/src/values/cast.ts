@@ -8,7 +8,7 @@ import { asDecimalType, boundedDecimalType, decimalToDouble, fitDecimal, parseDe
 import { parseDouble } from "./double.ts";
 import { outOfRange } from "./invalid-value.ts";
 import { textFormatterFor } from "./text.ts";
-import { dateOfTimestamp, DAY_MS, formatDate, parseDate, parseTime, parseTimestamp, timeOfTimestamp } from "./time.ts";
+import { dateOfTimestamp, DAY_MS, formatDate, parseDate, parseTime, parseTimestamp, timeOfTimestamp, timestampOrNaN } from "./time.ts";
 import type { Row, Value } from "./value.ts";
 
 /** Maps NULL to NULL. Throws a `ValueError` if the value does not fit. */
@@ -58,8 +58,8 @@ function parserFor(to: SqlType): ((text: string) => Value) | null {
   if (to.kind === "BIGINT") return (text) => parseLong(text.trim());
   if (to.kind === "DOUBLE") return (text) => parseDouble(text.trim());
   if (to.kind === "DECIMAL") return (text) => fitDecimal(parseDecimal(text.trim()), to);
-  if (to.kind === "DATE") return (text) => parseDate(text.trim());
-  if (to.kind === "TIME") return (text) => parseTime(text.trim());
+  if (to.kind === "DATE") return (text) => parsePart(text.trim(), "DATE", parseDate);
+  if (to.kind === "TIME") return (text) => parsePart(text.trim(), "TIME", parseTime);
   return to.kind === "TIMESTAMP" ? (text) => parseTimestamp(text.trim()) : null;
 }
 
@@ -151,4 +151,14 @@ function commonNumericType(a: SqlType, b: SqlType): SqlType {
   const second = asDecimalType(b);
   const wholeDigits = Math.max(first.precision - first.scale, second.precision - second.scale);
   return boundedDecimalType(wholeDigits, Math.max(first.scale, second.scale));
+}
+
+/** The error for text that has both a date and a time names the cast that accepts it. */
+function parsePart(text: string, kind: "DATE" | "TIME", parse: (text: string) => number): number {
+  try {
+    return parse(text);
+  } catch (error) {
+    if (!(error instanceof ValueError) || !text.includes(":") || Number.isNaN(timestampOrNaN(text))) throw error;
+    throw new ValueError(`${error.message}. For the ${kind} in UTC of such text, write CAST(CAST(x AS TIMESTAMP) AS ${kind})`);
+  }
 }
