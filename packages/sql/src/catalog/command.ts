@@ -3,6 +3,7 @@ import type { Actor, Principal } from "@vitrine/core";
 import { jsonWithoutPositions } from "../language/expression.ts";
 import type { SqlType } from "../language/types.ts";
 import { PLAN_VERSION, type PersistentPlan } from "../planner/plan.ts";
+import type { Notice } from "../queries/query-result.ts";
 import type { SourceDefinition } from "./definitions.ts";
 
 export const COMMAND_VERSION = 1;
@@ -21,6 +22,8 @@ export interface QueryDefinition {
   readonly latestTopics: readonly string[];
   /** The session's overrides. */
   readonly properties: PropertyList;
+  /** The statement's warnings (XP34), if it had any. Earlier releases neither write nor read it. */
+  readonly advice?: readonly Notice[];
 }
 
 export type Change =
@@ -95,6 +98,7 @@ const isQuery = shape({
   createsSink: isBoolean,
   latestTopics: isStrings,
   properties: listOf(isStrings),
+  advice: (advice) => advice === undefined || listOf(shape({ reason: isString, message: isString }))(advice),
 });
 const isControl = shape({ queries: isStrings, isAll: isBoolean });
 

@@ -337,6 +337,9 @@ test("XP34 advice precedes a query's rows, and is a warning of a persistent quer
   expect(await read(await client.query(`${select} LIMIT 1`))).toBe("swapped_arguments:null a,null");
   const { warnings } = await client.run(`CREATE STREAM recent AS ${select} WHERE ROWTIME > NOW() - INTERVAL 1 HOUR`);
   expect(warnings).toEqual([expect.stringContaining("pattern first"), expect.stringContaining("checked once")]);
+  const notices = [{ reason: "swapped_arguments" }, { reason: "never_expires", message: warnings[1] }];
+  const { queries } = (await client.run("SHOW QUERIES")) as Extract<StatementResult, { kind: "queries" }>;
+  expect(queries[0]!.notices.slice(-2)).toMatchObject(notices);
 });
 
 test("XQ8 a field without a value in the sample takes the type of its values", async () => {

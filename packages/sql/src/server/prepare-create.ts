@@ -2,10 +2,9 @@
 import { randomBytes } from "node:crypto";
 import type { StoredQuery, StoredSource } from "../catalog/catalog-state.ts";
 import type { QueryDefinition } from "../catalog/command.ts";
-import type { Catalog } from "../catalog/definitions.ts";
 import { SqlError } from "../language/errors.ts";
 import { formatName } from "../language/names.ts";
-import type { Name, Query, StatementOf } from "../language/statement.ts";
+import type { Name, StatementOf } from "../language/statement.ts";
 import { adviceFor } from "../planner/advice.ts";
 import { alterSource, columnsToInfer, defineSource } from "../planner/define-source.ts";
 import { planCreateAs, planInsertSelect, schemasToCheck } from "../planner/plan-persistent.ts";
@@ -105,16 +104,16 @@ export async function prepareCreateAs(
   const newTopic = await planTopic(context, plan.sink.topic, topicSettings, at);
   const prefix = plan.sink.kind === "STREAM" ? "CSAS" : "CTAS";
   const id = replaced?.definition.id ?? unusedId(`${prefix}_${name.toUpperCase().replaceAll(/\W/g, "_")}`, context);
+  const advice = adviceFor(statement.query, { catalog, retainsRows: true });
   return {
     ...draftQuery(
-      { id, plan: await withLateTopic(plan, context, at), createsSink: true },
+      { id, plan: await withLateTopic(plan, context, at), createsSink: true, advice },
       replaced,
       statement.name,
       context,
     ),
     newTopic,
     registered: plan.sink,
-    warnings: warningsFor(statement.query, catalog),
   };
 }
 
@@ -125,21 +124,17 @@ export async function prepareInsertSelect(statement: StatementOf<"insertSelect">
   checkWritable(plan.sink.topic, name.at);
   if (queryId !== null && context.state.queries.has(queryId))
     throw new SqlError(`query ${queryId} already exists; choose another QUERY_ID`, statement.properties[0]?.at);
-  const draft = draftQuery(
+  return draftQuery(
     {
       id: queryId ?? unusedId("INSERTQUERY", context),
       plan: await withLateTopic(plan, context, name.at),
       createsSink: false,
+      advice: adviceFor(statement.query, { catalog, retainsRows: true }),
     },
     undefined,
     name,
     context,
   );
-  return { ...draft, warnings: warningsFor(statement.query, catalog) };
-}
-
-function warningsFor(query: Query, catalog: Catalog): string[] {
-  return adviceFor(query, { catalog, retainsRows: true }).map(({ message }) => message);
 }
 
 /** A QUERY_ID may have taken the usual one. */
@@ -150,7 +145,7 @@ function unusedId(prefix: string, { state }: StatementContext): string {
 }
 
 function draftQuery(
-  { id, plan, createsSink }: Pick<QueryDefinition, "id" | "plan" | "createsSink">,
+  { id, plan, createsSink, advice = [] }: Pick<QueryDefinition, "id" | "plan" | "createsSink" | "advice">,
   replaced: StoredQuery | undefined,
   { at }: Name,
   context: StatementContext,
@@ -176,9 +171,10 @@ function draftQuery(
     createsSink,
     latestTopics: startsAtEnd ? [...new Set(streams.map(({ topic }) => topic))] : [],
     properties: [...session.properties],
+    ...(advice.length > 0 && { advice }),
   };
   createApplication(host, query, properties, () => undefined);
-  return { change: { kind: "query", query } };
+  return { change: { kind: "query", query }, warnings: advice.map(({ message }) => message) };
 }
 
 function outputsOf({ sink, lateTopic }: PersistentPlan): string[] {

@@ -4,6 +4,7 @@ import { principalText } from "@vitrine/core";
 import type { StoredQuery } from "../catalog/catalog-state.ts";
 import { SqlError } from "../language/errors.ts";
 import type { Name, StatementOf } from "../language/statement.ts";
+import { includingAdvice } from "../planner/advice.ts";
 import { explainPlan } from "../planner/explain.ts";
 import type { ResultColumn } from "../planner/plan.ts";
 import { sourcesOf } from "../planner/sources.ts";
@@ -38,6 +39,18 @@ function maySeeRecords({ definition }: StoredQuery, { state, session }: Statemen
   return missingAccess(session.caller, reads) === null;
 }
 
+function runtimeNotices(query: StoredQuery, context: QueryContext): readonly Notice[] {
+  const notices = context.supervisor.runnerOf(query)?.notices ?? [];
+  return maySeeRecords(query, context) ? notices : notices.map((notice) => ({ ...notice, message: HIDDEN }));
+}
+
+/** The advice quotes only the statement, so it is never hidden. */
+function allNotices(query: StoredQuery, context: QueryContext): Notice[] {
+  const { advice = [] } = query.definition;
+  const notices = runtimeNotices(query, context).map((notice) => includingAdvice(notice, advice));
+  return [...notices, ...advice.filter(({ reason }) => notices.every((notice) => notice.reason !== reason))];
+}
+
 export function summarizePersistent(query: StoredQuery, context: QueryContext): QuerySummary {
   const { id, sources, applicationId, plan } = query.definition;
   const runner = context.supervisor.runnerOf(query);
@@ -54,7 +67,7 @@ export function summarizePersistent(query: StoredQuery, context: QueryContext): 
     sink: { name: plan.sink.name, topic: plan.sink.topic },
     applicationId,
     mayControl: mayChange(context.session.caller, query.creator, plan.sink.topic),
-    notices: (runner?.notices ?? []).map((notice) => (isOpen ? notice : { ...notice, message: HIDDEN })),
+    notices: allNotices(query, context),
     metrics: runner?.metrics ?? null,
   };
 }
@@ -81,8 +94,8 @@ export function noticesOfWriters(sources: readonly string[], context: QueryConte
   return writers
     .filter((query) => maySeeQuery(session.caller, query))
     .flatMap((query) => {
-      const { id, error, notices } = summarizePersistent(query, context);
-      const all = [...notices];
+      const { id, error } = summarizePersistent(query, context);
+      const all = [...runtimeNotices(query, context)];
       const { latestTopics } = query.definition;
       if (latestTopics.length > 0) {
         const message =
