@@ -56,7 +56,8 @@ export function compileComparison(
   const first = asCompared(cast(left, type, at)).evaluate;
   const second = asCompared(cast(right, type, at)).evaluate;
   // A literal gets advice before the query runs (XP34).
-  const checksTimeOrder = type.kind === "STRING" && !site.isStandard && (literalText(left) ?? literalText(right)) === undefined;
+  const checksTimeOrder =
+    type.kind === "STRING" && !site.isStandard && (literalText(left) ?? literalText(right)) === undefined;
   const ifNull = site.isStandard ? null : false;
   return derive(BOOLEAN, [left, right], evaluatorFor(operator, type, first, second, { ifNull, checksTimeOrder }));
 }

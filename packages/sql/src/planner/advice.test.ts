@@ -78,14 +78,18 @@ test("XP34 advice does not hide a later notice with its reason", () => {
   expect(includingAdvice(notice, [{ ...notice, message: "Advice." }]).message).toBe("Advice. Later.");
 });
 
-test.each(["FROM_UNIXTIME(n)", "DATE_TRUNC('day', n)", "DATE_PART('day', n, 'UTC')", "YEAR(n)", "ROWTIME - n", "n * 1e0 - ROWTIME"])(
-  "XE32 %s reports epoch seconds",
-  (expression) => {
-    const { insert } = running(`${expression} AS x, ROWTIME - 14 * 86400000 AS fortnight_ago FROM e`);
-    expect(insert("", "", 1_767_225_600_000)).toBe("");
-    expect(insert("", "", 1_767_225_600)).toMatch(/^epoch_unit: 1767225600 looks like seconds/);
-  },
-);
+test.each([
+  "FROM_UNIXTIME(n)",
+  "DATE_TRUNC('day', n)",
+  "DATE_PART('day', n, 'UTC')",
+  "YEAR(n)",
+  "ROWTIME - n",
+  "n * 1e0 - ROWTIME",
+])("XE32 %s reports epoch seconds", (expression) => {
+  const { insert } = running(`${expression} AS x, ROWTIME - 14 * 86400000 AS fortnight_ago FROM e`);
+  expect(insert("", "", 1_767_225_600_000)).toBe("");
+  expect(insert("", "", 1_767_225_600)).toMatch(/^epoch_unit: 1767225600 looks like seconds/);
+});
 
 test.each(["DATE", "TIME"])("XE30 a failed cast of an ISO time to %s names one that works", (type) => {
   const [time, fix] = ["2026-03-01T10:00:00+02:00", `CAST(CAST(x AS TIMESTAMP) AS ${type})`];

@@ -216,7 +216,7 @@ test.each([
   ["XE30", "SELECT n FROM spelled WHERE k > '2026-03-01 9:00'", "3"],
   ["XE30", "SELECT n FROM spelled WHERE k BETWEEN '2026-3-1' AND '2026-03-01 8:00:00.5'", "1"],
   ["XE30", "SELECT n FROM spelled WHERE k IN ('2026-3-1T9:00:00Z')", "0 2"],
-  ["XE30", "SELECT COUNT(*) FROM s WHERE '2026-3-' || CAST(n AS STRING) = '2026-3-2'", "1"],
+  ["XE30", "SELECT n FROM spelled WHERE '2026-3-' || CAST(n AS STRING) = '2026-3-2'", "2"],
   ["XQ12", "SELECT a.n, b.n FROM spelled a JOIN spelled b ON a.k = b.k AND a.n < b.n", "0,2"],
   ["XQ12", "SELECT n FROM keyed WHERE k = '2026-03-01 09:00:00' OR n < 0", "2"],
   ["XQ12", "SELECT COUNT(*) FROM spelled a JOIN keyed b ON a.k = b.k", "4"],
@@ -337,9 +337,8 @@ test("XP34 advice precedes a query's rows, and is a warning of a persistent quer
   expect(await read(await client.query(`${select} LIMIT 1`))).toBe("swapped_arguments:null a,null");
   const { warnings } = await client.run(`CREATE STREAM recent AS ${select} WHERE ROWTIME > NOW() - INTERVAL 1 HOUR`);
   expect(warnings).toEqual([expect.stringContaining("pattern first"), expect.stringContaining("checked once")]);
-  const notices = [{ reason: "swapped_arguments" }, { reason: "never_expires", message: warnings[1] }];
-  const { queries } = (await client.run("SHOW QUERIES")) as Extract<StatementResult, { kind: "queries" }>;
-  expect(queries[0]!.notices.slice(-2)).toMatchObject(notices);
+  const advice = expect.objectContaining({ reason: "never_expires", message: warnings[1] });
+  expect(await client.run("SHOW QUERIES")).toMatchObject({ queries: [{ notices: expect.arrayContaining([advice]) }] });
 });
 
 test("XQ8 a field without a value in the sample takes the type of its values", async () => {

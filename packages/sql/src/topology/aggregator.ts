@@ -64,7 +64,9 @@ export class Aggregator {
   constructor(calls: readonly FunctionCall[], onProblem: OnProblem, isHopping = false) {
     const compiled = calls.map((call) => compileAggregate({ kind: "call", ...call }));
     this.#names = calls.map(({ name }) => name);
-    this.#accumulators = compiled.map(({ accumulator }, call) => ORDERING_AGGREGATES.has(this.#names[call]!) ? reporting(accumulator, onProblem) : accumulator);
+    this.#accumulators = compiled.map(({ accumulator }, call) =>
+      ORDERING_AGGREGATES.has(this.#names[call]!) ? reporting(accumulator, onProblem) : accumulator,
+    );
     const argsOfCalls = compiled.map(({ args }, call) =>
       rowFunctionOf(
         args.map((evaluate) => guarded(evaluate, onProblem, `an argument of ${this.#names[call]} was set to NULL`)),

@@ -8,7 +8,16 @@ import { asDecimalType, boundedDecimalType, decimalToDouble, fitDecimal, parseDe
 import { parseDouble } from "./double.ts";
 import { outOfRange } from "./invalid-value.ts";
 import { textFormatterFor } from "./text.ts";
-import { dateOfTimestamp, DAY_MS, formatDate, parseDate, parseTime, parseTimestamp, timeOfTimestamp, timestampOrNaN } from "./time.ts";
+import {
+  dateOfTimestamp,
+  DAY_MS,
+  formatDate,
+  parseDate,
+  parseTime,
+  parseTimestamp,
+  timeOfTimestamp,
+  timestampOrNaN,
+} from "./time.ts";
 import type { Row, Value } from "./value.ts";
 
 /** Maps NULL to NULL. Throws a `ValueError` if the value does not fit. */
@@ -159,6 +168,8 @@ function parsePart(text: string, kind: "DATE" | "TIME", parse: (text: string) =>
     return parse(text);
   } catch (error) {
     if (!(error instanceof ValueError) || !text.includes(":") || Number.isNaN(timestampOrNaN(text))) throw error;
-    throw new ValueError(`${error.message}. For the ${kind} in UTC of such text, write CAST(CAST(x AS TIMESTAMP) AS ${kind})`);
+    throw new ValueError(
+      `${error.message}. For the ${kind} in UTC of such text, write CAST(CAST(x AS TIMESTAMP) AS ${kind})`,
+    );
   }
 }

@@ -16,7 +16,11 @@ export class DoubtfulValue extends ValueError {
 /** Null where nothing can be reported, as in INSERT VALUES and while constants are folded. */
 let current: Report | null = null;
 
-export function evaluateReporting<Input, Result>(evaluate: (input: Input) => Result, input: Input, report: Report): Result {
+export function evaluateReporting<Input, Result>(
+  evaluate: (input: Input) => Result,
+  input: Input,
+  report: Report,
+): Result {
   const outer = current;
   current = report;
   try {

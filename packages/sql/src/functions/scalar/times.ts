@@ -171,7 +171,7 @@ export const TIME_FUNCTIONS = [
       "TIMESTAMPTOSTRING",
       "The older form of FORMAT_TIMESTAMP, for milliseconds since 1970.",
       ["TIMESTAMPTOSTRING(60000, 'HH:mm')", '"00:01"'],
-      ...withPattern("TIMESTAMP", "milliseconds BIGINT", "STRING", formatTimestamp),
+      ...withPattern("TIMESTAMP", EPOCH_MS_PARAMETER, "STRING", formatTimestamp),
     ],
   ]),
   ...declare(CATEGORY, [
