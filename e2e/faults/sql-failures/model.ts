@@ -27,7 +27,7 @@ export const QUERIES = `
     FROM paid p JOIN receipts r WITHIN 10 MILLISECONDS GRACE PERIOD 1 DAY ON p.id = CAST(r.k AS INT);
   SET 'statestore.cache.max.bytes' = '0';
   CREATE TABLE IF NOT EXISTS totals AS
-    SELECT user, LATEST_BY_OFFSET(id) AS last_id, COUNT(*) AS n, SUM(units) AS units, SUM(price) AS price
+    SELECT user, COLLECT_LIST(id)[-1] AS last_id, COUNT(*) AS n, SUM(units) AS units, SUM(price) AS price
     FROM paid GROUP BY user;`;
 
 export const LATE_QUERY = "CREATE STREAM IF NOT EXISTS copied AS SELECT * FROM joined";
