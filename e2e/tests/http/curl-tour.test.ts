@@ -27,11 +27,13 @@ afterAll(async () => {
  */
 const INTRODUCED: Readonly<Record<string, string>> = {
   "-d": "4.0",
+  "-fsS": "5.9",
   "-G": "7.8.1",
   "-H": "5.0",
   "-K": "4.10",
   "-N": "6.5",
   "-o": "4.0",
+  "-s": "4.0",
   "-T": "4.0",
   "-u": "4.0",
   "-X": "6.0",

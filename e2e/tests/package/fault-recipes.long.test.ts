@@ -36,7 +36,7 @@ test("the five recipes pass", { timeout: 300_000 }, async () => {
 
 test("the command fails the first write only", async () => {
   const output = await outputOf("sh", ["-c", printedCommands("faults.md", "faults add")]);
-  expect(output).toMatch(/"status":503.*NOT_ENOUGH_REPLICAS.*\n.*"offset":0/);
+  expect(output).toMatch(/"status":503.*NOT_ENOUGH_REPLICAS.*\n.*"first_offset":0/);
 });
 
 test("exec passes the token that the HTTP example needs", async () => {

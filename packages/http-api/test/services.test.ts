@@ -28,7 +28,7 @@ test("the gateway proxies the method, path, query and body to a service, without
         method: "PUT",
         url: "/connectors/a%2Fb/config?x=1",
         body: '{"a":"1"}',
-        names: ["connection", "content-length", "content-type", "host", "vitrine-actor"],
+        names: ["connection", "content-length", "content-type", "host", "vitrine-actor", "vitrine-faults"],
       },
     });
   expect((await h.send("GET", "/services/connect/")).json).toMatchObject({ method: "GET", url: "/", body: "" });
