@@ -19,9 +19,9 @@ export interface Failure extends TopicNames {
   readonly errorMessage: string;
   /** The error concerns a topic. Any other, such as NOT_COORDINATOR, fails all of a coordinator's request. */
   readonly isAboutTopic: boolean;
-  selectsPartition(topic: TopicReference, partition: number | null): boolean;
+  readonly selectsPartition: (topic: TopicReference, partition: number | null) => boolean;
   /** For a group or a transactional id. */
-  selectsKey(key: string): boolean;
+  readonly selectsKey: (key: string) => boolean;
 }
 
 type Selects = Failure["selectsPartition"];
