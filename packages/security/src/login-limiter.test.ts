@@ -46,29 +46,43 @@ test("AC22 a repeated wrong password counts once, and works as soon as it is cor
 test.each([
   { rule: "AC23", clients: 9, isRotated: false },
   { rule: "AC24", clients: 400, isRotated: true },
-])("$rule $clients clients that retry an old password never delay the new one", ({ clients, isRotated }) => {
-  const limiter = new LoginLimiter();
-  if (isRotated) limiter.passwordChanged("alice", 0);
-  let retriesMs = Array.from({ length: clients }, () => 0);
-  for (let nowMs = 0; nowMs < 120_000; nowMs += 100) {
-    retriesMs = retriesMs.map((retryMs) => {
-      if (retryMs > nowMs) return retryMs;
-      const decision = limiter.proof("alice", "a", false, nowMs);
-      return nowMs + ("holdMs" in decision ? decision.holdMs : 0);
-    });
-    expect(limiter.proof("alice", "a", true, nowMs)).toEqual({ holdMs: 0 });
-  }
-});
+])(
+  "$rule $clients clients, 9 on each host, that retry an old password never delay the new one",
+  ({ clients, isRotated }) => {
+    const limiter = new LoginLimiter();
+    if (isRotated) limiter.passwordChanged("alice", 0);
+    let retriesMs = Array.from({ length: clients }, () => 0);
+    for (let nowMs = 0; nowMs < 120_000; nowMs += 100) {
+      retriesMs = retriesMs.map((retryMs, client) => {
+        if (retryMs > nowMs) return retryMs;
+        const decision = limiter.proof("alice", `host ${Math.floor(client / 9)}`, false, nowMs);
+        return nowMs + ("holdMs" in decision ? decision.holdMs : 0);
+      });
+      for (const address of ["host 0", `new host ${nowMs}`])
+        expect(limiter.proof("alice", address, true, nowMs)).toEqual({ holdMs: 0 });
+    }
+  },
+);
 
-test("AC23 AC24 a guesser that does not wait is limited, and a rotation's allowance ends", () => {
+test.each([false, true])("AC23 AC24 one address guesses at the same rate (password changed: %s)", (isRotated) => {
   const limiter = new LoginLimiter();
-  const guess = (user: string, nowMs: number) => Number("waitMs" in limiter.proof(user, "a", false, nowMs));
-  const guesses = (user: string, nowMs: number) => admitted(1_000, () => guess(user, nowMs));
-  for (const user of ["bob", "carol"]) limiter.passwordChanged(user, 0);
-  expect([guesses("alice", 0), guesses("alice", 2_000)]).toEqual([20, 1]);
+  const guess = (user: string, address: string, nowMs: number) =>
+    Number("waitMs" in limiter.proof(user, address, false, nowMs));
+  const users = Array.from({ length: 1_000 }, (_, index) => `user ${index}`);
+  if (isRotated) for (const user of ["alice", ...users]) limiter.passwordChanged(user, 0);
+  expect([0, 2_000].map((nowMs) => admitted(1_000, () => guess("alice", "a", nowMs)))).toEqual([20, 1]);
   expect(limiter.proof("alice", "a", true, 2_000)).toEqual({ waitMs: 2_000 });
   expect(limiter.begin("alice", "a", 2_000)).toBe(0);
-  expect([guesses("bob", 2_000), guesses("bob", 3_000)]).toEqual([520, 20]);
-  expect(admitted(100_000, (attempt) => guess("carol", attempt * 50))).toBe(100_000);
-  expect([guesses("carol", 6_000_000), guesses("bob", 86_400_000)]).toEqual([20, 20]);
+  expect(admitted(1_000, (attempt) => guess(users[attempt]!, "b", 0))).toBe(200);
+});
+
+test("AC24 a rotation's allowance for many addresses ends", () => {
+  const limiter = new LoginLimiter();
+  const guess = (user: string, attempt: number, nowMs: number) =>
+    Number("waitMs" in limiter.proof(user, `host ${attempt % 1_000}`, false, nowMs));
+  const guesses = (user: string, nowMs: number) => admitted(1_000, (attempt) => guess(user, attempt, nowMs));
+  for (const user of ["bob", "carol"]) limiter.passwordChanged(user, 0);
+  expect([guesses("alice", 0), guesses("bob", 0), guesses("bob", 1_000)]).toEqual([120, 620, 21]);
+  expect(admitted(100_000, (attempt) => guess("carol", attempt, attempt * 50))).toBe(100_000);
+  expect([guesses("carol", 6_000_000), guesses("bob", 86_400_000)]).toEqual([120, 120]);
 });

@@ -13,6 +13,7 @@ interface Limit {
 const PER_USER_AND_ADDRESS: Limit = { burst: 10, refillMs: 2_000 };
 const PER_ADDRESS: Limit = { burst: 100, refillMs: 200 };
 const PER_USER: Limit = { burst: 100, refillMs: 1_000 };
+/** Replaces PER_USER while a fleet of clients may still have the old password. */
 const AFTER_ROTATION: Limit = { burst: 100, refillMs: 50 };
 
 /** About as many as PER_USER allows in a day. */
@@ -75,22 +76,23 @@ export class LoginLimiter {
   /** Decides on a SCRAM proof. Wrong proofs all differ, so an old password is indistinguishable from a guess (AC23). */
   proof(user: string, address: string, isCorrect: boolean, nowMs: number): ProofDecision {
     const rotation = this.#rotations.get(userKey(user));
-    const allowance: Limits = [[`rotation ${userKey(user)}`, AFTER_ROTATION]];
+    const allowance = [`rotation ${userKey(user)}`, AFTER_ROTATION] as const;
     const isAllowed =
       rotation !== undefined &&
       rotation.failuresLeft > 0 &&
       nowMs < rotation.untilMs &&
-      this.#waitMs(allowance, nowMs) <= HOLD_MS_MAX;
-    const limits: Limits = isAllowed
-      ? allowance
-      : this.#limitsOf(user, address).map(([key, limit]) => [`proof ${key}`, limit]);
+      this.#waitMs([allowance], nowMs) <= HOLD_MS_MAX;
+    // AC24: the limits of an address stay, or a password change would let one guesser try many times as fast.
+    const limits: Limits = this.#limitsOf(user, address).map(([key, limit]) =>
+      isAllowed && limit === PER_USER ? allowance : [`proof ${key}`, limit],
+    );
     const holdMs = this.#waitMs(limits, nowMs);
     if (holdMs > HOLD_MS_MAX) return { waitMs: holdMs - HOLD_MS_MAX };
     if (isCorrect) {
       setLatest(this.#known, pairKey(user, address), true);
       return { holdMs: 0 };
     }
-    if (isAllowed) rotation.failuresLeft--;
+    if (isAllowed && limits.includes(allowance)) rotation.failuresLeft--;
     this.#count(limits, nowMs);
     return { holdMs };
   }

@@ -177,8 +177,13 @@ test("SA42 the queue is bounded, and skips cancelled work", async () => {
   expect((await Promise.all(results)).filter((result) => result === null)).toHaveLength(2);
 });
 
-test.each(["PLAIN", "SCRAM-SHA-256"])("SA41 %s guesses are rejected unchecked, with error 58", async (mechanism) => {
-  const { peer } = await start();
+test.each([
+  ["PLAIN", false],
+  ["SCRAM-SHA-256", false],
+  ["SCRAM-SHA-256", true],
+])("SA41 %s guesses are rejected unchecked, with error 58 (password changed: %s)", async (mechanism, isRotated) => {
+  const { peer, limiter } = await start();
+  if (isRotated) limiter.passwordChanged("alice", performance.now());
   const guesses = Array.from({ length: 40 }, async (_, guess) => {
     const response = await peer().logIn(mechanism, "alice", `guess${guess}`);
     expect(response?.errorMessage).toMatch(/too many failed logins; retry in \d s/);
@@ -192,7 +197,9 @@ test.each(["PLAIN", "SCRAM-SHA-256"])("AC22 AC24 an old %s password does not blo
   const { peer, users, limiter } = await start();
   users.set("alice", await stored("new"));
   limiter.passwordChanged("alice", performance.now());
-  const responses = await Promise.all(Array.from({ length: 40 }, () => peer().logIn(mechanism, "alice", PASSWORD)));
+  // All clients share one address. PLAIN recognizes a repeat, whereas each SCRAM proof counts towards that limit.
+  const length = mechanism === "PLAIN" ? 40 : 10;
+  const responses = await Promise.all(Array.from({ length }, () => peer().logIn(mechanism, "alice", PASSWORD)));
   expect(new Set(responses.map((response) => response?.errorCode))).toEqual(new Set([58]));
   expect(await peer().logIn(mechanism, "alice", "new")).toMatchObject({ errorCode: 0 });
 });
