@@ -34,6 +34,8 @@ const BY_EMAIL = { "vitrine.oidc.username.claim": "email" };
 const STAFF = { "vitrine.oidc.allowed.groups": "staff", "vitrine.oidc.admin.groups": "ops" };
 const OTHER = { "sasl.oauthbearer.expected.issuer": "other", "sasl.oauthbearer.jwks.endpoint.url": `${issuer}/keys` };
 const STAFF_BY_EMAIL = { ...STAFF, ...BY_EMAIL };
+const SERVICES = "vitrine.oidc.service.subjects";
+const ID_TOKENS = { "vitrine.oidc.accept.id.tokens": "true" };
 const groups = ["staff", "ops"];
 const email = "dana@example.org";
 
@@ -46,16 +48,18 @@ function open(settings: Record<string, string> = {}) {
   return { provider, log };
 }
 
-function jwt(claims: object = {}, { kid, privateKey } = state.key): string {
+function jwt(claims: object = {}, { kid, privateKey } = state.key, typ?: string): string {
   const payload = { iss: issuer, aud: "kafka", sub: "7f3a", iat: 1, exp: 2 ** 33, ...claims };
-  const text = [{ alg: "EdDSA", kid }, payload].map((part) => Buffer.from(JSON.stringify(part)).toString("base64url"));
+  const text = [{ alg: "EdDSA", kid, typ }, payload].map((part) =>
+    Buffer.from(JSON.stringify(part)).toString("base64url"),
+  );
   return [...text, sign(null, Buffer.from(text.join(".")), privateKey).toString("base64url")].join(".");
 }
 
 test.each<[string, Record<string, string>, object, object | string]>([
   ["ID1 sub by default", {}, { email, email_verified: false }, { subject: "7f3a" }],
   ["ID1, ID4 a person", BY_EMAIL, { email }, { subject: email, sso: { formerName: "7f3a" } }],
-  ["ID1 a program", BY_EMAIL, {}, { subject: "7f3a" }],
+  ["ID1 a program", BY_EMAIL, { client_id: "7f3a" }, { subject: "7f3a" }],
   ["ID1 a blank name", BY_EMAIL, { email: " " }, 'no "email" claim'],
   ["ID1 Kafka's setting", { ...BY_EMAIL, "sasl.oauthbearer.sub.claim.name": "sub" }, { email }, { subject: "7f3a" }],
   ["ID1 no fallback for it", { "sasl.oauthbearer.sub.claim.name": "azp" }, {}, 'no "azp" claim'],
@@ -68,14 +72,24 @@ test.each<[string, Record<string, string>, object, object | string]>([
   ["ID3 outside the groups", STAFF, { groups: ["ops", "staff2"] }, "none of vitrine.oidc.allowed.groups"],
   ["ID3 no claim", STAFF, {}, 'sent no "groups" claim'],
   ["ID7 a person", STAFF_BY_EMAIL, { groups, email }, { sso: { groups } }],
-  ["ID7 a person without a name", STAFF_BY_EMAIL, { groups, client_id: "cli" }, { sso: { groups: ["staff"] } }],
+  ["ID7 a person without a name", STAFF_BY_EMAIL, { groups, client_id: "cli" }, 'no "email" claim'],
   ["ID7 a program", STAFF_BY_EMAIL, { groups, client_id: "7f3a" }, { sso: { groups } }],
-  ["ID7 only role groups", { ...STAFF_BY_EMAIL, "vitrine.oidc.viewer.groups": "staff" }, { groups }, '"email" claim'],
+  ["ID7 a listed program", { ...STAFF_BY_EMAIL, [SERVICES]: "a, 7f3a" }, { groups }, { sso: { groups } }],
+  ["ID7 an unlisted program", { ...BY_EMAIL, [SERVICES]: "7f3" }, {}, `list 7f3a in ${SERVICES}`],
+  ["ID8 an ID token", {}, { typ: "ID" }, "it is an ID token; send an access token"],
+  ["ID8 an accepted ID token", ID_TOKENS, { token_use: "id" }, { subject: "7f3a" }],
+  ["ID8 a logout token", ID_TOKENS, { typ: "Logout" }, "it is a logout token"],
 ])("%s, for HTTP and Kafka", async (_name, settings, claims, expected) => {
   const { provider } = open(settings);
   const result = typeof expected === "string" ? { ok: false, reason: expect.stringContaining(expected) } : expected;
   for (const listener of [undefined, "CLIENT"])
     expect(await provider.jwtOf(listener)!(jwt(claims))).toMatchObject(result);
+});
+
+test("ID8 the typ header marks a token too", async () => {
+  const validate = open().provider.jwtOf()!;
+  expect(await validate(jwt({}, state.key, "at+jwt"))).toMatchObject({ ok: true });
+  expect(await validate(jwt({}, state.key, "logout+jwt"))).toMatchObject({ ok: false });
 });
 
 test.each([
@@ -133,6 +147,7 @@ test("a listener's JAAS trust store verifies the provider for HTTP too", async (
 test.each([
   [{ "vitrine.oidc.issuer.url": "http://login.test" }, "must be an https URL"],
   [{ "vitrine.oidc.client.id": "", "sasl.oauthbearer.expected.audience": "" }, "vitrine.oidc.client.id"],
+  [{ "vitrine.oidc.accept.id.tokens": "yes" }, "must be true or false, not yes"],
   [{ "vitrine.oidc.api.token.max.days": "1.5" }, "from 0 to 3650, not 1.5"],
   [{ [TRUST]: "", "vitrine.oidc.ssl.truststore.location": "missing.pem" }, "oidc.ssl.truststore.location missing.pem"],
 ])("the settings %j are rejected", (settings, message) => {

@@ -15,6 +15,8 @@ const NAMES = [
   "username.claim",
   "groups.claim",
   "allowed.groups",
+  "service.subjects",
+  "accept.id.tokens",
   "api.token.max.days",
   "ssl.truststore.location",
   "ssl.truststore.password",
@@ -49,11 +51,16 @@ export function readJwtSettings(properties: Properties, listener?: string): JwtS
   }
   // ID1: at another provider, users may be able to edit the console's claim.
   const usernameClaim = setting("sub.claim.name") ?? (issuerUrl === null || isOwnIssuer ? null : "sub");
+  const fallback = { fallbackClaim: "sub", serviceSubjects: itemsOf(textOf(properties, "service.subjects") ?? "") };
+  const idTokens = textOf(properties, "accept.id.tokens")?.toLowerCase() ?? "false";
+  if (idTokens !== "true" && idTokens !== "false")
+    throw new ListenerSettingError(`${PREFIX}accept.id.tokens must be true or false, not ${idTokens}`);
   return {
     jwksUrl,
     issuer,
     audiences,
-    claims: { ...claimRules(properties), ...(usernameClaim === null ? { fallbackClaim: "sub" } : { usernameClaim }) },
+    claims: { ...claimRules(properties), ...(usernameClaim === null ? fallback : { usernameClaim }) },
+    acceptsIdTokens: idTokens === "true",
     clockSkewSeconds: Number(setting("clock.skew.seconds") ?? 30),
     refreshMs: Number(setting("jwks.endpoint.refresh.ms") ?? 3_600_000),
   };
@@ -82,13 +89,11 @@ export function readSignInSettings(properties: Properties): Omit<OidcSettings, "
 
 function claimRules(properties: Properties): ClaimRules {
   const allowedGroups = groupsIn(textOf(properties, "allowed.groups") ?? "");
-  const roleGroups = [...groupRolesIn(properties).keys()];
   return {
     usernameClaim: textOf(properties, "username.claim") ?? "sub",
     groupsClaim: textOf(properties, "groups.claim") ?? "groups",
     allowedGroups,
-    knownGroups: [...new Set([...allowedGroups, ...roleGroups])],
-    roleGroups,
+    knownGroups: [...new Set([...allowedGroups, ...groupRolesIn(properties).keys()])],
   };
 }
 

@@ -2,11 +2,14 @@
 import type { JSONWebKeySet, JWTVerifyGetKey } from "jose";
 import { checkClaims, type ClaimRules, type ProviderUser } from "./claims.ts";
 import type { KeySettings, ProviderKeys } from "./provider-keys.ts";
+import { tokenKindOf } from "./token-kind.ts";
 
 export interface JwtSettings extends KeySettings {
   /** `sasl.oauthbearer.expected.audience`: a token must name one of them. */
   readonly audiences: readonly string[];
   readonly claims: ClaimRules;
+  /** `vitrine.oidc.accept.id.tokens`. */
+  readonly acceptsIdTokens: boolean;
   /** `sasl.oauthbearer.clock.skew.seconds`. */
   readonly clockSkewSeconds: number;
 }
@@ -41,12 +44,20 @@ export function jwtValidator(settings: JwtSettings, keys: ProviderKeys): JwtVali
   return async (token) => {
     try {
       const { jwtVerify } = await import("jose");
-      const { payload } = await jwtVerify(token, keyOf, {
+      const { payload, protectedHeader } = await jwtVerify(token, keyOf, {
         issuer: settings.issuer,
         audience: [...settings.audiences],
         clockTolerance: settings.clockSkewSeconds,
         requiredClaims: ["exp", "iat"],
       });
+      const kind = tokenKindOf(protectedHeader.typ, payload);
+      if (kind === "ID" && !settings.acceptsIdTokens)
+        return {
+          ok: false,
+          reason: "it is an ID token; send an access token, or set vitrine.oidc.accept.id.tokens=true",
+        };
+      if (kind !== "ID" && kind !== "access")
+        return { ok: false, reason: `it is a ${kind} token; send an access token` };
       const user = checkClaims(payload, settings.claims);
       return user.ok ? { ...user, expiresMs: payload.exp! * 1_000, issuedMs: payload.iat! * 1_000 } : user;
     } catch (error) {
