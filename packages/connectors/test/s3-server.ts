@@ -14,10 +14,19 @@ export class S3Server {
   readonly objects = new Map<string, StoredObject>();
   /** Returns the status of a request that is to fail. */
   fail: (method: string, isConditional: boolean) => number | undefined = () => undefined;
+  /** Whether it rejects Amazon's checksum headers, as several other stores do. */
+  rejectsChecksums = false;
   readonly #server = createServer(async (request, response) => {
     const { method, headers } = request;
     const body = Buffer.concat(await request.toArray());
     const key = decodeURIComponent(request.url!.split("?")[0]!.replace(/^\/[^/]+\//, ""));
+    const checksum = Object.keys(headers).find((name) => /^x-amz-(?:sdk-)?checksum/.test(name));
+    if (this.rejectsChecksums && checksum !== undefined) {
+      const message = `Header '${checksum}' not implemented`;
+      return void response
+        .writeHead(501)
+        .end(`<Error><Code>NotImplemented</Code><Message>${message}</Message></Error>`);
+    }
     const existing = this.objects.get(key);
     const isConditional = headers["if-none-match"] === "*";
     const failure = this.fail(method!, isConditional) ?? (existing !== undefined && isConditional ? 412 : undefined);

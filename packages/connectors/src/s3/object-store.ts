@@ -7,6 +7,8 @@ import type { S3Config } from "./s3-settings.ts";
 const CONNECT_MS = 10_000;
 const SILENCE_MS = 60_000;
 const TRANSIENT = new Set(["RequestTimeout", "ConditionalRequestConflict", "OperationAborted", "ExpiredToken"]);
+const AMAZON_HOST = /\.amazonaws\.com(?:\.cn)?$/;
+const CHECKSUM_HEADER = /x-amz-(?:sdk-)?checksum/i;
 
 export interface NewObject {
   readonly key: string;
@@ -33,11 +35,16 @@ export interface ObjectStore {
 const statusOf = (error: unknown) =>
   (error as { readonly $metadata?: { readonly httpStatusCode?: number } }).$metadata?.httpStatusCode;
 
+const rejectsChecksum = (error: unknown) => CHECKSUM_HEADER.test((error as Error).message);
+
 export async function openStore(config: S3Config, abortSignal: AbortSignal): Promise<ObjectStore> {
   const { HeadObjectCommand, PutObjectCommand, S3Client } = await import("@aws-sdk/client-s3");
   const { "s3.bucket.name": Bucket, "store.url": endpoint } = config;
   const { "aws.access.key.id": accessKeyId, "aws.secret.access.key": secretAccessKey } = config;
+  // The SDK's CRC32 headers are an Amazon extension that many other stores reject. Those all verify Content-MD5.
+  const usesCrc32 = endpoint === null || AMAZON_HOST.test(URL.parse(endpoint)?.hostname ?? "");
   const client = new S3Client({
+    ...(usesCrc32 ? {} : { requestChecksumCalculation: "WHEN_REQUIRED" }),
     region: config["s3.region"],
     ...(endpoint === null ? {} : { endpoint }),
     // Other stores seldom have a host name for each bucket.
@@ -51,9 +58,9 @@ export async function openStore(config: S3Config, abortSignal: AbortSignal): Pro
   const put = ({ key, body, contentType, metadata, tags }: NewObject, condition: { IfNoneMatch?: string }) => {
     const object = { Bucket, Key: key, Body: body, ContentType: contentType, Metadata: metadata };
     const tagging = tags === undefined ? {} : { Tagging: new URLSearchParams(tags).toString() };
-    return client.send(new PutObjectCommand({ ...object, ...tagging, ...ofAll, ...ofWrites, ...condition }), {
-      abortSignal,
-    });
+    const digest = usesCrc32 ? {} : { ContentMD5: createHash("md5").update(body).digest("base64") };
+    const input = { ...object, ...tagging, ...digest, ...ofAll, ...ofWrites, ...condition };
+    return client.send(new PutObjectCommand(input), { abortSignal });
   };
   const head = async ({ key, body }: NewObject): Promise<ExistingObject | null> => {
     try {
@@ -74,7 +81,7 @@ export async function openStore(config: S3Config, abortSignal: AbortSignal): Pro
         await put(object, { IfNoneMatch: "*" });
         return null;
       } catch (error) {
-        if (statusOf(error) === 501) isConditional = false;
+        if (statusOf(error) === 501 && !rejectsChecksum(error)) isConditional = false;
         else if (statusOf(error) !== 412) throw error;
       }
     }
@@ -87,7 +94,11 @@ export async function openStore(config: S3Config, abortSignal: AbortSignal): Pro
     const status = statusOf(error);
     const text =
       `cannot write ${key} to the bucket ${Bucket}${endpoint === null ? "" : ` at ${endpoint}`}: ` +
-      `${name}: ${message}`;
+      `${name}: ${message}` +
+      // The SDK also takes an endpoint from the environment and from its own configuration files.
+      (endpoint === null && rejectsChecksum(error)
+        ? "; set store.url to the store's URL, to send Content-MD5 instead"
+        : "");
     const isTransient =
       status === undefined
         ? name !== "CredentialsProviderError"

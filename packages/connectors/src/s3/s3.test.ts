@@ -1,10 +1,11 @@
+import { createHash } from "node:crypto";
 import { crc32, gunzipSync, zstdDecompressSync } from "node:zlib";
 import { parseSettings } from "@vitrine/connect";
 import { type ConnectValue, DECIMAL, parseJson } from "@vitrine/connect/plugin";
 import { startSink } from "@vitrine/connect/testing";
 import fc from "fast-check";
 import { parquetReadObjects, snappyUncompress } from "hyparquet";
-import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { documented } from "../../test/documented.ts";
 import { S3Server } from "../../test/s3-server.ts";
 import { LONG_FRACTION, PRICE, RATE, TYPED_JSON, TYPED_ROW } from "../../test/typed-row.ts";
@@ -16,6 +17,7 @@ afterAll(() => server.stop());
 beforeEach(() => {
   server.objects.clear();
   server.fail = () => undefined;
+  server.rejectsChecksums = false;
 });
 
 const start = (others: Record<string, string>) =>
@@ -58,6 +60,26 @@ test("IO80 a failed write is retried without duplicates", async () => {
   expect(bodies().map(String)).toEqual(["1\n2\n"]);
   expect(await sink.commit()).toMatchObject([{ offset: 2 }]);
   await sink.stop();
+});
+
+test("IO87 another store than Amazon's gets Content-MD5 instead of CRC32, and conditional writes", async () => {
+  server.rejectsChecksums = true;
+  const sink = await start(lines);
+  await sink.put([row(1, 0), row(2, 1)]);
+  await sink.stop();
+  expect([...server.objects.values()].map(({ headers }) => headers)).toMatchObject([
+    { "content-md5": createHash("md5").update("1\n2\n").digest("base64"), "if-none-match": "*" },
+  ]);
+});
+
+test("IO87 if a store that only the environment names rejects CRC32, the error names the setting", async () => {
+  server.rejectsChecksums = true;
+  const { "store.url": url, ...settings } = server.settings;
+  vi.stubEnv("AWS_ENDPOINT_URL_S3", url);
+  vi.stubEnv("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "false");
+  const sink = await startSink(s3Sink, { ...lines, ...settings, "s3.path.style.access.enabled": "true" });
+  onTestFinished(() => sink.stop());
+  await expect(sink.put([row(1, 0), row(2, 1)])).rejects.toThrow(/checksum.* not implemented; set store\.url/);
 });
 
 test("IO80 an object ends with its hour, or with the time that it may span", async () => {
