@@ -14,6 +14,7 @@ import {
   TIMESTAMP_MESSAGE,
   UNNAMED,
 } from "./names.ts";
+import { NULL_OF, nullFlagName } from "./null-flags.ts";
 import type { ProtobufOptions } from "./protobuf-options.ts";
 import { reservedGaps, SubjectLayout, TYPED_MARK } from "./subject-layout.ts";
 
@@ -93,7 +94,10 @@ class ProtoWriter {
     const { fields = [] } = schema;
     const fullName = `${this.#scope}.${name}`.slice(1);
     const fieldNames = fields.map(({ field }) => this.#name(field, `${path}/${field}`));
-    const numbers = this.#layout.numbers(fullName, fieldNames);
+    const nullable = fieldNames.filter((one, index) => this.#needsNullFlag(fullName, one, fields[index]!.schema));
+    const taken = new Set(fieldNames);
+    const flagNames = nullable.map((one) => nullFlagName(one, taken));
+    const numbers = this.#layout.numbers(fullName, [...fieldNames, ...flagNames]);
     const lines = fields.map(({ field, schema: of }, index) => {
       const own = `${path}/${field}`;
       const fieldName = fieldNames[index]!;
@@ -104,6 +108,11 @@ class ProtoWriter {
       const type = this.#field(of, own, isUntyped);
       return `  ${type} ${fieldName} = ${numbers[index]}${isUntyped ? "" : this.#meta(item)};`;
     });
+    for (const [index, flagName] of flagNames.entries()) {
+      names.add(flagName);
+      const option = this.#option({ [NULL_OF]: nullable[index]! });
+      lines.push(`  optional bool ${flagName} = ${numbers[fields.length + index]}${option};`);
+    }
     lines.push(...reservedGaps(numbers));
     if (at === 0 && !this.#layout.isLegacy && !names.has(TYPED_MARK)) lines.push(`  reserved "${TYPED_MARK}";`);
     // proto3 otherwise rejects `order_id` beside `orderId`.
@@ -113,6 +122,12 @@ class ProtoWriter {
     if (new Set(jsonNames).size < names.size) lines.unshift("  option deprecated_legacy_json_field_conflicts = true;");
     this.#messages[at] = `message ${name} {\n${lines.join("\n")}\n}`;
     return `${this.#scope}.${name}`;
+  }
+
+  /** A converter that may not register must still find the schema that was registered without the flag. */
+  #needsNullFlag(message: string, name: string, { type, optional }: Schema): boolean {
+    if ((type !== "array" && type !== "map") || optional !== true || this.#options.nulls === "empty") return false;
+    return this.#options.registers || !this.#layout.lacksNullFlag(message, name);
   }
 
   #field(schema: Schema, path: string, isUntyped: boolean): string {
@@ -150,6 +165,10 @@ class ProtoWriter {
       name !== DECIMAL
         ? { [LOGICAL_NAME]: name, ...(length && { length }) }
         : { ...(precision && { precision }), scale };
+    return this.#option(params);
+  }
+
+  #option(params: Readonly<Record<string, string>>): string {
     const entries = Object.entries(params).map(([key, value]) => `{ key: "${key}" value: ${JSON.stringify(value)} }`);
     this.#imports.add("confluent/meta.proto");
     return ` [(.confluent.field_meta) = { params: [${entries.join(", ")}] }]`;

@@ -34,6 +34,7 @@ import {
   UNNAMED,
   WRAPPER,
 } from "./names.ts";
+import { nullFlagsOf } from "./null-flags.ts";
 import type { ProtobufOptions } from "./protobuf-options.ts";
 
 const SCALARS: Readonly<Record<ScalarType, SchemaType>> = {
@@ -66,6 +67,8 @@ interface Reader {
 type Members = Readonly<Record<string, unknown>>;
 type Numbers<Name extends string> = Readonly<Record<Name, number>>;
 
+const isEmpty = (collection: unknown) => Object.keys(collection ?? {}).length === 0;
+
 export class MessageReaders {
   readonly #registered: ProtobufSchema;
   readonly #options: ProtobufOptions;
@@ -82,22 +85,29 @@ export class MessageReaders {
     const known = this.#known.get(message);
     if (known !== undefined) return known;
     const fields: SchemaField[] = [];
-    const readers: (readonly [name: string, read: Reader["read"]])[] = [];
+    const readers: (readonly [name: string, read: Reader["read"], nullFlag: string | undefined])[] = [];
     const schema: Schema = { type: "struct", ...(!message.name.startsWith(UNNAMED) && { name: typeName }), fields };
     const read = (json: unknown) => {
       this.#checkKnown(json, typeName);
       return objectOf(
-        readers.map(([name, readField]) => {
+        readers.map(([name, readField, nullFlag]) => {
           const member = ownValue(json as Members, name);
-          return [name, member === undefined ? null : readField(member)];
+          // A writer that does not know the flag may have left it set while it added items.
+          const isNull = nullFlag !== undefined && ownValue(json as Members, nullFlag) === true && isEmpty(member);
+          return [name, member === undefined || isNull ? null : readField(member)];
         }),
       );
     };
     this.#known.set(message, { schema, read });
-    for (const field of message.fields) {
-      const reader = this.#field(field);
-      fields.push({ field: field.name, schema: reader.schema });
-      readers.push([field.name, reader.read]);
+    const nullFlags = nullFlagsOf(this.#registered, message);
+    const hidden = new Set(nullFlags.values());
+    for (const field of message.fields.filter((one) => !hidden.has(one))) {
+      const [reader, nullFlag] = [this.#field(field), nullFlags.get(field.name)?.name];
+      fields.push({
+        field: field.name,
+        schema: nullFlag === undefined ? reader.schema : { ...reader.schema, optional: true },
+      });
+      readers.push([field.name, reader.read, nullFlag]);
     }
     return { schema, read };
   }

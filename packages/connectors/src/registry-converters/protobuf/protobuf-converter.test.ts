@@ -121,3 +121,53 @@ test("IO98 names that differ only in JSON stay apart, and invalid ones can be sc
   expect((await converter.toConnect("names", bytes)).value).toEqual({ order_id: 1, orderId: "a", a_b: true });
   expect(() => open({ "flatten.unions": "false" })).toThrow("flatten.unions=false is not supported");
 });
+
+const TAGS: Schema = { type: "array", items: { type: "string" }, optional: true };
+const COUNTS: Schema = { type: "map", keys: { type: "string" }, values: { type: "int32" }, optional: true };
+const EMPTYING = { "null.handling.mode": "empty" };
+
+test.each<readonly [string, Schema, ConnectValue, ConnectValue]>([
+  ["list", TAGS, [], ["a"]],
+  ["map", COUNTS, {}, { a: 1 }],
+])(
+  "IO105 a null %s stays apart from an empty one, also in a subject that lacked the flag",
+  async (kind, of, ...values) => {
+    const topic = `nullable-${kind}`;
+    const earlier = await open(EMPTYING).fromConnect(topic, row(of, null));
+    const closed = open({ "auto.register.schemas": "false" });
+    expect(await closed.fromConnect(topic, row(of, values[0]))).toEqual(earlier);
+    await expect(async () => closed.fromConnect(topic, row(of, null))).rejects.toThrow(
+      new RegExp(`/v: null would be read back as an empty ${kind}; .*null\\.handling\\.mode=empty`),
+    );
+    for (const converter of [
+      open(),
+      open({ "auto.register.schemas": "false" }),
+      open({ "use.latest.version": "true" }),
+    ]) {
+      for (const value of [null, ...values])
+        expect(await converter.toConnect(topic, await converter.fromConnect(topic, row(of, value)))).toEqual(
+          row(of, value),
+        );
+      expect((await converter.toConnect(topic, earlier)).value).toEqual({ v: values[0] });
+    }
+    expect(await server.registry.call("GET", `/subjects/${topic}-value/versions`)).toEqual([200, [1, 2]]);
+  },
+);
+
+test("IO105 null flags work without a schema, in nested structs, and beside a field of their name", async () => {
+  const full = { tags: ["a"], tags_is_null: "own", inner: { ids: [1] } };
+  for (const value of [full, { ...full, tags: null, inner: { ids: null } }, { ...full, tags: [], added: 1 }]) {
+    const converter = open();
+    expect((await converter.toConnect("flags", await converter.fromConnect("flags", { value }))).value).toEqual(value);
+  }
+});
+
+test("IO105 null is rejected as an item, and for a scalar that cannot be absent", async () => {
+  const items: Schema = { type: "array", items: { type: "string", optional: true } };
+  await expect(open().fromConnect("null-item", row(items, ["a", null]))).rejects.toThrow(/\/v\/1.*null/);
+  const { topic, write } = await register("int32 v = 1");
+  const data = row({ type: "int32", optional: true }, null);
+  await expect(write(data)).rejects.toThrow("/v: null would be read back as zero or empty");
+  const emptying = open({ ...EMPTYING, "use.latest.version": "true" });
+  expect((await emptying.toConnect(topic, await emptying.fromConnect(topic, data))).value).toEqual({ v: 0 });
+});

@@ -17,7 +17,7 @@ export function protobufFormat(options: ProtobufOptions): RegistryFormat {
     historyDepth: () => HISTORY_DEPTH,
     writer(parsed) {
       const registered = parsed as ProtobufSchema;
-      const writer = new ValueWriter(options);
+      const writer = new ValueWriter(registered, options);
       const defaults = options.keepsNulls ? "absent" : "null";
       return (schema, value) => {
         const message = messageFor(registered, schema?.name);

@@ -12,6 +12,10 @@ export interface ProtobufOptions {
   readonly numbersEnums: boolean;
   /** Whether unknown fields and extensions, which a struct cannot hold, are dropped instead of rejected. */
   readonly dropsUnknown: boolean;
+  /** What happens to a null that its field cannot express: a flag or an error, or else the field's empty value. */
+  readonly nulls: "exact" | "empty";
+  /** Whether the converter may register a new version. */
+  readonly registers: boolean;
   readonly uint64: "long" | "decimal";
   readonly timestamps: "exact" | "truncate" | "string";
 }
@@ -38,6 +42,8 @@ export function readProtobufOptions(settings: ReadonlyMap<string, string>): Prot
     wrapsNullables: flagOf(settings, "wrapper.for.nullables", false),
     numbersEnums: flagOf(settings, "int.for.enums", false),
     dropsUnknown: flagOf(settings, "ignore.unknown.fields", false),
+    nulls: oneOf("null.handling.mode", ["exact", "empty"]),
+    registers: flagOf(settings, "auto.register.schemas", true),
     uint64: oneOf("uint64.handling.mode", ["long", "decimal"]),
     timestamps: oneOf("timestamp.handling.mode", ["exact", "truncate", "string"]),
   };

@@ -3,6 +3,7 @@
  */
 import { type DescField, type ProtobufSchema, ScalarType } from "@vitrine/formats/codecs";
 import { LOGICAL_NAME, WRAPPER } from "./names.ts";
+import { nullFlagsOf } from "./null-flags.ts";
 
 /** A reserved name in the first message. It marks schemas in which all logical types are annotated. */
 export const TYPED_MARK = "connect_logical_types";
@@ -39,6 +40,15 @@ export class SubjectLayout {
       }
     const next = () => (highest = highest + 1 === INTERNAL_FIRST ? INTERNAL_LAST + 1 : highest + 1);
     return fields.map((name) => byName.get(name) ?? next());
+  }
+
+  /** Whether the latest version that has this list or map lacks its null flag. */
+  lacksNullFlag(message: string, collection: string): boolean {
+    for (const version of this.#versions) {
+      const found = version.message(message);
+      if (found?.fields.some(({ name }) => name === collection)) return !nullFlagsOf(version, found).has(collection);
+    }
+    return false;
   }
 
   /** Whether an earlier release registered this very field as `type`, a scalar or "message", without a logical type. */

@@ -13,7 +13,13 @@ import { objectOf } from "@vitrine/core";
 import { formatDecimal } from "@vitrine/formats/decimal";
 import { unscaledOf } from "@vitrine/formats/decimal-bytes";
 import { parseExact } from "@vitrine/formats/json";
-import { type DescField, type DescMessage, ScalarType } from "@vitrine/formats/codecs";
+import {
+  type DescField,
+  type DescMessage,
+  hasPresence,
+  type ProtobufSchema,
+  ScalarType,
+} from "@vitrine/formats/codecs";
 import { fieldSchemas } from "../../exact-bytes.ts";
 import { scrubbed } from "../avro/names.ts";
 import {
@@ -26,16 +32,22 @@ import {
   TIMESTAMP_MESSAGE,
   WRAPPER,
 } from "./names.ts";
+import { isCollection, nullFlagsOf } from "./null-flags.ts";
 import type { ProtobufOptions } from "./protobuf-options.ts";
 
 /** What a field holds; empty inside a `Struct`, `Value` or `Any`, where any JSON fits. */
 type Target = Partial<Pick<DescField, "message" | "enum" | "scalar">>;
 
 export class ValueWriter {
+  readonly #registered: ProtobufSchema;
   readonly #scrubsNames: boolean;
+  readonly #emptiesNulls: boolean;
+  readonly #nullFlags = new WeakMap<DescMessage, ReadonlyMap<string, DescField>>();
   readonly #targets = new WeakMap<DescMessage, ReadonlyMap<string, DescField>>();
 
-  constructor({ scrubsNames }: ProtobufOptions) {
+  constructor(registered: ProtobufSchema, { scrubsNames, nulls }: ProtobufOptions) {
+    this.#registered = registered;
+    this.#emptiesNulls = nulls === "empty";
     this.#scrubsNames = scrubsNames;
   }
 
@@ -61,6 +73,11 @@ export class ValueWriter {
       const fieldName = this.#scrubsNames && isMessage ? scrubbed(name) : name;
       const field = fields?.get(fieldName);
       const of = schemas?.get(name) ?? schema?.values;
+      if (member === null && field !== undefined && !canBeAbsent(field)) {
+        const flag = this.#nullFlagOf(field, `${path}/${name}`);
+        if (flag !== undefined) members.push([flag.name, true]);
+        continue;
+      }
       // In JSON, null would set a field of the type Value.
       if (member === null && field !== undefined && of !== undefined) continue;
       if (field?.fieldKind === "map" && isMembers(member)) {
@@ -73,6 +90,18 @@ export class ValueWriter {
     return objectOf(members);
   }
 
+  /** Throws if the field has no flag, unless the settings allow its empty value instead. */
+  #nullFlagOf(field: DescField, path: string): DescField | undefined {
+    const { parent, name } = field;
+    if (!this.#nullFlags.has(parent)) this.#nullFlags.set(parent, nullFlagsOf(this.#registered, parent));
+    const flag = this.#nullFlags.get(parent)!.get(name);
+    if (flag !== undefined || this.#emptiesNulls) return flag;
+    throw new Error(
+      `${path}: null would be read back as ${isCollection(field) ? `an empty ${field.fieldKind}` : "zero or empty"}; ` +
+        "let the converter register its own schema, or set null.handling.mode=empty to allow that",
+    );
+  }
+
   #fields(message: DescMessage): ReadonlyMap<string, DescField> {
     let fields = this.#targets.get(message);
     if (fields === undefined) {
@@ -82,6 +111,10 @@ export class ValueWriter {
     }
     return fields;
   }
+}
+
+function canBeAbsent(field: DescField): boolean {
+  return !isCollection(field) && (hasPresence(field) || field.message !== undefined);
 }
 
 function stringJson(target: Target, schema: Schema | undefined, value: string, path: string): unknown {
