@@ -57,14 +57,14 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "packages/raft": "core protocol/batch protocol/types storage/log",
   "packages/replication": "core protocol/batch protocol/types storage/log",
   "packages/schema-registry": `core formats/budget formats/cells formats/codecs formats/frame formats/json
-    formats/schema http-server kafka-client kafka-client/engine protocol/types security`,
+    formats/schema formats/subject-names http-server kafka-client kafka-client/engine protocol/types security`,
   "packages/security": "core",
   "packages/security/src/authentication": "core",
   "packages/security/src/certificates": "core",
   "packages/sim": `broker coordinators/group core kafka-client/group-member metadata protocol protocol/batch
     protocol/types raft replication storage/log`,
   "packages/sql": `api core formats/codecs formats/decimal-bytes formats/json formats/lines formats/registry-client
-    http-server http-server/http2 kafka-client kafka-client/engine protocol protocol/types security streams
+    formats/subject-names http-server http-server/http2 kafka-client kafka-client/engine protocol protocol/types security streams
     streams/calendar streams/embedding streams/shared-engine streams/shared-serdes`,
   "packages/storage/src/log": "core",
   // The cleaner thread reads records.

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { serveRegistry } from "../../../packages/connectors/test/registry-server.ts";
 import { attachTo } from "../../fixtures/cluster/attached.ts";
 import { type RunningCluster, startCluster, type UserClient } from "../../fixtures/cluster/cluster.ts";
 import { type Json, jsonLines, post, postHttp2, runSql } from "../../fixtures/http/sql-client.ts";
@@ -251,4 +252,48 @@ test("a standalone server shares the catalog, and authenticates its callers with
   expect(await runSql(reader, "SELECT * FROM shop", url)).toEqual([{ N: 1 }]);
   expect(await errorOf(reader, "PRINT payroll", url)).toMatchObject({ status: 403 });
   expect(JSON.stringify(await runSql(reader, "SHOW PROPERTIES", url))).not.toContain(cluster.security.password);
+});
+
+test("XF19 with an external registry too, a record reveals no fields of another user's schema", async () => {
+  await using external = await serveRegistry();
+  const config = join(dir, "external.properties");
+  const settings = [
+    `vitrine.authentication.url=${cluster.url}`,
+    `vitrine.authentication.secret.file=${join(cluster.dataDir, "cluster.json")}`,
+    `ksql.schema.registry.url=${external.url}`,
+    "ksql.service.id=external",
+  ];
+  writeFileSync(config, settings.join("\n"));
+  const args = ["--bootstrap-server", cluster.bootstrapServers, "--command-config", cluster.security.client_properties];
+  await using server = await startSqlServer([...args, "--config", config, "--state-dir", join(dir, "external")]);
+  const url = `${server.url}/sql?from=earliest`;
+  const schema = JSON.stringify({ type: "record", name: "Pay", fields: [{ name: "SALARY", type: "int" }] });
+  const { id } = (await external.registry.call("POST", "/subjects/pay-value/versions", { schema }))[1] as {
+    id: number;
+  };
+  const user = await cluster.createUser("prober", {
+    acls: [{ resource_type: "TOPIC", resource_name: "probe", pattern_type: "PREFIXED", operation: "ALL" }],
+  });
+  const layout = "salary INT) WITH (KAFKA_TOPIC = 'probe', VALUE_FORMAT = 'AVRO', PARTITIONS = 1);";
+  await runSql(
+    user,
+    `CREATE STREAM guess (k STRING KEY, ${layout} CREATE TABLE guesses (k STRING PRIMARY KEY, ${layout}
+    CREATE STREAM raw (k STRING KEY, v BYTES) WITH (KAFKA_TOPIC = 'probe', FORMAT = 'KAFKA');
+    CREATE STREAM guessed WITH (KAFKA_TOPIC = 'probe-copy') AS SELECT * FROM guess;
+    INSERT INTO raw VALUES ('crafted', TO_BYTES('${Buffer.from([0, 0, 0, 0, id, 14]).toString("hex")}', 'hex'))`,
+    url,
+  );
+  // The administrator goes first, and so fills the server's cache.
+  for (const script of ["PRINT probe FROM BEGINNING LIMIT 1", "SELECT * FROM probe"]) {
+    expect(JSON.stringify(await runSql(cluster, script, url)), script).toContain("SALARY");
+    expect(JSON.stringify(await runSql(user, script, url)), script).not.toContain("SALARY");
+  }
+  const byId = `CREATE STREAM taken WITH (KAFKA_TOPIC = 'probe', VALUE_FORMAT = 'AVRO', VALUE_SCHEMA_ID = ${id})`;
+  for (const script of [byId, `ASSERT SCHEMA ID ${id}`, "ASSERT SCHEMA SUBJECT 'pay-value'"])
+    expect(await errorOf(user, script, url), script).toMatchObject({ status: 403 });
+  await runSql(user, "INSERT INTO guess VALUES ('honest', 1)", url);
+  for (const source of ["guess", "guesses", "guess EMIT CHANGES LIMIT 1", "guessed EMIT CHANGES LIMIT 1"]) {
+    const rows = (await runSql(user, `SELECT k, salary FROM ${source}`, url)).filter((line) => "K" in line);
+    expect(rows, source).toEqual([{ K: "honest", SALARY: 1 }]);
+  }
 });

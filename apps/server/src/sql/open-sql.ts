@@ -47,8 +47,8 @@ export async function openSql(start: SqlStart): Promise<HttpInstance> {
     reportsActions: true,
     logger: logProblems,
   });
-  const { registry, connect } = sqlBackends(settings, start.ownServices, cluster);
   const security = cluster && sqlSecurity(cluster);
+  const { registry, connect } = sqlBackends(settings, start.ownServices, cluster, security);
   const service = openSqlService({
     engine,
     registry,

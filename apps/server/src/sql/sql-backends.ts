@@ -17,15 +17,16 @@ export function sqlBackends(
   settings: ReadonlyMap<string, string>,
   own: OwnServices,
   cluster: SecuredCluster | undefined,
+  security: SqlServerOptions["security"],
 ): Backends {
   const [registryUrl, connectUrl] = [urlSetting(settings, REGISTRY_SETTING), urlSetting(settings, CONNECT_SETTING)];
   if (connectUrl !== null && cluster !== undefined)
     throw new Error(`${CONNECT_SETTING} would bypass the callers' permissions on a secured cluster; remove it`);
   const login = settings.get(REGISTRY_LOGIN_SETTING);
   const basic = login === undefined ? undefined : () => `Basic ${Buffer.from(login).toString("base64")}`;
+  const external = { authorization: basic, permissionsOf: security?.permissionsOf };
   return {
-    registry:
-      registryUrl === null ? ownRegistry(own.schemaRegistry, cluster) : { url: registryUrl, authorization: basic },
+    registry: registryUrl === null ? ownRegistry(own.schemaRegistry, cluster) : { url: registryUrl, ...external },
     connect: connectAt(connectUrl ?? own.connect, cluster),
   };
 }

@@ -1,13 +1,13 @@
 /** What one caller may do with subjects and schemas (SR70 to SR76). Subjects are always in their qualified form. */
 import { type AclOperation, type Principal, principalText } from "@vitrine/core";
+import { topicsUsing } from "@vitrine/formats/subject-names";
 import { denialOf, type Identity } from "@vitrine/http-server";
 import { type Authorizer, authorizerOfRules, isAdministrator } from "@vitrine/security";
-import { contextOf, subjectIn } from "../qualified-subject.ts";
+import { contextOf, nameOf, subjectIn } from "../qualified-subject.ts";
 import { type RegistryError, registryErrors } from "../registry-error.ts";
 import type { Registry } from "../state/registry.ts";
 import type { IdentifiedSchema, SchemaVersion } from "../state/registry-state.ts";
 import type { SchemaContent } from "../types.ts";
-import { topicsUsing } from "./record-name.ts";
 
 export class SubjectAccess {
   readonly #identity: Identity;
@@ -88,7 +88,7 @@ export class SubjectAccess {
     for (const row of rows) {
       if (this.allows("DESCRIBE", row.subject)) return true;
       if (this.#isDenied(row.subject)) continue;
-      const topics = topicsUsing(row.subject, registry.contentOf(row));
+      const topics = topicsUsing(nameOf(row.subject), registry.contentOf(row));
       if (topics === "any" ? row !== named && this.#readsSomeTopic() : this.#readsOneOf(topics)) return true;
       for (const referrer of registry.state.referrers(row.subject, row.version)) {
         if (!seen.has(referrer)) for (const version of referrer.versions) rows.add(version);

@@ -92,7 +92,8 @@ async function guessFromRegistry(registry: RegistryAddress, topic: string, sampl
   // The highest id is the newest schema, even if a producer with an older one wrote last.
   const newest = frames.reduce((a, b) => (Number(a.schema) > Number(b.schema) ? a : b));
   for (const frame of new Set([newest, frames.at(-1)!])) {
-    const schema = await fetchRecordSchema(registry, () => optional(fetchSchema(frame.schema))).catch(nullIfForbidden);
+    const { schema: id } = frame;
+    const schema = await fetchRecordSchema(registry, id, () => optional(fetchSchema(id))).catch(nullIfForbidden);
     const guess = schema && guessFromSchema(schema, frame.payload, isKey);
     if (guess !== null) return guess;
   }

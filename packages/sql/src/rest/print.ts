@@ -15,7 +15,7 @@ export async function startPrint(
 ): Promise<QueryResult> {
   const lease = service.leaseTopic(statement.topic.written, sql, session);
   const { id, signal, engine } = lease;
-  const options = { id, engine, registry: readingForCaller(registry, session.caller.principal) };
+  const options = { id, engine, registry: readingForCaller(registry, session.caller) };
   const result = await runPrint(statement, options).catch((error: unknown) => {
     lease.release();
     throw error;

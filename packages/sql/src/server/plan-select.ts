@@ -74,7 +74,7 @@ async function sampleLayout(
   requireAccess(caller, [["READ", "TOPIC", topic]], at);
   if ((await lookUpTopic(context, topic)) === null) throw new SqlError(`topic ${topic} does not exist`, at, "notFound");
   const sample = await sampleOf(topic, context);
-  const layout = await inferLayout(topic, sample, readingForCaller(context.host.registry, caller.principal));
+  const layout = await inferLayout(topic, sample, readingForCaller(context.host.registry, caller));
   requireAccess(caller, accessTo(layout, "READ"), at);
   return { layout, isBlank: sample.length === 0 && layout.valueFormat.name === "KAFKA" };
 }

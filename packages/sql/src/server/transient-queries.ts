@@ -58,7 +58,7 @@ export class TransientQueries {
     const { quotas } = context.host;
     const asCaller = {
       engine: quotas.engineFor(principal),
-      registry: readingForCaller(this.#host.registry, principal),
+      registry: readingForCaller(this.#host.registry, session.caller),
     };
     const serve = (result: QueryResult) => {
       const events = quotas.paced(principal, result.events, signal);

@@ -13,9 +13,16 @@ import {
   type SchemaBody,
   single,
 } from "@vitrine/formats/registry-client";
+import type { Permissions } from "@vitrine/security";
 import { RegistryClient, StreamsError } from "@vitrine/streams/shared-serdes";
 import { SqlError, ValueError } from "../../language/errors.ts";
 import type { SchemaWriter } from "./schema-format.ts";
+
+export interface SchemaReader {
+  readonly principal: Principal;
+  /** Absent unless the principal is the caller. */
+  readonly permissions?: Permissions;
+}
 
 export interface RegistryAddress {
   /** `mock://NAME` is an in-memory registry for tests. */
@@ -29,8 +36,10 @@ export interface RegistryAddress {
    * The same as `authorization`, for acting as another principal. Absent if the registry has no ACLs of the cluster.
    */
   readonly authorizationFor?: ((principal: Principal) => string) | undefined;
+  /** Set instead for an external registry of a secured cluster, whose ACLs the service then applies itself (XF19). */
+  readonly permissionsOf?: ((principal: Principal) => Promise<Permissions | null>) | undefined;
   /** The principals that fetch the records' schemas, in order, and their key in the cache (XF18). */
-  readonly readers?: { readonly principals: readonly Principal[]; readonly key: string };
+  readonly readers?: { readonly inOrder: readonly SchemaReader[]; readonly key: string };
   /** The address that this one is derived from, and whose cache it uses. */
   readonly shared?: RegistryAddress;
   /** Set by `withoutBlocking`: the writers by subject. */

@@ -62,7 +62,7 @@ function load(registry: RegistryAddress, id: SchemaId): Outcome | Promise<Outcom
   return (
     knownLookup(registry, id) ??
     remember(
-      fetchRecordSchema(registry, () => schemaWithId(id))
+      fetchRecordSchema(registry, id, () => schemaWithId(id))
         .then((schema) => ({ schema }), failureOf)
         .then(remember),
     )

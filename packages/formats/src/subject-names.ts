@@ -1,12 +1,15 @@
 /** Finds the topics whose serializers would choose a subject, under Confluent's three subject name strategies. */
-import { nameOf } from "../qualified-subject.ts";
-import type { SchemaContent } from "../types.ts";
+import type { SchemaType } from "./schema.ts";
+
+interface SchemaContent {
+  readonly type: SchemaType;
+  readonly text: string;
+}
 
 const TOPIC_CHARACTERS_MAX = 249;
 
-/** "any": the subject is the schema's record name, which every topic may use. */
-export function topicsUsing(subject: string, content: SchemaContent): readonly string[] | "any" {
-  const name = nameOf(subject);
+/** `name` is a subject without its context. "any": it is the schema's record name, which every topic may use. */
+export function topicsUsing(name: string, content: SchemaContent): readonly string[] | "any" {
   const topic = /^(.+)-(?:key|value)$/.exec(name)?.[1];
   if (topic !== undefined) return [topic];
   const isRecordName = recordNameTest(content);
