@@ -1,5 +1,15 @@
 /** The life of a secured data directory, checked with curl, kcat, Kafka's tools and certificates made by openssl. */
-import { chownSync, cpSync, mkdtempSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  chownSync,
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -103,6 +113,22 @@ test("settings alone secure the gateway and the services too", async () => {
     expect((await fetch(url)).status).toBe(401);
     expect((await cluster.as("root", "root-password").fetch(url)).status).toBe(200);
   }
+});
+
+test("a restart cannot lose a security variable unnoticed", async () => {
+  const dataDir = join(dir, "variables");
+  const reserved = { VITRINE_SET_VITRINE_ADMIN_RESOURCES: "TOPIC:audit" };
+  const env = { ...reserved, VITRINE_SET_VITRINE_OIDC_ALLOWED_GROUPS: "staff", VITRINE_SET_VITRINE_OIDC_TYPO: "x" };
+  await (await startCluster({ dataDir, secure: true, args: ONE, env })).stop();
+  expect(await failedStart("--data-dir", dataDir)).toContain(
+    "VITRINE_REMOVE_SETTINGS=vitrine.admin.resources,vitrine.oidc.allowed.groups.",
+  );
+  const removal = { ...reserved, VITRINE_REMOVE_SETTINGS: "vitrine.oidc.allowed.groups" };
+  await (await startCluster({ dataDir, env: removal })).stop();
+  expect(await failedStart("--data-dir", dataDir)).toContain("VITRINE_REMOVE_SETTINGS=vitrine.admin.resources.");
+  await using open = await startCluster({ dataDir, args: ["--no-secure"] });
+  expect((await fetch(`${open.url}/topics`)).status).toBe(200);
+  expect(existsSync(join(dataDir, "security/required-settings.json"))).toBe(false);
 });
 
 test("exec --secure gives its command the administrator's login and the CA", async () => {

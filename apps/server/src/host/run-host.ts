@@ -9,10 +9,11 @@ import { planGateway } from "../gateway/gateway-plan.ts";
 import { isListenerVariable } from "../layout/broker-listeners.ts";
 import { hostPort } from "../layout/layout.ts";
 import { withoutPortAdvice } from "../layout/ports.ts";
-import { type NodeConfig, parseNodeConfig } from "../node/config.ts";
+import { environmentSettings, type NodeConfig, parseNodeConfig } from "../node/config.ts";
 import { readAdminFile } from "../node/security/admin-file.ts";
 import { failCommand } from "../outcome.ts";
 import { writeClientFiles } from "../secure/administrator.ts";
+import { checkRequiredSettings, securityNamesIn, storeRequiredSettings } from "../secure/required-settings.ts";
 import { securityFiles } from "../secure/security-files.ts";
 import type { RawServerOptions } from "../server-options.ts";
 import { childEnv } from "../supervisor/child-env.ts";
@@ -40,6 +41,10 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions): Promi
   const parsed = parseNodeConfig(text, process.env, configFile);
   if (!parsed.ok) return failCommand(parsed.message);
   const { config } = parsed;
+  const fromEnvironment = securityNamesIn(environmentSettings(process.env));
+  // A setting may have moved from a variable into the file.
+  const kept = checkRequiredSettings(dataDir, [...fromEnvironment, ...securityNamesIn(config.properties)]);
+  if (!kept.ok) return failCommand(kept.message);
   const gateway = planGateway({ ...raw, config: join(dataDir, "gateway.json") });
   if (!gateway.ok) return failCommand(gateway.message);
   const lock = takeLock(dataDir);
@@ -79,6 +84,7 @@ async function superviseDirectory(dataDir: string, raw: RawServerOptions): Promi
     failCommand(withoutPortAdvice(error));
     return stop(1);
   }
+  storeRequiredSettings(dataDir, fromEnvironment, print);
   isReady = true;
   record();
   const ready = report();

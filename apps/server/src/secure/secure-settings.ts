@@ -38,15 +38,20 @@ const CONNECT_RESOURCES = [
   ["status.storage.topic", "TOPIC", "connect-status"],
   ["group.id", "GROUP", "vitrine-connect"],
 ] as const;
+export const CONNECT_RESOURCE_SETTINGS: readonly string[] = CONNECT_RESOURCES.map(([setting]) => setting);
 const REGISTRY_RESOURCES = ["TOPIC:_schemas", "TRANSACTIONAL_ID:vitrine-schema-registry"];
 /** Overriding one of these would replace the certificates with which nodes authenticate each other. */
 const NODE_STORES = /^(?:listener\.name\.(?:peer|vitrine.internal)\.)?ssl\.(?:keystore|truststore|key)\./;
 const SECURITY_SETTING =
   /^(?:ssl|sasl|listener|authorizer|super|allow\.everyone|connection\.failed|connections\.max\.reauth|vitrine\.(?:admin|http|oidc|login))\./;
 
+export function isSecuritySetting(name: string): boolean {
+  return SECURITY_SETTING.test(name);
+}
+
 /** The settings that the gateway and the services need. */
 export function securitySettingsIn(properties: Properties): Settings {
-  return objectOf([...properties].filter(([name]) => SECURITY_SETTING.test(name)));
+  return objectOf([...properties].filter(([name]) => isSecuritySetting(name)));
 }
 
 /** Whether the settings turn on TLS, authentication or ACLs anywhere. */

@@ -25,6 +25,8 @@ export function securityFiles(dataDir: string) {
     /** The paths of the user's own certificate, and the key store that is assembled from them. */
     ownPaths: at("own-certificate.json"),
     ownKeyStore: at("own-certificate.pem"),
+    /** The names of the security settings that the last start got from outside the directory. */
+    requiredSettings: at("required-settings.json"),
     clientProperties: at("client.properties"),
     librdkafkaProperties: at("librdkafka.properties"),
     curlConfig: at("curl.conf"),

@@ -32,6 +32,8 @@ export interface Run {
   readonly listeners: ListenerPlan | null;
   /** null if nothing is secured. */
   readonly security: ClusterSecurity | null;
+  /** The security settings that the next start must set again. */
+  readonly requiredSettings: readonly string[];
   readonly progress: Progress;
   readonly startedAtMs: number;
   readonly stop: Stop;

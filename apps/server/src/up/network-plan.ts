@@ -7,6 +7,7 @@ import { reachable } from "../layout/layout.ts";
 import type { ListenerPlan } from "../layout/listener-plan.ts";
 import type { Outcome } from "../outcome.ts";
 import type { ClusterSecurity } from "../secure/cluster-security.ts";
+import { checkRequiredSettings, securityNamesIn } from "../secure/required-settings.ts";
 import { planSecureSettings, securesAnything, securitySettingsIn } from "../secure/secure-settings.ts";
 import type { Progress } from "./progress.ts";
 import type { UpOptions } from "./up-options.ts";
@@ -17,6 +18,8 @@ export interface NetworkPlan {
   /** null for the default: one client listener per broker, advertised as it is bound. */
   readonly listeners: ListenerPlan | null;
   readonly isSecured: boolean;
+  /** The security settings that the next start must set again. */
+  readonly requiredSettings: readonly string[];
   /** Writes the security files, so call it only once the start is certain. Resolves with null if nothing is secured. */
   openSecurity(): Promise<Outcome<ClusterSecurity | null>>;
 }
@@ -27,11 +30,14 @@ export async function planNetwork(
   { warn }: Pick<Progress, "warn">,
 ): Promise<Outcome<NetworkPlan>> {
   const hasSettings = Object.keys(process.env).some((name) => name.startsWith("VITRINE_SET_"));
-  const given = hasSettings
-    ? (await import("../node/config.ts")).environmentSettings(process.env)
-    : new Map<string, string>();
+  const config = hasSettings ? await import("../node/config.ts") : null;
+  const given = config?.environmentSettings(process.env) ?? new Map<string, string>();
   const worker = readWorkerProperties(options.connectConfig);
   if (!worker.ok) return worker;
+  const securityNames = securityNamesIn(given, worker.value);
+  // `--no-secure` already states that protection ends.
+  const kept = options.secure === false ? null : checkRequiredSettings(directory.path, securityNames);
+  if (kept?.ok === false) return kept;
   const secure = directory.cluster.isSecured ? planSecureSettings(given, worker.value) : null;
   if (secure?.ok === false) return secure;
   const properties = new Map([...given, ...Object.entries(secure?.value.settings ?? {})]);
@@ -48,7 +54,13 @@ export async function planNetwork(
     const { openClusterSecurity } = await import("../secure/cluster-security.ts");
     return openClusterSecurity({ options, directory, listeners: listeners.value, given, plan: secure.value, warn });
   };
-  return { ok: true, value: { listeners: listeners.value, isSecured, openSecurity } };
+  // Correcting a misspelled variable loses nothing.
+  const isUnknown = (name: string) => {
+    const check = given.has(name) ? config?.checkSetting(name, given.get(name)!) : undefined;
+    return check?.ok === true && check.effect === "unknown";
+  };
+  const requiredSettings = isSecured ? securityNames.filter((name) => !isUnknown(name)) : [];
+  return { ok: true, value: { listeners: listeners.value, isSecured, requiredSettings, openSecurity } };
 }
 
 async function listenersFor(

@@ -31,6 +31,7 @@ import { finishGrowth, prepareQuorum } from "../quorum/up-hooks.ts";
 import { removeReadyFile } from "./ready-file.ts";
 import { reportingSlowStart } from "./slow-start.ts";
 import { topicCheck } from "../secure/node-access.ts";
+import { storeRequiredSettings } from "../secure/required-settings.ts";
 import { Supervisor } from "../supervisor/supervisor.ts";
 import { parseUpOptions, type RawUpOptions, type UpOptions } from "./up-options.ts";
 
@@ -69,7 +70,7 @@ export async function up(
   if (!owned.ok) return failAndRelease(owned.message);
   const network = await planNetwork(options.value, directory.value, progress);
   if (!network.ok) return failAndRelease(network.message);
-  const { listeners } = network.value;
+  const { listeners, requiredSettings } = network.value;
   const choose = () => portsFor(options.value, directory.value, inOneProcess, network.value);
   const ports = await choose();
   if (!ports.ok) return failAndRelease(ports.message);
@@ -92,7 +93,7 @@ export async function up(
   const plan = { options: options.value, attached: attached.value, directory: quorum.value, progress, startedAtMs };
   await startWithRetries(
     start,
-    { ...plan, declared: declared.value, ports: ports.value, listeners, security: security.value },
+    { ...plan, declared: declared.value, ports: ports.value, listeners, security: security.value, requiredSettings },
     choose,
   );
 }
@@ -270,6 +271,7 @@ async function run(plan: Run): Promise<StartFailure | null> {
         `console or with POST /${spec.kind}s/${spec.id}/restart.`,
     );
   markEstablished();
+  storeRequiredSettings(directory.path, plan.requiredSettings, (text) => progress.warn(text));
   await finishGrowth({ directory, bootstrap: layout.internalBootstrap, access, progress, stop });
   hold.onNodesReady();
   const initError = await reportingSlowStart(createDeclared(plan.declared, target), () => DECLARED_STATE, plan);

@@ -5,7 +5,8 @@ import { hostPort, type NodeKind, reachable, upProfile } from "../../layout/layo
 import { formatEndpoint, ListenerSettingError } from "../../node/listener-settings.ts";
 import type { Properties } from "../../node/security/protocols.ts";
 import { type Outcome, failure } from "../../outcome.ts";
-import { securitySettingsIn, type Settings } from "../../secure/secure-settings.ts";
+import { securityNamesIn } from "../../secure/required-settings.ts";
+import { securesAnything, securitySettingsIn, type Settings } from "../../secure/secure-settings.ts";
 import { parseUpOptions, type RawUpOptions, type UpOptions } from "../../up/up-options.ts";
 import type { NodePlan, QuorumPlan } from "../node-plan.ts";
 import { type MemberListeners, memberListeners, sharesNetwork } from "./member-listeners.ts";
@@ -38,6 +39,9 @@ export interface MemberPlan {
   /** The gateway's configuration file; null on a dedicated controller. */
   readonly gateway: Settings | null;
   readonly warnings: readonly string[];
+  /** The security settings among the container's variables, and whether they turn any protection on. */
+  readonly securityNames: readonly string[];
+  readonly isSecuredByVariables: boolean;
 }
 
 /** The default of the apache/kafka image, so that containers without CLUSTER_ID agree. */
@@ -164,7 +168,9 @@ function configure(
   };
   const { secret } = security.value;
   const warnings = [...listeners.warnings, ...security.value.warnings];
-  return { ok: true, value: { identity, voters: quorum.voters, options, secret, listeners, node, gateway, warnings } };
+  const variables = { securityNames: securityNamesIn(given), isSecuredByVariables: securesAnything(given) };
+  const plan = { identity, voters: quorum.voters, options, secret, listeners, node, gateway, warnings };
+  return { ok: true, value: { ...plan, ...variables } };
 }
 
 /** The images' own server.properties names the controller listener, so Compose files may leave that out. */

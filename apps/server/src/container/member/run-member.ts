@@ -10,6 +10,7 @@ import { HostSupervisor } from "../../host/host-supervisor.ts";
 import { declaredStateOf } from "../../init/init-hooks.ts";
 import { hostPort, reachable } from "../../layout/layout.ts";
 import type { Outcome } from "../../outcome.ts";
+import { checkRequiredSettings, storeRequiredSettings } from "../../secure/required-settings.ts";
 import { childEnv } from "../../supervisor/child-env.ts";
 import type { Progress } from "../../up/progress.ts";
 import { type ReadyReport, removeReadyFile, saveReadyFile } from "../../up/ready-file.ts";
@@ -33,6 +34,8 @@ export async function runMember(plan: MemberPlan, raw: RawUpOptions, progress: P
   const dir = plan.node["log.dirs"]!;
   const owned = await checkOwners(clusterId, [{ id: nodeId, dir }]);
   if (!owned.ok) return owned;
+  const kept = checkRequiredSettings(dataDir, plan.securityNames);
+  if (!kept.ok) return kept;
   const files = writeVolume(plan);
   if (!files.ok) return files;
   // These are merged into the files. Inherited, they would override the listeners and protocols that were added there.
@@ -85,6 +88,8 @@ export async function runMember(plan: MemberPlan, raw: RawUpOptions, progress: P
   }
   // The shutdown ends the process.
   if (stop.begun) return new Promise(() => {});
+  const isSecured = plan.isSecuredByVariables;
+  storeRequiredSettings(dataDir, isSecured ? plan.securityNames : [], (text) => progress.warn(text));
   isReady = true;
   record();
   const writeError = readyFile && saveReadyFile(readyFile, report());
