@@ -29,6 +29,7 @@ const ProblemKind = Type.Enum([
   "transaction-blocking",
   "connector-failed",
   "connector-retrying",
+  "connector-needs-action",
   "query-failed",
   "records-skipped",
   "streams-failed",

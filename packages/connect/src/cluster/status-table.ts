@@ -31,6 +31,8 @@ export interface Progress {
   readonly lastError: string | null;
   /** Why the task cannot reach its source or target now (CN44). Absent in statuses of earlier releases. */
   readonly connectionError?: string | null;
+  /** What an operator must fix although the task runs (CN65). Absent unless the task reports problems. */
+  readonly problems?: readonly string[];
   /** The last record that a sink skipped or failed on. */
   readonly lastFailedRecord?: { readonly topic: string; readonly partition: number; readonly offset: number };
 }

@@ -106,6 +106,11 @@ export interface SourceContext extends TaskContext {
   readonly offsets: (partitions: readonly Position[]) => Promise<readonly (Position | null)[]>;
   /** Reports input that the task has left out as unreadable. It is logged, and counted in the task's `skipped`. */
   readonly reportSkipped: (reason: string) => void;
+  /**
+   * Lists what an operator must fix although the task runs; each line says what is wrong and how to fix it. The lines
+   * replace the previous ones, and are among the cluster's problems until the task reports none.
+   */
+  readonly reportProblems: (problems: readonly string[]) => void;
 }
 
 /** A source record with the topic, partition and offset at which it was written. */

@@ -51,6 +51,7 @@ export function progressBody({ tasks }: ConnectorStatus) {
           lag: progress.lag,
           last_error: progress.lastError,
           connection_error: progress.connectionError ?? null,
+          ...(progress.problems && { problems: progress.problems }),
           ...(progress.lastFailedRecord && { last_failed_record: progress.lastFailedRecord }),
         },
   );

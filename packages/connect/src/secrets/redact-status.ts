@@ -8,10 +8,11 @@ export function redactStatus(status: UnitStatus, redact: Redact): UnitStatus {
 }
 
 export function redactProgress(progress: Progress, redact: Redact): Progress {
-  const { lastError, connectionError } = progress;
+  const { lastError, connectionError, problems } = progress;
   return {
     ...progress,
     lastError: lastError && redact(lastError),
     ...(typeof connectionError === "string" && { connectionError: redact(connectionError) }),
+    ...(problems && { problems: problems.map(redact) }),
   };
 }

@@ -20,6 +20,8 @@ export interface TestedSource {
   readonly connectionProblem: string | null;
   /** What the task passed to `reportSkipped`. */
   readonly skipped: readonly string[];
+  /** What the task last passed to `reportProblems`. */
+  readonly problems: readonly string[];
   stop(): Promise<void>;
 }
 
@@ -34,6 +36,7 @@ export async function startSource<Defs extends SettingDefs>(
   const task = connector.task(configOf(connector.config, settings), options.own ?? {});
   let connectionProblem: string | null = null;
   const skipped: string[] = [];
+  let problems: readonly string[] = [];
   await task.start?.({
     connector: connector.name,
     task: 0,
@@ -41,6 +44,7 @@ export async function startSource<Defs extends SettingDefs>(
     log: () => undefined,
     reportConnection: (problem) => void (connectionProblem = problem),
     reportSkipped: (reason) => void skipped.push(reason),
+    reportProblems: (lines) => void (problems = lines),
     offsets: async (partitions) => partitions.map((partition) => offsets.get(offsetKey(partition)) ?? null),
   });
   let written = 0;
@@ -50,9 +54,14 @@ export async function startSource<Defs extends SettingDefs>(
     get connectionProblem() {
       return connectionProblem;
     },
+    get problems() {
+      return problems;
+    },
     async next(count) {
       const records: SourceRecord[] = [];
       while (records.length < count) {
+        // A stopped task's polls return at once, so the loop would never yield.
+        if (ending.signal.aborted) throw new Error(`the task was stopped after ${records.length} of ${count} records`);
         const batch = (await task.poll(ending.signal)) ?? [];
         records.push(...batch);
         const locations = batch.map((record) => ({ record, topic: record.topic, partition: 0, offset: written++ }));

@@ -33,11 +33,12 @@ export class SourceSide {
       void thread.worker.call("log", ["warn", `skipped ${reason}`]);
       void thread.worker.call("count", [{ skipped: 1, lastError: reason }]);
     };
+    const reportProblems = thread.health.reportProblems;
     const task = await startTask(
       thread,
       start,
       () => plugin.task(config, start.own),
-      (created, context) => created.start?.({ ...context, offsets, reportSkipped }),
+      (created, context) => created.start?.({ ...context, offsets, reportSkipped, reportProblems }),
     );
     return new SourceSide(thread, task, pipeline);
   }

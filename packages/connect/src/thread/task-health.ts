@@ -1,10 +1,13 @@
-/** Whether a task can reach its source or target, as its status shows it, and the retries that affect that (CN44). */
+/** What a task's status shows about its connection and its problems, and the retries that affect that (CN44, CN65). */
 import { type CallPort, serializeError } from "./call-port.ts";
 import { withRetries } from "./retry.ts";
 import type { WorkerCalls } from "./thread-calls.ts";
 
 /** The status is written to a topic and returned by every status request. */
 const PROBLEM_LENGTH_MAX = 1_000;
+const PROBLEMS_MAX = 20;
+/** Room for several long names and a statement. */
+const LISTED_LENGTH_MAX = 2_000;
 
 export class TaskHealth {
   readonly #worker: Pick<CallPort<WorkerCalls>, "call">;
@@ -12,6 +15,7 @@ export class TaskHealth {
   #problem: string | null = null;
   /** The problem is an error that was thrown, so a call that succeeds clears it. A task clears its own reports. */
   #isThrown = false;
+  #listed: string | null = null;
 
   constructor(worker: Pick<CallPort<WorkerCalls>, "call">, delayMaxMs: number) {
     this.#worker = worker;
@@ -25,6 +29,17 @@ export class TaskHealth {
     if (text === this.#problem) return;
     this.#problem = text;
     void this.#worker.call("connection", [text]);
+  };
+
+  /** `SourceContext.reportProblems` */
+  readonly reportProblems = (problems: readonly string[]): void => {
+    const lines = problems.slice(0, PROBLEMS_MAX).map((problem) => String(problem).slice(0, LISTED_LENGTH_MAX));
+    const hidden = problems.length - lines.length;
+    if (hidden > 0) lines.push(`further problems (${hidden}) are listed once these are fixed`);
+    const listed = JSON.stringify(lines);
+    if (listed === this.#listed) return;
+    this.#listed = listed;
+    void this.#worker.call("problems", [lines]);
   };
 
   /** Retries `operation` after retriable errors until it succeeds, the signal aborts or the timeout expires. */

@@ -142,6 +142,8 @@ export type WorkerCalls = {
   count(counts: Counts): void;
   /** Why the task cannot reach its source or target; null: it can again. */
   connection(problem: string | null): void;
+  /** Everything that an operator must fix now. */
+  problems(lines: readonly string[]): void;
   /** Resolves when the record is in the dead-letter topic, or there is none. */
   deadLetter(record: RawRecord, failure: RecordFailure): Promise<void>;
 };

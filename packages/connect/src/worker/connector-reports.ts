@@ -51,6 +51,7 @@ function reportOf(
       retryError: state === "RUNNING" ? line(progress?.connectionError) : null,
     })),
     counts: counters.length === 0 ? null : { read: sum("read"), written: sum("written"), skipped: sum("skipped") },
+    problems: counters.flatMap(({ problems = [] }) => problems.map((text) => redact(text).replaceAll("\n", " "))),
     lastError: line(failing?.lastError),
     lastFailedRecord: failing?.lastFailedRecord ?? null,
     deadLetterTopic: isSink ? (topicNames(config.get("errors.deadletterqueue.topic.name"))[0] ?? null) : null,

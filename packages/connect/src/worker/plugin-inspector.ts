@@ -57,6 +57,7 @@ export class PluginInspector {
       log,
       count: () => undefined,
       connection: () => undefined,
+      problems: () => undefined,
       deadLetter: () => Promise.resolve(),
     });
     void thread.ended.then(() => {

@@ -79,6 +79,14 @@ export function startTask(
         counters.connectionError = problem;
         counters.lastError = problem ?? counters.lastError;
       },
+      problems(lines) {
+        const added = lines.filter((line) => counters.problems?.includes(line) !== true);
+        for (const line of added) host.log("warn", `${label}: ${line}`);
+        // A problem that is fixed must not remain as the last error.
+        const isLastError = counters.lastError !== null && counters.problems?.includes(counters.lastError) === true;
+        if (added.length > 0 || isLastError) counters.lastError = added[0] ?? lines[0] ?? null;
+        counters.problems = lines;
+      },
       deadLetter: (record, failure) =>
         type === "source"
           ? Promise.resolve()

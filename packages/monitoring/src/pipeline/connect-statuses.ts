@@ -50,6 +50,7 @@ function connectorOf(name: string, entries: readonly Entry[], groups: ReadonlySe
   const sum = (count: "read" | "written" | "skipped") => counters.reduce((total, task) => total + task[count], 0);
   const group = groups.has(`connect-${name}`) ? `connect-${name}` : null;
   const isSink = group !== null || tasks.some(({ hasLag }) => hasLag);
+  const problems = tasks.flatMap(({ problem }) => problem ?? []);
   return {
     name,
     type: isSink ? "sink" : topics.length > 0 ? "source" : "unknown",
@@ -58,6 +59,7 @@ function connectorOf(name: string, entries: readonly Entry[], groups: ReadonlySe
     error: own.error,
     tasks: tasks.map(({ task, state, error, retryError }) => ({ id: task!, state, error, retryError })),
     counts: counters.length === 0 ? null : { read: sum("read"), written: sum("written"), skipped: sum("skipped") },
+    ...(problems.length > 0 && { problems }),
     lastError: null,
     lastFailedRecord: null,
     topics,
@@ -82,11 +84,14 @@ function parseStatus(text: string) {
   const exception = typeof trace === "string" ? (/^[\w.$]{1,200}Exception: /.exec(trace)?.[0] ?? "") : null;
   const fields = new Map<string, unknown>(Object.entries(typeof progress === "object" ? (progress ?? {}) : {}));
   const count = (name: string) => (Number.isSafeInteger(fields.get(name)) ? Math.max(0, Number(fields.get(name))) : 0);
+  const problems = fields.get("problems");
+  const hasProblems = Array.isArray(problems) && problems.length > 0;
   return {
     state,
     worker,
     error: exception === null ? null : exception + advice,
     retryError: state === "RUNNING" && typeof fields.get("connectionError") === "string" ? advice : null,
+    problem: hasProblems ? `GET /connectors?expand=progress on worker ${worker} has the problems and fixes` : null,
     counts: fields.size > 0 ? { read: count("read"), written: count("written"), skipped: count("skipped") } : null,
     hasLag: typeof fields.get("lag") === "number",
   };

@@ -63,6 +63,7 @@ function shownConnector(viewer: Visibility, connector: ObservedConnector): Obser
     group,
     error: error && HIDDEN,
     lastError: lastError && HIDDEN,
+    ...(connector.problems && { problems: connector.problems.slice(0, 1).map(() => HIDDEN) }),
     tasks: tasks.map((task) => ({ ...task, error: task.error && HIDDEN, retryError: task.retryError && HIDDEN })),
   };
 }

@@ -103,6 +103,18 @@ test("PB3, PB19: a task's error is shown only to readers of its topics", () => {
   expect(lists(failed, { ...operator, seesCluster: false })[0]!.status).toBe("ok");
 });
 
+test("PB3, PB19: a task's own problems are a warning, also while it is paused, and need READ on its topics", () => {
+  const problems = ["copies of public.t lack rows; add 1 to snapshot.repair.ids"];
+  const reporting = { connectors: [{ ...CONNECTOR, problems }] };
+  const paused = { connectors: [{ ...CONNECTOR, problems, state: "PAUSED" as const }] };
+  expect(statuses(reporting, paused, { connectors: [{ ...CONNECTOR, problems: [] }] })).toBe("warning warning ok");
+  expect(lists([reporting])[0]!.problems).toMatchObject([
+    { kind: "connector-needs-action", evidence: ["Copies of public.t lack rows; add 1 to snapshot.repair.ids"] },
+  ]);
+  const operator: Visibility = { seesCluster: true, seesClusterConfig: true, canSee: (type) => type !== "records" };
+  expect(lists([reporting], operator)[0]!.problems[0]!.evidence).toEqual([]);
+});
+
 test("PB19: retries are a warning unless the connector is paused, and failed topologies are critical", () => {
   const retrying = { ...CONNECTOR, tasks: [{ id: 0, state: "RUNNING" as const, error: null, retryError: "refused" }] };
   expect(

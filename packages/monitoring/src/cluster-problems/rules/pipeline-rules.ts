@@ -54,6 +54,7 @@ const SKIP_REASONS = new Map([
   ],
   ["late", { isSuspect: true, why: " as late", fix: "fix its timestamp or increase the grace period" }],
 ]);
+const RUNS_ANYWAY: ReadonlySet<Finding["kind"]> = new Set(["records-skipped", "connector-needs-action"]);
 const SUSPECT_RECORDS_MIN = 10;
 const SERVICE_START_MS = 30_000;
 
@@ -90,7 +91,7 @@ export class PipelineRules {
       retained.set(subject.label, counters);
       const found = isStale ? staleFindings(list, subject, [...rule(counters)]) : [...rule(counters)];
       findings.push(...found);
-      return found.flatMap(({ kind, resource }) => (kind === "records-skipped" ? [] : findingKey(kind, resource)));
+      return found.flatMap(({ kind, resource }) => (RUNS_ANYWAY.has(kind) ? [] : findingKey(kind, resource)));
     };
     for (const connector of pipeline.connectors) {
       const subject = subjectOf("connector", connector.name, (viewer) => seesConnector(viewer, connector));
@@ -213,6 +214,17 @@ function* connectorFindings(
   const failed = tasks.filter((task) => task.state === "FAILED");
   const retrying = tasks.filter((task) => task.retryError !== null);
   const causes = [serviceDown("connect"), ...topicOutages(topics), ...CLUSTER_OUTAGES];
+  const { problems = [] } = connector;
+  if (problems.length > 0)
+    yield {
+      kind: "connector-needs-action",
+      resource,
+      audience,
+      severity: "warning",
+      title: `${label} needs action`,
+      evidence: problems.flatMap((problem) => quoted(upperFirst(problem), topics)),
+      nextStep: "Apply the fix that the connector names for each problem.",
+    };
   if (state === "FAILED" || failed.length > 0)
     yield {
       kind: "connector-failed",
