@@ -35,7 +35,8 @@ withProgram("postgres", (program) => {
   afterAll(() => server?.[Symbol.asyncDispose]());
 
   async function streaming(tables: string, settings: Readonly<Record<string, string>> = SETTINGS) {
-    const common = "CREATE TABLE signals (id text PRIMARY KEY, type text, data text); CREATE TABLE tick (id int)";
+    const common = `CREATE TABLE signals (id text PRIMARY KEY, type text, data text);
+                    CREATE TABLE tick (id int); ALTER TABLE tick REPLICA IDENTITY FULL`;
     const db = await CdcDatabase.create(server, common, tables);
     const task = await db.start(settings);
     await db.changesOf(task, TICK, 1);
@@ -51,6 +52,7 @@ withProgram("postgres", (program) => {
        CREATE TABLE part PARTITION OF t DEFAULT;
        INSERT INTO t SELECT 'it''s ' || n % 2, n, 'secret' FROM generate_series(7, 12) n;
        CREATE TABLE t_keyless (id int NOT NULL, same int NOT NULL); INSERT INTO t_keyless VALUES (2, 0), (1, 0);
+       ALTER TABLE t_keyless REPLICA IDENTITY FULL;
        CREATE TABLE t_empty (id int PRIMARY KEY);
        CREATE TABLE hidden (id int PRIMARY KEY); INSERT INTO hidden VALUES (1)`,
       { ...SETTINGS, "publication.autocreate.mode": "filtered", "column.mask.with.2.chars": "public.t.card" },
@@ -95,7 +97,7 @@ withProgram("postgres", (program) => {
     expect((await task.next(3)).map(eventOf)).toMatchObject([3, 4, 5].map((id) => ({ after: { id, note: "new" } })));
   });
 
-  test("MG5 streaming continues while a new table is locked, and the table is read afterwards", async () => {
+  test("CP22 streaming continues while a new table is locked, and the table is read afterwards", async () => {
     const { db, task, client } = await streaming(FIVE_ROWS);
     await db.execute("CREATE TABLE t_new (id int PRIMARY KEY); INSERT INTO t_new VALUES (1)");
     await client.query("BEGIN; LOCK t_new IN SHARE UPDATE EXCLUSIVE MODE");

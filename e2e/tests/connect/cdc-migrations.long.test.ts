@@ -3,6 +3,7 @@
  * fixes that the tasks name, and every copy must then equal the table.
  */
 import { isDeepStrictEqual } from "node:util";
+import type { ProblemList } from "@vitrine/api";
 import { seededRandom } from "@vitrine/core";
 import pg from "pg";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -53,82 +54,107 @@ withProgram("postgres", (program) => {
     await connect.request("POST", `/connectors/${connector}/tasks/0/restart`);
   }
 
-  test.each(CONVERTERS)(`IO49 IO100 IO103 MG2 MG4 %s: the copy follows migrations (seed ${SEED})`, async (format) => {
-    const name = format.toLowerCase();
-    const [source, sink] = [`from-${name}`, `to-${name}`];
-    const table = new MigratedTable(`shop.${name}`, seededRandom(SEED + CONVERTERS.indexOf(format)));
-    const fixed = new Set<string>();
-    const run = async (statements: readonly string[]) => {
-      for (const statement of statements) await client.query(statement);
-    };
-    const untilEqual = async () => {
-      const copy = { kind: "created", schema: "public" } as const;
-      const expected = await tableContents(client, name, copy, false);
-      let actual: unknown;
-      const isEqual = async () => {
-        for (const connector of [source, sink]) await repair(connector, fixed);
-        actual = await tableContents(client, name, copy, true).catch(String);
-        return isDeepStrictEqual(actual, expected);
+  test.each(CONVERTERS)(
+    `IO49 IO100 IO103 CP8 CP14 CP21 %s: the copy follows migrations (seed ${SEED})`,
+    async (format) => {
+      const name = format.toLowerCase();
+      const [source, sink] = [`from-${name}`, `to-${name}`];
+      const table = new MigratedTable(`shop.${name}`, seededRandom(SEED + CONVERTERS.indexOf(format)));
+      const fixed = new Set<string>();
+      const run = async (statements: readonly string[]) => {
+        for (const statement of statements) await client.query(statement);
       };
-      await waitFor(isEqual, { what: "an equal copy", everyMs: 200, timeoutMs: 120_000 }).catch(
-        async (error: Error) => {
-          const tasks = await connect.request("GET", "/connectors?expand=progress&expand=status");
-          const offsets = await connect.request("GET", `/connectors/${source}/offsets`);
-          expect(actual, `${error.message} ${JSON.stringify([tasks, offsets])}`).toEqual(expected);
-        },
-      );
-    };
-    const common = {
-      "errors.tolerance": "all",
-      ...(format !== "Defaults" && { "key.converter": `${format}Converter`, "value.converter": `${format}Converter` }),
-    };
-    const capture = {
-      ...common,
-      "connector.class": "PostgresConnector",
-      "database.hostname": "127.0.0.1",
-      "database.port": String(server.port),
-      "database.user": "vitrine",
-      "database.dbname": "postgres",
-      "topic.prefix": name,
-      "slot.name": name,
-      "table.include.list": `shop.${name}`,
-      "table.poll.interval.ms": "100",
-    };
-    await run(table.create());
-    await connect.create(source, capture);
-    await connect.create(sink, {
-      ...common,
-      "connector.class": "JdbcSink",
-      "connection.url": `postgresql://127.0.0.1:${server.port}/postgres?user=vitrine`,
-      topics: `${name}.shop.${name}`,
-      "table.name.format": name,
-      "insert.mode": "upsert",
-      "pk.mode": "record_key",
-      "delete.enabled": "true",
-      "auto.create": "true",
-      "auto.evolve": "true",
-    });
-    await untilEqual();
+      const untilEqual = async () => {
+        const copy = { kind: "created", schema: "public" } as const;
+        const expected = await tableContents(client, name, copy, false);
+        let actual: unknown;
+        const isEqual = async () => {
+          for (const connector of [source, sink]) await repair(connector, fixed);
+          actual = await tableContents(client, name, copy, true).catch(String);
+          return isDeepStrictEqual(actual, expected);
+        };
+        await waitFor(isEqual, { what: "an equal copy", everyMs: 200, timeoutMs: 120_000 }).catch(
+          async (error: Error) => {
+            const tasks = await connect.request("GET", "/connectors?expand=progress&expand=status");
+            const offsets = await connect.request("GET", `/connectors/${source}/offsets`);
+            expect(actual, `${error.message} ${JSON.stringify([tasks, offsets])}`).toEqual(expected);
+          },
+        );
+      };
+      const common = {
+        "errors.tolerance": "all",
+        ...(format !== "Defaults" && {
+          "key.converter": `${format}Converter`,
+          "value.converter": `${format}Converter`,
+        }),
+      };
+      const capture = {
+        ...common,
+        "connector.class": "PostgresConnector",
+        "database.hostname": "127.0.0.1",
+        "database.port": String(server.port),
+        "database.user": "vitrine",
+        "database.dbname": "postgres",
+        "topic.prefix": name,
+        "slot.name": name,
+        "table.include.list": `shop.${name}`,
+        "table.poll.interval.ms": "100",
+      };
+      const reconfigure = async (changed: Readonly<Record<string, string>>) => {
+        const response = await connect.request("PUT", `/connectors/${source}/config`, Object.assign(capture, changed));
+        expect(response).toMatchObject({ status: 200 });
+      };
+      const listed = async () => {
+        const { problems } = (await (await cluster.fetch("/cluster/problems")).json()) as ProblemList;
+        const own = problems.filter(
+          ({ kind, resource }) => kind === "connector-needs-action" && resource.name === source,
+        );
+        return own.flatMap(({ evidence }) => evidence).join("\n");
+      };
+      await run(table.create());
+      await connect.create(source, capture);
+      await connect.create(sink, {
+        ...common,
+        "connector.class": "JdbcSink",
+        "connection.url": `postgresql://127.0.0.1:${server.port}/postgres?user=vitrine`,
+        topics: `${name}.shop.${name}`,
+        "table.name.format": name,
+        "insert.mode": "upsert",
+        "pk.mode": "record_key",
+        "delete.enabled": "true",
+        "auto.create": "true",
+        "auto.evolve": "true",
+      });
+      await untilEqual();
 
-    await run(table.migrate(COMPATIBLE));
-    await untilEqual();
-    expect([...fixed]).toEqual([]);
-    const types = `SELECT udt_name FROM information_schema.columns WHERE table_schema = $1 AND table_name = $2
+      await run(table.migrate(COMPATIBLE));
+      await untilEqual();
+      expect([...fixed]).toEqual([]);
+      const types = `SELECT udt_name FROM information_schema.columns WHERE table_schema = $1 AND table_name = $2
                       AND column_name NOT IN ('id', 'amount', 'code', 'note', 'weight') ORDER BY column_name`;
-    const typesIn = async (schema: string) => (await client.query<object>(types, [schema, name])).rows;
-    expect(await typesIn("public")).toEqual(await typesIn("shop"));
+      const typesIn = async (schema: string) => (await client.query<object>(types, [schema, name])).rows;
+      expect(await typesIn("public")).toEqual(await typesIn("shop"));
 
-    await run(table.migrate(RETYPING));
-    await untilEqual();
+      // A key that was rewritten may have other values, so the copy must be emptied.
+      await run(table.migrate(RETYPING));
+      await untilEqual();
+      const emptying = /wrong rows, because the column id has another type; .* add (\d+) to snapshot\.repair\.ids/;
+      await waitFor(async () => emptying.test(await listed()), { what: "the problem of the key" });
+      const [, id] = emptying.exec(await listed())!;
+      await client.query(`DELETE FROM public.${name}`);
+      await reconfigure({ "snapshot.repair.ids": id! });
+      await untilEqual();
 
-    await run(table.migrate(REWRITING.slice(0, 1)));
-    const fix = /changed [\w, ]*state .*set snapshot\.on\.column\.change=true/;
-    await waitFor(async () => fix.test(JSON.stringify(await connect.progress(source))), { what: "the named fix" });
-    const rereading = { ...capture, "snapshot.on.column.change": "true" };
-    expect(await connect.request("PUT", `/connectors/${source}/config`, rereading)).toMatchObject({ status: 200 });
-    await untilEqual();
-    await run(table.migrate(REWRITING.slice(1)));
-    await untilEqual();
-    for (const connector of [source, sink]) await connect.request("DELETE", `/connectors/${connector}`);
-  });
+      await run(table.migrate(REWRITING.slice(0, 1)));
+      await waitFor(async () => /state was added .*snapshot\.on\.column\.change=true/.test(await listed()), {
+        what: "the named fix",
+      });
+      await reconfigure({ "snapshot.on.column.change": "true" });
+      await untilEqual();
+      await waitFor(async () => (await listed()) === "", { what: "the problem to clear" });
+      await run(table.migrate(REWRITING.slice(1)));
+      await untilEqual();
+      for (const connector of [source, sink]) await connect.request("DELETE", `/connectors/${connector}`);
+    },
+  );
 });

@@ -161,7 +161,7 @@ withProgram("postgres", (program) => {
     const filtered = (tables: string) => ({ "publication.autocreate.mode": "filtered", "table.include.list": tables });
     const published = (db: CdcDatabase) => db.execute("SELECT tablename FROM pg_publication_tables ORDER BY 1");
 
-    test("MG1 MG3 by default only captured tables are published, and later ones lose no row", async () => {
+    test("CP13 CP23 by default only captured tables are published, and later ones lose no row", async () => {
       const db = await CdcDatabase.create(server, table("t1"), "CREATE TABLE visits AS SELECT 1 AS hits");
       const settings = {
         "table.include.list": "public.t.",
@@ -358,6 +358,7 @@ withProgram("postgres", (program) => {
         server,
         "CREATE TABLE a (x int NOT NULL UNIQUE, y int NOT NULL UNIQUE); CREATE TABLE b (x int UNIQUE)",
         "ALTER TABLE a REPLICA IDENTITY USING INDEX a_y_key; INSERT INTO a VALUES (1, 2); INSERT INTO b VALUES (1)",
+        "ALTER TABLE b REPLICA IDENTITY FULL",
       );
       expect((await (await db.start()).next(2)).map(({ key }) => key!.value)).toEqual([{ y: 2 }, null]);
     });

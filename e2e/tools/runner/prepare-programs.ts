@@ -4,7 +4,7 @@
  */
 import { findClients, franzGo, javaProgram } from "../../references/clients/available.ts";
 import { kafkaJars, OLDER_KAFKA_RELEASES } from "../../fixtures/kafka/kafka-jars.ts";
-import { findProgram, SERVER_PACKAGES } from "../../fixtures/connect/other-servers.ts";
+import { findPostgres, findProgram, POSTGRES_VERSIONS, SERVER_PACKAGES } from "../../fixtures/connect/other-servers.ts";
 import { MAY_COMPILE } from "../../references/native/node-binding.ts";
 import { USER_CACHE } from "./user-cache.ts";
 import { buildClassArchive } from "../../fixtures/kafka/kafka-class-archive.ts";
@@ -20,4 +20,5 @@ if (process.argv[2] === "long") {
   for (const release of OLDER_KAFKA_RELEASES) kafkaJars(release);
   javaProgram("streams/CustomerTotals.java");
   for (const server of SERVER_PACKAGES.keys()) findProgram(server);
+  for (const major of POSTGRES_VERSIONS) findPostgres(major);
 }

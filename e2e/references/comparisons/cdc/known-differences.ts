@@ -66,6 +66,14 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     },
   },
   {
+    name: "a snapshot leaves out a generated column, which no change would update",
+    topic: /shapes\.generated/,
+    edit({ rows, rowSchemas }) {
+      for (const row of rows) delete row["twice"];
+      for (const schema of rowSchemas) schema.fields = schema.fields.filter(({ field }) => field !== "twice");
+    },
+  },
+  {
     name: "a default is not cut at its first quote",
     topic: /shapes\.defaults/,
     edit(draft) {

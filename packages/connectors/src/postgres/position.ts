@@ -9,17 +9,21 @@ export interface LogPosition {
   readonly change: number;
   /** The system identifier of the database cluster. Offsets of earlier releases have none. */
   readonly system: string | null;
+  /** Changes with each failover or point-in-time restore. Offsets of earlier releases have none. */
+  readonly timeline?: number | undefined;
   /** The progress of incremental snapshots at this position, as JSON. */
   readonly incremental?: string | undefined;
 }
 
-export function offsetOf({ lsn, change, system, incremental }: LogPosition): Position {
-  const offset: Position = system === null ? { lsn: lsnText(lsn), change } : { lsn: lsnText(lsn), change, system };
+export function offsetOf({ lsn, change, system, timeline, incremental }: LogPosition): Position {
+  const offset: Record<string, string | number> = { lsn: lsnText(lsn), change };
+  if (system !== null) offset["system"] = system;
+  if (timeline !== undefined) offset["timeline"] = timeline;
   return incremental === undefined ? offset : { ...offset, incremental_snapshot: incremental };
 }
 
 export function positionOf(offset: Position): LogPosition {
-  const { lsn, change = 0, system, incremental_snapshot: incremental } = offset;
+  const { lsn, change = 0, system, timeline, incremental_snapshot: incremental } = offset;
   if (typeof lsn !== "string" || !/^[\dA-F]{1,8}\/[\dA-F]{1,8}$/i.test(lsn) || !Number.isInteger(Number(change)))
     throw new Error(
       `the stored offset ${jsonOf(offset)} is not valid; use the form {"lsn":"16/B374D848"}, or reset the connector's offsets`,
@@ -28,6 +32,7 @@ export function positionOf(offset: Position): LogPosition {
     lsn: lsnNumber(lsn),
     change: Number(change),
     system: typeof system === "string" ? system : null,
+    ...(typeof timeline === "number" && { timeline }),
     ...(typeof incremental === "string" && { incremental }),
   };
 }
@@ -46,6 +51,9 @@ export interface SlotState {
 
 export interface ServerState {
   readonly system: string;
+  readonly timeline: number;
+  /** By each earlier timeline: where the server's log branched off from it. */
+  readonly branchPoints: ReadonlyMap<number, bigint>;
   readonly endLsn: bigint;
   readonly slot: SlotState | null;
 }
@@ -56,6 +64,15 @@ export function resumeProblem(position: LogPosition, server: ServerState, trusts
   const stored = `the stored position ${lsnText(position.lsn)}`;
   if (position.system !== null && position.system !== server.system)
     return `${stored} belongs to the database cluster ${position.system}, and this is ${server.system}`;
+  if (position.timeline !== undefined && position.timeline !== server.timeline) {
+    const branchLsn = server.branchPoints.get(position.timeline) ?? -1n;
+    // Within a transaction, the position is the start of a commit record, which the server must have too.
+    if (position.lsn + (position.change > 0 ? 1n : 0n) > branchLsn)
+      return (
+        `${stored} of timeline ${position.timeline} is not in the history of timeline ${server.timeline}, ` +
+        `as after a failover to a standby that was behind`
+      );
+  }
   if (position.lsn > server.endLsn)
     return `${stored} is beyond the end of the server's log, ${lsnText(server.endLsn)}, as after a restore`;
   if (slot === null) return `the slot does not exist, so the changes after ${stored} are lost`;

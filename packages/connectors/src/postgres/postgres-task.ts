@@ -11,7 +11,9 @@ import type { Relation } from "./database/pgoutput.ts";
 import { IncrementalSnapshots } from "./incremental/incremental-snapshots.ts";
 import { hasChannel, hasSignalTable } from "./incremental/settings.ts";
 import { type LogPosition, hasLegacyTypes, offsetOf, positionOf } from "./position.ts";
-import { TableWatch } from "./migrations/table-watch.ts";
+import { CatalogWatch } from "./consistency/catalog-watch.ts";
+import { LedgerKeeper } from "./consistency/ledger-keeper.ts";
+import { LedgerStore, descriptionPartition } from "./consistency/ledger-store.ts";
 import { type Session, openSession } from "./session.ts";
 import { type PostgresSourceConfig, topicPrefix } from "./settings.ts";
 import { tableShape } from "./records/table-shape.ts";
@@ -29,7 +31,9 @@ export class PostgresSourceTask implements SourceTask {
   readonly #tables = new WeakMap<Relation, ChangeRecords | null>();
   #context!: SourceContext;
   #records!: RecordContext;
-  #watch!: TableWatch;
+  #store!: LedgerStore;
+  #keeper!: LedgerKeeper;
+  #watch!: CatalogWatch;
   #connections: Connections | null = null;
   #session: Session | null = null;
   /** Lasts as long as the stream; null without signals. */
@@ -51,7 +55,10 @@ export class PostgresSourceTask implements SourceTask {
     const { "snapshot.mode": mode, "legacy.types.enabled": isLegacy } = this.#config;
     const prefix = topicPrefix(this.#config);
     const sourcePartition = { server: prefix };
-    const [stored = null] = await context.offsets([sourcePartition]);
+    const [stored = null, copy = null] = await context.offsets([
+      sourcePartition,
+      descriptionPartition(sourcePartition),
+    ]);
     const config = (this.#config = { ...this.#config, "legacy.types.enabled": isLegacy ?? hasLegacyTypes(stored) });
     if (isLegacy === null && config["legacy.types.enabled"])
       context.log(
@@ -74,7 +81,9 @@ export class PostgresSourceTask implements SourceTask {
       sourcePartition,
       warn: (message) => context.log("warn", message),
     };
-    this.#watch = new TableWatch(this.#rules, this.#records, stored, (problem) => context.log("error", problem));
+    this.#store = new LedgerStore(sourcePartition, stored, copy);
+    this.#keeper = new LedgerKeeper(this.#rules, config, this.#store, context.reportProblems);
+    this.#watch = new CatalogWatch(this.#rules, this.#records, stored, this.#keeper);
     this.#position = stored && positionOf(stored);
     const isIncomplete = stored === null || stored["snapshot"] === true;
     this.#needsSnapshot = mode === "always" || (isIncomplete && mode !== "no_data" && mode !== "never");
@@ -83,7 +92,7 @@ export class PostgresSourceTask implements SourceTask {
   async poll(signal: AbortSignal): Promise<readonly SourceRecord[]> {
     try {
       const read = await this.#read(signal);
-      const records = read.length === 0 ? read : read.with(-1, this.#watch.marked(read.at(-1)!));
+      const records = read.length === 0 ? read : read.with(-1, this.#keeper.marked(read.at(-1)!));
       if (records.length > 0) this.#offered = this.#position;
       return this.#config["legacy.types.enabled"] ? records.map(markedLegacy) : records;
     } catch (error) {
@@ -94,14 +103,17 @@ export class PostgresSourceTask implements SourceTask {
   }
 
   checkpoint(): SourceOffset | null {
-    if (this.#needsSnapshot || this.#position === null || this.#position === this.#offered) return null;
+    if (this.#store.isCopyDue) return this.#store.takeCopy();
+    if (this.#needsSnapshot || this.#position === null || !this.#hasMoved) return null;
     this.#offered = this.#position;
     const { sourcePartition } = this.#records;
-    const offset = this.#watch.marked({ sourcePartition, sourceOffset: offsetOf(this.#position) });
+    const offset = this.#keeper.marked({ sourcePartition, sourceOffset: offsetOf(this.#position) });
     return this.#config["legacy.types.enabled"] ? markedLegacy(offset) : offset;
   }
 
-  committed([stored]: readonly SourceOffset[]): void {
+  committed(offsets: readonly SourceOffset[]): void {
+    for (const offset of offsets) this.#store.committed(offset);
+    const stored = offsets.find(({ sourceOffset }) => "lsn" in sourceOffset);
     if (stored !== undefined) this.#stored = positionOf(stored.sourceOffset);
     if (this.#session !== null) this.#confirm(this.#session);
   }
@@ -110,15 +122,20 @@ export class PostgresSourceTask implements SourceTask {
     await this.#disconnect();
   }
 
+  get #hasMoved(): boolean {
+    return this.#position !== this.#offered || this.#keeper.hasChanged;
+  }
+
   get #source(): string {
     const { "database.hostname": host, "database.port": port, "database.dbname": database } = this.#config;
     return `PostgreSQL at ${host}:${port}/${database}`;
   }
 
   #confirm(session: Session): void {
-    const [stored, { system, lsn }] = [this.#stored, this.#position!];
+    const [stored, { system, timeline, lsn }] = [this.#stored, this.#position!];
     // The stored position may still be that of a cluster that has been replaced or restored.
-    if ("stream" in session && stored?.system === system && stored.lsn <= lsn) session.stream.confirm(stored.lsn);
+    const isSameLog = stored?.system === system && stored.timeline === timeline;
+    if ("stream" in session && isSameLog && stored.lsn <= lsn) session.stream.confirm(stored.lsn);
   }
 
   async #read(signal: AbortSignal): Promise<readonly SourceRecord[]> {
@@ -165,7 +182,8 @@ export class PostgresSourceTask implements SourceTask {
     const { incremental } = session.position;
     const hasSignals = hasSignalTable(this.#config) || hasChannel(this.#config, "kafka");
     if ("stream" in session && (hasSignals || incremental !== undefined)) {
-      const options = { rules: this.#rules, context: this.#records, log: context.log, streamed: this.#tables };
+      const shared = { rules: this.#rules, context: this.#records, keeper: this.#keeper };
+      const options = { ...shared, log: context.log, streamed: this.#tables };
       this.#snapshots = new IncrementalSnapshots(session.client, incremental, options);
       await this.#snapshots.start();
     }
@@ -174,7 +192,7 @@ export class PostgresSourceTask implements SourceTask {
 
   /** Returns no records when a checkpoint is due. */
   async #readChanges(session: Streaming, signal: AbortSignal): Promise<SourceRecord[]> {
-    while (!signal.aborted) {
+    while (!signal.aborted && !this.#store.isCopyDue) {
       if (this.#watch.waitMs === 0) {
         // They share a connection, and a pause may have left a chunk query running.
         if (!this.#watch.isReading) await this.#snapshots?.prepare(signal);
@@ -186,7 +204,7 @@ export class PostgresSourceTask implements SourceTask {
         continue;
       }
       const waitMs = this.#checkpointMs + CHECKPOINT_MS - performance.now();
-      const hasMoved = this.#position !== this.#offered;
+      const hasMoved = this.#hasMoved;
       if (hasMoved && waitMs <= 0) {
         this.#checkpointMs = performance.now();
         break;
@@ -203,25 +221,30 @@ export class PostgresSourceTask implements SourceTask {
   async #readBatch({ stream, catalog }: Streaming, signal: AbortSignal, waitMs: number): Promise<SourceRecord[]> {
     const records: SourceRecord[] = [];
     let position = this.#position!;
-    const { system } = position;
+    const { system, timeline } = position;
     const snapshots = this.#snapshots;
     for (const item of await stream.read(this.#config["max.batch.size"], signal, waitMs)) {
       if (item.op === "progress") {
-        if (item.lsn > position.lsn) position = { lsn: item.lsn, change: 0, system, incremental: snapshots?.stored };
+        this.#keeper.reach(item.lsn);
+        if (item.lsn > position.lsn)
+          position = { lsn: item.lsn, change: 0, system, timeline, incremental: snapshots?.stored };
         continue;
       }
       const { relation, change, transaction } = item;
+      this.#keeper.reach(transaction.commitLsn);
       let table = this.#tables.get(relation);
       if (table === undefined) {
         const description = this.#rules.isCaptured(relation) ? await catalog.describeLogged(relation) : null;
         table = description && new ChangeRecords(tableShape(description, this.#rules, this.#config), this.#records);
         this.#tables.set(relation, table);
+        if (table === null) this.#keeper.observeOther(item);
       }
+      if (table !== null) this.#keeper.observe(item, table.shape);
       const isSignal = snapshots?.observe(item);
       // The transaction in which the previous task ended is sent again from its start.
       if (transaction.commitLsn === position.lsn && change <= position.change) continue;
       if (isSignal) await snapshots!.applyRow(item);
-      position = { lsn: transaction.commitLsn, change, system, incremental: snapshots?.stored };
+      position = { lsn: transaction.commitLsn, change, system, timeline, incremental: snapshots?.stored };
       if (table !== null) records.push(...table.of(item, offsetOf(position)));
     }
     for (const record of snapshots?.take(position) ?? []) records.push(record);
@@ -251,6 +274,7 @@ function markedLegacy<Located extends SourceOffset>(located: Located): Located {
 function hintFor(error: unknown): string {
   const { message } = error as Error;
   if (message.includes("wal_level")) return "; set wal_level=logical and restart the server";
+  if (message.includes("row-level security")) return "; give the connector's user the attribute BYPASSRLS";
   if (codeOf(error) !== UNDEFINED_OBJECT || !message.includes("publication")) return "";
   return "; the slot has changes from before the publication was created, so restore publication.name, or drop the slot and take a new snapshot";
 }

@@ -8,16 +8,16 @@ import type { Connections } from "./database/connection.ts";
 import { lsnNumber } from "./database/lsn.ts";
 import { isSignalTable } from "./incremental/settings.ts";
 import { type LogPosition, resumeProblem } from "./position.ts";
-import type { TableWatch } from "./migrations/table-watch.ts";
+import type { CatalogWatch } from "./consistency/catalog-watch.ts";
 import { ReplicationStream } from "./database/replication-stream.ts";
-import { createSlot, dropSlot, inspectServer, lockSlot, replicationName } from "./database/slot.ts";
+import { createSlot, dropSlot, enableFailover, inspectServer, lockSlot, replicationName } from "./database/slot.ts";
 import { beginSnapshot, readSnapshot } from "./database/snapshot-reader.ts";
 
 export interface SessionPlan {
   readonly connector: string;
   readonly rules: CaptureRules;
   readonly context: RecordContext;
-  readonly watch: TableWatch;
+  readonly watch: CatalogWatch;
   /** null: the connector is new. */
   readonly position: LogPosition | null;
   readonly needsSnapshot: boolean;
@@ -46,9 +46,8 @@ export async function openSession(connections: Connections, plan: SessionPlan): 
       "SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END AS lsn",
     );
     const position = plan.position ?? { lsn: lsnNumber(rows[0]!.lsn), change: 0, system: null };
-    const viaRoot = config["publish.via.partition.root"];
-    await checkPartitions(viaRoot);
-    return { position, snapshot: readSnapshot(client, { rules, context, viaRoot, position }) };
+    await checkPartitions(config["publish.via.partition.root"]);
+    return { position, snapshot: readSnapshot(client, { rules, context, publication: null, position }) };
   }
 
   const replication = await connections.openReplication(replicationName(connector));
@@ -60,12 +59,16 @@ export async function openSession(connections: Connections, plan: SessionPlan): 
   const problem = problemOf(resumed);
   if (problem !== null) {
     const stored = await plan.storedPosition();
-    resumed = stored !== null && problemOf(stored) === null ? stored : null;
+    // An earlier position would hide that records were sent for changes which the server no longer has.
+    resumed = stored !== null && stored.lsn > resumed!.lsn && problemOf(stored) === null ? stored : null;
     if (resumed === null) {
       const message = `cannot resume from the replication slot ${slot}: ${problem}`;
       needsSnapshot ||= mode === "when_needed" || mode === "always";
       if (!needsSnapshot)
-        throw new Error(`${message}; to take a new snapshot, set snapshot.mode=when_needed or reset the offsets`);
+        throw new Error(
+          `${message}; to take a new snapshot, set snapshot.mode=when_needed, or empty the copies and reset ` +
+            `the offsets`,
+        );
       warn(`${message}; taking a new snapshot`);
     }
   }
@@ -75,8 +78,12 @@ export async function openSession(connections: Connections, plan: SessionPlan): 
     isCaptured: (table) => rules.isCaptured(table) || isSignalTable(config, table),
   };
   // The publication must be older than every change that the slot decodes.
-  const isFresh = needsSnapshot || resumed === null;
-  const { viaRoot } = await plan.watch.open(client, { config, rules: published, connector, warn }, isFresh);
+  const { viaRoot, unreadable } = await plan.watch.open(client, {
+    plan: { config, rules: published, connector },
+    takesSnapshot: needsSnapshot,
+    isNew: plan.position === null,
+    gap: resumed === null ? problem : resumeProblem(resumed, server, false),
+  });
   await checkPartitions(viaRoot);
   if (server.slot?.isLost) await dropSlot(replication, slot);
   const created = server.slot === null || server.slot.isLost ? await createSlot(replication, slot) : null;
@@ -84,15 +91,23 @@ export async function openSession(connections: Connections, plan: SessionPlan): 
   const position = {
     ...(resumed !== null && resumed.lsn >= lsn ? resumed : { lsn, change: 0 }),
     system: server.system,
+    timeline: server.timeline,
     incremental: (resumed ?? plan.position)?.incremental,
   };
+  const publication = config["publication.name"];
   if (needsSnapshot) {
     await beginSnapshot(client, created?.snapshot ?? null);
     await unlock();
     await replication.end();
-    return { position, snapshot: readSnapshot(client, { rules, context, viaRoot, position }) };
+    const readable: CaptureRules = {
+      ...rules,
+      isInSnapshot: (table) => rules.isInSnapshot(table) && !unreadable.has(table.oid),
+    };
+    return { position, snapshot: readSnapshot(client, { rules: readable, context, publication, position }) };
   }
-  const options = { slot, publication: config["publication.name"], from: position.lsn, onSilence: plan.onSilence };
+  const failoverProblem = config["slot.failover"] ? await enableFailover(client, replication, slot) : null;
+  plan.watch.keeper.setServerProblems(failoverProblem === null ? [] : [failoverProblem]);
+  const options = { slot, publication, from: position.lsn, onSilence: plan.onSilence };
   const stream = await ReplicationStream.open(replication, options);
   await unlock();
   return { position, stream, catalog: new Catalog(client), client };

@@ -18,6 +18,7 @@ test.each([
   ["message.key.columns", "public.t", /schema\.table:column/],
   ["snapshot.select.statement.overrides", "public.t", /give its statement/],
   ["snapshot.select.statement.overrides.public.t", "SELECT 1", /has no effect/],
+  ["snapshot.repair.ids", "1,all", /list of integers/],
   ["snapshot.mode", "custom", /custom/],
   ["database.include.list", "other", /excludes the database shop/],
   ["topic.naming.strategy", "com.example.Names", /not supported/],

@@ -14,6 +14,14 @@ const flag = (doc: string, isOn: boolean) => ({ type: "boolean", doc, default: i
 const file = (doc: string) => ({ type: "string", doc, default: null }) as const;
 const batchSize = (doc: string) =>
   ({ type: "int", doc, default: 2048, min: 1, max: 100_000, importance: "low" }) as const;
+const repairIds = (doc: string) =>
+  ({
+    type: "list",
+    doc,
+    default: [],
+    check: (ids: string) =>
+      ids.split(",").every((id) => /^\d{0,9}$/.test(id.trim())) ? null : "must be a list of integers, such as 1,2",
+  }) as const;
 const renamed = (name: string) => unsupportedSetting(`use ${name}`);
 export const topicPart = (value: string) =>
   /^[\w.-]+$/.test(value) ? null : "may contain only letters, digits, dots, hyphens and underscores";
@@ -120,6 +128,7 @@ const REPLICATION = {
     check: (value) =>
       /^[a-z0-9_]{1,63}$/.test(value) ? null : "may contain only lower-case letters, digits and underscores",
   },
+  "slot.failover": flag("Let standbys synchronize the slot. Needs PostgreSQL 17 or newer.", false),
   "offset.mismatch.strategy": choice(
     "If the slot is ahead of the stored position, trust_offset fails; the others skip the lost changes.",
     "trust_offset",
@@ -135,14 +144,20 @@ const REPLICATION = {
   },
   "publication.autocreate.mode": {
     type: "string",
-    doc: "What a new publication contains: all tables (needs a superuser), the captured tables at each start, or none. With disabled, it must exist. Unset: the captured tables, including those created later.",
+    doc: "What a new publication contains: all tables (needs a superuser), the captured tables, or none. With disabled, it must exist. Unset: as filtered, but a publication that you have filled is left alone.",
     default: null,
     oneOf: ["all_tables", "filtered", "no_tables", "disabled"],
   },
-  "snapshot.on.column.change": flag("Read a table again after a column was added, dropped, renamed or retyped.", false),
+  "snapshot.on.column.change": flag("Read a table again when a migration has changed its existing rows.", false),
+  "snapshot.repair.ids": repairIds("The numbers of listed problems whose tables are to be read again."),
+  "snapshot.repair.dismissed.ids": repairIds("The numbers of listed problems whose copies are to stay as they are."),
+  "removed.rows.report.enabled": flag(
+    "List a problem when a truncate or a removed partition leaves rows in copies.",
+    true,
+  ),
   "table.poll.interval.ms": {
     type: "int",
-    doc: "How often the catalog is checked for new tables and changed columns.",
+    doc: "How often the catalog is checked for new tables and migrations.",
     default: 5_000,
     min: 10,
     importance: "low",

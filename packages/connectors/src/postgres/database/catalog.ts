@@ -51,16 +51,18 @@ interface ColumnRow {
   readonly key_position: string | null;
 }
 
-/** A unique index identifies rows only if it covers all of them and has no nullable column or expression. */
+/**
+ * The column numbers of a table's key. A unique index identifies rows only if it covers all of them and has no nullable
+ * column or expression.
+ */
+export const keyColumnsSql = (table: string): string => `
+  SELECT columns FROM pg_index, LATERAL (SELECT (indkey::int2[])[0:indnkeyatts - 1] AS columns) indexed
+   WHERE indrelid = ${table} AND indisunique AND indisvalid AND indpred IS NULL AND indexprs IS NULL
+     AND NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = indrelid AND attnum = ANY (columns) AND NOT attnotnull)
+   ORDER BY indisprimary DESC, indisreplident DESC, indexrelid::regclass::text LIMIT 1`;
+
 const COLUMNS = `
-  WITH indexes AS (
-    SELECT *, (indkey::int2[])[0:indnkeyatts - 1] AS columns FROM pg_index
-     WHERE indrelid = $1 AND indisunique AND indisvalid AND indpred IS NULL AND indexprs IS NULL
-  ), key AS (
-    SELECT columns FROM indexes
-     WHERE NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = $1 AND attnum = ANY (columns) AND NOT attnotnull)
-     ORDER BY indisprimary DESC, indisreplident DESC, indexrelid::regclass::text LIMIT 1
-  )
+  WITH key AS (${keyColumnsSql("$1")})
   SELECT attname AS name, atttypid AS type, atttypmod AS modifier, attnotnull OR typnotnull AS required,
          CASE attgenerated WHEN '' THEN pg_get_expr(adbin, adrelid) END AS expression,
          (SELECT array_position(columns, attnum) FROM key) AS key_position
@@ -87,7 +89,7 @@ const TYPE = `
          (SELECT json_agg(enumlabel ORDER BY enumsortorder) FROM pg_enum WHERE enumtypid = $1) AS labels
     FROM pg_type WHERE oid = $1`;
 
-const FIRST_USER_OID = 16_384;
+export const FIRST_USER_OID = 16_384;
 
 export class Catalog {
   readonly #client: Client;
@@ -99,9 +101,10 @@ export class Catalog {
     this.#client = client;
   }
 
-  /** The table as the connection sees it now. */
-  async describe(table: TableName): Promise<TableDescription> {
-    const rows = await this.#columns(table);
+  /** The table as the connection sees it now. `only`: the published columns. */
+  async describe(table: TableName, only: readonly string[] | null): Promise<TableDescription> {
+    const all = await this.#columns(table);
+    const rows = all.filter(({ name }) => only?.includes(name) !== false);
     const columns: TableColumn[] = [];
     for (const { name, type, modifier, required, expression } of rows)
       columns.push({
@@ -110,7 +113,8 @@ export class Catalog {
         isRequired: required === "t",
         defaultExpression: expression,
       });
-    return { ...table, columns, key: keyOf(rows) };
+    const key = keyOf(all);
+    return { ...table, columns, key: keyOf(rows).length === key.length ? key : [] };
   }
 
   /** The table as it was at a logged change (IO57). The catalog may be ahead, so it only adds what the log lacks. */

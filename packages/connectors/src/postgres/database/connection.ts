@@ -6,11 +6,13 @@ import type { Client, ClientConfig } from "pg";
 import { firstOf } from "../../pause.ts";
 import { RetriableError } from "../../retriable-error.ts";
 import type { PostgresSourceConfig } from "../settings.ts";
+import type { TableName } from "./pgoutput.ts";
 
 /** Streaming waits for the queries between its batches, so they must not wait for a migration. */
 export const LOCK_WAIT_MS = 100;
 export const LOCK_NOT_AVAILABLE = "55P03";
 export const UNDEFINED_TABLE = "42P01";
+export const INSUFFICIENT_PRIVILEGE = "42501";
 
 export const APPLICATION_NAME = "vitrine-connect";
 const CONNECT_MS = 10_000;
@@ -25,11 +27,15 @@ const SESSION_SETTINGS = [
   "bytea_output=hex",
   "extra_float_digits=1",
   "standard_conforming_strings=on",
+  // A query that a policy would filter fails instead, because the stream has every row.
+  "row_security=off",
   "statement_timeout=0",
   "idle_in_transaction_session_timeout=0",
 ];
 
 export const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`;
+
+export const sqlName = ({ schema, name }: TableName): string => `${quoted(schema)}.${quoted(name)}`;
 
 export const codeOf = (error: unknown): string => String((error as { code?: string }).code ?? "");
 

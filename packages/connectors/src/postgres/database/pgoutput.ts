@@ -40,6 +40,8 @@ export interface Transaction {
 export interface RowChange {
   readonly op: "c" | "u" | "d" | "t";
   readonly relation: Relation;
+  /** Set for a partition's first change through its partitioned table, and the first after it was altered. */
+  readonly partition?: Relation;
   readonly transaction: Transaction;
   /** Counts the changes of the transaction from 1. */
   readonly change: number;
@@ -60,6 +62,8 @@ export class PgoutputDecoder {
   readonly #relations = new Map<number, Relation>();
   #transaction: Transaction | null = null;
   #previousLsn: bigint | null = null;
+  /** The table that was described since the last change. */
+  #described: Relation | null = null;
   #changes = 0;
   #bytes: Buffer = Buffer.alloc(0);
   #at = 0;
@@ -121,7 +125,7 @@ export class PgoutputDecoder {
       typeOid: this.#uint32(),
       typeModifier: this.#uint32() | 0,
     }));
-    this.#relations.set(oid, { oid, schema, name, identity, columns });
+    this.#relations.set(oid, (this.#described = { oid, schema, name, identity, columns }));
   }
 
   #rowChange(op: "c" | "u" | "d", lsn: bigint): RowChange {
@@ -137,7 +141,11 @@ export class PgoutputDecoder {
   }
 
   #change(op: RowChange["op"], relation: Relation, lsn: bigint, before: Tuple | null, after: Tuple | null): RowChange {
-    return { op, relation, transaction: this.#transaction!, change: (this.#changes += 1), lsn, before, after };
+    const change = { op, relation, transaction: this.#transaction!, change: (this.#changes += 1), lsn, before, after };
+    const partition = this.#described;
+    this.#described = null;
+    // A truncate is preceded by the descriptions of all its tables.
+    return partition === null || partition === relation || op === "t" ? change : { ...change, partition };
   }
 
   #relation(): Relation {

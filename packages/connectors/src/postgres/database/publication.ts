@@ -5,10 +5,13 @@
 import type { Client } from "pg";
 import { RetriableError } from "../../retriable-error.ts";
 import { type CaptureRules, qualifiedName } from "../records/capture-rules.ts";
+import type { CatalogFacts, TableFacts } from "./catalog-facts.ts";
 import { listTables } from "./catalog.ts";
-import { codeOf, quoted, UNDEFINED_TABLE } from "./connection.ts";
+import { codeOf, INSUFFICIENT_PRIVILEGE, quoted, sqlName, UNDEFINED_TABLE } from "./connection.ts";
 import type { TableName } from "./pgoutput.ts";
-import { type PostgresSourceConfig, tableLists } from "../settings.ts";
+import { readFacts } from "./read-facts.ts";
+import { blocksWrites } from "./replica-identity.ts";
+import type { PostgresSourceConfig } from "../settings.ts";
 
 interface Claim {
   readonly slot: string;
@@ -20,7 +23,8 @@ export interface PublicationPlan {
   readonly config: PostgresSourceConfig;
   readonly rules: CaptureRules;
   readonly connector: string;
-  readonly warn: (message: string) => void;
+  /** Another user's table is left out, instead of failing the task. */
+  readonly isOwnedOnly?: boolean;
 }
 
 export interface Publication {
@@ -39,7 +43,6 @@ interface PublicationRow {
 }
 
 const COMMENT_PREFIX = "Read by Vitrine Connect: ";
-const INSUFFICIENT_PRIVILEGE = "42501";
 const NAMES_SHOWN_MAX = 20;
 
 /** null: the comment is a user's own. */
@@ -79,6 +82,10 @@ async function hasUnknownReader(client: Client, ownSlot: string, others: readonl
   );
 }
 
+/** Whether the connector may add the table without blocking the application's writes (CP2). */
+export const isPublishable = (facts: CatalogFacts, table: TableFacts): boolean =>
+  table.entry === null && table.members[0]!.isLogged && !blocksWrites(facts, table);
+
 export async function preparePublication(client: Client, plan: PublicationPlan): Promise<Publication> {
   const name = plan.config["publication.name"];
   await client.query("BEGIN");
@@ -87,7 +94,7 @@ export async function preparePublication(client: Client, plan: PublicationPlan):
     const publication = (await find(client, name)) ?? (await create(client, plan));
     const isManaged = await updateTables(client, publication, plan);
     await client.query("COMMIT");
-    const isFollowed = isManaged && plan.config["publication.autocreate.mode"] === null;
+    const isFollowed = isManaged && publication.writable === "t";
     return { viaRoot: publication.via_root === "t", isFollowed };
   } catch (error) {
     if (codeOf(error) === UNDEFINED_TABLE) throw new RetriableError("a table was dropped while it was being published");
@@ -114,11 +121,23 @@ async function create(client: Client, { config }: PublicationPlan): Promise<Publ
   if (mode === "disabled")
     throw new Error(`the publication ${name} does not exist; create it, or set publication.autocreate.mode=filtered`);
   const options = `publish_via_partition_root = ${config["publish.via.partition.root"]}`;
-  // PostgreSQL rejects updates of a published table without a key, so no other table may be published by default.
-  const hasAll = mode === "all_tables" || (mode === null && tableLists(config).every((list) => list === ""));
-  const tables = hasAll ? "FOR ALL TABLES" : "";
+  // PostgreSQL rejects updates of a published table without a key, so tables are added one by one by default.
+  const tables = mode === "all_tables" ? "FOR ALL TABLES" : "";
   await client.query(`CREATE PUBLICATION ${quoted(name)} ${tables} WITH (${options})`);
+  if (mode === "all_tables") await checkWritable(client, name);
   return (await find(client, name))!;
+}
+
+/** The error rolls back the creation of the publication. */
+async function checkWritable(client: Client, publication: string): Promise<void> {
+  const facts = await readFacts(client, publication, () => false);
+  const blocked = facts.tables.filter((table) => blocksWrites(facts, table));
+  if (blocked.length === 0) return;
+  const names = blocked.slice(0, NAMES_SHOWN_MAX).map(qualifiedName).join(", ");
+  throw new Error(
+    `a publication of all tables would make PostgreSQL reject updates and deletes of ${names}; give ` +
+      `each a primary key as its replica identity, or remove publication.autocreate.mode=all_tables`,
+  );
 }
 
 /** Returns whether the connector manages the list of tables. */
@@ -151,11 +170,8 @@ async function updateTables(client: Client, publication: PublicationRow, plan: P
       for (const oid of [...claimed, ...others.flatMap((claim) => claim.tables)]) released.delete(oid);
       const mayDrop = isWritable && released.size > 0 && !(await hasUnknownReader(client, slot, others));
       const unused = mayDrop ? tables.filter(({ oid }) => released.has(oid) && listed.has(oid)) : [];
-      await alter(client, name, "ADD", missing);
+      await alter(client, name, "ADD", missing.length === 0 ? [] : await tablesToAdd(client, plan));
       await alter(client, name, "DROP", unused);
-    } else if (missing.length > 0) {
-      const names = missing.slice(0, NAMES_SHOWN_MAX).map(qualifiedName).join(", ");
-      plan.warn(`the publication ${name} lacks ${names}, so their changes are not captured; add them to it`);
     }
   }
   if (claims === null || !isWritable) return isManaged;
@@ -166,7 +182,12 @@ async function updateTables(client: Client, publication: PublicationRow, plan: P
   return isManaged;
 }
 
+async function tablesToAdd(client: Client, { config, rules, isOwnedOnly }: PublicationPlan): Promise<TableName[]> {
+  const facts = await readFacts(client, config["publication.name"], rules.isCaptured);
+  return facts.tables.filter((table) => isPublishable(facts, table) && (table.isOwned || !isOwnedOnly));
+}
+
 async function alter(client: Client, name: string, verb: "ADD" | "DROP", tables: readonly TableName[]): Promise<void> {
-  const list = tables.map((table) => `ONLY ${quoted(table.schema)}.${quoted(table.name)}`).join(", ");
+  const list = tables.map((table) => `ONLY ${sqlName(table)}`).join(", ");
   if (tables.length > 0) await client.query(`ALTER PUBLICATION ${quoted(name)} ${verb} TABLE ${list}`);
 }

@@ -1,10 +1,11 @@
 /** Inspects, creates and drops the connector's replication slot. */
 import type { Client } from "pg";
 import { RetriableError } from "../../retriable-error.ts";
-import { APPLICATION_NAME, quoted } from "./connection.ts";
+import { APPLICATION_NAME, codeOf, quoted } from "./connection.ts";
 import { lsnNumber } from "./lsn.ts";
 import type { ServerState } from "../position.ts";
 import { slotUsers } from "./publication.ts";
+import { branchPoints } from "./timeline.ts";
 import { DEFAULT_SLOT } from "../settings.ts";
 
 export interface SlotUser {
@@ -23,6 +24,8 @@ interface SlotRow {
   readonly active_pid: string | null;
   readonly application_name: string | null;
 }
+
+const UNDEFINED_FILE = "58P01";
 
 /** Identifies the connector in `pg_stat_replication`, within what PostgreSQL keeps of a name. */
 export const replicationName = (connector: string): string =>
@@ -44,13 +47,45 @@ export async function inspectServer(client: Client, replication: Client, user: S
   );
   const [slot] = rows;
   if (slot !== undefined) await checkOwner(client, slot, user);
-  const [identity] = (await replication.query<{ systemid: string; xlogpos: string }>("IDENTIFY_SYSTEM")).rows;
+  const [identity] = (await replication.query<Record<"systemid" | "timeline" | "xlogpos", string>>("IDENTIFY_SYSTEM"))
+    .rows;
+  const timeline = Number(identity!.timeline);
   return {
     system: identity!.systemid,
+    timeline,
+    branchPoints: branchPoints(await historyOf(replication, timeline)),
     endLsn: lsnNumber(identity!.xlogpos),
     slot:
       slot === undefined ? null : { confirmedLsn: lsnNumber(slot.lsn ?? "0/0"), isLost: slot.wal_status === "lost" },
   };
+}
+
+/** The first timeline has no history file, and a restored server may lack its own. */
+async function historyOf(replication: Client, timeline: number): Promise<string> {
+  if (timeline === 1) return "";
+  try {
+    return (await replication.query<{ content: string }>(`TIMELINE_HISTORY ${timeline}`)).rows[0]!.content;
+  } catch (error) {
+    if (codeOf(error) !== UNDEFINED_FILE) throw error;
+    return "";
+  }
+}
+
+/** Makes standbys synchronize the slot. Returns why they cannot, with the fix, or null. */
+export async function enableFailover(client: Client, replication: Client, slot: string): Promise<string | null> {
+  const { rows } = await client.query<{ failover: string | null; is_standby: string }>(
+    `SELECT to_jsonb(s) ->> 'failover' AS failover, pg_is_in_recovery() AS is_standby
+       FROM pg_replication_slots s WHERE slot_name = $1`,
+    [slot],
+  );
+  const { failover, is_standby: isStandby } = rows[0]!;
+  if (failover === null || isStandby === "t")
+    return (
+      `the slot ${slot} is not synchronized to standbys, because slot.failover=true needs a primary with ` +
+      `PostgreSQL 17 or newer; upgrade the server, or remove the setting`
+    );
+  if (failover !== "true") await replication.query(`ALTER_REPLICATION_SLOT ${quoted(slot)} (FAILOVER true)`);
+  return null;
 }
 
 async function checkOwner(client: Client, row: SlotRow, { slot, connector, isNew }: SlotUser): Promise<void> {

@@ -5,16 +5,18 @@ import { RetriableError } from "../../retriable-error.ts";
 import { type CaptureRules, qualifiedName } from "../records/capture-rules.ts";
 import { Catalog, listTables } from "./catalog.ts";
 import { ChangeRecords, type RecordContext } from "../records/change-records.ts";
-import { codeOf, quoted, UNDEFINED_TABLE } from "./connection.ts";
+import { codeOf, quoted, sqlName, UNDEFINED_TABLE } from "./connection.ts";
 import type { SnapshotMark } from "../records/envelope.ts";
 import type { TableName, Tuple } from "./pgoutput.ts";
+import { type TableSelection, publishedTables } from "./published-tables.ts";
 import { type LogPosition, offsetOf } from "../position.ts";
 import { tableShape } from "../records/table-shape.ts";
 
 export interface SnapshotPlan {
   readonly rules: CaptureRules;
   readonly context: RecordContext;
-  readonly viaRoot: boolean;
+  /** Only its tables, columns and rows are read. null: no stream follows. */
+  readonly publication: string | null;
   /** Where streaming starts afterwards. */
   readonly position: LogPosition;
 }
@@ -23,8 +25,6 @@ interface Piece {
   readonly records: ChangeRecords;
   readonly rows: readonly Tuple[];
 }
-
-const sqlName = ({ schema, name }: TableName) => `${quoted(schema)}.${quoted(name)}`;
 
 /** `exported`: the snapshot of a new slot; null: the current state. */
 export async function beginSnapshot(client: Client, exported: string | null): Promise<void> {
@@ -78,14 +78,21 @@ async function lockTables(client: Client, tables: readonly TableName[]): Promise
   if (rows.length > 0) throw changed;
 }
 
-async function* readPieces(client: Client, { rules, context, viaRoot }: SnapshotPlan): AsyncGenerator<Piece> {
+async function selectTables(client: Client, { context, publication }: SnapshotPlan): Promise<TableSelection[]> {
+  if (publication !== null) return publishedTables(client, publication);
+  const tables = await listTables(client, context.config["publish.via.partition.root"]);
+  return tables.map((table) => ({ ...table, columns: null, filter: null }));
+}
+
+async function* readPieces(client: Client, plan: SnapshotPlan): AsyncGenerator<Piece> {
+  const { rules, context } = plan;
   const { config } = context;
   const catalog = new Catalog(client);
-  const all = await listTables(client, viaRoot);
+  const all = await selectTables(client, plan);
   const tables = all.filter((table) => rules.isCaptured(table) && rules.isInSnapshot(table));
   await lockTables(client, tables);
   for (const table of tables) {
-    const description = await catalog.describe(table);
+    const description = await catalog.describe(table, table.columns);
     const records = new ChangeRecords(tableShape(description, rules, config), context);
     const { key, value } = records.shape;
     const used = new Set([...key, ...value].map(({ index }) => index));
@@ -93,7 +100,9 @@ async function* readPieces(client: Client, { rules, context, viaRoot }: Snapshot
     const columns = names.filter((_, index) => used.has(index)).map(quoted);
     // The rows of an inheriting table are its own, as in the stream, and the lists may exclude it.
     const from = `${table.isPartitioned ? "" : "ONLY "}${sqlName(table)}`;
-    const select = rules.snapshotSelect(table) ?? `SELECT ${columns.join(", ")} FROM ${from}`;
+    const [own, where] = [rules.snapshotSelect(table), table.filter === null ? "" : ` WHERE ${table.filter}`];
+    let select = own ?? `SELECT ${columns.join(", ")} FROM ${from}${where}`;
+    if (own !== undefined && where !== "") select = `SELECT * FROM (${own.trimEnd().replace(/;$/, "")}\n) own${where}`;
     await client.query(`DECLARE vitrine_snapshot NO SCROLL CURSOR FOR ${select}`);
     const text = `FETCH ${config["snapshot.fetch.size"]} FROM vitrine_snapshot`;
     for (;;) {

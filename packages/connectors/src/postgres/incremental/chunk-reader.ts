@@ -3,7 +3,8 @@ import type { Client } from "pg";
 import { Catalog } from "../database/catalog.ts";
 import { LOCK_NOT_AVAILABLE, LOCK_WAIT_MS, codeOf, isTransient, quoted } from "../database/connection.ts";
 import { lsnNumber } from "../database/lsn.ts";
-import type { RelationColumn, TableName } from "../database/pgoutput.ts";
+import type { RelationColumn } from "../database/pgoutput.ts";
+import { type PublishedTable, publishedTables } from "../database/published-tables.ts";
 import type { CaptureRules } from "../records/capture-rules.ts";
 import { type TableShape, tableShape } from "../records/table-shape.ts";
 import type { PostgresSourceConfig } from "../settings.ts";
@@ -41,19 +42,8 @@ export class ChunkReader {
     this.#config = config;
   }
 
-  async publishedTables(only: number | null = null): Promise<(TableName & { isPartitioned: boolean })[]> {
-    const rows = await this.#rows(
-      `SELECT c.oid, nspname, relname, relkind
-         FROM pg_get_publication_tables($1) JOIN pg_class c ON c.oid = relid JOIN pg_namespace n ON n.oid = relnamespace
-        WHERE $2::oid IS NULL OR c.oid = $2 ORDER BY 2, 3`,
-      [this.#config["publication.name"], only],
-    );
-    return rows.map(([oid, schema, name, kind]) => ({
-      oid: Number(oid),
-      schema: schema!,
-      name: name!,
-      isPartitioned: kind === "p",
-    }));
+  publishedTables(only: number | null = null): Promise<PublishedTable[]> {
+    return publishedTables(this.#client, this.#config["publication.name"], only);
   }
 
   /** The next chunk, or what it has to wait for; null: no rows are left. */
@@ -99,7 +89,7 @@ export class ChunkReader {
       throw new Error("the table was dropped, or is no longer captured and published");
     const from = `${table.isPartitioned ? "" : "ONLY "}${quoted(table.schema)}.${quoted(table.name)}`;
     await this.#client.query(`SELECT FROM ${from} LIMIT 0`);
-    const description = await this.#catalog.describe(table);
+    const description = await this.#catalog.describe(table, table.columns);
     const shape = tableShape(description, this.#rules, this.#config);
     const names = description.columns.map(({ name }) => name);
     const substitute = request.surrogateKey === null ? this.#rules.customKey(table, names) : [request.surrogateKey];
@@ -111,13 +101,16 @@ export class ChunkReader {
     // Qualified, because ORDER BY prefers the names of output columns.
     const order = key.map((name) => `${quoted(table.name)}.${quoted(name)}`);
     const cursor = JSON.stringify(request.cursor?.columns) === JSON.stringify(key) ? request.cursor : null;
-    const largest = `SELECT ${order.join()} FROM ${from} ORDER BY ${order.join(" DESC, ")} DESC LIMIT 1`;
+    // The offset shows this key, so it must be that of a published row.
+    const published = `${from} WHERE ${table.filter ?? "true"}`;
+    const largest = `SELECT ${order.join()} FROM ${published} ORDER BY ${order.join(" DESC, ")} DESC LIMIT 1`;
     const end = cursor?.end ?? (await this.#rows(largest))[0];
     if (end === undefined) return null;
     const bound = (operator: string, first: number) =>
       `(${order.join()}) ${operator} (${key.map((_, at) => `$${first + at}`).join()})`;
     const conditions = [bound("<=", 1)];
     if (cursor !== null) conditions.push(bound(">", key.length + 1));
+    if (table.filter !== null) conditions.push(`(${table.filter})`);
     if (request.filter !== null) conditions.push(`(${request.filter}\n)`);
     const used = new Set([...shape.key, ...shape.value].map(({ index }) => index));
     const selected = columns.map(({ name, isIdentity }, at) =>
@@ -144,8 +137,8 @@ export class ChunkReader {
   }
 
   /** A logged delete has only the columns of the replica identity's index, if there is one. */
-  async #columns({ oid }: TableName, key: readonly string[]): Promise<RelationColumn[]> {
-    const rows = await this.#rows(COLUMNS, [oid]);
+  async #columns({ oid, columns }: PublishedTable, key: readonly string[]): Promise<RelationColumn[]> {
+    const rows = (await this.#rows(COLUMNS, [oid])).filter(([name]) => columns.includes(name!));
     const hasIndex = rows.some((row) => row.at(-1) === "t");
     return rows.map(([name, type, modifier, inIndex]) => ({
       name: name!,

@@ -2,6 +2,8 @@
 import type { SourceContext, SourceRecord } from "@vitrine/connect/plugin";
 import type { Client } from "pg";
 import { firstOf } from "../../pause.ts";
+import type { LedgerKeeper } from "../consistency/ledger-keeper.ts";
+import { withRepairDone } from "../consistency/ledger.ts";
 import { isTransient } from "../database/connection.ts";
 import type { Relation, RowChange } from "../database/pgoutput.ts";
 import { type LogPosition, offsetOf } from "../position.ts";
@@ -18,6 +20,7 @@ interface Options {
   readonly rules: CaptureRules;
   readonly context: RecordContext;
   readonly log: SourceContext["log"];
+  readonly keeper: LedgerKeeper;
   /** The format of a table as the stream has described it. */
   readonly streamed: Pick<WeakMap<Relation, ChangeRecords | null>, "get">;
 }
@@ -153,13 +156,16 @@ export class IncrementalSnapshots {
   }
 
   async #apply(name: string, parse: () => Signal | null): Promise<void> {
-    const { rules, log } = this.#options;
+    const { rules, log, keeper } = this.#options;
     try {
       const signal = parse();
       if (signal === null) return;
       const collections = signal.type === "execute-snapshot" ? signal.collections : [];
       const published = collections.length > 0 ? await this.#reader.publishedTables() : [];
-      const captured = published.filter(rules.isCaptured).map((one) => ({ oid: one.oid, table: qualifiedName(one) }));
+      const repairs = new Map(keeper.ledger?.entries.map(({ table, repair }) => [table.oid, repair?.id]));
+      const captured = published
+        .filter(rules.isCaptured)
+        .map((one) => ({ oid: one.oid, table: qualifiedName(one), repairId: repairs.get(one.oid) }));
       for (const { pattern, matches } of collections)
         if (!captured.some(({ table }) => matches(table)))
           log(
@@ -176,9 +182,11 @@ export class IncrementalSnapshots {
   }
 
   #advance(cursor: ReadChunk["cursor"], sent: number): void {
-    const { table, rows } = this.#request!;
-    if (cursor === null)
-      this.#options.log("info", `the incremental snapshot of ${table} is complete: ${rows + sent} rows`);
+    const { oid, table, rows, filter, repairId } = this.#request!;
+    const { keeper, log } = this.#options;
+    if (cursor === null && filter === null && repairId !== undefined)
+      keeper.update(withRepairDone(keeper.ledger!, oid, repairId));
+    if (cursor === null) log("info", `the incremental snapshot of ${table} is complete: ${rows + sent} rows`);
     this.#waitsFor = "";
     this.#update(afterChunk(this.#progress, cursor, sent));
   }

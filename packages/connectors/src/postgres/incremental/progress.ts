@@ -17,6 +17,8 @@ export interface TableRequest {
   readonly surrogateKey: string | null;
   readonly cursor: Cursor | null;
   readonly rows: number;
+  /** The repair that was open for the table when it was requested (CP17). */
+  readonly repairId?: number | undefined;
 }
 
 export interface TopicProgress {
@@ -46,7 +48,7 @@ export function storedProgress(progress: Progress): string | undefined {
 export function afterSignal(
   progress: Progress,
   signal: Signal,
-  captured: readonly Pick<TableRequest, "oid" | "table">[],
+  captured: readonly Pick<TableRequest, "oid" | "table" | "repairId">[],
 ): Progress {
   const { tables } = progress;
   switch (signal.type) {
@@ -64,7 +66,7 @@ export function afterSignal(
       const { collections, filterOf, surrogateKey } = signal;
       const added = collections
         .flatMap(({ matches }) => captured.filter(({ table }) => matches(table)))
-        .map(({ oid, table }) => ({ oid, table, filter: filterOf(table), surrogateKey, cursor: null, rows: 0 }));
+        .map((one) => ({ ...one, filter: filterOf(one.table), surrogateKey, cursor: null, rows: 0 }));
       // An equal request that has not started covers the new one.
       const all = [...new Map([...tables, ...added].map((one) => [JSON.stringify(one), one])).values()];
       if (Buffer.byteLength(JSON.stringify(all)) > STORED_BYTES_MAX)

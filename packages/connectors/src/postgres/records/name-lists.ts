@@ -22,6 +22,10 @@ export function listMatcher(list: string): (name: string) => boolean {
   return (name) => patterns.some((pattern) => pattern.matches(name));
 }
 
+export function unmatchedPatterns(list: string, names: readonly string[]): string[] {
+  return splitPatterns(list).filter((pattern) => !names.some(listMatcher(pattern)));
+}
+
 /** An empty include list includes everything. */
 export function listFilter(included: string, excluded: string): (name: string) => boolean {
   const [isIncluded, isExcluded] = [listMatcher(included), listMatcher(excluded)];

@@ -6,13 +6,12 @@ import type { TableColumn, TableDescription } from "../database/catalog.ts";
 import { columnDefault } from "../types/column-default.ts";
 import { columnKind } from "../types/column-kind.ts";
 import type { ColumnMask } from "./column-masks.ts";
-import type { TableName } from "../database/pgoutput.ts";
 import type { Field } from "./row-format.ts";
 import { type PostgresSourceConfig, topicPrefix } from "../settings.ts";
 import { UnrepresentableValue, type ValueKind, textKind } from "../types/value-kind.ts";
 
 export interface TableShape {
-  readonly table: TableName;
+  readonly table: TableDescription;
   readonly topic: string;
   /** What the names of its schemas start with. */
   readonly schemaPrefix: string;

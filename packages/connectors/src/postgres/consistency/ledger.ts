@@ -1,0 +1,231 @@
+/** The description that the topics correspond to, and what must be done for each table (CP13 to CP17). No I/O. */
+import type { CatalogFacts } from "../database/catalog-facts.ts";
+import { qualifiedName } from "../records/capture-rules.ts";
+import type { DescribedTable, Description, SentTable } from "./description.ts";
+import { type Contents, type Difference, differencesOf } from "./differences.ts";
+import { type Sighting, isSameList } from "./sightings.ts";
+
+/** A read that waits for an operator. */
+export interface Repair {
+  readonly id: number;
+  readonly reason: string;
+  /** A read removes no row, so the copies must be emptied first. */
+  readonly needsEmptyCopy: boolean;
+}
+
+export interface Entry {
+  readonly table: DescribedTable;
+  readonly retiredColumns: readonly string[];
+  readonly needsRead: boolean;
+  readonly repair: Repair | null;
+}
+
+export interface Ledger extends Omit<Description, "tables"> {
+  /** The description applies from this position of the log. */
+  readonly lsn: string;
+  readonly horizon: string;
+  readonly entries: readonly Entry[];
+  /** Names that are no longer sent, but whose copies may have rows. */
+  readonly retiredTables: readonly string[];
+  /** Since the description. */
+  readonly sightings: readonly Sighting[];
+  /** Of every table. */
+  readonly repair: Repair | null;
+  readonly lastRepairId: number;
+}
+
+export interface Observation {
+  readonly facts: CatalogFacts;
+  readonly description: Description;
+  readonly contents: ReadonlyMap<number, Contents>;
+  /** Every change that the description reflects is before this position. */
+  readonly lsn: string;
+}
+
+export interface Policy {
+  /** Outdated tables are read without an operator. */
+  readonly rereads: boolean;
+  readonly reportsRemovedRows: boolean;
+  readonly sendsTruncates: boolean;
+  /** Whether the settings ask for the table's existing rows. */
+  readonly wantsRows: (table: SentTable) => boolean;
+  readonly requestedIds: readonly number[];
+  readonly dismissedIds: readonly number[];
+}
+
+const RETIRED_TABLES_MAX = 1_000;
+const RETIRED_COLUMNS_MAX = 100;
+const SIGHTINGS_MAX = 10_000;
+/** A problem names every table that its repair reads. */
+const TABLES_PER_REPAIR_MAX = 10;
+
+/** For copies that equal the tables as observed. */
+export function newLedger({
+  facts,
+  description: { tables, ...rest },
+}: Pick<Observation, "facts" | "description">): Ledger {
+  const entries = tables.map((table) => ({ table, retiredColumns: [], needsRead: false, repair: null }));
+  const empty = { retiredTables: [], sightings: [], repair: null, lastRepairId: 0 };
+  return { ...rest, ...empty, lsn: "0/0", horizon: facts.horizon, entries };
+}
+
+export function isCurrent(ledger: Ledger, description: Description): boolean {
+  const { lists, publication, types, entries, sightings } = ledger;
+  const described: Description = { lists, publication, types, tables: entries.map(({ table }) => table) };
+  return sightings.length === 0 && JSON.stringify(described) === JSON.stringify(description);
+}
+
+export function withSightings(ledger: Ledger, seen: readonly Sighting[], policy: Policy): Ledger {
+  const all = new Map([...ledger.sightings, ...seen].map((one) => [JSON.stringify(one), one]));
+  if (all.size === ledger.sightings.length) return ledger;
+  if (all.size <= SIGHTINGS_MAX) return { ...ledger, sightings: [...all.values()] };
+  return withGap({ ...ledger, sightings: [] }, "too many migrations happened between two checks", policy);
+}
+
+/** Changes of any table may have been lost. */
+export function withGap(ledger: Ledger, reason: string, policy: Policy): Ledger {
+  const id = lastIdOf(ledger, policy) + 1;
+  return { ...ledger, lastRepairId: id, repair: { id, reason, needsEmptyCopy: true } };
+}
+
+export function withReads(ledger: Ledger, oids: ReadonlySet<number>, needsRead: boolean): Ledger {
+  return { ...ledger, entries: ledger.entries.map((one) => (oids.has(one.table.oid) ? { ...one, needsRead } : one)) };
+}
+
+/** An incremental snapshot that was requested for this repair has sent every row. */
+export function withRepairDone(ledger: Ledger, oid: number, id: number): Ledger {
+  const isDone = ({ table, repair }: Entry) => table.oid === oid && repair?.id === id && !repair.needsEmptyCopy;
+  return { ...ledger, entries: ledger.entries.map((one) => (isDone(one) ? { ...one, repair: null } : one)) };
+}
+
+/** Turns the repairs that the settings request into reads, and forgets those that they dismiss. */
+export function withAnswers(ledger: Ledger, { requestedIds, dismissedIds, rereads }: Policy): Ledger {
+  const isRequested = ({ id, needsEmptyCopy }: Repair) => requestedIds.includes(id) || (rereads && !needsEmptyCopy);
+  const open = (repair: Repair | null) =>
+    repair === null || isRequested(repair) || dismissedIds.includes(repair.id) ? null : repair;
+  const common = ledger.repair !== null && isRequested(ledger.repair) ? ledger.repair : null;
+  const entries = ledger.entries.map(({ repair, ...entry }) => ({
+    ...entry,
+    needsRead: entry.needsRead || common !== null || (repair !== null && isRequested(repair)),
+    repair: common !== null && repair !== null && repair.id < common.id ? null : open(repair),
+  }));
+  return { ...ledger, entries, repair: open(ledger.repair) };
+}
+
+/** Call it once the stream has reached the observation. */
+export function afterObservation(ledger: Ledger, observation: Observation, policy: Policy): Ledger {
+  const { facts, description, contents, lsn } = observation;
+  const { tables, ...rest } = description;
+  const factsOf = new Map(facts.tables.map((table) => [table.oid, table as SentTable]));
+  const earlier = new Map(ledger.entries.map((entry) => [entry.table.name, entry]));
+  const byName = Map.groupBy(ledger.sightings, ({ table }) => table);
+  const byOid = Map.groupBy(ledger.sightings, (one) => (one.kind === "table" ? one.oid : null));
+  const common = {
+    typesBefore: new Map(ledger.types),
+    typesNow: new Map(description.types),
+    contents,
+    publishesTruncates: facts.publication.operations.includes("t"),
+    sendsTruncates: policy.sendsTruncates,
+  };
+  const found = new Map<string, readonly Difference[]>();
+  const entries = tables.map((now): Entry => {
+    const [entry, own] = [earlier.get(now.name), factsOf.get(now.oid)!];
+    const sightings = [...(byName.get(now.name) ?? []), ...(byOid.get(now.oid) ?? [])];
+    const names = new Set(now.columns.map(([, name]) => name));
+    const retiredColumns = [
+      ...new Set([
+        ...(entry?.retiredColumns ?? []),
+        ...(entry?.table.columns.map(([, name]) => name) ?? []),
+        ...sightings.flatMap((one) => (one.kind === "column" ? one.name : [])),
+      ]).difference(names),
+    ].slice(-RETIRED_COLUMNS_MAX);
+    if (entry === undefined) {
+      const { differences, needsRead } = arrivalOf(ledger, observation, { now, own, sightings }, policy);
+      found.set(now.name, differences);
+      return { table: now, retiredColumns, needsRead, repair: null };
+    }
+    const before = { before: entry.table, retiredColumns: entry.retiredColumns };
+    found.set(now.name, differencesOf({ ...common, ...before, now, facts: own, sightings }));
+    return { ...entry, table: now, retiredColumns, needsRead: entry.needsRead || entry.table.oid !== now.oid };
+  });
+  const retired = new Set([...ledger.retiredTables, ...earlier.keys(), ...byName.keys()]).difference(found);
+  const retiredTables = [...retired].slice(-RETIRED_TABLES_MAX);
+  const next = { ...ledger, ...rest, lsn, horizon: facts.horizon, entries, retiredTables, sightings: [] };
+  const judged = withDifferences(next, found, policy);
+  if (ledger.publication === description.publication) return judged;
+  return withGap(judged, "the publication was altered or replaced", policy);
+}
+
+/** Gives each table with differences a read or a repair. */
+export function withDifferences(
+  ledger: Ledger,
+  found: ReadonlyMap<string, readonly Difference[]>,
+  policy: Policy,
+): Ledger {
+  let lastRepairId = lastIdOf(ledger, policy);
+  const shared = new Map<string, { readonly repair: Repair; tables: number }>();
+  const entries = ledger.entries.map((entry): Entry => {
+    const differences = (found.get(entry.table.name) ?? []).filter(
+      ({ effect }) => effect !== "surplus" || policy.reportsRemovedRows,
+    );
+    // Without a key, the rows that are read cannot replace those in the copy.
+    const removing = differences.find(({ effect }) => effect !== "outdated" || entry.table.key.length === 0);
+    const cause = removing ?? differences[0];
+    if (cause === undefined) return entry;
+    const needsRead = entry.needsRead || (policy.rereads && differences.some(({ effect }) => effect !== "surplus"));
+    if (removing === undefined && (needsRead || entry.repair?.needsEmptyCopy)) return { ...entry, needsRead };
+    const [needsEmptyCopy, { reason }] = [removing !== undefined, cause];
+    const kind = `${needsEmptyCopy} ${reason}`;
+    let group = shared.get(kind);
+    if (group === undefined || group.tables === TABLES_PER_REPAIR_MAX)
+      shared.set(kind, (group = { repair: { id: (lastRepairId += 1), reason, needsEmptyCopy }, tables: 0 }));
+    group.tables += 1;
+    return { ...entry, needsRead, repair: group.repair };
+  });
+  return { ...ledger, entries, lastRepairId };
+}
+
+/** A table whose name the ledger does not have. */
+function arrivalOf(
+  ledger: Ledger,
+  { facts, description }: Observation,
+  { now, own, sightings }: { now: DescribedTable; own: SentTable; sightings: readonly Sighting[] },
+  policy: Policy,
+): { differences: Difference[]; needsRead: boolean } {
+  const isSelected = ledger.lists !== description.lists;
+  const isWhole =
+    own.members.every((member) => member.isPristine && (member.oid === own.oid || member.isBornAttached)) &&
+    now.columns.every(([, , type]) => !description.types.some(([described]) => described === type));
+  // The stream has all rows of a table that was created under such a publication, and not migrated since.
+  const isStreamed = facts.publication.hasAllTables && !isSelected && isWhole;
+  if (ledger.retiredTables.includes(qualifiedName(own))) {
+    const reason = "it was replaced, or was not captured for a while";
+    return { differences: [{ effect: "diverged", reason }], needsRead: !isSelected };
+  }
+  const isForeign = (one: Sighting) =>
+    (one.kind === "table" && one.table === now.name && one.oid !== now.oid) ||
+    (one.kind === "key" && !isSameList(one.columns, now.key)) ||
+    (one.kind === "partition" && !now.members.some(({ oid }) => oid === one.oid)) ||
+    (one.kind === "truncate" && !policy.sendsTruncates) ||
+    (one.kind === "key-not-logged" && now.isStreamed);
+  // Rows that were streamed before a rewrite may have had other keys.
+  const mayBeRekeyed = sightings.some(({ table }) => table === now.name) && own.members.some(isRewritten);
+  if (mayBeRekeyed || sightings.some(isForeign))
+    return { differences: [{ effect: "diverged", reason: "it was migrated before its first check" }], needsRead: true };
+  if (isSelected) {
+    const lacksRows = policy.wantsRows(own) && now.members.some(({ isEmpty }) => !isEmpty);
+    const reason = "the settings did not select it before";
+    return { differences: lacksRows ? [{ effect: "outdated", reason }] : [], needsRead: false };
+  }
+  const isRenamed = (one: Sighting) =>
+    one.table !== now.name || (one.kind === "column" && !now.columns.some(([, name]) => name === one.name));
+  return { differences: [], needsRead: !isStreamed || sightings.some(isRenamed) };
+}
+
+/** A table's first file has the number of its oid. */
+const isRewritten = ({ oid, file }: { readonly oid: number; readonly file: number }) => file !== 0 && file !== oid;
+
+/** Ids in the settings are never used again, even after the offsets were reset. */
+function lastIdOf({ lastRepairId }: Ledger, { requestedIds, dismissedIds }: Policy): number {
+  return Math.max(lastRepairId, ...requestedIds, ...dismissedIds);
+}

@@ -1,0 +1,142 @@
+/** Words what an operator must do: for the catalog as it is, and for the open repairs (CP20, CP21). No I/O. */
+import type { CatalogFacts, MemberFacts, TableFacts } from "../database/catalog-facts.ts";
+import { quoted, sqlName } from "../database/connection.ts";
+import { blocksWrites, covers, membersWithoutKey, rejectionOf } from "../database/replica-identity.ts";
+import { type CaptureRules, qualifiedName } from "../records/capture-rules.ts";
+import { unmatchedPatterns } from "../records/name-lists.ts";
+import type { PostgresSourceConfig } from "../settings.ts";
+import { type SentTable, keyOf, sentColumns, sentTables } from "./description.ts";
+import type { Ledger, Repair } from "./ledger.ts";
+
+const STATEMENTS_MAX = 5;
+const OPERATIONS = new Map([
+  ["c", "insert"],
+  ["u", "update"],
+  ["d", "delete"],
+]);
+
+export function repairProblems({ entries, repair }: Ledger): string[] {
+  const open = entries.filter((entry) => entry.repair !== null);
+  const groups = [...Map.groupBy(open, (entry) => entry.repair!.id).values()];
+  return [
+    ...(repair === null ? [] : [repairProblem("all captured tables", repair)]),
+    ...groups.map((group) => repairProblem(group.map(({ table }) => table.name).join(", "), group[0]!.repair!)),
+  ];
+}
+
+function repairProblem(tables: string, { id, reason, needsEmptyCopy }: Repair): string {
+  const request = `add ${id} to snapshot.repair.ids`;
+  return needsEmptyCopy
+    ? `copies of ${tables} may have wrong rows, because ${reason}; let the sinks catch up, empty the ` +
+        `copies, and ${request}`
+    : `copies of ${tables} lack rows or values, because ${reason}; to send the rows again, ${request}, ` +
+        `or set snapshot.on.column.change=true`;
+}
+
+/** Why a snapshot would not have all rows of the table, with the fix; null: it would. */
+export function readProblem({ user }: CatalogFacts, table: SentTable, rules: CaptureRules): string | null {
+  // A statement of the user's own may read something else.
+  if (rules.snapshotSelect(table) !== undefined) return null;
+  const [start, role] = [`the existing rows of ${qualifiedName(table)} are not sent, because`, quoted(user)];
+  const needed = new Set<string | null>([...sentColumns(table, rules), ...table.entry.filterColumns]);
+  if (!table.hasSchemaUsage)
+    return `${start} ${user} may not use its schema; run GRANT USAGE ON SCHEMA ${quoted(table.schema)} TO ${role}`;
+  if (table.columns.some(({ name, isReadable }) => needed.has(name) && !isReadable))
+    return `${start} ${user} may not read them; run GRANT SELECT ON ${sqlName(table)} TO ${role}`;
+  if (table.hasRowSecurity) return `${start} row-level security applies to ${user}; run ALTER ROLE ${role} BYPASSRLS`;
+  return null;
+}
+
+/** Each of these lasts only as long as its cause. */
+export function catalogProblems(facts: CatalogFacts, rules: CaptureRules, config: PostgresSourceConfig): string[] {
+  const { name: publication, operations } = facts.publication;
+  const captured = facts.tables.filter(rules.isCaptured);
+  const skipped: readonly string[] = config["skipped.operations"];
+  const lacking = [...OPERATIONS].filter(([op]) => !operations.includes(op) && !skipped.includes(op));
+  const problems = [
+    ...facts.tables.flatMap((table) => writeProblem(facts, table, rules) ?? []),
+    ...captured.flatMap((table) => captureProblem(facts, table) ?? []),
+    ...sentTables(facts, rules).flatMap((table) => keyProblem(facts, table, rules) ?? []),
+    ...facts.bypassed.map(
+      (table) =>
+        `${qualifiedName(table)} is not captured, because the publication ${publication} has its ` +
+        `partitions instead; select them in the settings, or run ALTER PUBLICATION ${quoted(publication)} ` +
+        `SET (publish_via_partition_root = true)`,
+    ),
+    ...unmatchedPatterns(config["table.include.list"], facts.names).map(
+      (pattern) => `${pattern} in table.include.list matches no table; create the table, or correct the list`,
+    ),
+  ];
+  if (lacking.length === 0) return problems;
+  const [codes, names] = [lacking.map(([op]) => op).join(), lacking.map(([, name]) => name).join(", ")];
+  const statement = `ALTER PUBLICATION ${quoted(publication)} SET (publish = 'insert, update, delete, truncate')`;
+  const fix = `add ${codes} to skipped.operations, or run ${statement}`;
+  return [`the publication ${publication} does not publish ${names} for any table; ${fix}`, ...problems];
+}
+
+function writeProblem(facts: CatalogFacts, table: TableFacts, rules: CaptureRules): string | null {
+  const rejected = table.members.filter((member) => rejectionOf(facts, table, member) !== null);
+  if (rejected.length === 0 || (table.entry === null && !rules.isCaptured(table))) return null;
+  const [name, reason] = [qualifiedName(table), rejectionOf(facts, table, rejected[0]!)!];
+  const fix = identityFix(facts, table, rejected, table.key);
+  return table.entry === null
+    ? `${name} is not captured, because PostgreSQL would reject its updates and deletes: ${reason}; ${fix}`
+    : `PostgreSQL rejects updates and deletes of ${name} in the publication ${facts.publication.name}: ` +
+        `${reason}; ${fix}`;
+}
+
+function captureProblem(facts: CatalogFacts, table: TableFacts): string | null {
+  const name = qualifiedName(table);
+  const unlogged = table.members.filter(({ isLogged, oid, kind }) => !isLogged && (kind === "r" || oid === table.oid));
+  if (unlogged.length > 0) {
+    const fix = statementsFor(unlogged, (member) => `ALTER TABLE ${sqlName(member)} SET LOGGED`);
+    return `changes of ${name} are not captured, because it or a partition is unlogged; ${fix}`;
+  }
+  const foreign = table.members.find(({ kind }) => kind === "f");
+  if (foreign !== undefined)
+    return `changes of ${name} in the foreign table ${qualifiedName(foreign)} are not captured; detach that partition`;
+  if (table.entry !== null || blocksWrites(facts, table)) return null;
+  const statement = `ALTER PUBLICATION ${quoted(facts.publication.name)} ADD TABLE ONLY ${sqlName(table)}`;
+  return `${name} is not in the publication ${facts.publication.name}; exclude it in the settings, or run ${statement}`;
+}
+
+function keyProblem(facts: CatalogFacts, table: SentTable, rules: CaptureRules): string | null {
+  if (blocksWrites(facts, table)) return null;
+  const [name, key] = [qualifiedName(table), keyOf(table, rules)];
+  if (!covers(table.entry.columns, key))
+    return (
+      `records of ${name} have no key, because the publication lacks one of ${key.join(", ")}; publish ` +
+      `these columns, or choose others with message.key.columns`
+    );
+  const members = membersWithoutKey(table, key);
+  if (members.length === 0) return null;
+  const fix = identityFix(facts, table, members, key);
+  return (
+    `deletes of ${name} are sent without a key, because the replica identity lacks one of ` +
+    `${key.join(", ")}; ${fix}`
+  );
+}
+
+/** Proposes only an identity that PostgreSQL accepts for the table as it is published. */
+function identityFix(
+  facts: CatalogFacts,
+  table: TableFacts,
+  members: readonly MemberFacts[],
+  key: readonly string[],
+): string {
+  const works = (member: MemberFacts, identity: MemberFacts["identity"]) =>
+    identity.length > 0 && covers(identity, key) && rejectionOf(facts, table, member, identity) === null;
+  const choiceFor = (member: MemberFacts) =>
+    works(member, member.primaryKey) ? "DEFAULT" : works(member, "full") ? "FULL" : null;
+  if (members.every((member) => choiceFor(member) !== null))
+    return statementsFor(members, (member) => `ALTER TABLE ${sqlName(member)} REPLICA IDENTITY ${choiceFor(member)}`);
+  if (table.entry !== null && (table.entry.hasColumnList || table.entry.filter !== null))
+    return "publish the table without a column list and row filter, or with ones that fit its primary key";
+  return "give it a primary key that is not deferrable and has no generated column";
+}
+
+/** The problem names the remaining members once these are fixed. */
+function statementsFor(members: readonly MemberFacts[], statementOf: (member: MemberFacts) => string): string {
+  const statements = members.slice(0, STATEMENTS_MAX).map(statementOf).join("; ");
+  return members.length > STATEMENTS_MAX ? `for each partition, as for these, run ${statements}` : `run ${statements}`;
+}
