@@ -3,6 +3,7 @@ import { Kafka, logLevel } from "kafkajs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { Description, type OpenApi } from "../../../packages/http-api/test/description.ts";
 import { startCluster, waitFor, type RunningCluster } from "../../fixtures/cluster/cluster.ts";
+import { injectFault } from "../../fixtures/cluster/fault-rules.ts";
 import { callJson } from "../../fixtures/http/json-call.ts";
 import { createTopic } from "../../fixtures/cluster/topics.ts";
 import { runSql } from "../../fixtures/http/sql-client.ts";
@@ -55,6 +56,7 @@ test("the response of every GET route matches /openapi.json", async () => {
   const offsets = JSON.stringify({ described: { 0: 1 } });
   await cluster.fetch("/groups/described/offsets", { method: "PUT", headers, body: offsets });
   await cluster.fetch("/queues/jobs", { method: "PUT", headers, body: JSON.stringify({ topic: "described" }) });
+  await injectFault(cluster, { request: "OffsetCommit", group: "nobody", delay_ms: 1 });
   await runSql(
     cluster,
     "CREATE TABLE described (k STRING PRIMARY KEY, id INT) WITH (KAFKA_TOPIC = 'described', VALUE_FORMAT = 'JSON')",

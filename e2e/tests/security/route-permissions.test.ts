@@ -387,7 +387,10 @@ test.each([...CHANGES])("HS4 HS6 each change of %s is in the audit log with its 
   const entries = async () => (await admin.json<ActionList>(`/actions?by=User:auditor-${name}`)).data;
   let responses = JSON.stringify({ password: user.password });
   const filled = (text: string) =>
-    text.replaceAll(/\$(\w+)/g, (_match, field) => new RegExp(`"${field}":"(.*?)"`).exec(responses)![1]!);
+    text.replaceAll(/\$(\w+)/g, (_match, field) => {
+      const [, quoted, number] = new RegExp(`"${field}":(?:"(.*?)"|(\\d+))`).exec(responses)!;
+      return quoted ?? number!;
+    });
   for (const [request, actions, body] of steps) {
     const lastId = (await entries())[0]?.id ?? -1;
     const [method, path] = filled(request).split(" ") as [string, string];
