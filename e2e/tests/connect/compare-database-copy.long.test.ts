@@ -169,6 +169,8 @@ withProgram("postgres", (program) => {
     // A snapshot reads table after table, which no foreign key would accept.
     await run([...sampleRows(0), ...changes(random, CHANGES_PER_PHASE), "TRUNCATE ordered_parent CASCADE"]);
     for (const [format, converters] of CONVERTERS) {
+      // The connector does not publish a table without a replica identity. This one only gets inserts.
+      await run([`CREATE PUBLICATION ${format} FOR TABLE key_nothing WITH (publish_via_partition_root)`]);
       const topics = ["ordered", ...tables.filter((name) => !name.startsWith("ordered"))];
       await createSource(format, topics, 3, { ...routing("(.*\\.ordered)_.*"), ...converters });
       for (const kind of KINDS) await createSink(format, converters, copyOf(format, kind));
