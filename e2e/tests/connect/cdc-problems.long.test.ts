@@ -74,9 +74,15 @@ for (const major of POSTGRES_VERSIONS)
       const all = await db.start({ "publication.autocreate.mode": "all_tables" });
       await expect(all.next(1)).rejects.toThrow(/reject updates and deletes of public\.t/);
       const copy = await copying(db);
-      await untilProblem(copy, /^public\.t is not captured/);
+      await untilProblem(copy, /^the table public\.t is not captured/);
       await db.execute("UPDATE t SET id = 2", /run (.*)/.exec(copy.problems[0]!)![1]!);
       await untilRows(copy, { id: 2 });
+      await untilProblem(copy, /public\.t can lose rows that swap keys/);
+      await db.execute("INSERT INTO t VALUES (1)", "UPDATE t SET id = 3 - id");
+      await db.execute("ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (id)");
+      await untilProblem(copy, /had no unique key/);
+      await copy.repair(copy.problems[0]!);
+      await copy.until("both rows", () => copy.rows("public.t").length === 2);
       await untilNoProblem(copy);
     });
 

@@ -76,7 +76,15 @@ function table({ entry = {}, ...changed }: Changes = {}): TableFacts {
   const names = columns.flatMap(({ name }) => name ?? []);
   const plain = { hasColumnList: false, filter: null, filterColumns: [], reasons: ["table 1"], isListed: true };
   const access = { isOwned: true, hasSchemaUsage: true, hasRowSecurity: false };
-  const own = { oid, schema: "public", name: "t", key: ["id"], columns, members: [member(oid)] };
+  const own = {
+    oid,
+    schema: "public",
+    name: "t",
+    key: ["id"],
+    isKeyDeferrable: false,
+    columns,
+    members: [member(oid)],
+  };
   return { ...own, ...access, entry: entry && { ...plain, columns: names, ...entry }, ...changed };
 }
 
@@ -260,6 +268,11 @@ suite("reads and repairs", () => {
     expect(store.takeCopy()).toBeNull();
   });
 
+  test("CP14 a table that lost its key is not read without an operator", () => {
+    const [entry] = compared(ledgerOf(table()), table({ key: [] }), { policy: { rereads: true } }).entries;
+    expect(entry).toMatchObject({ needsRead: false, repair: { needsEmptyCopy: true } });
+  });
+
   test("CP19 offsets of earlier releases", () => {
     const upgraded = (tables: string | null, policy: Partial<Policy> = {}, now = table()) => {
       const offset = { lsn: "0/1", change: 0, ...(tables !== null && { tables }) };
@@ -298,6 +311,12 @@ suite("problems", () => {
     ["unpublished", table({ entry: null }), /run ALTER PUBLICATION "changes" ADD TABLE ONLY "public"\."t"$/],
     ["unlogged", withMember({ isLogged: false }, { entry: null }), /unlogged; run ALTER TABLE .* SET LOGGED$/],
     ["published without an identity", withMember({ identity: [], primaryKey: [] }), FULL],
+    [
+      "without a key",
+      withMember({ identity: [], primaryKey: [] }, { key: [], entry: null }),
+      /for a copy, give it a primary key .*; otherwise run .* FULL$/,
+    ],
+    ["keyed deferrably", withMember({ identity: "full" }, { isKeyDeferrable: true }), /can lose rows that swap keys/],
     ["withheld", withMember({ identity: [] }, { entry: null }), /not captured, .*IDENTITY DEFAULT$/],
     ["filtered outside its identity", withMember({}, { entry: { filter: "x", filterColumns: ["note"] } }), FULL],
     ["logged without its key", withMember({ identity: ["note"] }), /without a key.*IDENTITY DEFAULT$/],
@@ -320,7 +339,7 @@ suite("problems", () => {
     const lacking = catalog([], { names: [], publication: { ...facts.publication, operations: ["c", "u"] } });
     expect(catalogProblems(lacking, RULES, CONFIG)).toEqual([
       expect.stringMatching(/does not publish delete/),
-      expect.stringMatching(/^public\.t in table\.include\.list matches no table/),
+      expect.stringMatching(/^the entry public\.t of table\.include\.list matches no table/),
     ]);
   });
 });

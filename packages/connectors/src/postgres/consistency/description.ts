@@ -31,7 +31,7 @@ export interface DescribedTable {
   /** The reasons for which it is published. */
   readonly reasons: readonly string[];
   readonly hasFilter: boolean;
-  /** Every change reaches the stream, with its key. */
+  /** Every change reaches the stream, with a key that identifies its row. */
   readonly isStreamed: boolean;
 }
 
@@ -57,6 +57,12 @@ export function sentTables({ tables }: CatalogFacts, rules: CaptureRules): SentT
 export function keyOf(table: SentTable, rules: CaptureRules): readonly string[] {
   const custom = rules.customKey(table, table.entry.columns);
   return custom.length > 0 ? custom : table.key;
+}
+
+/** When rows swap such keys, the delete of one row's old key follows the other's insert, and removes it from a copy. */
+export function hasAmbiguousKey(table: SentTable, rules: CaptureRules): boolean {
+  const key = keyOf(table, rules);
+  return table.isKeyDeferrable && key.length === table.key.length && covers(table.key, key);
 }
 
 export function sentColumns(table: SentTable, rules: CaptureRules): string[] {
@@ -96,6 +102,7 @@ function describeTable(table: SentTable, rules: CaptureRules): DescribedTable {
     hasFilter: table.entry.filter !== null,
     isStreamed:
       table.members.every(({ kind, isLogged }) => kind === "p" || (kind === "r" && isLogged)) &&
+      !hasAmbiguousKey(table, rules) &&
       (!hasKey || membersWithoutKey(table, key).length === 0),
   };
 }

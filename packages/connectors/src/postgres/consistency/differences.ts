@@ -68,7 +68,7 @@ function* streamDifferences({ before, now, sightings, sendsTruncates }: Comparis
   const hadOtherKey = sightings.some((one) => one.kind === "key" && !isSameList(one.columns, now.key));
   if (hadOtherKey || !isSameList(before.key, now.key)) yield diverged("its key was changed");
   if (now.isStreamed && (!before.isStreamed || sightings.some(({ kind }) => kind === "key-not-logged")))
-    yield diverged("some changes were not logged, or had no key");
+    yield diverged("some changes were not logged, or had no unique key");
   if (!sendsTruncates && sightings.some(({ kind }) => kind === "truncate"))
     yield { effect: "surplus", reason: "it was truncated, and skipped.operations has t" };
 }

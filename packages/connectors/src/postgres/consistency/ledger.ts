@@ -169,10 +169,12 @@ export function withDifferences(
       ({ effect }) => effect !== "surplus" || policy.reportsRemovedRows,
     );
     // Without a key, the rows that are read cannot replace those in the copy.
-    const removing = differences.find(({ effect }) => effect !== "outdated" || entry.table.key.length === 0);
+    const hasKey = entry.table.key.length > 0;
+    const removing = differences.find(({ effect }) => effect !== "outdated" || !hasKey);
     const cause = removing ?? differences[0];
     if (cause === undefined) return entry;
-    const needsRead = entry.needsRead || (policy.rereads && differences.some(({ effect }) => effect !== "surplus"));
+    const needsRead =
+      entry.needsRead || (policy.rereads && hasKey && differences.some(({ effect }) => effect !== "surplus"));
     if (removing === undefined && (needsRead || entry.repair?.needsEmptyCopy)) return { ...entry, needsRead };
     const [needsEmptyCopy, { reason }] = [removing !== undefined, cause];
     const kind = `${needsEmptyCopy} ${reason}`;

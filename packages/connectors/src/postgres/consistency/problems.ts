@@ -5,10 +5,11 @@ import { blocksWrites, covers, membersWithoutKey, rejectionOf } from "../databas
 import { type CaptureRules, qualifiedName } from "../records/capture-rules.ts";
 import { unmatchedPatterns } from "../records/name-lists.ts";
 import type { PostgresSourceConfig } from "../settings.ts";
-import { type SentTable, keyOf, sentColumns, sentTables } from "./description.ts";
+import { type SentTable, hasAmbiguousKey, keyOf, sentColumns, sentTables } from "./description.ts";
 import type { Ledger, Repair } from "./ledger.ts";
 
 const STATEMENTS_MAX = 5;
+const REKEY = "give it a primary key that is not deferrable and has no generated column";
 const OPERATIONS = new Map([
   ["c", "insert"],
   ["u", "update"],
@@ -20,15 +21,19 @@ export function repairProblems({ entries, repair }: Ledger): string[] {
   const groups = [...Map.groupBy(open, (entry) => entry.repair!.id).values()];
   return [
     ...(repair === null ? [] : [repairProblem("all captured tables", repair)]),
-    ...groups.map((group) => repairProblem(group.map(({ table }) => table.name).join(", "), group[0]!.repair!)),
+    ...groups.map((group) => {
+      const { reason, ...own } = group[0]!.repair!;
+      const tables = group.map(({ table }) => table.name).join(", ");
+      return repairProblem(tables, { ...own, reason: group.length > 1 ? `in each case ${reason}` : reason });
+    }),
   ];
 }
 
 function repairProblem(tables: string, { id, reason, needsEmptyCopy }: Repair): string {
   const request = `add ${id} to snapshot.repair.ids`;
   return needsEmptyCopy
-    ? `copies of ${tables} may have wrong rows, because ${reason}; let the sinks catch up, empty the ` +
-        `copies, and ${request}`
+    ? `copies of ${tables} may have wrong rows, because ${reason}; let the sinks catch up, empty the copies ` +
+        `(drop any whose primary key differs from the table's), and ${request}`
     : `copies of ${tables} lack rows or values, because ${reason}; to send the rows again, ${request}, ` +
         `or set snapshot.on.column.change=true`;
 }
@@ -59,12 +64,12 @@ export function catalogProblems(facts: CatalogFacts, rules: CaptureRules, config
     ...sentTables(facts, rules).flatMap((table) => keyProblem(facts, table, rules) ?? []),
     ...facts.bypassed.map(
       (table) =>
-        `${qualifiedName(table)} is not captured, because the publication ${publication} has its ` +
+        `the table ${qualifiedName(table)} is not captured, because the publication ${publication} has its ` +
         `partitions instead; select them in the settings, or run ALTER PUBLICATION ${quoted(publication)} ` +
         `SET (publish_via_partition_root = true)`,
     ),
     ...unmatchedPatterns(config["table.include.list"], facts.names).map(
-      (pattern) => `${pattern} in table.include.list matches no table; create the table, or correct the list`,
+      (pattern) => `the entry ${pattern} of table.include.list matches no table; create one, or correct the list`,
     ),
   ];
   if (lacking.length === 0) return problems;
@@ -79,10 +84,14 @@ function writeProblem(facts: CatalogFacts, table: TableFacts, rules: CaptureRule
   if (rejected.length === 0 || (table.entry === null && !rules.isCaptured(table))) return null;
   const [name, reason] = [qualifiedName(table), rejectionOf(facts, table, rejected[0]!)!];
   const fix = identityFix(facts, table, rejected, table.key);
+  // A full identity lets PostgreSQL publish the table, but gives a sink no key for its rows.
+  const hasKey = table.key.length > 0 && !table.isKeyDeferrable;
+  const choices = hasKey || fix === REKEY ? fix : `for a copy, ${REKEY}; otherwise ${fix}`;
   return table.entry === null
-    ? `${name} is not captured, because PostgreSQL would reject its updates and deletes: ${reason}; ${fix}`
+    ? `the table ${name} is not captured, because PostgreSQL would reject its updates and deletes: ${reason}; ` +
+        choices
     : `PostgreSQL rejects updates and deletes of ${name} in the publication ${facts.publication.name}: ` +
-        `${reason}; ${fix}`;
+        `${reason}; ${choices}`;
 }
 
 function captureProblem(facts: CatalogFacts, table: TableFacts): string | null {
@@ -97,7 +106,8 @@ function captureProblem(facts: CatalogFacts, table: TableFacts): string | null {
     return `changes of ${name} in the foreign table ${qualifiedName(foreign)} are not captured; detach that partition`;
   if (table.entry !== null || blocksWrites(facts, table)) return null;
   const statement = `ALTER PUBLICATION ${quoted(facts.publication.name)} ADD TABLE ONLY ${sqlName(table)}`;
-  return `${name} is not in the publication ${facts.publication.name}; exclude it in the settings, or run ${statement}`;
+  const fix = `exclude it in the settings, or run ${statement}`;
+  return `the table ${name} is not in the publication ${facts.publication.name}; ${fix}`;
 }
 
 function keyProblem(facts: CatalogFacts, table: SentTable, rules: CaptureRules): string | null {
@@ -107,6 +117,11 @@ function keyProblem(facts: CatalogFacts, table: SentTable, rules: CaptureRules):
     return (
       `records of ${name} have no key, because the publication lacks one of ${key.join(", ")}; publish ` +
       `these columns, or choose others with message.key.columns`
+    );
+  if (hasAmbiguousKey(table, rules))
+    return (
+      `copies of ${name} can lose rows that swap keys, because its key is deferrable; name other unique columns ` +
+      `in message.key.columns, or ${REKEY}`
     );
   const members = membersWithoutKey(table, key);
   if (members.length === 0) return null;
@@ -132,7 +147,7 @@ function identityFix(
     return statementsFor(members, (member) => `ALTER TABLE ${sqlName(member)} REPLICA IDENTITY ${choiceFor(member)}`);
   if (table.entry !== null && (table.entry.hasColumnList || table.entry.filter !== null))
     return "publish the table without a column list and row filter, or with ones that fit its primary key";
-  return "give it a primary key that is not deferrable and has no generated column";
+  return REKEY;
 }
 
 /** The problem names the remaining members once these are fixed. */

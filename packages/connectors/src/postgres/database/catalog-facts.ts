@@ -52,6 +52,8 @@ export interface PublicationEntry {
 
 export interface TableFacts extends TableName {
   readonly key: readonly string[];
+  /** Two rows may have the same key within a statement or a transaction. */
+  readonly isKeyDeferrable: boolean;
   readonly columns: readonly ColumnFacts[];
   /** The table itself, then its partitions. */
   readonly members: readonly MemberFacts[];

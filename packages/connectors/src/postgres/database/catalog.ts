@@ -52,17 +52,17 @@ interface ColumnRow {
 }
 
 /**
- * The column numbers of a table's key. A unique index identifies rows only if it covers all of them and has no nullable
- * column or expression.
+ * The column numbers of a table's key, or whether it is checked at once. A unique index identifies rows only if it
+ * covers all of them and has no nullable column or expression.
  */
-export const keyColumnsSql = (table: string): string => `
-  SELECT columns FROM pg_index, LATERAL (SELECT (indkey::int2[])[0:indnkeyatts - 1] AS columns) indexed
+export const keyIndexSql = (table: string, selected: "columns" | "indimmediate" = "columns"): string => `
+  SELECT ${selected} FROM pg_index, LATERAL (SELECT (indkey::int2[])[0:indnkeyatts - 1] AS columns) indexed
    WHERE indrelid = ${table} AND indisunique AND indisvalid AND indpred IS NULL AND indexprs IS NULL
      AND NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = indrelid AND attnum = ANY (columns) AND NOT attnotnull)
    ORDER BY indisprimary DESC, indisreplident DESC, indexrelid::regclass::text LIMIT 1`;
 
 const COLUMNS = `
-  WITH key AS (${keyColumnsSql("$1")})
+  WITH key AS (${keyIndexSql("$1")})
   SELECT attname AS name, atttypid AS type, atttypmod AS modifier, attnotnull OR typnotnull AS required,
          CASE attgenerated WHEN '' THEN pg_get_expr(adbin, adrelid) END AS expression,
          (SELECT array_position(columns, attnum) FROM key) AS key_position

@@ -3,7 +3,7 @@ import type { Client } from "pg";
 import { RetriableError } from "../../retriable-error.ts";
 import { qualifiedName } from "../records/capture-rules.ts";
 import type { CatalogFacts, MemberFacts, PublicationEntry, TableFacts, TypeParts } from "./catalog-facts.ts";
-import { FIRST_USER_OID, keyColumnsSql } from "./catalog.ts";
+import { FIRST_USER_OID, keyIndexSql } from "./catalog.ts";
 import type { TableName } from "./pgoutput.ts";
 import { type PublishedTable, publishedTables } from "./published-tables.ts";
 
@@ -84,8 +84,9 @@ const DETAILS = `
   SELECT json_build_object(
            'oid', c.oid::int8, 'isOwned', pg_has_role(relowner, 'USAGE'), 'hasRowSecurity', row_security_active(c.oid),
            'hasSchemaUsage', has_schema_privilege(relnamespace, 'USAGE'),
-           'key', ARRAY(SELECT attname FROM unnest((${keyColumnsSql("c.oid")})) WITH ORDINALITY k (number, place)
+           'key', ARRAY(SELECT attname FROM unnest((${keyIndexSql("c.oid")})) WITH ORDINALITY k (number, place)
                           JOIN pg_attribute ON attrelid = c.oid AND attnum = number ORDER BY place),
+           'isKeyDeferrable', (${keyIndexSql("c.oid", "indimmediate")}) IS FALSE,
            'columns', ARRAY(
              SELECT json_build_object('number', attnum, 'name', CASE WHEN NOT attisdropped THEN attname END,
                                       'type', atttypid::int8, 'modifier', atttypmod, 'version', a.xmin::text,

@@ -223,7 +223,7 @@ function* connectorFindings(
       severity: "warning",
       title: `${label} needs action`,
       evidence: problems.flatMap((problem) => quoted(upperFirst(problem), topics)),
-      nextStep: "Apply the fix that the connector names for each problem.",
+      nextStep: "Apply the fix that each problem names. Connect's GET /connectors?expand=progress lists all of them.",
     };
   if (state === "FAILED" || failed.length > 0)
     yield {
