@@ -212,14 +212,15 @@ export const ORDERED_SHAPES: typeof SHAPES = {
     const scope = scopeOf(random, { O: "ORDERS" });
     const graceMs = pick(random, [0, 500, DISORDER_MS]);
     const emit = pick(random, ["CHANGES", "FINAL"]);
-    const timed =
-      "SELECT *, ROWTIME // 5000 * 5000 AS START, max(ROWTIME) OVER (ORDER BY SEQ) AS NOW FROM ORDERS WHERE K IS NOT NULL";
+    // Final windows follow the source's time, so a record that is dropped for its null key closes them too.
+    const clock = emit === "FINAL" ? "ORDERS" : "ORDERS WHERE K IS NOT NULL";
+    const timed = `SELECT *, ROWTIME // 5000 * 5000 AS START, max(ROWTIME) OVER (ORDER BY SEQ) AS NOW FROM ${clock}`;
     const closeMs = `START + 5000 + ${graceMs}`;
-    const isClosed = emit === "FINAL" ? `AND ${closeMs} <= (SELECT max(ROWTIME) FROM ORDERS WHERE K IS NOT NULL)` : "";
+    const isClosed = emit === "FINAL" ? `AND ${closeMs} <= (SELECT max(ROWTIME) FROM ORDERS)` : "";
     return select("TABLE", ["K"], [same("K"), ["WINDOWSTART", "START"], ...aggregates(scope, AGGREGATES)], (side) =>
       side === 0
         ? `FROM ORDERS O WINDOW TUMBLING (SIZE 5 SECONDS, GRACE PERIOD ${graceMs} MILLISECONDS) GROUP BY K EMIT ${emit}`
-        : `FROM (${timed}) O WHERE ${closeMs} > NOW ${isClosed} GROUP BY K, START`,
+        : `FROM (${timed}) O WHERE K IS NOT NULL AND ${closeMs} > NOW ${isClosed} GROUP BY K, START`,
     );
   },
   "outer stream-stream join": (random) =>
