@@ -1,4 +1,4 @@
-/** The cycles of `pnpm churn`. Each one removes what it creates, so it should leave nothing in any process. */
+/** The cycles of `pnpm churn` and `pnpm soak`. Each removes what it creates, so it should leave nothing behind. */
 import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
 import { Kafka, logLevel } from "kafkajs";
@@ -6,7 +6,7 @@ import { type RunningCluster, waitFor } from "../../fixtures/cluster/cluster.ts"
 import { LiveClient } from "../../fixtures/http/live-client.ts";
 import { createTopic, json } from "../../fixtures/cluster/topics.ts";
 
-export const TOPIC = "churn";
+const TOPIC = "churn";
 const REQUESTS_PER_CYCLE = 10;
 
 /** `name` is unique to the cycle. */
@@ -18,6 +18,11 @@ export const CYCLES = new Map<string, Cycle>([
   ["groups", groups],
   ["topics", topics],
 ]);
+
+/** Creates the topic that the cycles share. */
+export async function createChurnTopic(cluster: RunningCluster): Promise<void> {
+  await createTopic(cluster, TOPIC, { partitions: 3, config: { "retention.ms": "10000", "segment.ms": "1000" } });
+}
 
 async function requests(cluster: RunningCluster): Promise<void> {
   for (let count = 0; count < REQUESTS_PER_CYCLE; count++) {

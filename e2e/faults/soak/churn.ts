@@ -1,18 +1,14 @@
 /** `pnpm churn`: creates and removes connections, groups and topics at full speed, and shows what processes retain. */
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { readFile, readlink } from "node:fs/promises";
-import { stripTypeScriptTypes } from "node:module";
+import { readlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
-import { startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
-import { anonymousMemoryBytes } from "../../fixtures/system/process-memory.ts";
-import { createTopic } from "../../fixtures/cluster/topics.ts";
-import { CYCLES, TOPIC } from "./churn-cycles.ts";
-import type { Retained } from "./churn-probe.ts";
+import { startCluster } from "../../fixtures/cluster/cluster.ts";
+import { createChurnTopic, CYCLES } from "./churn-cycles.ts";
 import { grownOwners, type HeapSnapshot, ownersOf } from "./heap-owners.ts";
 import { processesOf, type Watched } from "./processes.ts";
+import { installProbe, retainedMemory } from "./retained-memory.ts";
 
 const CONCURRENCY = 8;
 const OWNERS_SHOWN = 25;
@@ -21,8 +17,8 @@ const USAGE = `pnpm churn [--rounds N] [--cycles N] [--only KIND]... [--snapshot
 --cycles     cycles of each kind per round (default: 200)
 --only       ${[...CYCLES.keys()].join(", ")}
 --snapshots  write heap snapshots of the gateway and broker 1 after the first and last round, and list what grew.
-             A snapshot itself raises the figure "other"
-Requires Linux. Sizes are in KiB after garbage collection. "other" is anonymous memory outside the main thread's heap and
+             A snapshot itself raises the figure "native"
+Requires Linux. Sizes are in KiB after garbage collection. "native" is anonymous memory outside the main thread's heap and
 buffers: worker threads, SQLite and the C library.`;
 
 const { values } = parseArgs({
@@ -43,17 +39,14 @@ if (values.help || !isValid || process.platform !== "linux") {
 
 const dir = resolve(values.snapshots ?? mkdtempSync(join(tmpdir(), "vitrine-churn-")));
 mkdirSync(dir, { recursive: true });
-// As TypeScript, the probe would load Node's type stripper into every measured thread.
-const probe = pathToFileURL(join(dir, "probe.mjs"));
-writeFileSync(probe, stripTypeScriptTypes(readFileSync(join(import.meta.dirname, "churn-probe.ts"), "utf8")));
 const cluster = await startCluster({
-  env: { CHURN_DIR: dir, NODE_OPTIONS: `--import=${probe.href}`, VITRINE_SET_LOG_RETENTION_CHECK_INTERVAL_MS: "1000" },
+  env: { ...installProbe(dir), VITRINE_SET_LOG_RETENTION_CHECK_INTERVAL_MS: "1000" },
 });
 const watched = processesOf(cluster);
 const withSnapshots = values.snapshots === undefined ? [] : [watched.at(-1)!, watched[0]!];
 try {
-  await createTopic(cluster, TOPIC, { partitions: 3, config: { "retention.ms": "10000", "segment.ms": "1000" } });
-  printRow(["round", "process", "objects", "code", "buffers", "heap", "other", "timers", "sockets", "files"]);
+  await createChurnTopic(cluster);
+  printRow(["round", "process", "objects", "code", "buffers", "heap", "native", "timers", "sockets", "files"]);
   for (let round = 1; round <= rounds; round++) {
     for (const kind of values.only) await runCycles(kind, round);
     for (const one of watched) await measure(one, round);
@@ -83,12 +76,9 @@ async function measure(one: Watched, round: number): Promise<void> {
   const path = join(dir, String(pid));
   const takesSnapshot = withSnapshots.includes(one) && (round === 1 || round === rounds);
   if (takesSnapshot) writeFileSync(`${path}.heapsnapshot`, "");
-  process.kill(pid, "SIGUSR2");
-  const text = await waitFor(() => readFile(`${path}.json`, "utf8"), { what: `${name} to report`, timeoutMs: 120_000 });
-  rmSync(`${path}.json`);
+  const { objectBytes, codeBytes, bufferBytes, heapBytes, nativeBytes, timers } = await retainedMemory(dir, pid);
   if (takesSnapshot) renameSync(`${path}.heapsnapshot`, snapshotPath(one, round));
-  const { objectBytes, codeBytes, bufferBytes, heapBytes, timers } = JSON.parse(text) as Retained;
-  const sizes = [objectBytes, codeBytes, bufferBytes, heapBytes, anonymousMemoryBytes(pid) - heapBytes - bufferBytes];
+  const sizes = [objectBytes, codeBytes, bufferBytes, heapBytes, nativeBytes];
   // A descriptor may close before its link is read.
   const links = await Promise.allSettled(readdirSync(`/proc/${pid}/fd`).map((fd) => readlink(`/proc/${pid}/fd/${fd}`)));
   const open = links.flatMap((link) => (link.status === "fulfilled" ? link.value : []));

@@ -1,12 +1,13 @@
 /**
- * A light mixed workload like that of a long-running cluster: Kafka and HTTP writes, reads, short-lived groups and
- * reconnecting tails.
+ * A light mixed workload like that of a long-running cluster: Kafka and HTTP writes, reads, reconnecting tails, and
+ * short-lived connections, groups and topics.
  */
 import { Kafka, logLevel } from "kafkajs";
 import { Pool, request } from "undici";
 import { type RunningCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { LiveClient } from "../../fixtures/http/live-client.ts";
 import { createTopic, json } from "../../fixtures/cluster/topics.ts";
+import { createChurnTopic, CYCLES } from "./churn-cycles.ts";
 
 const PARTITIONS = 6;
 const VALUE_BYTES = 100;
@@ -18,13 +19,15 @@ const GROUP_LIFE_MS = 45_000;
 const GONE_AFTER_MS = 90_000;
 const TAILS_AT_ONCE = 6;
 const TAIL_LIFE_MS = 20_000;
+/** The pause between two rounds of the churn cycles. */
+const CYCLE_PAUSE_MS = 4_000;
 /** Requests beyond this limit are dropped, so that a slow cluster builds no backlog. */
 const OUTSTANDING_MAX = 64;
 const WORDS = "soak";
 
 export interface LoadOptions {
   readonly cluster: RunningCluster;
-  /** Multiplies the rate at which groups and tails are replaced. */
+  /** Multiplies the rate at which connections, groups, topics and tails are replaced. */
   readonly pace: number;
 }
 
@@ -33,12 +36,14 @@ export interface LoadCounts {
   read: number;
   groups: number;
   tails: number;
+  /** Rounds of all the churn cycles. */
+  cycles: number;
   failed: number;
   lastFailure: string | null;
 }
 
 export class MixedLoad {
-  readonly counts: LoadCounts = { written: 0, read: 0, groups: 0, tails: 0, failed: 0, lastFailure: null };
+  readonly counts: LoadCounts = { written: 0, read: 0, groups: 0, tails: 0, cycles: 0, failed: 0, lastFailure: null };
   readonly #cluster: RunningCluster;
   readonly #pace: number;
   readonly #kafka: Kafka;
@@ -60,6 +65,7 @@ export class MixedLoad {
     const config = { "retention.ms": "300000", "segment.ms": "60000" };
     for (const topic of [`${WORDS}-kafka`, `${WORDS}-http`])
       await createTopic(options.cluster, topic, { partitions: PARTITIONS, replication: 3, config });
+    await createChurnTopic(options.cluster);
     const load = new MixedLoad(options);
     await load.#begin();
     return load;
@@ -92,6 +98,7 @@ export class MixedLoad {
     const lives = [
       { atOnce: GROUPS_AT_ONCE, lifeMs: GROUP_LIFE_MS, live: (number: number) => this.#group(number) },
       { atOnce: TAILS_AT_ONCE, lifeMs: TAIL_LIFE_MS, live: (number: number) => this.#tail(number) },
+      { atOnce: 1, lifeMs: CYCLE_PAUSE_MS, live: (number: number) => this.#cycles(number) },
     ];
     for (const { atOnce, lifeMs, live } of lives)
       for (let slot = 0; slot < atOnce; slot++)
@@ -184,6 +191,12 @@ export class MixedLoad {
     client.send({ t: "sub", id: "records", topics: [`${WORDS}-http`], credit: "auto" });
     client.send({ t: "sub", id: "cluster", view: "cluster" });
     return async () => client.terminate();
+  }
+
+  async #cycles(number: number): Promise<() => Promise<void>> {
+    for (const [kind, cycle] of CYCLES) await cycle(this.#cluster, `${WORDS}-cycle-${kind}-${number}`);
+    this.counts.cycles++;
+    return async () => {};
   }
 
   #rest(ms: number): Promise<void> {

@@ -2,13 +2,16 @@
  * `pnpm soak`: runs a cluster under a light mixed workload, and reports how each process's memory, open files and
  * timers grow in the second half of the run. A run that ends early still reports its samples.
  */
-import { writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { startCluster } from "../../fixtures/cluster/cluster.ts";
 import { MixedLoad } from "./load.ts";
 import { figuresOf, processesOf, type Sample, sample } from "./processes.ts";
 import { reportOf, type Round, textOf } from "./report.ts";
+import { installProbe } from "./retained-memory.ts";
 
 const MINUTE_MS = 60_000;
 const SAMPLE_INTERVAL_MS = 5_000;
@@ -20,7 +23,7 @@ const LOAD_STOP_TIMEOUT_MS = 30_000;
 const EXIT_CODES = { "levels off": 0, grows: 1, inconclusive: 3 };
 const USAGE = `pnpm soak [--minutes N] [--pace N] [--kept] [--json] [--out FILE]
 --minutes  duration (default: 60). The first half is warm-up
---pace     multiplies the turnover of groups and tails (default: 1), so that their leaks show sooner
+--pace     multiplies the turnover of connections, groups and topics (default: 1), so that their leaks show sooner
 --kept     collect garbage twice a minute and check retained instead of total memory; finds leaks four times faster
 --json     print only one JSON object on standard output
 --out      also write that object to FILE, once a minute and at the end
@@ -50,7 +53,8 @@ const interrupt = new AbortController();
 for (const signal of ["SIGINT", "SIGTERM"] as const)
   process.on(signal, () => (interrupt.signal.aborted ? process.exit(130) : interrupt.abort()));
 
-const cluster = await startCluster();
+const probeDir = values.kept ? mkdtempSync(join(tmpdir(), "vitrine-soak-")) : null;
+const cluster = await startCluster({ env: probeDir === null ? {} : installProbe(probeDir) });
 const watched = processesOf(cluster);
 const figures = figuresOf(values.kept);
 const rounds: Round[] = [];
@@ -64,6 +68,7 @@ try {
 } finally {
   await Promise.race([load.stop(), sleep(LOAD_STOP_TIMEOUT_MS)]);
   await cluster.stop();
+  if (probeDir !== null) rmSync(probeDir, { recursive: true });
 }
 
 const result = saveResult();
@@ -97,7 +102,7 @@ async function sampleUntilEnd(): Promise<void> {
 async function sampleAll(): Promise<Record<string, Sample>> {
   const samples: Record<string, Sample> = {};
   for (const one of watched)
-    samples[one.name] = await sample(one, values.kept).catch((cause: unknown) => {
+    samples[one.name] = await sample(one, probeDir).catch((cause: unknown) => {
       throw new Error(`${one.name} (pid ${one.pid}) could not be sampled: ${String(cause)}`, { cause });
     });
   return samples;
@@ -111,12 +116,15 @@ function saveResult() {
 
 function printProgress(minute: number): void {
   const samples = Object.entries(rounds.at(-1)?.samples ?? {});
-  const sizes = samples.map(([name, { memory }]) => `${name} ${memory.toFixed(0)}`);
+  const sizes = samples.map(
+    ([name, { memory, kept, native }]) =>
+      `${name} ${memory.toFixed(0)}${values.kept ? ` (kept ${kept.toFixed(1)}, native ${native.toFixed(1)})` : ""}`,
+  );
   console.error(`${minute} min, MiB: ${sizes.join(", ")}. ${loadSummary()}`);
 }
 
 function loadSummary(): string {
-  const { written, read, groups, tails, failed, lastFailure } = load.counts;
+  const { written, read, groups, tails, cycles, failed, lastFailure } = load.counts;
   const failures = failed === 0 ? "" : `; ${failed} calls failed, last: ${lastFailure}`;
-  return `${written} records written, ${read} reads, ${groups} groups, ${tails} tails${failures}`;
+  return `${written} records written, ${read} reads, ${groups} groups, ${tails} tails, ${cycles} churn cycles${failures}`;
 }

@@ -2,7 +2,7 @@
 import { readdirSync } from "node:fs";
 import type { RunningCluster } from "../../fixtures/cluster/cluster.ts";
 import { gatewayPid, anonymousMemoryBytes, residentBytes } from "../../fixtures/system/process-memory.ts";
-import { retainedBytes } from "./retained-memory.ts";
+import { retainedMemory } from "./retained-memory.ts";
 
 export interface Watched {
   readonly name: string;
@@ -16,10 +16,13 @@ const METRICS_TIMEOUT_MS = 20_000;
 /**
  * The figures, in output order. `perHourMax` is the permitted growth, or null if the figure is only reported. `memory`
  * is anonymous resident memory, including uncollected garbage. `resident` adds file pages, such as Node's code, which
- * the kernel loads and evicts at will. `kept`, `heap` and `buffers` cover the main thread only.
+ * the kernel loads and evicts at will. `kept` is the main thread's objects and buffers after a garbage collection,
+ * and `native` the anonymous memory outside its heap and buffers. `heap` and `buffers` are the main thread's, with
+ * garbage.
  */
 const FIGURES = [
   { name: "kept", unit: "MiB", perHourMax: 1 },
+  { name: "native", unit: "MiB", perHourMax: null },
   { name: "memory", unit: "MiB", perHourMax: 1 },
   { name: "resident", unit: "MiB", perHourMax: null },
   { name: "heap", unit: "MiB", perHourMax: null },
@@ -43,12 +46,12 @@ export function processesOf(cluster: RunningCluster): Watched[] {
 
 /** With `--kept`, the limit applies to retained memory instead of total memory. */
 export function figuresOf(measuresKept: boolean): readonly FigureSpec[] {
-  if (!measuresKept) return FIGURES.filter(({ name }) => name !== "kept");
+  if (!measuresKept) return FIGURES.filter(({ name }) => name !== "kept" && name !== "native");
   return FIGURES.map((figure) => (figure.name === "memory" ? { ...figure, perHourMax: null } : figure));
 }
 
-/** Rejects if the process has exited or does not respond. */
-export async function sample({ pid, metrics }: Watched, measuresKept: boolean): Promise<Sample> {
+/** Rejects if the process has exited or does not respond. Without `probeDir`, it forces no garbage collection. */
+export async function sample({ pid, metrics }: Watched, probeDir: string | null): Promise<Sample> {
   const signal = AbortSignal.timeout(METRICS_TIMEOUT_MS);
   const text = await (await fetch(new URL("/metrics", metrics), { signal })).text();
   const metric = (name: string) => {
@@ -56,8 +59,10 @@ export async function sample({ pid, metrics }: Watched, measuresKept: boolean): 
     if (line === undefined) throw new Error(`${metrics}/metrics does not include ${name}`);
     return Number(line.slice(name.length));
   };
+  const retained = probeDir === null ? null : await retainedMemory(probeDir, pid);
   return {
-    kept: measuresKept ? (await retainedBytes(pid)) / MIB : Number.NaN,
+    kept: retained === null ? Number.NaN : (retained.objectBytes + retained.bufferBytes) / MIB,
+    native: retained === null ? Number.NaN : retained.nativeBytes / MIB,
     memory: anonymousMemoryBytes(pid) / MIB,
     resident: residentBytes(pid) / MIB,
     heap: metric("nodejs_heap_size_used_bytes") / MIB,

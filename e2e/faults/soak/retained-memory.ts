@@ -1,51 +1,38 @@
-/**
- * Measures a process's retained memory after garbage collection, through Node's inspector. All processes use the same
- * inspector port, so they are measured one at a time.
- */
+/** Measures what a cluster's processes retain after garbage collection, through a probe that they preload. */
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { stripTypeScriptTypes } from "node:module";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { waitFor } from "../../fixtures/cluster/cluster.ts";
+import { anonymousMemoryBytes } from "../../fixtures/system/process-memory.ts";
+import type { Retained } from "./memory-probe.ts";
 
-const INSPECTOR = "http://127.0.0.1:9229/json/list";
-const RETAINED_BYTES = "process.memoryUsage().heapUsed + process.memoryUsage().arrayBuffers";
-const CLOSE = `process.getBuiltinModule("node:inspector").close()`;
+/** Long enough to write a heap snapshot. */
+const REPORT_TIMEOUT_MS = 120_000;
 
-/**
- * The main thread's heap and buffer bytes after a garbage collection. Throws if the inspector does not open, for
- * example because its port is in use.
- */
-export async function retainedBytes(pid: number): Promise<number> {
-  process.kill(pid, "SIGUSR1");
-  const targets = await waitFor(
-    async () => (await fetch(INSPECTOR)).json() as Promise<[{ webSocketDebuggerUrl: string }]>,
-    {
-      what: `process ${pid} to open its inspector`,
-    },
-  );
-  const socket = new WebSocket(targets[0].webSocketDebuggerUrl);
-  await waitForEvent(socket, "open");
-  const owner = await evaluate(socket, "process.pid");
-  if (owner !== pid) {
-    socket.close();
-    throw new Error(`inspector port 9229 is used by process ${owner} instead of ${pid}; close that inspector`);
-  }
-  await request(socket, "HeapProfiler.collectGarbage");
-  const bytes = await evaluate(socket, RETAINED_BYTES);
-  const closed = waitForEvent(socket, "close");
-  void evaluate(socket, CLOSE);
-  await closed;
-  return bytes;
+export interface RetainedMemory extends Retained {
+  /** Anonymous memory outside the main thread's heap and buffers: worker threads, SQLite and the C library. */
+  readonly nativeBytes: number;
 }
 
-async function evaluate(socket: WebSocket, expression: string): Promise<number> {
-  const { result } = (await request(socket, "Runtime.evaluate", { expression })) as { result: { value: number } };
-  return result.value;
+/** Writes the probe into `dir`, and returns the environment variables with which a cluster preloads it. */
+export function installProbe(dir: string): Record<string, string> {
+  // As TypeScript, the probe would load Node's type stripper into every measured thread.
+  const probe = pathToFileURL(join(dir, "probe.mjs"));
+  writeFileSync(probe, stripTypeScriptTypes(readFileSync(join(import.meta.dirname, "memory-probe.ts"), "utf8")));
+  return { MEMORY_PROBE_DIR: dir, NODE_OPTIONS: `--import=${probe.href}` };
 }
 
-async function request(socket: WebSocket, method: string, params: object = {}): Promise<unknown> {
-  const response = new Promise<MessageEvent>((resolve) => socket.addEventListener("message", resolve, { once: true }));
-  socket.send(JSON.stringify({ id: 1, method, params }));
-  return (JSON.parse(String((await response).data)) as { result: unknown }).result;
-}
-
-function waitForEvent(socket: WebSocket, event: "open" | "close"): Promise<void> {
-  return new Promise((resolve) => socket.addEventListener(event, () => resolve(), { once: true }));
+/** Makes the process collect its garbage and report. */
+export async function retainedMemory(dir: string, pid: number): Promise<RetainedMemory> {
+  const path = join(dir, `${pid}.json`);
+  process.kill(pid, "SIGUSR2");
+  const text = await waitFor(() => readFile(path, "utf8"), {
+    what: `process ${pid} to report its memory`,
+    timeoutMs: REPORT_TIMEOUT_MS,
+  });
+  rmSync(path);
+  const retained = JSON.parse(text) as Retained;
+  return { ...retained, nativeBytes: anonymousMemoryBytes(pid) - retained.heapBytes - retained.bufferBytes };
 }

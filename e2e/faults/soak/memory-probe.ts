@@ -1,4 +1,4 @@
-/** Preloaded into a cluster's processes by `churn.ts`. On SIGUSR2, a process writes what it retains. */
+/** Preloaded into a cluster's processes by `retained-memory.ts`. On SIGUSR2, a process writes what it retains. */
 import { existsSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
@@ -43,4 +43,4 @@ async function report(path: string): Promise<void> {
   renameSync(`${path}.tmp`, `${path}.json`);
 }
 
-if (isMainThread) process.on("SIGUSR2", () => void report(join(process.env["CHURN_DIR"]!, String(process.pid))));
+if (isMainThread) process.on("SIGUSR2", () => void report(join(process.env["MEMORY_PROBE_DIR"]!, String(process.pid))));
