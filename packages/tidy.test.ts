@@ -123,6 +123,9 @@ const NONDETERMINISTIC = [
   /\bBuffer\./,
 ];
 
+/** Files that the documentation invents for its examples. */
+const EXAMPLE_FILES = ["name.ts", "orders.spec.ts", "orders.test.ts"];
+
 const SOURCE = /\.(?:ts|tsx)$/;
 
 function filesUnder(directory: string): string[] {
@@ -349,6 +352,40 @@ describe("tidy", () => {
         : [...content.matchAll(cited)];
       for (const [rule] of citations) if (!rules.has(rule)) wrong.push(`${path} cites ${rule}, which no SPEC.md has`);
     }
+    expect(wrong).toEqual([]);
+  });
+
+  test("every file, folder and package that a Markdown file names exists", () => {
+    const known = [...readdirSync(ROOT), ...files.map((path) => relative(ROOT, path))];
+    // Text names a file or folder by any trailing part of its path.
+    const names = new Set(
+      known.flatMap((path) => {
+        const parts = path.split("/");
+        return parts.flatMap((_, last) =>
+          parts.slice(0, last + 1).map((_, first) => parts.slice(first, last + 1).join("/")),
+        );
+      }),
+    );
+    for (const path of known.filter((name) => basename(name) === "package.json")) {
+      const { name, dependencies } = JSON.parse(text(path)) as { name?: string; dependencies?: object };
+      for (const one of [name ?? "", ...Object.keys(dependencies ?? {})]) names.add(one);
+    }
+    const wrong = known
+      .filter((path) => path.endsWith(".md"))
+      .flatMap((path) => {
+        const content = text(path).replaceAll(/https?:\/\/\S+/g, "");
+        const imports = content.match(/^May import:?[^.:]*/gm)?.join(" ") ?? "";
+        return [
+          ...(content.match(/(?<![\w*./>}-])[\w./-]*\w\.tsx?\b(?!\.\w)/g) ?? []),
+          ...(content.match(/(?<![\w./-])(?:packages|apps|e2e)\/[\w./-]*\w(?![\w./-]*[*{<])/g) ?? []),
+          ...(content.match(/@vitrine\/[\w-]+/g) ?? []),
+          // These lists name packages without their scope.
+          ...(imports.match(/(?<![\w@/-])(?!third-party|well-tested)[a-z]+(?:-[a-z]+)+/g) ?? []),
+        ]
+          .map((name) => name.replace(/^(?:\.*\/)+/, ""))
+          .filter((name) => !names.has(name) && !EXAMPLE_FILES.includes(name))
+          .map((name) => `${path} names ${name}`);
+      });
     expect(wrong).toEqual([]);
   });
 

@@ -1,4 +1,4 @@
-/** Entry point of the `vitrine` command. Each command is defined in `commands/definitions`. */
+/** Entry point of the `vitrine` command. Each command is defined in `definitions/`. */
 import { enableCompileCache } from "node:module";
 import { VERSION } from "@vitrine/core";
 import { Command } from "commander";
