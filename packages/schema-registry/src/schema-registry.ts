@@ -1,4 +1,7 @@
-/** A cluster's schema registry. Any number of instances may run on one cluster, and all give the same responses. */
+/**
+ * A cluster's schema registry, whose state is the `_schemas` topic. Any number of instances may run without electing a
+ * leader: each catches up with the topic before it responds, and writes in a transaction that fences the others.
+ */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { KafkaError, pollUntil } from "@vitrine/kafka-client";
@@ -9,16 +12,24 @@ import { SchemaWriter, type WrittenRecords } from "./schema-writer.ts";
 import { type Decide, decideTogether } from "./state/decide-together.ts";
 import type { Registry } from "./state/registry.ts";
 
+/** How long one batch of changes is retried before it fails with a timeout. */
 const CHANGE_WITHIN_MS = 15_000;
-/** How long to wait for a commit to become visible. Allows for a leader election. */
+/** How long to wait for a commit to appear in `_schemas`. Long enough for a leader election in between. */
 const SETTLED_MS = 10_000;
-/** Concurrent writers fence each other, so each backs off randomly for up to this many attempt durations. */
+/**
+ * The longest retry backoff, as a multiple of the failed attempt's duration. Instances that write at the same time
+ * fence each other, so each waits a random part of the backoff to let another one finish.
+ */
 const ATTEMPTS_WAITED_MAX = 15;
+/** The maximum number of queued changes. Further ones are rejected, which bounds memory. */
 const WAITING_MAX = 10_000;
-/** The maximum queue time. A later write could take effect after the HTTP client has timed out. */
+/** A change that is queued for longer fails unwritten, or it could take effect after its HTTP client has timed out. */
 const TURN_WITHIN_MS = 45_000;
 
-/** A batch ends after this many changes, or after DECIDE_MS. */
+/**
+ * One transaction holds at most this many changes, and only as many as can be evaluated in DECIDE_MS, because the
+ * evaluation blocks the event loop.
+ */
 const BATCH_CHANGES_MAX = 100;
 const DECIDE_MS = 20;
 
@@ -51,7 +62,10 @@ export class SchemaRegistry implements RegistryAccess {
     return (await this.#log.sync()) ?? respond(this.#log.registry);
   }
 
-  /** Changes are serialized, and batched where possible. */
+  /**
+   * Queues a change, and resolves with its reply after the commit. `decide` computes the records and the reply from the
+   * registry's state. It runs again for each attempt, because another change may have altered that state.
+   */
   async change<Reply>(decide: Decide<Reply>): Promise<Reply | RegistryError> {
     // Most registrations are for existing schemas, and need no write.
     const first = await this.read(decide);
@@ -78,7 +92,7 @@ export class SchemaRegistry implements RegistryAccess {
       try {
         await this.#writeNext();
       } catch (error) {
-        // A cluster error would fail every queued change.
+        // The error comes from the cluster, not from one change, so the other queued changes would fail on it too.
         for (const { reject } of this.#waiting.splice(0)) reject(error);
       }
     }
@@ -90,7 +104,7 @@ export class SchemaRegistry implements RegistryAccess {
     for (const [at, { resolve }] of this.#waiting.splice(0, count).entries()) resolve(outcomeOf(at));
   }
 
-  /** Completes at least one change. */
+  /** Writes the next batch, with retries. Resolves at least one queued change or throws, so the queue shrinks. */
   async #writeNext(): Promise<void> {
     const untilMs = performance.now() + CHANGE_WITHIN_MS;
     let message = "other registry instances were writing continuously";
@@ -99,6 +113,7 @@ export class SchemaRegistry implements RegistryAccess {
     for (let waited = 0; performance.now() < untilMs; waited = Math.min(waited * 2 + 1, ATTEMPTS_WAITED_MAX)) {
       const begunMs = performance.now();
       if (!this.#writer.hasTurn) {
+        // Writing would abort another instance's open transaction. Wait for it, then read what it wrote.
         await this.#writer.untilOthersEnd();
         const unreadable = await this.#log.sync();
         if (unreadable !== null) return this.#resolveFirst(this.#waiting.length, () => unreadable);
@@ -135,8 +150,9 @@ export class SchemaRegistry implements RegistryAccess {
   }
 
   /**
-   * Verifies before the commit that the decision saw all preceding records. A leader change or stale metadata may have
-   * hidden some.
+   * Runs between the write and the commit. Reads the topic up to the written records, and checks that the registry is
+   * still at the `revision` from which they were computed. After a leader change or with stale metadata, the earlier
+   * read may have missed another instance's records, and committing could then assign an id or a version twice.
    */
   async #isStillRight(revision: number, { first, last }: WrittenRecords): Promise<boolean> {
     this.#log.watch(last);
@@ -147,7 +163,7 @@ export class SchemaRegistry implements RegistryAccess {
   /** Whether the last write was committed; null if still unknown at the timeout. */
   async #confirmCommit(): Promise<boolean | null> {
     const check = async () => {
-      // The commit was sent: if the coordinator cannot be reached now, that is not a failure of the change.
+      // The commit was already sent and may have succeeded, so ignore a Kafka error here and read the outcome below.
       await this.#writer.settle().catch((error: unknown) => {
         if (!(error instanceof KafkaError)) throw error;
       });

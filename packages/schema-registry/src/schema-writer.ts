@@ -27,7 +27,7 @@ const TRANSACTION_TIMEOUT_MS = 10_000;
 const WRITE_WITHIN_MS = 5_000;
 /** The longest wait for a registry that crashed during a write, or that writes continuously. */
 const OTHERS_WITHIN_MS = 2_000;
-/** The states after a write. In any other state, a registry is writing or about to. */
+/** The transaction states after a finished write. In any other state, a registry is writing or about to. */
 const ENDED: ReadonlySet<string> = new Set(["CompleteCommit", "CompleteAbort"]);
 const REPLICAS_MAX = 3;
 const CLEANUP_POLICY = "cleanup.policy";
@@ -42,7 +42,7 @@ export interface WrittenRecords {
 export class SchemaWriter {
   readonly #engine: Engine;
   readonly #producer: Producer;
-  /** The last transaction may still be open, and no other registry will end it soon. */
+  /** True if this registry's last commit or abort failed without fencing, so its transaction may still be open. */
   #isUnsettled = false;
 
   constructor(engine: Engine) {
@@ -50,17 +50,17 @@ export class SchemaWriter {
     this.#producer = new Producer(engine, {
       transactionalId: TRANSACTIONAL_ID,
       transactionTimeoutMs: TRANSACTION_TIMEOUT_MS,
-      // The registry retries, with a decision that is based on the log at that time.
+      // The records may be outdated by the time of a retry, so the registry recomputes and resends them itself.
       shouldRetry: () => false,
     });
   }
 
-  /** Whether this registry wrote last, as far as it knows: it learns of fencing only from its next write. */
+  /** Whether this registry still holds the transactional id. It can be wrong, because only a write detects fencing. */
   get hasTurn(): boolean {
     return this.#producer.transactionPhase === "ready";
   }
 
-  /** Resolves when no other registry is writing, so that taking the turn aborts nothing. */
+  /** Resolves when no other registry is writing, or at a timeout, so that fencing rarely aborts a write. */
   async untilOthersEnd(): Promise<void> {
     if (this.#isUnsettled) return;
     const check = async () => ((await this.#hasActiveWriter()) ? null : true);
@@ -158,7 +158,7 @@ export class SchemaWriter {
       const [policy] = await new Admin(this.#engine).describeConfigs(resource, { names: [CLEANUP_POLICY] });
       return policy?.value ?? COMPACT;
     } catch (error) {
-      // A user that may not read the policy has to assume that it is right.
+      // Without permission to describe the topic's config, assume compaction rather than reject every write.
       if (error instanceof KafkaError && error.failure.error !== "BROKER_NOT_AVAILABLE") return COMPACT;
       throw error;
     }

@@ -1,4 +1,8 @@
-/** How a service reaches the brokers and authenticates its callers. The two are independent. */
+/**
+ * Builds the two security configurations of a service process, such as Connect or SQL: the credentials with which it
+ * connects to the brokers, and the way it authenticates the HTTP requests that it receives. Either can exist without
+ * the other: a service may log in to a secured Kafka cluster and still serve HTTP without authentication.
+ */
 import type { Logger } from "@vitrine/core";
 import type { KafkaEngineOptions } from "@vitrine/kafka-client/network-engine";
 import type { HttpSecurity } from "@vitrine/http-server";
@@ -9,17 +13,21 @@ import type { ServiceStart } from "./service-messages.ts";
 /** How to call a secured cluster's API and services on behalf of a user. */
 export interface SecuredCluster extends DelegationOptions {
   readonly secret: string;
-  /** For connections that do not use `fetch`. */
+  /** The CA and server name that the inherited `fetch` trusts, for connections that are opened without it. */
   readonly tls: { readonly ca: string; readonly servername?: string } | undefined;
-  /** The users and their permissions are those of an Apache Kafka cluster. */
+  /** True if the service is attached to an Apache Kafka cluster, which then defines the users and their ACLs. */
   readonly isAttached: boolean;
 }
 
 export interface ServiceAccess {
+  /** The credentials and TLS options for connections to the brokers. */
   readonly client: Pick<KafkaEngineOptions, "auth" | "tls">;
-  /** Absent on an unsecured cluster. */
+  /** TLS and authentication for the service's own HTTP listener. Absent on an unsecured cluster. */
   readonly security?: HttpSecurity;
-  /** For requests to the cluster's other services. `ca` is null without node certificates. */
+  /**
+   * The cluster secret and the CA of the node certificates, for requests to the cluster's other services. `ca` is null
+   * if HTTP does not use TLS or the nodes have no certificates.
+   */
   readonly node?: { readonly secret: string; readonly ca: string | null };
   readonly cluster?: SecuredCluster;
 }
@@ -28,7 +36,7 @@ export const logProblems: Logger = (level, message) => {
   if (level === "warn" || level === "error") process.stderr.write(`${message}\n`);
 };
 
-/** Throws if a setting or file is invalid. */
+/** Reads the service's client properties and security settings. Throws if a setting or a file is invalid. */
 export async function openServiceAccess(
   service: string,
   start: Pick<ServiceStart, "commandConfig" | "security" | "secret" | "apiUrls">,
@@ -46,6 +54,7 @@ export async function openServiceAccess(
   ]);
   const { tlsOf, peerTls } = openNodeSecurity(new Map(Object.entries(settings)), logProblems);
   const [tls, nodeTls] = [tlsOf("HTTP"), tlsOf("PEER")];
+  // Read on each request, so that a reloaded CA takes effect without a restart.
   const currentCa = () => nodeTls && [nodeTls.options.ca].flat().join("\n");
   const fetchApi: typeof fetch = (url, init) => {
     const ca = currentCa();

@@ -27,7 +27,10 @@ runService(async (start, onWork, setReporter) => {
   });
 });
 
-/** A bundle from an earlier release lacks these, and a user who can write a command can run a query as any user. */
+/**
+ * Requires `vitrine.admin.resources`, if set, to reserve the SQL service's resources, which a bundle from an earlier
+ * release does not. A user who could write to the command topic could run a query as any other user.
+ */
 function requireReservation(setting: string | undefined): void {
   const reserved = setting?.split(",").map((entry) => entry.trim());
   if (reserved === undefined || SQL_RESOURCES.every((resource) => reserved.includes(resource))) return;

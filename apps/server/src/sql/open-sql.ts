@@ -17,7 +17,7 @@ export interface SqlStart {
   readonly bootstrap: readonly KafkaAddress[];
   readonly client: Pick<KafkaEngineOptions, "auth" | "tls">;
   readonly readOnly?: boolean;
-  /** Under ksqlDB's names. */
+  /** The server's settings, with ksqlDB's property names. */
   readonly settings: ReadonlyMap<string, string>;
   /** Used unless the settings name a directory. */
   readonly stateDir: string;
@@ -36,7 +36,7 @@ export interface SqlStart {
 export async function openSql(start: SqlStart): Promise<HttpInstance> {
   const { bootstrap, client, readOnly = false, settings, access, tls, cluster, onWork } = start;
   const stateDir = resolve(settings.get(STATE_DIR_SETTING)?.trim() ?? start.stateDir);
-  // It holds copies of topics.
+  // Only the owner may read the directory, because it holds copies of topic data.
   mkdirSync(stateDir, { recursive: true, mode: 0o700 });
   const software = { name: "vitrine-sql", version: VERSION };
   const engine = await openKafkaEngine({

@@ -1,38 +1,42 @@
-/** A schema of any registry format, as a tree that describes the objects of that format's decoder and encoder. */
+/**
+ * A shape is a format-neutral tree that describes an Avro, Protobuf or JSON schema, so that one converter to and from
+ * SQL values serves all three. Below, "data" is the JavaScript value that the format's decoder returns and its encoder
+ * accepts.
+ */
 import { objectOf } from "@vitrine/core";
 import type { SqlType } from "../language/types.ts";
 import type { Value } from "../values/value.ts";
 
 export type Entry = readonly [key: unknown, value: unknown];
 
-/** Its functions never see null. */
+/** `read` converts data to a SQL value, and `write` does the reverse. Callers handle null, so neither receives it. */
 export interface ScalarShape {
   readonly kind: "scalar";
   readonly type: SqlType;
   readonly read: (data: never) => Value;
   readonly write: (value: never) => unknown;
-  /** The data is not what plain JSON has for the type. */
+  /** True for a decimal that JSON holds as its unscaled bytes in base64, which must not be parsed as a number. */
   readonly isBinary?: boolean;
 }
 
 export interface ShapeField {
   readonly name: string;
-  /** Its property in the data. */
+  /** The property that holds this field in the data. For an Avro union's branch it is the full name, unlike `name`. */
   readonly member: string;
   readonly shape: Shape;
-  /** Otherwise NULL is written by omitting the field. */
+  /** Whether the schema accepts null here. If it does not, a SQL NULL is written by omitting the field. */
   readonly isNullable: boolean;
-  /** It is not nullable and has no default. */
+  /** True if the field can be neither null nor omitted, so writing a row without a value for it fails. */
   readonly isRequired: boolean;
 }
 
 export interface StructShape {
   readonly kind: "struct";
-  /** Identifies the type in its schema, to detect recursion. */
+  /** The same object for every use of one schema type, so that a traversal can detect a type that contains itself. */
   readonly id: object;
   /** Lazy, because a type may contain itself. */
   readonly fields: () => readonly ShapeField[];
-  /** Exactly one field has a value. */
+  /** True if the struct represents a union: each field is one branch, and exactly one has a value. */
   readonly isUnion?: boolean;
 }
 
@@ -51,7 +55,10 @@ export type Shape = (
   | { readonly kind: "array"; readonly item: Shape }
   | { readonly kind: "unsupported" }
 ) & {
-  /** Applies instead if a column is declared with its kind of type, such as TIMESTAMP for microseconds. */
+  /**
+   * A second interpretation of the same data, used if the column's declared type matches it. For example, a timestamp
+   * in microseconds is a BIGINT by default, but can be declared as a TIMESTAMP.
+   */
   readonly alternative?: Shape;
 };
 
@@ -67,7 +74,7 @@ export function scalarShape(
   return { kind: "scalar", type, read, write };
 }
 
-/** A map whose data is an object. */
+/** A map whose data is a plain object. Keys become property names, so they are written as strings. */
 export function objectMapShape(key: Shape, value: Shape): MapShape {
   const build = (entries: readonly Entry[]) => objectOf(entries.map(([name, item]) => [String(name), item]));
   return { kind: "map", key, value, entries: Object.entries, build };

@@ -67,7 +67,7 @@ export function requireRegistry(registry: RegistryAccess, purpose: string): Regi
   throw new SqlError(reason, undefined, "registryNotConfigured");
 }
 
-/** After a request has blocked the process in vain, none is sent for this many times as long. */
+/** After a blocking request fails, no other is sent for this multiple of its duration, so that other queries run. */
 const OUTAGE_PAUSE_FACTOR = 4;
 /** A quicker failure, such as a refused connection, does not hold up other queries. */
 const BLOCKED_MIN_MS = 1_000;

@@ -17,7 +17,7 @@ type Reader = (data: unknown) => Value;
 type Writer = (value: Value) => unknown;
 type Members = Readonly<Record<string, unknown>>;
 
-/** Types that refer to each other several times expand exponentially. */
+/** Bounds type inference, because types that refer to each other several times expand exponentially. */
 const INFERRED_TYPES_MAX = 50_000;
 const INFERRED_DEPTH_MAX = 100;
 
@@ -65,7 +65,7 @@ function mismatch(shape: Shape, type: SqlType): ValueError {
   return new ValueError(`the schema has ${actual}, but the declared type is ${type.kind}`);
 }
 
-/** Between two types without parts. Null if no value converts. */
+/** The conversion between two scalar types, or null if no value of `from` can be converted. */
 function coercionFor(from: SqlType, to: SqlType): ((value: never) => Value) | null {
   if (from.kind === "DECIMAL" && to.kind === "DECIMAL") return (value) => exactDecimal(value, to);
   if (from.kind === to.kind) return (value) => value;

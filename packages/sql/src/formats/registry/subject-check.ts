@@ -6,11 +6,11 @@ import { authorizerOfRules, type Permissions } from "@vitrine/security";
 import { SqlError } from "../../language/errors.ts";
 import { type RegistryAddress, type SchemaReader, send, unexpected } from "./connection.ts";
 
-/** A GUID has one id in each context. */
+/** A schema GUID has one id in each registry context, and each id costs a request. This bounds those requests. */
 const CONTEXTS_MAX = 20;
 const CONTEXT_PREFIX = /^:\.[^:]*:/;
 
-/** Includes those of deleted versions, because their records remain. */
+/** The subjects that contain a schema. Deleted versions count, because records that use them remain in topics. */
 export async function subjectsOfSchema(registry: RegistryAddress, id: number | string): Promise<string[]> {
   const ids =
     typeof id === "number"
@@ -37,7 +37,10 @@ async function listAt<Item>(registry: RegistryAddress, path: string): Promise<It
   throw unexpected(registry, status, text);
 }
 
-/** The rules are those of the cluster's own registry. `schema` is null if it could not be loaded. */
+/**
+ * Applies the same rules as the cluster's own registry: a reader needs DESCRIBE on one of the subjects or, unless an
+ * ACL denies that, READ on a topic that may use the subject. `schema` is null if it could not be loaded.
+ */
 export async function mayReadSchema(
   registry: RegistryAddress,
   reader: SchemaReader,
@@ -55,7 +58,7 @@ export async function mayReadSchema(
   if (permissions === null) return false;
   if (permissions.allowsAll("DESCRIBE", "SUBJECT")) return true;
   const rules = authorizerOfRules(principal, permissions.rules());
-  // A token's scope is checked before the ACLs, and would hide a DENY.
+  // Look for a DENY ACL without the token's scope, which is checked first and would hide it.
   const { scope: _scope, ...owner } = principal;
   return subjects.some((subject) => {
     if (permissions.allows("DESCRIBE", "SUBJECT", subject)) return true;
