@@ -81,6 +81,7 @@ export function reassignmentRoutes(app: FastifyInstance, context: HttpContext): 
     response: replies({ 200: ElectionReply }, [404, 422, 503, 504]),
     async handler(request) {
       const { partition, dry_run: validateOnly = false } = request.query;
+      await request.admin.reloadMetadata(request.query.topic === undefined ? null : [request.query.topic]);
       const topics = await scopeOf(request.engine, request.query);
       return request.admin.electPreferredLeaders(topics, { partition, validateOnly });
     },

@@ -140,6 +140,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
     response: replies({ 200: Type.Union([TopicDetail, WouldHave]) }, [400, 404, 415, 422, 503, 504]),
     async handler(request, reply) {
       const { engine } = request;
+      await request.admin.reloadMetadata([request.params.topic]);
       const topic = await findTopic(engine, request.params.topic);
       const { partitions } = await readJson(request.raw, PatchTopicBody, { idleMs });
       const validateOnly = request.query.dry_run === true;

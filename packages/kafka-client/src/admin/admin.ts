@@ -5,7 +5,7 @@
 import type { Acl, AclFilter, NodeId, TopicPartition, Uuid } from "@vitrine/core";
 import type { Engine, TopicInfo, TopicLosses } from "@vitrine/kafka-client/engine";
 import { awaitMetadata, type ChangeOptions } from "../requests/admin-call.ts";
-import { fail } from "../failure.ts";
+import { fail, failureOf } from "../failure.ts";
 import type { OffsetToCommit } from "../groups/commit-offsets.ts";
 import { committedOffsets, stableOffsets, type StableOffsetsQuery } from "../groups/fetch-offsets.ts";
 import { listOffsets, type OffsetsQuery } from "../read/list-offsets.ts";
@@ -40,6 +40,13 @@ export class Admin {
    */
   awaitMetadata(isVisible: () => boolean, names: readonly string[] | null = null) {
     return awaitMetadata(this.engine, isVisible, names);
+  }
+
+  /** Call it before planning a change from metadata, which a network engine caches for a second or longer. */
+  async reloadMetadata(names: readonly string[] | null = null): Promise<void> {
+    if ((await this.engine.reloadMetadata?.(names)) !== false) return;
+    const message = "the cluster's current metadata could not be read, because no broker responded; retry shortly";
+    fail(failureOf("BROKER_NOT_AVAILABLE", message, { retriable: true }));
   }
 
   /** Includes brokers that are down. Before Kafka 4.0, only the replicas of all topics reveal those. */

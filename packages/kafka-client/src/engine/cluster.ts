@@ -173,6 +173,10 @@ class BoundEngine implements Required<Omit<Engine, "isAttached" | "wasHidden" | 
     this.#shared.closeConnection?.(node, name);
   }
 
+  async reloadMetadata(topics: readonly string[] | null) {
+    return (await this.#shared.reloadMetadata?.(topics)) ?? true;
+  }
+
   async loadTopics(names: readonly string[] | null) {
     return (await this.#shared.loadTopics?.(names)) ?? true;
   }

@@ -125,6 +125,11 @@ export interface Engine {
    */
   refreshMetadata?(topics: readonly string[] | null, attempt: "first" | "retry"): void;
   /**
+   * Resolves after a refresh of these topics, or with null of all topics, that began after this call. It includes their
+   * configs. False if no broker responded. Absent if the cluster pushes its metadata.
+   */
+  reloadMetadata?(topics: readonly string[] | null): Promise<boolean>;
+  /**
    * A client's engine tracks a topic from its first lookup, which finds nothing yet. Await this before concluding that
    * a topic does not exist. With null, `topics()` lists all topics from then on, until it is unused for five minutes.
    * Resolves at once for tracked topics; false if a client reaches no broker. Absent if all topics are tracked.

@@ -221,6 +221,10 @@ class AttachedEngine implements KafkaEngine {
     this.#metadata.request(topics, attempt);
   }
 
+  reloadMetadata(topics: readonly string[] | null): Promise<boolean> {
+    return this.#metadata.reload(topics);
+  }
+
   async loadTopics(names: readonly string[] | null): Promise<boolean> {
     await this.#metadata.load(names);
     return this.#options.tracksCluster === true || this.#outageSinceMs === null;

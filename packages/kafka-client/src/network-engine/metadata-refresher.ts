@@ -91,6 +91,18 @@ export class MetadataRefresher {
     while (!this.#isClosed && keys.some((key) => this.#schedule.isLoading(key))) await this.#refreshed.promise;
   }
 
+  /** Returns false if no broker responded (MD18). */
+  async reload(names: readonly string[] | null): Promise<boolean> {
+    // A refresh in flight may have read its response before this call.
+    if (!this.#isClosed && this.#schedule.isRefreshing) await this.#refreshed.promise;
+    for (const key of names ?? [null]) this.#schedule.reload(key, performance.now());
+    if (!(names ?? [null]).some((key) => this.#schedule.isLoading(key))) return true;
+    this.#setTimer();
+    // The next refresh covers every key that is loading. Waiting for more would let later callers extend this wait.
+    if (!this.#isClosed) await this.#refreshed.promise;
+    return !this.#isClosed && !this.#schedule.hasFailed;
+  }
+
   request(topics: readonly string[] | null, attempt: "first" | "retry"): void {
     if (topics?.length === 0) return;
     for (const key of topics ?? [null]) this.#schedule.request(key, attempt, performance.now());

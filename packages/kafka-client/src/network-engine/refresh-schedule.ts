@@ -57,6 +57,15 @@ export class RefreshSchedule {
     this.#tracksCluster = tracksCluster;
   }
 
+  get isRefreshing(): boolean {
+    return this.#inFlight !== null;
+  }
+
+  /** Whether no broker responded to the last refresh. */
+  get hasFailed(): boolean {
+    return this.#hasFailed;
+  }
+
   isTracked(key: Key): boolean {
     return this.#tracksCluster || this.#usedMs.has(key);
   }
@@ -73,6 +82,14 @@ export class RefreshSchedule {
     this.#usedMs.set(key, nowMs);
     if (isNew) this.#unloaded.add(key);
     return isNew;
+  }
+
+  /** Makes a refresh with configs due at once, as for a key that was never loaded (MD18). */
+  reload(key: Key, nowMs: number): void {
+    if (!isValid(key)) return;
+    this.use(key, nowMs);
+    this.#unloaded.add(key);
+    this.configsAltered(key, nowMs);
   }
 
   /** Requests an early refresh (MD5, MD6). */

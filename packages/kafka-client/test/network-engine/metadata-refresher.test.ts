@@ -113,3 +113,21 @@ test.for([false, true])("MD12: a missing internal topic is never named (tracksCl
   expect([...cluster.requested]).toEqual([]);
   expect([...refresher.cache.topics.keys()]).toEqual([...(tracksCluster ? ["a"] : []), "__consumer_offsets"]);
 });
+
+test.for([null, ["a"]])("MD18: a reload of %j returns a change that no refresh was due for", async (names) => {
+  const { cluster, refresher, leader } = await start(["a"], true);
+  cluster.leaderId = 2;
+  const reloaded = refresher.reload(names).then((succeeded) => [succeeded, leader()]);
+  await vi.advanceTimersByTimeAsync(1);
+  expect(await reloaded).toEqual([true, 2]);
+});
+
+test("MD18: a reload does not accept a refresh that was already in flight", async () => {
+  const { cluster, refresher, leader } = await start(["a"], true);
+  cluster.isControllerFrozen = true;
+  await vi.advanceTimersByTimeAsync(1_100);
+  cluster.leaderId = 2;
+  const reloaded = refresher.reload(null).then(leader);
+  await vi.advanceTimersByTimeAsync(300);
+  expect(await reloaded).toBe(2);
+});

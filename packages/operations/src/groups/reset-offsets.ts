@@ -46,6 +46,9 @@ export async function resetOffsets(admin: Admin, group: string, body: ResetOffse
   }
   const committed = await admin.fetchOffsets(group);
   precondition?.(found === null ? null : committed);
+  const named = [...(body.topics ?? []), ...Object.keys(body.partitions ?? {})];
+  // Cached metadata may lack a new partition, which the reset would then skip.
+  await admin.reloadMetadata([...new Set(named.length > 0 ? named : committed.map(({ topic }) => topic))]);
   const partitions = await planReset(admin, await resetScope(admin.engine, body, committed), target, committed);
   if (dryRun || partitions.length === 0) return { partitions, committed };
   // Another client may have committed while the leaders were queried.

@@ -28,3 +28,28 @@ test("a plan waits for the metadata of a reassignment that the controller has ju
   const reassignments = new Reassignments(new Admin(engine), new AbortController().signal);
   expect((await reassignments.plan({ empty: [2], fewer_replicas: true })).partitions).toEqual([]);
 });
+
+/** The cache still has the replicas of a move from broker 2 to broker 3, which the controller has completed. */
+function attached(isReachable: boolean): Reassignments {
+  let replicas = [1, 3, 2];
+  const engine = {
+    isAttached: true,
+    call: (apiKey: number) =>
+      Promise.resolve({ ok: true, body: apiKey === ApiKey.DescribeLogDirs ? undefined : { errorCode: 0, topics: [] } }),
+    topics: () => [{ name: "orders", partitions: [{ partition: 0, leader: 1, isr: [1], replicas }] }],
+    brokers: () => [1, 2, 3].map((id) => ({ id, rack: null, fenced: false })),
+    broker: () => undefined,
+    async reloadMetadata() {
+      await Promise.resolve();
+      if (isReachable) replicas = [1, 3];
+      return isReachable;
+    },
+  } as unknown as Engine;
+  return new Reassignments(new Admin(engine), new AbortController().signal);
+}
+
+test("a plan for an attached cluster uses reloaded metadata, and fails without it", async () => {
+  const goal = { empty: [2], fewer_replicas: true };
+  expect((await attached(true).plan(goal)).partitions).toEqual([]);
+  await expect(attached(false).plan(goal)).rejects.toMatchObject({ failure: { error: "BROKER_NOT_AVAILABLE" } });
+});
