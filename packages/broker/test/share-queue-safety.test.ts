@@ -4,9 +4,11 @@ import { buildBatch } from "@vitrine/protocol";
 import {
   ApiKey,
   DELAY_HEADER,
+  jsonTag,
   newListOffsetsRequest,
   newProduceRequest,
   QUEUE_TAG,
+  RETENTION_TAG,
   tagJson,
 } from "@vitrine/protocol/types";
 import { OPEN_RECORDS_MAX } from "@vitrine/coordinators/share-partition";
@@ -36,6 +38,16 @@ function add(queue: TestQueue, delays: readonly (number | string)[], name = "job
 
 function runNow(queue: TestQueue, offset: number): string {
   return queue.settle({ offset, leaseId: "none", deliveryCount: 1, stateEpoch: 0 }, { type: "run_now" });
+}
+
+/** The log start offset that the setting would produce. */
+function preview({ client, leader }: TestQueue, setting: string, value: number): number {
+  const request = newListOffsetsRequest({
+    replicaId: -1,
+    topics: [{ name: "jobs", partitions: [{ partitionIndex: 0, currentLeaderEpoch: -1, timestamp: -2 }] }],
+    unknownTags: [jsonTag(RETENTION_TAG, [[setting, String(value)]])],
+  });
+  return client.call(leader, ApiKey.ListOffsets, 11, request).topics[0]!.partitions[0]!.offset;
 }
 
 /** The matching requests reach their brokers only when the returned function is called. */
@@ -108,6 +120,29 @@ test.for(["add", "release"])("SH52 a new leader's retention keeps a job that was
   queue.settle(receipts[0], ACCEPT);
   queue.cluster.pass(2_000);
   expect(queue.describe()).toMatchObject({ totals: { accepted: 1, failed: 0, lost: 1 } });
+});
+
+test("B93 SH56 a preview of retention.ms stops at locked and delayed jobs, and one of retention.bytes does not", () => {
+  const queue = start();
+  for (const delayMs of [0, 0, 0, HOUR_MS, 0]) add(queue, [delayMs]);
+  const [accepted, locked] = queue.receive(2, HOUR_MS);
+  queue.settle(accepted, ACCEPT);
+  queue.failOver();
+  queue.cluster.pass(1_000);
+  expect([preview(queue, "retention.ms", 1), preview(queue, "retention.bytes", 0)]).toEqual([1, 4]);
+  queue.settle(locked, ACCEPT);
+  expect(preview(queue, "retention.ms", 1)).toBe(3);
+  expect(queue.describe()).toMatchObject({ waiting: 2, delayed: 1, totals: { failed: 0, lost: 0 } });
+});
+
+test("SH56 a preview does not wait for an unavailable coordinator, and reports what could be deleted", () => {
+  const queue = start();
+  add(queue, [HOUR_MS]);
+  holdBack(queue, ({ apiKey }) => apiKey === ApiKey.DescribeShareGroupOffsets);
+  queue.cluster.pass(2_000);
+  const startMs = queue.cluster.nowMs;
+  expect(preview(queue, "retention.ms", 1)).toBe(1);
+  expect(queue.cluster.nowMs - startMs).toBeLessThan(2_000);
 });
 
 test("SH53 retention waits for an unavailable coordinator", () => {

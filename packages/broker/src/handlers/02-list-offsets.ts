@@ -77,7 +77,7 @@ export const listOffsets: Handler = (parts, request, _from, reply) => {
       }
       waiting += 1;
       if (changed && partition.isLeader) {
-        previewRetention(parts.runtime, partition, changed, response, done);
+        previewRetention(parts.runtime, parts.shares.retention, partition, changed, response, done);
         return response;
       }
       const reader = { asReplica: body.replicaId >= 0, readsCommitted: body.isolationLevel === READ_COMMITTED };

@@ -14,6 +14,7 @@ import {
 } from "@vitrine/protocol/types";
 import type { Partition } from "@vitrine/replication";
 import type { Runtime } from "../runtime/runtime.ts";
+import type { RetentionHolds } from "../shares/retention-holds.ts";
 
 /** Proposed changes to a topic's configs. A null value removes the override. */
 export type SettingChanges = readonly (readonly [name: string, value: string | null])[];
@@ -31,11 +32,13 @@ export function previewedChanges(request: ListOffsetsRequest): SettingChanges | 
  */
 export function previewRetention(
   runtime: Runtime,
-  { log }: Partition,
+  holds: RetentionHolds,
+  partition: Partition,
   config: TopicConfig,
   response: ListOffsetsResponseListOffsetsPartitionResponse,
   done: () => void,
 ): void {
+  const { log } = partition;
   const { logStartOffset: logStart, highWatermark } = log;
   const settle = (offset: number, bytes: number) => {
     response.offset = offset;
@@ -59,7 +62,9 @@ export function previewRetention(
   };
   if (config.retentionMs < 0) bySize(logStart);
   else
-    runtime.findTimeRetentionOffset(log, runtime.clock.wallMs() - config.retentionMs, (timeOffset) =>
-      bySize(timeOffset ?? logStart),
-    );
+    runtime.findTimeRetentionOffset(log, runtime.clock.wallMs() - config.retentionMs, (timeOffset) => {
+      const expiredOffset = Math.min(timeOffset ?? logStart, highWatermark);
+      if (expiredOffset <= logStart) bySize(logStart);
+      else holds.preview(partition, expiredOffset, bySize);
+    });
 }

@@ -27,6 +27,8 @@ const SKIP_LAG: QueueSkipLag = { type: "skip_lag" };
 const CACHE_MS = 1_000;
 /** For loading and scanning one share partition. The next check continues the scan. */
 const WAIT_MS = 30_000;
+/** For each of a preview's two waits, which must end before its client's timeout. */
+const PREVIEW_WAIT_MS = 1_500;
 /** An unavailable coordinator can affect every topic, so it must not stop retention until the disks are full. */
 const UNKNOWN_MS_MAX = 3_600_000;
 
@@ -53,8 +55,9 @@ type OnLimit = (offset: number, reason: string) => void;
 export class RetentionHolds {
   readonly #dependencies: Dependencies;
   #cached: { readonly consumers: Consumers; readonly untilMs: number } | null = null;
-  /** Bounded by the checks that retention runs at once. */
-  readonly #waiting: ((consumers: Consumers) => void)[] = [];
+  /** Bounded by the checks that retention runs at once, and by the previews in progress. */
+  readonly #waiting = new Set<(consumers: Consumers) => void>();
+  #isQuerying = false;
   /** The topics of each queue that had any at its last successful query. */
   readonly #topicIds = new Map<string, ReadonlySet<Uuid>>();
   readonly #postponed = new WeakMap<Partition, { readonly leaderEpoch: number; readonly sinceMs: number }>();
@@ -68,10 +71,7 @@ export class RetentionHolds {
   limit(partition: Partition, expiredOffset: number, onLimit: OnLimit): void {
     this.#withConsumers(({ startOffsets, unavailable }) => {
       const isComplete = unavailable.values().every((id) => this.#topicIds.get(id)?.has(partition.topicId) === false);
-      const at = { topicId: partition.topicId, partitionIndex: partition.index };
-      const opened = [...(startOffsets.get(partition.log.descriptor.key) ?? [])]
-        .filter(([, startOffset]) => startOffset < expiredOffset)
-        .map(([groupId]) => this.#dependencies.open(groupId, at));
+      const opened = this.#openBehind(partition, expiredOffset, startOffsets);
       const shares = opened.filter((share) => share instanceof HostedShare);
       const tryComplete = (_nowMs: number, isExpired: boolean) => {
         const progress = shares.map((share) => prepare(share, expiredOffset));
@@ -93,6 +93,47 @@ export class RetentionHolds {
         nowMs,
       );
     });
+  }
+
+  /**
+   * Calls `onOffset` once, with the limit that `limit` would set for unfinished jobs. A queue whose state is not known
+   * in time holds nothing here, because a preview must not understate a deletion (SH56).
+   */
+  preview(partition: Partition, expiredOffset: number, onOffset: (offset: number) => void): void {
+    const { runtime, purgatory } = this.#dependencies;
+    const use = ({ startOffsets }: Consumers) => {
+      const opened = this.#openBehind(partition, expiredOffset, startOffsets);
+      const shares = opened.filter((share) => share instanceof HostedShare);
+      const tryComplete = (_nowMs: number, isExpired: boolean) => {
+        const progress = shares.map((share) => prepare(share, expiredOffset));
+        if (!isExpired && progress.includes("pending")) return false;
+        let offset = expiredOffset;
+        for (const [index, { machine, delays }] of shares.entries()) {
+          if (!machine || !delays) continue;
+          offset = Math.min(offset, machine.previewRetainedOffset(expiredOffset, nowOf(runtime)));
+          if (progress[index] === "full") offset = Math.min(offset, delays.nextOffset);
+        }
+        onOffset(offset);
+        return true;
+      };
+      const { nowMs } = runtime;
+      if (tryComplete(nowMs, false)) return;
+      purgatory.park({ deadlineMs: nowMs + PREVIEW_WAIT_MS, keys: shares.map(({ key }) => key), tryComplete }, nowMs);
+    };
+    this.#withConsumers(use);
+    if (!this.#waiting.has(use)) return;
+    const giveUp = (_nowMs: number, isExpired: boolean) => {
+      if (isExpired && this.#waiting.delete(use)) onOffset(expiredOffset);
+      return isExpired;
+    };
+    purgatory.park({ deadlineMs: runtime.nowMs + PREVIEW_WAIT_MS, keys: [], tryComplete: giveUp }, runtime.nowMs);
+  }
+
+  #openBehind(partition: Partition, expiredOffset: number, startOffsets: Consumers["startOffsets"]) {
+    const at = { topicId: partition.topicId, partitionIndex: partition.index };
+    return [...(startOffsets.get(partition.log.descriptor.key) ?? [])]
+      .filter(([, startOffset]) => startOffset < expiredOffset)
+      .map(([groupId]) => this.#dependencies.open(groupId, at));
   }
 
   #postpones(partition: Partition, isKnown: boolean): boolean {
@@ -121,7 +162,9 @@ export class RetentionHolds {
   #withConsumers(use: (consumers: Consumers) => void): void {
     const { runtime, calls, loaded } = this.#dependencies;
     if (this.#cached && runtime.nowMs < this.#cached.untilMs) return use(this.#cached.consumers);
-    if (this.#waiting.push(use) > 1) return;
+    this.#waiting.add(use);
+    if (this.#isQuerying) return;
+    this.#isQuerying = true;
     const queueIds = new Set(this.#queueIds());
     const { topicsById } = this.#dependencies.image();
     // A queue resumes on a topic that was created again, which has another id.
@@ -142,7 +185,10 @@ export class RetentionHolds {
       for (const { partition, groupId, machine } of loaded)
         if (machine) add(partition.log.descriptor.key, groupId, machine.startOffset);
       this.#cached = { consumers, untilMs: runtime.nowMs + CACHE_MS };
-      for (const waiting of this.#waiting.splice(0)) waiting(consumers);
+      const waiting = [...this.#waiting];
+      this.#waiting.clear();
+      this.#isQuerying = false;
+      for (const resume of waiting) resume(consumers);
     };
     if (pending === 0) return finish();
     for (const [coordinator, groupIds] of byCoordinator) {

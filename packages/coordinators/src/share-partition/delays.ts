@@ -1,7 +1,7 @@
-/** Delays that producers set, ending a delay early, and protecting delayed records from retention (SP70 to SP73). */
+/** Delays that producers set, ending a delay early, and protecting delayed records from retention (SP70 to SP74). */
 import type { SettleResult } from "@vitrine/protocol/types";
 import { OVERDUE_MS_MAX, RUNS_MAX } from "./limits.ts";
-import { recordState } from "./record-state.ts";
+import { type RecordState, recordState } from "./record-state.ts";
 import type { Records } from "./records.ts";
 import type { InitialDelay, Now } from "./types.ts";
 
@@ -42,11 +42,19 @@ export function retainedOffset(records: Records, expiredOffset: number, now: Now
   records.expired = { offset: expiredOffset, wallMs: Math.floor(now.wallMs) };
   let retained = expiredOffset;
   for (const run of runs.slice(records.logStartOffset, expiredOffset - 1)) {
-    const { phase, availableAtMs } = run.state;
-    if (availableAtMs === 0) continue;
-    const isOverdue = phase === "available" && now.wallMs >= availableAtMs + OVERDUE_MS_MAX;
-    if (isOverdue && !records.isArchivingFull) records.fail(run, OVERDUE);
+    if (run.state.availableAtMs === 0) continue;
+    if (isOverdue(run.state, now) && !records.isArchivingFull) records.fail(run, OVERDUE);
     retained = Math.min(retained, run.firstOffset);
   }
   return retained;
+}
+
+/** Like `retainedOffset`, once that has failed the overdue records, but changes nothing (SP74). */
+export function previewRetainedOffset({ runs, logStartOffset }: Records, expiredOffset: number, now: Now): number {
+  const expired = runs.slice(logStartOffset, expiredOffset - 1);
+  return expired.find(({ state }) => state.availableAtMs > 0 && !isOverdue(state, now))?.firstOffset ?? expiredOffset;
+}
+
+function isOverdue({ phase, availableAtMs }: RecordState, now: Now): boolean {
+  return phase === "available" && now.wallMs >= availableAtMs + OVERDUE_MS_MAX;
 }

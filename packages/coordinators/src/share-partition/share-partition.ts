@@ -7,7 +7,7 @@ import type {
   ShareState,
   ShareStateUpdate,
 } from "@vitrine/protocol/types";
-import { delayUnread, retainedOffset } from "./delays.ts";
+import { delayUnread, previewRetainedOffset, retainedOffset } from "./delays.ts";
 import { acquireForLease, nextLeaseOffset } from "./lease-acquisition.ts";
 import { settle } from "./lease-settlement.ts";
 import { REJECTED, Records } from "./records.ts";
@@ -118,6 +118,10 @@ export class SharePartition implements SharePartitionMachine {
 
   retainedOffset(expiredOffset: number, now: Now): number {
     return retainedOffset(this.#records, expiredOffset, now);
+  }
+
+  previewRetainedOffset(expiredOffset: number, now: Now): number {
+    return previewRetainedOffset(this.#records, expiredOffset, now);
   }
 
   tick(now: Now): void {

@@ -127,6 +127,8 @@ export interface SharePartitionMachine {
   delayUnread(delay: InitialDelay, now: Now): void;
   /** The offset below which retention may delete, if the records below `expiredOffset` are old enough. */
   retainedOffset(expiredOffset: number, now: Now): number;
+  /** The same for a retention that is only proposed, so it changes nothing. */
+  previewRetainedOffset(expiredOffset: number, now: Now): number;
   /** The lowest offset in the log that waits for the dead-letter topic; Infinity if there is none. */
   readonly archivingOffset: number;
 
