@@ -67,8 +67,8 @@ export type SettleAction =
   | { readonly type: "return" }
   /** Ends the record's delay. It needs no receipt: only the offset counts. "redelivered" means that it is locked. */
   | { readonly type: "run_now" }
-  /** There is no record at the offset. */
-  | { readonly type: "gap" };
+  /** The offset has no record for this queue. With `isRemoved` the log has none either, so it counts as lost. */
+  | { readonly type: "gap"; readonly isRemoved?: boolean };
 
 /**
  * A ShareAcknowledge request has the tag `{"type":"settle"}`, and an array of settlements on each partition. The

@@ -112,14 +112,15 @@ export function queueContract(served: () => Served, brokers: "vitrine" | "kafka"
     );
   });
 
-  test("QU11 offsets that compaction removed are skipped", async () => {
+  test("QU11 offsets that compaction removed are skipped, and counted as lost", async () => {
     const config = { "cleanup.policy": "compact", "segment.ms": "100", "min.cleanable.dirty.ratio": "0.001" };
     await createTopic(served(), "compacted", { config });
     const write = (records: object[]) => callJson(served(), "POST", "/topics/compacted/records", records);
     const repeated = Array.from({ length: 300 }, (_, index) => ({ key: "same", value: `old ${index}` }));
     await write([{ key: "first", value: "first" }, ...repeated, { key: "same", value: "last" }]);
+    let rolls = 0;
     const isCompacted = async () => {
-      await write([{ key: "roll", value: "roll" }]);
+      await write([{ key: `roll ${rolls++}`, value: "roll" }]);
       return (await valuesOf(served(), "compacted"))[1] === "last";
     };
     await waitFor(isCompacted, { what: "compaction", everyMs: 200 });
@@ -127,7 +128,7 @@ export function queueContract(served: () => Served, brokers: "vitrine" | "kafka"
     const jobs = [...(await queue.take(1)), ...(await queue.take(1))];
     expect(values(jobs)).toEqual(["first", "last"]);
     await queue.acceptAll(jobs);
-    await queue.expectState({ accepted: counted(2), in_flight: counted(0), failed: counted(0), lost: counted(0) });
+    await queue.expectState({ accepted: counted(2), in_flight: counted(0), failed: counted(0), lost: counted(300) });
   });
 
   test("KAFKA-20183 any name is a queue name, and records arrive as the read routes show them", async () => {

@@ -54,7 +54,7 @@ const JobCounts = {
   delayed: Count("jobs whose delay has not ended"),
   accepted: Count("jobs accepted so far"),
   failed: Count("jobs rejected or out of deliveries so far"),
-  lost: Count("offsets that retention removed before they were processed"),
+  lost: Count("offsets that retention, compaction or a record deletion removed before they were processed"),
   oldest_age_ms: Count("age of the oldest waiting job, or 0 if none is waiting"),
 };
 

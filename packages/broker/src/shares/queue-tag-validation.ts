@@ -80,14 +80,15 @@ function settlementOf({ offset, leaseId, deliveryCount, stateEpoch, action: valu
   return typeof action === "string" ? action : { offset, leaseId, deliveryCount, stateEpoch, action };
 }
 
-function actionOf({ type, delayMs, reason, lockMs }: Fields): SettleAction | string {
+function actionOf({ type, delayMs, reason, lockMs, isRemoved }: Fields): SettleAction | string {
   switch (type) {
     case "reopen":
     case "accept":
     case "run_now":
     case "return":
-    case "gap":
       return { type };
+    case "gap":
+      return { type, isRemoved: isRemoved === true };
     case "release":
       if (delayMs !== null && !isInteger(delayMs, 0, QUEUE_LIMITS.delayMaxMs))
         return `The delay must be null, or 0 to ${QUEUE_LIMITS.delayMaxMs} ms.`;

@@ -35,8 +35,9 @@ export function acquireForLease(
 
     // This continues after the maximum is reached, so that the marker after a job is not counted as waiting.
     if (offset < batch.firstOffset || batch.kind !== "data") {
-      const lastOffset = batch.kind === "data" ? batch.firstOffset - 1 : batch.lastOffset;
-      records.skip(offset, lastOffset);
+      const isRemoved = offset < batch.firstOffset;
+      const lastOffset = isRemoved ? batch.firstOffset - 1 : batch.lastOffset;
+      records.skip(offset, lastOffset, isRemoved ? "removed" : "undeliverable");
       offset = lastOffset + 1;
       continue;
     }

@@ -67,7 +67,8 @@ export function settle(records: Records, settlement: Settlement, endOffset: numb
       records.accept(span);
       return OK;
     case "gap":
-      records.complete(span);
+      if (action.isRemoved === true) records.lose(span);
+      else records.complete(span);
       return OK;
     case "reject":
       records.fail(delivery(), action.reason ?? REJECTED);

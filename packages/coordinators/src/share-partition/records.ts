@@ -35,6 +35,8 @@ export class Records {
   hasOnlyRemovedBatches = false;
   /** SP72: at the last check, the records below this offset were past their retention time. */
   expired = { offset: 0, wallMs: 0 };
+  /** SP8: the markers that sessions have acquired. Bounded by the span of open offsets (SP10). */
+  readonly markers = new Set<number>();
   readonly #totals: { -readonly [Name in keyof ShareTotals]: number };
   #takenSequence: number;
   #hasChanges: boolean;
@@ -105,10 +107,27 @@ export class Records {
     this.#store(span, COMPLETE);
   }
 
-  /** Completes the available and unread offsets of a span that has no deliverable record. It may cross runs. */
-  skip(firstOffset: number, lastOffset: number): void {
+  lose(span: Span): void {
+    this.#totals.lost += lengthOf(span);
+    this.complete(span);
+  }
+
+  /** Completes offsets for which a session found no record. Only those of markers are not lost (SP8). */
+  completeGap(span: Span): void {
+    for (let offset = span.firstOffset; offset <= span.lastOffset; offset++)
+      if (!this.markers.has(offset)) this.#totals.lost += 1;
+    this.complete(span);
+  }
+
+  /**
+   * Completes the available and unread offsets of a span that has no deliverable record. It may cross runs. Records
+   * that were removed from the log are lost (SP5).
+   */
+  skip(firstOffset: number, lastOffset: number, cause: "removed" | "undeliverable"): void {
     for (const run of this.runs.slice(firstOffset, lastOffset)) {
-      if (run.state.phase === "available" || run.state.phase === "unread") this.complete(run);
+      if (run.state.phase !== "available" && run.state.phase !== "unread") continue;
+      if (cause === "removed") this.lose(run);
+      else this.complete(run);
     }
   }
 
@@ -177,8 +196,7 @@ export class Records {
         this.fail(run, REMOVED);
         continue;
       }
-      this.#totals.lost += lengthOf(run);
-      this.complete(run);
+      this.lose(run);
     }
     if (hadBatches && runs.size === 0) this.hasOnlyRemovedBatches = true;
   }

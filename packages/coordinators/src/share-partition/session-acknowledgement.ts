@@ -84,7 +84,7 @@ export function acknowledge(
       else if (type === TYPE.reject) records.fail(run, REJECTED);
       else if (type === TYPE.renew)
         records.lock(run, batch, deliveryCount, holder!, now.nowMs + settings.lockDurationMs);
-      else records.complete(run);
+      else records.completeGap(run);
     }
   }
   return null;

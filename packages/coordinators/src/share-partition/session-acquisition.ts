@@ -36,7 +36,7 @@ export function acquireForSession(
   if (remaining <= 0) return [];
   const lastOffset = Math.min(batches.at(-1)!.lastOffset, room > 0 ? Infinity : runs.endOffset - 1);
   let offset = batches[0]!.firstOffset;
-  records.skip(fetchOffset, offset - 1);
+  records.skip(fetchOffset, offset - 1, "removed");
 
   const fetch = { records, session, batches, deadlineMs: now.nowMs + settings.lockDurationMs };
   const acquired: AcquiredRange[] = [];
@@ -66,7 +66,17 @@ export function acquireForSession(
     }
     offset = span.lastOffset + 1;
   }
+  rememberMarkers(records, batches, acquired.at(-1)?.lastOffset ?? -1);
   return withoutAborted(records, acquired, batches);
+}
+
+/** SP8: a consumer acknowledges a marker as a gap, like a record that compaction removed. */
+function rememberMarkers({ markers, runs }: Records, batches: readonly LogBatch[], lastAcquiredOffset: number): void {
+  for (const offset of markers) if (offset < runs.startOffset) markers.delete(offset);
+  for (const { kind, firstOffset, lastOffset } of batches) {
+    if (kind !== "control") continue;
+    for (let offset = firstOffset; offset <= Math.min(lastOffset, lastAcquiredOffset); offset++) markers.add(offset);
+  }
 }
 
 /** SP13: the delivery count from which a record may be what makes its consumers fail. */

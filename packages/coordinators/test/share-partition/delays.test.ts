@@ -36,3 +36,40 @@ it("SP6 a delayed record that is deleted becomes a dead letter", () => {
   h.partition.advanceLogStart(2);
   expect(h.status()).toMatchObject({ archiving: 1, totals: { failed: 1, lost: 1 } });
 });
+
+it("SP74 a preview finds the retained offset, and neither fails an overdue record nor waits for it", () => {
+  const h = new Harness([3]);
+  h.settle(h.receive(1)[0], release(500));
+  expect(h.partition.previewRetainedOffset(3, h.now)).toBe(0);
+  h.pass(500 + OVERDUE_MS_MAX);
+  expect(h.partition.previewRetainedOffset(3, h.now)).toBe(3);
+  expect(h.status()).toMatchObject({ waiting: 3, totals: { failed: 0 } });
+});
+
+it.for(["lease", "session"])("SP5 compacted records are lost, delayed or not, and markers are not: %s", (type) => {
+  const h = new Harness([1, 1]);
+  h.append(1, "control");
+  h.append(1);
+  h.partition.delayUnread({ firstOffset: 0, lastOffset: 0, availableAtMs: h.now.wallMs + 500 }, h.now);
+  h.log.splice(0, 2);
+  h.pass(500);
+  if (type === "lease") h.settle(h.receive(5)[0], { type: "accept" });
+  else {
+    h.fetch("a");
+    h.ack("a", [2, 3, 0, 1]);
+  }
+  h.write();
+  expect(h.stored).toMatchObject({ startOffset: 4, totals: { accepted: 1, failed: 0, lost: 2 } });
+});
+
+it("SP8 a record that was compacted out of its batch is lost once, and a copy for another queue is not", () => {
+  const h = new Harness([3]);
+  const [removed, foreign] = h.receive(2);
+  h.settle(removed, { type: "gap", isRemoved: true });
+  h.settle(removed, { type: "gap", isRemoved: true });
+  h.settle(foreign, { type: "gap" });
+  expect(h.status().totals.lost).toBe(1);
+  h.fetch("a");
+  h.ack("a", [2, 2, 0]);
+  expect(h.status().totals).toEqual({ accepted: 0, failed: 0, lost: 2 });
+});

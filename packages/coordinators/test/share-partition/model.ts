@@ -2,7 +2,7 @@
 import type { Settlement, ShareState } from "@vitrine/protocol/types";
 import type { Acquirer, LogBatch, ShareSettings } from "../../src/share-partition/index.ts";
 import { decodeLease } from "../../src/share-partition/stored-lease.ts";
-import { ACCEPT, type Range, REJECT, RELEASE, RENEW } from "./harness.ts";
+import { ACCEPT, GAP, type Range, REJECT, RELEASE, RENEW } from "./harness.ts";
 
 interface Cell {
   phase: "waiting" | "in_flight" | "delayed" | "archiving" | "complete";
@@ -13,6 +13,7 @@ interface Cell {
   isReleased: boolean;
   untilMs: number;
   wasDelayed: boolean;
+  isMarker: boolean;
   /** The delivery that failed the record. */
   failedAt: number | null;
 }
@@ -25,6 +26,7 @@ const unread = (): Cell => ({
   isReleased: false,
   untilMs: 0,
   wasDelayed: false,
+  isMarker: false,
   failedAt: null,
 });
 
@@ -86,7 +88,7 @@ export class Model {
     const suspect = Math.max(2, Math.ceil(limit / 2));
     let left = Math.min(max, this.#room > 0 ? this.#room : this.#end - from);
     const last = Math.min(batches.at(-1)!.lastOffset, this.#room > 0 ? Infinity : this.#end - 1);
-    for (const offset of offsetsOf(from, batches[0]!.firstOffset - 1)) this.#skip(offset);
+    for (const offset of offsetsOf(from, batches[0]!.firstOffset - 1)) this.#skip(offset, true);
     const groups: number[][] = [];
     for (let offset = batches[0]!.firstOffset; offset <= last && left > 0; offset++) {
       const { phase, batch } = this.at(offset);
@@ -129,6 +131,8 @@ export class Model {
       for (const at of taken) this.#lock(at, session, this.at(at).count + 1, this.settings.lockDurationMs);
       left -= taken.length;
     }
+    for (const { firstOffset, lastOffset } of batches.filter(({ kind }) => kind === "control"))
+      for (const at of groups.flat()) if (firstOffset <= at && at <= lastOffset) this.at(at).isMarker = true;
     for (const { firstOffset, lastOffset } of batches.filter(({ kind }) => kind === "aborted"))
       for (const at of groups.flat()) if (firstOffset <= at && at <= lastOffset) this.at(at).phase = "complete";
     return groups.flatMap((group) => this.#ranges(group.filter((at) => this.at(at).phase === "in_flight")));
@@ -142,7 +146,7 @@ export class Model {
       const cell = this.at(offset);
       if (cell.phase !== "waiting") continue;
       if (!batches.some((log) => log.kind === "data" && log.firstOffset <= offset && offset <= log.lastOffset)) {
-        this.#skip(offset);
+        this.#skip(offset, !batches.some((log) => log.firstOffset <= offset && offset <= log.lastOffset));
         continue;
       }
       const isLast = cell.count > 0 && cell.count + 1 >= this.settings.deliveryCountLimit;
@@ -177,6 +181,7 @@ export class Model {
       else if (type === REJECT) this.#fail(cell);
       else cell.phase = "complete";
       if (type === ACCEPT) this.totals.accepted += 1;
+      if (type === GAP && !cell.isMarker) this.totals.lost += 1;
     }
     return null;
   }
@@ -215,6 +220,7 @@ export class Model {
     else if (action.type === "extend") this.#lock(offset, holder, deliveryCount, action.lockMs!);
     else cell.phase = "complete";
     if (action.type === "accept") this.totals.accepted += 1;
+    if (action.type === "gap" && action.isRemoved === true) this.totals.lost += 1;
     return "ok";
   }
 
@@ -272,8 +278,10 @@ export class Model {
     return this.at(offset);
   }
 
-  #skip(offset: number): void {
-    if (this.at(offset).phase === "waiting") this.#touch(offset).phase = "complete";
+  #skip(offset: number, isRemoved: boolean): void {
+    if (this.at(offset).phase !== "waiting") return;
+    this.#touch(offset).phase = "complete";
+    if (isRemoved) this.totals.lost += 1;
   }
 
   #lock(offset: number, holder: Acquirer, count: number, lockMs: number): void {

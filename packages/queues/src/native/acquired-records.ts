@@ -47,7 +47,8 @@ export function acquiredOffsets(
       const record = recordForQueue(next, reader);
       return record === null ? { action: { type: "gap" }, gapsAfter: 0 } : { record };
     }
-    return { action: { type: "gap" }, gapsAfter: (next?.offset ?? batch.meta.lastOffset + 1) - offset - 1 };
+    const gapsAfter = (next?.offset ?? batch.meta.lastOffset + 1) - offset - 1;
+    return { action: { type: "gap", isRemoved: !batch.meta.isControl || offset < batch.meta.baseOffset }, gapsAfter };
   };
 
   for (const { firstOffset, lastOffset, deliveryCount } of ranges)

@@ -8,7 +8,10 @@ export const JOB_COUNTS = {
   in_flight: { label: "In flight", hint: "Jobs that a worker has locked" },
   delayed: { label: "Delayed", hint: "Released jobs whose delay has not ended" },
   dead: { label: "Dead", hint: "Jobs in the dead-letter topic that have not been redriven" },
-  lost: { label: "Lost", hint: "Offsets that retention or a record deletion removed before they were processed" },
+  lost: {
+    label: "Lost",
+    hint: "Offsets that retention, compaction or a record deletion removed before they were processed",
+  },
   oldest_age_ms: { label: "Oldest", hint: "Age of the oldest waiting job, by its timestamp" },
   lag: { label: "Lag", hint: "Jobs that are not complete: waiting, in flight or delayed" },
   accepted: { label: "Accepted", hint: "Jobs accepted so far" },

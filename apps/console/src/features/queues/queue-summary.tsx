@@ -59,8 +59,8 @@ export function QueueSummaryPanel({ detail }: { detail: QueueDetail }) {
       )}
       {lost !== null && lost > 0 && (
         <Notice tone="warn" testId="queue-lost-notice">
-          Retention or a record deletion removed {plural(lost, "unprocessed offset")}. To avoid losing jobs, raise the
-          topic's retention or add workers.
+          Retention, compaction or a record deletion removed {plural(lost, "unprocessed offset")}. To avoid losing jobs,
+          raise the topic's retention or compaction lag, or add workers.
         </Notice>
       )}
     </>

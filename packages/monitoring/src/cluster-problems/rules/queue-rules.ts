@@ -64,8 +64,9 @@ export function* queueFindings(
       severity: "critical",
       sinceMs: loss.sinceMs,
       title: `${label} lost ${amount(loss.failed, "job")}`,
-      evidence: ["Retention or a record deletion removed them before they were processed"],
-      nextStep: "Extend the topic's retention and send the jobs again if you need them, then dismiss this.",
+      evidence: ["Retention, compaction or a record deletion removed them before they were processed"],
+      nextStep:
+        "Extend the topic's retention or compaction lag and send the jobs again if you need them, then dismiss this.",
       dismiss: loss.dismiss,
     };
 
