@@ -31,6 +31,10 @@ for number in range(count):
         return written.pop()[:-2] + (rng.choice(["\n", "\r\n", "\r"]) if number % 7 == 0 else line_break)
 
     lines = [line(names)]
+    # People type quotes in unquoted names, which the writer never does.
+    if number % 5 == 0:
+        lines[0] = rng.choice(['5" pipe', 'a""', 'a"b"c"']) + separator + lines[0]
+        names = ["typed", *names]
     # One file is longer than the chunks in which the source reads.
     for _ in range(25_000 if number == 100 else rng.randint(1, 12)):
         lines.append(line([cell() for _ in names]))

@@ -8,6 +8,8 @@ function detect(chunks: readonly string[]) {
 }
 
 test.each([
+  ["a doubled quote in an unquoted cell is text", 'a"";b\n1;2\n', { separator: ";" }],
+  ["a doubled quote in an unquoted cell of the second row is text", 'a;b\n1,5"";2\n', { separator: ";" }],
   ["a quote after a space is text", 'id;size, "in;x\n1;2;3\n', { separator: ";" }],
   ["a comma in quotes after a space counts", 'a; b,c\n1,5; "x,y"\n', { separator: ";" }],
   [
@@ -15,6 +17,7 @@ test.each([
     '1\t{"a":"","b":2}\n2\t{"a":"","b":3}\n',
     { separator: "\t" },
   ],
+  ["unquoted JSON is not ambiguous", '1\t{"a":1,"b":2}\n2\t{"a":1,"b":3}\n', { separator: "\t" }],
   ["the second row chooses between two separators", "id;price,net\n1;2\n", { separator: ";" }],
   ["a row of empty quoted cells is skipped", '""\na;b\n1;2\n', { separator: ";" }],
   ["Excel's first line sets the separator", "sep=|\r\na,b|c\r\n", { separator: "|", index: 7, line: 2 }],
@@ -35,4 +38,8 @@ test.each([
   ["a row of empty quoted cells is sampled", 'a;b,c\n"";""\n1;2,5\n', { separator: ";" }],
 ])("in a complete text, %s", (_title, text, expected) => {
   expect(detectDialect(sampleRows(text, 1), null)).toMatchObject({ ambiguity: null, ...expected });
+});
+
+test("in a stream with a given separator, a quote after another separator does not delay the first record", () => {
+  expect(new CsvSampler({ separator: ";", headerLine: 1 }).push('a,"b;c\n')).toBe(true);
 });

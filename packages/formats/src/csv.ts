@@ -8,6 +8,8 @@ export interface SampleRow {
   readonly line: number;
   /** The row without the content of its quoted cells. */
   readonly text: string;
+  /** Separators at which a split gives a cell with text after its closing quote, as the comma in `{"a":1,"b":2}`. */
+  readonly malformedBy?: ReadonlySet<string>;
 }
 
 export type CsvAmbiguity =
@@ -25,7 +27,7 @@ export interface DetectedDialect {
 
 const separatorsIn = ({ text }: SampleRow) => SEPARATORS.filter((separator) => text.includes(separator));
 
-export function isSpaced(header: string, separator: string): boolean {
+function isSpaced(header: string, separator: string): boolean {
   const [, ...later] = header.split(separator);
   return later.length > 0 && later.every((cell) => cell.startsWith(" "));
 }
@@ -51,6 +53,8 @@ export function detectDialect(
     rows.every(({ text }) => text.split(one).length === header.text.split(one).length),
   );
   if (even.length === 1) return dialect(even[0]!);
+  const wellFormed = even.filter((one) => !header.malformedBy?.has(one));
+  if (wellFormed.length === 1) return dialect(wellFormed[0]!);
   // In "Name, first;City" the comma is part of a name, because a space follows it.
   const guess = first === "," && !/,(?! )/.test(header.text) ? second : first;
   return dialect(guess, { kind: "separator", header, candidates });
@@ -61,15 +65,26 @@ export function declaredSeparator(text: string): string | undefined {
   return /^"?sep=(.)"?[\r\n]/i.exec(text)?.[1];
 }
 
-/** The first ten non-empty rows of a text. A quote opens a cell, also after spaces, only if another one closes it. */
+const LINE_BREAK = /\r\n|\n|\r/g;
+
+const escaped = (text: string) => text.replaceAll(/[\\^$.*+?()[\]{}|]/g, String.raw`\$&`);
+
+/**
+ * Replaces each quoted cell with a letter, and a NUL for each of its line breaks. A quote opens a cell only at the
+ * start of one, also after spaces, and only if another quote closes it. Any other quote is text: `5" pipe`.
+ */
+export function maskQuotedCells(text: string, quote = '"', separators = SEPARATORS): string {
+  const mark = escaped(quote);
+  const cellStart = `(?:^|[\\r\\n]|${separators.map(escaped).join("|")}) *`;
+  const quoted = new RegExp(`${mark}(?<=${cellStart}${mark})[^${mark}]*(?:${mark}${mark}[^${mark}]*)*${mark}`, "g");
+  return text.replaceAll(quoted, (cell) => `q${"\0".repeat(cell.match(LINE_BREAK)?.length ?? 0)}`);
+}
+
+/** The first ten non-empty rows of a text. */
 export function sampleRows(text: string, firstLine: number): SampleRow[] {
-  const lineBreak = /\r\n|\n|\r/g;
-  const quoted = /(?<=^|[,;\t|\r\n] *)"[^"]*(?:""[^"]*)*"/g;
-  // Each quoted cell becomes a letter, and a NUL for each of its line breaks.
-  const reduced = text.replaceAll(quoted, (cell) => `q${"\0".repeat(cell.match(lineBreak)?.length ?? 0)}`);
   const rows: SampleRow[] = [];
   let line = firstLine;
-  for (const row of reduced.split(lineBreak)) {
+  for (const row of maskQuotedCells(text).split(LINE_BREAK)) {
     if (/[^\s,;|]/.test(row) && rows.push({ line, text: row }) === 10) break;
     line += row.split("\0").length;
   }
@@ -86,13 +101,15 @@ export interface CsvSamplerOptions {
 /** A streamed text is sampled up to its second row, or up to this many while no row has a separator. */
 const STREAMED_ROWS_MAX = 11;
 
+const emptyRow = (line: number) => ({ line, text: "", hasContent: false, malformedBy: new Set<string>() });
+
 /** Collects the first non-empty rows of a stream. It cannot look ahead, so a quote after a space is literal text. */
 export class CsvSampler {
   readonly #options: CsvSamplerOptions;
   readonly #rows: SampleRow[] = [];
   #separator: string | null;
   #start = { index: 0, line: 1 };
-  #row = { line: 1, text: "", hasContent: false };
+  #row = emptyRow(1);
   /** Enough of the first line to recognize `"sep=;"`. */
   #prefix = "";
   #index = 0;
@@ -101,6 +118,9 @@ export class CsvSampler {
   #isQuoted = false;
   /** A quote here would open a cell, or be the second of a doubled quote. */
   #mayOpen = true;
+  /** The separator before the current cell; empty in a row's first cell. */
+  #cellOpener = "";
+  #afterClosingQuote = false;
 
   constructor(options: CsvSamplerOptions) {
     this.#options = options;
@@ -132,12 +152,18 @@ export class CsvSampler {
     }
     if (this.#prefix.length < 8) this.#prefix += char;
     if (!this.#isQuoted) this.#row.text += char;
+    if (this.#afterClosingQuote && char !== '"' && char !== " " && !SEPARATORS.includes(char))
+      this.#row.malformedBy.add(this.#cellOpener);
+    this.#afterClosingQuote = char === '"' && this.#isQuoted;
     if (char === '"' && (this.#isQuoted || this.#mayOpen)) {
       this.#isQuoted = !this.#isQuoted;
       this.#mayOpen = true;
-    } else if (!this.#isQuoted && SEPARATORS.includes(char)) this.#mayOpen = true;
-    else {
-      this.#mayOpen = char === '"';
+    } else if (!this.#isQuoted && SEPARATORS.includes(char)) {
+      this.#mayOpen = (this.#separator ?? char) === char;
+      this.#cellOpener = char;
+    } else {
+      // Quotes are doubled only in a quoted cell. In `a""`, both are text.
+      this.#mayOpen = false;
       this.#row.hasContent ||= char !== " " && char !== '"';
     }
     return false;
@@ -148,8 +174,10 @@ export class CsvSampler {
     this.#separator ??= declared ?? null;
     const isSkipped = declared !== undefined || this.#isSkipping();
     const row = this.#row;
-    this.#row = { line: this.#line, text: "", hasContent: false };
+    this.#row = emptyRow(this.#line);
     this.#isQuoted = false;
+    this.#afterClosingQuote = false;
+    this.#cellOpener = "";
     this.#mayOpen = true;
     if (isSkipped) this.#start = { index: this.#index, line: this.#line };
     if (isSkipped || !row.hasContent) return false;

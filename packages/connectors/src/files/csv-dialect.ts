@@ -1,5 +1,5 @@
 /** Detects the separator and the header row of a CSV file (IO17). */
-import { detectDialect } from "@vitrine/formats/csv";
+import { detectDialect, maskQuotedCells } from "@vitrine/formats/csv";
 import { parse } from "csv-parse/sync";
 import { withoutMark } from "./file-text.ts";
 
@@ -22,8 +22,8 @@ export interface CsvSettings {
 
 /** Uses only the header row, so that a file is read the same way after it has grown or the task has restarted. */
 export function dialectOf(header: string | null, { separator: given, quote }: CsvSettings): CsvDialect {
-  const unquoted = (header ?? "").split(quote).filter((_, i) => i % 2 === 0);
-  const { separator, isSpaced } = detectDialect([{ line: 1, text: unquoted.join("") }], given);
+  const text = maskQuotedCells(withoutMark(header ?? ""), quote, given === null ? undefined : [given]);
+  const { separator, isSpaced } = detectDialect([{ line: 1, text }], given);
   return { separator, quote, isSpaced };
 }
 

@@ -1,6 +1,6 @@
 /** Buffers the start of a CSV body until its separator is known, and rejects an ambiguous one. */
 import { httpProblem } from "@vitrine/api";
-import { type CsvAmbiguity, CsvSampler, isSpaced } from "@vitrine/formats/csv";
+import { type CsvAmbiguity, CsvSampler } from "@vitrine/formats/csv";
 import { throwProblem } from "@vitrine/operations";
 
 /** By their names in the query parameter `separator`. */
@@ -45,11 +45,10 @@ export class CsvHead {
   }
 
   end(): CsvBeginning {
-    const { separator, ambiguity, index, line } = this.#sampler.end();
+    const { separator, isSpaced, ambiguity, index, line } = this.#sampler.end();
     if (ambiguity !== null) throwProblem(problemOf(ambiguity));
     const rest = Buffer.concat(this.#held).subarray(index);
-    const [firstLine = ""] = /[^\r\n]+/.exec(rest.toString("latin1")) ?? [];
-    return { separator, spaced: isSpaced(firstLine, separator), line, rest };
+    return { separator, spaced: isSpaced, line, rest };
   }
 }
 
