@@ -178,3 +178,19 @@ test("a non-UTF-8 row is rejected with its line number, unless its charset is de
   const unicodeText = Buffer.from("\ufeffid\tname\r\n1\tZoë\r\n", "utf16le");
   expect(await read([unicodeText])).toEqual(['{"id":"1","name":"Zoë"}']);
 });
+
+test.each([
+  ['a"";b\n1;2\n', { 'a""': "1", b: "2" }],
+  ['"a,b", c\n1, 2\n', { "a,b": "1", c: "2" }],
+  ['"a, b"\n 1\n', { "a, b": " 1" }],
+])("quotes in the header of %j do not change the separator or the spacing", async (text, row) => {
+  expect(await read([text])).toEqual([JSON.stringify(row)]);
+});
+
+test("a row of separators only is bounded", async () => {
+  const chunks = ["a,b\n1,2\n", ...Array.from({ length: 10 }, () => ",".repeat(100))];
+  expect(await read(chunks, { recordBytes: 100 })).toEqual([
+    '{"a":"1","b":"2"}',
+    expect.stringContaining("413 the row starting at line 3"),
+  ]);
+});

@@ -15,6 +15,8 @@ import type { CsvBeginning } from "./csv-head.ts";
 
 const LF = 0x0a;
 const CR = 0x0d;
+/** The parser's size limit ignores separators and quotes, so a row's raw size is limited to this multiple of it. */
+const RAW_SIZE_FACTOR = 3;
 
 export interface CsvOptions {
   /** From the Content-Type header. */
@@ -47,6 +49,8 @@ export class CsvBodySplitter implements BodySplitter<CsvPiece> {
   #columns: CsvColumns | null = null;
   /** The line on which the next row starts. */
   #line = 1;
+  /** Bytes parsed since the last chunk that completed a row. */
+  #openBytes = 0;
   /** A fatal parser error, thrown after the preceding rows have been returned. */
   #problem: Problem | null = null;
 
@@ -133,11 +137,15 @@ export class CsvBodySplitter implements BodySplitter<CsvPiece> {
     if (this.#problem !== null) throwProblem(this.#problem);
     const pieces: CsvPiece[] = [];
     const { promise: written, resolve } = Promise.withResolvers<Error | null | undefined>();
+    const line = this.#line;
     parser.write(text, resolve);
     // `write` parses synchronously, so the rows can be read before an error destroys the parser.
     for (let cells = read(parser); cells !== null; cells = read(parser)) this.#add(cells, pieces);
     const error = await written;
+    this.#openBytes = this.#line === line ? this.#openBytes + text.length : 0;
     if (error != null) this.#problem = this.#problemOf(error);
+    else if (this.#openBytes > RAW_SIZE_FACTOR * this.#options.recordBytes)
+      this.#problem = this.#problemOf(new CsvError("CSV_MAX_RECORD_SIZE", "the row is too long"));
     return pieces;
   }
 
