@@ -216,9 +216,6 @@ catalogs:
     mqtt-packet:
       specifier: 10.0.0
       version: 10.0.0
-    murmur-hash:
-      specifier: 2.0.1
-      version: 2.0.1
     node-rdkafka:
       specifier: 3.6.1
       version: 3.6.1
@@ -1330,9 +1327,6 @@ importers:
       better-sqlite3:
         specifier: 'catalog:'
         version: 13.2.0
-      murmur-hash:
-        specifier: 'catalog:'
-        version: 2.0.1
     devDependencies:
       '@types/better-sqlite3':
         specifier: 'catalog:'
@@ -4880,10 +4874,6 @@ packages:
 
   msgpackr@2.1.4:
     resolution: {integrity: sha512-TvP18sX5U3MXoHHSUZen/FagaNTEJObyb8OlnJcNbqN6Ux/oCwYJrHhCOzi31bItyW/Efz1IDnRDKQ23j4ZuvA==}
-
-  murmur-hash@2.0.1:
-    resolution: {integrity: sha512-Q6s2LhLsPbEheOtDWAjE19CSKT5uUVCofEpSus8Vzmk+HIffjTzvGJse+oiIS2sYAImvcsyBC0p4hRqyV8Jljg==}
-    engines: {node: '>=20.0.0'}
 
   nan@2.30.0:
     resolution: {integrity: sha512-P5mokDkSvCGBz6mZDD/2l+w9QoICRXdCyZ9ONGmTePr40oihJg3Kpn0YU3twKd6PJnwSlLBWNQeOT6yWEV2c4A==}
@@ -8971,8 +8961,6 @@ snapshots:
   msgpackr@2.1.4:
     optionalDependencies:
       msgpackr-extract: 3.0.7
-
-  murmur-hash@2.0.1: {}
 
   nan@2.30.0: {}
 

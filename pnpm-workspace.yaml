@@ -72,7 +72,6 @@ catalog:
   minisearch: 7.2.0
   mqtt: 5.17.0
   mqtt-packet: 10.0.0
-  murmur-hash: 2.0.1
   node-rdkafka: 3.6.1
   oidc-provider: 9.16.1
   openid-client: 6.9.1

@@ -1,5 +1,4 @@
 /** The values in a foreign-key join's subscription and response topics, in Java's formats. */
-import { hash128x64 } from "murmur-hash";
 import type { Serde } from "../../api/serde.ts";
 import {
   type BinaryString,
@@ -8,6 +7,7 @@ import {
   int32String,
   toBinaryString,
 } from "../../serdes/binary-string.ts";
+import { murmur3Hash128 } from "./murmur3.ts";
 
 /** The index is the instruction's byte. */
 const INSTRUCTIONS = ["unsubscribe", "unsubscribeAndRespond", "subscribeAndRespond", "subscribe"] as const;
@@ -30,7 +30,8 @@ export interface SubscriptionResponse {
   readonly primaryPartition?: number;
 }
 
-const HASH_OPTIONS = { seed: 104_729 };
+/** The default seed of Java's `Murmur3`. */
+const HASH_SEED = 104_729;
 const HASH_BYTES = 16;
 const SUBSCRIPTION_VERSION = 1;
 const RESPONSE_VERSION = 0;
@@ -42,10 +43,7 @@ const EMPTY_VALUE = 0x40;
 export const STALE_HASH: BinaryString = "\0".repeat(HASH_BYTES);
 
 export function hashOf(value: BinaryString): BinaryString {
-  const hex = hash128x64(fromBinaryString(value), HASH_OPTIONS) as string;
-  let hash = "";
-  for (let at = 0; at < hex.length; at += 8) hash += int32String(Number.parseInt(hex.slice(at, at + 8), 16));
-  return hash;
+  return murmur3Hash128(value, HASH_SEED);
 }
 
 export function encodeSubscription({ hash, instruction, primaryKey, primaryPartition }: Subscription): BinaryString {
