@@ -84,20 +84,22 @@ test.each(CLIENTS.filter(({ name }) => name === "librdkafka"))(
 /** The indented lines of the start-up summary that match. */
 const printed = (pattern: RegExp) => Array.from(cluster.output.matchAll(pattern), ([, line]) => line!);
 
-test("the printed curl and KafkaJS lines work", async () => {
+test("the printed curl and Node.js lines work", async () => {
   const [produce, read] = printed(/^ +(curl .*\/topics\/.*)$/gm);
   await exec("sh", ["-c", produce!], { cwd: ROOT });
   expect((await exec("sh", ["-c", read!], { cwd: ROOT })).stdout).toContain("hello");
-  const [kafka] = printed(/KafkaJS +(.*\n.*)/g);
-  const script = `const { Kafka } = require("kafkajs"), admin = ${kafka}.admin();
-    admin.connect().then(() => admin.listTopics()).then(console.log).finally(() => admin.disconnect());`;
+  const [producer] = printed(/Node\.js +(new .*\n.*\n.*)/g);
+  const script = `const { Producer } = require("@platformatic/kafka"), producer = ${producer};
+    producer.metadata({ topics: ["forbidden"] })
+      .then(({ topics }) => console.log([...topics.keys()])).finally(() => producer.close());`;
   expect((await exec(process.execPath, ["-e", script], { cwd: join(ROOT, "e2e") })).stdout).toContain("forbidden");
 });
 
 test.each(CLIENTS.filter(({ name }) => name === "kcat" || name === "librdkafka"))(
   "the printed line for $name works",
   async ({ name, worker }) => {
-    const python = `from confluent_kafka import Producer\nprint(${printed(/Python +(.*\n.*)/g)[0]}.list_topics().topics)`;
+    const [producer] = printed(/Python +(.*\n.*)/g);
+    const python = `from confluent_kafka import Producer\nprint(${producer}.list_topics().topics)`;
     const command = name === "kcat" ? ["sh", "-c", printed(/^ +(kcat .*)$/gm)[0]!] : [worker![0]!, "-c", python];
     expect((await exec(command[0]!, command.slice(1), { cwd: ROOT })).stdout).toContain("forbidden");
   },

@@ -27,8 +27,9 @@ export function clientLines(security: ReadySecurity, bootstrap: string): readonl
     `  Clients use SASL_SSL with SCRAM-SHA-512 or SCRAM-SHA-256, and trust ${trust}:`,
     `    Python   Producer({"bootstrap.servers": "${bootstrap}",`,
     `               **dict(line.rstrip("\\n").split("=", 1) for line in open(${raw(files.librdkafkaProperties)}))})`,
-    `    KafkaJS  new Kafka({ brokers: ["${bootstrap}"], ssl: { ca: fs.readFileSync(${raw(files.trust)}) },`,
-    `               sasl: { mechanism: "scram-sha-512", ...JSON.parse(fs.readFileSync(${raw(files.admin)})) } })`,
+    `    Node.js  new Producer({ clientId: "app", bootstrapBrokers: ["${bootstrap}"], // @platformatic/kafka`,
+    `               tls: { ca: fs.readFileSync(${raw(files.trust)}) },`,
+    `               sasl: { mechanism: "SCRAM-SHA-512", ...JSON.parse(fs.readFileSync(${raw(files.admin)})) } })`,
   ];
 }
 
