@@ -69,6 +69,7 @@ test("the examples of cli.md run as printed", async () => {
     /^retention\.ms +86400000 +topic$/m,
     "Deleted topic scratch.",
     /key=alice header\.region=EU value=\{"id":1,"total":250\}$/m,
+    "Produced 2 records to people.",
     "Produced 3 records to orders-copy.",
     '\n{"cents":9007199254740993}\n',
     /^billing +Empty +classic +0 /m,
@@ -122,6 +123,39 @@ describe("produce", () => {
     for (const { child } of [producer, consumer]) child.kill("SIGINT");
     expect(await consumer.finished).toMatchObject({ code: 130, stderr: "" });
     expect(await producer.finished).toMatchObject({ code: 130, stderr: expect.stringContaining("Produced 1 record") });
+  });
+
+  test("CSV rows are stored as by an HTTP upload, in several batches, and a malformed row stops them", async () => {
+    const rows = Array.from({ length: 6_000 }, (_, n) => `${n};"Zoë\r\n""${n}"""\r\n`);
+    const csv = `\ufeffid;note\r\n${rows.join("")}`;
+    writeFileSync(join(dir, "rows.csv"), `${csv}short\r\n1;later\r\n`);
+    await Promise.all(["csv-cli", "csv-http"].map((name) => createTopic(name, { partitions: 1 })));
+    const options = ["--format", "csv", "--key", "id", "--types", "infer", "--separator", ";", "-H", "from=file"];
+    const { code, stderr } = await run(["produce", "csv-cli", "-f", "rows.csv", ...options]);
+    expect(code).toBe(1);
+    expect(stderr).toMatch(/line 12002 has 1 cell.*\n.*Produced 6,?000 records to csv-cli\. Nothing after line 12001 /);
+    const upload = { method: "POST", headers: { "content-type": "text/csv" }, body: csv };
+    await (await cluster.fetch("/topics/csv-http/records?key=id&types=infer", upload)).text();
+    const consumed = async (topic: string) => (await run(["consume", topic, "-e", "-K", " "])).stdout;
+    expect(await consumed("csv-cli")).toBe(await consumed("csv-http"));
+    expect((await run(["consume", "csv-cli", "-e", "-v", "-n", "1"])).stdout).toContain("key=0 header.from=file");
+    expect((await run(["produce", "csv-cli", "--types", "infer"], "")).stderr).toContain("require --format csv");
+  });
+
+  test("CSV cells get the types of a schema, and a rejected row is reported with its line", async () => {
+    const fields = [
+      { name: "cents", type: "long" },
+      { name: "note", type: "string" },
+    ];
+    const body = JSON.stringify({ schema: JSON.stringify({ type: "record", name: "Row", fields }) });
+    const init = { method: "POST", headers: { "content-type": "application/json" }, body };
+    expect((await cluster.fetch("/services/schema_registry/subjects/csv-typed-value/versions", init)).ok).toBe(true);
+    const args = ["produce", "csv-typed", "--format", "csv", "--schema", "latest", "--key", "cents", "--json"];
+    const { stdout } = await run(args, 'cents;note\n\n9007199254740993;"Zoë,\n""7"""\nmany;x\n');
+    expect(JSON.parse(stdout)).toMatchObject({ written: 1, rejected: 1, errors: [{ line: 5 }] });
+    expect((await run(["consume", "csv-typed", "-e", "-d", "-K", " "])).stdout).toBe(
+      '9007199254740993 {"cents":9007199254740993,"note":"Zoë,\\n\\"7\\""}\n',
+    );
   });
 
   test("a failure reports the line and the number of records written", async () => {

@@ -51,12 +51,16 @@ function defineProduce(program: Command): void {
   const format = new Option(
     "--format <format>",
     "lines: one value per line (default); envelopes: one JSON record per line, as from `consume --json`; " +
-      "whole: one record",
-  ).choices(["lines", "envelopes", "whole"]);
+      "whole: one record; csv: one JSON object per row",
+  ).choices(["lines", "envelopes", "whole", "csv"]);
   dataCommand(program, "produce <topic>", "write records from standard input or a file", "print the result as JSON")
     .option("-f, --file <file>", "read this file instead of standard input")
     .addOption(format)
-    .addOption(new Option("-k, --key <key>", "key of every record that has none").conflicts("keySeparator"))
+    .addOption(
+      new Option("-k, --key <key>", "key of every record that has none; for CSV, the key column").conflicts(
+        "keySeparator",
+      ),
+    )
     .option(
       "-K, --key-separator <text>",
       "split each line into key and value at the first occurrence of this text; \\t is a tab",
@@ -69,6 +73,17 @@ function defineProduce(program: Command): void {
     .addOption(
       new Option("--keep-partition", "write consumed records to their original partition").conflicts("partition"),
     )
+    .optionsGroup("CSV options:")
+    .option("--separator <name>", "comma, semicolon, tab or pipe, or that character (default: detected)", csvSeparator)
+    .option("--header-line <n>", "line of the column names (default: the first non-empty line)", headerLine)
+    .option("--header-absent", "there are no column names: rows become JSON arrays, and --key is a column number")
+    .addOption(
+      new Option("--types <types>", "text: strings (default); infer: numbers and booleans, if lossless").choices([
+        "text",
+        "infer",
+      ]),
+    )
+    .option("--charset <name>", "encoding of input without a byte-order mark, such as windows-1252 (default: utf-8)")
     .optionsGroup("Schema options:")
     .option("--schema <schema>", "encode JSON values with a registered schema: latest, an ID, or SUBJECT:VERSION")
     .option("--message <name>", "Protobuf message of the values (default: the first in the schema)")
@@ -184,6 +199,22 @@ function separator(text: string): string {
     /\\(?:[tnr\\]|x[0-7][\da-fA-F])/g,
     (found) => JSON.parse(`"${found.replace("x", "u00")}"`) as string,
   );
+}
+
+function csvSeparator(text: string): string {
+  const characters = { comma: ",", semicolon: ";", tab: "\t", pipe: "|" };
+  const found = Object.entries(characters).find((spellings) => spellings.includes(separator(text)));
+  if (found === undefined) throw new InvalidArgumentError("Expected comma, semicolon, tab or pipe.");
+  return found[1];
+}
+
+/** The HTTP API's limit. */
+const HEADER_LINE_MAX = 1_000;
+
+function headerLine(text: string): number {
+  const line = integer(1)(text);
+  if (line > HEADER_LINE_MAX) throw new InvalidArgumentError(`Expected an integer of at most ${HEADER_LINE_MAX}.`);
+  return line;
 }
 
 function partitions(text: string, before: readonly number[] = []): number[] {

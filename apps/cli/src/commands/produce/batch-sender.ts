@@ -1,4 +1,4 @@
-/** Sends envelopes in bounded batches, one request at a time, and counts what happened to each record. */
+/** Sends records in bounded batches, one request at a time, and counts what happened to each record. */
 import type { ProduceReply, ReceiptLine } from "@vitrine/api";
 import type { CallOptions } from "@vitrine/live-client";
 import { ApiError, type ClusterApi, problemText, topicPath } from "@vitrine/app-server/cluster-api";
@@ -9,6 +9,21 @@ const BATCH_RECORDS_MAX = 5_000;
 const BATCH_BYTES_MAX = 1_000_000;
 const ERRORS_MAX = 10;
 
+export interface InputRecord {
+  readonly line: number;
+  /** Greater than `line` for a CSV row with line breaks in its cells. */
+  readonly lastLine: number;
+  /** An envelope, or a row if `csv` is set. */
+  readonly text: string;
+  /** `head` precedes the rows in each request. */
+  readonly csv?: { readonly head: string; readonly hasNames: boolean };
+}
+
+export interface InputError {
+  readonly line: number;
+  readonly message: string;
+}
+
 export interface ProduceTotals {
   written: number;
   rejected: number;
@@ -16,7 +31,7 @@ export interface ProduceTotals {
   unconfirmed: number;
   /** The last input line that was sent. */
   last_line: number;
-  readonly errors: { readonly line: number; readonly message: string }[];
+  readonly errors: InputError[];
 }
 
 export class BatchSender {
@@ -28,7 +43,7 @@ export class BatchSender {
   readonly #api: ClusterApi;
   readonly #path: string;
   readonly #query: NonNullable<CallOptions["query"]>;
-  #batch: { readonly line: number; readonly envelope: string }[] = [];
+  #batch: InputRecord[] = [];
   #bytes = 0;
 
   constructor(api: ClusterApi, topic: string, query: NonNullable<CallOptions["query"]>) {
@@ -37,28 +52,29 @@ export class BatchSender {
     this.#query = query;
   }
 
-  hasRoomFor(envelope: string): boolean {
-    return this.#batch.length < BATCH_RECORDS_MAX && this.#bytes + Buffer.byteLength(envelope) <= BATCH_BYTES_MAX;
+  hasRoomFor({ text }: InputRecord): boolean {
+    return this.#batch.length < BATCH_RECORDS_MAX && this.#bytes + Buffer.byteLength(text) <= BATCH_BYTES_MAX;
   }
 
-  add(line: number, envelope: string): void {
-    this.#batch.push({ line, envelope });
-    this.#bytes += Buffer.byteLength(envelope);
+  add(record: InputRecord): void {
+    this.#batch.push(record);
+    this.#bytes += Buffer.byteLength(record.text);
   }
 
   /** Returns false if any record was not written. Throws if the request as a whole failed. */
   async flush(): Promise<boolean> {
     const batch = this.#batch;
     if (batch.length === 0) return true;
-    const body = batch.map(({ envelope }) => envelope).join("\n");
-    const isLarge = this.#bytes > BATCH_BYTES_MAX;
+    const body = batch.map(({ text }) => text).join("\n");
+    const { csv } = batch[0]!;
+    const isLarge = csv === undefined && this.#bytes > BATCH_BYTES_MAX;
     this.#batch = [];
     this.#bytes = 0;
     const { totals } = this;
     const before = { ...totals };
-    totals.last_line = batch.at(-1)!.line;
+    totals.last_line = batch.at(-1)!.lastLine;
     try {
-      const receipts = await (isLarge ? this.#sendAlone(body) : this.#sendLines(body));
+      const receipts = await (isLarge ? this.#sendAlone(body) : this.#sendLines(body, csv));
       for (const receipt of receipts) this.#count(receipt, batch[receipt.n ?? 0]!.line);
     } catch (error) {
       if (error instanceof ApiError && error.problem.side_effects === "none") totals.rejected += batch.length;
@@ -69,9 +85,10 @@ export class BatchSender {
     return totals.written - before.written === batch.length;
   }
 
-  async #sendLines(body: string): Promise<ReceiptLine[]> {
+  async #sendLines(body: string, csv: InputRecord["csv"]): Promise<ReceiptLine[]> {
     const type = "application/x-ndjson";
-    const options = { body: `${body}\n`, contentType: type, accept: type, query: this.#query };
+    const contentType = csv === undefined ? type : `text/csv; header=${csv.hasNames ? "present" : "absent"}`;
+    const options = { body: `${csv?.head ?? ""}${body}\n`, contentType, accept: type, query: this.#query };
     const text = await this.#api.text("POST", this.#path, options);
     try {
       return text.split("\n").flatMap((line) => (line === "" ? [] : [JSON.parse(line) as ReceiptLine]));
@@ -92,7 +109,9 @@ export class BatchSender {
     if (error !== undefined) {
       // Without `n` the request was cut off; records without a receipt count as unconfirmed.
       if (n !== undefined && error.side_effects === "none") totals.rejected += records;
-      if (totals.errors.length < ERRORS_MAX) totals.errors.push({ line, message: problemText(error) });
+      // The server counts the lines of the request, not those of the input.
+      const message = problemText(error).replace(/^the row starting at line \d+/, "the row");
+      if (totals.errors.length < ERRORS_MAX) totals.errors.push({ line, message });
     } else if (partition !== undefined && offset !== undefined) {
       totals.written += records;
       this.lastOffsets.set(partition, last_offset ?? offset);

@@ -6,7 +6,7 @@ import { CommandError } from "@vitrine/app-server/command-error";
 import { isJson } from "../is-json.ts";
 
 export interface InputOptions {
-  readonly format?: "lines" | "envelopes" | "whole";
+  readonly format?: "lines" | "envelopes" | "whole" | "csv";
   readonly key?: string;
   readonly keySeparator?: string;
   readonly header?: readonly (readonly [string, string])[];

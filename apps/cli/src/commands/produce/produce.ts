@@ -7,10 +7,10 @@ import { CommandError, EXIT } from "@vitrine/app-server/command-error";
 import { escapeText } from "@vitrine/app-server/terminal-text";
 import { type CommonOptions, interruption, isAbort, print, warn } from "../run-command.ts";
 import { BatchSender } from "./batch-sender.ts";
-import { checkFirstLine, type InputOptions, toEnvelope } from "./input-record.ts";
-import { LineSplitter } from "./line-splitter.ts";
+import type { CsvInputOptions } from "./csv-reader.ts";
+import { type InputReader, lineReader } from "./input-reader.ts";
 
-interface ProduceOptions extends CommonOptions, InputOptions {
+interface ProduceOptions extends CommonOptions, CsvInputOptions {
   readonly file?: string;
   readonly message?: string;
   readonly keyMessage?: string;
@@ -21,14 +21,19 @@ const READ_AHEAD_BYTES = 512 * 1024;
 
 export async function produce(api: ClusterApi, topic: string, options: ProduceOptions): Promise<void> {
   checkOptions(options);
+  checkCsvOptions(options);
   const { partition, schema, message, keySchema: key_schema, keyMessage: key_message } = options;
-  const sender = new BatchSender(api, topic, { partition, schema, message, key_schema, key_message });
+  const isCsv = options.format === "csv";
+  // Only CSV needs the HTTP API's parser, so the other formats do not load it.
+  const read = isCsv ? (await import("./csv-reader.ts")).csvReader(options) : lineReader(options);
+  const csvQuery = isCsv && (schema ?? key_schema) !== undefined ? { key: options.key, types: options.types } : {};
+  const sender = new BatchSender(api, topic, { partition, schema, message, key_schema, key_message, ...csvQuery });
   // Fails now, and not after the user has typed a record.
   await api.json("GET", "/session");
   const signal = interruption();
   let isComplete = false;
   try {
-    isComplete = await sendInput(sender, options, signal);
+    isComplete = await sendInput(sender, read, options, signal);
     if (!isComplete) process.exitCode = EXIT.failed;
   } catch (error) {
     if (error instanceof CommandError) {
@@ -42,7 +47,10 @@ export async function produce(api: ClusterApi, topic: string, options: ProduceOp
     const others = warning.records > 1 ? ` and ${counted(warning.records - 1, "other record")}` : "";
     warn(`line ${warning.line}${others}: ${warning.message}`);
   }
-  for (const error of totals.errors) warn(`line ${error.line}: ${error.message}`);
+  for (const error of totals.errors) {
+    const namesLine = isCsv && error.message.includes(`line ${error.line} `);
+    warn(namesLine ? error.message : `line ${error.line}: ${error.message}`);
+  }
   const written = `Produced ${counted(totals.written, "record")} to ${topic}`;
   if (!isComplete) {
     const rejected = totals.rejected > 0 ? `; ${totals.rejected} rejected` : "";
@@ -69,38 +77,39 @@ function checkOptions({ format = "lines", keySeparator, crlf, tombstone, keepPar
   if (format !== "envelopes" && keepPartition) throw new CommandError("--keep-partition requires --format envelopes.");
 }
 
+function checkCsvOptions(options: ProduceOptions): void {
+  const { format, separator, headerLine, headerAbsent, types, charset, tombstone, header, schema, keySchema } = options;
+  if (format !== "csv") {
+    if ((separator ?? headerLine ?? headerAbsent ?? types ?? charset) === undefined) return;
+    throw new CommandError("--separator, --header-line, --header-absent, --types and --charset require --format csv.");
+  }
+  if (tombstone) throw new CommandError("--tombstone does not apply to --format csv.");
+  if (header !== undefined && (schema ?? keySchema) !== undefined)
+    throw new CommandError("With --format csv, --header cannot be combined with --schema or --key-schema.");
+}
+
 /** Returns whether every record was written. */
-async function sendInput(sender: BatchSender, options: ProduceOptions, signal: AbortSignal): Promise<boolean> {
+async function sendInput(
+  sender: BatchSender,
+  read: InputReader,
+  options: ProduceOptions,
+  signal: AbortSignal,
+): Promise<boolean> {
   const isFile = options.file !== undefined && options.file !== "-";
   const isTyped = !isFile && process.stdin.isTTY;
   if (isTyped) warn("Reading records from the terminal. Press Ctrl-D to finish.");
-  const splitter = new LineSplitter(options.format !== "whole");
-  let lineNumber = 1;
-  const send = async (lines: Iterable<Buffer>): Promise<boolean> => {
-    for (const envelope of envelopesOf(lines)) {
-      if (envelope instanceof CommandError) {
-        if (await sender.flush()) sender.totals.errors.push({ line: lineNumber, message: envelope.message });
+  const send = async (chunk: Buffer | null): Promise<boolean> => {
+    for (const item of await read(chunk)) {
+      if ("message" in item) {
+        if (await sender.flush()) sender.totals.errors.push(item);
         return false;
       }
-      if (!sender.hasRoomFor(envelope) && !(await sender.flush())) return false;
+      if (!sender.hasRoomFor(item) && !(await sender.flush())) return false;
       signal.throwIfAborted();
-      sender.add(lineNumber, envelope);
+      sender.add(item);
     }
     return sender.flush();
   };
-  function* envelopesOf(lines: Iterable<Buffer>): Generator<string | CommandError> {
-    try {
-      for (const line of lines) {
-        if (lineNumber === 1) for (const warning of checkFirstLine(line, options)) warn(warning);
-        const envelope = toEnvelope(line, options);
-        if (envelope !== null) yield envelope;
-        lineNumber++;
-      }
-    } catch (error) {
-      if (!(error instanceof CommandError)) throw error;
-      yield error;
-    }
-  }
 
   const source = isFile ? createReadStream(options.file) : process.stdin;
   const input = addAbortSignal(signal, new PassThrough({ readableHighWaterMark: READ_AHEAD_BYTES }));
@@ -110,11 +119,11 @@ async function sendInput(sender: BatchSender, options: ProduceOptions, signal: A
   const showsProgress = process.stderr.isTTY && !options.json;
   try {
     for await (const chunk of input) {
-      if (!(await send(splitter.push(chunk as Buffer)))) return false;
+      if (!(await send(chunk as Buffer))) return false;
       if (showsProgress)
         process.stderr.write(`${counted(sender.totals.written, "record")} written${isTyped ? "\n" : "\r"}`);
     }
-    return await send(splitter.end());
+    return await send(null);
   } finally {
     if (showsProgress && !isTyped) process.stderr.write("\u001b[K");
     source.destroy();

@@ -25,10 +25,12 @@ export interface CsvRecord {
 export type CsvTypes = "text" | "infer";
 
 export class CsvColumns {
+  /** Null without a header. */
+  readonly names: readonly string[] | null;
   /** The `"name":` prefix of each column. Null without a header, in which case rows become arrays. */
   readonly #members: readonly string[] | null;
   /** The column count. Extra empty cells are ignored, because many programs end each row with a separator. */
-  readonly #count: number;
+  readonly count: number;
   readonly #firstLine: number;
   readonly #key: number;
   readonly #types: CsvTypes;
@@ -39,8 +41,9 @@ export class CsvColumns {
    */
   constructor(first: CsvRow, options: { named: boolean; key: string | null; types: CsvTypes }) {
     const names = options.named ? namesOf(first) : null;
+    this.names = names;
     this.#members = names?.map((name) => `${JSON.stringify(name)}:`) ?? null;
-    this.#count = names?.length ?? first.cells.length;
+    this.count = names?.length ?? first.cells.length;
     this.#firstLine = first.line;
     this.#key = options.key === null ? -1 : keyColumn(options.key, names ?? first.cells.map((_, i) => String(i + 1)));
     this.#types = options.types;
@@ -49,13 +52,13 @@ export class CsvColumns {
   /** Fails with 422 for the wrong number of cells, and with 400 for invalid UTF-8. */
   record({ cells, line }: CsvRow): CsvRecord {
     if (
-      cells.length !== this.#count &&
-      (cells.length < this.#count || cells.slice(this.#count).some((cell) => cell !== ""))
+      cells.length !== this.count &&
+      (cells.length < this.count || cells.slice(this.count).some((cell) => cell !== ""))
     )
       throwProblem(this.#wrongCount(cells.length, line));
     let json = "";
     let key: Uint8Array | null = null;
-    for (let i = 0; i < this.#count; i++) {
+    for (let i = 0; i < this.count; i++) {
       const text = cellText(cells[i]!, line);
       if (i === this.#key && text !== "") key = Buffer.from(text);
       json += `${i === 0 ? "" : ","}${this.#members?.[i] ?? ""}${this.#types === "infer" ? inferred(text) : JSON.stringify(text)}`;
@@ -64,12 +67,12 @@ export class CsvColumns {
   }
 
   #wrongCount(found: number, line: number) {
-    const few = this.#count === 1 ? "; if that line is a title, specify the header line with header_line=N" : "";
+    const few = this.count === 1 ? "; if that line is a title, specify the header line with header_line=N" : "";
     return httpProblem({
       status: 422,
       slug: "wrong-cell-count",
       title: "Wrong number of CSV cells",
-      detail: `line ${line} has ${counted(found, "cell")}, but line ${this.#firstLine} has ${counted(this.#count, "column")}`,
+      detail: `line ${line} has ${counted(found, "cell")}, but line ${this.#firstLine} has ${counted(this.count, "column")}`,
       hint: `quote cells that contain the separator or a quote, and double the quotes inside them${few}`,
       extra: { line },
     });

@@ -1,0 +1,57 @@
+import { expect, test } from "vitest";
+import { type CsvInputOptions, csvReader } from "./csv-reader.ts";
+
+/** Returns `FIRST-LAST KEY VALUE` for each record, followed by any error. */
+async function read(chunks: readonly Buffer[], options: CsvInputOptions = {}): Promise<string[]> {
+  const reader = csvReader(options);
+  const out: string[] = [];
+  for (const chunk of [...chunks, null])
+    for (const item of await reader(chunk)) {
+      if ("message" in item) return [...out, `${item.line}: ${item.message}`];
+      const { key_b64: key = "", value_b64: value } = JSON.parse(item.text) as { key_b64?: string; value_b64: string };
+      const [keyText, valueText] = [key, value].map((text) => Buffer.from(text, "base64").toString());
+      out.push(`${item.line}-${item.lastLine} ${keyText} ${valueText}`);
+    }
+  return out;
+}
+
+const latin1 = (text: string) => [Buffer.from(text, "latin1")];
+
+test.each(["utf8", "utf16le"] as const)("rows in %s are the same wherever the chunks are cut", async (encoding) => {
+  const input = Buffer.from('\ufeffid;note\r\n7;"Zoë\r\n""x"";"\r\n\r\n;007', encoding);
+  for (let cut = 0; cut <= input.length; cut++)
+    expect(await read([input.subarray(0, cut), input.subarray(cut)], { key: "id", types: "infer" })).toEqual([
+      String.raw`2-3 7 {"id":7,"note":"Zoë\r\n\"x\";"}`,
+      '5-5  {"id":"","note":"007"}',
+    ]);
+});
+
+test.each<[string, CsvInputOptions, string]>([
+  ["Title\na,b\n1,2\n", { headerLine: 2 }, '3-3  {"a":"1","b":"2"}'],
+  ["1,5;2\n", { headerAbsent: true, separator: ";", key: "2" }, '1-1 2 ["1,5","2"]'],
+  ["a\nZo\xeb\n", { charset: "Windows-1252" }, '2-2  {"a":"Zoë"}'],
+])("%j with %j", async (text, options, record) => {
+  expect(await read(latin1(text), options)).toEqual([record]);
+});
+
+test.each([
+  ["3\n4,5\n", /^3: line 3 has 1 cell, but line 1 has 2 columns/],
+  ['3,"open\n4,5\n', /^3: .*a quote is not closed/],
+  ["3,\xeb\n4,5\n", /^3: line 3 is not UTF-8.*with --charset, for example windows-1252$/],
+])("the row before %j is returned, and none after it", async (text, error) => {
+  expect(await read(latin1(`a,b\n1,2\n${text}`))).toEqual(['2-2  {"a":"1","b":"2"}', expect.stringMatching(error)]);
+});
+
+test.each<[string, CsvInputOptions, RegExp]>([
+  ["a,b;c\n1,2;3\n", {}, /specify --separator comma or --separator semicolon$/],
+  ["Title\na,b\n", {}, /--header-line 2;.*--separator semicolon$/],
+  ["a,a", {}, /"a"; give every .* --header-line N;.* pass --header-absent$/],
+  ["id,b\n1,2\n", { key: "idd" }, /^--key idd must name a CSV column/],
+  ["a,b\n", { headerLine: 5 }, /after --header-line$/],
+  ["a\0,\0b\0", {}, /pass --charset utf-16le, or save it as UTF-8$/],
+  ["\xff\xfea", {}, /encoding with --charset$/],
+  ["\x1f\x8b", {}, /gzip file; decompress it first$/],
+  ["a\n", { charset: "none" }, /"none" is not supported/],
+])("the error for %j with %j names options, not HTTP parameters", async (text, options, message) => {
+  expect(await read(latin1(text), options).then(String, (error: Error) => error.message)).toMatch(message);
+});
