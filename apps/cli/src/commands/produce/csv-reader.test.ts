@@ -37,6 +37,7 @@ test.each<[string, CsvInputOptions, string]>([
 test.each([
   ["3\n4,5\n", /^3: line 3 has 1 cell, but line 1 has 2 columns/],
   ['3,"open\n4,5\n', /^3: .*a quote is not closed/],
+  ['"', /^3: the row starting at line 3 is incomplete/],
   ["3,\xeb\n4,5\n", /^3: line 3 is not UTF-8.*with --charset, for example windows-1252$/],
 ])("the row before %j is returned, and none after it", async (text, error) => {
   expect(await read(latin1(`a,b\n1,2\n${text}`))).toEqual(['2-2  {"a":"1","b":"2"}', expect.stringMatching(error)]);
@@ -54,4 +55,8 @@ test.each<[string, CsvInputOptions, RegExp]>([
   ["a\n", { charset: "none" }, /"none" is not supported/],
 ])("the error for %j with %j names options, not HTTP parameters", async (text, options, message) => {
   expect(await read(latin1(text), options).then(String, (error: Error) => error.message)).toMatch(message);
+});
+
+test("rows that were held for separator detection are returned before an error at the end", async () => {
+  expect(await read(latin1('a\n1\n"x'))).toEqual(['2-2  {"a":"1"}', expect.stringMatching(/^3: /)]);
 });

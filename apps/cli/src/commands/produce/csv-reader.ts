@@ -46,10 +46,12 @@ export function csvReader(options: CsvInputOptions): InputReader {
       }),
   );
   return async (chunk) => {
+    let rows: readonly CsvPiece[] = [];
     try {
-      return recordsOf(await (chunk === null ? splitter.end() : splitter.push(chunk)), options);
+      rows = await (chunk === null ? splitter.flush() : splitter.push(chunk));
+      return recordsOf(chunk === null ? [...rows, ...(await splitter.end())] : rows, options);
     } catch (error) {
-      return [inputErrorOf(error)];
+      return [...recordsOf(rows, options), inputErrorOf(error)];
     }
   };
 }

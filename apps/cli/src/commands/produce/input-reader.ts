@@ -5,7 +5,7 @@ import type { InputError, InputRecord } from "./batch-sender.ts";
 import { checkFirstLine, type InputOptions, toEnvelope } from "./input-record.ts";
 import { LineSplitter } from "./line-splitter.ts";
 
-/** An error is the last item, and ends the input. */
+/** The first error ends the input. */
 export type InputItems = Iterable<InputRecord | InputError>;
 
 /** Returns the records that a chunk completes. A null chunk is the end of the input. */

@@ -17,6 +17,8 @@ const LF = 0x0a;
 const CR = 0x0d;
 /** The parser's size limit ignores separators and quotes, so a row's raw size is limited to this multiple of it. */
 const RAW_SIZE_FACTOR = 3;
+/** The parser holds back a few bytes as lookahead. These blank lines make it complete the rows in them. */
+const LOOKAHEAD_PADDING = Buffer.alloc(8, LF);
 
 export interface CsvOptions {
   /** From the Content-Type header. */
@@ -51,6 +53,7 @@ export class CsvBodySplitter implements BodySplitter<CsvPiece> {
   #line = 1;
   /** Bytes parsed since the last chunk that completed a row. */
   #openBytes = 0;
+  #isFlushed = false;
   /** A fatal parser error, thrown after the preceding rows have been returned. */
   #problem: Problem | null = null;
 
@@ -70,6 +73,11 @@ export class CsvBodySplitter implements BodySplitter<CsvPiece> {
 
   push(chunk: Uint8Array): Promise<readonly CsvPiece[]> {
     return this.#withLineBreakHint(() => this.#push(chunk));
+  }
+
+  /** Optional, directly before `end`: returns the last complete rows, which `end` drops if it throws. */
+  flush(): Promise<readonly CsvPiece[]> {
+    return this.#withLineBreakHint(() => this.#flush());
   }
 
   end(): Promise<readonly CsvPiece[]> {
@@ -96,12 +104,20 @@ export class CsvBodySplitter implements BodySplitter<CsvPiece> {
     return beginning === null ? [] : this.#parse(this.#begin(beginning), beginning.rest);
   }
 
-  async #end(): Promise<readonly CsvPiece[]> {
+  async #flush(): Promise<readonly CsvPiece[]> {
+    if (this.#isFlushed) return [];
+    this.#isFlushed = true;
     const pieces = [...(await this.#push(this.#converter.end()))];
     if (this.#parser === null) {
       const beginning = this.#head.end();
       pieces.push(...(await this.#parse(this.#begin(beginning), beginning.rest)));
     }
+    if (this.#problem === null) pieces.push(...(await this.#parse(this.#parser!, LOOKAHEAD_PADDING)));
+    return pieces;
+  }
+
+  async #end(): Promise<readonly CsvPiece[]> {
+    const pieces = [...(await this.#flush())];
     if (this.#problem === null && this.#parser !== null) {
       this.#parser.end();
       try {
