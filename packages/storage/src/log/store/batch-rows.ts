@@ -95,6 +95,13 @@ export class BatchRows {
     retainMemory(bytes.buffer);
   }
 
+  /** Appends all batches of `source`, which must fit, and takes over its references to their buffers. */
+  takeFrom(source: BatchRows): void {
+    this.#rows.set(source.#rows.subarray(source.#head * COLUMNS, source.#end * COLUMNS), this.#end * COLUMNS);
+    for (let i = source.#head; i < source.#end; i++) this.#buffers[this.#end++] = source.#buffers[i]!;
+    source.#head = source.#end = 0;
+  }
+
   dropFirst(): void {
     this.#replaceBuffer(this.#head++, null);
     if (this.isEmpty) this.#head = this.#end = 0;

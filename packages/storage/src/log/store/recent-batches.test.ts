@@ -106,3 +106,20 @@ test("L79 old batches are evicted except for the newest, which are copied out of
   expect(held().at(-1)!.bytes.buffer).toBe(large.bytes.buffer);
   expect(Buffer.from(held()[0]!.bytes)).toEqual(Buffer.from(testBatch({ baseOffset: 36 }).bytes));
 });
+
+test.each([
+  { log: "an idle log", lastAge: 0 },
+  { log: "a log with occasional writes", lastAge: 1 },
+])("L79 $log releases the rows that it needed while it was busy", ({ lastAge }) => {
+  const recent = new RecentBatches(Offset(0));
+  const batches = Array.from({ length: 4_150 }, (_, baseOffset) => testBatch({ baseOffset }));
+  for (const batch of batches) recent.push(batch, batch === batches.at(-1) ? lastAge : 0);
+  const [end, retained] = [Offset(batches.length), 100];
+  const retainedBytes = batches.slice(-retained).reduce((sum, { bytes }) => sum + bytes.byteLength + ROW_BYTES, 0);
+  recent.evictOld(1, end, retainedBytes);
+  expect(recent.capacity).toBe(retained);
+  batches.push(testBatch({ baseOffset: end }));
+  recent.push(batches.at(-1)!, 2);
+  const read = recent.read({ from: recent.start, upTo: Offset(end + 1), maxBytes: Infinity });
+  expect(read).toEqual(batches.slice(-retained - 1));
+});

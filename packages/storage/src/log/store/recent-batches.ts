@@ -9,6 +9,11 @@ import type { ReadSpec } from "../partition-log.ts";
  */
 const CHUNK_ROWS_MIN = 16;
 const CHUNK_ROWS_MAX = 1024;
+/**
+ * Allocated rows per cached batch, above which a tail is repacked. A log that is still written needs up to five, for its
+ * first, last and spare chunks.
+ */
+const ROWS_PER_BATCH_MAX = { idle: 2, active: 6 };
 
 /**
  * The tail of one log: its newest batches, cached in memory to serve followers and consumers near the log end. They are
@@ -129,7 +134,7 @@ export class RecentBatches {
       this.#movedUpTo = chunk.lastOffset(to - 1) + 1;
       if (to < chunk.end) break;
     }
-    return copied;
+    return copied + this.#releaseUnusedRows(before);
   }
 
   /** Whole batches from the one that contains `from` (or the next after it); `from` is at or above `start`. */
@@ -168,11 +173,30 @@ export class RecentBatches {
     return newest;
   }
 
+  get #batchCount(): number {
+    return this.#chunks.reduce((sum, { head, end }) => sum + end - head, 0);
+  }
+
+  /**
+   * The budget counts only used rows, so every log that was once busy would otherwise keep its large chunks outside it.
+   * Returns the bytes copied.
+   */
+  #releaseUnusedRows(idleBefore: number): number {
+    const count = this.#batchCount;
+    const last = this.#chunks.at(-1);
+    const isIdle = last === undefined || last.isEmpty || last.age(last.end - 1) < idleBefore;
+    const rowsMax = Math.max(count, CHUNK_ROWS_MIN) * ROWS_PER_BATCH_MAX[isIdle ? "idle" : "active"];
+    if (count > CHUNK_ROWS_MAX || this.capacity <= rowsMax) return 0;
+    const packed = new BatchRows(Math.max(count, CHUNK_ROWS_MIN));
+    for (const chunk of this.#chunks.splice(0, Infinity, packed)) packed.takeFrom(chunk);
+    this.#spare = null;
+    return count * ROW_BYTES;
+  }
+
   #newChunk(): BatchRows {
     const spare = this.#spare;
     this.#spare = null;
-    const count = this.#chunks.reduce((sum, { head, end }) => sum + end - head, 0);
-    const wanted = Math.min(CHUNK_ROWS_MAX, Math.max(CHUNK_ROWS_MIN, count));
+    const wanted = Math.min(CHUNK_ROWS_MAX, Math.max(CHUNK_ROWS_MIN, this.#batchCount));
     return spare && spare.capacity >= wanted / 2 && spare.capacity <= wanted * 2 ? spare : new BatchRows(wanted);
   }
 
