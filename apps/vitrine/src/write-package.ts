@@ -1,6 +1,6 @@
 /** Packs a build as a tarball and as a git repository. Both contain only built files and install without scripts. */
 import { execFileSync, execSync } from "node:child_process";
-import { cpSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import manifest from "../../../package.json" with { type: "json" };
@@ -10,7 +10,7 @@ const { version } = manifest;
 
 /** `stage` contains the build as `dist`. Writes `vitrine-VERSION.tgz` and `vitrine.git` into its parent directory. */
 export function writePackage(stage: string): { readonly tarball: string; readonly gitUrl: string } {
-  cpSync(join(ROOT, "apps/vitrine/README.md"), join(stage, "README.md"));
+  writeFileSync(join(stage, "README.md"), readmeForUsers());
   cpSync(join(ROOT, "LICENSE"), join(stage, "LICENSE"));
   writeFileSync(join(stage, "package.json"), `${JSON.stringify(builtManifest(), null, 2)}\n`);
   // Through a shell, because npm is a batch file on Windows.
@@ -21,6 +21,11 @@ export function writePackage(stage: string): { readonly tarball: string; readonl
     tarball: resolve(stage, `../vitrine-${version}.tgz`),
     gitUrl: `git+${pathToFileURL(repository).href}#v${version}`,
   };
+}
+
+/** This folder's README, without its section for contributors. */
+function readmeForUsers(): string {
+  return readFileSync(join(ROOT, "apps/vitrine/README.md"), "utf8").split("\n## How the package is built")[0]!;
 }
 
 /** The root manifest without the fields that only a checkout needs. */
