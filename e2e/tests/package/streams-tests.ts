@@ -10,8 +10,7 @@ import type { UserProject } from "../../fixtures/manual/user-project.ts";
 import { nodeDirectory } from "./platforms/downloads.ts";
 import { ROOT, runCommand } from "../../tools/run-command.ts";
 
-const SERVER_PACKAGE =
-  /^(?:broker|engine-embedded|kafka-listener|log|log-sqlite|raft|metadata|replication|[a-z]+-coordinator|http-[a-z]+)$/;
+const SERVER_PACKAGE = /^(?:broker|coordinators|metadata|raft|replication|storage|http-[a-z]+)$/;
 const OLDEST_NODE = "22.15.0";
 const TSC_FLAGS = "--ignoreConfig --noEmit --strict --module nodenext --target es2022 --lib esnext --types node";
 
