@@ -44,6 +44,7 @@ export function comparisonTable(workloads: readonly Workload[]): string {
     ["ratio per CPU-s", ({ ratio }) => cell(ratio["records per broker CPU-s"])],
     ["p50 ms, Vitrine / Kafka", (workload) => latency(workload, "p50 ms")],
     ["p99 ms, Vitrine / Kafka", (workload) => latency(workload, "p99 ms")],
+    ["machine busy %, Vitrine / Kafka", (workload) => both(workload, "machine busy %")],
     ["MiB afterwards, Vitrine / Kafka", (workload) => both(workload, "all brokers MiB")],
     ["client limit records/s", ({ vitrine }) => cell(vitrine["client alone records/s"])],
     ["failed", ({ vitrine }) => (vitrine["failed"] === 0 ? "" : cell(vitrine["failed"]))],

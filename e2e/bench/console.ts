@@ -17,7 +17,6 @@ const FLOW = { topics: 1_000, topicsPerGroup: 10, writeEveryMs: 2_000 } as const
 const SETTLE_MS = 3_000;
 const WATCHED_SECONDS = 10;
 const CHANGES = 100;
-const MINUTES = 10;
 
 interface Stage {
   readonly cluster: RunningCluster;
@@ -58,33 +57,6 @@ export const consoleCost: Bench = {
         "Overview: with the demo traffic and the demo pipeline running in the same tab. " +
         "Interactive: from navigation until the health status or the graph shows. JavaScript is the compressed size.",
       cpuSeconds: addCpu(cpu),
-      rows,
-    };
-  },
-};
-
-export const consoleMemory: Bench = {
-  name: "console-memory",
-  title: `The console after ${MINUTES} minutes`,
-  async run(options) {
-    const { rows, cpuSeconds } = await onStage(async (stage) => {
-      const stop = await writeWideTopic(stage.cluster, "wide", BUSY);
-      try {
-        const cost = await stage.open("/topics/wide");
-        const before = await cost.heapMegabytes();
-        for (let minute = 1; minute <= MINUTES; minute++) {
-          await stage.page.waitForTimeout(60_000);
-          options.log(`  after ${minute} min: ${rounded((await cost.heapMegabytes()) - before)} MB more`);
-        }
-        const grown = (await cost.heapMegabytes()) - before;
-        return [{ shape: `topic of ${BUSY.partitions} partitions`, figures: { "heap growth MB": rounded(grown) } }];
-      } finally {
-        stop();
-      }
-    });
-    return {
-      method: `Growth of the page's heap, after garbage collection, over ${MINUTES} minutes at ${BUSY.recordsPerSecond} records/s.`,
-      cpuSeconds,
       rows,
     };
   },

@@ -1,11 +1,7 @@
 /** Runs `rdkafka_performance` once and parses its output. */
-import { createReadStream, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { createInterface } from "node:readline";
-import { build, type Histogram } from "hdr-histogram-js";
+import type { Histogram } from "hdr-histogram-js";
 import { runCommand } from "../tools/run-command.ts";
-import { RECORD_BYTES, type Shape } from "./kafka-shapes.ts";
+import { BROKERS, RECORD_BYTES, type Shape } from "./kafka-shapes.ts";
 
 const RUN_TIMEOUT_MS = 120_000;
 
@@ -14,7 +10,7 @@ export interface ClientRun {
   /** Acknowledged, or consumed. */
   readonly records: number;
   readonly failed: number;
-  /** Open loops only: the time from produce() to the acknowledgement. */
+  /** Open loops only: the time from a record's scheduled time to the acknowledgement. */
   readonly latencyUs: Histogram | null;
 }
 
@@ -22,29 +18,19 @@ export interface Load {
   readonly shape: Shape;
   readonly topic: string;
   readonly bootstrapServers: string;
-  /** The value for `-r`; see `pacing`. */
-  readonly rate?: number;
 }
 
 /** Rejects with the client's output if the run does not complete. */
 export async function produce(tool: string, load: Load): Promise<ClientRun> {
-  const { shape, rate } = load;
-  const dir = mkdtempSync(join(tmpdir(), "vitrine-bench-"));
-  const latencies = join(dir, "latencies");
-  try {
-    const paced = rate === undefined ? [] : ["-r", String(rate), "-l", "-A", latencies];
-    const acks = ["-a", String(shape.acks)];
-    const records = ["-s", String(RECORD_BYTES), "-c", String(shape.records)];
-    const row = await run(tool, load, ["-P", ...records, ...acks, ...paced]);
-    return {
-      records: row.get("dr") ?? 0,
-      failed: (row.get("dr_err") ?? 0) + (shape.records - (row.get("dr") ?? 0) - (row.get("dr_err") ?? 0)),
-      recordsPerSecond: perSecond(row.get("dr"), row.get("elapsed")),
-      latencyUs: rate === undefined ? null : await readLatencies(latencies),
-    };
-  } finally {
-    rmSync(dir, { recursive: true, force: true });
-  }
+  const { records } = load.shape;
+  const row = await run(tool, load, ["-P", "-s", String(RECORD_BYTES), "-c", String(records), "-a", "-1"]);
+  const delivered = row.get("dr") ?? 0;
+  return {
+    records: delivered,
+    failed: records - delivered,
+    recordsPerSecond: perSecond(delivered, row.get("elapsed")),
+    latencyUs: null,
+  };
 }
 
 /** Reads the topic's only partition from its start. */
@@ -61,28 +47,13 @@ export async function consume(tool: string, load: Load): Promise<ClientRun> {
 }
 
 /** Runs the workload against librdkafka's built-in mock broker, to measure the client's own limit. */
-export function produceToMock(tool: string, shape: Shape, rate?: number): Promise<ClientRun> {
-  const properties = { ...shape.properties, "test.mock.num.brokers": String(shape.brokers) };
+export function produceToMock(tool: string, shape: Shape): Promise<ClientRun> {
+  const properties = { ...shape.properties, "test.mock.num.brokers": String(BROKERS) };
   return produce(tool, {
     shape: { ...shape, properties },
     topic: "mock",
     bootstrapServers: "localhost:1",
-    ...(rate === undefined ? {} : { rate }),
   });
-}
-
-/**
- * Calibrates `-r` for a target rate, using the mock broker. The client sleeps an integer number of microseconds after
- * each record, in addition to the time needed to send it.
- */
-export async function pacing(tool: string, shape: Shape, wantedPerSecond: number): Promise<number> {
-  const short = { ...shape, records: wantedPerSecond };
-  let waitUs = Math.floor(1e6 / wantedPerSecond);
-  for (; waitUs > 1; waitUs--) {
-    const reached = await produceToMock(tool, short, Math.floor(1e6 / waitUs));
-    if (reached.recordsPerSecond >= wantedPerSecond) break;
-  }
-  return Math.floor(1e6 / waitUs);
 }
 
 /** The last row of the table that `-u` prints, by column. */
@@ -109,15 +80,4 @@ async function run(tool: string, load: Load, args: readonly string[]): Promise<M
 
 function perSecond(records: number | undefined, elapsedMs: number | undefined): number {
   return ((records ?? 0) * 1000) / Math.max(1, elapsedMs ?? 1);
-}
-
-async function readLatencies(file: string): Promise<Histogram> {
-  const histogram = build({
-    lowestDiscernibleValue: 1,
-    highestTrackableValue: 120_000_000,
-    numberOfSignificantValueDigits: 3,
-  });
-  for await (const line of createInterface({ input: createReadStream(file) }))
-    if (line !== "") histogram.recordValue(Math.max(1, Number(line)));
-  return histogram;
 }

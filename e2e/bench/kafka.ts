@@ -4,21 +4,14 @@
  * Open loops use the paced producer instead, and also run against Kafka with fsync.
  */
 import { proportionalMemoryBytes } from "../fixtures/system/process-memory.ts";
-import { performanceTool } from "../references/native/performance-tool.ts";
+import { pacedProducerTool, performanceTool } from "../references/native/performance-tool.ts";
+import { measureBusyShare } from "../tools/runner/cpu-use.ts";
 import { cell } from "./comparison-tables.ts";
 import { type CpuSeconds, CpuMeter, untilIdle } from "./cpu-seconds.ts";
 import { type ClientRun, consume, type Load, produce, produceToMock } from "./kafka-client.ts";
-import {
-  IN_TRANSACTIONS,
-  COMPRESSED,
-  PLAIN,
-  RECORD_BYTES,
-  REPLICATED,
-  REPLICATED_BENCH,
-  type Shape,
-} from "./kafka-shapes.ts";
+import { BROKERS, RECORD_BYTES, REPLICATED, REPLICATED_BENCH, type Shape } from "./kafka-shapes.ts";
 import { createTopic, deleteTopic, startTargets, type Target, withFsync } from "./kafka-targets.ts";
-import { findPacedClient, type PacedClient, PacedProducer, RATE_SHARE_MIN } from "./paced-producer.ts";
+import { PacedProducer, RATE_SHARE_MIN } from "./paced-producer.ts";
 import { median } from "./percentiles.ts";
 import { type Bench, type BenchOptions, type BenchRow, type Measured, rounded, skipped } from "./result.ts";
 import { settle } from "./settle.ts";
@@ -30,7 +23,6 @@ import {
   threadRows,
   type ThreadSeconds,
 } from "./thread-cpu.ts";
-import { produceInTransactions, transactionsUnavailableReason } from "./transaction-client.ts";
 import { WarmUps } from "./warm-up.ts";
 import { addStages, type StageCounts, stageRows, STAGES_TITLE } from "./write-stages.ts";
 
@@ -40,7 +32,8 @@ const IDLE_WAIT_MAX_MS = 3_000;
 interface Clients {
   /** The path of `rdkafka_performance`. */
   readonly tool: string;
-  readonly paced: PacedClient;
+  /** The path of the open-loop producer. */
+  readonly paced: string;
 }
 
 /** What the workloads of one benchmark share. */
@@ -53,6 +46,8 @@ interface Context {
 interface Round extends ClientRun {
   /** CPU seconds of all brokers. */
   readonly cpuSeconds: number | null;
+  /** Of all the machine's cores, including the client's use. */
+  readonly busyShare: number;
   /** Resident memory of all brokers afterwards. */
   readonly residentMiB: number | null;
   readonly stages: { readonly before: StageCounts; readonly after: StageCounts } | null;
@@ -62,51 +57,35 @@ interface Round extends ClientRun {
 /** Totals for Vitrine's brokers over all workloads. */
 interface Spent {
   cpuSeconds: number;
-  decoded: number | null;
   readonly stages: Map<string, StageCounts>;
   readonly threads: Map<string, ThreadLoad>;
 }
 
-export const kafka = benchOf("kafka", "Kafka protocol", PLAIN);
-export const kafkaReplicated = benchOf(REPLICATED_BENCH, "Kafka protocol, three brokers", REPLICATED);
-export const kafkaCompressed = benchOf("kafka-packed", "Kafka protocol, compressed batches", COMPRESSED);
-export const kafkaTransactions = benchOf("kafka-transactions", "Kafka protocol, transactions", IN_TRANSACTIONS);
+export const kafkaReplicated: Bench = {
+  name: REPLICATED_BENCH,
+  title: "Kafka protocol",
+  shapes: REPLICATED.map((shape) => shape.name),
+  isScalable: true,
+  run,
+};
 
-function benchOf(name: string, title: string, shapes: readonly Shape[]): Bench {
-  return {
-    name,
-    title,
-    shapes: shapes.map((shape) => shape.name),
-    isScalable: true,
-    run: (options) => run(shapes, options),
-  };
-}
-
-async function run(all: readonly Shape[], options: BenchOptions): Promise<Measured> {
+async function run(options: BenchOptions): Promise<Measured> {
   const tool = await performanceTool((line) => options.log(line));
   if (!tool.ok) return skipped(tool.reason, options);
-  const paced = await findPacedClient("librdkafka", (line) => options.log(line));
+  const paced = await pacedProducerTool((line) => options.log(line));
   if (!paced.ok) return skipped(paced.reason, options);
-  const clients = { tool: tool.path, paced };
-  const chosen = all
-    .filter(({ name, isOptional }) => options.only?.includes(name) ?? !isOptional)
-    .map((shape) => scaled(shape, options.scale));
+  const clients = { tool: tool.path, paced: paced.path };
+  const chosen = REPLICATED.filter(({ name }) => options.only?.includes(name) ?? true).map((shape) => ({
+    ...shape,
+    records: Math.ceil(shape.records * options.scale),
+  }));
   const context = { clients, options, warmUps: new WarmUps(options.warmUpSeconds, chosen.length) };
-  const noTransactions = chosen.some(isInTransactions) ? transactionsUnavailableReason() : null;
-  if (noTransactions !== null) options.log(`  without transactions: ${noTransactions}`);
   const rows: BenchRow[] = [];
-  const spent: Spent = { cpuSeconds: 0, decoded: null, stages: new Map(), threads: new Map() };
-  for (const brokers of [1, 3] as const) {
-    const shapes = chosen.filter(
-      (shape) => shape.brokers === brokers && (noTransactions === null || !isInTransactions(shape)),
-    );
-    if (shapes.length === 0) continue;
-    await using targets = await startTargets(brokers, options);
-    for (const shape of shapes) rows.push(...(await measure(context, shape, targets.all, spent)));
-    const decoded = await targets.all[0]!.decodedRecords();
-    if (decoded !== null) spent.decoded = (spent.decoded ?? 0) + decoded;
-  }
-  const decoded = spent.decoded === null ? "" : ` Records that the brokers re-encoded: ${spent.decoded}.`;
+  const spent: Spent = { cpuSeconds: 0, stages: new Map(), threads: new Map() };
+  await using targets = await startTargets(BROKERS, options);
+  for (const shape of chosen) rows.push(...(await measure(context, shape, targets.all, spent)));
+  const decodedRecords = await targets.all[0]!.decodedRecords();
+  const decoded = decodedRecords === null ? "" : ` Records that the brokers re-encoded: ${decodedRecords}.`;
   return {
     method: method(tool.version, options) + decoded,
     cpuSeconds: {
@@ -123,16 +102,13 @@ async function run(all: readonly Shape[], options: BenchOptions): Promise<Measur
   };
 }
 
-function scaled(shape: Shape, scale: number): Shape {
-  const unit = shape.recordsPerTransaction ?? 1;
-  return { ...shape, records: Math.ceil((shape.records * scale) / unit) * unit };
-}
-
 const NOTHING: CpuSeconds = { brokers: null, gateway: null, client: null };
 
 function method(version: string, options: BenchOptions): string {
   const rounds = options.repeat ?? ROUNDS;
-  const load = `librdkafka ${version}, records of ${RECORD_BYTES} bytes, medians of ${rounds} rounds.`;
+  const load =
+    `librdkafka ${version}, records of ${RECORD_BYTES} bytes, medians of ${rounds} rounds. Producers write to 6 ` +
+    "partitions; those with a fixed rate are idempotent and have `linger.ms=1`.";
   if (options.peer === null) return load;
   return `${load} Apache Kafka ${options.peer === "kafka" ? "does not fsync" : "fsyncs every batch"}.`;
 }
@@ -182,7 +158,7 @@ async function runRounds(context: Context, shape: Shape, targets: readonly Targe
   };
   await warmUps.run(shape.title, targets, async (target) => {
     const round = await runRound(target, "warm-up");
-    if (shape.rate === undefined) return rounded(round.recordsPerSecond);
+    if (shape.rate === undefined || shape.isSaturating) return rounded(round.recordsPerSecond);
     // A steady backlog must not count as levelled off.
     return round.recordsPerSecond < shape.rate * RATE_SHARE_MIN ? 0 : rounded(1_000 / ms(round, 50));
   });
@@ -198,15 +174,14 @@ let topics = 0;
 
 async function newLoad(shape: Shape, target: Target): Promise<Load> {
   const topic = `bench-${process.pid}-${topics++}`;
-  await createTopic(target, topic, shape);
+  await createTopic(target, topic, { partitions: shape.partitions, replication: BROKERS });
   return { shape, topic, bootstrapServers: target.bootstrapServers };
 }
 
 async function write({ tool, paced }: Clients, load: Load): Promise<ClientRun> {
-  const { rate, records, partitions, properties, acks } = load.shape;
-  if (isInTransactions(load.shape)) return produceInTransactions(load);
+  const { rate, records, partitions, properties } = load.shape;
   if (rate === undefined) return produce(tool, load);
-  await using producer = new PacedProducer(paced, { ...properties, acks: String(acks) });
+  await using producer = new PacedProducer(paced, { ...properties, acks: "all" });
   await producer.connect({ ...load, partitions });
   return await producer.run({ ...load, partitions }, { rate, seconds: records / rate });
 }
@@ -216,7 +191,9 @@ async function measureOnce(clients: Clients, load: Load, target: Target): Promis
   const threadsBefore = readThreads(target.pids);
   const cpu = new CpuMeter();
   for (const pid of target.pids) cpu.watch(pid);
+  const busyShareSoFar = measureBusyShare();
   const run = await (load.shape.kind === "consume" ? consume(clients.tool, load) : write(clients, load));
+  const busyShare = busyShareSoFar();
   const cpuSeconds = cpu.total();
   const threads = { before: threadsBefore, after: readThreads(target.pids) };
   const residentMiB =
@@ -224,7 +201,7 @@ async function measureOnce(clients: Clients, load: Load, target: Target): Promis
       ? target.pids.reduce((sum, pid) => sum + proportionalMemoryBytes(pid), 0) / 2 ** 20
       : null;
   const after = await target.writeStages();
-  return { ...run, cpuSeconds, residentMiB, threads, stages: before && after && { before, after } };
+  return { ...run, cpuSeconds, busyShare, residentMiB, threads, stages: before && after && { before, after } };
 }
 
 function rowOf(shape: Shape, target: Target, rounds: readonly Round[], alone: ClientRun | null): BenchRow {
@@ -234,12 +211,16 @@ function rowOf(shape: Shape, target: Target, rounds: readonly Round[], alone: Cl
     [`min ${name}`]: rounded(Math.min(...rounds.map(value))),
     [`max ${name}`]: rounded(Math.max(...rounds.map(value))),
   });
-  const isVoid = shape.rate !== undefined && of((round) => round.recordsPerSecond) < shape.rate * RATE_SHARE_MIN;
+  const isVoid =
+    shape.rate !== undefined &&
+    !shape.isSaturating &&
+    of((round) => round.recordsPerSecond) < shape.rate * RATE_SHARE_MIN;
   const figures: Record<string, number | string | null> = {
     ...withRange("records/s", (round) => round.recordsPerSecond),
     "records per broker CPU-s": rounds.some((round) => perCpu(round) === null)
       ? null
       : of((round) => perCpu(round) ?? 0),
+    "machine busy %": Math.round(of((round) => 100 * round.busyShare)),
     "client alone records/s": alone && rounded(alone.recordsPerSecond),
   };
   if (hasTail(shape)) {
@@ -283,8 +264,7 @@ function ratioRow(shape: Shape, ours: readonly Round[], theirs: readonly Round[]
   };
 }
 
-const isInTransactions = ({ recordsPerTransaction }: Shape) => recordsPerTransaction !== undefined;
-const hasTail = ({ kind }: Shape) => kind === "latency" || kind === "transactions";
+const hasTail = ({ kind }: Shape) => kind === "latency";
 
 function perCpu(round: Round): number | null {
   return round.cpuSeconds === null ? null : Math.round(round.records / Math.max(0.01, round.cpuSeconds));

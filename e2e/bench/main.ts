@@ -1,89 +1,53 @@
 /**
  * `pnpm bench [name ...]` runs the named benchmarks, or all, and prints one JSON object for each. `--json` prints only
- * JSON, one line each. `--write` stores the results in results.ndjson and regenerates the tables and the plot of
- * benchmarks.md and the README. `--only` selects workloads, `--peer` alternates with Apache Kafka, and `--pairs` is an
- * alias of `--repeat`. `--scale` multiplies the size or duration of the benchmarks that support it, and `--warm-up`
- * limits how long a benchmark waits for its rates to level off.
+ * JSON, one line each. `--write` stores the results in results.ndjson and regenerates the tables of benchmarks.md and
+ * the README. `--only` selects workloads, `--peer` alternates with Apache Kafka, and `--pairs` is an alias of
+ * `--repeat`. `--scale` multiplies the size or duration of the benchmarks that support it, and `--warm-up` limits how
+ * long a benchmark waits for its rates to level off.
  */
+import { execFileSync } from "node:child_process";
 import { parseArgs } from "node:util";
 import buildConsole from "../tools/runner/build-console.ts";
-import { append } from "./append.ts";
-import { attach } from "./attach.ts";
-import { connect } from "./connect.ts";
-import { connections } from "./connections.ts";
-import { consoleCost, consoleMemory } from "./console.ts";
-import { diskStall } from "./disk-stall.ts";
+import { ROOT } from "../tools/run-command.ts";
+import { consoleCost } from "./console.ts";
 import { failover } from "./failover.ts";
-import { groups } from "./groups.ts";
-import { growingGroup } from "./growing-group.ts";
-import { kafka, kafkaCompressed, kafkaReplicated, kafkaTransactions } from "./kafka.ts";
-import { latency } from "./latency.ts";
-import { thisMachine } from "./machine.ts";
-import { nodeClients } from "./node-clients.ts";
+import { kafkaReplicated } from "./kafka.ts";
+import { describeOtherWork, thisMachine } from "./machine.ts";
 import { keepResults } from "./page.ts";
 import { partitions } from "./partitions.ts";
-import { problemDetection } from "./problem-detection.ts";
 import { produceHttp } from "./produce-http.ts";
-import { producerTracking } from "./producer-tracking.ts";
 import { type Bench, type BenchResult, PEERS } from "./result.ts";
-import { schemaRegistry } from "./schema-registry.ts";
-import { scrub } from "./scrub.ts";
-import { security } from "./security.ts";
-import { share } from "./share/share.ts";
-import { sql } from "./sql/sql.ts";
 import { startUp } from "./start-up.ts";
-import { storedData } from "./stored-data.ts";
-import { streams, streamsRecovery } from "./streams/streams.ts";
+import { streams } from "./streams/streams.ts";
+import { curlToPage } from "./web/curl-to-page.ts";
 import { fanOut } from "./web/fan-out.ts";
 import { jobs } from "./web/jobs.ts";
 import { keyHistory } from "./web/key-history.ts";
 import { oneRecord } from "./web/one-record.ts";
 import { subscribers } from "./web/subscribers.ts";
-import { writeCost } from "./write-cost.ts";
 
 const BENCHES: readonly Bench[] = [
-  produceHttp,
-  kafkaReplicated,
-  kafka,
-  latency,
-  writeCost,
-  kafkaCompressed,
-  kafkaTransactions,
-  security,
-  nodeClients,
-  append,
-  failover,
-  diskStall,
-  problemDetection,
-  scrub,
-  producerTracking,
-  growingGroup,
-  partitions,
+  curlToPage,
   startUp,
-  storedData,
-  connections,
-  oneRecord,
-  keyHistory,
+  kafkaReplicated,
   fanOut,
+  oneRecord,
   subscribers,
-  groups,
-  share,
+  keyHistory,
+  produceHttp,
+  failover,
   jobs,
-  attach,
-  schemaRegistry,
-  connect,
-  streams,
-  streamsRecovery,
-  sql,
   consoleCost,
-  consoleMemory,
+  partitions,
+  streams,
 ];
 const WARM_UP_SECONDS = 900;
 const SHAPES = [...new Set(BENCHES.flatMap((bench) => bench.shapes ?? []))];
 const USAGE = `pnpm bench [name ...] [--json] [--write] [--repeat N] [--only SHAPE,...] [--scale F]
            [--warm-up SECONDS] [--peer ${PEERS.join("|")}]
 names: ${BENCHES.map((bench) => bench.name).join(", ")}
-shapes: ${SHAPES.join(", ")}`;
+shapes: ${SHAPES.join(", ")}
+Exit codes: 0 measured, 1 a result was wrong, 2 invalid arguments, 3 --write on a busy machine`;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -126,27 +90,35 @@ function usageError(): string | null {
   const unknownShapes = only?.filter((name) => !SHAPES.includes(name)) ?? [];
   if (unknownShapes.length > 0) return `unknown shape ${unknownShapes.join(", ")}`;
   if (values.peer !== undefined && peer === null) return `unknown peer ${values.peer}; use ${PEERS.join(" or ")}`;
+  if (values.write && only !== null) return "--write replaces all rows of a benchmark, so it does not work with --only";
   const writesSummary = values.write && (positionals.length === 0 || positionals.includes(kafkaReplicated.name));
-  if (writesSummary && (peer !== "kafka" || only !== null))
-    return `--write of ${kafkaReplicated.name} needs --peer kafka and no --only, because the summary uses all its rows`;
+  if (writesSummary && peer !== "kafka")
+    return `--write of ${kafkaReplicated.name} needs --peer kafka, because the summary compares with it`;
   return null;
 }
 
 // Otherwise each cluster starts the build, whose CPU time and memory would be measured too.
 await buildConsole();
+const commit = execFileSync("git", ["rev-parse", "--short=8", "HEAD"], { cwd: ROOT, encoding: "utf8" }).trim();
 const results: BenchResult[] = [];
 for (const bench of BENCHES.filter(({ name }) => positionals.length === 0 || positionals.includes(name))) {
   const log = (line: string) => {
     if (!values.json) console.error(line);
   };
   log(`${bench.title} (${bench.name})`);
-  const machine = thisMachine();
+  const machine = await thisMachine();
+  const otherWork = describeOtherWork(machine);
+  if (otherWork !== null && values.write) {
+    console.error(`--write needs a quiet machine, but ${otherWork}. Stop that work, or run without --write.`);
+    process.exit(3);
+  }
+  if (otherWork !== null) console.error(`  The figures will be unreliable: ${otherWork}.`);
   const startedAt = new Date().toISOString();
   const startedAtMs = performance.now();
   const measured = await bench.run({
     repeat,
     only: bench.shapes ? only : null,
-    peer: bench.shapes ? peer : null,
+    peer,
     scale,
     warmUpSeconds,
     log,
@@ -156,11 +128,11 @@ for (const bench of BENCHES.filter(({ name }) => positionals.length === 0 || pos
     `pnpm bench ${bench.name}`,
     ...(repeat === null ? [] : [`--repeat ${repeat}`]),
     ...(bench.shapes && only !== null ? [`--only ${only.join(",")}`] : []),
-    ...(bench.shapes && peer !== null ? [`--peer ${peer}`] : []),
+    ...(bench === kafkaReplicated && peer !== null ? [`--peer ${peer}`] : []),
     ...(scale === 1 ? [] : [`--scale ${scale}`]),
     ...(measured.warmUps && values["warm-up"] ? [`--warm-up ${warmUpSeconds}`] : []),
   ].join(" ");
-  const result: BenchResult = { name: bench.name, command, startedAt, tookSeconds, machine, ...measured };
+  const result: BenchResult = { name: bench.name, command, commit, startedAt, tookSeconds, machine, ...measured };
   results.push(result);
   console.log(values.json ? JSON.stringify(result) : JSON.stringify(result, null, 2));
   // A benchmark that lacks a prerequisite has no rows, and must not erase the stored ones.

@@ -13,6 +13,8 @@ export interface BenchResult {
   readonly name: string;
   /** The command that reproduces the result. */
   readonly command: string;
+  /** The commit that was checked out. */
+  readonly commit: string;
   readonly startedAt: string;
   readonly tookSeconds: number;
   readonly machine: Machine;

@@ -3,7 +3,16 @@ import { markdownTable } from "../tools/docs/marked-section.ts";
 import { cell, comparedWorkloads } from "./comparison-tables.ts";
 import { REPLICATED, REPLICATED_BENCH } from "./kafka-shapes.ts";
 import type { BenchResult, BenchRow } from "./result.ts";
-import { CPU_PER_DELIVERY, FAN_OUT_BENCH, HEADLINE, rowName, SYSTEMS, titleOf } from "./web/shapes.ts";
+import type { WarmUp } from "./warm-up.ts";
+import {
+  CPU_PER_DELIVERY,
+  CURL_TO_PAGE_BENCH,
+  FAN_OUT_BENCH,
+  HEADLINE,
+  rowName,
+  SYSTEMS,
+  titleOf,
+} from "./web/shapes.ts";
 
 const UNITS = {
   "first record median ms": (ms: number) => `${(ms / 1000).toFixed(1)} s`,
@@ -28,15 +37,20 @@ export function summaryTable(results: readonly BenchResult[]): string {
   const oneBroker = start("1 broker, ephemeral", "Apache Kafka, 1 broker");
   const threeBrokers = start("3 brokers, new cluster", "Apache Kafka, 3 brokers");
   const replicated = results.find(({ name }) => name === REPLICATED_BENCH);
-  const paced = sidesOf(replicated, "latency-rf3-100k");
+  const [paced, saturated] = [sidesOf(replicated, "latency-rf3-1k"), sidesOf(replicated, "latency-rf3-100k")];
+  const toPage = results.find(({ name }) => name === CURL_TO_PAGE_BENCH);
+  const pages = [0, 1].map((at) => sideOf(toPage?.rows[at]?.figures, toPage?.warmUps?.[at]));
   const lines = [
+    line("From starting `curl` to a page in Chromium, p50 (Kafka through `vitrine attach`)", "p50 ms", pages),
     line("Start to first record", "first record median ms", threeBrokers),
     line("Memory after start", "memory MiB", threeBrokers),
     line("Produce, 16 KB batches", "records/s", sidesOf(replicated, "produce-rf3")),
     line("Produce, 1 MB batches", "records/s", sidesOf(replicated, "produce-rf3-1m")),
     line("Consume one partition", "records/s", sidesOf(replicated, "consume-rf3")),
-    line("Produce latency at 100,000 records/s, p50", "p50 ms", paced),
-    line("Produce latency at 100,000 records/s, p99", "p99 ms", paced),
+    line("Produce latency at 1,000 records/s, p50", "p50 ms", paced),
+    line("Produce latency at 1,000 records/s, p99", "p99 ms", paced),
+    line("Produce latency at saturation (100,000 records/s offered), p50", "p50 ms", saturated),
+    line("Produce latency at saturation, p99", "p99 ms", saturated),
     line("One ephemeral broker: start to first record", "first record median ms", oneBroker),
     line("One ephemeral broker: memory after start", "memory MiB", oneBroker),
   ];
@@ -60,8 +74,12 @@ function sidesOf(result: BenchResult | undefined, shapeName: string): Side[] {
   const warmUps = result?.warmUps?.filter((each) => each.workload === title);
   return [workload?.vitrine, workload?.kafka].map((figures, at) => {
     if (workload?.isVoid) return { figures, caveat: "void" };
-    return warmUps?.[at]?.isLevel ? { figures } : { figures, caveat: "not levelled off" };
+    return sideOf(figures, warmUps?.[at]);
   });
+}
+
+function sideOf(figures: Side["figures"], warmUp: WarmUp | undefined): Side {
+  return warmUp?.isLevel ? { figures } : { figures, caveat: "not levelled off" };
 }
 
 /** A figure is bold if it is the better one, and the ranges of the rounds, where recorded, do not overlap. */

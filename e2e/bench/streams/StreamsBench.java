@@ -23,8 +23,8 @@ public class StreamsBench {
       config.put("application.id", id);
       config.put("bootstrap.servers", args[1]);
       config.put("state.dir", args[2]);
-      config.put("processing.guarantee", args[3]);
-      config.put("commit.interval.ms", args[4]);
+      config.put("processing.guarantee", "exactly_once_v2");
+      config.put("commit.interval.ms", args[3]);
       try (KafkaStreams app = new KafkaStreams(topology(args[0], id + "-out"), config)) {
         app.setStateListener((state, previous) -> System.out.println(state + " " + id));
         app.start();
@@ -56,9 +56,6 @@ public class StreamsBench {
               (order, payment) -> order + payment,
               JoinWindows.ofTimeDifferenceAndGrace(Duration.ofSeconds(10), Duration.ofSeconds(10)),
               StreamJoined.with(STRING, STRING, STRING))
-          .to(output, Produced.with(STRING, STRING));
-      case "table-join" -> builder.stream("clicks", text)
-          .join(builder.table("users", text), (click, user) -> click + user)
           .to(output, Produced.with(STRING, STRING));
       default -> throw new IllegalArgumentException("unknown topology " + name);
     }

@@ -1,17 +1,14 @@
 /**
- * The program that `pnpm bench streams` measures: `LIBRARY TOPOLOGY BOOTSTRAP STATE_DIR GUARANTEE COMMIT_INTERVAL_MS`.
+ * The program that `pnpm bench streams` measures: `LIBRARY TOPOLOGY BOOTSTRAP STATE_DIR COMMIT_INTERVAL_MS`.
  * A line of input starts the application with that id, and the next line closes it. StreamsBench.java does the same.
- * The `json-` topologies are the hand-written equivalents of the queries of `pnpm bench sql`.
  */
 import { createInterface } from "node:readline";
 import type * as Streams from "@vitrine/streams";
 
-const [library = "", name, bootstrapServers = "", stateDir = "", guarantee, commitIntervalMs] = process.argv.slice(2);
+const [library = "", name, bootstrapServers = "", stateDir = "", commitIntervalMs] = process.argv.slice(2);
 const { JoinWindows, KafkaStreams, StreamsBuilder, TimeWindows, serdes } = (await import(library)) as typeof Streams;
 const text = { key: serdes.string(), value: serdes.string() };
 const number = { key: serdes.string(), value: serdes.long() };
-const json = <Value>() => ({ key: serdes.string(), value: serdes.json<Value>() });
-const orders = json<{ item: string; quantity: number; price: number }>();
 
 function topology(id: string): Streams.Topology {
   const builder = new StreamsBuilder();
@@ -43,56 +40,6 @@ function topology(id: string): Streams.Topology {
         .to(output, text);
       break;
     }
-    case "table-join":
-      builder
-        .stream("clicks", text)
-        .join(builder.table("users", text), (click, user) => click + user)
-        .to(output, text);
-      break;
-    case "json-filter":
-      builder
-        .stream("orders", orders)
-        .filter((_key, order) => order.quantity > 5)
-        .mapValues(({ item, quantity, price }) => ({ ITEM: item, QUANTITY: quantity, PRICE: price }))
-        .to(output, json());
-      break;
-    case "json-window":
-      builder
-        .stream("orders", orders)
-        .groupByKey()
-        .windowedBy(TimeWindows.ofSizeAndGrace(60_000, 10_000))
-        .aggregate(
-          () => ({ ORDERS: 0, UNITS: 0 }),
-          (_key, order, total) => ({ ORDERS: total.ORDERS + 1, UNITS: total.UNITS + order.quantity }),
-          json<{ ORDERS: number; UNITS: number }>(),
-        )
-        .toStream()
-        .to(output, { key: serdes.timeWindowed(serdes.string(), 60_000), value: serdes.json() });
-      break;
-    case "json-join":
-      builder
-        .stream("orders", orders)
-        .join(builder.table("customers", json<{ name: string; region: string }>()), (order, customer) => ({
-          ITEM: order.item,
-          QUANTITY: order.quantity,
-          NAME: customer.name,
-          REGION: customer.region,
-        }))
-        .to(output, json());
-      break;
-    case "large-state": {
-      let isFirst = true;
-      builder
-        .stream("documents", text)
-        .groupByKey()
-        .reduce((_earlier, document) => document, { caching: false })
-        .toStream()
-        .foreach(() => {
-          if (isFirst) console.log(`processed ${id}`);
-          isFirst = false;
-        });
-      break;
-    }
     default:
       throw new Error(`unknown topology ${name}`);
   }
@@ -105,7 +52,7 @@ for await (const applicationId of commands) {
     applicationId,
     bootstrapServers,
     stateDir,
-    processingGuarantee: guarantee === "exactly_once_v2" ? guarantee : "at_least_once",
+    processingGuarantee: "exactly_once_v2",
     commitIntervalMs: Number(commitIntervalMs),
   });
   app.setStateListener((state) => console.log(`${state} ${applicationId}`));

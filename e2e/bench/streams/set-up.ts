@@ -10,7 +10,7 @@ import { ROOT } from "../../tools/run-command.ts";
 import { BenchCluster } from "./bench-cluster.ts";
 import type { Workload } from "./workloads.ts";
 
-export const COMMIT_INTERVAL_MS = { exactly_once_v2: 100, at_least_once: 1_000 };
+export const COMMIT_INTERVAL_MS = 100;
 export const NO_CPU = {
   brokers: null,
   gateway: null,
@@ -32,20 +32,11 @@ export async function setUp(running: AsyncDisposableStack) {
   // Compiled beforehand like the Java program, because Node's type stripper stays in memory.
   const program = join(dir, "application.mjs");
   writeFileSync(program, stripTypeScriptTypes(readFileSync(neighbour("application.ts"), "utf8")));
-  const argsOf = (stateDir: string, { topology, guarantee }: Pick<Workload, "topology" | "guarantee">) => [
-    topology,
+  const argsOf = (stateDir: string, { name }: Workload) => [
+    name,
     cluster.bootstrapServers,
     join(dir, stateDir),
-    guarantee,
-    String(COMMIT_INTERVAL_MS[guarantee]),
+    String(COMMIT_INTERVAL_MS),
   ];
-  return {
-    dir,
-    server,
-    cluster,
-    argsOf,
-    node: [process.execPath, program, join(LIBRARY_DIR, "streams.js")],
-  };
+  return { dir, cluster, argsOf, node: [process.execPath, program, join(LIBRARY_DIR, "streams.js")] };
 }
-
-export type Stage = Awaited<ReturnType<typeof setUp>>;

@@ -3,11 +3,9 @@ import { randomBelow, seededRandom } from "@vitrine/core";
 import type { ProducerRecord } from "@vitrine/kafka-client";
 
 export interface Workload {
-  /** For `--only`. */
+  /** For `--only`, and the name of the topology. */
   readonly name: string;
   readonly title: string;
-  readonly topology: string;
-  readonly guarantee: "exactly_once_v2" | "at_least_once";
   readonly topics: readonly string[];
   /** Input records in all topics. */
   readonly count: number;
@@ -20,7 +18,6 @@ export interface Workload {
 
 const START_MS = Date.UTC(2026, 0, 1);
 const WORDS_PER_LINE = 10;
-const USERS = 100_000;
 const random = seededRandom(1);
 const below = (limit: number) => randomBelow(random, limit);
 /** Word frequencies follow Zipf's law, as in natural text. */
@@ -36,8 +33,6 @@ function long(value: number): Uint8Array {
 const WORD_COUNT: Workload = {
   name: "word-count",
   title: "word count",
-  topology: "word-count",
-  guarantee: "exactly_once_v2",
   topics: ["lines"],
   count: 150_000,
   fanOut: WORDS_PER_LINE,
@@ -50,18 +45,14 @@ const WORD_COUNT: Workload = {
   }),
 };
 
-const EXACTLY_ONCE = { guarantee: "exactly_once_v2", fanOut: 0 } as const;
-
 export const WORKLOADS: readonly Workload[] = [
   WORD_COUNT,
-  { ...WORD_COUNT, name: "word-count-at-least-once", title: "word count, at-least-once", guarantee: "at_least_once" },
   {
-    ...EXACTLY_ONCE,
     name: "window",
     title: "sum per minute, 10,000 keys",
-    topology: "window",
     topics: ["amounts"],
     count: 1_500_000,
+    fanOut: 0,
     isTable: true,
     record: (index) => ({
       topic: "amounts",
@@ -71,12 +62,11 @@ export const WORKLOADS: readonly Workload[] = [
     }),
   },
   {
-    ...EXACTLY_ONCE,
     name: "stream-join",
     title: "stream-stream join, 10 s window",
-    topology: "stream-join",
     topics: ["orders", "payments"],
     count: 300_000,
+    fanOut: 0,
     isTable: false,
     record: (index) => ({
       topic: index % 2 === 0 ? "orders" : "payments",
@@ -85,27 +75,4 @@ export const WORKLOADS: readonly Workload[] = [
       timestampMs: START_MS + (index >> 1) + (index % 2) * below(5_000),
     }),
   },
-  {
-    ...EXACTLY_ONCE,
-    name: "table-join",
-    title: "stream-table join, 100,000 rows",
-    topology: "table-join",
-    topics: ["users", "clicks"],
-    count: 1_000_000,
-    isTable: false,
-    record: (index) => ({
-      topic: index < USERS ? "users" : "clicks",
-      key: `user${index < USERS ? index : below(USERS)}`,
-      value: payload(index),
-      timestampMs: START_MS + index,
-    }),
-  },
 ];
-
-export const DOCUMENT_BYTES = 1_000;
-
-/** Every document has its own key, and keys arrive in no order. */
-export function documentRecord(index: number): ProducerRecord {
-  const key = `document${Math.imul(index, 0x9e3779b1) >>> 0}`;
-  return { topic: "documents", key, value: key.padEnd(DOCUMENT_BYTES, "."), timestampMs: START_MS + index };
-}

@@ -1,7 +1,8 @@
-/** The workloads and row names of the fan-out benchmarks, which the summary table looks up. */
+/** The workloads and row names of the web benchmarks, which the summary table looks up. */
 import { cell } from "../comparison-tables.ts";
 import type { Audience } from "./deliveries.ts";
 
+export const CURL_TO_PAGE_BENCH = "curl-to-page";
 export const FAN_OUT_BENCH = "fan-out";
 export const CPU_PER_DELIVERY = "CPU µs per delivery";
 

@@ -6,7 +6,17 @@ import { reportOf, type Round, textOf } from "./report.ts";
 function reportWith(memoryAt: (minute: number) => number) {
   const rounds = Array.from({ length: 121 }, (_, minute): Round => {
     const memory = memoryAt(minute);
-    const sample = { kept: 0, memory, resident: memory + 50, heap: 9, buffers: 9, threads: 9, files: 9, timers: 9 };
+    const sample = {
+      kept: 0,
+      native: 0,
+      memory,
+      resident: memory + 50,
+      heap: 9,
+      buffers: 9,
+      threads: 9,
+      files: 9,
+      timers: 9,
+    };
     return { atMs: minute * 60_000, written: minute * 6_000, samples: { "broker 1": sample } };
   });
   return reportOf(rounds, figuresOf(false));

@@ -3,16 +3,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import Database from "better-sqlite3";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import {
-  COMPONENTS_FILE,
-  PAGE_FILE as BENCHMARKS,
-  PLOT_FILE,
-  README_FILE,
-  readResults,
-  renderPage,
-  renderPlot,
-  renderReadme,
-} from "../../bench/page.ts";
+import { PAGE_FILE as BENCHMARKS, README_FILE, readResults, renderPage, renderReadme } from "../../bench/page.ts";
 import { FINDINGS } from "../../references/conformance/findings.ts";
 import { conformancePage, PAGE_FILE as CONFORMANCE, recorded, unexplained } from "../../references/conformance/page.ts";
 import { compatibilityPage, PAGE_FILE as COMPATIBILITY } from "../../tools/docs/compatibility.ts";
@@ -33,12 +24,11 @@ test("sql-functions.md lists the functions of the code (node e2e/tools/docs/sql-
 });
 
 test("the figures of benchmarks.md match e2e/bench/results.ndjson (pnpm bench --write writes both)", () => {
-  const page = readFileSync(BENCHMARKS, "utf8") + readFileSync(COMPONENTS_FILE, "utf8");
+  const page = readFileSync(BENCHMARKS, "utf8");
   const shown = Array.from(page.matchAll(/^\[begin-([\w-]+)\]: # "generated"\n\n\S/gm), ([, name = ""]) => name);
   expect(shown.length).toBeGreaterThan(5);
   expect(new Set(["summary", "runs", ...readResults().map((result) => result.name)])).toEqual(new Set(shown));
   expect(page).toBe(renderPage(page, readResults()));
-  expect(readFileSync(PLOT_FILE, "utf8")).toBe(renderPlot(readResults()));
   const readme = readFileSync(README_FILE, "utf8");
   expect(readme).toBe(renderReadme(readme, readResults()));
 });

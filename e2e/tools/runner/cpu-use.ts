@@ -9,16 +9,25 @@ function totalTimes(): { busyMs: number; idleMs: number } {
   return total;
 }
 
+/** Returns a function that gives the share of all cores, from 0 to 1, that has been busy since this call. */
+export function measureBusyShare(): () => number {
+  const start = totalTimes();
+  return () => {
+    const end = totalTimes();
+    const busyMs = end.busyMs - start.busyMs;
+    return busyMs / Math.max(1, busyMs + end.idleMs - start.idleMs);
+  };
+}
+
 /**
  * Returns a function that describes the CPU use since this call. It covers the whole machine, because detached clusters
  * are not counted as child processes. Near 100%, running more files at once cannot shorten a run.
  */
 export function measureCpuUse(): () => string {
-  const start = totalTimes();
+  const startBusyMs = totalTimes().busyMs;
+  const busyShare = measureBusyShare();
   return () => {
-    const end = totalTimes();
-    const busyMs = end.busyMs - start.busyMs;
-    const percent = Math.round((100 * busyMs) / Math.max(1, busyMs + end.idleMs - start.idleMs));
-    return `${Math.round(busyMs / 1000)} s, ${percent}% of this machine's ${cpus().length} cores`;
+    const busySeconds = Math.round((totalTimes().busyMs - startBusyMs) / 1000);
+    return `${busySeconds} s, ${Math.round(100 * busyShare())}% of this machine's ${cpus().length} cores`;
   };
 }
