@@ -29,6 +29,21 @@ test.afterAll(async () => {
   await site?.[Symbol.asyncDispose]();
 });
 
+test("the README's page shows the records of its curl line, also from a topic that does not exist yet", async ({
+  page,
+}) => {
+  test.skip(...unlessInstalled("curl"));
+  const readme = readFileSync(join(ROOT, "README.md"), "utf8").replaceAll("http://127.0.0.1:8080", cluster.url);
+  // The order board has other records in the topic of that name.
+  const [, curl, html] = /```sh\n(curl .*)\n```[^]*?```html\n([^]*?)```/.exec(readme.replaceAll("orders", "readme"))!;
+  generated.set("index.html", html!);
+  await page.goto(`http://localhost:${site.port}/index.html`);
+  for (const text of ['"hello"', '"hello" "hello"']) {
+    execFileSync("sh", ["-c", curl!], { stdio: "ignore" });
+    await expect(page.locator("body")).toHaveText(text);
+  }
+});
+
 test("order updates and van positions from one page appear on every page", async ({ context }) => {
   const [here, there] = [await context.newPage(), await context.newPage()];
   for (const page of [here, there]) await page.goto(`http://localhost:${site.port}/orders.html`);
