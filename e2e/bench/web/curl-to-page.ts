@@ -81,16 +81,15 @@ export const curlToPage: Bench = {
 
 /** The page has the cluster's own origin, but none of the console's scripts. */
 async function subscribe(page: Page, clusterUrl: string): Promise<void> {
-  const body = `<script>const latenciesMs = [];</script><script type="module">
-    import { connect } from "/client.js";
+  await page.goto(`${clusterUrl}/client.js`);
+  await page.evaluate(`import("/client.js").then(({ connect }) => {
+    window.latenciesMs = [];
     connect().subscribe("${TOPIC}", (records) => {
       const nowMs = performance.timeOrigin + performance.now();
       for (const { value } of records)
         if (value.startsWith("at ")) latenciesMs.push(nowMs - 1000 * value.slice(3));
     }, { from: "earliest" });
-  </script>`;
-  await page.goto(`${clusterUrl}/client.js`);
-  await page.setContent(body);
+  })`);
 }
 
 async function warmUp(url: string): Promise<void> {
