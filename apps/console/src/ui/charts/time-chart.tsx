@@ -84,7 +84,7 @@ export const TimeChart = memo(function TimeChart<Name extends string>({
   const spanMs = chart.minutes * 60_000;
   const marks = allMarks.filter(({ ts }) => ts >= end - spanMs && ts <= end);
   const labelled = labelledMarks(marks, spanMs);
-  const ticks = chart.seconds === true ? secondTicks(maxOf(chart, samples)) : null;
+  const ticks = valueTicks(chart, maxOf(chart, samples));
   const description = chart.series
     .map(
       ({ name, label }) =>
@@ -164,7 +164,7 @@ export const TimeChart = memo(function TimeChart<Name extends string>({
                   domain={[0, ticks?.at(-1) ?? "auto"]}
                   tickCount={4}
                   {...(ticks === null ? {} : { ticks })}
-                  tickFormatter={ticks === null ? chart.format : secondTickText}
+                  tickFormatter={chart.seconds === true ? secondTickText : chart.format}
                   tick={{ fontSize: 11, fill: "var(--ink-3)" }}
                   axisLine={false}
                   tickLine={false}
@@ -284,6 +284,12 @@ function ticksOf(minutes: number): readonly number[] {
 
 function spanText(minutes: number): string {
   return minutes < 120 ? `${minutes} min` : `${Math.round(minutes / 60)} h`;
+}
+
+/** null leaves them to the chart library, whose steps below 1 are finer than the labels, and would repeat them. */
+function valueTicks<Name extends string>(chart: ChartSpec<Name>, max: number): readonly number[] | null {
+  if (chart.seconds === true) return secondTicks(max);
+  return max > 0 && max < 1 ? [0, 1] : null;
 }
 
 function maxOf<Name extends string>({ series }: ChartSpec<Name>, samples: readonly Sample<Name>[]): number {
