@@ -20,16 +20,26 @@ jobs:
         run: |
           version=$(jq -r .version package.json)
           if [ "$GITHUB_REF_NAME" != "v$version" ]; then
-            echo "::error::The tag is $GITHUB_REF_NAME, but package.json has $version. Tag the commit that sets the version."
+            echo "::error::The tag is $GITHUB_REF_NAME, but package.json has $version. Make them match."
             exit 1
           fi
+      # A published version cannot be replaced, so the settings are checked before anything is published.
+      - name: Check the settings for publishing
+        env:
+          HAS_NPM_TOKEN: ${{ secrets.NPM_TOKEN != '' }}
+          IMAGE: ${{ vars.IMAGE }}
+        run: |
+          [ "$HAS_NPM_TOKEN" = true ] || { echo "::error::Set the secret NPM_TOKEN."; exit 1; }
+          [[ "$IMAGE" == */* && "$IMAGE" == "${IMAGE,,}" ]] ||
+            { echo "::error::Set the variable IMAGE to REGISTRY/OWNER/NAME in lower case, not '$IMAGE'."; exit 1; }
 
   ci:
     needs: version
     uses: ./.github/workflows/ci.yml
 
+  # Last, because a pushed image can be pushed again, but an npm version cannot.
   npm:
-    needs: ci
+    needs: image
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     permissions:
@@ -73,7 +83,6 @@ jobs:
           USERNAME: ${{ secrets.IMAGE_USERNAME || github.actor }}
           PASSWORD: ${{ secrets.IMAGE_PASSWORD || github.token }}
         run: |
-          : "${IMAGE:?Set the repository variable IMAGE to REGISTRY/OWNER/NAME}"
           case "$GITHUB_REF_NAME" in *-*) channel=next ;; *) channel=latest ;; esac
           docker build --file apps/vitrine/Dockerfile --tag "$IMAGE:${GITHUB_REF_NAME#v}" --tag "$IMAGE:$channel" \
             --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" .
