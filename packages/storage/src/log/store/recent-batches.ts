@@ -10,8 +10,8 @@ import type { ReadSpec } from "../partition-log.ts";
 const CHUNK_ROWS_MIN = 16;
 const CHUNK_ROWS_MAX = 1024;
 /**
- * Allocated rows per cached batch, above which a tail is repacked. A log that is still written needs up to five, for its
- * first, last and spare chunks.
+ * Allocated rows per cached batch, above which a tail is repacked. A log that is still written needs up to five, for
+ * its first, last and spare chunks.
  */
 const ROWS_PER_BATCH_MAX = { idle: 2, active: 6 };
 
