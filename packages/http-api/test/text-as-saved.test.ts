@@ -223,3 +223,13 @@ test("CSV parameters are rejected for other bodies", async () => {
     json: { detail: "?types applies only to text/csv rows" },
   });
 });
+
+test.each([
+  ['a\n1\n2\n"x', ['{"a":"1"}', '{"a":"2"}']],
+  ['a,b\n1,2\n"', ['{"a":"1","b":"2"}']],
+])("text/csv: the complete rows of %j are written before its unclosed quote is reported", async (text, values) => {
+  const h = await serve();
+  const sent = await h.send("POST", "/topics/t/values", text, { "content-type": "text/csv" });
+  expect(lines(sent.text).at(-1)).toMatchObject({ taken: values.length, error: { side_effects: "applied" } });
+  expect(await valuesOf(h, "t")).toEqual(values);
+});

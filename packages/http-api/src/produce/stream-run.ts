@@ -78,7 +78,10 @@ export class StreamRun<Piece> {
         if (splitter.overflow) break;
         await this.#waitForCapacity();
       }
-      if (!splitter.overflow) await this.#produce(await splitter.end(), request);
+      if (!splitter.overflow) {
+        if (splitter.flush) await this.#produce(await splitter.flush(), request);
+        await this.#produce(await splitter.end(), request);
+      }
       if (splitter.overflow) this.streamError = this.#tooLong(limits.recordBytes);
     } catch (error) {
       this.streamError = this.#streamProblem(error);

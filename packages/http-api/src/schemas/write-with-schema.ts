@@ -188,6 +188,7 @@ export function encodeEach<Piece>(source: StreamSource<Piece>, withSchema: WithS
   return {
     splitter: {
       push: async (chunk) => encode(await splitter.push(chunk)),
+      flush: async () => encode((await splitter.flush?.()) ?? []),
       end: async () => encode(await splitter.end()),
       get overflow() {
         return splitter.overflow;

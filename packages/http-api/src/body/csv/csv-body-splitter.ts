@@ -75,7 +75,6 @@ export class CsvBodySplitter implements BodySplitter<CsvPiece> {
     return this.#withLineBreakHint(() => this.#push(chunk));
   }
 
-  /** Optional, directly before `end`: returns the last complete rows, which `end` drops if it throws. */
   flush(): Promise<readonly CsvPiece[]> {
     return this.#withLineBreakHint(() => this.#flush());
   }
