@@ -23,7 +23,7 @@ export interface ShareTotals {
   readonly accepted: number;
   /** Rejected, or out of delivery attempts. */
   readonly failed: number;
-  /** Offsets that retention or DeleteRecords removed before they were complete. */
+  /** Offsets that retention, compaction or DeleteRecords removed before they were complete. */
   readonly lost: number;
 }
 

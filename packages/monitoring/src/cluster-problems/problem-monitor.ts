@@ -197,7 +197,9 @@ export class ProblemMonitor implements ProblemSource {
         "Use a gateway.",
       );
     this.#readPipeline();
-    const { findings, owners } = this.#pipelineRules.evaluate(this.#pipeline, nowMs);
+    const cleanupPolicyOf = (topic: string) =>
+      live.engine.topic(topic)?.config.get("cleanup.policy") ?? lookups.topicDefaults.get("cleanup.policy") ?? "delete";
+    const { findings, owners } = this.#pipelineRules.evaluate(this.#pipeline, cleanupPolicyOf, nowMs);
     this.#pausedGroups = [...owners].flatMap(([group, { progress }]) => (progress === "paused" ? group : []));
     yield* findings;
     yield* this.#producers.findings(rejectedWriters(live), nowMs);

@@ -65,11 +65,16 @@ const queue = (changes: Partial<QueueDetail>) => ({
   queues: [{ isStale: false, workers: 1, detail: { ...QUEUE, ...changes } }],
 });
 
+const cleanupPolicyOf = (topic: string) => ({ latest: "compact", recent: "compact,delete" })[topic] ?? "delete";
+
 /** The list after each snapshot; they are 10 s apart. */
 function lists(snapshots: readonly Partial<PipelineSnapshot>[], viewer?: Visibility) {
   const [rules, tracker] = [new PipelineRules(), new ProblemTracker()];
   return snapshots.map((snapshot, at) => {
-    tracker.update(rules.evaluate({ ...EMPTY_PIPELINE, ...snapshot }, at * 10_000).findings, at * 10_000);
+    tracker.update(
+      rules.evaluate({ ...EMPTY_PIPELINE, ...snapshot }, cleanupPolicyOf, at * 10_000).findings,
+      at * 10_000,
+    );
     return tracker.list(viewer);
   });
 }
@@ -165,6 +170,15 @@ test("PB21: waiting jobs are a problem only without progress, and lost jobs stay
   expect(statuses(queue({}), queue({ lost: 4 }), queue({ lost: 4, accepted: 9 }))).toBe("ok critical critical");
 });
 
+test.each([
+  [["in"], "critical", "Queue mail lost 4 jobs"],
+  [["latest"], "warning", "Queue mail may have lost up to 4 jobs"],
+  [["recent"], "critical", "Queue mail may have lost up to 4 jobs"],
+  [["in", "latest"], "critical", "Queue mail may have lost up to 4 jobs"],
+])("PB21: empty offsets of %j are %s", (topics, severity, title) => {
+  expect(lists([queue({ topics }), queue({ topics, lost: 4 })])[1]!.problems).toMatchObject([{ severity, title }]);
+});
+
 test("PB18: a failure does not clear when its service stops responding", () => {
   const [before, after] = lists([
     { connectors: [{ ...CONNECTOR, state: "FAILED" }] },
@@ -200,7 +214,7 @@ test("PB20: a busy query that begins to skip every record is critical", () => {
 
 test("PB31: lost jobs and dismissed skips are remembered until their owners are listed again", () => {
   const findingsOf = (rules: PipelineRules, snapshot: Partial<PipelineSnapshot>) =>
-    rules.evaluate({ ...EMPTY_PIPELINE, ...snapshot }, 0).findings;
+    rules.evaluate({ ...EMPTY_PIPELINE, ...snapshot }, cleanupPolicyOf, 0).findings;
   const [before, after] = [new PipelineRules(), new PipelineRules()];
   const failing = { ...query(10, 5), ...queue({ lost: 4 }) };
   findingsOf(before, queue({}));

@@ -31,7 +31,7 @@ import {
   topicOutages,
 } from "./finding.ts";
 import type { GroupOwner, Subject } from "./group-finding.ts";
-import { queueFindings } from "./queue-rules.ts";
+import { type CleanupPolicyOf, queueFindings } from "./queue-rules.ts";
 import { type SavedCounter, type SavedState, Unclaimed } from "./saved-state.ts";
 
 const LABELS = { connector: "Connector", query: "Query", streams: "Streams application", queue: "Queue" } as const;
@@ -76,7 +76,11 @@ export class PipelineRules {
     return all.filter(([, counters]) => counters.length > 0);
   }
 
-  evaluate(pipeline: PipelineSnapshot, nowMs: number): { findings: Finding[]; owners: Map<string, GroupOwner> } {
+  evaluate(
+    pipeline: PipelineSnapshot,
+    cleanupPolicyOf: CleanupPolicyOf,
+    nowMs: number,
+  ): { findings: Finding[]; owners: Map<string, GroupOwner> } {
     const findings = [...pipeline.services.flatMap(serviceFindings), ...pipeline.gaps.map(gapFinding)];
     const owners = new Map<string, GroupOwner>();
     const retained = new Map<string, FailureCounters>();
@@ -118,7 +122,9 @@ export class PipelineRules {
     }
     for (const queue of pipeline.queues) {
       const subject = subjectOf("queue", queue.detail.queue, (viewer) => seesQueue(viewer, queue));
-      check("queues", subject, queue.isStale, (counters) => queueFindings(queue, subject, counters, nowMs));
+      check("queues", subject, queue.isStale, (counters) =>
+        queueFindings(queue, subject, counters, cleanupPolicyOf, nowMs),
+      );
     }
     this.#counters = retained;
     return { findings, owners };

@@ -14,10 +14,14 @@ import {
 } from "./finding.ts";
 import type { Subject } from "./group-finding.ts";
 
+/** Returns a topic's `cleanup.policy`. */
+export type CleanupPolicyOf = (topic: string) => string;
+
 export function* queueFindings(
   { detail, workers }: ObservedQueue,
   { resource, label, audience }: Subject,
   counters: FailureCounters,
+  cleanupPolicyOf: CleanupPolicyOf,
   nowMs: number,
 ): Generator<Finding> {
   const { accepted, dead, lost, dead_letter_error: deadLetterError } = detail;
@@ -61,12 +65,8 @@ export function* queueFindings(
       kind: "records-lost",
       resource,
       audience,
-      severity: "critical",
       sinceMs: loss.sinceMs,
-      title: `${label} lost ${amount(loss.failed, "job")}`,
-      evidence: ["Retention, compaction or a record deletion removed them before they were processed"],
-      nextStep:
-        "Extend the topic's retention or compaction lag and send the jobs again if you need them, then dismiss this.",
+      ...lossReport(label, loss.failed, detail.topics.map(cleanupPolicyOf)),
       dismiss: loss.dismiss,
     };
 
@@ -99,5 +99,31 @@ export function* queueFindings(
     evidence: [`${amount(waiting, "job")} waiting, and no worker is receiving any`],
     nextStep: "Start its workers, or pause the queue.",
     pendingMs: completed > 0 ? SUSTAINED_MS : PROLONGED_MS,
+  };
+}
+
+/** On a compacted topic, `lost` also counts offsets that never held a job of this queue, so a loss is not certain. */
+function lossReport(
+  label: string,
+  offsets: number,
+  cleanupPolicies: readonly string[],
+): Pick<Finding, "severity" | "title" | "evidence" | "nextStep"> {
+  const resend = "and send the jobs again if you need them, then dismiss this.";
+  if (!cleanupPolicies.some((policy) => policy.includes("compact")))
+    return {
+      severity: "critical",
+      title: `${label} lost ${amount(offsets, "job")}`,
+      evidence: ["Retention or a record deletion removed them before they were processed"],
+      nextStep: `Extend the topic's retention ${resend}`,
+    };
+  const hasRetention = cleanupPolicies.some((policy) => policy.includes("delete"));
+  return {
+    severity: hasRetention ? "critical" : "warning",
+    title: `${label} may have lost up to ${amount(offsets, "job")}`,
+    evidence: [
+      `Compaction${hasRetention ? ", retention" : ""} or a record deletion emptied their offsets`,
+      "The count includes records that were compacted before the queue was created",
+    ],
+    nextStep: `Extend the topic's compaction lag${hasRetention ? " or retention" : ""} ${resend}`,
   };
 }
