@@ -172,6 +172,8 @@ describe("produce", () => {
     const totals = { complete: false, written: 2, rejected: 1, unconfirmed: 0, errors: [{ line: 2 }] };
     expect(JSON.parse(rejected.stdout)).toMatchObject(totals);
     expect(await stored("small")).toBe("a\nc\n");
+    const oversized = await run(["produce", "small"], `${"x".repeat(190)}\n`);
+    expect(oversized.stderr).toMatch(/line 1: .*more than max\.message\.bytes of the topic allows\n/);
   });
 });
 

@@ -42,7 +42,7 @@ export class ApiError extends CommandError {
 
 /** Leaves out hints that describe HTTP requests, which the user of a command does not write. */
 export function problemText({ detail, hint }: Pick<Problem, "detail" | "hint">): string {
-  const isAboutHttp = /\b(?:curl|GET|PUT|POST|PATCH|DELETE)\b|\w=|\/(?:values|records)\b/.test(hint ?? "");
+  const isAboutHttp = /\b(?:curl|GET|PUT|POST|PATCH|DELETE)\b|\w=|\/(?:values|records|x-ndjson)\b/.test(hint ?? "");
   return hint === undefined || isAboutHttp ? detail : `${detail.replace(/\.$/, "")}; ${hint}`;
 }
 
