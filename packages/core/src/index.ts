@@ -8,7 +8,7 @@ export * from "./cluster-label.ts";
 export * from "./compare.ts";
 export * from "./config-def.ts";
 export * from "./contained-errors.ts";
-export { csvTextCell } from "./csv-cell.ts";
+export { CSV_HEADER_LINE_MAX, CSV_SEPARATORS, csvTextCell } from "./csv.ts";
 export * from "./deadline-heap.ts";
 export { closest, editDistance } from "./did-you-mean.ts";
 export * from "./error-message.ts";

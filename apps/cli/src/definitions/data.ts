@@ -1,5 +1,6 @@
 /** Defines the commands for topics, records and groups. Implementations are imported when a command runs. */
 import { type Command, InvalidArgumentError, Option } from "commander";
+import { CSV_HEADER_LINE_MAX, CSV_SEPARATORS } from "@vitrine/core";
 import { dataCommand, integer, run } from "./data-command.ts";
 import { collect } from "./shared-options.ts";
 
@@ -202,18 +203,15 @@ function separator(text: string): string {
 }
 
 function csvSeparator(text: string): string {
-  const characters = { comma: ",", semicolon: ";", tab: "\t", pipe: "|" };
-  const found = Object.entries(characters).find((spellings) => spellings.includes(separator(text)));
+  const found = Object.entries(CSV_SEPARATORS).find((spellings) => spellings.includes(separator(text)));
   if (found === undefined) throw new InvalidArgumentError("Expected comma, semicolon, tab or pipe.");
   return found[1];
 }
 
-/** The HTTP API's limit. */
-const HEADER_LINE_MAX = 1_000;
-
 function headerLine(text: string): number {
   const line = integer(1)(text);
-  if (line > HEADER_LINE_MAX) throw new InvalidArgumentError(`Expected an integer of at most ${HEADER_LINE_MAX}.`);
+  if (line > CSV_HEADER_LINE_MAX)
+    throw new InvalidArgumentError(`Expected an integer of at most ${CSV_HEADER_LINE_MAX}.`);
   return line;
 }
 

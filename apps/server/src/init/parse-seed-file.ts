@@ -1,6 +1,7 @@
 /** Turns a CSV, JSON or JSON lines file into seed records (IN10). Performs no I/O of its own. */
 import { extname } from "node:path";
-import { CsvBodySplitter, JsonSyntaxError, scanValue, SEPARATORS } from "@vitrine/http-api/body";
+import { CSV_SEPARATORS, ownValue } from "@vitrine/core";
+import { CsvBodySplitter, JsonSyntaxError, scanValue } from "@vitrine/http-api/body";
 import { skipSpace, type Span, walkArray, walkObject } from "@vitrine/http-api/body";
 import { ProblemError } from "@vitrine/operations";
 import type { InitSource, Payload, SeedRecord } from "./declared-state.ts";
@@ -70,7 +71,7 @@ async function csvRecords({ path, bytes, fields, keyField, shape }: SeedFile): P
   const splitter = new CsvBodySplitter({
     charset: null,
     recordBytes: bytes.length + 1,
-    separator: new Map(Object.entries(SEPARATORS)).get(choice("separator", Object.keys(SEPARATORS)) ?? "") ?? null,
+    separator: ownValue(CSV_SEPARATORS, choice("separator", Object.keys(CSV_SEPARATORS)) ?? "") ?? null,
     headerLine: fields.get("header_line")?.integer(1, LINE_MAX) ?? null,
     named: true,
     key: keyField,

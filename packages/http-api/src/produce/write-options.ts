@@ -1,9 +1,9 @@
 /** Query parameters of the produce routes, and partition selection. */
+import { CSV_HEADER_LINE_MAX, CSV_SEPARATORS } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { DELAY_HEADER, QUEUE_LIMITS } from "@vitrine/protocol/types";
 import Type from "typebox";
 import type { Static } from "typebox";
-import { SEPARATORS } from "../body/csv/csv-head.ts";
 import { fail, noPartition } from "@vitrine/kafka-client";
 import { durationMs } from "../http/parse-date.ts";
 import { DURATION, querySchema } from "../http/query.ts";
@@ -38,12 +38,12 @@ export const WriteQuery = querySchema({
     description: "queues deliver each record this long after its timestamp; other consumers receive it at once",
   }),
   separator: Type.String({
-    enum: Object.keys(SEPARATORS),
+    enum: Object.keys(CSV_SEPARATORS),
     description: "text/csv: the cell separator; detected from the first rows by default",
   }),
   header_line: Type.Integer({
     minimum: 1,
-    maximum: 1_000,
+    maximum: CSV_HEADER_LINE_MAX,
     description: "text/csv: number of the header line; earlier lines are skipped. Default: the first non-empty line",
   }),
   schema: Type.String({

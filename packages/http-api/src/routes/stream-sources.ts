@@ -1,10 +1,9 @@
 /** Determines from the content type and query whether a body is a record stream, and how to split and parse it. */
 import { httpProblem } from "@vitrine/api";
-import { ownValue } from "@vitrine/core";
+import { CSV_SEPARATORS, ownValue } from "@vitrine/core";
 import { throwProblem } from "@vitrine/operations";
 import { CsvBodySplitter } from "../body/csv/csv-body-splitter.ts";
 import type { CsvPiece } from "../body/csv/csv-body-splitter.ts";
-import { SEPARATORS } from "../body/csv/csv-head.ts";
 import { isBlank, jsonValue, parseRecordLine } from "../body/envelope.ts";
 import type { Envelope } from "../body/envelope.ts";
 import { LineBodySplitter } from "../body/line-body-splitter.ts";
@@ -49,7 +48,7 @@ export function csvSource(
   const splitter = new CsvBodySplitter({
     charset: type.charset,
     recordBytes,
-    separator: separator === undefined ? null : ownValue(SEPARATORS, separator)!,
+    separator: separator === undefined ? null : ownValue(CSV_SEPARATORS, separator)!,
     headerLine,
     named: type.header !== "absent",
     key,

@@ -1,10 +1,8 @@
 /** Buffers the start of a CSV body until its separator is known, and rejects an ambiguous one. */
 import { httpProblem } from "@vitrine/api";
+import { CSV_SEPARATORS } from "@vitrine/core";
 import { type CsvAmbiguity, CsvSampler } from "@vitrine/formats/csv";
 import { throwProblem } from "@vitrine/operations";
-
-/** By their names in the query parameter `separator`. */
-export const SEPARATORS: Readonly<Record<string, string>> = { comma: ",", semicolon: ";", tab: "\t", pipe: "|" };
 
 export interface CsvHeadOptions {
   /** Null to detect it. */
@@ -55,7 +53,7 @@ export class CsvHead {
 function problemOf(ambiguity: CsvAmbiguity) {
   const { line } = ambiguity.header;
   const namesOf = (matches: (separator: string) => boolean) =>
-    Object.entries(SEPARATORS).flatMap(([name, separator]) => (matches(separator) ? [name] : []));
+    Object.entries(CSV_SEPARATORS).flatMap(([name, separator]) => (matches(separator) ? [name] : []));
   if (ambiguity.kind === "separator")
     return unclear(
       `line ${line} can be split at ${ambiguity.candidates.map((one) => JSON.stringify(one)).join(" or at ")}`,
