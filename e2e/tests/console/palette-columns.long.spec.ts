@@ -69,6 +69,8 @@ test("an unnamed cluster is called local, unless it is attached", async ({ ui })
   try {
     await page.goto(attached.url);
     await expect(page.getByTestId("cluster-name")).toHaveText("attached");
+    // The page may still be loading its charts, which would fail once its server has stopped.
+    await page.goto("about:blank");
   } finally {
     await attached.stop();
   }
