@@ -142,6 +142,29 @@ test("outside the log: 410 below, 416 beyond, both with the bounds", async () =>
   expect((await h.send("GET", "/topics/t/partitions/0/records?offset=10")).status).toBe(200);
 });
 
+test.each([
+  ["", 200],
+  ["offset=-3", 200],
+  ["offset=-3&wait=1s", 200],
+  ["offset=-3&key_prefix=k", 200],
+  ["timestamp=0", 200],
+  ["offset=1", 410],
+  ["cursor=0:1", 410],
+])("a read with ?%s gets %i if the log start passes its position before the fetch", async (query, status) => {
+  const own = await serve();
+  for (const value of [0, 1, 2, 3]) await own.send("POST", "/topics/aging/records", { key: "k", value });
+  const call = own.engine.call.bind(own.engine);
+  // With a key filter, the first fetch searches for the position.
+  let fetchesUntilDeletion = query.includes("key") ? 2 : 1;
+  own.engine.call = async (apiKey, body, options) => {
+    if (apiKey === ApiKey.Fetch && --fetchesUntilDeletion === 0)
+      await own.send("DELETE", "/topics/aging/partitions/0/records?before=3");
+    return call(apiKey, body, options);
+  };
+  const json = status === 200 ? { records: [{ offset: 3 }] } : { log_start: 3 };
+  expect(await own.send("GET", `/topics/aging/records?${query}`)).toMatchObject({ status, json });
+});
+
 test("cursor reads and single-record reads wait for a new leader's high watermark", async () => {
   h.engine.create("elected");
   for (const value of ["a", "b"]) await h.send("POST", "/topics/elected/records", { value });

@@ -82,7 +82,8 @@ export async function readForCaller(
   const keys = selectKeys(keyLimitOf(context, "READ", topic.name), given.filter);
   if (keys !== null && given.start.from === "last") {
     const history = await KeyHistory.last(engine, { ...given, topic, keys, signal }, given.start.count);
-    const result = await readForCaller(context, topic, { ...given, start: cursorAt(history.positions()) }, signal);
+    const start = cursorAt(history.positions());
+    const result = await readForCaller(context, topic, { ...given, start, isStartResolved: true }, signal);
     return { ...result, gaps: history.gaps };
   }
   const options = { ...given, keys };
@@ -378,6 +379,13 @@ class BoundedRead {
     );
   }
 
+  /** Whether nothing has been read yet, and the caller gave no offset but a position such as `earliest` or `-3`. */
+  #isAtResolvedStart(part: PartRead): boolean {
+    const { start, isStartResolved } = this.#options;
+    const isGiven = start.from === "cursor" && start.positions.has(part.partition) && isStartResolved !== true;
+    return !isGiven && part.end === -1 && part.next.offset === part.start.offset;
+  }
+
   async #outOfRange(part: PartRead): Promise<void> {
     const request = { partitions: [part.partition], isolation: this.#options.isolation, timeoutMs: 2_000 };
     const [first, last] = await Promise.all([
@@ -392,6 +400,11 @@ class BoundedRead {
       return;
     }
     const { offset } = part.next;
+    if (offset < logStart.offset && this.#isAtResolvedStart(part)) {
+      // Retention moved the log start after the lookup. A request that arrived now would start here.
+      part.start = part.next = { offset: logStart.offset, epoch: -1 };
+      return;
+    }
     if (this.#options.strict && (offset < logStart.offset || offset > end.offset))
       throwProblem(
         offsetOutOfRange({
