@@ -1,3 +1,4 @@
+import { queryObjects } from "node:v8";
 import { partitionKey } from "@vitrine/core";
 import type { MetadataImage, RecordLoss } from "@vitrine/metadata";
 import { expect, onTestFinished, test } from "vitest";
@@ -29,4 +30,22 @@ test("losses are listed by topic, and a set-aside file is offline only while its
       ],
     },
   ]);
+});
+
+test("a topic does not retain an earlier image in which it was read", async () => {
+  const node = await startBroker();
+  onTestFinished(() => node.stop());
+  await node.write("a", [{ value: 1 }]);
+  class EarlierImage {
+    readonly isEarlier = true;
+  }
+  let image: MetadataImage = Object.assign(new EarlierImage(), node.broker.image);
+  const reader = new ImageReader(() => image, new Map());
+  const info = reader.topic("a");
+  expect(queryObjects(EarlierImage)).toBe(1);
+  await node.write("b", [{ value: 1 }]);
+  image = node.broker.image;
+  reader.topic("b");
+  expect(queryObjects(EarlierImage)).toBe(0);
+  expect(reader.topic("a")).toBe(info);
 });

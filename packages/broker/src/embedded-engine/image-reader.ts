@@ -23,9 +23,15 @@ import type {
 export class ImageReader {
   readonly #image: () => MetadataImage;
   readonly #properties: ReadonlyMap<string, string>;
-  readonly #topics = new WeakMap<TopicImage, { image: MetadataImage; info: TopicInfo }>();
+  /**
+   * An entry has the generation of the image with which it was checked. The image itself would retain its other topics,
+   * and their entries later images, so one old topic in the cluster's history would retain every image since.
+   */
+  readonly #topics = new WeakMap<TopicImage, { generation: number; info: TopicInfo }>();
   readonly #brokers = new WeakMap<BrokerRegistration, BrokerInfo>();
   readonly #losses = new WeakMap<MetadataImage, readonly TopicLosses[]>();
+  #lastImage: MetadataImage | null = null;
+  #generation = 0;
 
   /** `properties` are the static configs, used where no dynamic config is set. */
   constructor(image: () => MetadataImage, properties: ReadonlyMap<string, string>) {
@@ -72,8 +78,11 @@ export class ImageReader {
 
   #topicInfo(topic: TopicImage): TopicInfo {
     const image = this.#image();
+    if (image !== this.#lastImage) this.#generation += 1;
+    this.#lastImage = image;
+    const generation = this.#generation;
     const known = this.#topics.get(topic);
-    if (known?.image === image) return known.info;
+    if (known?.generation === generation) return known.info;
     const config = image.configs.get(`topic:${topic.name}`) ?? NO_CONFIG;
     const node = { brokerId: null, staticConfigs: this.#properties };
     const minInsyncReplicas = minIsrOf(image, topic.name, node);
@@ -83,7 +92,7 @@ export class ImageReader {
       known.info.minInsyncReplicas === minInsyncReplicas &&
       known.info.maxMessageBytes === maxMessageBytes
     ) {
-      this.#topics.set(topic, { image, info: known.info });
+      this.#topics.set(topic, { generation, info: known.info });
       return known.info;
     }
     const partitions = [...topic.partitions].map(([partition, state]): PartitionInfo => ({
@@ -106,7 +115,7 @@ export class ImageReader {
       minInsyncReplicas,
       maxMessageBytes,
     };
-    this.#topics.set(topic, { image, info });
+    this.#topics.set(topic, { generation, info });
     return info;
   }
 
