@@ -4,7 +4,7 @@
  */
 import type { GroupDetail, GroupViewInfo, ServerFrame } from "@vitrine/api";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { startCluster, waitFor, type RunningCluster } from "../../fixtures/cluster/cluster.ts";
+import { startCluster, type RunningCluster } from "../../fixtures/cluster/cluster.ts";
 import { heartbeatsOf } from "../../fixtures/workloads/consumer-heartbeats.ts";
 import { LiveClient } from "../../fixtures/http/live-client.ts";
 
@@ -58,17 +58,14 @@ test("a member with a pending revocation is shown with its current, target and r
   const client = await LiveClient.open(cluster.url);
   client.send({ t: "sub", id: 1, view: "group:movers" });
   const infoOf = (frame: ServerFrame) => ("info" in frame ? (frame.info as GroupViewInfo | null) : null);
-  const info = await waitFor(
-    () =>
-      client
-        .of(1)
-        .map(infoOf)
-        .findLast((found) => found?.summary) ?? null,
-    {
-      what: "the view of the group",
-    },
-  );
-  expect(info.summary).toMatchObject({ type: "consumer", state: "Reconciling" });
-  expect(shown(info.members as unknown as GroupDetail["members"])).toEqual(expected);
+  // A view is refreshed periodically, so its first snapshot can predate the last heartbeats.
+  await expect
+    .poll(() => {
+      const infos = client.of(1).map(infoOf);
+      const info = infos.findLast((found) => found?.summary);
+      const members = (info?.members ?? []) as unknown as GroupDetail["members"];
+      return [info?.summary?.type, info?.summary?.state, shown(members)];
+    })
+    .toEqual(["consumer", "Reconciling", expected]);
   client.socket.close();
 });
