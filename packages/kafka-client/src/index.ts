@@ -45,8 +45,10 @@ export { hiddenTopic } from "./metadata/authorization.ts";
 export { storableTopicId } from "./metadata/topic-ids.ts";
 export {
   FRESHNESS_MS,
+  awaitPartitions,
   checkName,
   findTopic,
+  hasPartitions,
   noPartition,
   refreshTopic,
   unknownTopic,

@@ -1,10 +1,10 @@
 /** Query parameters of the read routes, and their interpretation. */
 import { isInTopic } from "@vitrine/core";
 import { parseCursor, KEY_WINDOWS, SERDE_NAMES, serdesOf, type TopicSerdes } from "@vitrine/api";
-import type { TopicInfo } from "@vitrine/kafka-client/engine";
+import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
-import { fail, noPartition } from "@vitrine/kafka-client";
+import { awaitPartitions, fail, findTopic, noPartition } from "@vitrine/kafka-client";
 import { DURATION, querySchema, rejectParameter } from "../http/query.ts";
 import type { TailStart } from "@vitrine/kafka-client";
 import { rejectRequest } from "@vitrine/operations";
@@ -130,6 +130,15 @@ export function readOptions(
     serdes: serdesOf(query),
     filter: { key: query.key, key_prefix: query.key_prefix },
   };
+}
+
+/** Finds the topic of a read, and waits briefly for partitions that the request names and that may be new. */
+export async function findTopicToRead(
+  engine: Engine,
+  { params, query }: { params: { topic: string; partition?: number }; query: object },
+): Promise<TopicInfo> {
+  const listed = "partitions" in query ? String(query.partitions).split(",").map(Number) : [];
+  return awaitPartitions(engine, await findTopic(engine, params.topic), [params.partition, ...listed]);
 }
 
 function partitionsOf(topic: TopicInfo, partition: number | null, listed: string | undefined): readonly number[] {

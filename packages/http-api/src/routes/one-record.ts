@@ -1,7 +1,7 @@
 /** Reads one record by offset, as an envelope or as its original value. */
 import { offsetOutOfRange, ReadReply } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
-import { findTopic, startPositions, type LogRecord } from "@vitrine/kafka-client";
+import { startPositions, type LogRecord } from "@vitrine/kafka-client";
 import type { FastifyInstance, FastifyReply } from "fastify";
 import Type from "typebox";
 import { throwProblem, rejectAs } from "@vitrine/operations";
@@ -16,7 +16,7 @@ import { checkQuota } from "../access/quota.ts";
 import { decodingTag, recordCacheHeaders } from "../read/caching.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { readRecord } from "../read/record-json.ts";
-import { readOptions, ReadQuery } from "../read/read-options.ts";
+import { findTopicToRead, readOptions, ReadQuery } from "../read/read-options.ts";
 import { readRecords } from "../read/read-records.ts";
 import { inFormat } from "../schemas/decoded-records.ts";
 import type { TailGate } from "../read/tail-gate.ts";
@@ -44,8 +44,8 @@ export function oneRecordRoutes(app: FastifyInstance, gate: TailGate): void {
     response: replies({ 200: ReadReply.properties.records.items, 304: Type.Null() }, [404, 410, 416, 422, 429, 503]),
     async handler(request, reply) {
       const { context } = request;
-      const { topic, partition, offset } = request.params;
-      const info = await findTopic(context.engine, topic);
+      const { partition, offset } = request.params;
+      const info = await findTopicToRead(context.engine, request);
       checkQuota(context.engine, reply, "fetch");
       const { record, epoch } = await oneRecord(context, info, request.params, request.query, gate.signalOf(reply));
       const format = (request.query.value_format ?? "auto") as ValueFormat;
@@ -68,8 +68,8 @@ export function oneRecordRoutes(app: FastifyInstance, gate: TailGate): void {
     ),
     async handler(request, reply) {
       const { context } = request;
-      const { topic, partition, offset } = request.params;
-      const info = await findTopic(context.engine, topic);
+      const { partition, offset } = request.params;
+      const info = await findTopicToRead(context.engine, request);
       checkQuota(context.engine, reply, "fetch");
       const { record, epoch } = await oneRecord(context, info, request.params, request.query, gate.signalOf(reply));
       const value = valueOf(info, partition, record);

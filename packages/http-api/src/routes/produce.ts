@@ -17,7 +17,7 @@ import { JSON_TYPES } from "../body/read-json.ts";
 import { toUtf8 } from "../body/text-encoding.ts";
 import { EVENT_BATCH, attributesIn, eventsOfBatch, isEvent } from "../http/cloud-events.ts";
 import type { HttpLimits } from "../options.ts";
-import { type CallerIdentity } from "@vitrine/kafka-client";
+import { awaitPartitions, type CallerIdentity, hasPartitions } from "@vitrine/kafka-client";
 import type { StreamSource } from "../produce/stream-run.ts";
 import { checkQuota } from "../access/quota.ts";
 import type { NewRecord } from "@vitrine/kafka-client";
@@ -120,7 +120,8 @@ async function produceStreamed<Piece>(
       hint: "send the records as one body: an array of envelopes, as application/json",
     });
   const { params, query, context, services } = exchange.request;
-  const topic = await services.topics.topicFor(params.topic, options.timeoutMs, context.engine);
+  const known = await services.topics.topicFor(params.topic, options.timeoutMs, context.engine);
+  const topic = await awaitPartitions(context.engine, known, [options.partition]);
   const withSchema = await withSchemaOf(context, topic.name, query, isCsv);
   if (withSchema === null) return produceStream(context, services.producer, exchange, { topic, options, source });
   return produceStream(context, services.producer, exchange, {
@@ -155,14 +156,18 @@ function produceBuffered(request: WriteRequest, reply: FastifyReply, write: Omit
   if (records.length === 0)
     rejectRequest({ status: 422, slug: "no-records", title: "No records", detail: "the body contains no records" });
   const topic = usesSchema(request.query) ? undefined : request.services.topics.existing(request.params.topic);
-  if (topic === undefined) return prepareAndProduce(request, reply, write);
+  if (topic === undefined || !hasPartitions(topic, partitionsOf(write)))
+    return prepareAndProduce(request, reply, write);
   return produceAllowed(request, reply, { topic, options, records, identity });
 }
 
-/** Creates the topic if necessary, and applies the schemas. */
+const partitionsOf = ({ records }: Pick<BufferedWrite, "records">) => records.map(({ partition }) => partition);
+
+/** Creates the topic if necessary, waits for new partitions, and applies the schemas. */
 async function prepareAndProduce(request: WriteRequest, reply: FastifyReply, write: Omit<BufferedWrite, "topic">) {
   const { context, services, params, query } = request;
-  const topic = await services.topics.topicFor(params.topic, write.options.timeoutMs, context.engine);
+  const known = await services.topics.topicFor(params.topic, write.options.timeoutMs, context.engine);
+  const topic = await awaitPartitions(context.engine, known, partitionsOf(write));
   const records = usesSchema(query)
     ? await encodeAll(write.records, await withSchemaOf(context, topic.name, query))
     : write.records;

@@ -8,7 +8,7 @@ import { keyFilterDenial, keyLimitOf } from "../access/key-limit.ts";
 import { onTopic } from "../access/permissions.ts";
 import { throwIfRevoked } from "../access/revocation.ts";
 import { readJson } from "../body/read-json.ts";
-import { earlierPositions, findTopic, refreshTopic } from "@vitrine/kafka-client";
+import { earlierPositions, refreshTopic } from "@vitrine/kafka-client";
 import { isNotModified } from "../http/etag.ts";
 import { negotiate } from "../http/negotiation.ts";
 import type { HttpContext, RequestContext } from "../options.ts";
@@ -18,7 +18,13 @@ import { readRecord, sharedLines, wireLines } from "../read/record-json.ts";
 import { valueNdjson } from "../read/value-ndjson.ts";
 import { inFormat } from "../schemas/decoded-records.ts";
 import { positionHeaders } from "../read/position-headers.ts";
-import { ReadQuery, ValuesReadQuery, readOptions, rejectBoundedParameters } from "../read/read-options.ts";
+import {
+  findTopicToRead,
+  ReadQuery,
+  ValuesReadQuery,
+  readOptions,
+  rejectBoundedParameters,
+} from "../read/read-options.ts";
 import type { ReadOptions } from "../read/read-options.ts";
 import { readForCaller } from "../read/read-records.ts";
 import type { ReadResult } from "../read/read-records.ts";
@@ -167,7 +173,7 @@ async function resolveRead(
 
 async function records(gate: TailGate, request: ReadRequest, reply: FastifyReply) {
   const { context } = request;
-  const known = await findTopic(context.engine, request.params.topic);
+  const known = await findTopicToRead(context.engine, request);
   const type = negotiate(request.headers.accept, request.query.accept, RecordTypes);
   if (type === "text/event-stream" || request.query.follow === true) {
     rejectBoundedParameters(request.query);
@@ -210,7 +216,7 @@ async function keyed(
 ) {
   if (query.key === undefined && query.order === "oldest")
     rejectParameter("?order", "oldest requires the key parameter", "other reads are in log order by default");
-  const topic = await findTopic(context.engine, params.topic);
+  const topic = await findTopicToRead(context.engine, { params, query });
   const type = negotiate(headers.accept, query.accept, ["application/json", "application/x-ndjson"]);
   checkQuota(context.engine, reply, "fetch");
   const partition = params.partition ?? null;
@@ -219,7 +225,7 @@ async function keyed(
 
 async function values(gate: TailGate, request: ReadRequest, reply: FastifyReply) {
   const { context } = request;
-  const known = await findTopic(context.engine, request.params.topic);
+  const known = await findTopicToRead(context.engine, request);
   const type = negotiate(request.headers.accept, request.query.accept, ValueTypes);
   if (request.query.follow === true) {
     rejectBoundedParameters(request.query);

@@ -21,7 +21,7 @@ import { CSV_HEAD, csvRow } from "../read/csv-row.ts";
 import { envelopeLine } from "../read/envelope-line.ts";
 import type { ValueFormat } from "../read/format.ts";
 import { inFormatEach } from "../schemas/decoded-records.ts";
-import { LIMIT_DEFAULT, ReadQuery, SERDE_PARAMETERS } from "../read/read-options.ts";
+import { findTopicToRead, LIMIT_DEFAULT, ReadQuery, SERDE_PARAMETERS } from "../read/read-options.ts";
 import { type FoundRecord, problemOf, TopicSearch } from "@vitrine/operations";
 import { unreadable, findTopic } from "@vitrine/kafka-client";
 import { querySchema } from "../http/query.ts";
@@ -137,7 +137,7 @@ export function searchRoutes(app: FastifyInstance, context: HttpContext, gate: T
 async function search(gate: TailGate, request: SearchRequest, reply: FastifyReply) {
   const { context } = request;
   const { query } = request;
-  const topic = await findTopic(context.engine, request.params.topic);
+  const topic = await findTopicToRead(context.engine, request);
   checkQuota(context.engine, reply, "fetch");
   const limit = query.limit ?? (query.download === undefined ? LIMIT_DEFAULT : Infinity);
   const plan = await planOf(context, topic, query, limit);

@@ -7,6 +7,7 @@ import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import type { AddressedEnvelope } from "../body/envelope.ts";
 import {
   Admin,
+  awaitPartitions,
   batchCapacity,
   byTopic,
   fail,
@@ -97,7 +98,8 @@ async function partsOf(
   const parts: Part[] = [];
   let warning: string | undefined;
   for (const [name, envelopes] of Map.groupBy(records, (record) => record.topic)) {
-    const topic = await topics.topicFor(name, timeoutMs);
+    const wanted = envelopes.map(({ partition }) => partition);
+    const topic = await awaitPartitions(caller.services.engine, await topics.topicFor(name, timeoutMs), wanted);
     const check = recordCheck(topic);
     for (const { record, pointer } of envelopes) {
       const failure = check(record);

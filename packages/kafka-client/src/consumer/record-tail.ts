@@ -10,7 +10,7 @@ import { untilMetadata } from "../metadata/metadata-wait.ts";
 import type { LogRecord } from "../read/log-record.ts";
 import { earlierPositions, startPositions, type TailStart } from "../read/start-position.ts";
 import { hiddenTopic } from "../metadata/authorization.ts";
-import { findTopic, noPartition, refreshTopic } from "../metadata/topic-lookup.ts";
+import { awaitPartitions, findTopic, noPartition, refreshTopic } from "../metadata/topic-lookup.ts";
 import { Consumer } from "./consumer.ts";
 import type { Isolation } from "./options.ts";
 import { outsideLog } from "./state/consumer-state.ts";
@@ -77,7 +77,7 @@ export async function openRecordTail(context: TailContext, options: TailOptions)
 
 /** Throws for an unknown topic or partition. */
 export async function findTailTopic(engine: Engine, options: TailOptions): Promise<TopicInfo> {
-  const known = await findTopic(engine, options.topic);
+  const known = await awaitPartitions(engine, await findTopic(engine, options.topic), options.partitions ?? []);
   // A cursor with another topic id may be newer than this process's metadata.
   const topic = earlierPositions(known, options.start).size === 0 ? known : await refreshTopic(engine, known);
   const missing = options.partitions?.find((partition) => topic.partitions[partition] === undefined);

@@ -34,6 +34,21 @@ export async function refreshTopic(engine: Engine, { name, topicId }: TopicInfo)
   return findTopic(engine, name);
 }
 
+/** Null and undefined stand for any partition. */
+type WantedPartitions = readonly (number | null | undefined)[];
+
+export function hasPartitions(topic: TopicInfo, wanted: WantedPartitions): boolean {
+  return wanted.every((partition) => (partition ?? -1) < topic.partitions.length);
+}
+
+/** Returns the topic, after waiting briefly for partitions that another node may just have added to it. */
+export async function awaitPartitions(engine: Engine, topic: TopicInfo, wanted: WantedPartitions): Promise<TopicInfo> {
+  if (hasPartitions(topic, wanted)) return topic;
+  const current = () => engine.topicById(topic.topicId) ?? topic;
+  await untilMetadata(engine, () => hasPartitions(current(), wanted), performance.now() + FRESHNESS_MS, [topic.name]);
+  return current();
+}
+
 /** Throws if the name is not a legal topic name. */
 export function checkName(name: string): void {
   const problem = checkTopicName(name);
