@@ -241,6 +241,12 @@ describe.concurrent("consume", () => {
     expect(await committed("r", "resumed")).toEqual({ 0: 3 });
     expect((await run(["consume", "resumed", "-g", "r", "-e"])).stdout).toBe("3\n4\n5\n6\n7\n8\n9\n");
     expect(await committed("r", "resumed")).toEqual({ 0: 10 });
+    await fill("resumed", numbered(5));
+    await cluster.fetch("/topics/resumed/partitions/0/records?before=14", { method: "DELETE" });
+    expect(await run(["consume", "resumed", "-g", "r", "-e"])).toMatchObject({
+      stdout: "4\n",
+      stderr: expect.stringContaining("Offsets 10 to 13 of partition 0 were deleted before they were read.") as string,
+    });
   });
 
   test("with a blocked reader, Ctrl-C commits only what was written out and leaves the group", async () => {

@@ -89,6 +89,18 @@ export const MemberRecordsReply = Type.Object({
     description: "positions after these records; a commit with the body {} commits them",
   }),
   lag: Type.Integer({ description: "records in the member's partitions that have not been delivered yet" }),
+  gaps: Type.Optional(
+    Type.Array(
+      Type.Object({
+        topic: Type.String(),
+        partition: PartitionSchema,
+        from: OffsetSchema,
+        to: OffsetSchema,
+        reason: literals(["retention", "truncated", "topic_recreated"]),
+      }),
+      { description: "positions that were no longer valid: reading continued at `to` instead of `from`" },
+    ),
+  ),
 });
 export type MemberRecordsReply = Static<typeof MemberRecordsReply>;
 

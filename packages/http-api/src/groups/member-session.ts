@@ -4,7 +4,7 @@
  * processed.
  */
 import { setImmediate } from "node:timers/promises";
-import type { JoinGroupBody, MemberReply, OffsetsByTopic, Problem } from "@vitrine/api";
+import type { JoinGroupBody, MemberRecordsReply, MemberReply, OffsetsByTopic, Problem } from "@vitrine/api";
 import { compareText, type ErrorName, type TopicPartition } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { partitionId } from "@vitrine/kafka-client/group-member";
@@ -44,12 +44,15 @@ interface PollOptions {
   readonly signal: AbortSignal;
 }
 
+type Gap = NonNullable<MemberRecordsReply["gaps"]>[number];
+
 export interface PollResult {
   readonly batches: readonly ConsumerBatch[];
   /** The positions of all assigned partitions after these batches. */
   readonly positions: readonly TopicPosition[];
   readonly lag: number;
   readonly rebalanced: boolean;
+  readonly gaps: readonly Gap[];
 }
 
 /** How often an open request resets the member's poll timeout. */
@@ -71,6 +74,8 @@ export class MemberSession {
   #reported = new Set<string>();
   /** Partitions that were revoked and not reported as assigned since. The client's offsets for them are stale. */
   readonly #lost = new Set<string>();
+  /** For the next response, by reason and partition. */
+  readonly #gaps = new Map<string, Gap>();
   #reportedAssignment = "";
   #ended: { readonly error: ErrorName | null; readonly reason: string } | null = null;
   #polls = 0;
@@ -182,14 +187,17 @@ export class MemberSession {
     const alive = setInterval(() => this.keepAlive(), KEEP_ALIVE_MS);
     try {
       if (this.#commitsDelivered) await this.#commitDelivered();
-      return await this.#pollUntil(performance.now() + options.waitMs, options, poll);
+      const result = await this.#pollUntil(performance.now() + options.waitMs, options, poll);
+      const gaps = [...this.#gaps.values()];
+      if (!options.signal.aborted) this.#gaps.clear();
+      return { ...result, gaps };
     } finally {
       clearInterval(alive);
       this.keepAlive();
     }
   }
 
-  async #pollUntil(deadline: number, options: PollOptions, poll: number): Promise<PollResult> {
+  async #pollUntil(deadline: number, options: PollOptions, poll: number): Promise<Omit<PollResult, "gaps">> {
     const consumer = this.#consumer;
     const empty = { batches: [], positions: [], lag: 0 };
     const isCurrent = () => poll === this.#polls && !options.signal.aborted;
@@ -214,6 +222,7 @@ export class MemberSession {
   async #read({ limit, bytes, isolation }: PollOptions, timeoutMs: number, signal: AbortSignal) {
     try {
       const polled = await this.#consumer.poll({ maxRecords: limit, maxBytes: bytes, isolation, timeoutMs, signal });
+      for (const batch of polled) this.#noteGap(batch);
       const batches = polled.filter(({ records }) => records.length > 0);
       for (const batch of batches) this.#delivered.add(partitionId(batch));
       return batches;
@@ -222,6 +231,15 @@ export class MemberSession {
       for (const at of this.#consumer.positions()) this.#lost.delete(partitionId(at));
       throw error;
     }
+  }
+
+  /** Several resets of a partition between two responses become one gap. */
+  #noteGap({ topic, partition, reset, next }: ConsumerBatch): void {
+    if (reset === null) return;
+    const reason = reset.reason === "beyond_end" ? "truncated" : reset.reason;
+    const key = `${reason} ${partitionId({ topic, partition })}`;
+    const from = this.#gaps.get(key)?.from ?? reset.from.offset;
+    this.#gaps.set(key, { topic, partition, from, to: next.offset, reason });
   }
 
   /** Commits the client's offsets, or with null everything that was delivered. */

@@ -135,6 +135,7 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
         batches.push({ ...batch, records: await inFormat(request.context, batch.topic, format, batch.records) });
       const result = { ...polled, batches };
       reply.header("cache-control", "no-store");
+      if (result.gaps.length > 0) reply.header("vitrine-gap", result.gaps[0]!.reason);
       return type === "application/x-ndjson"
         ? sendLines(reply, result, format)
         : sendJson(reply, session, result, format);
@@ -188,7 +189,16 @@ function sendJson(reply: FastifyReply, session: MemberSession, result: PollResul
   const next = asOffsets(
     result.positions.map(({ topic, partition, next: at }) => ({ topic, partition, offset: at.offset })),
   );
-  const rest = JSON.stringify({ state, generation, assignment, rebalanced: result.rebalanced, next, lag: result.lag });
+  const { rebalanced, lag, gaps } = result;
+  const rest = JSON.stringify({
+    state,
+    generation,
+    assignment,
+    rebalanced,
+    next,
+    lag,
+    ...(gaps.length > 0 && { gaps }),
+  });
   return reply.type("application/json; charset=utf-8").send(`{"records":[${records.join(",")}],${rest.slice(1)}\n`);
 }
 

@@ -97,7 +97,10 @@ function reportGaps(topic: string, reply: Reply, before: Cursor, stopsAtEnd: boo
   }
   for (const [partition, { offset }] of before) {
     const logStart = ownValue(reply.log_start, String(partition)) ?? 0;
-    if (logStart > offset)
-      warn(`Offsets ${offset} to ${logStart - 1} of partition ${partition} were deleted before they were read.`);
+    if (logStart > offset) warnOfDeleted(partition, offset, logStart);
   }
+}
+
+export function warnOfDeleted(partition: number, from: number, logStart: number): void {
+  warn(`Offsets ${from} to ${logStart - 1} of partition ${partition} were deleted before they were read.`);
 }
