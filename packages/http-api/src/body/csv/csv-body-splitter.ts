@@ -190,7 +190,7 @@ export class CsvBodySplitter implements BodySplitter<CsvPiece> {
           slug: "record-too-large",
           title: "Record too large",
           detail: `the row starting at line ${this.#line} is longer than ${recordBytes} bytes`,
-          hint,
+          hint: `shorten it; if a quote has joined several rows, ${hint}`,
           extra,
         })
       : httpProblem({
