@@ -120,7 +120,37 @@ function beforeFetch({ engine }: Awaited<ReturnType<typeof serve>>, change: () =
 test.each(["newest", "oldest"])("%s: a concurrent deletion does not hide the remaining records", async (order) => {
   const h = await numbers(100);
   beforeFetch(h, () => (h.engine.byName.get("numbers")!.logs[0]!.start = 50));
-  expect((await h.lines(`order=${order}`)).filter(({ o }) => o !== undefined)).toHaveLength(50);
+  const lines = await h.lines(`order=${order}`);
+  expect(lines.filter(({ o }) => o !== undefined)).toHaveLength(50);
+  expect(lines.at(-1)!.search).toMatchObject({ state: "done", looked: 100, deleted: 50 });
+});
+
+test("a search counts the offsets that were deleted after its cursor", async () => {
+  const h = await numbers(100);
+  const { next } = (await h.lines("order=oldest&limit=20")).at(-1)!.search!;
+  h.engine.byName.get("numbers")!.logs[0]!.start = 50;
+  const lines = await h.lines(`order=oldest&cursor=${encodeURIComponent(next)}`);
+  expect([lines[0]!.o, lines.at(-1)!.search]).toMatchObject([50, { state: "done", found: 50, deleted: 30 }]);
+});
+
+// The first window of a search has 1,000 offsets.
+test.each([
+  ["oldest", 1, "700 records"],
+  ["oldest", 2, "aborted"],
+  ["newest", 2, "1000 records"],
+])("a download, %s first, that a deletion overtakes at fetch %i: %s", async (order, fetches, outcome) => {
+  const h = await serve();
+  h.engine.create("numbers");
+  for (const _ of [1, 2]) await h.send("POST", "/topics/numbers/records", Array(1_000).fill({ value: 1 }));
+  const call = h.engine.call.bind(h.engine);
+  let left = fetches;
+  h.engine.call = (apiKey, body, options) => {
+    if (apiKey === 1 && --left === 0) h.engine.byName.get("numbers")!.logs[0]!.start = 1_300;
+    return call(apiKey, body, options);
+  };
+  const file = h.send("GET", `/topics/numbers/search?order=${order}&download=ndjson`, undefined, STREAMED);
+  const count = file.then(({ text }) => `${text.split("\n").length - 1} records`);
+  expect(await count.catch(() => "aborted")).toBe(outcome);
 });
 
 test("a search ends with an error if its topic is deleted", async () => {

@@ -17,6 +17,8 @@ export interface SearchProgress {
   readonly indexed: number;
   /** Records whose fields the filter did not see, because decoding ran out of time. */
   readonly undecoded?: number;
+  /** Offsets that were deleted before they were scanned. */
+  readonly deleted?: number;
   /** The cursor at which the search resumes. */
   readonly next: string;
   /** Where the searched range ends in each partition. */

@@ -135,6 +135,7 @@ export const SearchProgress = Type.Object({
   undecoded: Type.Optional(
     Type.Integer({ description: "records whose fields the filter could not check because decoding timed out" }),
   ),
+  deleted: Type.Optional(Type.Integer({ description: "offsets that were deleted before they were searched" })),
 });
 
 export const ReadReply = Type.Object({

@@ -98,7 +98,8 @@ export function searchRoutes(app: FastifyInstance, context: HttpContext, gate: T
       "Streams one record per line. Lines whose only field is `search` report progress: `state` is looking, done, " +
       "limit or failed; `next` is the cursor to continue from; `end` has the end offsets of the searched range; " +
       "`indexed` counts offsets covered by a key index lookup; `undecoded`, if present, counts records whose " +
-      "fields the filter could not check because decoding timed out.",
+      "fields the filter could not check because decoding timed out; `deleted`, if present, counts offsets that " +
+      "were deleted before they were searched.",
     params: TopicParams,
     querystring: SearchQuery,
     response: replies({ 200: FOUND }, [404, 422, 429, 503]),
@@ -246,6 +247,6 @@ async function download(
     if (text !== "" && !out.write(text)) await out.drained();
   }
   const { skipped, undecoded = 0 } = search.progress;
-  if (skipped + undecoded > 0 || search.hasTooManyKeys) out.abort();
+  if (skipped + undecoded > 0 || search.hasTooManyKeys || search.hasHole) out.abort();
   else out.end();
 }

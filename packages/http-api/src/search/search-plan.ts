@@ -85,6 +85,7 @@ export async function planOf(
     isLatestByKey: query.latest_by_key === true,
     isolation,
     limit,
+    isResumed: query.cursor !== undefined,
     fromMs: start.from === "timestamp" ? start.timestampMs : -Infinity,
     untilMs: end.from === "timestamp" ? end.timestampMs : Infinity,
   };
@@ -177,7 +178,8 @@ async function rangesOf(
   const ranges = new Map(
     wanted.map((partition): [number, OffsetRange] => {
       const runs = recordRanges?.get(partition);
-      const from = Math.max(starts.get(partition)!.offset, runs?.[0]?.from ?? 0, lower?.get(partition)?.offset ?? 0);
+      const lowest = Math.max(runs?.[0]?.from ?? 0, lower?.get(partition)?.offset ?? 0);
+      const from = Math.max(starts.get(partition)!.offset, lowest);
       const until = Math.min(
         latest.get(partition)!.offset,
         runs?.at(-1)?.upTo ?? Infinity,
@@ -186,10 +188,9 @@ async function rangesOf(
       );
       const at = cursor?.get(partition)?.offset;
       if (at === undefined) return [partition, { from, until }];
-      return [
-        partition,
-        order === "newest" ? { from, until: Math.min(until, at) } : { from: Math.max(from, at), until },
-      ];
+      if (order === "newest") return [partition, { from, until: Math.min(until, at) }];
+      // A cursor below the log start is kept, so that the search counts the offsets that were deleted since.
+      return [partition, { from: Math.max(first.from === "earliest" ? lowest : from, at), until }];
     }),
   );
   return atTime === null ? ranges : withLateMargins(engine, { topic, ranges, atTime, deadline });

@@ -59,6 +59,10 @@ export class SearchWindow {
     return this.#indexed;
   }
 
+  get hasMatches(): boolean {
+    return this.#matches > 0;
+  }
+
   /** The search resumes below this offset if it is newest-first, and otherwise at it. */
   get position(): number {
     return this.#order === "newest" ? this.#left.until : this.#left.from;
@@ -135,6 +139,17 @@ export class SearchWindow {
     const wanted = cutAt === null ? Math.min(bySize, this.#records * 4) : (taken.until - taken.from) / 2;
     this.#records = Math.round(Math.min(RECORDS_MAX, Math.max(RECORDS_MIN, wanted)));
     this.#skipGap();
+  }
+
+  /** Skips the offsets below a log start that a scan has run into. Returns their number. */
+  skipDeleted(logStart: number): number {
+    const { from, until } = this.#left;
+    const count = Math.max(0, Math.min(until, logStart) - from);
+    if (this.#order === "oldest") this.#left = { from: from + count, until };
+    else if (until <= logStart) this.#left = { from, until: from };
+    else return 0;
+    this.#skipGap();
+    return count;
   }
 
   #remainingAfter({ from, until }: OffsetRange, left: OffsetRange): OffsetRange {

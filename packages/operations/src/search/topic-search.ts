@@ -50,6 +50,8 @@ export interface SearchPlan {
   readonly isLatestByKey: boolean;
   readonly isolation: "committed" | "uncommitted";
   readonly limit: number;
+  /** The ranges continue an earlier search, whose matches the caller has. */
+  readonly isResumed?: boolean;
   /** Each record is checked against the time range, because timestamps can be out of offset order. */
   readonly fromMs: number;
   /** Exclusive. */
@@ -67,6 +69,8 @@ export interface SearchProgress {
   readonly indexed: number;
   /** Records that the filter saw only as stored bytes, because decoding did not finish. Absent if there are none. */
   readonly undecoded?: number;
+  /** Offsets that were deleted before they could be scanned. Absent if there are none. */
+  readonly deleted?: number;
 }
 
 export type SearchStep =
@@ -82,6 +86,8 @@ interface Scan {
   next: Position;
   bytes: number;
   skipped: number;
+  /** How many offsets of `range` were below the log start, and whether a match of this scan precedes them. */
+  deleted: { readonly count: number; readonly logStart: number; readonly followsMatch: boolean } | null;
   readonly decoded: DecodedMatches;
   /** In offset order. */
   found: LogRecord[];
@@ -103,6 +109,8 @@ export class TopicSearch {
   #found = 0;
   #skipped = 0;
   #undecoded = 0;
+  #deleted = 0;
+  #hasHole = false;
   #scannedBytes = 0;
 
   constructor(engine: Engine, plan: SearchPlan) {
@@ -133,6 +141,14 @@ export class TopicSearch {
     return this.#newestKeys?.isFull === true && this.#found < this.#plan.limit && !this.isDone;
   }
 
+  /**
+   * Records were deleted between matches that were found and those that follow. After any other deletion, the result
+   * has everything that a later search would find, in one piece.
+   */
+  get hasHole(): boolean {
+    return this.#hasHole;
+  }
+
   /** An engine keeps its topics during an outage, so a missing topic was deleted. */
   get isDeleted(): boolean {
     return this.#engine.topicById(this.#plan.topic.topicId) === undefined;
@@ -147,6 +163,7 @@ export class TopicSearch {
       skipped: this.#skipped,
       indexed: sum((window) => window.indexed),
       ...(this.#undecoded > 0 && { undecoded: this.#undecoded }),
+      ...(this.#deleted > 0 && { deleted: this.#deleted }),
     };
   }
 
@@ -183,6 +200,7 @@ export class TopicSearch {
         next: { offset: range.from, epoch: -1 },
         bytes: 0,
         skipped: 0,
+        deleted: null,
         decoded: new DecodedMatches(window.partition),
         found: [],
         foundBytes: 0,
@@ -298,7 +316,11 @@ export class TopicSearch {
     const end = { offset: scan.range.until, epoch: -1 };
     if (chunk.error === "OFFSET_OUT_OF_RANGE") {
       // Either retention deleted these offsets, or the log was truncated below them.
-      scan.next = chunk.logStart > scan.next.offset ? { offset: chunk.logStart, epoch: -1 } : end;
+      const { logStart } = chunk;
+      const count = Math.min(logStart, end.offset) - scan.next.offset;
+      if (count > 0)
+        scan.deleted = { count: (scan.deleted?.count ?? 0) + count, logStart, followsMatch: scan.found.length > 0 };
+      scan.next = count > 0 ? { offset: logStart, epoch: -1 } : end;
       return null;
     }
     // The batch cannot be decoded.
@@ -340,13 +362,16 @@ export class TopicSearch {
   }
 
   /**
-   * Adds one partition's windows to the merge, up to the first that was truncated or that fills the partition's share.
+   * Adds one partition's windows to the merge, up to the first that was truncated, met a deletion, or fills the
+   * partition's share.
    */
   #hold(scans: readonly Scan[]): void {
     for (const scan of scans) {
       const { window, range, bytes, skipped, found, foundBytes, readToMs, cutAt } = scan;
       const { partition } = window;
+      const hadMatches = window.hasMatches || this.#plan.isResumed === true;
       window.take(range, { bytes, fill: foundBytes / (this.#shareBytes * WINDOW_FILL), matches: found.length, cutAt });
+      this.#countDeleted(scan, hadMatches);
       this.#skipped += skipped;
       // Offsets beyond `cutAt` are read again.
       const isTaken = (offset: number) =>
@@ -361,8 +386,18 @@ export class TopicSearch {
       // With a single partition, matches never wait in the merge. They need a copy only if the caller holds them.
       const isHeld = this.#windows.length > 1 || this.#plan.heldBytesMax !== undefined;
       this.#merge.add(partition, isHeld ? matches.map(detached) : matches, readToMs);
-      if (cutAt !== null || this.#merge.heldBytes(partition) > this.#shareBytes) return;
+      if (cutAt !== null || scan.deleted !== null || this.#merge.heldBytes(partition) > this.#shareBytes) return;
     }
+  }
+
+  #countDeleted({ window, deleted, cutAt }: Scan, hadMatches: boolean): void {
+    if (deleted === null) return;
+    const isNewest = this.#plan.order === "newest";
+    // A newest-first scan reads forwards too, so its own matches may precede the deleted offsets.
+    this.#hasHole ||= deleted.followsMatch || (hadMatches && !isNewest);
+    // The next window covers the offsets below `cutAt` again, and counts them.
+    if (isNewest && cutAt !== null) return;
+    this.#deleted += deleted.count + window.skipDeleted(deleted.logStart);
   }
 }
 

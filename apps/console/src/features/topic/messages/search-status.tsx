@@ -6,7 +6,7 @@ import type { TopicSearchState } from "./use-topic-search.ts";
 
 /** What a search has found, and how much of the range that covers. */
 export function SearchStatus({ search, isLatest }: { search: TopicSearchState; isLatest: boolean }) {
-  const { state, records, skipped, undecoded } = search;
+  const { state, records, skipped, undecoded, deleted } = search;
   const keys = useMemo(() => (isLatest ? keyCounts(records) : null), [isLatest, records]);
   return (
     <p className="min-w-0 grow text-sm" role="status" data-testid="search-status" data-state={state}>
@@ -19,6 +19,7 @@ export function SearchStatus({ search, isLatest }: { search: TopicSearchState; i
       )}
       {skipped > 0 && <span className="text-warn">; {formatInteger(skipped)} skipped because of a corrupt batch</span>}
       {undecoded > 0 && <span className="text-warn">; {plural(undecoded, "record")} could not be decoded in time</span>}
+      {deleted > 0 && <span className="text-warn">; {formatInteger(deleted)} deleted during the search</span>}
     </p>
   );
 }

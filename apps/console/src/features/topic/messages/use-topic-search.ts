@@ -14,6 +14,8 @@ export interface TopicSearchState {
   readonly skipped: number;
   /** Records whose decoding ran out of time. */
   readonly undecoded: number;
+  /** Offsets that were deleted before they were scanned. */
+  readonly deleted: number;
   /** The search used the key index. */
   readonly isIndexed: boolean;
   /** Offsets per second. */
@@ -30,6 +32,7 @@ const empty: TopicSearchState = {
   total: 0,
   skipped: 0,
   undecoded: 0,
+  deleted: 0,
   isIndexed: false,
   rate: 0,
   end: null,
@@ -70,6 +73,7 @@ export function useTopicSearch(query: Search) {
       total,
       skipped,
       undecoded = 0,
+      deleted = 0,
       indexed,
       next,
       end,
@@ -84,6 +88,7 @@ export function useTopicSearch(query: Search) {
         total: before + total,
         skipped,
         undecoded,
+        deleted,
         isIndexed: known.isIndexed || indexed > 0,
         rate,
         end: known.end ?? end,

@@ -1,0 +1,110 @@
+/** Readers and writers of a topic whose log start or partition count has just changed, on a real broker. */
+import type { MemberRecordsReply } from "@vitrine/api";
+import { seededRandom } from "@vitrine/core";
+import { findTopic } from "@vitrine/kafka-client";
+import { type KafkaEngine, openKafkaEngine } from "@vitrine/kafka-client/network-engine";
+import { TopicSearch } from "@vitrine/operations";
+import { hashOfKeyText } from "@vitrine/protocol";
+import kafkajs from "kafkajs";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { startCluster, type RunningCluster } from "../../fixtures/cluster/cluster.ts";
+import { createTopic } from "../../fixtures/cluster/topics.ts";
+import { callJson, writeNumbered } from "../../fixtures/http/json-call.ts";
+
+let cluster: RunningCluster;
+let engine: KafkaEngine;
+beforeAll(async () => {
+  const env = { VITRINE_SET_GROUP_INITIAL_REBALANCE_DELAY_MS: "0" };
+  cluster = await startCluster({ args: ["--brokers", "1"], env });
+  const { hostname: host, port } = new URL(`kafka://${cluster.bootstrapServers}`);
+  engine = await openKafkaEngine({ bootstrap: [{ host, port: Number(port) }] });
+});
+afterAll(async () => {
+  engine?.close();
+  await cluster?.stop();
+});
+
+async function deleteBefore(topic: string, offset: number): Promise<void> {
+  const { status } = await callJson(cluster, "DELETE", `/topics/${topic}/partitions/0/records?before=${offset}`);
+  expect(status).toBe(200);
+}
+
+test.each(["newest", "oldest"] as const)("a key search, %s first, ends if its range was deleted", async (order) => {
+  const [name, count, random] = [`keyed-${order}`, 300, seededRandom(1)];
+  await createTopic(cluster, name, { partitions: 1 });
+  const keys = Array.from({ length: count }, () => `k${random.nextUint32() % 20}`);
+  for (let at = 0; at < count; at += 10) {
+    const records = keys.slice(at, at + 10).map((key) => ({ key, value: 0 }));
+    await callJson(cluster, "POST", `/topics/${name}/records`, records);
+  }
+  const topic = await findTopic(engine, name);
+  for (const logStart of [1, 6, 10, 155, 299, 300]) {
+    await deleteBefore(name, logStart);
+    const key = keys[random.nextUint32() % count]!;
+    const search = new TopicSearch(engine, {
+      topic,
+      order,
+      // As chosen just before the deletion.
+      ranges: new Map([[0, { from: 0, until: count }]]),
+      keyHashes: [hashOfKeyText(key)!],
+      allows: (record) => Buffer.from(record.key!).toString() === key,
+      matches: () => true,
+      selectedOffsets: null,
+      decoder: null,
+      isLatestByKey: false,
+      isolation: "committed",
+      limit: Infinity,
+      fromMs: -Infinity,
+      untilMs: Infinity,
+    });
+    const found: number[] = [];
+    for (let steps = 0; steps < count && !search.isDone; steps++) {
+      const step = await search.step(new AbortController().signal);
+      if (step.kind === "found") found.push(...step.records.map(({ record }) => record.offset));
+    }
+    const wanted = keys.flatMap((each, offset) => (each === key && offset >= logStart ? offset : []));
+    expect([search.isDone, search.progress.deleted]).toEqual([true, logStart]);
+    expect(found).toEqual(order === "newest" ? wanted.toReversed() : wanted);
+  }
+});
+
+test("a group member is told once of the records that were deleted before it read them", async () => {
+  await createTopic(cluster, "aging", { partitions: 1 });
+  const write = (from: number) => writeNumbered(cluster, "aging", { partitions: 1, from, count: 10 });
+  const poll = async (wait: string) => {
+    const response = await cluster.fetch(`/groups/late/members/m/records?wait=${wait}`);
+    const { records, gaps } = (await response.json()) as MemberRecordsReply;
+    return [records[0]?.offset, gaps, response.headers.get("vitrine-gap")];
+  };
+  await write(0);
+  await deleteBefore("aging", 3);
+  await callJson(cluster, "POST", "/groups/late/members", { topics: ["aging"], member: "m" });
+  expect(await poll("30s")).toEqual([3, undefined, null]);
+  await write(10);
+  await deleteBefore("aging", 18);
+  const gap = { topic: "aging", partition: 0, from: 10, to: 18, reason: "retention" };
+  expect(await poll("30s")).toEqual([18, [gap], "retention"]);
+  expect(await poll("0s")).toEqual([undefined, undefined, null]);
+});
+
+test("a partition can be used over HTTP as soon as a Kafka client has added it", async () => {
+  await createTopic(cluster, "growing", { partitions: 1 });
+  const admin = new kafkajs.Kafka({ brokers: [cluster.bootstrapServers], logLevel: kafkajs.logLevel.NOTHING }).admin();
+  await admin.connect();
+  const uses: ((partition: number) => [method: string, path: string, body?: unknown])[] = [
+    (partition) => ["POST", `values?partition=${partition}`, 1],
+    (partition) => ["POST", "records", [{ partition, value: 1 }]],
+    (partition) => ["GET", `partitions/${partition}/records`],
+    (partition) => ["GET", `records?key=k&partitions=${partition}`],
+  ];
+  try {
+    for (const [index, use] of [...uses, ...uses, ...uses].entries()) {
+      await admin.createPartitions({ topicPartitions: [{ topic: "growing", count: index + 2 }] });
+      const [method, path, body] = use(index + 1);
+      const { status } = await callJson(cluster, method, `/topics/growing/${path}`, body);
+      expect(status, path).toBe(method === "POST" ? 201 : 200);
+    }
+  } finally {
+    await admin.disconnect();
+  }
+});
