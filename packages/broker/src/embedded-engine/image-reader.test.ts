@@ -1,4 +1,4 @@
-import { queryObjects } from "node:v8";
+import { Session } from "node:inspector/promises";
 import { partitionKey } from "@vitrine/core";
 import type { MetadataImage, RecordLoss } from "@vitrine/metadata";
 import { expect, onTestFinished, test } from "vitest";
@@ -36,16 +36,17 @@ test("a topic does not retain an earlier image in which it was read", async () =
   const node = await startBroker();
   onTestFinished(() => node.stop());
   await node.write("a", [{ value: 1 }]);
-  class EarlierImage {
-    readonly isEarlier = true;
-  }
-  let image: MetadataImage = Object.assign(new EarlierImage(), node.broker.image);
+  let image: MetadataImage = Object.assign({}, node.broker.image);
+  const earlier = new WeakRef(image);
   const reader = new ImageReader(() => image, new Map());
   const info = reader.topic("a");
-  expect(queryObjects(EarlierImage)).toBe(1);
   await node.write("b", [{ value: 1 }]);
   image = node.broker.image;
   reader.topic("b");
-  expect(queryObjects(EarlierImage)).toBe(0);
+  const inspector = new Session();
+  inspector.connect();
+  onTestFinished(() => inspector.disconnect());
+  await inspector.post("HeapProfiler.collectGarbage");
+  expect(earlier.deref() === undefined).toBe(true);
   expect(reader.topic("a")).toBe(info);
 });
