@@ -34,8 +34,8 @@ function keyCounts(records: readonly TailRecord[]): { all: number; split: number
   return { all: counts.size, split: [...counts.values()].filter((count) => count > 1).length };
 }
 
-function progressText({ state, looked, total, isIndexed, rate }: TopicSearchState): string {
-  const where = `(${formatInteger(looked)} of ${formatInteger(total)} scanned, newest first)`;
+function progressText({ state, looked, total, deleted, isIndexed, rate }: TopicSearchState): string {
+  const where = `(${formatInteger(Math.max(0, looked - deleted))} of ${formatInteger(total)} scanned, newest first)`;
   switch (state) {
     case "looking": {
       const leftMs = rate > 0 ? ((total - looked) / rate) * 1_000 : null;
@@ -43,6 +43,7 @@ function progressText({ state, looked, total, isIndexed, rate }: TopicSearchStat
       return `${where}; ${formatCompact(Math.round(rate))} records/s${left}`;
     }
     case "done":
+      if (deleted > 0) return where;
       return `(all ${formatInteger(total)} scanned${isIndexed ? ", using the key index" : ""})`;
     case "limit":
       return `${where}; there may be more`;
