@@ -1,4 +1,4 @@
-/** Readers and writers of a topic whose log start or partition count has just changed, on a real broker. */
+/** Readers and writers of a topic that was just trimmed, recreated or given partitions, on a real broker. */
 import type { MemberRecordsReply } from "@vitrine/api";
 import { seededRandom } from "@vitrine/core";
 import { findTopic } from "@vitrine/kafka-client";
@@ -7,7 +7,7 @@ import { TopicSearch } from "@vitrine/operations";
 import { hashOfKeyText } from "@vitrine/protocol";
 import kafkajs from "kafkajs";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { startCluster, type RunningCluster } from "../../fixtures/cluster/cluster.ts";
+import { startCluster, type RunningCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { createTopic } from "../../fixtures/cluster/topics.ts";
 import { callJson, writeNumbered } from "../../fixtures/http/json-call.ts";
 
@@ -85,6 +85,36 @@ test("a group member is told once of the records that were deleted before it rea
   const gap = { topic: "aging", partition: 0, from: 10, to: 18, reason: "retention" };
   expect(await poll("30s")).toEqual([18, [gap], "retention"]);
   expect(await poll("0s")).toEqual([undefined, undefined, null]);
+});
+
+test.each(["polls", "is idle"])("a group member that %s while its topic is recreated is told once", async (mode) => {
+  const name = `reborn-${mode.length}`;
+  const poll = async (wait: string) =>
+    (await (await cluster.fetch(`/groups/${name}/members/m/records?wait=${wait}`)).json()) as MemberRecordsReply;
+  const seen: { records: number; gaps: NonNullable<MemberRecordsReply["gaps"]> } = { records: 0, gaps: [] };
+  const readUntil = (count: number) =>
+    waitFor(
+      async () => {
+        const { records, gaps = [] } = await poll("1s");
+        seen.gaps.push(...gaps);
+        return (seen.records += records.length) >= count;
+      },
+      { what: `${count} records` },
+    );
+  await createTopic(cluster, name, { partitions: 2 });
+  await writeNumbered(cluster, name, { partitions: 2, from: 0, count: 10 });
+  await callJson(cluster, "POST", `/groups/${name}/members`, { topics: [name], member: "m" });
+  await readUntil(10);
+  await callJson(cluster, "DELETE", `/topics/${name}`);
+  if (mode === "polls")
+    await waitFor(async () => !(name in (await poll("100ms")).assignment), { what: "the partitions to be revoked" });
+  await createTopic(cluster, name, { partitions: 2 });
+  await writeNumbered(cluster, name, { partitions: 2, from: 0, count: 20 });
+  await readUntil(30);
+  expect(seen.gaps.toSorted((a, b) => a.partition - b.partition)).toEqual(
+    [0, 1].map((partition) => ({ topic: name, partition, from: 5, to: 0, reason: "topic_recreated" })),
+  );
+  expect((await poll("0s")).gaps).toBeUndefined();
 });
 
 test("a partition can be used over HTTP as soon as a Kafka client has added it", async () => {

@@ -5,7 +5,7 @@
  */
 import { setImmediate } from "node:timers/promises";
 import type { JoinGroupBody, MemberRecordsReply, MemberReply, OffsetsByTopic, Problem } from "@vitrine/api";
-import { compareText, type ErrorName, type TopicPartition } from "@vitrine/core";
+import { compareText, type ErrorName, isInTopic, type TopicPartition } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { partitionId } from "@vitrine/kafka-client/group-member";
 import { denialOf, type Identity } from "@vitrine/http-server";
@@ -61,6 +61,7 @@ const LOST = "the member lost this partition in a rebalance";
 
 export class MemberSession {
   readonly names: SessionNames;
+  readonly #engine: Engine;
   readonly #consumer: Consumer;
   readonly #commitsDelivered: boolean;
   readonly #from: "earliest" | "latest";
@@ -76,6 +77,8 @@ export class MemberSession {
   readonly #lost = new Set<string>();
   /** For the next response, by reason and partition. */
   readonly #gaps = new Map<string, Gap>();
+  /** Outlives the assignment of a partition, but not the subscription to its topic. */
+  readonly #lastRead = new Map<string, Pick<TopicPosition, "topic" | "next">>();
   #reportedAssignment = "";
   #ended: { readonly error: ErrorName | null; readonly reason: string } | null = null;
   #polls = 0;
@@ -88,6 +91,7 @@ export class MemberSession {
     onEnded: (session: MemberSession, reason: string) => void,
   ) {
     this.names = names;
+    this.#engine = engine;
     this.#topics = body.topics;
     this.#commitsDelivered = body.commit === "delivered";
     this.#from = body.from ?? "earliest";
@@ -143,6 +147,8 @@ export class MemberSession {
     if (!this.#commitsDelivered) this.#rewind();
     if (topics.toSorted().join() === this.#topics.toSorted().join()) return;
     this.#topics = topics;
+    const subscribed = new Set(topics);
+    for (const [id, { topic }] of this.#lastRead) if (!subscribed.has(topic)) this.#lastRead.delete(id);
     this.#consumer.subscribe(topics);
   }
 
@@ -234,12 +240,25 @@ export class MemberSession {
   }
 
   /** Several resets of a partition between two responses become one gap. */
-  #noteGap({ topic, partition, reset, next }: ConsumerBatch): void {
+  #noteGap(batch: ConsumerBatch): void {
+    const { topic, partition, records, next } = batch;
+    const recreation = this.#recreationBefore(batch);
+    const reset = batch.reset ?? recreation;
     if (reset === null) return;
     const reason = reset.reason === "beyond_end" ? "truncated" : reset.reason;
-    const key = `${reason} ${partitionId({ topic, partition })}`;
+    const key = `${reason} ${partitionId(batch)}`;
     const from = this.#gaps.get(key)?.from ?? reset.from.offset;
-    this.#gaps.set(key, { topic, partition, from, to: next.offset, reason });
+    this.#gaps.set(key, { topic, partition, from, to: records[0]?.offset ?? next.offset, reason });
+  }
+
+  /** The consumer cannot report a recreation if the deletion has revoked the partition, and with it the position. */
+  #recreationBefore(batch: ConsumerBatch): ConsumerBatch["reset"] {
+    const { topic, next } = batch;
+    // A substitute id changes when the brokers are upgraded, although the topic stays the same.
+    if (next.topic === undefined || this.#engine.topic(topic)?.hasSubstituteId) return null;
+    const from = this.#lastRead.get(partitionId(batch))?.next;
+    this.#lastRead.set(partitionId(batch), { topic, next });
+    return from === undefined || isInTopic(from, next.topic) ? null : { reason: "topic_recreated", from };
   }
 
   /** Commits the client's offsets, or with null everything that was delivered. */
