@@ -1,3 +1,4 @@
+import { Session } from "node:inspector/promises";
 import type { PartitionPositions } from "@vitrine/core";
 import {
   type ClusterView,
@@ -383,6 +384,53 @@ describe("a broker's own positions", () => {
     engine.delete("a");
     engine.create("a", 2);
     expect(cluster.lastWriteOf("a")).toBeNull();
+  });
+
+  /** Partition a/0 has 100 records, and has been idle since. */
+  function idlePartition() {
+    const engine = new ViewEngine(1);
+    engine.create("a", 1);
+    let nowMs = 1_000_000;
+    const cluster = new LiveCluster({ engine, version: "1", run: "r", nowMs: () => nowMs });
+    const dirty = [positionsOf("a", 0, 100, 0)];
+    const reported = new WeakRef(dirty[0]!);
+    const node: NodePositions = {
+      partitions: () => [],
+      drainDirty: () => dirty.splice(0),
+      node: () => ({ ...nodeReport, cpuPercent: 0 }),
+      quorum: () => null,
+      clients: () => [],
+      producers: () => null,
+    };
+    new BrokerPositionFeed(cluster, 1, node);
+    const second = (...changed: PartitionPositions[]) => {
+      dirty.push(...changed);
+      nowMs += 1000;
+      cluster.applyMetadata();
+      cluster.second();
+    };
+    for (let count = 0; count < 10; count++) second();
+    return { engine, cluster, reported, second };
+  }
+
+  test("a partition that is deleted while idle is released", async () => {
+    const { engine, cluster, reported, second } = idlePartition();
+    engine.delete("a");
+    second();
+    const inspector = new Session();
+    inspector.connect();
+    onTestFinished(() => inspector.disconnect());
+    await inspector.post("HeapProfiler.collectGarbage");
+    expect([reported.deref(), cluster.hasPartition("a", 0)]).toEqual([undefined, false]);
+  });
+
+  test("the rate of a recreated topic does not start from the old log end", () => {
+    const { engine, cluster, second } = idlePartition();
+    engine.delete("a");
+    engine.create("a", 1);
+    second(positionsOf("a", 0, 0, 0), positionsOf("a", 0, 50, 0));
+    expect(topicColumns.get(cluster.tables.get("topics", "a")!, "in_msgs")).toBe(50);
+    expect(cluster.lastWriteOf("a")).not.toBeNull();
   });
 });
 

@@ -16,6 +16,8 @@ import { quorumFieldsOf } from "../nodes/quorum-tracker.ts";
 import type { NodeMetrics, NodePositions } from "../source.ts";
 
 interface Tracked {
+  /** Positions are reported by name, which a recreated topic shares with its predecessor. */
+  readonly topicId: string | undefined;
   positions: PartitionPositions;
   /** The values one second ago, for computing rates. */
   logEnd: number;
@@ -58,6 +60,7 @@ export class BrokerPositionFeed implements PositionFeed {
   readonly #tracked = new Map<string, Tracked>();
   /** Written to since the last second, or with a rate that must fall to zero. */
   readonly #active = new Set<string>();
+  #sweptOffset = -1;
   #last: { readonly atMs: number; readonly metrics: NodeMetrics } | null = null;
 
   constructor(cluster: LiveCluster, selfId: number, node: NodePositions) {
@@ -97,6 +100,7 @@ export class BrokerPositionFeed implements PositionFeed {
   second(nowMs: number): void {
     const elapsedMs = this.#last === null ? 0 : nowMs - this.#last.atMs;
     const totals = { inMsgs: 0, inBytes: 0 };
+    this.#forgetDeleted();
     if (elapsedMs > 0) {
       for (const key of this.#active) this.#rate(key, nowMs, elapsedMs, totals);
     }
@@ -116,9 +120,10 @@ export class BrokerPositionFeed implements PositionFeed {
   #take(positions: PartitionPositions): void {
     const key = partitionKey(positions.topic, positions.partition);
     const tracked = this.#tracked.get(key);
-    if (tracked === undefined || tracked.epoch !== positions.leaderEpoch) {
+    const topicId = this.#cluster.engine.topic(positions.topic)?.topicId;
+    if (tracked === undefined || tracked.epoch !== positions.leaderEpoch || tracked.topicId !== topicId) {
       const start = { logEnd: this.#ownEnd(positions), bytesIn: positions.bytesIn, epoch: positions.leaderEpoch };
-      this.#tracked.set(key, { positions, ...start, inMsgs: 0, inBytes: 0, rates: newRates(false) });
+      this.#tracked.set(key, { topicId, positions, ...start, inMsgs: 0, inBytes: 0, rates: newRates(false) });
       // For writes before this leadership, only the records' timestamps are known.
       const { topic, maxTimestampMs = -1 } = positions;
       if (maxTimestampMs >= 0 && maxTimestampMs <= Date.now())
@@ -153,6 +158,16 @@ export class BrokerPositionFeed implements PositionFeed {
     tracked.rates = null;
     this.#active.delete(key);
     if (!this.#cluster.hasPartition(topic, partition)) this.#tracked.delete(key);
+  }
+
+  /** Nothing reports the deletion of a partition, and `#rate` does not visit an idle one. */
+  #forgetDeleted(): void {
+    const { engine } = this.#cluster;
+    const { offset } = engine.metadataPosition();
+    if (offset === this.#sweptOffset) return;
+    this.#sweptOffset = offset;
+    for (const [key, { topicId, positions }] of this.#tracked)
+      if (engine.topic(positions.topic)?.topicId !== topicId) this.#tracked.delete(key);
   }
 
   #show(key: string): void {
