@@ -3,7 +3,7 @@ import type { PartitionPositions } from "@vitrine/core";
 import { openNodeConnection } from "@vitrine/live-client";
 import { partitionColumns } from "@vitrine/api";
 import { BrokerPositionFeed, GatewayMerge, LiveCluster, type NodePositions } from "@vitrine/monitoring/live-state";
-import { afterEach, expect, test } from "vitest";
+import { afterEach, expect, test, vi } from "vitest";
 import { liveServer, until } from "./live-server.ts";
 import { ViewEngine, nodeReport } from "@vitrine/monitoring/testing";
 
@@ -46,6 +46,30 @@ test("positions are merged by leader epoch, and a dead broker's last report rema
   expect(row().hw).toBe(38);
 });
 
+test("the gateway forgets which broker reported a deleted partition", async () => {
+  const [gatewayEngine, broker] = [new ViewEngine(), brokerWith(1)];
+  for (const engine of [gatewayEngine, broker.engine]) for (const topic of ["orders", "kept"]) engine.create(topic, 1);
+  const server = await liveServer(broker.engine, {}, broker.cluster);
+  for (const id of [1, 2, 3]) gatewayEngine.setBroker(id, { httpPort: id === 1 ? server.port : 0 });
+  const gateway = new LiveCluster({ engine: gatewayEngine, version: "1", run: "gw" });
+  const merge = new GatewayMerge({ cluster: gateway, engine: gatewayEngine, openConnection: openNodeConnection });
+  gateway.start();
+  merge.start();
+  toClose.push(() => (merge.stop(), gateway.stop()));
+  for (const topic of ["orders", "kept"]) {
+    broker.report({ topic, epoch: 0, end: 40 });
+    await until(() => partitionColumns.get(gateway.tables.get("partitions", `${topic}/0`)!, "hw") === 40);
+  }
+
+  gatewayEngine.delete("orders");
+  gateway.second();
+  // When a broker goes silent, the gateway stops the rate of every partition that it remembers from it.
+  const stopRates = vi.spyOn(gateway.partitions, "stopRates");
+  await server.close();
+  await until(() => stopRates.mock.calls.length > 0);
+  expect(stopRates.mock.calls).toEqual([["kept", 0]]);
+});
+
 /** A broker whose reports the test controls. */
 function brokerWith(id: number) {
   const engine = new ViewEngine(id);
@@ -63,10 +87,10 @@ function brokerWith(id: number) {
   return {
     engine,
     cluster,
-    report({ epoch, end }: { epoch: number; end: number }) {
+    report({ topic = "orders", epoch, end }: { topic?: string; epoch: number; end: number }) {
       dirty = [
         {
-          topic: "orders",
+          topic,
           partition: 0,
           leaderEpoch: epoch,
           logStart: 0,

@@ -62,6 +62,8 @@ export class GatewayMerge implements PositionFeed {
   #stopEngine: (() => void) | null = null;
   /** The dedicated controller whose polled quorum state is shown. */
   #polled: NodeId | null = null;
+  /** The metadata offset at which deleted partitions were last removed. */
+  #sweptOffset = -1;
 
   constructor(parts: {
     readonly cluster: LiveCluster;
@@ -90,12 +92,21 @@ export class GatewayMerge implements PositionFeed {
 
   second(nowMs: number): void {
     this.#syncConnections();
+    this.#forgetDeleted();
     const now = performance.now();
     for (const [id, connection] of this.#connections) {
       if (connection.lastContactMs !== null && now - connection.lastContactMs > SILENCE_MS)
         this.#markSilent(id, connection, nowMs);
     }
     void this.#pollController();
+  }
+
+  #forgetDeleted(): void {
+    const { offset } = this.#engine.metadataPosition();
+    if (offset === this.#sweptOffset) return;
+    this.#sweptOffset = offset;
+    for (const { partitions } of this.#connections.values())
+      for (const [key, { topic }] of partitions) if (this.#engine.topic(topic) === undefined) partitions.delete(key);
   }
 
   /** A dedicated controller has no HTTP listener, so it is polled over the Kafka protocol. */

@@ -60,6 +60,7 @@ export class BrokerPositionFeed implements PositionFeed {
   readonly #tracked = new Map<string, Tracked>();
   /** Written to since the last second, or with a rate that must fall to zero. */
   readonly #active = new Set<string>();
+  /** The metadata offset at which deleted partitions were last removed. */
   #sweptOffset = -1;
   #last: { readonly atMs: number; readonly metrics: NodeMetrics } | null = null;
 
