@@ -12,18 +12,20 @@ import { installProbe, retainedMemory } from "./retained-memory.ts";
 
 const CONCURRENCY = 8;
 const OWNERS_SHOWN = 25;
-const USAGE = `pnpm churn [--rounds N] [--cycles N] [--only KIND]... [--snapshots DIR]
---rounds     number of measurements, at least 2 (default: 5). The first round is warm-up
+const USAGE = `pnpm churn [--rounds N] [--warm-up N] [--cycles N] [--only KIND]... [--snapshots DIR]
+--rounds     number of measurements (default: 5)
+--warm-up    how many of them are warm-up (default: 1). The bounded histories are full after about 12,000 cycles
 --cycles     cycles of each kind per round (default: 200)
 --only       ${[...CYCLES.keys()].join(", ")}
---snapshots  write heap snapshots of the gateway and broker 1 after the first and last round, and list what grew.
-             A snapshot itself raises the figure "native"
+--snapshots  write heap snapshots of the gateway and broker 1 after the warm-up and the last round, and list what
+             grew. A snapshot itself raises the figure "native"
 Requires Linux. Sizes are in KiB after garbage collection. "native" is anonymous memory outside the main thread's heap and
 buffers: worker threads, SQLite and the C library.`;
 
 const { values } = parseArgs({
   options: {
     rounds: { type: "string", default: "5" },
+    "warm-up": { type: "string", default: "1" },
     cycles: { type: "string", default: "200" },
     only: { type: "string", multiple: true, default: [...CYCLES.keys()] },
     snapshots: { type: "string" },
@@ -31,7 +33,9 @@ const { values } = parseArgs({
   },
 });
 const [rounds, cycles] = [Math.floor(Number(values.rounds)), Number(values.cycles)];
-const isValid = rounds >= 2 && cycles > 0 && values.only.every((kind) => CYCLES.has(kind));
+const warmUpRounds = Math.floor(Number(values["warm-up"]));
+const isValid =
+  warmUpRounds >= 1 && rounds > warmUpRounds && cycles > 0 && values.only.every((kind) => CYCLES.has(kind));
 if (values.help || !isValid || process.platform !== "linux") {
   console.error(USAGE);
   process.exit(values.help ? 0 : 2);
@@ -58,8 +62,11 @@ try {
 for (const one of withSnapshots) {
   const ownersAfter = (round: number) =>
     ownersOf(JSON.parse(readFileSync(snapshotPath(one, round), "utf8")) as HeapSnapshot);
-  console.log(`\n${one.name}: bytes and objects added in ${(rounds - 1) * cycles} cycles, by owner`);
-  for (const { owner, objects, bytes } of grownOwners(ownersAfter(1), ownersAfter(rounds)).slice(0, OWNERS_SHOWN))
+  console.log(`\n${one.name}: bytes and objects added in ${(rounds - warmUpRounds) * cycles} cycles, by owner`);
+  for (const { owner, objects, bytes } of grownOwners(ownersAfter(warmUpRounds), ownersAfter(rounds)).slice(
+    0,
+    OWNERS_SHOWN,
+  ))
     printRow([bytes, objects, `  ${owner}`]);
 }
 
@@ -74,7 +81,7 @@ async function runCycles(kind: string, round: number): Promise<void> {
 async function measure(one: Watched, round: number): Promise<void> {
   const { name, pid } = one;
   const path = join(dir, String(pid));
-  const takesSnapshot = withSnapshots.includes(one) && (round === 1 || round === rounds);
+  const takesSnapshot = withSnapshots.includes(one) && (round === warmUpRounds || round === rounds);
   if (takesSnapshot) writeFileSync(`${path}.heapsnapshot`, "");
   const { objectBytes, codeBytes, bufferBytes, heapBytes, nativeBytes, timers } = await retainedMemory(dir, pid);
   if (takesSnapshot) renameSync(`${path}.heapsnapshot`, snapshotPath(one, round));
