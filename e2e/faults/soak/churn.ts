@@ -14,7 +14,7 @@ const CONCURRENCY = 8;
 const OWNERS_SHOWN = 25;
 const USAGE = `pnpm churn [--rounds N] [--warm-up N] [--cycles N] [--only KIND]... [--snapshots DIR]
 --rounds     number of measurements (default: 5)
---warm-up    how many of them are warm-up (default: 1). The bounded histories are full after about 12,000 cycles
+--warm-up    how many of them are warm-up (default: 1). The bounded histories take about 30,000 cycles to fill
 --cycles     cycles of each kind per round (default: 200)
 --only       ${[...CYCLES.keys()].join(", ")}
 --snapshots  write heap snapshots of the gateway and broker 1 after the warm-up and the last round, and list what
