@@ -1,9 +1,9 @@
 /** Readers and writers of a topic that was just trimmed, recreated or given partitions, on a real broker. */
 import type { MemberRecordsReply } from "@vitrine/api";
 import { seededRandom } from "@vitrine/core";
-import { findTopic } from "@vitrine/kafka-client";
+import { Admin, findTopic } from "@vitrine/kafka-client";
 import { type KafkaEngine, openKafkaEngine } from "@vitrine/kafka-client/network-engine";
-import { TopicSearch } from "@vitrine/operations";
+import { putTopic, TopicSearch } from "@vitrine/operations";
 import { hashOfKeyText } from "@vitrine/protocol";
 import kafkajs from "kafkajs";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -115,6 +115,18 @@ test.each(["polls", "is idle"])("a group member that %s while its topic is recre
     [0, 1].map((partition) => ({ topic: name, partition, from: 5, to: 0, reason: "topic_recreated" })),
   );
   expect((await poll("0s")).gaps).toBeUndefined();
+});
+
+test("an attached engine creates a topic that another client has just deleted", async () => {
+  await createTopic(cluster, "again", { partitions: 1 });
+  for (let round = 0; round < 5; round++) {
+    await findTopic(engine, "again");
+    expect(await putTopic(new Admin(engine), "again", { partitions: 1 }, false)).toBe(false);
+    await callJson(cluster, "DELETE", "/topics/again");
+    await cluster.untilMetadataApplied();
+    expect(await putTopic(new Admin(engine), "again", { partitions: 1 }, false)).toBe(true);
+    await cluster.untilMetadataApplied();
+  }
 });
 
 test("a partition can be used over HTTP as soon as a Kafka client has added it", async () => {
