@@ -8,6 +8,7 @@ import { createTopic, json } from "../../fixtures/cluster/topics.ts";
 
 const TOPIC = "churn";
 const REQUESTS_PER_CYCLE = 10;
+const CONCURRENCY = 8;
 
 /** `name` is unique to the cycle. */
 type Cycle = (cluster: RunningCluster, name: string) => Promise<void>;
@@ -22,6 +23,18 @@ export const CYCLES = new Map<string, Cycle>([
 /** Creates the topic that the cycles share. */
 export async function createChurnTopic(cluster: RunningCluster): Promise<void> {
   await createTopic(cluster, TOPIC, { partitions: 3, config: { "retention.ms": "10000", "segment.ms": "1000" } });
+}
+
+/** Runs cycles of one kind at full speed. `round` keeps their names apart from those of other calls. */
+export async function runCycles(
+  cluster: RunningCluster,
+  { kind, round, cycles }: { readonly kind: string; readonly round: number; readonly cycles: number },
+): Promise<void> {
+  let started = 0;
+  const run = async () => {
+    while (started < cycles) await CYCLES.get(kind)!(cluster, `churn-${kind}-${round}-${started++}`);
+  };
+  await Promise.all(Array.from({ length: CONCURRENCY }, run));
 }
 
 async function requests(cluster: RunningCluster): Promise<void> {

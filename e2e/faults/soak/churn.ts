@@ -5,12 +5,11 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { startCluster } from "../../fixtures/cluster/cluster.ts";
-import { createChurnTopic, CYCLES } from "./churn-cycles.ts";
+import { createChurnTopic, CYCLES, runCycles } from "./churn-cycles.ts";
 import { grownOwners, type HeapSnapshot, ownersOf } from "./heap-owners.ts";
 import { processesOf, type Watched } from "./processes.ts";
 import { installProbe, retainedMemory } from "./retained-memory.ts";
 
-const CONCURRENCY = 8;
 const OWNERS_SHOWN = 25;
 const USAGE = `pnpm churn [--rounds N] [--warm-up N] [--cycles N] [--only KIND]... [--snapshots DIR]
 --rounds     number of measurements (default: 5)
@@ -52,7 +51,7 @@ try {
   await createChurnTopic(cluster);
   printRow(["round", "process", "objects", "code", "buffers", "heap", "native", "timers", "sockets", "files"]);
   for (let round = 1; round <= rounds; round++) {
-    for (const kind of values.only) await runCycles(kind, round);
+    for (const kind of values.only) await runCycles(cluster, { kind, round, cycles });
     for (const one of watched) await measure(one, round);
   }
 } finally {
@@ -68,14 +67,6 @@ for (const one of withSnapshots) {
     OWNERS_SHOWN,
   ))
     printRow([bytes, objects, `  ${owner}`]);
-}
-
-async function runCycles(kind: string, round: number): Promise<void> {
-  let started = 0;
-  const run = async () => {
-    while (started < cycles) await CYCLES.get(kind)!(cluster, `churn-${kind}-${round}-${started++}`);
-  };
-  await Promise.all(Array.from({ length: CONCURRENCY }, run));
 }
 
 async function measure(one: Watched, round: number): Promise<void> {

@@ -7,7 +7,7 @@ import { Pool, request } from "undici";
 import { type RunningCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { LiveClient } from "../../fixtures/http/live-client.ts";
 import { createTopic, json } from "../../fixtures/cluster/topics.ts";
-import { createChurnTopic, CYCLES } from "./churn-cycles.ts";
+import { CYCLES } from "./churn-cycles.ts";
 
 const PARTITIONS = 6;
 const VALUE_BYTES = 100;
@@ -61,11 +61,11 @@ export class MixedLoad {
     this.#http = new Pool(cluster.url, { connections: 8 });
   }
 
+  /** Call `createChurnTopic` first. */
   static async start(options: LoadOptions): Promise<MixedLoad> {
     const config = { "retention.ms": "300000", "segment.ms": "60000" };
     for (const topic of [`${WORDS}-kafka`, `${WORDS}-http`])
       await createTopic(options.cluster, topic, { partitions: PARTITIONS, replication: 3, config });
-    await createChurnTopic(options.cluster);
     const load = new MixedLoad(options);
     await load.#begin();
     return load;

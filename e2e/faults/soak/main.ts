@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { startCluster } from "../../fixtures/cluster/cluster.ts";
+import { createChurnTopic, CYCLES, runCycles } from "./churn-cycles.ts";
 import { MixedLoad } from "./load.ts";
 import { figuresOf, processesOf, type Sample, sample } from "./processes.ts";
 import { reportOf, type Round, textOf } from "./report.ts";
@@ -20,9 +21,14 @@ const KEPT_SAMPLE_INTERVAL_MS = 30_000;
 /** Sampling that fails for this long means that a process has exited or hangs. */
 const SAMPLE_GAP_MAX_MS = 2 * MINUTE_MS;
 const LOAD_STOP_TIMEOUT_MS = 30_000;
+/** Cycles per round of `--fill`. The histories of topics are by far the longest. */
+const FILL_TOPIC_CYCLES = 1_000;
+const FILL_OTHER_CYCLES = 50;
 const EXIT_CODES = { "levels off": 0, grows: 1, inconclusive: 3 };
-const USAGE = `pnpm soak [--minutes N] [--pace N] [--kept] [--json] [--out FILE]
+const USAGE = `pnpm soak [--minutes N] [--fill MINUTES] [--pace N] [--kept] [--json] [--out FILE]
 --minutes  duration (default: 60). The first half is warm-up
+--fill     first churn at full speed for this long (default: 0). Otherwise the bounded histories fill during the soak,
+           which looks like a leak
 --pace     multiplies the turnover of connections, groups and topics (default: 1), so that their leaks show sooner
 --kept     collect garbage twice a minute and check retained instead of total memory; finds leaks four times faster
 --json     print only one JSON object on standard output
@@ -32,6 +38,7 @@ Exit codes: 0 everything levels off, 1 something grows or a process failed, 3 in
 const { values } = parseArgs({
   options: {
     minutes: { type: "string", default: "60" },
+    fill: { type: "string", default: "0" },
     pace: { type: "string", default: "1" },
     kept: { type: "boolean", default: false },
     json: { type: "boolean", default: false },
@@ -39,8 +46,8 @@ const { values } = parseArgs({
     help: { type: "boolean", short: "h", default: false },
   },
 });
-const [minutes, pace] = [Number(values.minutes), Number(values.pace)];
-if (values.help || !(minutes > 0) || !(pace > 0)) {
+const [minutes, fillMinutes, pace] = [Number(values.minutes), Number(values.fill), Number(values.pace)];
+if (values.help || !(minutes > 0) || !(fillMinutes >= 0) || !(pace > 0)) {
   console.error(USAGE);
   process.exit(values.help ? 0 : 2);
 }
@@ -58,6 +65,8 @@ const cluster = await startCluster({ env: probeDir === null ? {} : installProbe(
 const watched = processesOf(cluster);
 const figures = figuresOf(values.kept);
 const rounds: Round[] = [];
+await createChurnTopic(cluster);
+const fillTopics = await fillHistories();
 const load = await MixedLoad.start({ cluster, pace });
 let failure: string | null = null;
 console.error(`running for ${minutes} minutes; the first half is warm-up`);
@@ -76,6 +85,19 @@ console.log(values.json ? JSON.stringify(result) : textOf(result));
 console.error(`${failure === null ? result.verdict : `failed: ${failure}`}. ${loadSummary()}`);
 process.exit(interrupt.signal.aborted ? 130 : failure === null ? EXIT_CODES[result.verdict] : 1);
 
+/** Returns the number of topics that it created and deleted. */
+async function fillHistories(): Promise<number> {
+  const endsAtMs = performance.now() + fillMinutes * MINUTE_MS;
+  let topics = 0;
+  for (let round = 1; performance.now() < endsAtMs && !interrupt.signal.aborted; round++) {
+    for (const kind of CYCLES.keys())
+      await runCycles(cluster, { kind, round, cycles: kind === "topics" ? FILL_TOPIC_CYCLES : FILL_OTHER_CYCLES });
+    topics += FILL_TOPIC_CYCLES;
+    console.error(`${topics} topics deleted, MiB: ${sizesOf(await sampleAll())}`);
+  }
+  return topics;
+}
+
 async function sampleUntilEnd(): Promise<void> {
   const startedAtMs = performance.now();
   const elapsedMs = () => performance.now() - startedAtMs;
@@ -91,7 +113,7 @@ async function sampleUntilEnd(): Promise<void> {
     if (atMs >= minutes * MINUTE_MS) return;
     if (Math.floor(atMs / MINUTE_MS) > printedMinute) {
       printedMinute = Math.floor(atMs / MINUTE_MS);
-      printProgress(printedMinute);
+      console.error(`${printedMinute} min, MiB: ${sizesOf(rounds.at(-1)?.samples ?? {})}. ${loadSummary()}`);
       saveResult();
     }
     const pauseMs = Math.max(1, Math.min(intervalMs, minutes * MINUTE_MS - elapsedMs()));
@@ -109,18 +131,17 @@ async function sampleAll(): Promise<Record<string, Sample>> {
 }
 
 function saveResult() {
-  const saved = { ...reportOf(rounds, figures), pace, failure, counts: load.counts };
+  const saved = { ...reportOf(rounds, figures), pace, fillTopics, failure, counts: load.counts };
   if (values.out !== undefined) writeFileSync(values.out, `${JSON.stringify(saved)}\n`);
   return saved;
 }
 
-function printProgress(minute: number): void {
-  const samples = Object.entries(rounds.at(-1)?.samples ?? {});
-  const sizes = samples.map(
-    ([name, { memory, kept, native }]) =>
-      `${name} ${memory.toFixed(0)}${values.kept ? ` (kept ${kept.toFixed(1)}, native ${native.toFixed(1)})` : ""}`,
-  );
-  console.error(`${minute} min, MiB: ${sizes.join(", ")}. ${loadSummary()}`);
+function sizesOf(samples: Round["samples"]): string {
+  const sizes = Object.entries(samples).map(([name, { memory, kept, objects, native }]) => {
+    const retained = ` (kept ${kept.toFixed(1)}, objects ${objects.toFixed(1)}, native ${native.toFixed(1)})`;
+    return `${name} ${memory.toFixed(0)}${values.kept ? retained : ""}`;
+  });
+  return sizes.join(", ");
 }
 
 function loadSummary(): string {

@@ -17,11 +17,12 @@ const METRICS_TIMEOUT_MS = 20_000;
  * The figures, in output order. `perHourMax` is the permitted growth, or null if the figure is only reported. `memory`
  * is anonymous resident memory, including uncollected garbage. `resident` adds file pages, such as Node's code, which
  * the kernel loads and evicts at will. `kept` is the main thread's objects and buffers after a garbage collection,
- * and `native` the anonymous memory outside its heap and buffers. `heap` and `buffers` are the main thread's, with
- * garbage.
+ * and `objects` leaves out the buffers, which rise and fall with retention. `native` is the anonymous memory outside
+ * the main thread's heap and buffers. `heap` and `buffers` are the main thread's, with garbage.
  */
 const FIGURES = [
   { name: "kept", unit: "MiB", perHourMax: 1 },
+  { name: "objects", unit: "MiB", perHourMax: null },
   { name: "native", unit: "MiB", perHourMax: null },
   { name: "memory", unit: "MiB", perHourMax: 1 },
   { name: "resident", unit: "MiB", perHourMax: null },
@@ -46,7 +47,7 @@ export function processesOf(cluster: RunningCluster): Watched[] {
 
 /** With `--kept`, the limit applies to retained memory instead of total memory. */
 export function figuresOf(measuresKept: boolean): readonly FigureSpec[] {
-  if (!measuresKept) return FIGURES.filter(({ name }) => name !== "kept" && name !== "native");
+  if (!measuresKept) return FIGURES.filter(({ name }) => !["kept", "objects", "native"].includes(name));
   return FIGURES.map((figure) => (figure.name === "memory" ? { ...figure, perHourMax: null } : figure));
 }
 
@@ -62,6 +63,7 @@ export async function sample({ pid, metrics }: Watched, probeDir: string | null)
   const retained = probeDir === null ? null : await retainedMemory(probeDir, pid);
   return {
     kept: retained === null ? Number.NaN : (retained.objectBytes + retained.bufferBytes) / MIB,
+    objects: retained === null ? Number.NaN : retained.objectBytes / MIB,
     native: retained === null ? Number.NaN : retained.nativeBytes / MIB,
     memory: anonymousMemoryBytes(pid) / MIB,
     resident: residentBytes(pid) / MIB,

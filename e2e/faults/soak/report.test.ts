@@ -8,6 +8,7 @@ function reportWith(memoryAt: (minute: number) => number) {
     const memory = memoryAt(minute);
     const sample = {
       kept: 0,
+      objects: 0,
       native: 0,
       memory,
       resident: memory + 50,
