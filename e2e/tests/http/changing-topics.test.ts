@@ -6,10 +6,11 @@ import { type KafkaEngine, openKafkaEngine } from "@vitrine/kafka-client/network
 import { putTopic, TopicSearch } from "@vitrine/operations";
 import { hashOfKeyText } from "@vitrine/protocol";
 import kafkajs from "kafkajs";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { startCluster, type RunningCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { createTopic } from "../../fixtures/cluster/topics.ts";
 import { callJson, writeNumbered } from "../../fixtures/http/json-call.ts";
+import { LiveClient } from "../../fixtures/http/live-client.ts";
 
 let cluster: RunningCluster;
 let engine: KafkaEngine;
@@ -138,6 +139,8 @@ test("a partition can be used over HTTP as soon as a Kafka client has added it",
     (partition) => ["POST", "records", [{ partition, value: 1 }]],
     (partition) => ["GET", `partitions/${partition}/records`],
     (partition) => ["GET", `records?key=k&partitions=${partition}`],
+    (partition) => ["GET", `partitions/${partition}/batches`],
+    (partition) => ["DELETE", `partitions/${partition}/records?before=0`],
   ];
   try {
     for (const [index, use] of [...uses, ...uses, ...uses].entries()) {
@@ -148,5 +151,38 @@ test("a partition can be used over HTTP as soon as a Kafka client has added it",
     }
   } finally {
     await admin.disconnect();
+  }
+});
+
+test.each(["stream", "frame"])("a %s writes to a partition that was just added, and to no further one", async (via) => {
+  const topic = `growing-${via}`;
+  await createTopic(cluster, topic, { partitions: 1 });
+  const admin = new kafkajs.Kafka({ brokers: [cluster.bootstrapServers], logLevel: kafkajs.logLevel.NOTHING }).admin();
+  await admin.connect();
+  onTestFinished(() => admin.disconnect());
+  const socket = await LiveClient.open(cluster.url);
+  onTestFinished(() => socket.terminate());
+  for (let added = 1; added <= 5; added++) {
+    const bodies = [0, added, added + 1].map((partition) => JSON.stringify({ partition, value: 1 }));
+    await admin.createPartitions({ topicPartitions: [{ topic, count: added + 1 }] });
+    if (via === "frame") {
+      socket.send({ t: "produce", id: added, topic, writes: bodies.map((body) => ({ body })) });
+      expect(await socket.next("produced", added)).toMatchObject({
+        partitions: added + 1,
+        results: [
+          { offsets: [{ partition: 0, first_offset: added - 1 }] },
+          { offsets: [{ partition: added, first_offset: 0 }] },
+          { problem: { status: 404 } },
+        ],
+      });
+    } else {
+      const request = { method: "POST", headers: { "content-type": "application/x-ndjson" }, body: bodies.join("\n") };
+      const receipts = (await (await cluster.fetch(`/topics/${topic}/records`, request)).text()).trim().split("\n");
+      expect(receipts.map((line): unknown => JSON.parse(line))).toMatchObject([
+        { partition: 0, offset: added - 1 },
+        { partition: added, offset: 0 },
+        { error: { status: 404 } },
+      ]);
+    }
   }
 });

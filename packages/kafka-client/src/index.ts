@@ -48,6 +48,7 @@ export {
   awaitPartitions,
   checkName,
   findTopic,
+  findTopicWith,
   hasPartitions,
   noPartition,
   refreshTopic,

@@ -7,7 +7,7 @@ import { httpProblem } from "@vitrine/api";
 import type { Problem } from "@vitrine/api";
 import { pageWriteCheck } from "../access/key-limit.ts";
 import { IncompleteBodyError, bodyChunks } from "../body/read-body.ts";
-import { type NewRecord, type Producer, recordCheck, sizeOf } from "@vitrine/kafka-client";
+import { awaitPartitions, type NewRecord, type Producer, recordCheck, sizeOf } from "@vitrine/kafka-client";
 import { expectedProblem, problemOf } from "@vitrine/operations";
 import type { BodySplitter } from "../body/body-splitter.ts";
 import { Latch } from "../latch.ts";
@@ -52,6 +52,8 @@ export class StreamRun<Piece> {
   readonly #queue: ReceiptQueue;
   #inFlightBytes = 0;
   #inFlightRecords = 0;
+  /** The partition count at the last wait for more partitions. A wrong number in every chunk costs only one wait. */
+  #awaitedCount = -1;
   readonly #progress = new Latch();
   readonly #tombstones = new StreamTombstones();
 
@@ -90,8 +92,15 @@ export class StreamRun<Piece> {
   }
 
   async #produce(pieces: readonly Piece[], request: FastifyRequest): Promise<void> {
-    const topic = this.#context.engine.topicById(this.#write.topic.topicId) ?? this.#write.topic;
+    let topic = this.#context.engine.topicById(this.#write.topic.topicId) ?? this.#write.topic;
     const items = this.#parse(pieces, topic, request);
+    const count = topic.partitions.length;
+    const isUnknown = (item: Item) => "record" in item && (item.partition ?? -1) >= count;
+    if (count !== this.#awaitedCount && items.some(isUnknown)) {
+      this.#awaitedCount = count;
+      const wanted = items.map((item) => ("record" in item ? item.partition : null));
+      topic = await awaitPartitions(this.#context.engine, topic, wanted);
+    }
     let plan: TombstonePlan | undefined;
     if (items.some((item) => "record" in item && needsPlan(item))) {
       const records = items.filter((item) => "record" in item);

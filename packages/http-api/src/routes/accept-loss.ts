@@ -1,7 +1,7 @@
 /** Accepts the loss of damaged offsets that no replica can repair, or of a file that keeps a partition offline. */
 import { AcceptLossReply, describeLostOffsets, describeSpans, offsetSpanOf } from "@vitrine/api";
 import { CLUSTER_RESOURCE } from "@vitrine/core";
-import { fail, findTopic, noPartition } from "@vitrine/kafka-client";
+import { findTopicWith } from "@vitrine/kafka-client";
 import { dataLossOf } from "@vitrine/monitoring";
 import { rejectRequest } from "@vitrine/operations";
 import type { FastifyInstance, FastifyRequest } from "fastify";
@@ -33,8 +33,7 @@ export function acceptLossRoute(app: FastifyInstance): void {
       const { topic: name, partition } = params;
       const force = query.force === true;
       rejectIfAttached(engine, "a loss cannot be accepted");
-      const topic = await findTopic(engine, name);
-      if (topic.partitions[partition] === undefined) fail(noPartition(topic, partition));
+      const topic = await findTopicWith(engine, name, partition);
       const recorded = engine.losses?.list().find((entry) => entry.topic === name)?.losses;
       if (recorded?.some((loss) => loss.partition === partition && loss.state === "offline"))
         return acceptOfflineLoss(request, name, partition, force);

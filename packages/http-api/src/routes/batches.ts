@@ -1,6 +1,6 @@
 /** GET /topics/{topic}/partitions/{partition}/batches: describes a range of the log without its values. */
 import { BatchesReply, OffsetSchema } from "@vitrine/api";
-import { fail, findTopic, noPartition } from "@vitrine/kafka-client";
+import { findTopicWith } from "@vitrine/kafka-client";
 import { describeBatches } from "@vitrine/operations";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
@@ -36,8 +36,7 @@ export function batchRoutes(app: FastifyInstance, gate: TailGate): void {
       const { engine, admin } = request;
       const { partition } = request.params;
       const { offset = 0, until = Number.MAX_SAFE_INTEGER, limit = LIMIT, order } = request.query;
-      const topic = await findTopic(engine, request.params.topic);
-      if (topic.partitions[partition] === undefined) fail(noPartition(topic, partition));
+      const topic = await findTopicWith(engine, request.params.topic, partition);
       checkQuota(engine, reply, "fetch");
       reply.header("cache-control", "no-store");
       return describeBatches(engine, admin, {

@@ -2,7 +2,7 @@
 import { DeleteRecordsReply, EmptyTopicReply, strictObject } from "@vitrine/api";
 import type { FastifyInstance } from "fastify";
 import Type from "typebox";
-import { fail, findTopic, LATEST, noPartition } from "@vitrine/kafka-client";
+import { findTopic, findTopicWith, LATEST } from "@vitrine/kafka-client";
 import { deleteRecords } from "@vitrine/operations";
 import { onTopic } from "../access/permissions.ts";
 import { addRoute } from "./add-route.ts";
@@ -27,10 +27,9 @@ export function deleteRecordsRoutes(app: FastifyInstance): void {
     response: replies({ 200: DeleteRecordsReply }, [404, 416, 422, 503, 504]),
     async handler(request) {
       const { engine, admin } = request;
-      const topic = await findTopic(engine, request.params.topic);
       const { partition } = request.params;
+      const topic = await findTopicWith(engine, request.params.topic, partition);
       const before = request.query.before === "latest" ? LATEST : Number(request.query.before);
-      if (topic.partitions[partition] === undefined) fail(noPartition(topic, partition));
       const logStarts = await deleteRecords(admin, topic, [partition], before);
       return { topic: topic.name, partition, log_start: logStarts.get(partition) };
     },

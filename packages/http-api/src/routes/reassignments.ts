@@ -12,7 +12,7 @@ import Type from "typebox";
 import type { Static } from "typebox";
 import { onCluster } from "../access/permissions.ts";
 import { readJson } from "../body/read-json.ts";
-import { fail, noPartition, findTopic } from "@vitrine/kafka-client";
+import { findTopic, findTopicWith } from "@vitrine/kafka-client";
 import { rejectAs } from "@vitrine/operations";
 import type { HttpContext } from "../options.ts";
 import { querySchema } from "../http/query.ts";
@@ -94,7 +94,6 @@ async function scopeOf(engine: Engine, { topic: name, partition }: Static<typeof
     if (partition !== undefined) rejectAs("INVALID_REQUEST", "the partition parameter requires the topic parameter");
     return engine.topics();
   }
-  const topic = await findTopic(engine, name);
-  if (partition !== undefined && topic.partitions[partition] === undefined) fail(noPartition(topic, partition));
+  const topic = await (partition === undefined ? findTopic(engine, name) : findTopicWith(engine, name, partition));
   return [topic];
 }

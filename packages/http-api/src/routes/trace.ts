@@ -4,7 +4,7 @@ import { httpProblem } from "@vitrine/api";
 import type { PartitionInfo, TopicInfo } from "@vitrine/kafka-client/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
-import { fail, unreadable, noPartition, findTopic } from "@vitrine/kafka-client";
+import { fail, unreadable, findTopicWith } from "@vitrine/kafka-client";
 import { throwProblem, rejectRequest } from "@vitrine/operations";
 import { onTopic } from "../access/permissions.ts";
 import { HOP, forwardToBroker } from "../groups/member-forward.ts";
@@ -58,9 +58,8 @@ export function traceRoutes(app: FastifyInstance, { followRecords: follower }: R
     options: { exposeHeadRoute: false },
     async handler(request, reply) {
       const { engine } = request;
-      const topic = await findTopic(engine, request.params.topic);
-      const at = topic.partitions[request.params.partition];
-      if (at === undefined) fail(noPartition(topic, request.params.partition));
+      const topic = await findTopicWith(engine, request.params.topic, request.params.partition);
+      const at = topic.partitions[request.params.partition]!;
       const { behind } = request.query;
       if (behind !== undefined && follower !== undefined)
         return gate.hold(reply, () => streamCommits(follower, { request, reply, topic, behind }));

@@ -23,7 +23,7 @@ interface WriteResult {
   warning?: string;
 }
 
-/** The results are complete once every part is settled. */
+/** The results are complete once every part is settled. `highestPartition` is the highest that a record names. */
 export async function planFrame(
   context: RequestContext,
   identity: Identity,
@@ -42,6 +42,7 @@ export async function planFrame(
   const nowMs = Date.now();
   const writes: { result: WriteResult; envelopes: readonly Envelope[]; delayMs: number }[] = [];
   const results: WriteResult[] = [];
+  let highestPartition = -1;
   for (const { body, delay_ms: delayMs = 0 } of frame.writes) {
     const result: WriteResult = { offsets: [] };
     results.push(result);
@@ -50,6 +51,7 @@ export async function planFrame(
       const given = parseRecordsBody(Buffer.from(body), nowMs);
       const encoded = withSchema === null ? given : await encodeAll(given, withSchema);
       const envelopes = checkPage ? encoded.map((one) => ({ ...one, record: checkPage(one.record) })) : encoded;
+      for (const { partition } of envelopes) highestPartition = Math.max(highestPartition, partition ?? -1);
       checkEnvelopes(topic, envelopes);
       if (redirects && envelopes.every(({ record, partition }) => record.key === null && partition === null))
         result.redirected = true;
@@ -74,7 +76,7 @@ export async function planFrame(
       else parts.set(partition, [part]);
     }
   }
-  return { parts, results };
+  return { parts, results, highestPartition };
 }
 
 /** Prefers partitions that have a leader. */

@@ -2,7 +2,14 @@
 import { httpProblem, PRODUCE_LIMITS, type ProduceFrame, type SubId } from "@vitrine/api";
 import { principalText, producerOwner } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
-import { failureOf, type NewRecord, type ProduceOutcome, producerIdOf, untilMetadata } from "@vitrine/kafka-client";
+import {
+  awaitPartitions,
+  failureOf,
+  type NewRecord,
+  type ProduceOutcome,
+  producerIdOf,
+  untilMetadata,
+} from "@vitrine/kafka-client";
 import { problemOf, throwProblem, rejectAs } from "@vitrine/operations";
 import { rejectIfNeverConnected } from "../access/attached.ts";
 import { isCatchingUp, requireCaughtUp } from "../access/catching-up.ts";
@@ -82,10 +89,31 @@ export class SessionProduce {
   }
 
   async #start(pending: Pending) {
+    const { topic, parts, results } = await this.#planWithNewPartitions(pending);
+    const sends = Array.from(parts, ([partition, ofPartition]) =>
+      this.#inOrder(`${topic.name}/${partition}`, () =>
+        sendParts(ofPartition, this.#sender(pending, topic, partition)),
+      ),
+    );
+    return { topic, results, sends };
+  }
+
+  /** Waits briefly for partitions that the frame names, because another node may just have added them. */
+  async #planWithNewPartitions(pending: Pending) {
+    const plan = await this.#plan(pending);
+    const count = plan.topic.partitions.length;
+    if (plan.highestPartition < count) return plan;
+    // The wait counts from the frame's arrival, so that the waits of queued frames do not add up.
+    const arrivedAtMs = pending.deadlineMs - TIMEOUT_MS;
+    const topic = await awaitPartitions(this.#host.engine, plan.topic, [plan.highestPartition], arrivedAtMs);
+    return topic.partitions.length === count ? plan : this.#plan(pending);
+  }
+
+  async #plan(pending: Pending) {
     const topic = await this.#topicOf(pending);
     const { identity } = this.#connection;
     const { frame, services, deadlineMs } = pending;
-    const { parts, results } = await planFrame(this.#host.context, identity, topic, frame, (envelopes) =>
+    const plan = await planFrame(this.#host.context, identity, topic, frame, (envelopes) =>
       planTombstones({ identity, services }, topic, envelopes, {
         timeoutMs: remainingMs(deadlineMs),
         earlierWrites: () =>
@@ -94,12 +122,7 @@ export class SessionProduce {
           ),
       }),
     );
-    const sends = Array.from(parts, ([partition, ofPartition]) =>
-      this.#inOrder(`${topic.name}/${partition}`, () =>
-        sendParts(ofPartition, this.#sender(pending, topic, partition)),
-      ),
-    );
-    return { topic, results, sends };
+    return { topic, ...plan };
   }
 
   async #topicOf({ frame, services, deadlineMs }: Pending): Promise<TopicInfo> {

@@ -42,11 +42,22 @@ export function hasPartitions(topic: TopicInfo, wanted: WantedPartitions): boole
 }
 
 /** Returns the topic, after waiting briefly for partitions that another node may just have added to it. */
-export async function awaitPartitions(engine: Engine, topic: TopicInfo, wanted: WantedPartitions): Promise<TopicInfo> {
+export async function awaitPartitions(
+  engine: Engine,
+  topic: TopicInfo,
+  wanted: WantedPartitions,
+  requestedAtMs = performance.now(),
+): Promise<TopicInfo> {
   if (hasPartitions(topic, wanted)) return topic;
   const current = () => engine.topicById(topic.topicId) ?? topic;
-  await untilMetadata(engine, () => hasPartitions(current(), wanted), performance.now() + FRESHNESS_MS, [topic.name]);
+  await untilMetadata(engine, () => hasPartitions(current(), wanted), requestedAtMs + FRESHNESS_MS, [topic.name]);
   return current();
+}
+
+/** Like `findTopic`, and throws if the topic lacks the partition. */
+export async function findTopicWith(engine: Engine, name: string, partition: number): Promise<TopicInfo> {
+  const topic = await awaitPartitions(engine, await findTopic(engine, name), [partition]);
+  return topic.partitions[partition] === undefined ? fail(noPartition(topic, partition)) : topic;
 }
 
 /** Throws if the name is not a legal topic name. */

@@ -5,7 +5,7 @@
 import type { ReassignablePartition, ReassignBody } from "@vitrine/api";
 import { counted, partitionKey } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
-import { fail, findTopic, noPartition, type Reassignment } from "@vitrine/kafka-client";
+import { findTopic, findTopicWith, type Reassignment } from "@vitrine/kafka-client";
 import { rejectAs, rejectRequest } from "../problems/problem-error.ts";
 import { planReplicas, type PlanBroker, type PlanPartition } from "./plan-replicas.ts";
 
@@ -61,8 +61,7 @@ async function chosenPartitions(engine: Engine, { topics, partitions }: Reassign
     for (const { partition } of topic.partitions) chosen.add(partitionKey(name, partition));
   }
   for (const { topic: name, partition } of partitions ?? []) {
-    const topic = await findTopic(engine, name);
-    if (topic.partitions[partition] === undefined) fail(noPartition(topic, partition));
+    await findTopicWith(engine, name, partition);
     chosen.add(partitionKey(name, partition));
   }
   return chosen;
