@@ -5,7 +5,7 @@
  */
 import { setImmediate } from "node:timers/promises";
 import type { JoinGroupBody, MemberRecordsReply, MemberReply, OffsetsByTopic, Problem } from "@vitrine/api";
-import { compareText, type ErrorName, isInTopic, type TopicPartition } from "@vitrine/core";
+import { compareText, type ErrorName, type TopicPartition } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { partitionId } from "@vitrine/kafka-client/group-member";
 import { denialOf, type Identity } from "@vitrine/http-server";
@@ -24,6 +24,7 @@ import {
 import { asOffsets } from "@vitrine/operations";
 import { hasExpired, watchAccess } from "../access/access-watch.ts";
 import { topicsDenial } from "../access/permissions.ts";
+import { DeliveredTopics } from "./delivered-topics.ts";
 import { type MemberIdentity, notCommitted } from "./member-identity.ts";
 
 interface SessionNames {
@@ -58,10 +59,12 @@ export interface PollResult {
 /** How often an open request resets the member's poll timeout. */
 const KEEP_ALIVE_MS = 500;
 const LOST = "the member lost this partition in a rebalance";
+const DELETED = "the topic that the member read was deleted; poll again to read the new one";
+
+const gapKey = (reason: Gap["reason"], at: TopicPartition) => `${reason} ${partitionId(at)}`;
 
 export class MemberSession {
   readonly names: SessionNames;
-  readonly #engine: Engine;
   readonly #consumer: Consumer;
   readonly #commitsDelivered: boolean;
   readonly #from: "earliest" | "latest";
@@ -77,8 +80,7 @@ export class MemberSession {
   readonly #lost = new Set<string>();
   /** For the next response, by reason and partition. */
   readonly #gaps = new Map<string, Gap>();
-  /** Outlives the assignment of a partition, but not the subscription to its topic. */
-  readonly #lastRead = new Map<string, Pick<TopicPosition, "topic" | "next">>();
+  readonly #deliveredTopics: DeliveredTopics;
   #reportedAssignment = "";
   #ended: { readonly error: ErrorName | null; readonly reason: string } | null = null;
   #polls = 0;
@@ -91,7 +93,7 @@ export class MemberSession {
     onEnded: (session: MemberSession, reason: string) => void,
   ) {
     this.names = names;
-    this.#engine = engine;
+    this.#deliveredTopics = new DeliveredTopics(engine);
     this.#topics = body.topics;
     this.#commitsDelivered = body.commit === "delivered";
     this.#from = body.from ?? "earliest";
@@ -147,8 +149,7 @@ export class MemberSession {
     if (!this.#commitsDelivered) this.#rewind();
     if (topics.toSorted().join() === this.#topics.toSorted().join()) return;
     this.#topics = topics;
-    const subscribed = new Set(topics);
-    for (const [id, { topic }] of this.#lastRead) if (!subscribed.has(topic)) this.#lastRead.delete(id);
+    this.#deliveredTopics.retain(topics);
     this.#consumer.subscribe(topics);
   }
 
@@ -194,6 +195,7 @@ export class MemberSession {
     try {
       if (this.#commitsDelivered) await this.#commitDelivered();
       const result = await this.#pollUntil(performance.now() + options.waitMs, options, poll);
+      for (const at of result.positions) this.#noteGap({ ...at, records: [], reset: null });
       const gaps = [...this.#gaps.values()];
       if (!options.signal.aborted) this.#gaps.clear();
       return { ...result, gaps };
@@ -240,25 +242,23 @@ export class MemberSession {
   }
 
   /** Several resets of a partition between two responses become one gap. */
-  #noteGap(batch: ConsumerBatch): void {
+  #noteGap(batch: TopicPosition & Pick<ConsumerBatch, "records" | "reset">): void {
     const { topic, partition, records, next } = batch;
-    const recreation = this.#recreationBefore(batch);
-    const reset = batch.reset ?? recreation;
+    const earlier = this.#deliveredTopics.advance(batch);
+    const reset = batch.reset ?? (earlier && { reason: "topic_recreated" as const, from: earlier });
     if (reset === null) return;
     const reason = reset.reason === "beyond_end" ? "truncated" : reset.reason;
-    const key = `${reason} ${partitionId(batch)}`;
+    const key = gapKey(reason, batch);
     const from = this.#gaps.get(key)?.from ?? reset.from.offset;
     this.#gaps.set(key, { topic, partition, from, to: records[0]?.offset ?? next.offset, reason });
   }
 
-  /** The consumer cannot report a recreation if the deletion has revoked the partition, and with it the position. */
-  #recreationBefore(batch: ConsumerBatch): ConsumerBatch["reset"] {
-    const { topic, next } = batch;
-    // A substitute id changes when the brokers are upgraded, although the topic stays the same.
-    if (next.topic === undefined || this.#engine.topic(topic)?.hasSubstituteId) return null;
-    const from = this.#lastRead.get(partitionId(batch))?.next;
-    this.#lastRead.set(partitionId(batch), { topic, next });
-    return from === undefined || isInTopic(from, next.topic) ? null : { reason: "topic_recreated", from };
+  /** Throws if the client has not been told yet that the topic of one of its offsets was replaced. */
+  #checkNotRecreated(offsets: readonly TopicPartition[]): void {
+    const stale = offsets.find(
+      (at) => this.#deliveredTopics.isDeleted(at) || this.#gaps.has(gapKey("topic_recreated", at)),
+    );
+    if (stale) fail(notCommitted("ILLEGAL_GENERATION", this.names, stale, DELETED));
   }
 
   /** Commits the client's offsets, or with null everything that was delivered. */
@@ -272,6 +272,8 @@ export class MemberSession {
 
   /** Commits offsets of partitions that the member owns now, whether or not its client has seen them. */
   async commitAsOwner(offsets: readonly (OffsetToCommit | TopicPosition)[]): Promise<OffsetsByTopic> {
+    // Positions have a topic id, which the consumer checks.
+    this.#checkNotRecreated(offsets.filter((at) => !("next" in at)));
     try {
       return asOffsets(await this.#consumer.commit(offsets));
     } catch (error) {
@@ -290,6 +292,7 @@ export class MemberSession {
     this.#checkNotEnded();
     this.keepAlive();
     if (!this.#consumer.groupState().canCommit) fail(notCommitted("REBALANCE_IN_PROGRESS", this.names, partitions[0]!));
+    this.#checkNotRecreated(partitions);
     const unreported = partitions.find((at) => !this.#reported.has(partitionId(at)));
     if (unreported) fail(notCommitted("ILLEGAL_GENERATION", this.names, unreported));
     const { memberId, generation, instanceId } = this.#consumer.groupMetadata();

@@ -3,17 +3,20 @@
  * partitions and the sent and acknowledged offsets, commits, and releases partitions when the subscriber has finished
  * with them or times out.
  */
-import type { TopicPartition } from "@vitrine/core";
+import type { Position, TopicPartition } from "@vitrine/core";
 import { kafkaProblem, type Problem, type SubGroupFrame } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { partitionId } from "@vitrine/kafka-client/group-member";
 import { Consumer, type Failure, KafkaError, type OffsetToCommit, type TopicPosition } from "@vitrine/kafka-client";
 import { toProblem } from "../errors/to-problem.ts";
+import { DeliveredTopics } from "../groups/delivered-topics.ts";
 
 /** The subscription that a membership serves. */
 export interface GroupListener {
   /** The whole assignment, with the positions to continue at. */
   assigned(positions: readonly TopicPosition[], generation: number): void;
+  /** An assigned partition continues at `at`, in another topic than that of the records sent up to `from`. */
+  recreated(at: TopicPosition, from: Position): void;
   /** No further record of these partitions may be sent. */
   revoking(partitions: readonly TopicPartition[], generation: number, leftMs: number): void;
   revoked(partitions: readonly TopicPartition[], generation: number, reason: "rebalance" | "lost"): void;
@@ -41,6 +44,9 @@ export class GroupMembership {
   readonly #ackFloors = new Map<string, number>();
   /** Assigned partitions whose positions are being looked up. */
   readonly #starting = new Set<string>();
+  readonly #deliveredTopics: DeliveredTopics;
+  /** Partitions for which acks of an earlier topic may still arrive. */
+  readonly #recreated = new Set<string>();
   #assignments = 0;
   #revoking: readonly TopicPartition[] = [];
   #finishRevocation = () => {};
@@ -53,6 +59,7 @@ export class GroupMembership {
     this.frame = frame;
     this.#engine = engine;
     this.#onEnded = onEnded;
+    this.#deliveredTopics = new DeliveredTopics(engine);
     this.#consumer = new Consumer(engine, {
       groupId: frame.group,
       instanceId: frame.member ?? null,
@@ -116,6 +123,7 @@ export class GroupMembership {
     const id = partitionId(at);
     if (!this.#isServed(at)) return;
     this.#consumer.seek(at, at.next);
+    if (this.#deliveredTopics.advance(at) !== null) this.#recreated.add(id);
     // After a truncation or a recreation of the topic, higher offsets are invalid.
     if (at.next.offset < this.#committed.get(id)!) this.#committed.set(id, at.next.offset);
     if (at.next.offset < this.#ackFloors.get(id)!) this.#ackFloors.set(id, 0);
@@ -127,11 +135,23 @@ export class GroupMembership {
 
   /** The subscriber has processed everything before these positions, or with null everything that was sent. */
   async ack(next: readonly TopicPosition[] | null, commit: boolean): Promise<OffsetToCommit[] | Failure> {
-    // An ack can race with a `revoked` frame, so offsets of lost partitions are ignored.
-    const current = next?.filter((at) => this.#isServed(at) && at.next.offset >= this.#ackFloors.get(partitionId(at))!);
-    const result = await this.#commit(commit ? (current ?? this.positions()) : []);
+    const acked = commit ? (next?.filter((at) => this.#acceptsAck(at)) ?? this.positions()) : [];
+    const current: TopicPosition[] = [];
+    for (const at of acked) {
+      // A deleted topic has no offsets to commit, but a revocation must not wait for these records again.
+      if (this.#deliveredTopics.isDeleted(at)) this.#committed.set(partitionId(at), at.next.offset);
+      else current.push(at);
+    }
+    const result = await this.#commit(current);
     if (this.#isProcessed(this.#revoking, next)) this.#release(this.#revoking, "rebalance");
     return result;
+  }
+
+  /** An ack can race with a `revoked` or `gap` frame, and then belongs to a lost partition or to an earlier topic. */
+  #acceptsAck(at: TopicPosition): boolean {
+    const id = partitionId(at);
+    if (!this.#isServed(at) || at.next.offset < this.#ackFloors.get(id)!) return false;
+    return !this.#recreated.has(id) || at.next.offset <= this.#consumer.position(at)!.offset;
   }
 
   get #generation(): number {
@@ -179,7 +199,15 @@ export class GroupMembership {
   #reportAssignment(): void {
     const revoking = new Set(this.#revoking.map(partitionId));
     const positions = this.positions().filter((at) => !revoking.has(partitionId(at)));
-    this.#listener?.assigned(positions, this.#generation);
+    const listener = this.#listener;
+    if (listener === null) return;
+    listener.assigned(positions, this.#generation);
+    for (const at of positions) {
+      const from = this.#deliveredTopics.advance(at);
+      if (from === null) continue;
+      this.#recreated.add(partitionId(at));
+      listener.recreated(at, from);
+    }
   }
 
   #onRevoked(partitions: readonly TopicPartition[], leftMs: number, finish: () => void): void {

@@ -2,8 +2,15 @@
  * A record subscription in a consumer group: one tail per topic over the assigned partitions, reopened as the
  * assignment changes.
  */
-import { type AckFrame, formatCursor, parseCursor, type Problem, type SubGroupFrame } from "@vitrine/api";
-import { objectOf, ownValue, type TopicPartition } from "@vitrine/core";
+import {
+  type AckFrame,
+  formatCursor,
+  formatPosition,
+  parseCursor,
+  type Problem,
+  type SubGroupFrame,
+} from "@vitrine/api";
+import { objectOf, ownValue, type Position, type TopicPartition } from "@vitrine/core";
 import { partitionId } from "@vitrine/kafka-client/group-member";
 import { groupFailure, byTopic } from "@vitrine/kafka-client";
 import type { OffsetToCommit, TopicPosition } from "@vitrine/kafka-client";
@@ -80,6 +87,18 @@ export class GroupSubscription extends RecordFlow<SubGroupFrame> implements Grou
       topic_ids: objectOf(Object.keys(start).map((topic) => [topic, this.#membership.topicId(topic)])),
     });
     void this.#read(positions);
+  }
+
+  recreated({ topic, partition, next: { offset, epoch, topic: topicId } }: TopicPosition, from: Position): void {
+    this.#send("gap", {
+      ...(this.frame.topics.length > 1 && { topic }),
+      p: partition,
+      from: from.offset,
+      to: offset,
+      reason: "topic_recreated",
+      next: formatPosition(partition, { offset, epoch }),
+      topic_id: topicId,
+    });
   }
 
   revoking(partitions: readonly TopicPartition[], generation: number, leftMs: number): void {
