@@ -5,7 +5,7 @@ import { ApiError, groupPath, hasStatus, isTransient, retrying } from "@vitrine/
 import { EXIT } from "@vitrine/app-server/command-error";
 import { warn } from "../run-command.ts";
 import { parseReply } from "./consumed-record.ts";
-import { type ReadPlan, warnOfDeleted, warnOfRetry } from "./read-partitions.ts";
+import { type ReadPlan, recreatedError, warnOfDeleted, warnOfRetry } from "./read-partitions.ts";
 
 /** The gateway is the actual member. If this process is killed, it leaves the group after this time. */
 const MAX_POLL_INTERVAL_MS = 45_000;
@@ -67,10 +67,15 @@ class Member {
   async handle(text: string): Promise<boolean> {
     const { topic, printer, isDecoded, ends } = this.#plan;
     const { reply, records } = parseReply<MemberRecordsReply>(text, isDecoded);
+    const isRecreated = reply.gaps?.some(({ reason }) => reason === "topic_recreated") === true;
+    if (reply.rebalanced || isRecreated) this.#forgetOffsets();
+    // The new topic may never reach the old one's end offsets.
+    if (isRecreated && ends !== null) throw recreatedError(topic);
     for (const { partition, from, to, reason } of reply.gaps ?? [])
       if (reason === "retention") warnOfDeleted(partition, from, to);
+      else if (reason === "topic_recreated")
+        warn(`Topic ${topic} was recreated. Reading of partition ${partition} continues at offset ${to}.`);
       else warn(`Partition ${partition} no longer has offset ${from}. Reading continues at offset ${to}.`);
-    if (reply.rebalanced) this.#forgetOffsets();
     const keepAlive = setInterval(() => void this.#commit(true), KEEP_ALIVE_MS);
     try {
       await printer.print(records, ({ partition, offset }) => this.#handled.set(partition, offset + 1));

@@ -92,7 +92,7 @@ function reportOutside({ log_start, high_watermark }: Reply, offset: number): vo
 
 function reportGaps(topic: string, reply: Reply, before: Cursor, stopsAtEnd: boolean): void {
   if (reply.gaps !== undefined) {
-    if (stopsAtEnd) throw new CommandError(`Topic ${topic} was deleted and recreated while it was being read.`);
+    if (stopsAtEnd) throw recreatedError(topic);
     return warn(`Topic ${topic} was recreated. Reading continues at its first record.`);
   }
   for (const [partition, { offset }] of before) {
@@ -103,4 +103,8 @@ function reportGaps(topic: string, reply: Reply, before: Cursor, stopsAtEnd: boo
 
 export function warnOfDeleted(partition: number, from: number, logStart: number): void {
   warn(`Offsets ${from} to ${logStart - 1} of partition ${partition} were deleted before they were read.`);
+}
+
+export function recreatedError(topic: string): CommandError {
+  return new CommandError(`Topic ${topic} was deleted and recreated while it was being read.`);
 }
