@@ -35,7 +35,7 @@ test.each(Object.keys(COMMITS))("a %s commit is rejected until a poll has report
     waitFor(
       async () => {
         const reply = await cluster.json<MemberRecordsReply>(`/groups/${name}/members/m/records?wait=100ms`);
-        return holds(reply) && reply;
+        return holds(reply) ? reply : null;
       },
       { what: "the expected poll" },
     );

@@ -33,7 +33,7 @@ export function acceptLossRoute(app: FastifyInstance): void {
       const { topic: name, partition } = params;
       const force = query.force === true;
       rejectIfAttached(engine, "a loss cannot be accepted");
-      const topic = await findTopicWith(engine, name, partition);
+      await findTopicWith(engine, name, partition);
       const recorded = engine.losses?.list().find((entry) => entry.topic === name)?.losses;
       if (recorded?.some((loss) => loss.partition === partition && loss.state === "offline"))
         return acceptOfflineLoss(request, name, partition, force);
