@@ -1,26 +1,27 @@
 /** Group members that commit offsets of a topic after it was recreated. They must not skip the new topic's records. */
 import type { MemberRecordsReply } from "@vitrine/api";
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { type Attached, attachTo } from "../../fixtures/cluster/attached.ts";
 import { startCluster, type RunningCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { createTopic } from "../../fixtures/cluster/topics.ts";
 import { callJson, writeNumbered } from "../../fixtures/http/json-call.ts";
 import { LiveClient } from "../../fixtures/http/live-client.ts";
 
 let cluster: RunningCluster;
+let attached: Attached;
 beforeAll(async () => {
   cluster = await startCluster({
     args: ["--brokers", "1"],
     env: { VITRINE_SET_GROUP_INITIAL_REBALANCE_DELAY_MS: "0" },
   });
+  attached = await attachTo(cluster.bootstrapServers);
 });
-afterAll(() => cluster?.stop());
+afterAll(async () => {
+  await attached?.stop();
+  await cluster?.stop();
+});
 
 const write = (name: string, count: number) => writeNumbered(cluster, name, { partitions: 1, from: 0, count });
-
-async function recreate(name: string): Promise<void> {
-  await callJson(cluster, "DELETE", `/topics/${name}`);
-  await createTopic(cluster, name);
-}
 
 /** Each group has the name of its topic. */
 const COMMITS: Record<string, (name: string, next: unknown) => [method: string, path: string, body: unknown]> = {
@@ -29,29 +30,59 @@ const COMMITS: Record<string, (name: string, next: unknown) => [method: string, 
   transaction: (name, next) => ["POST", "/transactions:run", { offsets: { [name]: next }, members: { [name]: "m" } }],
 };
 
-test.each(Object.keys(COMMITS))("a %s commit is rejected until a poll has reported the recreation", async (name) => {
-  const commit = async (next: unknown) => (await callJson(cluster, ...COMMITS[name]!(name, next))).status;
-  const pollUntil = (holds: (reply: MemberRecordsReply) => boolean) =>
-    waitFor(
-      async () => {
-        const reply = await cluster.json<MemberRecordsReply>(`/groups/${name}/members/m/records?wait=100ms`);
-        return holds(reply) ? reply : null;
-      },
-      { what: "the expected poll" },
-    );
+type Gateway = RunningCluster | Attached;
+
+const poll = (gateway: Gateway, name: string) =>
+  gateway.json<MemberRecordsReply>(`/groups/${name}/members/m/records?wait=100ms`);
+
+function pollUntil(gateway: Gateway, name: string, holds: (reply: MemberRecordsReply) => boolean) {
+  return waitFor(() => poll(gateway, name).then((reply) => (holds(reply) ? reply : null)), {
+    what: "the expected poll",
+  });
+}
+
+/** A member reads five records, and then its topic is recreated. Returns that poll. */
+async function readAndRecreate(gateway: Gateway, name: string, options: object = {}): Promise<MemberRecordsReply> {
   await createTopic(cluster, name);
   await write(name, 5);
-  await callJson(cluster, "POST", `/groups/${name}/members`, { topics: [name], member: "m" });
-  const old = await pollUntil(({ records }) => records.length > 0);
-  await recreate(name);
-  expect(await commit(old.next)).toBe(409);
+  await callJson(gateway, "POST", `/groups/${name}/members`, { topics: [name], member: "m", ...options });
+  const old = await pollUntil(gateway, name, ({ records }) => records.length > 0);
+  await callJson(cluster, "DELETE", `/topics/${name}`);
+  // With another partition count, the group rebalances, and the member continues at the committed offsets.
+  await createTopic(cluster, name, { partitions: 2 });
+  return old;
+}
 
-  const { gaps } = await pollUntil((reply) => reply.gaps !== undefined);
-  expect(gaps).toEqual([{ topic: name, partition: 0, from: 5, to: 0, reason: "topic_recreated" }]);
-  await write(name, 9);
-  const fresh = await pollUntil(({ records }) => records.length > 0);
-  expect([fresh.records.length, fresh.gaps]).toEqual([9, undefined]);
-  expect(await commit(fresh.next)).toBe(200);
+// An attached gateway learns of the recreation up to a second late.
+describe.each(["own", "attached"])("on the %s gateway", (kind) => {
+  const target = () => (kind === "own" ? cluster : attached);
+  const gapOf = (topic: string) => ({ topic, partition: 0, from: 5, to: 0, reason: "topic_recreated" });
+
+  test.each(Object.keys(COMMITS))("a %s commit is rejected until a poll has reported the recreation", async (route) => {
+    const [gateway, name] = [target(), `${kind}-${route}`];
+    const commit = async (next: unknown) => (await callJson(gateway, ...COMMITS[route]!(name, next))).status;
+    const old = await readAndRecreate(gateway, name);
+    expect(await commit(old.next)).toBe(409);
+
+    expect((await pollUntil(gateway, name, ({ gaps }) => gaps !== undefined)).gaps).toEqual([gapOf(name)]);
+    await pollUntil(gateway, name, ({ next }) => next[name]?.[1] === 0);
+    await write(name, 9);
+    const fresh = await pollUntil(gateway, name, ({ records }) => records.length > 0);
+    expect([fresh.records.length, fresh.gaps]).toEqual([9, undefined]);
+    expect(await commit(fresh.next)).toBe(200);
+  });
+
+  test.each([{}, { commit: "delivered" }])("a member with %j reads the new topic from its start", async (options) => {
+    const [gateway, name] = [target(), `${kind}-${options.commit ?? "reads"}`];
+    await readAndRecreate(gateway, name, options);
+    await write(name, 9);
+    const gaps: unknown[] = [];
+    const fresh = await pollUntil(gateway, name, (reply) => {
+      gaps.push(...(reply.gaps ?? []));
+      return reply.records.length > 0;
+    });
+    expect([fresh.records.length, gaps]).toEqual([9, [gapOf(name)]]);
+  });
 });
 
 test("a WebSocket member's acks of the old topic commit nothing, before and after its gap", async () => {
@@ -80,4 +111,29 @@ test("a WebSocket member's acks of the old topic commit nothing, before and afte
   expect(fresh.r).toHaveLength(9);
   expect(await ack(fresh.next)).toMatchObject({ committed: fresh.next });
   expect(framesOf("gap")).toMatchObject([{ p: 0, from: 5, to: 0, reason: "topic_recreated" }]);
+});
+
+test.each([
+  { name: "kept", committed: { kept: { 0: 5 } } },
+  { name: "recreated", committed: {} },
+])("an attached gateway handles the last ack of a $name topic before the unsub", async ({ name, committed }) => {
+  await createTopic(cluster, name);
+  await write(name, 5);
+  // With a backlog and no credit, the subscription has no fetch in flight that would reveal the deletion.
+  for (let count = 0; count < 16; count++)
+    await callJson(cluster, "POST", `/topics/${name}/values`, "x".repeat(900_000));
+  const socket = await LiveClient.open(attached.url);
+  onTestFinished(() => socket.terminate());
+  socket.send({ t: "sub", id: 1, topics: [name], group: name, credit: { records: 5, bytes: 10_000 } });
+  const { next } = await socket.next("records");
+  if (name === "recreated") {
+    await callJson(cluster, "DELETE", `/topics/${name}`);
+    await createTopic(cluster, name);
+  }
+  socket.send({ t: "ack", id: 1, next });
+  socket.send({ t: "unsub", id: 1 });
+  await waitFor(async () => (await cluster.json<{ data: unknown[] }>(`/groups/${name}/members`)).data.length === 0, {
+    what: "the member to leave",
+  });
+  expect((await cluster.json<{ offsets: unknown }>(`/groups/${name}/offsets`)).offsets).toEqual(committed);
 });

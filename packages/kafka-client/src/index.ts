@@ -42,7 +42,7 @@ export { isRetriable, pollUntil, retry } from "./retry.ts";
 export { untilMetadata } from "./metadata/metadata-wait.ts";
 export { leaderOf } from "./requests/leader-call.ts";
 export { hiddenTopic } from "./metadata/authorization.ts";
-export { storableTopicId } from "./metadata/topic-ids.ts";
+export { confirmTopicIds, storableTopicId } from "./metadata/topic-ids.ts";
 export {
   FRESHNESS_MS,
   awaitPartitions,

@@ -3,8 +3,8 @@
  * deleted topic would skip records of its successor. The `Consumer` cannot tell, because the deletion revokes the
  * partition, and with it the position.
  */
-import { isInTopic, type Position, type TopicPartition } from "@vitrine/core";
-import type { TopicPosition } from "@vitrine/kafka-client";
+import { isInTopic, type NodeId, type Position, type TopicPartition } from "@vitrine/core";
+import { confirmTopicIds, type TopicPosition } from "@vitrine/kafka-client";
 import type { Engine } from "@vitrine/kafka-client/engine";
 import { partitionId } from "@vitrine/kafka-client/group-member";
 
@@ -32,6 +32,17 @@ export class DeliveredTopics {
     const last = this.#last.get(partitionId(at));
     const topic = this.#engine.topic(at.topic);
     return last !== undefined && !topic?.hasSubstituteId && !isInTopic(last.next, topic?.topicId ?? "");
+  }
+
+  /** Gives a position without a topic id that of the client's last position. */
+  withTopicId(at: TopicPosition): TopicPosition {
+    return { ...at, next: { ...this.#last.get(partitionId(at))?.next, ...at.next } };
+  }
+
+  /** Call it before a commit, which identifies topics by name. An attached cluster's cache may miss a recreation. */
+  async confirm(partitions: readonly TopicPartition[], coordinator: NodeId | null): Promise<void> {
+    if (this.#engine.isAttached === true && coordinator !== null)
+      await confirmTopicIds(this.#engine, coordinator, [...new Set(partitions.map(({ topic }) => topic))]);
   }
 
   retain(topics: readonly string[]): void {

@@ -102,6 +102,7 @@ export class MemberSession {
       instanceId: names.isStatic ? names.member : null,
       offsetReset: this.#from,
       prefetchBytes: 0,
+      verifyTopicIds: engine.isAttached === true,
       ...(body.assignor !== undefined && { assignors: [body.assignor] }),
       ...(body.session_timeout_ms !== undefined && { sessionTimeoutMs: body.session_timeout_ms }),
       ...(body.max_poll_interval_ms !== undefined && { maxPollIntervalMs: body.max_poll_interval_ms }),
@@ -272,6 +273,7 @@ export class MemberSession {
 
   /** Commits offsets of partitions that the member owns now, whether or not its client has seen them. */
   async commitAsOwner(offsets: readonly (OffsetToCommit | TopicPosition)[]): Promise<OffsetsByTopic> {
+    await this.#deliveredTopics.confirm(offsets, this.#consumer.coordinator);
     // Positions have a topic id, which the consumer checks.
     this.#checkNotRecreated(offsets.filter((at) => !("next" in at)));
     try {
@@ -288,7 +290,8 @@ export class MemberSession {
    * The identity with which a transaction commits offsets of these partitions. Throws if one of them was assigned since
    * the client's last response, because another member may have processed the client's records in between.
    */
-  identityFor(partitions: readonly TopicPartition[]): MemberIdentity {
+  async identityFor(partitions: readonly TopicPartition[]): Promise<MemberIdentity> {
+    await this.#deliveredTopics.confirm(partitions, this.#consumer.coordinator);
     this.#checkNotEnded();
     this.keepAlive();
     if (!this.#consumer.groupState().canCommit) fail(notCommitted("REBALANCE_IN_PROGRESS", this.names, partitions[0]!));
@@ -322,7 +325,7 @@ export class MemberSession {
 
   /** If the commit fails, the records are delivered again or the next commit covers them. */
   async #commitDelivered(): Promise<void> {
-    await this.#consumer.commit(this.#deliveredPositions()).catch(() => undefined);
+    await this.commitAsOwner(this.#deliveredPositions()).catch(() => undefined);
   }
 
   #deliveredPositions(): TopicPosition[] {

@@ -107,7 +107,7 @@ async function identitiesOf(
     if (typeof member === "string") {
       const session = await sessions.find(group, member);
       const partitions = offsets.filter((offset) => offset.group === group);
-      identities.set(group, session.identityFor(partitions));
+      identities.set(group, await session.identityFor(partitions));
     } else identities.set(group, member);
   }
   return identities;

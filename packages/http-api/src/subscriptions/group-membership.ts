@@ -47,6 +47,8 @@ export class GroupMembership {
   readonly #deliveredTopics: DeliveredTopics;
   /** Partitions for which acks of an earlier topic may still arrive. */
   readonly #recreated = new Set<string>();
+  /** Commits that first confirm their topic ids. They would fail if the member gave up its partitions meanwhile. */
+  readonly #deferredCommits = new Set<Promise<unknown>>();
   #assignments = 0;
   #revoking: readonly TopicPartition[] = [];
   #finishRevocation = () => {};
@@ -115,6 +117,7 @@ export class GroupMembership {
   async leave(reason: string): Promise<void> {
     if (this.#problem !== null) return;
     if (this.frame.commit === "delivered") await this.#commit(this.positions());
+    if (this.#deferredCommits.size > 0) await Promise.allSettled(this.#deferredCommits);
     await this.#consumer.close(reason);
   }
 
@@ -136,13 +139,11 @@ export class GroupMembership {
   /** The subscriber has processed everything before these positions, or with null everything that was sent. */
   async ack(next: readonly TopicPosition[] | null, commit: boolean): Promise<OffsetToCommit[] | Failure> {
     const acked = commit ? (next?.filter((at) => this.#acceptsAck(at)) ?? this.positions()) : [];
-    const current: TopicPosition[] = [];
-    for (const at of acked) {
-      // A deleted topic has no offsets to commit, but a revocation must not wait for these records again.
-      if (this.#deliveredTopics.isDeleted(at)) this.#committed.set(partitionId(at), at.next.offset);
-      else current.push(at);
-    }
-    const result = await this.#commit(current);
+    const result = await this.#commit(acked.map((at) => this.#deliveredTopics.withTopicId(at)));
+    // The offsets of a deleted topic were skipped, but a revocation must not wait for these records again.
+    for (const at of acked)
+      if (this.#isServed(at) && this.#deliveredTopics.isDeleted(at))
+        this.#committed.set(partitionId(at), at.next.offset);
     if (this.#isProcessed(this.#revoking, next)) this.#release(this.#revoking, "rebalance");
     return result;
   }
@@ -227,7 +228,8 @@ export class GroupMembership {
     this.#revoking = [];
     this.#forget(partitions);
     this.#listener?.revoked(partitions, this.#generation, reason);
-    this.#finishRevocation();
+    if (this.#deferredCommits.size === 0) this.#finishRevocation();
+    else void Promise.allSettled(this.#deferredCommits).then(this.#finishRevocation);
   }
 
   #forget(partitions: readonly TopicPartition[]): void {
@@ -255,13 +257,23 @@ export class GroupMembership {
 
   async #commit(positions: readonly TopicPosition[]): Promise<OffsetToCommit[] | Failure> {
     try {
-      const committed = await this.#consumer.commit(positions);
+      const committed = await (this.#engine.isAttached
+        ? this.#confirmAndCommit(positions)
+        : this.#consumer.commit(positions));
       for (const row of committed) if (this.#isServed(row)) this.#committed.set(partitionId(row), row.offset);
       return committed;
     } catch (error) {
       if (error instanceof KafkaError) return error.failure;
       throw error;
     }
+  }
+
+  #confirmAndCommit(positions: readonly TopicPosition[]): Promise<OffsetToCommit[]> {
+    const commit = this.#deliveredTopics
+      .confirm(positions, this.#consumer.coordinator)
+      .then(() => this.#consumer.commit(positions));
+    this.#deferredCommits.add(commit);
+    return commit.finally(() => this.#deferredCommits.delete(commit));
   }
 
   #end(problem: Problem): void {

@@ -5,6 +5,7 @@ import {
   invariant,
   isInTopic,
   lagOf,
+  type NodeId,
   type Position,
   type TopicPartition,
 } from "@vitrine/core";
@@ -249,6 +250,11 @@ export class Consumer<Bytes extends RecordBytes = Uint8Array> {
   groupMetadata(): ConsumerGroupMetadata {
     const { memberId = "", generation = -1 } = this.#membership?.driver.member ?? {};
     return { groupId: this.#groupId, memberId, generation, instanceId: this.#options.instanceId ?? null };
+  }
+
+  /** The group's coordinator, if the member knows it. */
+  get coordinator(): NodeId | null {
+    return this.#membership?.driver.member.coordinator ?? null;
   }
 
   /** `isStable`: no rebalance is in progress. `assignor` is null before the first assignment. */

@@ -2,6 +2,7 @@
 import { type NodeId, ZERO_UUID } from "@vitrine/core";
 import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { ApiKey, type MetadataResponse, newMetadataRequest } from "@vitrine/protocol/types";
+import { fail, failureOf } from "../failure.ts";
 
 const REQUEST_TIMEOUT_MS = 5_000;
 
@@ -21,4 +22,16 @@ export async function isAnyRecreated(engine: Engine, node: NodeId, topics: reado
   const result = await engine.call(ApiKey.Metadata, request, { to: { node }, timeoutMs: REQUEST_TIMEOUT_MS });
   const reported: MetadataResponse["topics"] = result.ok ? result.body.topics : [];
   return reported.some(({ name, topicId }) => topicId !== ZERO_UUID && (ids.get(name ?? "") ?? topicId) !== topicId);
+}
+
+/** Reloads the cached metadata of these topics if a broker knows one of them by another id. */
+export async function confirmTopicIds(engine: Engine, node: NodeId, names: readonly string[]): Promise<void> {
+  const topics = names.flatMap((name) => engine.topic(name) ?? []).filter((topic) => storableTopicId(topic) !== null);
+  if (topics.length === 0 || !(await isAnyRecreated(engine, node, topics))) return;
+  if ((await engine.reloadMetadata?.(names)) === false)
+    fail(
+      failureOf("BROKER_NOT_AVAILABLE", "no broker returned the metadata of a recreated topic; retry shortly", {
+        retriable: true,
+      }),
+    );
 }
