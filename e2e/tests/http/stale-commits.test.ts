@@ -85,6 +85,24 @@ describe.each(["own", "attached"])("on the %s gateway", (kind) => {
   });
 });
 
+test("a poll's next offsets omit the partitions that the new topic lacks", async () => {
+  const [name, members] = ["shrunk", ["a", "b"]];
+  const nextPartitions = async (member: string) => {
+    const { next } = await cluster.json<MemberRecordsReply>(`/groups/${name}/members/${member}/records?wait=100ms`);
+    return Object.keys(next[name] ?? {});
+  };
+  await createTopic(cluster, name, { partitions: 4 });
+  for (const member of members)
+    await callJson(cluster, "POST", `/groups/${name}/members?wait=0s`, { topics: [name], member });
+  await waitFor(async () => (await Promise.all(members.map(nextPartitions))).every(({ length }) => length === 2), {
+    what: "both members to have partitions",
+  });
+  await callJson(cluster, "DELETE", `/topics/${name}`);
+  await createTopic(cluster, name);
+  // Only the group leader reacts at once. The other member keeps its partitions until its next heartbeat.
+  expect((await nextPartitions("b")).filter((partition) => partition !== "0")).toEqual([]);
+});
+
 test("a WebSocket member's acks of the old topic commit nothing, before and after its gap", async () => {
   const name = "socket";
   await createTopic(cluster, name);

@@ -59,7 +59,7 @@ export interface PollResult {
 /** How often an open request resets the member's poll timeout. */
 const KEEP_ALIVE_MS = 500;
 const LOST = "the member lost this partition in a rebalance";
-const DELETED = "the topic that the member read was deleted; poll again to read the new one";
+const DELETED = "the topic was deleted after the member read it";
 
 const gapKey = (reason: Gap["reason"], at: TopicPartition) => `${reason} ${partitionId(at)}`;
 

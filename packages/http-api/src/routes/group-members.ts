@@ -133,7 +133,9 @@ export function groupMemberRoutes(app: FastifyInstance, context: HttpContext, ga
       const batches = [];
       for (const batch of polled.batches)
         batches.push({ ...batch, records: await inFormat(request.context, batch.topic, format, batch.records) });
-      const result = { ...polled, batches };
+      // Until it rebalances, a member can own partitions that a recreated topic lacks. Their commit would fail.
+      const positions = polled.positions.filter((at) => request.engine.topic(at.topic)?.partitions[at.partition]);
+      const result = { ...polled, batches, positions };
       reply.header("cache-control", "no-store");
       if (result.gaps.length > 0) reply.header("vitrine-gap", result.gaps[0]!.reason);
       return type === "application/x-ndjson"
