@@ -183,3 +183,18 @@ test("DR9 the last leader returns with an empty disk, and the other replica's re
   cluster.pass(600);
   expect(client.values("t")).toEqual(VALUES);
 });
+
+test("DR8 an accepted loss is not reported as repaired after a late report of its damage", () => {
+  const { cluster, client, disk, damage, scrub, acceptLoss } = begin(VALUES, { replicas: [1] });
+  const { repairs } = cluster.broker(1);
+  const events: string[] = [];
+  repairs.events.listen(({ type }) => void events.push(type));
+  damage(1, 5, 6);
+  scrub([1]);
+  disk(1).scrub();
+  expect(acceptLoss(false).ok).toBe(true);
+  cluster.pass(10_000);
+  expect(events).toEqual(["damaged", "no-copy", "loss-accepted"]);
+  expect(repairs.totals).toEqual({ damagedOffsets: 1, repairedOffsets: 0, lostOffsets: 1 });
+  expect(client.values("t")).toEqual(VALUES.toSpliced(5, 1));
+});

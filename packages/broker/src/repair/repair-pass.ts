@@ -3,12 +3,12 @@ import { type NodeId, Offset } from "@vitrine/core";
 import {
   type AbortedTransaction,
   type Batch,
-  countOffsets,
   type EpochEntry,
   type OffsetRange,
   type PartitionLog,
   rangesWithin,
   withoutRange,
+  withRange,
 } from "@vitrine/storage/log";
 
 export interface CopyRequest extends OffsetRange {
@@ -46,7 +46,7 @@ export class RepairPass {
   readonly attempted: readonly OffsetRange[];
   readonly unavailable = new Set<NodeId>();
   readonly usedSources = new Set<NodeId>();
-  repairedOffsets = 0;
+  repaired: readonly OffsetRange[] = [];
   readonly #options: RepairPassOptions;
   /** The offset below which each source has no more data to copy. */
   readonly #absentUpTo = new Map<NodeId, number>();
@@ -113,7 +113,7 @@ export class RepairPass {
     const aborted = copy.aborted.filter(({ lastOffset }) => lastOffset >= from && lastOffset < upTo);
     // The source's log may start inside a batch, which restores the offsets before it too.
     const range = { from: Offset(Math.min(from, batches[0]?.meta.baseOffset ?? from)), upTo };
-    this.repairedOffsets += countOffsets(rangesWithin(log.damaged, range.from, upTo));
+    this.repaired = rangesWithin(log.damaged, range.from, upTo).reduce(withRange, this.repaired);
     this.usedSources.add(source);
     log.repair(range, batches, aborted);
     this.#pending = withoutRange(this.#pending, range);

@@ -47,6 +47,8 @@ interface Repair {
   pass: RepairPass | null;
   /** The damage that was already logged. */
   reported: readonly OffsetRange[];
+  /** Accepted losses. A read in flight can mark them as damaged again, and clearing that mark restores no record. */
+  lost: readonly OffsetRange[];
   unavailable: readonly NodeId[];
   /** As of the last pass; null if unknown. */
   lostAborts: readonly AbortedTransaction[] | null;
@@ -105,6 +107,7 @@ export class Repairs {
         partition,
         pass: null,
         reported: [],
+        lost: [],
         unavailable: [],
         lostAborts: null,
         retryAtMs: 0,
@@ -146,6 +149,7 @@ export class Repairs {
       return { ok: false, message };
     }
     for (const range of ranges) giveUpRange(log, range, repair.lostAborts ?? []);
+    repair.lost = ranges.reduce(withRange, repair.lost);
     this.totals.lostOffsets += countOffsets(ranges);
     this.#retryNow(repair);
     const message = `has lost ${describeRanges(ranges)}: an operator accepted the loss, and readers now skip them`;
@@ -217,7 +221,7 @@ export class Repairs {
     // Re-inserted at the end, so that replicas without a good copy do not starve the others.
     if (this.#repairs.get(descriptor.key) === repair) this.#repairs.delete(descriptor.key);
     if (!this.#isHosted(repair)) return;
-    this.#reportRepaired(partition, pass);
+    this.#reportRepaired(repair, pass);
     if (damaged.length === 0) return this.#resume(partition);
 
     this.#repairs.set(descriptor.key, repair);
@@ -236,9 +240,10 @@ export class Repairs {
     this.#emit("error", partition, { type: "no-copy", ranges: damaged, message });
   }
 
-  #reportRepaired(partition: Partition, { attempted, repairedOffsets, usedSources }: RepairPass): void {
+  #reportRepaired({ partition, lost }: Repair, { attempted, repaired, usedSources }: RepairPass): void {
+    const repairedOffsets = countOffsets(lost.reduce(withoutRange, repaired));
     this.totals.repairedOffsets += repairedOffsets;
-    const ranges = partition.log.damaged.reduce(withoutRange, attempted);
+    const ranges = [...partition.log.damaged, ...lost].reduce(withoutRange, attempted);
     if (repairedOffsets === 0 || ranges.length === 0) return;
     const message = `repaired ${describeRanges(ranges)} from broker ${[...usedSources].join(" and ")}`;
     this.#emit("info", partition, { type: "repaired", ranges, message });
