@@ -1,5 +1,5 @@
 import { errorCode } from "@vitrine/core";
-import type { CallResult, Engine } from "@vitrine/kafka-client/engine";
+import type { CallOptions, CallResult, Engine } from "@vitrine/kafka-client/engine";
 import { expect, test } from "vitest";
 import { Admin } from "./admin.ts";
 
@@ -31,4 +31,21 @@ test("a group that is not a classic one does not exist on brokers without Consum
   const dead = response({ groups: [{ errorCode: 0, groupState: "Dead" }] });
   const admin = scripted([coordinator, dead, { ok: false, reason: "unserved" }]);
   expect(await admin.findGroup("g")).toBeNull();
+});
+
+test.each([[[1]], [[1, 2]]])("the last of the brokers %j may take 5 s to respond", async (ids) => {
+  const targets: unknown[] = [];
+  const admin = new Admin({
+    selfId: null,
+    controllerId: () => 1,
+    brokers: () => ids.map((id) => ({ id, fenced: false })),
+    call: async (_apiKey: number, _body: unknown, { to, timeoutMs }: CallOptions) => {
+      targets.push(to);
+      return timeoutMs < 5_000
+        ? { ok: false, reason: "timeout" }
+        : response({ results: [{ errorCode: 0, configs: [] }] });
+    },
+  } as unknown as Engine);
+  expect(await admin.describeConfigs({ type: "topic", name: "t" })).toEqual([]);
+  expect(targets).toEqual(ids.map((node) => ({ node })));
 });

@@ -122,14 +122,17 @@ export async function brokerCall<K extends ApiKeyNumber>(
 ): Promise<ResponseOf<K>> {
   const deadline = performance.now() + ADMIN_MS;
   const tried = new Set<number>();
+  const untried = () => engine.brokers().find((broker) => !broker.fenced && !tried.has(broker.id));
   for (let target = to; performance.now() < deadline;) {
     if (target !== null) {
-      const result = await engine.call(apiKey, body, { to: target, timeoutMs: 3_000 });
+      if (typeof target === "object") tried.add(target.node);
+      // The short timeout only serves to try another broker, so the last one gets all the remaining time.
+      const remainingMs = untried() === undefined ? Math.ceil(deadline - performance.now()) : 0;
+      const result = await engine.call(apiKey, body, { to: target, timeoutMs: Math.max(3_000, remainingMs) });
       if (result.ok) return result.body;
       if (result.reason === "unserved") fail(unserved(apiKey));
-      if (typeof target === "object") tried.add(target.node);
     }
-    const next = engine.brokers().find((broker) => !broker.fenced && !tried.has(broker.id));
+    const next = untried();
     if (next === undefined) break;
     target = { node: next.id };
   }
