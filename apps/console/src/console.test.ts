@@ -209,21 +209,41 @@ test.each([
   expect(secondTicks(max).map(secondTickText)).toEqual(texts);
 });
 
-test("a burst of partition events collapses into one row, and isolated events do not", () => {
+describe("collapsed events", () => {
   const at = (ts: number, e: LiveEvent): ViewEvent => ({ seq: ts, ts, next: `e:${ts}@1`, e });
   const base = { topic: "t", epoch: 1, partition_epoch: 1, replicas: [1, 2, 3] };
   const moved = (ts: number, p: number, from: number): ViewEvent =>
     at(ts, { ...base, type: "leader", p, leader: 1 + (p % 2), from, isr: [1, 2] });
   const left = (ts: number, p: number): ViewEvent =>
     at(ts, { ...base, type: "isr", p, leader: 1, isr: [1, 2], added: [], removed: [3] });
-  const many = Array.from({ length: 6 }, (_, p) => [moved(100 + 20 * p, p, 3), left(101 + 20 * p, p)]).flat();
-  const later = moved(90_000, 0, 2);
-  const rows = collapseEvents([...many, later]);
-  expect(rows.map((row) => ("events" in row ? row.text : row))).toEqual([
+  const fenced = (ts: number, broker: number) =>
+    at(ts, { type: "broker", broker, change: "fenced", epoch: 1, state: "fenced" });
+  const burst = (ts: number, first = 0) =>
+    Array.from({ length: 6 }, (_, p) => [moved(ts + 20 * p, first + p, 3), left(ts + 1 + 20 * p, first + p)]).flat();
+  const rowsOf = (events: ViewEvent[]) => collapseEvents(events).map((row) => ("events" in row ? row.text : row));
+  const burstRows = [
     "6 partitions moved from broker 3: now led by brokers 1, 2 within 100 ms",
     "Broker 3 left the ISR of 6 partitions within 100 ms",
-    later,
-  ]);
+  ];
+
+  test("a burst of partition events collapses into one row, and isolated events do not", () => {
+    const later = moved(90_000, 0, 2);
+    expect(rowsOf([...burst(100), later])).toEqual([...burstRows, later]);
+  });
+
+  test("two failures of a broker within a second get separate rows", () => {
+    const again = fenced(900, 3);
+    expect(rowsOf([...burst(100), again, ...burst(901, 6)])).toEqual([...burstRows, again, ...burstRows]);
+  });
+
+  test("an event of another broker does not split a row", () => {
+    const other = fenced(150, 4);
+    expect(rowsOf(burst(100).toSpliced(6, 0, other))).toEqual([other, ...burstRows]);
+  });
+
+  test("a row counts a partition once, even if a filter hides the broker's events", () => {
+    expect(rowsOf([...burst(100), ...burst(901)])).toEqual([...burstRows, ...burstRows]);
+  });
 });
 
 describe("the timeline chart", () => {

@@ -123,12 +123,15 @@ test("the timeline groups a kill into a few expandable rows, and pauses on hover
   await untilIsr(cluster, "many", 3);
   await ui.open("/events");
   await expect(page.getByTestId("event-row").filter({ hasText: "Topic many was created" })).toBeVisible();
-  // Rows from earlier tests come after this one.
-  const all = page.getByTestId("event-row").filter({ hasText: /partitions moved from broker 2: now led by/ });
-  const earlier = await all.count();
+  // Rows of earlier tests cannot be counted, because new rows push them out of the part that the table renders.
+  const newer = page.locator(
+    "//*[@data-testid='event-row'][following-sibling::*[contains(., 'Topic many was created')]]",
+  );
+  const moved = newer.filter({ hasText: /partitions moved from broker 2: now led by/ });
+  await expect(moved).toHaveCount(0);
   expect((await cluster.control("/brokers/2/kill")).status).toBe(200);
-  await expect(all).toHaveCount(earlier + 1);
-  const moved = all.first();
+  await expect(moved).toHaveCount(1);
+  await expect(moved).toContainText("1, 2, 3");
   const single = page.getByTestId("event-row").filter({ hasText: /leads many-\d+ instead of broker 2/ });
   await expect(single).toHaveCount(0);
   await moved.hover();

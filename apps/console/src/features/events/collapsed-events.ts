@@ -16,14 +16,20 @@ const groupGapMs = 2_000;
 /** Collapses the partition events caused by one broker change into one row, at the position of the last of them. */
 export function collapseEvents(events: readonly ViewEvent[]): readonly (ViewEvent | CollapsedEvents)[] {
   const groups = new Map<ViewEvent, ViewEvent[]>();
-  const open = new Map<string, ViewEvent[]>();
+  const open = new Map<string, { events: ViewEvent[]; partitions: Set<string> }>();
   for (const event of events) {
-    const cause = causeOf(event.e);
-    if (cause === null) continue;
+    const { e } = event;
+    // A broker can fail, return and fail again within the gap. Each failure gets its own rows.
+    if (e.type === "broker")
+      for (const [cause, group] of open) if (isLossOf(group.events[0]!.e, e.broker)) open.delete(cause);
+    if (e.type !== "leader" && e.type !== "isr") continue;
+    const [cause, partition] = [causeOf(e), `${e.topic}/${e.p}`];
     let group = open.get(cause);
-    if (group === undefined || event.ts - group.at(-1)!.ts > groupGapMs) open.set(cause, (group = []));
-    group.push(event);
-    groups.set(event, group);
+    if (group === undefined || group.partitions.has(partition) || event.ts - group.events.at(-1)!.ts > groupGapMs)
+      open.set(cause, (group = { events: [], partitions: new Set() }));
+    group.events.push(event);
+    group.partitions.add(partition);
+    groups.set(event, group.events);
   }
   return events.flatMap((event): (ViewEvent | CollapsedEvents)[] => {
     const group = groups.get(event);
@@ -32,10 +38,14 @@ export function collapseEvents(events: readonly ViewEvent[]): readonly (ViewEven
   });
 }
 
-/** The grouping key; null for events that are never collapsed. */
-function causeOf(e: LiveEvent): string | null {
-  if (e.type === "leader") return `leader ${e.from} ${e.leader < 0}`;
-  return e.type === "isr" ? `isr +${e.added.join()} -${e.removed.join()}` : null;
+/** The grouping key. */
+function causeOf(e: Extract<LiveEvent, { type: "leader" | "isr" }>): string {
+  return e.type === "leader" ? `leader ${e.from} ${e.leader < 0}` : `isr +${e.added.join()} -${e.removed.join()}`;
+}
+
+/** Whether the broker lost a leadership or its place in an ISR. */
+function isLossOf(e: LiveEvent, broker: number): boolean {
+  return e.type === "leader" ? e.from === broker : e.type === "isr" && e.removed.includes(broker);
 }
 
 function textOf(events: readonly ViewEvent[]): string {

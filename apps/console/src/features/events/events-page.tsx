@@ -252,9 +252,14 @@ const columns: readonly Column<EventRow>[] = [
     header: "Nodes",
     min: 64,
     priority: 4,
-    cell: ({ e }) => <span className="text-ink-2">{nodesOf(e).join(", ")}</span>,
+    cell: (row) => <span className="text-ink-2">{nodesOfRow(row).join(", ")}</span>,
   },
 ];
+
+function nodesOfRow(row: EventRow): readonly number[] {
+  if (row.collapsed === undefined) return nodesOf(row.e);
+  return [...new Set(row.collapsed.events.flatMap(({ e }) => nodesOf(e)))].sort((a, b) => a - b);
+}
 
 function topicsOf({ events }: CollapsedEvents): string {
   const topics = [...new Set(events.map(({ e }) => subjectOf(e)))];
