@@ -21,6 +21,8 @@ beforeAll(async () => {
   proxy = await RecordingProxy.start(cluster.ready.brokers.map((broker) => broker.kafka));
   await subscribeToClientMetrics(cluster.ready.brokers[0]!.kafka, 500);
   await produce(cluster, "measured", "1");
+  // A client that asks a broker without the subscription does not ask again for five minutes.
+  await cluster.untilMetadataApplied();
 });
 afterAll(async () => {
   await proxy?.stop();
@@ -38,15 +40,18 @@ async function pushedMetrics(): Promise<string[]> {
 test.concurrent.each(clients)("the metrics that $name pushes appear in /metrics", async (client) => {
   const agent = client.start(proxy.bootstrapServers);
   try {
+    // One producer must stay open, because its first push comes 250 to 750 ms after it subscribes.
+    const sending = agent.call("sequence", { topic: "measured", more: 10 }).catch((error: Error) => error);
     const lines = await waitFor(
       async () => {
-        await agent.call("produce", { topic: "measured", codec: "none", records: [{ key: null, value: "2" }] });
         const own = (await pushedMetrics()).filter((line) => line.includes(`client_id="${client.name}`));
         return own.length > 0 ? own : null;
       },
       { what: `${client.label} to push its metrics`, timeoutMs: 60_000 },
     );
     expect(lines.some((line) => line.includes("producer") && line.includes("connection.creation"))).toBe(true);
+    await agent.call("finish", {});
+    expect(await sending).toEqual({ count: expect.any(Number) });
   } finally {
     await agent.kill();
   }
