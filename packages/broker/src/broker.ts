@@ -379,6 +379,10 @@ export class Broker {
     return this.#quorum.raft.view().leaderId;
   }
 
+  get controllerEpoch(): number {
+    return this.#quorum.raft.view().epoch;
+  }
+
   /** Whether a majority of the controllers is reachable, as far as this node knows. */
   hasQuorum(): boolean {
     return this.#quorum.raft.hasQuorum(this.#options.clock.nowMs());

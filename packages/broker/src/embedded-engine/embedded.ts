@@ -137,6 +137,10 @@ class EmbeddedEngine implements SharedEngine {
     return this.#broker.controllerId;
   }
 
+  controllerEpoch(): number {
+    return this.#broker.controllerEpoch;
+  }
+
   hasQuorum(): boolean {
     return this.#broker.hasQuorum();
   }

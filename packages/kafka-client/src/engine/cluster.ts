@@ -48,7 +48,7 @@ export function actingFor(engine: SharedEngine, actor: Actor | undefined): Engin
 }
 
 /** `Required` makes it a compile error to leave out a new optional member. The omitted ones serve only live feeds. */
-class BoundEngine implements Required<Omit<Engine, "isAttached" | "wasHidden" | "recordContact">> {
+class BoundEngine implements Required<Omit<Engine, "isAttached" | "controllerEpoch" | "wasHidden" | "recordContact">> {
   readonly selfId: NodeId | null;
   readonly isAttached?: true;
   readonly isReadOnly: boolean;

@@ -105,6 +105,11 @@ export interface Engine {
   outage?(): Outage | null;
   /** -1 while none is known, and always for a client's engine, which does not watch the controllers. */
   controllerId(): NodeId;
+  /**
+   * The epoch in which that controller was elected. After an election, `metadataPosition` has an older epoch until the
+   * new controller's first record is applied. Absent if the two are always equal.
+   */
+  controllerEpoch?(): number;
   /** False while a majority of the controllers is unreachable, as far as this node can tell. */
   hasQuorum(): boolean;
   /**

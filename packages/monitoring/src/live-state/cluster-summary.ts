@@ -16,6 +16,7 @@ import {
 import { CLUSTER_COLOUR, CLUSTER_NAME, isHiddenGroup } from "@vitrine/core";
 import type { NodeId } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
+import { controllerEpochOf } from "./metadata-rows.ts";
 import type { NodeTracker } from "./nodes/node-tracker.ts";
 import type { PartitionSums } from "./topics/partition-sums.ts";
 import { tenths } from "./smoothed-rate.ts";
@@ -76,7 +77,7 @@ export class ClusterSummary {
       version: this.#parts.version,
       verdict: status,
       controller,
-      quorum: { leader: quorum.has ? controller : -1, epoch: engine.metadataPosition().epoch, ...quorum },
+      quorum: { leader: quorum.has ? controller : -1, epoch: controllerEpochOf(engine), ...quorum },
       counts,
       ...(this.#parts.isQuorumUnknown === true && { health_unknown: true }),
       process_control: this.#parts.processControl === true,

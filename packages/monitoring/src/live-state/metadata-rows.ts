@@ -187,10 +187,15 @@ export class MetadataRows {
     // event.
     const moved = controller >= 0 && controller !== this.#controller;
     if (lost || moved) {
-      const epoch = this.#engine.metadataPosition().epoch;
+      const epoch = controllerEpochOf(this.#engine);
       events.push({ type: "controller", controller, from: this.#controller, epoch, has_quorum: hasQuorum });
     }
     if (controller >= 0) this.#controller = controller;
     this.#hasQuorum = hasQuorum;
   }
+}
+
+/** The active controller's epoch; without one, that of the last applied metadata record. */
+export function controllerEpochOf(engine: Engine): number {
+  return (engine.controllerId() >= 0 ? engine.controllerEpoch?.() : undefined) ?? engine.metadataPosition().epoch;
 }

@@ -45,6 +45,16 @@ test("an election is not reported as a quorum loss", () => {
   expect(events()).toEqual([true]);
 });
 
+test("a new controller is shown with its own epoch before its first record is applied", () => {
+  const { engine, cluster } = world();
+  const seen = cluster.events.end;
+  Object.assign(engine, { controller: 2, controllerEpoch: () => 4 });
+  cluster.applyMetadata();
+  cluster.refresh();
+  expect([...cluster.events.from(seen)]).toMatchObject([{ e: { type: "controller", controller: 2, epoch: 4 } }]);
+  expect(cluster.tables.info("cluster").value).toMatchObject({ quorum: { leader: 2, epoch: 4 } });
+});
+
 test("a lasting loss and its end are each reported once", () => {
   const { engine, clock, cluster, events, verdict } = world();
   engine.quorum = false;
