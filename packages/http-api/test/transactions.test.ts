@@ -161,8 +161,12 @@ test("transactions are listed with their partitions, and described with the offs
     status: 404,
     json: { kafka_error: "TRANSACTIONAL_ID_NOT_FOUND", hint: "GET /transactions lists the existing transactional ids" },
   });
+  expect((await send("GET", "/transactions")).json).not.toHaveProperty("unavailable");
   silent.add(3);
-  expect((await send("GET", "/transactions")).headers["vitrine-unavailable"]).toBe("3");
+  expect(await send("GET", "/transactions")).toMatchObject({
+    headers: { "vitrine-unavailable": "3" },
+    json: { unavailable: [3] },
+  });
 });
 
 test("an abort supports a dry run, and fences the producer once the transaction has ended", async () => {

@@ -34,6 +34,15 @@ export function PageSchema<Item extends TSchema>(item: Item) {
   return Type.Object({ data: Type.Array(item), next: Type.Union([Type.String(), Type.Null()]) });
 }
 
+/** A page of a list that is collected from all coordinators. */
+export function CoordinatorPageSchema<Item extends TSchema>(item: Item) {
+  const description = "brokers that did not respond, so the list may be incomplete; absent if all did";
+  return Type.Object({
+    ...PageSchema(item).properties,
+    unavailable: Type.Optional(Type.Array(NodeIdSchema, { description })),
+  });
+}
+
 /** An object schema that rejects unknown fields. */
 export function strictObject<Properties extends TProperties>(properties: Properties) {
   return Type.Object(properties, { additionalProperties: false });

@@ -1,7 +1,14 @@
 /** Bodies of /groups: list, description, lag, offsets, reset. */
 import Type from "typebox";
 import type { Static } from "typebox";
-import { NodeIdSchema, Nullable, OffsetSchema, PageSchema, PartitionSchema, strictObject } from "./common.ts";
+import {
+  CoordinatorPageSchema,
+  NodeIdSchema,
+  Nullable,
+  OffsetSchema,
+  PartitionSchema,
+  strictObject,
+} from "./common.ts";
 
 export const GroupSummary = Type.Object({
   group: Type.String(),
@@ -17,7 +24,7 @@ export const GroupSummary = Type.Object({
   coordinator: NodeIdSchema,
 });
 export type GroupSummary = Static<typeof GroupSummary>;
-export const GroupList = PageSchema(GroupSummary);
+export const GroupList = CoordinatorPageSchema(GroupSummary);
 export type GroupList = Static<typeof GroupList>;
 
 const partitionsByTopic = (description?: string) =>

@@ -5,7 +5,7 @@ import {
   literals,
   Nullable,
   OffsetSchema,
-  PageSchema,
+  CoordinatorPageSchema,
   PartitionSchema,
   ProblemSchema,
   strictObject,
@@ -82,7 +82,7 @@ export const QueueSummary = Type.Object({
   ),
 });
 export type QueueSummary = Static<typeof QueueSummary>;
-export const QueueList = PageSchema(QueueSummary);
+export const QueueList = CoordinatorPageSchema(QueueSummary);
 export type QueueList = Static<typeof QueueList>;
 
 /** Response of `GET`, `PUT` and `PATCH /queues/{queue}`. */

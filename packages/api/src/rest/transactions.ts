@@ -1,7 +1,7 @@
 /** Transactions over HTTP. */
 import Type from "typebox";
 import type { Static } from "typebox";
-import { NodeIdSchema, Nullable, OffsetSchema, PageSchema, PartitionSchema } from "./common.ts";
+import { CoordinatorPageSchema, NodeIdSchema, Nullable, OffsetSchema, PageSchema, PartitionSchema } from "./common.ts";
 import { TRANSACTION_STATES } from "../transaction-states.ts";
 import { OffsetsByTopic, PartitionsByTopic } from "./groups.ts";
 import { ProduceWarning } from "./records.ts";
@@ -49,7 +49,7 @@ export const Transaction = Type.Object({
   positions: Type.Optional(Type.Array(TransactionPosition, { description: "partitions of the open transaction" })),
 });
 export type Transaction = Static<typeof Transaction>;
-export const TransactionList = PageSchema(Transaction);
+export const TransactionList = CoordinatorPageSchema(Transaction);
 export type TransactionList = Static<typeof TransactionList>;
 
 /** Response to an abort or its dry run. */

@@ -80,7 +80,6 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
       const { admin } = request;
       const { prefix = "", state } = request.query;
       const listed = await admin.listGroups();
-      if (listed.unavailable.length > 0) reply.header("vitrine-unavailable", listed.unavailable.join(","));
       // With DESCRIBE on the cluster, the brokers list every group but describe only the visible ones.
       const { visibility } = request.engine;
       const wanted = listed.groups
@@ -89,7 +88,7 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
       const { data } = pageOf(wanted, (row) => row.group, request.query);
       const rows = new Map((await groupSummaries(admin, data)).map((row) => [row.group, row]));
       const all = wanted.map((row) => rows.get(row.group) ?? { group: row.group });
-      return page(request, reply, all, (row) => row.group);
+      return page(request, reply, all, (row) => row.group, listed.unavailable);
     },
   });
 

@@ -1,5 +1,5 @@
 /** Pagination: requests take `limit` and an opaque `cursor`; responses have `{data, next}` and a Link header. */
-import { compareText } from "@vitrine/core";
+import { compareText, type NodeId } from "@vitrine/core";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import type { Static } from "typebox";
 import Type from "typebox";
@@ -28,6 +28,7 @@ export function page<Row>(
   reply: FastifyReply,
   rows: readonly Row[],
   keyOf: (row: Row) => string,
+  unavailable: readonly NodeId[] = [],
 ): FastifyReply {
   const { data, next } = pageOf(rows, keyOf, request.query as Static<typeof ListQuery>);
   if (next !== null) {
@@ -36,7 +37,9 @@ export function page<Row>(
     url.searchParams.sort();
     reply.header("link", `<${url.pathname}${url.search}>; rel="next"`);
   }
-  return reply.header("cache-control", "no-store").send({ data, next });
+  reply.header("cache-control", "no-store");
+  if (unavailable.length === 0) return reply.send({ data, next });
+  return reply.header("vitrine-unavailable", unavailable.join(",")).send({ data, next, unavailable });
 }
 
 /** Selects a page without sending it, for lists that load details only for the returned rows. */

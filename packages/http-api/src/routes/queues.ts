@@ -92,14 +92,13 @@ export function queueRoutes(app: FastifyInstance, context: HttpContext): void {
     async handler(request, reply) {
       const { queues } = request.services;
       const { groups, unavailable } = await queues.list();
-      if (unavailable.length > 0) reply.header("vitrine-unavailable", unavailable.join(","));
       const matching = groups.filter(({ group }) => group.startsWith(request.query.prefix ?? ""));
       const { data } = pageOf(matching, ({ group }) => group, request.query);
       const summaries = new Map(
         (await queues.summarize(data)).map((row) => [row.queue, withDeadLetterError(request, row)]),
       );
       const rows = matching.map(({ group }) => summaries.get(group) ?? { queue: group });
-      return page(request, reply, rows, ({ queue }) => queue);
+      return page(request, reply, rows, ({ queue }) => queue, unavailable);
     },
   });
 

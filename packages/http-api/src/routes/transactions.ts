@@ -66,14 +66,13 @@ export function transactionRoutes(app: FastifyInstance): void {
       const states = state === undefined && open !== true ? [] : TRANSACTION_STATES.filter(wanted);
       const matchesNone = states.length === 0 && (state !== undefined || open === true);
       const listed = matchesNone ? { transactions: [], unavailable: [] } : await admin.listTransactions({ states });
-      if (listed.unavailable.length > 0) reply.header("vitrine-unavailable", listed.unavailable.join(","));
       const rows = listed.transactions.filter((row) => row.transactionalId.startsWith(prefix));
       const { data } = pageOf(rows, (row) => row.transactionalId, request.query);
       const described = await describeTransactions(admin, data);
       const full = positions === true ? await withPositions(admin, described) : described;
       const byId = new Map(full.map((row) => [row.transactional_id, row]));
       const all = rows.map((row) => byId.get(row.transactionalId) ?? { transactional_id: row.transactionalId });
-      return page(request, reply, all, (row) => row.transactional_id);
+      return page(request, reply, all, (row) => row.transactional_id, listed.unavailable);
     },
   });
 
