@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { connect } from "node:net";
 import { BATCH_AT } from "@vitrine/protocol";
 import { beforeAll, expect, test } from "vitest";
@@ -262,4 +263,17 @@ test("a tail whose client disconnected before it started releases its slot", asy
       return status;
     })
     .toBe(200);
+});
+
+test("a stopping server closes the connection of a finished tail, although the client would keep it", async () => {
+  const { app, engine } = await serve();
+  engine.create("t");
+  const { port } = new URL(await app.listen({ port: 0, host: "127.0.0.1" }));
+  const socket = connect(Number(port), "127.0.0.1");
+  let text = "";
+  socket.on("data", (chunk) => (text += chunk.toString()));
+  socket.write("GET /topics/t/records HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n");
+  await expect.poll(() => text).toContain("subbed");
+  await Promise.all([app.close(), once(socket, "close")]);
+  expect(text).toMatch(/\r\n0\r\n\r\n$/);
 });

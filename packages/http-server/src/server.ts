@@ -65,6 +65,12 @@ export function createServer({
     const stopWatching = tls.onChange(() => server.setSecureContext(tls.options));
     app.addHook("onClose", async () => stopWatching());
   }
+  // Closing ends only the connections that are idle at that moment. One whose response ends later, such as a stream's,
+  // would delay the shutdown for the whole keep-alive time. Node adds a second to this value, and 0 means no limit.
+  app.addHook("preClose", (done) => {
+    app.server.keepAliveTimeout = 1;
+    done();
+  });
   app.server.maxConnections = CONNECTIONS_MAX;
   app.removeAllContentTypeParsers();
   const routes: RegisteredRoute[] = [];
