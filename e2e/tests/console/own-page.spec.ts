@@ -44,6 +44,26 @@ test("the README's page shows the records of its curl line, also from a topic th
   }
 });
 
+test("an EventSource resumes after its server stops and starts again", async ({ page }) => {
+  const args = ["--brokers", "1", "--allow-origin", `http://localhost:${site.port}`];
+  await using own = await startCluster({ args });
+  await produce(own, "resumed", "before");
+  generated.set(
+    "resumed.html",
+    `<body><script>
+      const source = new EventSource("${own.ready.brokers[0]!.http}/topics/resumed/records?from=earliest");
+      source.addEventListener("records", ({ data }) => {
+        for (const { v } of JSON.parse(data).r) document.body.append(v, " ");
+      });
+    </script>`,
+  );
+  await page.goto(`http://localhost:${site.port}/resumed.html`);
+  await expect(page.locator("body")).toHaveText("before");
+  for (const action of ["stop", "restart"]) expect((await own.control(`/brokers/1/${action}`)).status).toBe(200);
+  await produce(own, "resumed", "after");
+  await expect(page.locator("body")).toHaveText("before after");
+});
+
 test("order updates and van positions from one page appear on every page", async ({ context }) => {
   const [here, there] = [await context.newPage(), await context.newPage()];
   for (const page of [here, there]) await page.goto(`http://localhost:${site.port}/orders.html`);

@@ -2,6 +2,7 @@
  * The Fastify plugin. Registers, in order: the access guard, the routes at `/` and `/v1`, the live endpoints
  * (WebSocket, views) and the console's files.
  */
+import { kafkaProblem } from "@vitrine/api";
 import { ContainedErrors, NODE_PRINCIPAL, VERSION } from "@vitrine/core";
 import { auditRoutes, guardRequests, lingerBeforeClose, PAGE_TOKEN_ROUTES } from "@vitrine/http-server";
 import { PipelineMonitor } from "@vitrine/monitoring";
@@ -43,6 +44,10 @@ import { describeAuthentication } from "./security/describe-authentication.ts";
 import { SharedTails } from "./shared-tail/shared-tails.ts";
 import { TailGate } from "./read/tail-gate.ts";
 
+const STOPPING = kafkaProblem("BROKER_NOT_AVAILABLE", "this server is stopping", {
+  retriable: true,
+  hint: "retry in a moment, or use another server of the cluster",
+});
 const EMPTY_QUERY = { type: "object", properties: {}, additionalProperties: false };
 
 /** All routes of the HTTP API. `createHttpServer` registers it. */
@@ -127,7 +132,7 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
     offersWebSocket,
   });
   app.addHook("onRequest", (request, reply, done) => {
-    const problem = misplacedWebSocket(request.raw);
+    const problem = closing.signal.aborted ? STOPPING : misplacedWebSocket(request.raw);
     if (problem === null) done();
     else void sendProblem(reply, problem);
   });

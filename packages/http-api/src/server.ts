@@ -24,6 +24,8 @@ export async function createHttpServer(options: HttpApiOptions): Promise<Fastify
     routerOptions: { maxParamLength: 2_048, querystringParser: parseQueryString },
     frameworkErrors: (error, _request, reply) => void sendProblem(reply, toProblem(error)),
     clientErrorHandler: rejectSocket,
+    // Fastify's own 503 has no CORS headers and closes an EventSource permanently, so `httpApi` sends the response.
+    return503OnClosing: false,
   });
   closeSilentConnections(app);
   await app.register(httpApi, options);

@@ -46,6 +46,13 @@ describe("a process that cannot catch up", () => {
     return true;
   };
 
+  test("tells an EventSource to reconnect", async () => {
+    const headers = { accept: "text/event-stream", "last-event-id": "0:1" };
+    const response = await fetch(`${server.url}/topics/orders/records`, { headers });
+    expect(response.status).toBe(200);
+    expect(await response.text()).toMatch(/^retry: 2000\nevent: error\ndata: .*has not caught up/);
+  });
+
   test("returns a retriable 503 on every route but those that need no metadata", async () => {
     const { paths } = (await (await fetch(`${server.url}/openapi.json`)).json()) as { paths: Record<string, object> };
     const routes = Object.entries(paths).flatMap(([path, methods]) =>

@@ -93,3 +93,26 @@ test("every route is behind the guard", async () => {
     expect([method, url, statusCode]).toEqual([method, url, 421]);
   }
 });
+
+test("a page can read the response of a stopping server, and its EventSource is told to reconnect", async () => {
+  const { app } = await shop();
+  const [isStopping, mayStop] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  app.addHook("preClose", async () => {
+    isStopping.resolve();
+    await mayStop.promise;
+  });
+  const base = await app.listen({ port: 0, host: "127.0.0.1" });
+  const closed = app.close();
+  await isStopping.promise;
+  const [write, stream] = await Promise.all([
+    fetch(`${base}/topics/t/values`, { method: "POST", body: "1", headers: { origin: SHOP } }),
+    fetch(`${base}/topics/t/records`, {
+      headers: { origin: SHOP, accept: "text/event-stream", "last-event-id": "0:1" },
+    }),
+  ]).finally(mayStop.resolve);
+  expect([write.status, stream.status]).toEqual([503, 200]);
+  for (const { headers } of [write, stream]) expect(headers.get("access-control-allow-origin")).toBe(SHOP);
+  expect(await write.json()).toMatchObject({ retriable: true, side_effects: "none" });
+  expect(await stream.text()).toMatch(/^retry: 2000\nevent: error\ndata: .*this server is stopping/);
+  await closed;
+});

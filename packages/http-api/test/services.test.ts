@@ -62,6 +62,22 @@ test("a change whose response from a service is lost has possible side effects",
   expect(await sideEffectsOf("DELETE")).toBe("none");
 });
 
+test("an EventSource is told to reconnect while the SQL service is stopping or down", async () => {
+  const server = createServer((_request, reply) => reply.writeHead(503).end()).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const { app } = await serve({ services: () => ({ ksql: address }) });
+  const base = await app.listen({ port: 0, host: "127.0.0.1" });
+  const watch = async () => {
+    const headers = { accept: "text/event-stream", "cache-control": "no-cache" };
+    const response = await fetch(`${base}/sql/tables/t/changes`, { headers });
+    return `${response.status} ${await response.text()}`;
+  };
+  expect(await watch()).toMatch(/^200 retry: 2000\nevent: error\ndata: .*is not available/);
+  await server[Symbol.asyncDispose]();
+  expect(await watch()).toMatch(/^200 retry: 2000\nevent: error\ndata: .*is not responding/);
+});
+
 test("a connection is reusable after a body that the service did not read", async () => {
   const open = async (response: RequestListener) => {
     const server = createServer(response).listen(0, "127.0.0.1");

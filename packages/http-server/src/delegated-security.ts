@@ -228,7 +228,13 @@ function tooManyFailures(retryAfter: string): Unauthenticated {
 function unavailable(reason: string): Unauthenticated {
   const detail = `the credentials cannot be checked: ${reason}`;
   return {
-    problem: httpProblem({ status: 503, slug: "authentication-unavailable", title: "Service unavailable", detail }),
+    problem: httpProblem({
+      status: 503,
+      slug: "authentication-unavailable",
+      title: "Service unavailable",
+      detail,
+      retriable: true,
+    }),
     headers: { "retry-after": "1" },
   };
 }

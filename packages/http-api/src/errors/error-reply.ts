@@ -20,6 +20,7 @@ export function sendProblem(
   problem: Problem,
   headers: Readonly<Record<string, string>> = {},
 ): FastifyReply {
+  if (problem.retriable && isEventSource(reply.request)) return sendErrorEvent(reply, problem);
   if (RETRY_AFTER.has(problem.status) && !reply.hasHeader("retry-after")) reply.header("retry-after", "1");
   if (problem.status === 401 && !reply.hasHeader("www-authenticate"))
     reply.header("www-authenticate", 'Bearer realm="vitrine"');
@@ -57,8 +58,7 @@ export function setErrorReplies(app: FastifyInstance, routes: RouteTable, errors
       errors.take("answer", `the response to ${route}`, error, { request: request.id });
     }
     if (reply.sent) return;
-    if (problem.retriable && isEventSource(request)) void sendErrorEvent(reply, problem);
-    else void sendProblem(reply, problem, error instanceof ProblemError ? error.headers : {});
+    void sendProblem(reply, problem, error instanceof ProblemError ? error.headers : {});
   });
   app.setNotFoundHandler((request, reply) => sendProblem(reply, ...routes.missing(request)));
 }
@@ -67,7 +67,7 @@ export function setErrorReplies(app: FastifyInstance, routes: RouteTable, errors
  * Detects an EventSource, which stops reconnecting after any status but 200 (HTML Standard, 9.2.3). Browsers send
  * `Cache-Control: no-cache` from the first request on. Other SSE clients are recognized by Last-Event-ID.
  */
-function isEventSource({ headers }: FastifyRequest): boolean {
+export function isEventSource({ headers }: FastifyRequest): boolean {
   const isKnown = headers["cache-control"] === "no-cache" || Boolean(headers["last-event-id"]);
   return isKnown && headers.accept === "text/event-stream";
 }

@@ -58,12 +58,14 @@ export async function callService<Result>(
     return await send({ isHttps: protocol === "https:", hostname: String(hostname), port: Number(port) });
   } catch (error) {
     if (!(error instanceof NoResponseError)) throw error;
+    const mayHaveApplied = error.wasConnected && request.method !== "GET";
     return rejectRequest({
       status: 503,
       slug: "service-away",
       title: "Service not responding",
       detail: `${name} at ${address} is not responding: ${error.message}`,
-      sideEffects: error.wasConnected && request.method !== "GET" ? "possible" : "none",
+      retriable: !mayHaveApplied,
+      sideEffects: mayHaveApplied ? "possible" : "none",
     });
   }
 }

@@ -1,8 +1,11 @@
 /** Forwards `/sql` and everything below it to the SQL service, which authorizes each statement as the caller. */
 import type { IncomingMessage } from "node:http";
+import { kafkaProblem } from "@vitrine/api";
+import { throwProblem } from "@vitrine/operations";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import Type from "typebox";
 import { onTopic } from "../access/permissions.ts";
+import { isEventSource } from "../errors/error-reply.ts";
 import { sendUpstream } from "../http/proxy.ts";
 import { querySchema } from "../http/query.ts";
 import { addRoute } from "../routes/add-route.ts";
@@ -110,10 +113,13 @@ async function forward(request: FastifyRequest, reply: FastifyReply, addresses: 
   const { raw } = reply;
   raw.once("close", () => raw.writableFinished || disconnected.abort());
   const onward = { path, headers, signal: disconnected.signal, idleTimeoutMs: RESPONSE_MS, isEndless: true };
-  relay(
-    await callService(request, addresses, SERVICE, (target) => sendUpstream(request, { ...target, ...onward })),
-    reply,
+  const response = await callService(request, addresses, SERVICE, (target) =>
+    sendUpstream(request, { ...target, ...onward }),
   );
+  if (response.statusCode !== 503 || !isEventSource(request)) return relay(response, reply);
+  // A service that is starting or stopping responds before its route can turn the error into an event.
+  response.destroy();
+  throwProblem(kafkaProblem("BROKER_NOT_AVAILABLE", "the SQL service is not available", { retriable: true }));
 }
 
 /** Fastify would hold back the headers until the first row, which a push query may never produce. */
