@@ -165,7 +165,7 @@ export class Broker {
     this.#deadBrokers = new DeadBrokers(runtime, image, () => this.#active);
     const access = new AccessControl(runtime, image);
     const security = { access, scramKeys: options.scramKeys ?? null };
-    this.#channel = new ControllerChannel(runtime, this.#active, () => this.controllerId, security);
+    this.#channel = new ControllerChannel(runtime, this.#active, () => this.quorumLeader.leaderId, security);
     const brokerEpoch = () => this.brokerEpoch;
     this.#partitions = new Partitions(runtime, brokerEpoch, options.changesPerTurn);
     const metadata = { image, isCurrent: () => this.#isCurrent(), appliedOffset: () => this.#partitions.appliedOffset };
@@ -306,7 +306,7 @@ export class Broker {
     if (!this.hasCaughtUp) return false;
     if (this.#lifecycle)
       return this.#lifecycle.state === "running" && this.#lifecycle.isSessionAlive(this.#options.clock.nowMs());
-    return this.controllerId >= 0;
+    return this.quorumLeader.leaderId >= 0;
   }
 
   /**
@@ -374,13 +374,9 @@ export class Broker {
     return this.#leaders.listen(listener);
   }
 
-  /** The leader of the metadata quorum as this node knows it; -1 = none. */
-  get controllerId(): NodeId {
-    return this.#quorum.raft.view().leaderId;
-  }
-
-  get controllerEpoch(): number {
-    return this.#quorum.raft.view().epoch;
+  /** The leader of the metadata quorum as this node knows it, and its epoch. The id is -1 if there is none. */
+  get quorumLeader(): { readonly leaderId: NodeId; readonly epoch: number } {
+    return this.#quorum.raft.view();
   }
 
   /** Whether a majority of the controllers is reachable, as far as this node knows. */

@@ -22,7 +22,7 @@ export function embeddedHistory(broker: Broker): ClusterHistory {
     const { offset, timestampMs, image, hasQuorum } = found;
     // An epoch has one controller, so the current one is known even if its election record is no longer stored.
     const isCurrentEpoch = hasQuorum !== false && found.controllerId < 0 && image.epoch === broker.image.epoch;
-    const controllerId = isCurrentEpoch ? broker.controllerId : found.controllerId;
+    const controllerId = isCurrentEpoch ? broker.quorumLeader.leaderId : found.controllerId;
     return { offset, timestampMs, hasQuorum, engine: pastEngine({ ...found, controllerId }, config.properties) };
   };
   return {

@@ -134,11 +134,11 @@ class EmbeddedEngine implements SharedEngine {
   }
 
   controllerId(): NodeId {
-    return this.#broker.controllerId;
+    return this.#broker.quorumLeader.leaderId;
   }
 
   controllerEpoch(): number {
-    return this.#broker.controllerEpoch;
+    return this.#broker.quorumLeader.epoch;
   }
 
   hasQuorum(): boolean {
@@ -255,7 +255,7 @@ class EmbeddedEngine implements SharedEngine {
     const { principal } = caller;
     const request: ApiRequest = { apiKey, apiVersion: -1, clientId: HTTP_CLIENT_ID, body };
     if (to === "controller") {
-      const controllerId = this.#broker.controllerId;
+      const controllerId = this.#broker.quorumLeader.leaderId;
       const onResult = (result: ChannelResult) => settle(callResult(result, controllerId));
       this.#broker.callController(apiKey, body, timeoutMs, onResult, caller);
       return;
