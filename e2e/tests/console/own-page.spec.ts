@@ -51,7 +51,7 @@ test("an EventSource resumes after its server stops and starts again", async ({ 
   generated.set(
     "resumed.html",
     `<body><script>
-      const source = new EventSource("${own.ready.brokers[0]!.http}/topics/resumed/records?from=earliest");
+      const source = new EventSource("${own.ready.brokers[0]!.http}/topics/resumed/records?offset=earliest");
       source.addEventListener("records", ({ data }) => {
         for (const { v } of JSON.parse(data).r) document.body.append(v, " ");
       });
