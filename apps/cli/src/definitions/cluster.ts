@@ -32,7 +32,7 @@ export function defineClusterCommands(program: Command): void {
     .option("--data-dir <dir>", 'data directory (default: "data")')
     .option("--ephemeral", "use a temporary data directory without fsync, and delete it on exit")
     .option("--rack-per-broker [prefix]", "put each broker in its own rack, named prefix + broker ID (default: rack-)")
-    .option("--restart <when>", "restart policy for crashed processes: never or on-crash", "never")
+    .option("--restart <when>", "restart policy for crashed brokers and controllers: never or on-crash", "never")
     .option("--topic <topic>", TOPIC, collect)
     .option("--init <file>", INIT);
   withServiceOptions(up)
