@@ -47,7 +47,7 @@ const USAGE = `pnpm bench [name ...] [--json] [--write] [--repeat N] [--only SHA
            [--warm-up SECONDS] [--peer ${PEERS.join("|")}]
 names: ${BENCHES.map((bench) => bench.name).join(", ")}
 shapes: ${SHAPES.join(", ")}
-Exit codes: 0 measured, 1 a result was wrong, 2 invalid arguments, 3 --write on a busy machine`;
+Exit codes: 0 measured, 1 a result was wrong, 2 invalid arguments, 3 --write on a busy machine or without a prerequisite`;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -138,4 +138,7 @@ for (const bench of BENCHES.filter(({ name }) => positionals.length === 0 || pos
   // A benchmark that lacks a prerequisite has no rows, and must not erase the stored ones.
   if (values.write && result.rows.length > 0) keepResults([result]);
 }
-process.exit(results.some((result) => result.rows.some((row) => Number(row.figures["wrong"] ?? 0) > 0)) ? 1 : 0);
+const unwritten = values.write ? results.filter(({ rows }) => rows.length === 0) : [];
+for (const { name, method } of unwritten) console.error(`The stored results of ${name} are unchanged. ${method}`);
+if (results.some((result) => result.rows.some((row) => Number(row.figures["wrong"] ?? 0) > 0))) process.exit(1);
+process.exit(unwritten.length > 0 ? 3 : 0);
