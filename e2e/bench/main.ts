@@ -47,7 +47,7 @@ const USAGE = `pnpm bench [name ...] [--json] [--write] [--repeat N] [--only SHA
            [--warm-up SECONDS] [--peer ${PEERS.join("|")}]
 names: ${BENCHES.map((bench) => bench.name).join(", ")}
 shapes: ${SHAPES.join(", ")}
-Exit codes: 0 measured, 1 a result was wrong, 2 invalid arguments, 3 --write on a busy machine or without a prerequisite`;
+Exit codes: 0 measured, 1 a result was wrong, 2 invalid arguments, 3 --write on a busy machine or with no result`;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
