@@ -174,7 +174,6 @@ export class Broker {
       : null;
     this.#isr = new IsrChannel(runtime, this.#channel, brokerEpoch);
     this.#retention = new Retention(runtime, this.#partitions, () => this.#parts.shares.retention);
-    this.#cleaner = new LogCleaner(runtime, this.#partitions);
     const { parts, coordinators, list } = servingParts(
       {
         runtime,
@@ -194,6 +193,7 @@ export class Broker {
       options,
     );
     this.#parts = parts;
+    this.#cleaner = new LogCleaner(runtime, this.#partitions, parts.purgeLimits);
     const reporter = new ReplicaReporter({ ...parts, image, brokerEpoch });
     this.#effects = new PartitionEffects(runtime, {
       reporter,

@@ -8,6 +8,7 @@ import { FetchSessions } from "@vitrine/replication";
 import type { AccessControl } from "./authorization/access-control.ts";
 import { ArrivingBatches, batchChecksOf } from "./log/arriving-batches.ts";
 import { EchoedWrites } from "./log/echoed-writes.ts";
+import { PurgeLimits } from "./log/purge-limits.ts";
 import { BrokerCalls } from "./requests/broker-calls.ts";
 import type { BrokerOptions } from "./broker-options.ts";
 import type { BrokerPart } from "./runtime/broker-part.ts";
@@ -96,6 +97,7 @@ export function servingParts(node: ServedNode, options: BrokerOptions): Serving 
     calls,
     partitions,
     repairs: new Repairs(runtime, partitions),
+    purgeLimits: new PurgeLimits(runtime, partitions, image),
     arriving: new ArrivingBatches(runtime, partitions, options),
     echoed: new EchoedWrites(),
     purgatory,

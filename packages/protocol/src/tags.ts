@@ -70,6 +70,12 @@ export const DISK_HEALTH_TAG = FIRST_PRIVATE_TAG + 20;
 /** On DescribeCluster, from a gateway: its fault rules. On the response: the requests that they select. Both JSON. */
 export const FAULTS_TAG = FIRST_PRIVATE_TAG + 61;
 
+/** On a Fetch request without partitions: a JSON list of logs. On the response: how far each is compacted (PG1). */
+export const CLEANED_TO_TAG = FIRST_PRIVATE_TAG + 70;
+
+/** On a partition of a follower's Fetch response: the leader's purged offset, and 1 if its log is damaged (F22). */
+export const PURGED_TO_TAG = FIRST_PRIVATE_TAG + 71;
+
 /** The bytes of a tag, or null when the struct does not carry it. */
 export function tagData(struct: { readonly unknownTags?: readonly UnknownTag[] }, tag: number): Uint8Array | null {
   return struct.unknownTags?.find((entry) => entry.tag === tag)?.data ?? null;

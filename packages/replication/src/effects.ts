@@ -36,6 +36,8 @@ export type PartitionEffect =
     }
   /** A follower truncated its log to `to`, because it diverges from the leader's there. */
   | { readonly type: "truncated"; readonly from: Offset; readonly to: Offset }
+  /** A follower discarded its log, which ended below the leader's purged offset (F22). */
+  | { readonly type: "outdated"; readonly logEndOffset: Offset; readonly purgedTo: number }
   /** The log start advanced, following the leader or because of a local DeleteRecords. */
   | { readonly type: "logStart"; readonly logStartOffset: Offset }
   /**

@@ -8,6 +8,7 @@
  */
 import { type NodeId, Offset, invariant } from "@vitrine/core";
 import { readBatchMetadata } from "@vitrine/protocol/batch";
+import type { PartitionEffect } from "./effects.ts";
 import { endOfEpoch, latestEpoch } from "./log-epochs.ts";
 import type { PartitionContext } from "./partition-context.ts";
 import type { FetchedData, FetchOutcome, FollowerFetchPosition } from "./types.ts";
@@ -27,6 +28,8 @@ export class Follower {
   /** The leader's last reported high watermark. The local one follows it, capped at the durable end offset. */
   #leaderHighWatermark = 0;
   #leaderLogStart = 0;
+  /** The whole log was copied in this leader epoch (F22). */
+  #isFreshCopy = false;
 
   constructor(context: PartitionContext, leader: NodeId, leaderEpoch: number, unclean: boolean) {
     this.#context = context;
@@ -71,14 +74,26 @@ export class Follower {
     if (data.divergingEpoch && data.divergingEpoch.epoch >= 0) {
       return this.#truncate(data.divergingEpoch.epoch, data.divergingEpoch.endOffset);
     }
-    const before = this.#context.log.logEndOffset;
+    const { log } = this.#context;
+    const { purged } = data;
+    const before = log.logEndOffset;
+    this.#isFreshCopy ||= before === log.logStartOffset && log.producers.transactions.firstOffset === Infinity;
+    if (purged && before < purged.upTo && !this.#isFreshCopy) {
+      if (purged.isLeaderDamaged) return RETRY_CORRUPT;
+      return this.#resetLogTo(Offset(data.logStartOffset), {
+        type: "outdated",
+        logEndOffset: before,
+        purgedTo: purged.upTo,
+      });
+    }
     const failure = data.records && data.records.length > 0 ? this.#appendAll(data.records, verifyCrc) : null;
+    if (purged) log.markPurged(purged.upTo);
     if (this.failedReason !== null) return { kind: "failed", reason: this.failedReason };
     // Neither offset decreases within a leader epoch, but responses may arrive out of order.
     this.#leaderHighWatermark = Math.max(this.#leaderHighWatermark, data.highWatermark);
     this.#leaderLogStart = Math.max(this.#leaderLogStart, data.logStartOffset);
     this.#followLeaderOffsets();
-    return failure ?? { kind: "applied", advanced: this.#context.log.logEndOffset > before };
+    return failure ?? { kind: "applied", advanced: log.logEndOffset > before };
   }
 
   /** The durable end advanced, so the high watermark may advance too. */
@@ -134,11 +149,11 @@ export class Follower {
     return this.#resetLogTo(Offset(leaderLogStart));
   }
 
-  #resetLogTo(offset: Offset): FetchOutcome {
+  #resetLogTo(offset: Offset, cause?: PartitionEffect): FetchOutcome {
     const { log } = this.#context;
     const from = log.logEndOffset;
     log.truncateFullyAndStartAt(offset);
-    this.#context.push({ type: "truncated", from, to: offset });
+    this.#context.push(cause ?? { type: "truncated", from, to: offset });
     this.#context.push({ type: "logStart", logStartOffset: offset });
     return { kind: "truncated" };
   }

@@ -65,7 +65,7 @@ export const fetch: Handler = (parts, request, from, reply) => {
     reply(rejectFollowerFetch(body, access));
     return;
   }
-  if (isFromNode && serveCopy(parts.runtime, body, reply)) return;
+  if (isFromNode && (serveCopy(parts.runtime, body, reply) || parts.purgeLimits.serve(body, reply))) return;
   const opening = toSessionRequest(body);
   const begun = parts.sessions.begin(opening, parts.runtime.nowMs, access?.principalText);
   if (!begun.ok) {

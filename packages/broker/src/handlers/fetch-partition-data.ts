@@ -7,6 +7,7 @@ import {
   newFetchResponseAbortedTransaction,
   newFetchResponsePartitionData,
   numbersTag,
+  PURGED_TO_TAG,
 } from "@vitrine/protocol/types";
 import { joinBatches, piecesOf } from "../log/joined-batches.ts";
 import { abortedInBatchOrder, type Slot } from "./fetch-slot.ts";
@@ -52,5 +53,7 @@ export function partitionDataOf(slot: Slot, format: ResponseFormat, image: Metad
     const range = log?.damaged.find(({ upTo }) => upTo > slot.spec.fetchOffset);
     if (range) data.unknownTags = [numbersTag(DAMAGED_RANGE_TAG, [range.from, range.upTo])];
   }
+  if (slot.replica && log && !failed && slot.spec.fetchOffset < log.purgedTo)
+    data.unknownTags = [numbersTag(PURGED_TO_TAG, [log.purgedTo, log.damaged.length > 0 ? 1 : 0])];
   return data;
 }

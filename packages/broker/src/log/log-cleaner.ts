@@ -4,9 +4,8 @@
  * at a time and in steps. The cleaner thread reads and compresses. This class installs each resulting piece and
  * requests the next once that piece is committed.
  */
-import type { Offset, CompactionReport } from "@vitrine/core";
+import { type CompactionReport, Offset } from "@vitrine/core";
 import {
-  type Cleanable,
   cleanableOf,
   type CleanableRules,
   type CleanableState,
@@ -24,6 +23,7 @@ import {
 import type { MetadataDelta, TopicConfig } from "@vitrine/metadata";
 import type { Partition } from "@vitrine/replication";
 import { CompactionStats } from "./compaction-stats.ts";
+import { cleanedOffsetOf, type PurgeLimits } from "./purge-limits.ts";
 import { partitionLogKey, type Partitions } from "../replicas/partitions.ts";
 import type { CleanResult, Runtime } from "../runtime/runtime.ts";
 
@@ -53,7 +53,7 @@ interface Run {
   readonly partition: Partition;
   readonly log: PartitionLog;
   readonly rewrites: number;
-  readonly plan: CompactionPlan;
+  plan: CompactionPlan;
   readonly startedMs: number;
   from: Offset;
   changed: boolean;
@@ -84,6 +84,7 @@ export interface CleanerReport {
 export class LogCleaner {
   readonly #runtime: Runtime;
   readonly #partitions: Partitions;
+  readonly #purgeLimits: PurgeLimits;
   readonly #dirty = new Map<LogKey, Dirty>();
   /** Logs with a batch that cannot be decoded. They are skipped until the process restarts. */
   readonly #uncleanable = new Set<LogKey>();
@@ -95,7 +96,8 @@ export class LogCleaner {
   #runs = 0;
   #last = { maxDirtyPercent: 0, recopyPercent: 0, bufferUtilizationPercent: 0, cleanTimeMs: 0, compactions: 0 };
 
-  constructor(runtime: Runtime, partitions: Partitions) {
+  constructor(runtime: Runtime, partitions: Partitions, purgeLimits: PurgeLimits) {
+    this.#purgeLimits = purgeLimits;
     this.#runtime = runtime;
     this.#partitions = partitions;
     this.#nextMs = runtime.nowMs;
@@ -137,6 +139,7 @@ export class LogCleaner {
   #scan(): void {
     const { nowMs } = this.#runtime;
     this.#nextMs = nowMs + IDLE_MS;
+    this.#purgeLimits.checkHolds();
     const compacted = this.#compacted();
     if (compacted.size === 0) return;
     this.#nextMs = nowMs + this.#number("log.cleaner.backoff.ms");
@@ -173,7 +176,7 @@ export class LogCleaner {
       segmentBytes: config.segmentBytes,
       segmentMs: Math.min(config.segmentMs, numberIn(config, "max.compaction.lag.ms")),
     };
-    const from = log.cleanedTo > log.logStartOffset ? log.cleanedTo : log.logStartOffset;
+    const from = cleanedOffsetOf(log);
     const before = this.#dirty.get(key);
     const isContinuation =
       before?.log === log &&
@@ -203,7 +206,7 @@ export class LogCleaner {
 
   /** Starts compacting the log with the highest dirty ratio among those that are due. */
   #choose(): void {
-    let best: { readonly partition: Partition; readonly cleanable: Cleanable } | null = null;
+    let best: { readonly partition: Partition; readonly upTo: Offset; readonly ratio: number } | null = null;
     let maxRatio = 0;
     for (const [key, partition] of this.#compacted()) {
       const state = this.#stateOf(key, partition);
@@ -215,12 +218,13 @@ export class LogCleaner {
       // compacted.
       const cleanBytes = partition.log.cleanedTo > partition.log.logStartOffset ? cleanBytesOf(state) : 0;
       this.#stats.recordScan(key, { cleanBytes, dirtyBytes, dueRatio: rules.minDirtyRatio });
-      if (!cleanable) continue;
-      maxRatio = Math.max(maxRatio, cleanable.ratio);
-      if (cleanable.isDue && (!best || cleanable.ratio > best.cleanable.ratio)) best = { partition, cleanable };
+      const ratio = cleanable?.ratio ?? 0;
+      maxRatio = Math.max(maxRatio, ratio);
+      const upTo = cleanable?.isDue ? cleanable.upTo : this.#purgeLimits.dueUpTo(partition);
+      if (upTo !== null && (!best || ratio > best.ratio)) best = { partition, upTo, ratio };
     }
     this.#last = { ...this.#last, maxDirtyPercent: Math.floor(100 * maxRatio) };
-    if (best) this.#begin(best.partition, best.cleanable.upTo);
+    if (best) this.#begin(best.partition, best.upTo);
   }
 
   #stateOf(key: LogKey, { log }: Partition): CleanableState | null {
@@ -244,12 +248,13 @@ export class LogCleaner {
     const keys = this.#number("log.cleaner.dedupe.buffer.size") / KEY_SLOT_BYTES;
     const { wallMs, clockJumpMs } = this.#runtime.clockGuard.read();
     const plan: CompactionPlan = {
-      dirtyFrom: log.cleanedTo > log.logStartOffset ? log.cleanedTo : log.logStartOffset,
+      dirtyFrom: cleanedOffsetOf(log),
       upTo,
       highWatermark: log.highWatermark,
       nowMs: wallMs - clockJumpMs,
       // New delete horizons must also be correct if the clock jump turns out to be real.
       deleteRetentionMs: this.#configOf(partition).deleteRetentionMs + clockJumpMs,
+      purgeLimit: Offset(0),
       keysMax: Math.max(1, Math.floor(keys * this.#number("log.cleaner.io.buffer.load.factor"))),
       producers: lastOffsetsOf(log.producers.entries),
     };
@@ -267,7 +272,11 @@ export class LogCleaner {
       resumeAtMs: null,
     };
     this.#run = run;
-    this.#step(run);
+    this.#purgeLimits.find(partition, (purgeLimit) => {
+      if (!this.#isStillWanted(run)) return this.#end();
+      run.plan = { ...plan, purgeLimit };
+      this.#step(run);
+    });
   }
 
   #step(run: Run): void {
@@ -288,6 +297,7 @@ export class LogCleaner {
     run.from = step.upTo;
     if (step.batches) {
       run.changed = true;
+      run.log.markPurged(step.counts.purgedTo);
       run.log.replace(step.from, step.upTo, step.batches);
     }
     if (step.upTo >= step.end) return this.#done(run, step);
@@ -321,6 +331,7 @@ export class LogCleaner {
   #done(run: Run, { end, counts }: CleanStep & { readonly kind: "filtered" }): void {
     const { partition, log, plan, readBytes, keptBytes, changed } = run;
     log.setCleanedTo(end, changed);
+    this.#purgeLimits.setHeld(partition, counts.held);
     const cleanTimeMs = this.#runtime.nowMs - run.startedMs;
     const key = partitionLogKey(partition.topicId, partition.index);
     this.#stats.recordRun(key, run, this.#runtime.clock.wallMs());

@@ -73,6 +73,7 @@ function readCopy(runtime: Runtime, range: LogRange, onResult: (result: CopyResu
       aborted,
       epochs,
       endOffset: log.durableEndOffset,
+      purgedTo: log.purgedTo,
     });
   };
   const spec = { from, upTo, maxBytes: PIECE_BYTES, includesAborted: true, isForRepair: true };

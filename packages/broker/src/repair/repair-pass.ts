@@ -24,6 +24,8 @@ interface CopiedRange {
   /** The leader epochs of the source's entire log. */
   readonly epochs: readonly EpochEntry[];
   readonly endOffset: Offset;
+  /** Version 0.3.0 omits it. */
+  readonly purgedTo?: Offset;
 }
 
 export type CopyResult =
@@ -116,6 +118,7 @@ export class RepairPass {
     this.repaired = rangesWithin(log.damaged, range.from, upTo).reduce(withRange, this.repaired);
     this.usedSources.add(source);
     log.repair(range, batches, aborted);
+    log.markPurged(Math.min(upTo, copy.purgedTo ?? 0));
     this.#pending = withoutRange(this.#pending, range);
   }
 

@@ -75,6 +75,13 @@ export class PartitionEffects {
             "leader's log",
         );
         return;
+      case "outdated":
+        this.#runtime.logger(
+          "warn",
+          `replica ${partition.label} is copied again from its leader: it ended at offset ${effect.logEndOffset}, and ` +
+            `compaction may have removed tombstones and transaction markers below ${effect.purgedTo}`,
+        );
+        return;
       case "roleChanged":
         partitions.plans.sync(partition);
         for (const host of coordinators) host.onRoleChanged(partition);

@@ -7,6 +7,7 @@ import type { MetadataImage } from "@vitrine/metadata";
 import type { FetchSessions } from "@vitrine/replication";
 import type { AccessControl } from "../authorization/access-control.ts";
 import type { ArrivingBatches } from "../log/arriving-batches.ts";
+import type { PurgeLimits } from "../log/purge-limits.ts";
 import type { EchoedWrites } from "../log/echoed-writes.ts";
 import type { ControllerChannel } from "../controller/controller-channel.ts";
 import type { Groups } from "../groups/groups.ts";
@@ -38,6 +39,7 @@ export interface BrokerParts {
   readonly calls: BrokerCalls;
   readonly partitions: Partitions;
   readonly repairs: Repairs;
+  readonly purgeLimits: PurgeLimits;
   readonly arriving: ArrivingBatches;
   readonly echoed: EchoedWrites;
   readonly purgatory: Purgatory;

@@ -5,11 +5,15 @@ import {
   type FetchRequest,
   type FetchRequestFetchPartition,
   type FetchResponse,
+  type FetchResponsePartitionData,
   newFetchRequest,
   newFetchRequestForgottenTopic,
   numberTag,
+  PURGED_TO_TAG,
   tagNumber,
+  tagNumbers,
 } from "@vitrine/protocol/types";
+import type { FetchedData } from "../types.ts";
 import type { PlannedFetchResponse } from "./fetch-plan.ts";
 import type { SessionRequest, FetchSpec } from "./fetch-session.ts";
 import { type PlannedFetch, type PlannedPartition, partitionKey } from "./planned-fetch.ts";
@@ -74,9 +78,15 @@ export function toPlannedResponse(response: FetchResponse): PlannedFetchResponse
         highWatermark: data.highWatermark,
         logStartOffset: data.logStartOffset,
         divergingEpoch: data.divergingEpoch,
+        purged: purgedIn(data),
         records: data.records,
       });
   return { error: errorFromCode(response.errorCode).name, sessionId: response.sessionId, partitions };
+}
+
+function purgedIn(data: FetchResponsePartitionData): FetchedData["purged"] {
+  const numbers = tagNumbers(data, PURGED_TO_TAG);
+  return numbers?.[0] === undefined ? undefined : { upTo: numbers[0], isLeaderDamaged: numbers[1] === 1 };
 }
 
 /** On the leader, converts a decoded Fetch request of any version for the session cache. Sessions exist from v7. */

@@ -107,6 +107,8 @@ export interface PartitionLog {
    * It is durable, and a truncation moves it back.
    */
   readonly cleanedTo: Offset;
+  /** Tombstones and transaction markers may be missing below this offset, and none is missing above it (L121). */
+  readonly purgedTo: Offset;
   /** The number of compactions that changed this log. After a change, rereading a range may give a different result. */
   readonly cleanings: number;
   /**
@@ -195,6 +197,8 @@ export interface PartitionLog {
   repair(range: OffsetRange, batches: readonly Batch[], aborted: readonly AbortedTransaction[]): void;
   /** Records how far the log is compacted. `changed`: the compaction removed something. */
   setCleanedTo(offset: Offset, changed: boolean): void;
+  /** Raises `purgedTo`, at most to the log end. */
+  markPurged(upTo: number): void;
 }
 
 /** Raft's own durable state; saved in the same write batch as the appends of its turn. */

@@ -76,6 +76,7 @@ export class TestLog {
       highWatermark: log.highWatermark,
       nowMs: 1000,
       deleteRetentionMs: RETENTION_MS,
+      purgeLimit: log.highWatermark,
       keysMax: 1000,
       producers: lastOffsetsOf(log.producers.entries),
       ...plan,

@@ -10,6 +10,7 @@ export async function compact(store: TestStore, log: PartitionLog, upTo: number,
     highWatermark: log.highWatermark,
     nowMs,
     deleteRetentionMs: 100,
+    purgeLimit: log.highWatermark,
     keysMax: 1000,
     producers: new Map(),
   };

@@ -3,13 +3,13 @@
  * is retained, with its original offset and timestamp. A tombstone is retained for `delete.retention.ms` after it was
  * first cleaned (KIP-534). A batch keeps its first and last offset, whichever records are removed. Records of aborted
  * transactions are removed. A transaction marker is retained for `delete.retention.ms` after the transaction's last
- * record was removed.
+ * record was removed. Both also stay until every replica has compacted past them.
  *
  * There are two passes: the first maps every key in the dirty range, and the second filters the whole log below the end
  * offset. This file does no I/O.
  */
-import type { BatchMetadata, Offset } from "@vitrine/core";
-import type { AbortedTransaction, Batch } from "../types.ts";
+import { type BatchMetadata, Offset } from "@vitrine/core";
+import type { AbortedTransaction, Batch, OffsetRange } from "../types.ts";
 import { KeyOffsets } from "./key-offsets.ts";
 import type { ProducerEntry } from "../producers/producer-state.ts";
 import { transactionMarkerIn } from "../producers/transaction-marker.ts";
@@ -51,6 +51,8 @@ export interface CompactionPlan {
   readonly nowMs: number;
   /** `delete.retention.ms` */
   readonly deleteRetentionMs: number;
+  /** Tombstones and markers at or above this offset stay even if they have expired: a replica may need them. */
+  readonly purgeLimit: Offset;
   /** The capacity of the key map. When it is full, the run ends there and the next one continues. */
   readonly keysMax: number;
   /**
@@ -80,6 +82,10 @@ export interface CompactionCounts {
   readonly recordsKept: number;
   /** Records without a key, from before the topic was compacted. They are removed. */
   readonly recordsWithoutKey: number;
+  /** The end of the last batch that lost an expired tombstone or marker; 0 if none did. */
+  readonly purgedTo: Offset;
+  /** Covers the last offsets of the batches in which `purgeLimit` kept one. */
+  readonly held: OffsetRange | null;
 }
 
 export class Compaction {
@@ -94,6 +100,8 @@ export class Compaction {
   #recordsRead = 0;
   #recordsKept = 0;
   #recordsWithoutKey = 0;
+  #purgedTo = Offset(0);
+  #held: OffsetRange | null = null;
 
   constructor(plan: CompactionPlan, format: RecordFormat) {
     this.#plan = plan;
@@ -108,6 +116,8 @@ export class Compaction {
       recordsRead: this.#recordsRead,
       recordsKept: this.#recordsKept,
       recordsWithoutKey: this.#recordsWithoutKey,
+      purgedTo: this.#purgedTo,
+      held: this.#held,
     };
   }
 
@@ -160,7 +170,7 @@ export class Compaction {
       }
       if (this.#newest.get(this.#format.digest(record.key)) > record.offset) continue;
       if (!record.hasValue) {
-        if (horizonMs !== null && horizonMs <= this.#plan.nowMs) continue;
+        if (horizonMs !== null && this.#purges(meta)) continue;
         hasTombstones = true;
       }
       retained.push(index);
@@ -181,10 +191,20 @@ export class Compaction {
     if (meta.recordCount === 0) return this.#mustRetain(meta) ? "unchanged" : "removed";
     if (hasRecords || transactionMarkerIn(bytes) === null) return "unchanged";
     const { nowMs, deleteRetentionMs } = this.#plan;
-    // The transaction's records are gone, but a follower that has copied them still needs the marker. Start its delete
+    // The transaction's records are gone, but a consumer that has read them still needs the marker. Start its delete
     // horizon.
     if ((meta.attributes & DELETE_HORIZON) === 0) return this.#format.open(bytes).keep([0], nowMs + deleteRetentionMs);
-    return meta.baseTimestampMs <= nowMs ? this.#emptied(batch) : "unchanged";
+    return this.#purges(meta) ? this.#emptied(batch) : "unchanged";
+  }
+
+  /** Decides whether a batch with a delete horizon loses its tombstones or its marker, and records that (L120). */
+  #purges({ baseTimestampMs: horizonMs, lastOffset }: BatchMetadata): boolean {
+    if (horizonMs > this.#plan.nowMs) return false;
+    const upTo = Offset(lastOffset + 1);
+    const isPurged = upTo <= this.#plan.purgeLimit;
+    if (isPurged) this.#purgedTo = upTo;
+    else this.#held = { from: this.#held?.from ?? lastOffset, upTo };
+    return isPurged;
   }
 
   #emptied({ meta, bytes }: Batch): FilterResult {

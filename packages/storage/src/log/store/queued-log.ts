@@ -71,6 +71,7 @@ export class QueuedLog implements PartitionLog {
   #appendedBytes = 0;
   #maxTimestampMs: number;
   #cleanedTo: Offset;
+  #purgedTo: Offset;
   #cleanings: number;
   #rewrites = 0;
   #contentVersion = ++lastContentVersion;
@@ -87,6 +88,7 @@ export class QueuedLog implements PartitionLog {
     this.#sizeBytes = loaded.sizeBytes;
     this.#maxTimestampMs = loaded.maxTimestampMs;
     this.#cleanedTo = loaded.cleanedTo;
+    this.#purgedTo = loaded.cleanedTo;
     this.#cleanings = loaded.cleanings;
     this.tail = new RecentBatches(loaded.logEndOffset);
     this.epochs = new EpochCache(loaded.epochs, () => {
@@ -136,6 +138,14 @@ export class QueuedLog implements PartitionLog {
 
   get cleanedTo(): Offset {
     return this.#cleanedTo;
+  }
+
+  get purgedTo(): Offset {
+    return this.#purgedTo;
+  }
+
+  markPurged(upTo: number): void {
+    if (upTo > this.#purgedTo) this.#purgedTo = Offset(Math.min(upTo, this.#logEnd));
   }
 
   get cleanings(): number {
@@ -246,6 +256,7 @@ export class QueuedLog implements PartitionLog {
     this.#contentVersion = ++lastContentVersion;
     this.#damaged = rangesWithin(this.#damaged, this.#logStart, end);
     if (this.#cleanedTo > end) this.#cleanedTo = end;
+    if (this.#purgedTo > end) this.#purgedTo = end;
   }
 
   setHighWatermark(offset: Offset): void {
