@@ -5,6 +5,7 @@ import type { CheckedTable } from "../damage/row-checksums.ts";
 import { CorruptData, isDamage, unlessDamaged } from "../disk/disk-errors.ts";
 import { locking } from "../disk/foreign-locks.ts";
 import { reading } from "../disk/read-errors.ts";
+import { rollbackJournalPath } from "../files/file-names.ts";
 import { openReadOnly } from "../files/open-existing.ts";
 import type { FileEntry } from "../files/shards.ts";
 import { type MetaRow, prepareStatements } from "../files/statements.ts";
@@ -31,9 +32,10 @@ export class Inspection {
   readonly #corrected = new Set<CheckedTable>();
 
   constructor(path: string) {
-    const isWritable = writeVersionOf(path) <= 2;
+    const isWritable = byteAt(path, WRITE_VERSION_AT) <= 2;
     // A writable connection rolls back an interrupted commit and leaves no WAL behind, but would checkpoint one.
-    const db = new Database(path, { readonly: existsSync(`${path}-wal`), fileMustExist: true, timeout: 1000 });
+    const readonly = existsSync(`${path}-wal`) && !hasHotJournal(path);
+    const db = new Database(path, { readonly, fileMustExist: true, timeout: 1000 });
     try {
       db.pragma("trusted_schema=OFF");
       db.pragma("cell_size_check=ON");
@@ -133,12 +135,18 @@ export function metaOf(inspection: Inspection, { fileNo, shard }: FileEntry): Me
   return meta;
 }
 
+/** The switch to a WAL is a commit with a rollback journal, so a power failure just after it can leave both. */
+function hasHotJournal(path: string): boolean {
+  const journal = rollbackJournalPath(path);
+  return existsSync(journal) && byteAt(journal, 0) !== 0;
+}
+
 /** Closing a descriptor drops the process's locks on the file, so this runs before any connection is open. */
-function writeVersionOf(path: string): number {
+function byteAt(path: string, position: number): number {
   const fd = openSync(path, "r");
   try {
     const byte = Buffer.alloc(1);
-    readSync(fd, byte, 0, 1, WRITE_VERSION_AT);
+    readSync(fd, byte, 0, 1, position);
     return byte[0]!;
   } finally {
     closeSync(fd);

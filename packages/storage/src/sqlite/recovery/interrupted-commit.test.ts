@@ -34,6 +34,12 @@ test.each(JOURNALS)("DF13 an interrupted first start is repeated (%s)", async (j
   expect((await open({ hasPeers: false })).store).toMatchObject({ cleanShutdown: true, lostMetadata: false });
 });
 
+test("DF13 a new file's rollback journal may outlive the creation of its WAL", async () => {
+  interruptCommit("metadata.db", "PERSIST");
+  writeFileSync(join(dir, "metadata.db-wal"), "");
+  expect((await open({ hasPeers: false })).store).toMatchObject({ cleanShutdown: true, lostMetadata: false });
+});
+
 test("DF13 an interrupted upgrade of an old sealed file is rolled back", async () => {
   const offsets = Array.from({ length: 34 }, (_, offset) => offset);
   const writer = await open({ segmentBytes: 1 });
