@@ -113,11 +113,13 @@ function create(dir: string, owner?: DirectoryOwner): DirectoryIdentity {
     ...(owner && { owner }),
   };
   write(dir, identity);
-  // The directory's own name must be durable too.
-  try {
-    syncDirectory(dirname(resolve(dir)));
-  } catch {
-    // The parent directory may be writable but not readable.
+  // The directory's own name must be durable too, and any of its ancestors may be just as new.
+  for (let path = resolve(dir); path !== dirname(path); path = dirname(path)) {
+    try {
+      syncDirectory(dirname(path));
+    } catch {
+      // An ancestor may be unreadable, or on a file system that cannot sync.
+    }
   }
   return identity;
 }
