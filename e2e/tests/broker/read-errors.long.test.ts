@@ -1,5 +1,4 @@
 /** DF14 to DF16 with real I/O errors, which SQLite reports as corruption. No stored byte changes. */
-import { execFileSync, spawnSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,12 +6,8 @@ import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { startCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { commandLine } from "../../fixtures/cluster/command-line.ts";
 import { createTopic, produce, valuesOf } from "../../fixtures/cluster/topics.ts";
+import { compileLibrary, compiler } from "../../fixtures/storage/preload.ts";
 import { describeWith } from "../../fixtures/system/prerequisite.ts";
-
-const compiler =
-  process.platform === "linux" && spawnSync("cc", ["--version"]).status === 0
-    ? ({ ok: true } as const)
-    : ({ ok: false, reason: "it needs Linux and a C compiler" } as const);
 
 describeWith(compiler, "reads that fail with EIO", () => {
   const root = mkdtempSync(join(tmpdir(), "vitrine-read-errors-"));
@@ -24,8 +19,7 @@ describeWith(compiler, "reads that fail with EIO", () => {
   const values = ["a", "b", "c"];
 
   beforeAll(async () => {
-    const source = join(import.meta.dirname, "../../fixtures/storage/failing-reads.c");
-    execFileSync("cc", ["-shared", "-fPIC", source, "-o", env.LD_PRELOAD]);
+    compileLibrary("failing-reads.c", env.LD_PRELOAD);
     await using cluster = await start();
     await createTopic(cluster, "orders");
     for (const value of values) await produce(cluster, "orders", value);
