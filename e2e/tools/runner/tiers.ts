@@ -31,6 +31,7 @@ export const SLOW_UNIT_FILES: readonly string[] = [
   "apps/vitrine/src/image-files.test.ts",
   "e2e/faults/queue-defaults/simulated.test.ts",
   "e2e/tools/timelines/timelines.test.ts",
+  "packages/broker/test/absent-replica.test.ts",
   "packages/broker/test/compaction.test.ts",
   "packages/broker/test/list-offsets.test.ts",
   "packages/broker/test/listener/sasl.test.ts",

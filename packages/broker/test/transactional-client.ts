@@ -38,6 +38,8 @@ const REPEATED: ReadonlySet<ErrorName> = new Set<ErrorName>([
 export class TransactionalClient {
   producerId = -1;
   producerEpoch = -1;
+  /** A compacted topic needs keys. */
+  keyOf: (value: string) => Uint8Array | null = () => null;
   readonly transactionalId: string;
   readonly #cluster: SmallCluster;
   readonly #client: TestClient;
@@ -89,7 +91,11 @@ export class TransactionalClient {
     }
     const baseSequence = this.#sequences.get(topic) ?? 0;
     const { producerId, producerEpoch, transactionalId } = this;
-    const records = values.map((value) => ({ key: null, value: new TextEncoder().encode(value), timestampMs: 1 }));
+    const records = values.map((value) => ({
+      key: this.keyOf(value),
+      value: new TextEncoder().encode(value),
+      timestampMs: 1,
+    }));
     const batch = () => buildBatch(records, { producerId, producerEpoch, baseSequence, isTransactional: true });
     let error: ErrorName = "NONE";
     this.#cluster.until(() => {

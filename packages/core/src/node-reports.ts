@@ -99,6 +99,8 @@ export interface CompactionReport {
   readonly lastRunMs: number | null;
   /** Partitions that cannot be compacted, because a batch is damaged or cannot be decompressed. */
   readonly uncleanable: number;
+  /** The brokers for whose replicas expired tombstones or transaction markers are kept. */
+  readonly heldFor: readonly number[];
 }
 
 /** An open connection to a listener, or a closed one that was rejected. */

@@ -50,6 +50,7 @@ function reading(change: Partial<BrokerReading> = {}): BrokerReading {
       bufferUtilizationPercent: 3,
       cleanTimeMs: 1_500,
       uncleanablePartitions: 1,
+      heldPartitions: 2,
       sinceLastScanMs: 2_000,
       compactions: 6,
     },
@@ -114,6 +115,7 @@ test("broker metrics are read at each scrape, and every sample is valid OpenMetr
     vitrine_cleaner_max_dirty_percent: "40",
     vitrine_cleaner_max_clean_time_seconds: "1.5",
     vitrine_cleaner_uncleanable_partitions: "1",
+    vitrine_cleaner_held_partitions: "2",
   };
   expect(Object.fromEntries(Object.keys(samples).map((name) => [name, sample(page!, name)]))).toEqual(samples);
   expect(sample(later!, "vitrine_broker_records_in_total")).toBe("8");

@@ -15,6 +15,7 @@ const ProblemKind = Type.Enum([
   "below-min-isr",
   "under-replicated",
   "replica-damaged",
+  "compaction-held",
   "data-loss",
   "stray-logs",
   "service-down",

@@ -14,6 +14,8 @@ export interface CompactionFields {
   readonly won: number;
   readonly last_run: number | null;
   readonly uncleanable: number;
+  /** The brokers for which expired tombstones or markers are kept. Version 0.3.0 does not report it. */
+  readonly held_for: readonly number[] | null;
 }
 
 export const compactionColumns = columns<CompactionFields>()([
@@ -26,6 +28,7 @@ export const compactionColumns = columns<CompactionFields>()([
   "won",
   "last_run",
   "uncleanable",
+  "held_for",
 ]);
 
 /** Key of a row of `compactions`. */

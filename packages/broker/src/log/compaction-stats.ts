@@ -1,5 +1,5 @@
 /** Compaction statistics per topic: the backlog, and the work done since the process started. Pure. */
-import type { CompactionReport } from "@vitrine/core";
+import type { CompactionReport, NodeId } from "@vitrine/core";
 import type { LogKey } from "@vitrine/storage/log";
 
 type ScanResult = Pick<CompactionReport, "cleanBytes" | "dirtyBytes" | "dueRatio">;
@@ -31,7 +31,11 @@ export class CompactionStats {
   }
 
   /** Sums the statistics by topic, skipping logs for which `topicOf` returns null. */
-  byTopic(topicOf: (key: LogKey) => string | null, uncleanable: ReadonlySet<LogKey>): CompactionReport[] {
+  byTopic(
+    topicOf: (key: LogKey) => string | null,
+    uncleanable: ReadonlySet<LogKey>,
+    heldFor: (key: LogKey) => readonly NodeId[],
+  ): CompactionReport[] {
     const topics = new Map<string, CompactionReport>();
     for (const [key, log] of this.#logs) {
       const topic = topicOf(key);
@@ -46,6 +50,7 @@ export class CompactionStats {
         wonBytes: (sum?.wonBytes ?? 0) + log.wonBytes,
         lastRunMs: later(sum?.lastRunMs ?? null, log.lastRunMs),
         uncleanable: (sum?.uncleanable ?? 0) + (uncleanable.has(key) ? 1 : 0),
+        heldFor: [...new Set([...(sum?.heldFor ?? []), ...heldFor(key)])],
       });
     }
     return [...topics.values()];

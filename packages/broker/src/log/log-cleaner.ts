@@ -75,6 +75,8 @@ export interface CleanerReport {
   readonly cleanTimeMs: number;
   /** `uncleanable-partitions-count` */
   readonly uncleanablePartitions: number;
+  /** Replicas that keep expired tombstones or markers for another broker (PG5). */
+  readonly heldPartitions: number;
   /** `time-since-last-run-ms` */
   readonly sinceLastScanMs: number;
   /** Compactions since the process started. */
@@ -125,15 +127,18 @@ export class LogCleaner {
 
   report(nowMs: number): CleanerReport {
     const sinceLastScanMs = Math.max(0, nowMs - this.#lastScanMs);
-    return { ...this.#last, uncleanablePartitions: this.#uncleanable.size, sinceLastScanMs };
+    const { heldPartitions } = this.#purgeLimits;
+    return { ...this.#last, uncleanablePartitions: this.#uncleanable.size, heldPartitions, sinceLastScanMs };
   }
 
   /** The statistics of compacted topics, over the scanned partitions that this broker leads (B97). */
   byTopic(): readonly CompactionReport[] {
-    return this.#stats.byTopic((key) => {
+    const topicOf = (key: LogKey) => {
       const partition = this.#partitions.byKey(key);
       return partition?.isLeader && this.#configOf(partition).cleanupPolicy.compact ? partition.topicName : null;
-    }, this.#uncleanable);
+    };
+    const heldFor = (key: LogKey) => this.#purgeLimits.heldFor(this.#partitions.byKey(key)!);
+    return this.#stats.byTopic(topicOf, this.#uncleanable, heldFor);
   }
 
   #scan(): void {

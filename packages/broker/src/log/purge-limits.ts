@@ -113,6 +113,10 @@ export class PurgeLimits {
     return this.#holds.get(partition)?.brokers ?? [];
   }
 
+  get heldPartitions(): number {
+    return this.#holds.values().reduce((count, { brokers }) => count + (brokers.length > 0 ? 1 : 0), 0);
+  }
+
   /** Serves another replica's query. Returns false for any other fetch. */
   serve(request: FetchRequest, reply: Reply): boolean {
     const queries = tagJson(request, CLEANED_TO_TAG) as readonly Query[] | null;

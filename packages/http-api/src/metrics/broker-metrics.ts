@@ -76,6 +76,7 @@ export interface BrokerReading {
     readonly bufferUtilizationPercent: number;
     readonly cleanTimeMs: number;
     readonly uncleanablePartitions: number;
+    readonly heldPartitions: number;
     readonly sinceLastScanMs: number;
     readonly compactions: number;
   };
@@ -324,6 +325,11 @@ function cleanerFamilies(registry: Metrics): Update {
   const seconds = gauge(registry, "vitrine_cleaner_max_clean_time_seconds", "Duration of the last compaction");
   const help = "Partitions that cannot be compacted because a batch is corrupt";
   const uncleanable = gauge(registry, "vitrine_cleaner_uncleanable_partitions", help);
+  const held = gauge(
+    registry,
+    "vitrine_cleaner_held_partitions",
+    "Partitions that keep expired tombstones or transaction markers for a replica on another broker",
+  );
   const age = gauge(registry, "vitrine_cleaner_since_last_run_seconds", "Time since the cleaner last checked its logs");
   return ({ cleaner }) => {
     set(compactions, cleaner.compactions);
@@ -332,6 +338,7 @@ function cleanerFamilies(registry: Metrics): Update {
     buffer.set(cleaner.bufferUtilizationPercent);
     seconds.set(cleaner.cleanTimeMs / 1000);
     uncleanable.set(cleaner.uncleanablePartitions);
+    held.set(cleaner.heldPartitions);
     age.set(cleaner.sinceLastScanMs / 1000);
   };
 }

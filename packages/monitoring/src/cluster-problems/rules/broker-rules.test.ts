@@ -31,6 +31,7 @@ const HEALTHY: BrokerFacts = {
   degraded: [],
   adding: new Map(),
   damage: new Map(),
+  compactionHolds: [],
   setAside: new Set(),
   gatewayCertificateExpiryMs: null,
 };
@@ -107,6 +108,18 @@ test("PB10: a replica is out of sync unless a reassignment is adding it", () => 
     { kind: "under-replicated", symptoms: [{ kind: "below-min-isr" }] },
   ]);
   expect(listAfter(10_000, { degraded, adding: new Map([["a/0", [2]]]) }).status).toBe("ok");
+});
+
+test("PB40: a broker that holds back compaction is named once, and only to those who see one of the topics", () => {
+  const compactionHolds = ["a", "a", "b"].map((name) => ({ id: 2, topic: name }));
+  const held = {
+    title: "Broker 2 holds back compaction",
+    evidence: [/^a keeps/, /^b keeps/].map((text) => expect.stringMatching(text)),
+  };
+  expect(listAfter(10_000, { compactionHolds }).problems).toMatchObject([held]);
+  expect(listAfter(0, { compactionHolds, nodes: outage.nodes }).problems).toMatchObject([{ symptoms: [held] }]);
+  const viewer: Visibility = { seesCluster: false, seesClusterConfig: false, canSee: () => false };
+  expect(listAfter(10_000, { compactionHolds }, viewer).status).toBe("ok");
 });
 
 test("PB10: damage without a good copy is critical", () => {

@@ -1,4 +1,4 @@
-/** Problems of nodes, the quorum, disks, certificates and replicas (PB6 to PB10, PB25). */
+/** Problems of nodes, the quorum, disks, certificates and replicas (PB6 to PB10, PB25, PB40). */
 import { durationText, type NodeFields, type ProblemResource, type ReplicaDamage } from "@vitrine/api";
 import { describeDiskFault, type DiskFault, partitionKey, upperFirst } from "@vitrine/core";
 import type { Outage, PartitionInfo, TopicInfo } from "@vitrine/kafka-client/engine";
@@ -33,6 +33,8 @@ export interface BrokerFacts {
   /** The replicas that reassignments are adding, by partition key. */
   readonly adding: ReadonlyMap<string, readonly number[]>;
   readonly damage: ReadonlyMap<string, readonly ReplicaDamage[]>;
+  /** A topic keeps expired tombstones or transaction markers for the broker with this id. */
+  readonly compactionHolds: readonly { readonly id: number; readonly topic: string }[];
   /** The keys of the partitions that a set-aside file keeps offline. */
   readonly setAside: ReadonlySet<string>;
   readonly gatewayCertificateExpiryMs: number | null;
@@ -87,6 +89,8 @@ export function* brokerFindings(facts: BrokerFacts, nowMs: number): Generator<Fi
   yield* certificateFindings(CLUSTER, "the gateway", facts.gatewayCertificateExpiryMs, nowMs);
   yield* replicaFindings(facts);
   for (const [topic, replicas] of facts.damage) yield damageFinding(topic, replicas);
+  for (const [id, holds] of Map.groupBy(facts.compactionHolds, (hold) => hold.id))
+    yield compactionFinding(id, [...new Set(holds.map(({ topic }) => topic))]);
 }
 
 function* nodeFindings(node: NodeFacts, nowMs: number): Generator<Finding> {
@@ -273,6 +277,25 @@ function* topicFindings(
       ...brokers.flatMap(faultsOf),
       ...brokers.map((id) => findingKey("under-replicated", broker(id))),
     ],
+  };
+}
+
+function compactionFinding(id: number, topics: readonly string[]): Finding {
+  return {
+    kind: "compaction-held",
+    resource: broker(id),
+    severity: "warning",
+    title: `Broker ${id} holds back compaction`,
+    evidence: topics.map((topic) => ({
+      text: `${topic} keeps expired tombstones or transaction markers until the broker has applied them`,
+      audience: topicViewers(topic),
+    })),
+    nextStep:
+      `Start broker ${id}, or reassign its partitions if it will not return. If it is running, check that it is ` +
+      "upgraded, that its log cleaner is enabled and that it has free disk space.",
+    audience: (viewer) => viewer.seesCluster || topics.some((topic) => viewer.canSee("topic", topic)),
+    pendingMs: SUSTAINED_MS,
+    causes: faultsOf(id),
   };
 }
 

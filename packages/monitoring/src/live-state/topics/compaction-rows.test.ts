@@ -15,6 +15,7 @@ const report = (change: Partial<CompactionReport> = {}): CompactionReport => ({
   wonBytes: 1_000,
   lastRunMs: 7,
   uncleanable: 0,
+  heldFor: [],
   ...change,
 });
 

@@ -36,6 +36,7 @@ export class CompactionRows {
         won: report.wonBytes,
         last_run: report.lastRunMs,
         uncleanable: report.uncleanable,
+        held_for: report.heldFor,
       });
       this.#tables.set("compactions", id, row);
     }
