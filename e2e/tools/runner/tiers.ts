@@ -91,6 +91,7 @@ export const SLOW_UNIT_FILES: readonly string[] = [
   "packages/storage/src/sqlite/files/space-reclaimer.test.ts",
   "packages/storage/src/sqlite/key-index/key-index.test.ts",
   "packages/storage/src/sqlite/large-commits.test.ts",
+  "packages/storage/src/sqlite/packed-state.test.ts",
   "packages/storage/src/sqlite/recovery.test.ts",
   "packages/storage/src/sqlite/recovery/interrupted-commit.test.ts",
   "packages/storage/src/sqlite/recovery/open-directory.test.ts",

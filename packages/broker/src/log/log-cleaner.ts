@@ -14,7 +14,6 @@ import {
   type CompactionPlan,
   FREE_BYTES_TO_COMPACT,
   KEY_SLOT_BYTES,
-  lastOffsetsOf,
   type LogKey,
   type PartitionLog,
   type SegmentRules,
@@ -261,7 +260,7 @@ export class LogCleaner {
       deleteRetentionMs: this.#configOf(partition).deleteRetentionMs + clockJumpMs,
       purgeLimit: Offset(0),
       keysMax: Math.max(1, Math.floor(keys * this.#number("log.cleaner.io.buffer.load.factor"))),
-      producers: lastOffsetsOf(log.producers.entries),
+      producers: { unpacked: log.producers.unpacked, blocks: log.producers.blocks },
     };
     const run: Run = {
       number: ++this.#runs,

@@ -13,6 +13,7 @@ import type { KeyMatches, KeySearch } from "./store/key-search.ts";
 import type { ProducerState } from "./producers/producer-state.ts";
 import type { Survey, SurveySpec } from "./compaction/virtual-segments.ts";
 import type { AbortedTransaction, Batch, OffsetRange } from "./types.ts";
+import type { ProducerBudget } from "./producers/producer-budget.ts";
 
 /** The sequence number of a write batch; 0 = none has been submitted yet. */
 export type Ticket = Brand<number, "Ticket">;
@@ -338,6 +339,8 @@ export interface LogStore {
   saveSnapshot(snapshot: SnapshotFile): void;
   /** The newest snapshot, held in memory or read back at open; null if none. */
   latestSnapshot(): SnapshotFile | null;
+  /** The limit on remembered producer ids, which each write batch enforces, and their counts. */
+  readonly producerBudget: Pick<ProducerBudget, "idsMax" | "ids" | "forgotten">;
   /** The ticket of the next write batch. */
   readonly nextTicket: Ticket;
   /** Last ticket that was committed. */

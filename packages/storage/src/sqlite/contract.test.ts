@@ -32,3 +32,9 @@ const STAGED = { staging: "always", indexIntervalMs: 3_600_000 } as const;
 describeLogStoreContract("SQLite, staged", ({ tailBytesMax }) => open(freshDir(), { tailBytesMax, ...STAGED }), {
   runs: 3,
 });
+
+// Sealed files stay, so that their segments accumulate.
+const PACKED = { segmentRowsMax: 0, unpackedProducersMax: 0, copyForwardBelow: 0 } as const;
+describeLogStoreContract("SQLite, packed", ({ tailBytesMax }) => open(freshDir(), { tailBytesMax, ...PACKED }), {
+  runs: 3,
+});

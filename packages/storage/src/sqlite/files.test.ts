@@ -14,6 +14,8 @@ let dir: string;
 const open = openInFreshDir((fresh) => (dir = fresh));
 
 const SIZE = 10_000;
+/** The schema, and one page for each table and index. */
+const EMPTY_FILE_BYTES = 18 * 4096;
 /** About eight batches per file. */
 const SMALL: TestOptions = { segmentBytes: 160_000, maintenanceIntervalMs: 500 };
 
@@ -134,7 +136,7 @@ describe("files", () => {
     await store.commit();
     await fill(store, 3, 20, 1);
     // 370 KB of 500 KB are dead. One full file, the active file and data that is not worth copying remain.
-    await whenFiles(() => dataBytes() < 42 * SIZE);
+    await whenFiles(() => dataBytes() < 24.5 * SIZE + 3 * EMPTY_FILE_BYTES);
     expect(await store.offsets(descriptor(1))).toEqual(range(0, 20));
     await fill(store, 0, 2, 0);
     expect(await store.offsets(descriptor(0))).toEqual([0, 1]);

@@ -160,8 +160,17 @@ export class SqliteDisk implements LogDisk {
     this.#scrubber = new Scrubber(options, scrub, logger);
     this.#free = free;
     this.#setAside = new SetAsideLogs(opened.setAside, (keys) => this.#post({ type: "release-set-aside", keys }));
-    const { logs, quorumState, snapshot, cleanShutdown, lostMetadata, earlierIncarnations } = opened;
-    this.loaded = { directoryId, logs, quorumState, snapshot, cleanShutdown, lostMetadata, earlierIncarnations };
+    const { logs, quorumState, snapshot, cleanShutdown, lostMetadata, lostProducerIds, earlierIncarnations } = opened;
+    this.loaded = {
+      directoryId,
+      logs,
+      quorumState,
+      snapshot,
+      cleanShutdown,
+      lostMetadata,
+      lostProducerIds,
+      earlierIncarnations,
+    };
     for (const pool of this.#pools) {
       pool.update(opened.layouts, opened.files);
       pool.onReport((report) => (pool === reads ? this.#readAhead.onReport(report) : this.#listener(report)));

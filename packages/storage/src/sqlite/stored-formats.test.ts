@@ -61,13 +61,13 @@ test("a directory of the first release opens without loss, before and after its 
   }
 });
 
-test("a directory of the first release becomes format 3, and then stages commits", async () => {
+test("a directory of the first release becomes format 4, and then stages commits", async () => {
   unpackDirectory();
   const identity = () => JSON.parse(readFileSync(join(dir, "directory.json"), "utf8")) as object;
   const original = identity();
   expect(original).toMatchObject({ formatVersion: 1 });
   const before = await open({ staging: "always", indexIntervalMs: 3_600_000 });
-  expect(identity()).toEqual({ ...original, formatVersion: 3, checksum: expect.any(Number) });
+  expect(identity()).toEqual({ ...original, formatVersion: 4, checksum: expect.any(Number) });
   const record = { key: null, value: Buffer.from("staged"), timestampMs: 1 };
   const log = before.store.logs.get(descriptor(1).key)!;
   log.append(batchOf(buildBatch([record], { baseOffset: 2, leaderEpoch: 1 })));

@@ -1,7 +1,7 @@
 /** A log that is compacted in the test's thread, to test which records survive. */
 import { Offset, Uuid } from "@vitrine/core";
 import type { CleanStep } from "../../src/log/compaction/cleaning-run.ts";
-import { type CompactionPlan, lastOffsetsOf } from "../../src/log/compaction/compaction.ts";
+import type { CompactionPlan } from "../../src/log/compaction/compaction.ts";
 import { MemoryLogStore } from "../../src/log/memory/memory-log.ts";
 import type { LogEvent, PartitionLog, ReadSpec, TailRead } from "../../src/log/partition-log.ts";
 import type { Batch } from "../../src/log/types.ts";
@@ -78,7 +78,7 @@ export class TestLog {
       deleteRetentionMs: RETENTION_MS,
       purgeLimit: log.highWatermark,
       keysMax: 1000,
-      producers: lastOffsetsOf(log.producers.entries),
+      producers: { unpacked: log.producers.unpacked, blocks: log.producers.blocks },
       ...plan,
     };
     let from = log.logStartOffset;

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { EpochEntry } from "../../src/log/store/epoch-cache.ts";
 import type { PartitionLog } from "../../src/log/partition-log.ts";
-import type { ProducerEntry } from "../../src/log/producers/producer-state.ts";
+import type { ProducerEntry } from "../../src/log/producers/producer-entry.ts";
 import type { AbortedTransaction, Batch } from "../../src/log/types.ts";
 
 /** A log modelled as an array. Epochs and producers are copied from the real classes, which have their own tests. */

@@ -7,6 +7,7 @@ import { ReadFiles } from "../../src/sqlite/reading/read-files.ts";
 import { readDirectoryIdentity } from "../../src/sqlite/recovery/directory-identity.ts";
 import type { OpenedDirectory } from "../../src/sqlite/transfer/messages.ts";
 import { openHere } from "./open-here.ts";
+import { extentsIn } from "../../src/sqlite/reading/plan-extents.ts";
 
 export interface AcknowledgedBatch {
   readonly key: string;
@@ -40,7 +41,12 @@ export function findLosses(dir: string, history: readonly Acknowledged[]): strin
     if (released) for (const offset of released.offsets) required.delete(`${released.key}@${offset}`);
   }
   const checksums = readChecksums(opened);
-  const producers = new Map(opened.logs.map((log) => [log.descriptor.key as string, new ProducerState(log.producers)]));
+  const producers = new Map(
+    opened.logs.map((log) => [
+      log.descriptor.key as string,
+      new ProducerState(log.producers, () => {}, { blocks: log.producerBlocks ?? [] }),
+    ]),
+  );
   for (const [name, { key, meta, checksum }] of required) {
     const retry = producers.get(key)?.check(meta);
     if (checksums.get(name) !== checksum) losses.push(`batch ${name} is missing`);
@@ -58,7 +64,9 @@ function readChecksums({ layouts, files }: OpenedDirectory): Map<string, number>
   const checksums = new Map<string, number>();
   const reader = new ReadFiles();
   try {
-    for (const { key, partitionId, logStart, extents } of layouts) {
+    for (const layout of layouts) {
+      const { key, partitionId, logStart } = layout;
+      const extents = extentsIn(layout, 0, Infinity);
       const located = extents.map((extent) => ({ ...extent, path: paths.get(extent.fileNo) ?? "a missing file" }));
       for (const [row] of reader.batches(partitionId, located, logStart, Infinity))
         checksums.set(`${key}@${row.base_offset}`, crc32(row.bytes));

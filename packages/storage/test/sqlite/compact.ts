@@ -12,7 +12,7 @@ export async function compact(store: TestStore, log: PartitionLog, upTo: number,
     deleteRetentionMs: 100,
     purgeLimit: log.highWatermark,
     keysMax: 1000,
-    producers: new Map(),
+    producers: { unpacked: [], blocks: [] },
   };
   for (let from = log.logStartOffset; ;) {
     const result = await store.query((id) => log.clean(id, { run, plan, from }));

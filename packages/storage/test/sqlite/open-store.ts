@@ -12,10 +12,11 @@ import {
   type LogEvent,
   type LogKey,
   QueuedStore,
+  type QueuedStoreOptions,
 } from "@vitrine/storage/log";
 import { openSqliteDisk, type SqliteDisk, type SqliteDiskOptions } from "../../src/sqlite/index.ts";
 
-export type TestOptions = Partial<SqliteDiskOptions> & { readonly tailBytesMax?: number };
+export type TestOptions = Partial<SqliteDiskOptions> & QueuedStoreOptions;
 
 const TOPIC = "AAAAAAAAAAAAAAAAAAAAAQ";
 
@@ -58,10 +59,10 @@ export class TestStore {
   #waiting: (() => void)[] = [];
   #lastId = 0;
 
-  private constructor(disk: SqliteDisk, logger: string[], tailBytesMax: number) {
+  private constructor(disk: SqliteDisk, logger: string[], options: QueuedStoreOptions) {
     this.disk = disk;
     this.logger = logger;
-    this.store = new QueuedStore(this.#counted(disk), { tailBytesMax });
+    this.store = new QueuedStore(this.#counted(disk), { tailBytesMax: 0, ...options });
     this.store.onEvent((event) => this.events.push(event));
   }
 
@@ -83,7 +84,7 @@ export class TestStore {
       ...options,
       logger: (_level, message) => logger.push(message),
     });
-    return new TestStore(disk, logger, options.tailBytesMax ?? 0);
+    return new TestStore(disk, logger, options);
   }
 
   /** Waits for the next report, or returns immediately if none is pending. */

@@ -11,8 +11,10 @@
 import { type BatchMetadata, Offset } from "@vitrine/core";
 import type { AbortedTransaction, Batch, OffsetRange } from "../types.ts";
 import { KeyOffsets } from "./key-offsets.ts";
-import type { ProducerEntry } from "../producers/producer-state.ts";
+import type { ProducerEntry } from "../producers/producer-entry.ts";
 import { transactionMarkerIn } from "../producers/transaction-marker.ts";
+import type { StoredProducerBlock } from "../producers/producer-block.ts";
+import { ProducerTable } from "../producers/producer-table.ts";
 
 /** Bit 6 of the batch attributes: the base timestamp is the time at which the batch's tombstones expire. */
 const DELETE_HORIZON = 0x40;
@@ -55,22 +57,15 @@ export interface CompactionPlan {
   readonly purgeLimit: Offset;
   /** The capacity of the key map. When it is full, the run ends there and the next one continues. */
   readonly keysMax: number;
-  /**
-   * For each known producer id, the last offset of the batch from which a replica learns its epoch and sequence number.
-   */
-  readonly producers: ReadonlyMap<number, Offset>;
+  /** The log's producer state. A replica learns each producer's epoch and sequence number from its last batch. */
+  readonly producers: { readonly unpacked: readonly ProducerEntry[]; readonly blocks: readonly StoredProducerBlock[] };
 }
 
-/** The offset of each producer's last batch in its current epoch, or of the marker that began that epoch. */
-export function lastOffsetsOf(entries: readonly ProducerEntry[]): Map<number, Offset> {
-  const offsets = new Map<number, Offset>();
-  for (const { producerId, producerEpoch, batches, markers } of entries) {
-    const batch = batches.at(-1);
-    const marker = batch?.producerEpoch === producerEpoch ? undefined : markers.at(-1);
-    const offset = marker?.offset ?? batch?.lastOffset;
-    if (offset !== undefined) offsets.set(producerId, offset);
-  }
-  return offsets;
+/** The offset of a producer's last batch in its current epoch, or of the marker that began that epoch. */
+function lastOffsetOf({ producerEpoch, batches, markers }: ProducerEntry): Offset | undefined {
+  const batch = batches.at(-1);
+  const marker = batch?.producerEpoch === producerEpoch ? undefined : markers.at(-1);
+  return marker?.offset ?? batch?.lastOffset;
 }
 
 /** The result of filtering a batch: unchanged, removed, or replaced with these bytes. */
@@ -91,6 +86,7 @@ export interface CompactionCounts {
 export class Compaction {
   readonly #plan: CompactionPlan;
   readonly #format: RecordFormat;
+  readonly #producers: ProducerTable;
   readonly #newest: KeyOffsets;
   /** Producers with a transactional batch whose marker the filter has not reached yet. */
   readonly #inTransaction = new Set<number>();
@@ -106,6 +102,7 @@ export class Compaction {
   constructor(plan: CompactionPlan, format: RecordFormat) {
     this.#plan = plan;
     this.#format = format;
+    this.#producers = new ProducerTable(plan.producers.unpacked, plan.producers.blocks, () => {});
     this.#newest = new KeyOffsets(plan.keysMax);
     this.#mappedTo = plan.dirtyFrom;
   }
@@ -220,7 +217,8 @@ export class Compaction {
   #mustRetain({ producerId, baseOffset, lastOffset }: BatchMetadata): boolean {
     if (baseOffset > 0 && baseOffset === this.#leaderEpoch.startOffset) return true;
     if (lastOffset + 1 === this.#plan.highWatermark) return true;
-    return producerId >= 0 && this.#plan.producers.get(producerId) === lastOffset;
+    const entry = producerId < 0 ? null : this.#producers.get(producerId);
+    return entry !== null && lastOffsetOf(entry) === lastOffset;
   }
 }
 

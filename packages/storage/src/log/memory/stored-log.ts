@@ -2,12 +2,13 @@
 import { invariant, Offset } from "@vitrine/core";
 import type { LogDescriptor, LogKey, ReadSpec } from "../partition-log.ts";
 import { abortedAfter } from "../producers/aborted-transactions.ts";
-import type { ProducerEntry } from "../producers/producer-state.ts";
+import type { ProducerEntry } from "../producers/producer-entry.ts";
 import type { EpochEntry } from "../store/epoch-cache.ts";
 import type { LoadedLog, LogOp } from "../store/log-op.ts";
 import type { AbortedTransaction, Batch, OffsetRange } from "../types.ts";
 import { replaced } from "./memory-cleaner.ts";
 import { rangesWithin, withoutRange } from "../store/offset-ranges.ts";
+import type { StoredProducerBlock } from "../producers/producer-block.ts";
 
 export interface StoredLog {
   descriptor: LogDescriptor;
@@ -19,6 +20,7 @@ export interface StoredLog {
   batches: Batch[];
   epochs: readonly EpochEntry[];
   producers: Map<number, ProducerEntry>;
+  producerBlocks: readonly StoredProducerBlock[];
   aborted: readonly AbortedTransaction[];
   /** Injected damage: the batches in these ranges cannot be read. */
   damaged: readonly OffsetRange[];
@@ -35,6 +37,7 @@ export function emptyStoredLog(descriptor: LogDescriptor): StoredLog {
     batches: [],
     epochs: [],
     producers: new Map(),
+    producerBlocks: [],
     aborted: [],
     damaged: [],
   };
@@ -59,6 +62,7 @@ export function loadedLog(log: StoredLog): LoadedLog {
     cleanings,
     epochs,
     producers,
+    producerBlocks: log.producerBlocks,
     ...storedLogSize(log),
   };
 }
@@ -112,6 +116,9 @@ export function applyLogOp(log: StoredLog, op: Extract<LogOp, { key: LogKey }>):
     case "producers":
       for (const entry of op.changed) log.producers.set(entry.producerId, entry);
       for (const id of op.removed) log.producers.delete(id);
+      return;
+    case "producer-blocks":
+      log.producerBlocks = op.blocks;
       return;
     case "aborted":
     case "remove":

@@ -51,10 +51,11 @@ describe("producer state", () => {
   });
 
   test("L38 at the limit, the least recently used producer is evicted", () => {
-    const producers = new ProducerState([], () => {}, { producersMax: 3 });
+    const producers = new ProducerState();
     const write = (producerId: number, baseOffset: number) =>
       producers.append(testBatch({ baseOffset, baseSequence: 0, producerId }).meta, Offset(0));
     for (const [offset, producerId] of [1, 2, 3, 1, 4].entries()) write(producerId, offset);
+    expect(producers.evict(1)).toBe(1);
     expect(producers.entries.map(({ producerId }) => producerId)).toEqual([3, 1, 4]);
     expect(producers.takeChanges().removed).toEqual([2]);
   });
@@ -187,9 +188,10 @@ describe("producer state", () => {
     });
 
     test("L36 L38 a producer with an open transaction is not forgotten", () => {
-      const producers = new ProducerState([], () => {}, { producersMax: 1 });
+      const producers = new ProducerState();
       producers.append(inTransaction(0, 0), Offset(0));
       producers.append(testBatch({ baseOffset: 1, baseSequence: 0, producerId: 8 }).meta, Offset(0));
+      expect(producers.evict(2)).toBe(1);
       producers.expire(0, 10);
       producers.expire(20, 10);
       expect(producers.entries.map(({ producerId }) => producerId)).toEqual([PID]);

@@ -1,56 +1,15 @@
-import { type BatchMetadata, invariant, type Offset } from "@vitrine/core";
+import type { BatchMetadata, Offset } from "@vitrine/core";
 import { type EndedTransaction, OpenTransactions } from "./open-transactions.ts";
 import type { TransactionMarker } from "./transaction-marker.ts";
+import type { StoredProducerBlock } from "./producer-block.ts";
+import type { ProducerBatch, ProducerEntry, ProducerMarker } from "./producer-entry.ts";
+import { ProducerTable } from "./producer-table.ts";
 
 /** Batches remembered per producer: as many as a client may have in flight. */
 export const PRODUCER_BATCHES_RETAINED = 5;
 /** Maximum batches stored per producer, so that a stalled high watermark cannot grow the state indefinitely. */
 const PRODUCER_BATCHES_MAX = 100;
-/**
- * Maximum producers per partition, because clients can invent any number of ids. Beyond it, the least recently used
- * producer is evicted as if it had expired.
- */
-const PRODUCERS_MAX = 100_000;
 const SEQUENCE_LAST = 0x7fff_ffff;
-
-export interface ProducerBatch {
-  readonly producerEpoch: number;
-  /** Both are -1 for a batch without sequence numbers, such as offsets that a group commits in a transaction. */
-  readonly baseSequence: number;
-  readonly lastSequence: number;
-  readonly baseOffset: Offset;
-  readonly lastOffset: Offset;
-  readonly timestampMs: number;
-}
-
-/** A producer's transaction marker. A resent marker ends no transaction. */
-export interface ProducerMarker {
-  readonly offset: Offset;
-  readonly producerEpoch: number;
-  readonly coordinatorEpoch: number;
-  readonly timestampMs: number;
-  /** The first offset of the transaction that it ended. */
-  readonly transactionFirstOffset: Offset | null;
-}
-
-export interface ProducerEntry {
-  readonly producerId: number;
-  /** The epoch of the newest batch or marker. */
-  readonly producerEpoch: number;
-  /**
-   * Oldest first: the last five below the high watermark and those above it, so that a truncation can restore the
-   * earlier state.
-   */
-  readonly batches: readonly ProducerBatch[];
-  /** Retained as far back as the batches. */
-  readonly markers: readonly ProducerMarker[];
-  /** Where its open transaction began. */
-  readonly transactionFirstOffset: Offset | null;
-  /** From the newest marker; -1 if there is none yet. */
-  readonly coordinatorEpoch: number;
-  /** The broker time of the first expiry sweep after its last use; null if it was used since the last sweep. */
-  readonly lastSeenMs: number | null;
-}
 
 export type ProducerCheck =
   | { readonly kind: "ok" }
@@ -77,17 +36,8 @@ export interface MarkerMetadata {
 
 export type MarkerCheck = "ok" | "INVALID_PRODUCER_EPOCH" | "TRANSACTION_COORDINATOR_FENCED";
 
-/** What changed since the last call of takeChanges: rows to write and rows to delete. */
-export interface ProducerChanges {
-  readonly changed: readonly ProducerEntry[];
-  readonly removed: readonly number[];
-}
-
 const OK: ProducerCheck = { kind: "ok" };
 const OUTSIDE_TRANSACTION: ProducerCheck = { kind: "error", error: "INVALID_TXN_STATE" };
-/** Shared empty values, never modified. A broker may have tens of thousands of logs without an idempotent producer. */
-const NO_ENTRIES = new Map<number, ProducerEntry>();
-const NO_IDS = new Set<number>();
 const NO_MARKERS: readonly ProducerMarker[] = [];
 /** The maximum producer epoch. It cannot be bumped, so its markers have the same epoch as their records. */
 const PRODUCER_EPOCH_LAST = 0x7fff;
@@ -102,35 +52,16 @@ export function nextSequence(sequence: number, by = 1): number {
  * The state of idempotent producers in one partition. It detects duplicates and gaps by sequence number and tracks open
  * transactions.
  */
-export class ProducerState {
+export class ProducerState extends ProducerTable {
   readonly transactions = new OpenTransactions();
-  /** Least recently used first. */
-  #entries: Map<number, ProducerEntry> = NO_ENTRIES;
-  #dirty: Set<number> = NO_IDS;
-  readonly #onChange: () => void;
-  readonly #producersMax: number;
 
   constructor(
     entries: readonly ProducerEntry[] = [],
     onChange: () => void = () => {},
-    { producersMax = PRODUCERS_MAX, highWatermark = 0 }: { producersMax?: number; highWatermark?: number } = {},
+    { blocks = [], highWatermark = 0 }: { blocks?: readonly StoredProducerBlock[]; highWatermark?: number } = {},
   ) {
-    this.#onChange = onChange;
-    this.#producersMax = producersMax;
-    if (entries.length > 0) this.#entries = new Map(entries.map((entry) => [entry.producerId, entry]));
+    super(entries, blocks, onChange);
     this.#findTransactions(highWatermark);
-  }
-
-  get size(): number {
-    return this.#entries.size;
-  }
-
-  get entries(): readonly ProducerEntry[] {
-    return [...this.#entries.values()];
-  }
-
-  get(producerId: number): ProducerEntry | null {
-    return this.#entries.get(producerId) ?? null;
   }
 
   /**
@@ -138,7 +69,7 @@ export class ProducerState {
    * expired.
    */
   check(meta: BatchMetadata): ProducerCheck {
-    const entry = meta.producerId < 0 ? undefined : this.#entries.get(meta.producerId);
+    const entry = meta.producerId < 0 ? undefined : this.get(meta.producerId);
     if (!entry) return OK;
     if (meta.producerEpoch < entry.producerEpoch) return { kind: "error", error: "INVALID_PRODUCER_EPOCH" };
     if (meta.isControl) return OK;
@@ -169,7 +100,7 @@ export class ProducerState {
 
   /** Whether a marker may be appended. Markers from a stale coordinator or for an earlier transaction are rejected. */
   checkMarker({ producerId, producerEpoch, coordinatorEpoch, transactionVersion }: MarkerMetadata): MarkerCheck {
-    const entry = this.#entries.get(producerId);
+    const entry = this.get(producerId);
     if (!entry) return "ok";
     if (producerEpoch < entry.producerEpoch) return "INVALID_PRODUCER_EPOCH";
     // A marker without an epoch bump belongs to the previous transaction. If none is open, it is a harmless retry
@@ -187,7 +118,7 @@ export class ProducerState {
   append(meta: BatchMetadata, highWatermark: Offset, marker: TransactionMarker | null = null): Offset | null {
     const { producerId, producerEpoch, baseOffset, isControl, isTransactional } = meta;
     if (producerId < 0) return null;
-    const before = this.#entries.get(producerId);
+    const before = this.get(producerId);
     let batches = before?.batches ?? [];
     let markers = before?.markers ?? NO_MARKERS;
     let transactionFirstOffset = before?.transactionFirstOffset ?? null;
@@ -212,8 +143,7 @@ export class ProducerState {
       if (ended !== null) this.transactions.end(producerId, { firstOffset: ended, markerOffset: baseOffset });
       transactionFirstOffset = null;
     }
-    this.#entries.delete(producerId);
-    this.#put({
+    this.putNewest({
       producerId,
       producerEpoch,
       batches,
@@ -222,7 +152,6 @@ export class ProducerState {
       coordinatorEpoch,
       lastSeenMs: null,
     });
-    if (this.#entries.size > this.#producersMax) this.#evictLeastRecentlyUsed();
     return ended;
   }
 
@@ -231,8 +160,9 @@ export class ProducerState {
    * with no entries left is dropped.
    */
   truncateFromEnd(offset: Offset, highWatermark: Offset): void {
+    this.unpackFrom(offset);
     let isChanged = false;
-    for (const entry of this.#entries.values()) {
+    for (const entry of this.unpacked) {
       const batches = entry.batches.filter((batch) => batch.lastOffset < offset);
       const markers = entry.markers.filter((marker) => marker.offset < offset);
       if (batches.length === entry.batches.length && markers.length === entry.markers.length) continue;
@@ -243,84 +173,31 @@ export class ProducerState {
       const batch = batches.at(-1);
       const marker = markers.at(-1);
       if (!batch && !marker && transactionFirstOffset === null) {
-        this.#delete(entry.producerId);
+        this.delete(entry.producerId);
         continue;
       }
       const newest = marker && (!batch || marker.offset > batch.lastOffset) ? marker : batch;
       const { producerEpoch } = newest ?? entry;
       const coordinatorEpoch = marker?.coordinatorEpoch ?? -1;
-      this.#put({ ...entry, producerEpoch, batches, markers, transactionFirstOffset, coordinatorEpoch });
+      this.update({ ...entry, producerEpoch, batches, markers, transactionFirstOffset, coordinatorEpoch });
     }
     if (isChanged) this.#findTransactions(highWatermark);
   }
 
-  clear(): void {
-    for (const producerId of this.#entries.keys()) this.#delete(producerId);
+  override clear(): void {
+    super.clear();
     this.transactions.reset([], []);
-  }
-
-  /**
-   * Drops producers that have been idle for longer than expirationMs of broker time, never record time (KAFKA-9144).
-   * Call it periodically: a producer used since the last call counts as used now. A producer with an open transaction
-   * is kept until the transaction ends.
-   */
-  expire(nowMs: number, expirationMs: number): void {
-    for (const entry of this.#entries.values()) {
-      if (entry.lastSeenMs === null) this.#put({ ...entry, lastSeenMs: nowMs });
-      else if (entry.transactionFirstOffset === null && nowMs - entry.lastSeenMs >= expirationMs)
-        this.#delete(entry.producerId);
-    }
-  }
-
-  /** Returns and clears the changes that the next write batch must persist. */
-  takeChanges(): ProducerChanges {
-    const changed: ProducerEntry[] = [];
-    const removed: number[] = [];
-    for (const producerId of this.#dirty) {
-      const entry = this.#entries.get(producerId);
-      if (entry) changed.push(entry);
-      else removed.push(producerId);
-    }
-    this.#dirty.clear();
-    return { changed, removed };
-  }
-
-  #evictLeastRecentlyUsed(): void {
-    for (const { producerId, transactionFirstOffset } of this.#entries.values()) {
-      if (transactionFirstOffset !== null) continue;
-      this.#delete(producerId);
-      return;
-    }
   }
 
   #findTransactions(highWatermark: number): void {
     const undecided: [number, Offset][] = [];
     const uncommitted: EndedTransaction[] = [];
-    for (const { producerId, transactionFirstOffset, markers } of this.#entries.values()) {
+    for (const { producerId, transactionFirstOffset, markers } of this.unpacked) {
       if (transactionFirstOffset !== null) undecided.push([producerId, transactionFirstOffset]);
       for (const { offset, transactionFirstOffset: firstOffset } of markers)
         if (offset >= highWatermark && firstOffset !== null) uncommitted.push({ firstOffset, markerOffset: offset });
     }
     this.transactions.reset(undecided, uncommitted);
-  }
-
-  #put(entry: ProducerEntry): void {
-    invariant(entry.producerId >= 0, "a producer id is required");
-    if (this.#entries === NO_ENTRIES) this.#entries = new Map();
-    this.#entries.set(entry.producerId, entry);
-    this.#markDirty(entry.producerId);
-    this.#onChange();
-  }
-
-  #markDirty(producerId: number): void {
-    if (this.#dirty === NO_IDS) this.#dirty = new Set();
-    this.#dirty.add(producerId);
-  }
-
-  #delete(producerId: number): void {
-    this.#entries.delete(producerId);
-    this.#markDirty(producerId);
-    this.#onChange();
   }
 }
 

@@ -34,6 +34,8 @@ export interface LoadedDisk {
   readonly lostMetadata?: boolean;
   /** See `LogStore.earlierIncarnations`. Default: none. */
   readonly earlierIncarnations?: readonly Uuid[];
+  /** Producer ids whose stored state was unreadable. Default 0. */
+  readonly lostProducerIds?: number;
 }
 
 export type DiskReport =

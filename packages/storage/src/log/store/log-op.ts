@@ -2,7 +2,8 @@ import type { Offset } from "@vitrine/core";
 import type { AbortedTransaction, Batch, OffsetRange } from "../types.ts";
 import type { EpochEntry } from "./epoch-cache.ts";
 import type { LogDescriptor, LogKey, QuorumStateRecord, SnapshotFile, Ticket } from "../partition-log.ts";
-import type { ProducerEntry } from "../producers/producer-state.ts";
+import type { ProducerEntry } from "../producers/producer-entry.ts";
+import type { StoredProducerBlock } from "../producers/producer-block.ts";
 
 /** One pending disk operation. Within a write batch, operations are in the order in which they were requested. */
 export type LogOp =
@@ -37,6 +38,8 @@ export type LogOp =
       readonly changed: readonly ProducerEntry[];
       readonly removed: readonly number[];
     }
+  /** All of the log's packed producers. A row of `producers` overrides the same producer in a block. */
+  | { readonly type: "producer-blocks"; readonly key: LogKey; readonly blocks: readonly StoredProducerBlock[] }
   | { readonly type: "quorum-state"; readonly state: QuorumStateRecord }
   | { readonly type: "snapshot"; readonly snapshot: SnapshotFile };
 
@@ -79,6 +82,7 @@ export interface LoadedLog {
   readonly cleanings: number;
   readonly epochs: readonly EpochEntry[];
   readonly producers: readonly ProducerEntry[];
+  readonly producerBlocks?: readonly StoredProducerBlock[];
   /** The ranges that are known to be lost without reading them, such as those of a missing file. */
   readonly damaged?: readonly OffsetRange[];
 }

@@ -95,8 +95,8 @@ export class QueuedLog implements PartitionLog {
       this.epochsChanged = true;
       queue.markStateDirty(this);
     });
-    const { highWatermark } = loaded;
-    this.producers = new ProducerState(loaded.producers, () => queue.markStateDirty(this), { highWatermark });
+    const { highWatermark, producerBlocks: blocks = [] } = loaded;
+    this.producers = new ProducerState(loaded.producers, () => queue.markStateDirty(this), { blocks, highWatermark });
     for (const range of loaded.damaged ?? []) this.markDamaged(range);
   }
 

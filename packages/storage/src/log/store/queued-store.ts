@@ -28,11 +28,14 @@ import type {
 import { type LogQueue, QueuedLog } from "./queued-log.ts";
 import { TailBudget } from "./tail-budget.ts";
 import type { SurveySpec } from "../compaction/virtual-segments.ts";
+import { ProducerBudget } from "../producers/producer-budget.ts";
 
 export interface QueuedStoreOptions {
   /** The memory limit of all tails together. Above it, the oldest durable batches of the largest tails are evicted. */
   readonly tailBytesMax?: number;
   readonly uncommittedBytesMax?: number;
+  /** Idle producers are packed once all logs together have more unpacked ones. */
+  readonly unpackedProducersMax?: number | undefined;
   /**
    * Computes the max timestamp of a batch whose header has none. -1 = no record has one, which is assumed if this
    * option is omitted.
@@ -74,6 +77,7 @@ export class QueuedStore implements LogStore {
   readonly cleanShutdown: boolean;
   readonly earlierIncarnations: readonly Uuid[];
   readonly lostMetadata: boolean;
+  readonly producerBudget: ProducerBudget;
   readonly #disk: LogDisk;
   readonly #tails: TailBudget;
   readonly #uncommittedBytesMax: number;
@@ -132,6 +136,8 @@ export class QueuedStore implements LogStore {
     this.#quorumState = loaded.quorumState;
     this.#snapshot = loaded.snapshot;
     for (const log of loaded.logs) this.#logs.set(log.descriptor.key, new QueuedLog(this.#queue, log));
+    this.producerBudget = new ProducerBudget(loaded.lostProducerIds ?? 0, options.unpackedProducersMax);
+    for (const log of this.#logs.values()) this.producerBudget.count(log);
     disk.onReport((report) => this.#onReport(report));
   }
 
@@ -197,6 +203,7 @@ export class QueuedStore implements LogStore {
     if (!log) return;
     this.#logs.delete(key);
     this.#tails.removed(log);
+    this.producerBudget.remove(log);
     this.#dirtyState.delete(log);
     this.#ops.push({ type: "remove", key });
   }
@@ -243,14 +250,19 @@ export class QueuedStore implements LogStore {
     // High watermarks alone do not trigger a write, because a stale one is always safe.
     const isUrgent = this.#ops.length > 0 || (options.checkpoint === true && this.#dirtyState.size > 0);
     if (!isUrgent && !this.#hasChangedEpochs()) return this.#lastTicket;
+    const { wallMs } = options;
+    this.#wallMs = wallMs ?? this.#wallMs;
+    for (const log of this.#dirtyState) {
+      if (this.#logs.get(log.descriptor.key) === log) this.producerBudget.count(log);
+      else this.#dirtyState.delete(log);
+    }
+    this.producerBudget.enforce(this.#wallMs);
     for (const log of this.#dirtyState) this.#collectState(log);
     this.#dirtyState.clear();
     const ticket = this.nextTicket;
     this.#lastTicket = ticket;
     const logs = [...this.#touched];
     for (const log of logs) log.submitted(ticket);
-    const { wallMs } = options;
-    this.#wallMs = wallMs ?? this.#wallMs;
     const ops =
       this.#hasMissingTimestamps && wallMs !== undefined ? this.#ops.map((op) => withTime(op, wallMs)) : this.#ops;
     const writeBatch = { ticket, ops, bytes: this.#opBytes };
@@ -298,9 +310,9 @@ export class QueuedStore implements LogStore {
 
   #collectState(log: QueuedLog): void {
     const { key } = log.descriptor;
-    if (this.#logs.get(key) !== log) return;
     if (log.epochsChanged) this.#ops.push({ type: "epochs", key, entries: log.epochs.entries });
-    const { changed, removed } = log.producers.takeChanges();
+    const { changed, removed, blocks } = log.producers.takeChanges();
+    if (blocks) this.#ops.push({ type: "producer-blocks", key, blocks });
     if (changed.length > 0 || removed.length > 0) this.#ops.push({ type: "producers", key, changed, removed });
     if (log.highWatermarkChanged) this.#ops.push({ type: "high-watermark", key, offset: log.highWatermark });
     log.epochsChanged = false;

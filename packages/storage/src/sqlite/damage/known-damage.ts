@@ -10,6 +10,8 @@ import type { Shards } from "../files/shards.ts";
 import { ReadFiles } from "../reading/read-files.ts";
 import { layoutOf, type LogState } from "../writing/log-state.ts";
 import { checkRange } from "./check-range.ts";
+import { extentsIn } from "../reading/plan-extents.ts";
+import { type Segment, segmentsIn } from "../writing/segments.ts";
 
 /** Maximum ranges stored per log. The scrub rediscovers the others. */
 const RANGES_MAX = 256;
@@ -50,7 +52,7 @@ export class KnownDamage {
   }
 
   /** Returns the damage in the remembered ranges, and in sealed files that are missing, unreadable or outdated. */
-  load(logs: ReadonlyMap<string, LogState>): RangesByLog {
+  load(logs: ReadonlyMap<string, LogState>, liveFileNos: Iterable<number>): RangesByLog {
     const stored = readDispensableJsonFile(this.#path);
     const remembered = new Map(typeof stored === "string" ? [] : (stored as { logs: [string, OffsetRange[]][] }).logs);
     const shards = this.#shards;
@@ -61,9 +63,15 @@ export class KnownDamage {
         ({ path }, at, all) => at >= all.length - OPENED_FILES_MAX || existsSync(rollbackJournalPath(path)),
       );
       const commits = new Map(opened.map(({ fileNo }) => [fileNo, shards.sealedCommits(fileNo)]));
+      const suspects = [...liveFileNos].filter((fileNo) => commits.has(fileNo) || !shards.files.has(fileNo));
+      const mayBeDamaged = ({ packed }: Segment) =>
+        !packed || suspects.some((fileNo) => fileNo >= packed.lowestFileNo && fileNo <= packed.highestFileNo);
       for (const [key, log] of logs) {
         for (const range of remembered.get(key) ?? []) this.#check(files, log, range);
-        for (const { fileNo, fileCommits, fromOffset, untilOffset } of log.segments) {
+        for (const { packed, fromOffset, untilOffset } of log.segments)
+          if (packed && !packed.block.bytes)
+            this.#check(files, log, { from: Offset(fromOffset), upTo: Offset(untilOffset) });
+        for (const { fileNo, fileCommits, fromOffset, untilOffset } of segmentsIn(log.segments.filter(mayBeDamaged))) {
           if (shards.files.has(fileNo) && (commits.get(fileNo) ?? Infinity) >= fileCommits) continue;
           this.#check(files, log, { from: Offset(fromOffset), upTo: Offset(untilOffset) });
           // A truncated or outdated file lacks its end, which the first check may not reach.
@@ -83,7 +91,10 @@ export class KnownDamage {
   #check(files: ReadFiles, log: LogState, range: OffsetRange): void {
     const { key } = log.descriptor;
     const upTo = Math.min(range.upTo, log.logEnd);
-    const extents = layoutOf(log).extents.map((extent) => ({ ...extent, path: this.#shards.pathOf(extent.fileNo) }));
+    const extents = extentsIn(layoutOf(log), range.from, upTo).map((extent) => ({
+      ...extent,
+      path: this.#shards.pathOf(extent.fileNo),
+    }));
     for (let from: number = range.from; from < upTo;) {
       const { damage, next } = checkRange(files, { partitionId: log.id, extents, from, upTo, maxBytes: RECHECK_BYTES });
       if (!damage) return;

@@ -17,6 +17,8 @@ const COLUMNS = {
   aborted_transactions: "partition_id last_offset first_offset producer_id last_stable_offset".split(" "),
   leader_epochs: "partition_id epoch start_offset".split(" "),
   producers: "partition_id producer_id producer_epoch last_seen_ms batches transaction_first_offset markers".split(" "),
+  packed_state: "partition_id segment_bytes segments producers".split(" "),
+  packed_epochs: "partition_id bytes".split(" "),
   quorum_state: "id leader_epoch leader_id voted_id voted_directory_id".split(" "),
   snapshots: "end_offset epoch bytes".split(" "),
 };
@@ -88,7 +90,7 @@ export function verifiedRow<Row extends object>(table: CheckedTable, row: Row): 
   throw new CorruptData(`a row of the table ${table} has a wrong checksum`);
 }
 
-function valuesOf(table: CheckedTable, row: object): Value[] {
+export function valuesOf(table: CheckedTable, row: object): Value[] {
   return COLUMNS[table].map((column) => (Reflect.get(row, column) as Value | undefined) ?? null);
 }
 

@@ -6,15 +6,8 @@ import type { LogDescriptor } from "@vitrine/storage/log";
 import { floorOf } from "../writing/truncate-log.ts";
 import { METADATA_SHARD } from "./file-names.ts";
 import type { SpaceReclaimer } from "./space-reclaimer.ts";
-import { loadSideTables } from "../recovery/load-logs.ts";
-import {
-  type LogState,
-  mergeSegments,
-  NO_SIDE_TABLES,
-  extentOf,
-  type Segment,
-  tailAsSegment,
-} from "../writing/log-state.ts";
+import { loadSideTables, rowsOf, SIDE_TABLES } from "../recovery/load-logs.ts";
+import { type LogState, NO_SIDE_TABLES, extentOf, tailAsSegment } from "../writing/log-state.ts";
 import type { ResolvedOptions } from "../options.ts";
 import { type OpWriter, removeRows, saveWholeLog } from "../writing/op-writer.ts";
 import { copyBatch, saveAborted } from "../writing/replace-batches.ts";
@@ -25,9 +18,14 @@ import { DamagedRange, type ExtentReader } from "../reading/extent-reader.ts";
 import { ReadFiles } from "../reading/read-files.ts";
 import type { BatchRow } from "../reading/read-statements.ts";
 import type { Damage } from "../transfer/messages.ts";
+import { prepareSave, valuesOf } from "../damage/row-checksums.ts";
+import { mergeSegments, type Segment, segmentInFile, unpackRange } from "../writing/segments.ts";
+import { moveBlocks } from "./state-packing.ts";
 
 /** Maximum bytes per copy-forward step, which bounds the delay for commits. */
 const COPY_STEP_BYTES = 1024 * 1024;
+/** The least that a segment counts towards a step, because its log's state is written too. */
+const SEGMENT_COST_BYTES = 8 * 1024;
 
 /**
  * A file is rotated to change its journal mode only once it has reached this share of its size limit, to keep the
@@ -52,36 +50,29 @@ export function deadActiveFiles(
 ): ShardFile[] {
   const { segmentBytes, copyForwardBelow } = shards.options;
   return shards.active.filter((file) => {
-    if (file.shard === METADATA_SHARD || file.sizeBytes < segmentBytes * DEAD_FILE_SHARE) return false;
+    // The state with which a file began is not dead space: its successor would begin with as much.
+    const sizeBytes = file.sizeBytes - file.initialBytes;
+    if (file.shard === METADATA_SHARD || sizeBytes < segmentBytes * DEAD_FILE_SHARE) return false;
     const liveBytes = live.get(file.fileNo) ?? 0;
-    return (
-      liveBytes < file.sizeBytes * copyForwardBelow ||
-      reclaimer.isWorthSealing(file.createdMs, file.sizeBytes, liveBytes)
-    );
+    return liveBytes < sizeBytes * copyForwardBelow || reclaimer.isWorthSealing(file.createdMs, sizeBytes, liveBytes);
   });
 }
 
-/** Live bytes per file number. */
-export function liveBytesByFile(logs: ReadonlyMap<string, LogState>): Map<number, number> {
-  const live = new Map<number, number>();
-  for (const log of logs.values()) {
-    for (const { fileNo, sizeBytes } of log.segments) live.set(fileNo, (live.get(fileNo) ?? 0) + sizeBytes);
-    live.set(log.fileNo, (live.get(log.fileNo) ?? 0) + log.tailBytes);
-  }
-  return live;
-}
-
-/** Starts a shard's next file with a copy of its logs' state. The new file is authoritative from then on. */
+/** Starts a shard's next file with its logs' rows, which refer to their blocks. It is authoritative from then on. */
 export function rotate(shards: Shards, writer: OpWriter, old: ShardFile): void {
   const logs = [...writer.logs.values()].filter((log) => log.fileNo === old.fileNo);
-  const side = loadSideTables(old);
+  const side = SIDE_TABLES.map((table) => ({ table, rows: rowsOf(old, table) }));
   const moved = new Map<LogState, LogState>();
   shards.create(old.shard, { nextPartitionId: writer.nextPartitionId }, (db, fileNo) => {
     const statements = prepareStatements(db);
     for (const log of logs) {
       const next = inFile(log, fileNo, old);
       moved.set(log, next);
-      saveWholeLog({ statements }, next, side.get(log.id) ?? NO_SIDE_TABLES);
+      saveWholeLog({ statements }, next, NO_SIDE_TABLES);
+    }
+    for (const { table, rows } of side) {
+      const save = prepareSave(db, table);
+      for (const row of rows) save.run(...valuesOf(table, row));
     }
   });
   for (const [log, next] of moved) {
@@ -124,7 +115,7 @@ export function moveLogs(
 }
 
 /**
- * Copies up to COPY_STEP_BYTES of live batches out of a sealed file that is mostly dead or is selected as `emptied`.
+ * Copies up to COPY_STEP_BYTES of live data out of a sealed file that is mostly dead or is selected as `emptied`.
  * Returns false if there is no such file.
  */
 export function copyForwardStep(
@@ -141,15 +132,15 @@ export function copyForwardStep(
   writer.done.clear();
   try {
     for (const log of writer.logs.values()) {
+      budget -= moveBlocks(shards, writer, log, entry.fileNo, budget);
       if (budget <= 0) break;
-      const at = log.segments.findIndex((segment) => segment.fileNo === entry.fileNo);
-      const segment = log.segments[at];
+      const segment = segmentInFile(log.segments, entry.fileNo);
       if (!segment) continue;
       try {
         const batches = batchesOf(files.reader(log.id, { ...extentOf(segment), path: entry.path }), segment, budget);
         writer.markChanged(log);
-        copySegment(shards, log, at, batches);
-        budget -= batches.sizeBytes;
+        copySegment(shards, log, segment, batches);
+        budget -= Math.max(batches.sizeBytes, SEGMENT_COST_BYTES);
       } catch (error) {
         if (!(error instanceof DamagedRange)) throw error;
         // The next step skips this file.
@@ -196,10 +187,9 @@ function batchesOf(source: ExtentReader, segment: Segment, budget: number): Segm
 function copySegment(
   shards: Shards,
   log: LogState,
-  at: number,
+  segment: Segment,
   { rows, sizeBytes, until, aborted }: SegmentStart,
 ): void {
-  const segment = log.segments[at]!;
   const target = shards.activeFile(log.fileNo);
   const { statements } = target;
   let newest = -1;
@@ -229,11 +219,11 @@ function copySegment(
   };
   const rest = { ...segment, fromOffset: until, sizeBytes: Math.max(1, segment.sizeBytes - sizeBytes) };
   const parts = until === segment.untilOffset ? [copy] : [copy, rest];
-  log.segments = mergeSegments([
-    ...log.segments.slice(0, at),
-    ...parts.filter((part) => part.sizeBytes > 0),
-    ...log.segments.slice(at + 1),
-  ]);
+  log.segments = mergeSegments(
+    unpackRange(log.segments, segment.fromOffset, segment.untilOffset).flatMap((other) =>
+      other.fromOffset === segment.fromOffset ? parts.filter((part) => part.sizeBytes > 0) : [other],
+    ),
+  );
 }
 
 function worthEmptying(shards: Shards, live: ReadonlyMap<number, number>, emptied: number | null): FileEntry | null {

@@ -39,8 +39,8 @@ export const LOG_FILE_GLOBS = [
   "backup-reply",
 ].map((name) => `${name}*`);
 
-/** On-disk format that this version writes. Format 2 adds staging.db, and format 3 adds row checksums. */
-export const FORMAT_VERSION = 3;
+/** On-disk format that this version writes. Format 2 adds staging.db, 3 row checksums, and 4 packed state. */
+export const FORMAT_VERSION = 4;
 
 /**
  * Maximum active shards, each of which costs an fsync per commit and three file descriptors. Further retention classes

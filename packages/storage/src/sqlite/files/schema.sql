@@ -1,6 +1,6 @@
 -- One data file of a node's log directory. To inspect it, run `sqlite3 -readonly <file>` and start with v_partitions.
--- The newest file of a retention class holds the authoritative state of its partitions. Older files hold only batches
--- and a stale copy of the rest. A `checksum` column covers the other columns of its row.
+-- The newest file of a retention class holds the authoritative state of its partitions. Older files hold batches,
+-- blocks and a stale copy of the rest. A `checksum` column covers the other columns of its row.
 
 -- One row that describes this file. `commits` increases with every transaction and is compared with the durable marker
 -- at start-up.
@@ -113,6 +113,33 @@ CREATE TABLE producers (
   PRIMARY KEY (partition_id, producer_id)
 ) STRICT, WITHOUT ROWID;
 
+-- A log's older segments and idle producers, in a compact binary form. A block is never changed, and a new file does
+-- not copy it.
+CREATE TABLE blocks (
+  partition_id INTEGER NOT NULL,
+  kind TEXT NOT NULL,
+  id INTEGER NOT NULL,
+  bytes BLOB NOT NULL,
+  UNIQUE (partition_id, kind, id)
+) STRICT;
+
+-- The blocks that complete a log's rows in `segments` and `producers`, as JSON arrays. Each element starts with
+-- [block id, size, CRC-32, numbers of the files that have a copy], and then describes the part that is in use.
+CREATE TABLE packed_state (
+  partition_id INTEGER PRIMARY KEY,
+  segment_bytes INTEGER NOT NULL,
+  segments TEXT NOT NULL,
+  producers TEXT NOT NULL,
+  checksum INTEGER
+) STRICT;
+
+-- The epochs before those in `leader_epochs`, if a log has many.
+CREATE TABLE packed_epochs (
+  partition_id INTEGER PRIMARY KEY,
+  bytes BLOB NOT NULL,
+  checksum INTEGER
+) STRICT;
+
 -- Only metadata.db fills the next two: this node's vote, and the newest snapshot of the cluster's metadata.
 CREATE TABLE quorum_state (
   id INTEGER PRIMARY KEY CHECK (id = 1),
@@ -132,7 +159,8 @@ CREATE TABLE snapshots (
 
 CREATE VIEW v_partitions AS
   SELECT topic_name, partition, log_start, log_end, high_watermark, log_end - log_start AS records_at_most,
-    tail_bytes + coalesce((SELECT sum(size_bytes) FROM segments WHERE partition_id = p.id), 0) AS size_bytes,
+    tail_bytes + coalesce((SELECT sum(size_bytes) FROM segments WHERE partition_id = p.id), 0)
+      + coalesce((SELECT segment_bytes FROM packed_state WHERE partition_id = p.id), 0) AS size_bytes,
     CASE WHEN max_timestamp_ms < 0 THEN NULL ELSE datetime(max_timestamp_ms / 1000, 'unixepoch') END AS newest_record,
     retention_class, log_key
   FROM partitions AS p ORDER BY topic_name, partition;

@@ -13,7 +13,16 @@ const ADDED_COLUMNS = [
   ["producers", "markers", "TEXT"],
   ["segments", "aborted_from", "INTEGER"],
 ] as const;
-const ABORTED_TABLE = /CREATE TABLE aborted_transactions[^;]*;/;
+const FORMAT_4_TABLES = ["blocks", "packed_state", "packed_epochs"];
+
+function definitionOf(name: string): string {
+  return new RegExp(`CREATE \\w+ ${name} [^;]*;`).exec(SCHEMA)![0];
+}
+
+/** Any of the tables counts, so that one damaged name does not make the file look like one of an earlier format. */
+export function hasPackedTables(db: Database.Database): boolean {
+  return db.prepare("SELECT 1 FROM sqlite_schema WHERE name IN (?, ?, ?)").get(...FORMAT_4_TABLES) !== undefined;
+}
 
 /** Brings any file of format 1 to that format's final tables. Each step can be repeated after a crash. */
 export function completeFormat1(db: Database.Database): void {
@@ -23,18 +32,22 @@ export function completeFormat1(db: Database.Database): void {
     const known = db.prepare<[string], string>("SELECT name FROM pragma_table_info(?)").pluck().all(table);
     if (!known.includes(column)) db.exec(`ALTER TABLE ${table} ADD COLUMN ${column} ${type}`);
   }
-  if (!tables.includes("aborted_transactions")) db.exec(ABORTED_TABLE.exec(SCHEMA)![0]);
+  if (!tables.includes("aborted_transactions")) db.exec(definitionOf("aborted_transactions"));
 }
 
 /** For active files only: sealed files are never written, so they keep their format. */
 export function upgradeFormat(db: Database.Database): void {
+  if (hasPackedTables(db)) return;
   const columns = db.prepare<[], string>("SELECT name FROM pragma_table_info('meta')").pluck().all();
-  if (columns.includes("checksum")) return;
   db.transaction(() => {
+    db.exec("DROP VIEW IF EXISTS v_partitions");
+    for (const name of [...FORMAT_4_TABLES, "v_partitions"]) db.exec(definitionOf(name));
     if (!columns.includes("staged_sequence"))
       db.exec("ALTER TABLE meta ADD COLUMN staged_sequence INTEGER NOT NULL DEFAULT 0");
-    db.exec("ALTER TABLE segments ADD COLUMN file_commits INTEGER NOT NULL DEFAULT 0");
-    addChecksums(db);
-    db.exec("UPDATE meta SET format_version = 3");
+    if (!columns.includes("checksum")) {
+      db.exec("ALTER TABLE segments ADD COLUMN file_commits INTEGER NOT NULL DEFAULT 0");
+      addChecksums(db);
+    }
+    db.exec("UPDATE meta SET format_version = 4");
   })();
 }

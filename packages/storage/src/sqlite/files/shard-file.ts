@@ -81,6 +81,8 @@ export class ShardFile {
   nextPartitionId: number;
   /** This file contains its part of all staged entries up to this one. */
   stagedSequence: number;
+  /** The size after its creation; 0 if an earlier process created it. */
+  initialBytes = 0;
   readonly #pageBytes: number;
   /** The number and size of the batches inserted since the file was opened. */
   #batches = 0;
@@ -234,7 +236,9 @@ export class ShardFile {
       db.pragma(`user_version=${TIMES_VERSION}`);
       db.exec("COMMIT");
       db.pragma("wal_checkpoint(TRUNCATE)");
-      return new ShardFile(db, path, options, journal);
+      const file = new ShardFile(db, path, options, journal);
+      file.initialBytes = file.sizeBytes;
+      return file;
     });
   }
 

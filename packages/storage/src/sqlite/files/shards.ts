@@ -46,6 +46,7 @@ export class Shards {
   readonly #active = new Map<string, ShardFile>();
   readonly #activeByNo = new Map<number, ShardFile>();
   readonly #sealed = new Map<number, ShardFile>();
+  readonly #sealedBytes = new WeakMap<FileEntry, number>();
   #nextFileNo = 1;
   #pagesMax: number;
   readonly #onAdded: (file: FileEntry) => void;
@@ -248,10 +249,12 @@ export class Shards {
     return file;
   }
 
-  /** Bytes of a sealed file on disk. */
+  /** Bytes of a sealed file on disk. They are cached, because each maintenance step needs those of all files. */
   sealedBytes(fileNo: number): number {
     const entry = this.files.get(fileNo);
-    return entry ? sizeOfFile(entry.path) : 0;
+    if (!entry) return 0;
+    if (!this.#sealedBytes.get(entry)) this.#sealedBytes.set(entry, sizeOfFile(entry.path));
+    return this.#sealedBytes.get(entry)!;
   }
 
   /**

@@ -42,6 +42,12 @@ export interface SegmentRow {
   readonly file_commits?: number;
 }
 
+export interface PackedStateRow {
+  readonly partition_id: number;
+  readonly segments: string;
+  readonly producers: string;
+}
+
 export interface AbortedRow {
   readonly last_offset: number;
   readonly first_offset: number;
@@ -72,7 +78,17 @@ export interface Queries {
 }
 
 /** The storage thread's prepared writes to an active file. */
-export interface Statements {
+export interface Statements extends Format3Statements {
+  readonly saveBlock: Statement<Value[]>;
+  /** Parameters: the partition id, and a JSON array with the kind and id of each block to keep, concatenated. */
+  readonly removeOtherBlocks: Statement<[number, string]>;
+  readonly savePackedState: RowWriter;
+  readonly removePackedState: Statement<[number]>;
+  readonly savePackedEpochs: RowWriter;
+  readonly removePackedEpochs: Statement<[number]>;
+}
+
+interface Format3Statements {
   readonly insertBatch: Statement<Value[]>;
   readonly savePartition: RowWriter;
   readonly updatePartition: Statement<Value[]>;
@@ -103,6 +119,20 @@ export const SELECT_ABORTED = `SELECT * FROM aborted_transactions
   WHERE partition_id = +? AND last_offset >= +? AND last_offset < +? ORDER BY last_offset`;
 
 export function prepareStatements(db: Database): Statements {
+  return {
+    ...prepareFormat3Statements(db),
+    saveBlock: db.prepare("INSERT OR REPLACE INTO blocks (partition_id, kind, id, bytes) VALUES (?, ?, ?, ?)"),
+    removeOtherBlocks: db.prepare(
+      "DELETE FROM blocks WHERE partition_id = ? AND kind || id NOT IN (SELECT value FROM json_each(?))",
+    ),
+    savePackedState: prepareSave(db, "packed_state"),
+    removePackedState: db.prepare("DELETE FROM packed_state WHERE partition_id = ?"),
+    savePackedEpochs: prepareSave(db, "packed_epochs"),
+    removePackedEpochs: db.prepare("DELETE FROM packed_epochs WHERE partition_id = ?"),
+  };
+}
+
+export function prepareFormat3Statements(db: Database): Format3Statements {
   return {
     insertBatch: db.prepare(
       `INSERT INTO batches (partition_id, base_offset, last_offset, leader_epoch, max_timestamp_ms, record_count, size_bytes, crc, bytes)

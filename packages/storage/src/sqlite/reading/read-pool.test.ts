@@ -11,7 +11,7 @@ test("reader threads that keep exiting are restarted again after a cooldown", as
   const pool = new ReadPool(1, new SharedArrayBuffer(8), "reader", new URL("data:text/javascript,process.exit(1)"));
   const key = "t-0" as LogKey;
   const extent = { fileNo: 1, fromOffset: 0, untilOffset: Infinity, maxTimestampMs: 0, sizeBytes: 0, abortedFrom: 0 };
-  pool.update([{ key, partitionId: 1, logStart: 0, extents: [extent] }], [{ fileNo: 1, path: "data.db" }]);
+  pool.update([{ key, partitionId: 1, logStart: 0, segments: [], tail: extent }], [{ fileNo: 1, path: "data.db" }]);
   const read = () =>
     new Promise<DiskReport>((resolve) => {
       pool.onReport(resolve);

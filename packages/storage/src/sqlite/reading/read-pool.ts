@@ -30,6 +30,7 @@ import { ShortLivedGarbage } from "../transfer/shared-garbage.ts";
 import { fromTransferred } from "../transfer/transferred-batches.ts";
 import { damageReport } from "../damage/damage-report.ts";
 import { missingFileName } from "../files/file-names.ts";
+import { extentsIn, readEnd, timeRetentionEnd } from "./plan-extents.ts";
 
 /**
  * Threads that exit are replaced up to this many times. Beyond that, the cause is one that a new thread will not fix
@@ -127,7 +128,10 @@ export class ReadPool {
       this.#dispatch(0, key, () => {
         const layout = this.#layouts.get(key);
         if (!layout) return removed(0, key);
-        const extents = this.#extents(layout, range.from, range.upTo);
+        const end = Math.min(range.upTo, readEnd(layout, range.from, range.maxBytes));
+        const extents = this.#extents(layout, range.from, end);
+        // The step stops before the tail, but reports the log's end from it.
+        if (end < range.upTo) extents.push(...this.#extents(layout, layout.tail.fromOffset, Infinity));
         return { type: "check", id: 0, key, partitionId: layout.partitionId, extents, ...range };
       });
     });
@@ -152,7 +156,7 @@ export class ReadPool {
   }
 
   read(id: number, key: LogKey, spec: ReadSpec): void {
-    const { from, upTo, maxBytes, includesAborted = false, isForRepair = false, holds } = spec;
+    const { from, maxBytes, includesAborted = false, isForRepair = false, holds } = spec;
     const transfers = holds !== undefined;
     const plan = (): FileRequest | DiskReport => {
       const layout = this.#layouts.get(key);
@@ -164,6 +168,7 @@ export class ReadPool {
           error: "OFFSET_OUT_OF_RANGE",
           reason: `offset ${from} of ${key} was deleted`,
         };
+      const upTo = Math.min(spec.upTo, readEnd(layout, from, maxBytes));
       const extents = this.#extents(layout, from, upTo, includesAborted && !isForRepair);
       const { partitionId } = layout;
       return {
@@ -217,7 +222,7 @@ export class ReadPool {
       const layout = this.#layouts.get(key);
       if (!layout) return { type: "kept", id, offset: null };
       const { partitionId, logStart: from } = layout;
-      const extents = this.#extents(layout, from, Infinity);
+      const extents = this.#extents(layout, from, timeRetentionEnd(layout, sinceMs));
       return { type: "time-retention", id, key, partitionId, extents, from, sinceMs };
     });
   }
@@ -320,15 +325,9 @@ export class ReadPool {
     callback?.(step);
   }
 
-  /** `withMarkers` adds later extents that hold abort markers of transactions which began before `upTo`. */
   #extents(layout: LogLayout, from: number, upTo: number, withMarkers = false): (Extent & { path: string })[] {
-    const extents: (Extent & { path: string })[] = [];
-    for (const extent of layout.extents) {
-      const path = this.#paths.get(extent.fileNo) ?? missingFileName(extent.fileNo);
-      const isWanted = extent.fromOffset < upTo || (withMarkers && extent.abortedFrom < upTo);
-      if (extent.untilOffset > from && isWanted) extents.push({ ...extent, path });
-    }
-    return extents;
+    const pathOf = (fileNo: number) => this.#paths.get(fileNo) ?? missingFileName(fileNo);
+    return extentsIn(layout, from, upTo, withMarkers).map((extent) => ({ ...extent, path: pathOf(extent.fileNo) }));
   }
 
   #onResponse(message: FromReader): void {

@@ -113,7 +113,7 @@ function inspect(dir: string, hasPeers: boolean): InspectedDirectory {
     usable
       .values()
       .flatMap(({ logs }) => logs ?? [])
-      .flatMap(({ segments }) => segments.map(({ fileNo }) => fileNo)),
+      .flatMap(({ segments }) => segments.map(({ fileNo, packed }) => packed?.highestFileNo ?? fileNo)),
   );
   const shardsMissingHead = new Set(unreadable.map(({ shard }) => shardTag(shard)));
   const lostFiles: LostFile[] = unreadable.map(({ fileNo, shard, path, meta }) => {

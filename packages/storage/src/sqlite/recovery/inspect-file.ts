@@ -8,9 +8,11 @@ import { reading } from "../disk/read-errors.ts";
 import { rollbackJournalPath } from "../files/file-names.ts";
 import { openReadOnly } from "../files/open-existing.ts";
 import type { FileEntry } from "../files/shards.ts";
-import { type MetaRow, prepareStatements } from "../files/statements.ts";
+import { type MetaRow, prepareFormat3Statements, prepareStatements } from "../files/statements.ts";
 import type { LogState, SideTables } from "../writing/log-state.ts";
-import { loadSideTables, rowsOf, statesIn } from "./load-logs.ts";
+import { hasTable, loadSideTables, rowsOf, SIDE_TABLES, statesIn } from "./load-logs.ts";
+import { hasPackedTables } from "../files/schema.ts";
+import { verifyOwnBlocks } from "./load-blocks.ts";
 
 /** In SQLite's header. Above 2, SQLite treats the file as read-only. */
 const WRITE_VERSION_AT = 18;
@@ -59,7 +61,7 @@ export class Inspection {
   read<Result>(tables: readonly CheckedTable[], read: () => Result): Result | null {
     try {
       const result = read();
-      for (const table of tables) if (!this.#corrected.has(table)) this.#checkPages(table);
+      for (const table of tables) if (!this.#corrected.has(table) && hasTable(this.db, table)) this.#checkPages(table);
       return result;
     } catch (error) {
       if (!isDamage(error)) throw error;
@@ -113,11 +115,22 @@ function inspect<More>(
     if (Number(db.pragma("page_count", { simple: true })) <= 1 && inspection.problem === null)
       return { ...unread, isBlank: true, problem: "it has no tables" };
     const meta = inspection.read([], () => metaOf(inspection, entry));
-    const logs = inspection.read(["partitions", "segments"], () => statesIn(inspection, entry.fileNo));
-    const side = inspection.read(["leader_epochs", "producers"], () => loadSideTables(inspection));
+    const logs = inspection.read(["partitions", "segments", "packed_state"], () => {
+      // A damaged page of the schema can hide all three tables, and the logs would then lack their older segments.
+      if (meta?.format_version === 4 && !hasPackedTables(inspection.db)) throw new CorruptData("it lacks tables");
+      const states = statesIn(inspection, entry.fileNo);
+      verifyOwnBlocks(inspection.db, entry.fileNo, states, "segments");
+      return states;
+    });
+    const side = inspection.read(SIDE_TABLES, () => {
+      verifyOwnBlocks(inspection.db, entry.fileNo, logs ?? [], "producers");
+      return loadSideTables(inspection);
+    });
     // This finds a damaged name in the schema.
     if (meta && ("checksum" in meta || meta.format_version >= 3))
-      inspection.read(["meta"], () => prepareStatements(inspection.db));
+      inspection.read(["meta"], () =>
+        (hasPackedTables(inspection.db) ? prepareStatements : prepareFormat3Statements)(inspection.db),
+      );
     const file = { ...entry, isBlank: false, problem: null, meta, logs, side };
     return { ...file, more: more?.(inspection, file), problem: inspection.problem };
   } catch (error) {

@@ -4,14 +4,21 @@
  */
 import { Offset, Uuid } from "@vitrine/core";
 import type { EpochEntry, LogKey, ProducerEntry, QuorumStateRecord, SnapshotFile } from "@vitrine/storage/log";
-import type { LogState, Segment, SideTables } from "../writing/log-state.ts";
+import type { LogState, SideTables } from "../writing/log-state.ts";
 import { producerOf } from "../writing/producer-rows.ts";
 import { locking } from "../disk/foreign-locks.ts";
 import type { ShardFile } from "../files/shard-file.ts";
 import type { Shards } from "../files/shards.ts";
-import type { PartitionRow, ProducerRow, SegmentRow } from "../files/statements.ts";
+import type { PackedStateRow, PartitionRow, ProducerRow, SegmentRow } from "../files/statements.ts";
 import type { Database } from "better-sqlite3";
 import { type CheckedTable, verifiedRow } from "../damage/row-checksums.ts";
+import { hasPackedTables } from "../files/schema.ts";
+import { epochsIn } from "../writing/epoch-rows.ts";
+import { type PackedState, packedStateOf } from "../writing/log-blocks.ts";
+import type { Segment } from "../writing/segments.ts";
+import { loadBlocks } from "./load-blocks.ts";
+
+export const SIDE_TABLES = ["leader_epochs", "packed_epochs", "producers"] as const;
 
 interface StateSource {
   readonly db: Database;
@@ -25,7 +32,7 @@ export interface LoadedStates {
   readonly nextPartitionId: number;
 }
 
-/** Loads every log's state from the active files. */
+/** Loads every log's state from the active files, and the blocks to which it refers. */
 export function loadStates(shards: Shards): LoadedStates {
   const logs = new Map<string, LogState>();
   const stale: { file: ShardFile; id: number }[] = [];
@@ -43,11 +50,18 @@ export function loadStates(shards: Shards): LoadedStates {
       }
     }
   }
+  loadBlocks(logs.values(), (no) => (shards.isActive(no) ? shards.activeFile(no).db : shards.pathOf(no)));
   return { logs, stale, nextPartitionId };
+}
+
+/** Files of earlier formats lack the tables of packed state. */
+export function hasTable(db: Database, table: CheckedTable): boolean {
+  return !table.startsWith("packed_") || hasPackedTables(db);
 }
 
 /** Reads and verifies the rows of a table, or of one partition in it. */
 export function rowsOf<Row extends object>({ db, onCorrected }: StateSource, table: CheckedTable, id?: number): Row[] {
+  if (!hasTable(db, table)) return [];
   const rows =
     id === undefined
       ? db.prepare<[], Row>(`SELECT * FROM ${table}`).all()
@@ -59,16 +73,24 @@ export function rowsOf<Row extends object>({ db, onCorrected }: StateSource, tab
   });
 }
 
-/** The logs as one file describes them. */
+/** The logs as one file describes them, without the bytes of their blocks. */
 export function statesIn(file: StateSource, fileNo: number): LogState[] {
-  const rows = rowsOf<SegmentRow>(file, "segments").toSorted((a, b) => a.from_offset - b.from_offset);
-  const segments = Map.groupBy(rows, (row) => row.partition_id);
-  return rowsOf<PartitionRow>(file, "partitions").map((row) =>
-    stateOf(row, fileNo, segments.get(row.id)?.map(segmentOf) ?? []),
-  );
+  const segments = Map.groupBy(rowsOf<SegmentRow>(file, "segments"), (row) => row.partition_id);
+  const packedStates = packedStatesIn(file);
+  return rowsOf<PartitionRow>(file, "partitions").map((row) => {
+    const packed = packedStates.get(row.id);
+    const all = [...(segments.get(row.id)?.map(segmentOf) ?? []), ...(packed?.segments ?? [])];
+    all.sort((a, b) => a.fromOffset - b.fromOffset);
+    return { ...stateOf(row, fileNo, all), producerBlocks: packed?.producerBlocks ?? [] };
+  });
 }
 
-/** Epochs and producers by partition id: of every partition in a file, or of one. */
+/** By partition id. */
+export function packedStatesIn(file: StateSource): Map<number, PackedState> {
+  return new Map(rowsOf<PackedStateRow>(file, "packed_state").map((row) => [row.partition_id, packedStateOf(row)]));
+}
+
+/** Epochs and unpacked producers by partition id: of every partition in a file, or of one. */
 export function loadSideTables(file: StateSource, only?: number): Map<number, SideTables> {
   const tables = new Map<number, { epochs: EpochEntry[]; producers: ProducerEntry[] }>();
   const of = (id: number) => {
@@ -76,6 +98,8 @@ export function loadSideTables(file: StateSource, only?: number): Map<number, Si
     if (!table) tables.set(id, (table = { epochs: [], producers: [] }));
     return table;
   };
+  for (const row of rowsOf<{ partition_id: number; bytes: Buffer }>(file, "packed_epochs", only))
+    of(row.partition_id).epochs = epochsIn(row.bytes);
   const epochs = rowsOf<{ partition_id: number; epoch: number; start_offset: number }>(file, "leader_epochs", only);
   for (const row of epochs.toSorted((a, b) => a.epoch - b.epoch))
     of(row.partition_id).epochs.push({ epoch: row.epoch, startOffset: Offset(row.start_offset) });
@@ -132,6 +156,7 @@ export function stateOf(row: PartitionRow, fileNo: number, segments: Segment[]):
     maxTimestampMs: row.max_timestamp_ms,
     fileNo,
     segments,
+    producerBlocks: [],
     tailFrom: row.tail_from,
     tailBytes: row.tail_bytes,
     tailMaxTimestampMs: row.tail_max_timestamp_ms,

@@ -61,7 +61,7 @@ function readBatches(inspection: Inspection, path: string, log: LogState, from: 
   const rows: BatchRow[] = [];
   const file = inspection.read([], () => prepareReads(inspection.db));
   if (!file) return { from, upTo: from, rows };
-  const extent = { ...layoutOf(log).extents.at(-1)!, path, untilOffset: log.logEnd, sizeBytes: log.tailBytes };
+  const extent = { ...layoutOf(log).tail, path, untilOffset: log.logEnd, sizeBytes: log.tailBytes };
   try {
     for (const row of new ExtentReader(() => file, log.id, extent).batches(from, log.logEnd)) rows.push(row);
     return { from, upTo: Math.max(from, log.logEnd), rows };

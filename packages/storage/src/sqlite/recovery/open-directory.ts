@@ -23,13 +23,14 @@ import { Shards } from "../files/shards.ts";
 import { Storage } from "../writing/storage.ts";
 import { upgradeDirectoryFormat } from "./directory-identity.ts";
 import { recoverStaging } from "./recover-staging.ts";
-import { openFiles, removeStaleRows, setOrphansAside } from "./repair-layout.ts";
+import { dropUnreadableProducers, openFiles, removeStaleRows, setOrphansAside } from "./repair-layout.ts";
 import { salvageFiles } from "../salvage/salvage-files.ts";
 import { syncDirectory, syncJournals } from "./synced-files.ts";
 import { examine, type OpenOptions } from "./examine.ts";
 import { recordIncarnations } from "./incarnations.ts";
 import type { InspectedDirectory } from "./inspect-directory.ts";
 import type { LossRecord } from "./loss-record.ts";
+import { producerBlocksOf } from "../writing/log-blocks.ts";
 
 /** The directory must not be opened. The message is meant for the user. */
 export class DirectoryOpenError extends Error {
@@ -42,6 +43,7 @@ export interface OpenStorage {
   readonly losses: LossRecord;
   readonly damaged: ReadonlyMap<string, readonly OffsetRange[]>;
   readonly earlierIncarnations: readonly Uuid[];
+  readonly lostProducerIds: number;
 }
 
 /** Locks and recovers the directory. Throws DirectoryOpenError or a disk error. */
@@ -106,18 +108,22 @@ function recover(
   salvageFiles(storage, findings, options, logger);
   for (const path of setOrphansAside(storage, losses, isAfterLoss || hasLostStaged))
     logger("warn", `${path} contains records that no log refers to; it is kept for inspection.`);
-  const damaged = storage.knownDamage.load(storage.writer.logs);
+  const lostProducerIds = dropUnreadableProducers(storage, logger);
+  const damaged = storage.knownDamage.load(storage.writer.logs, storage.writer.liveBytesByFile().keys());
   storage.sealDamaged();
   if (storage.failed)
     throw new DirectoryOpenError(
       `A damaged file in ${dir} could not be replaced. Check the disk, then restart the node.`,
     );
+  storage.packAtStart();
+  if (storage.failed)
+    throw new DirectoryOpenError(`The state in ${dir} could not be written. Check the disk, then restart the node.`);
   const { incarnationId } = options;
   const earlierIncarnations = findings.incarnations.filter((id) => id !== incarnationId);
   if (incarnationId !== null) recordIncarnations(dir, [...earlierIncarnations, incarnationId], logger);
   // A power failure must not bring back the old marker, the clean shutdown record or the files that were set aside.
   syncDirectory(dir);
-  return { storage, losses, damaged, earlierIncarnations };
+  return { storage, losses, damaged, earlierIncarnations, lostProducerIds };
 }
 
 function failOnLosses(dir: string, { losses }: InspectedDirectory): void {
@@ -151,7 +157,8 @@ function recordLosses(
 }
 
 /** The directory's initial state, for the broker thread. */
-export function describeDirectory({ storage, losses, damaged, earlierIncarnations }: OpenStorage): OpenedDirectory {
+export function describeDirectory(open: OpenStorage): OpenedDirectory {
+  const { storage, losses, damaged, earlierIncarnations, lostProducerIds } = open;
   const { shards } = storage;
   const logs: LoadedLog[] = [];
   const side = new Map(shards.active.map((file) => [file.fileNo, loadSideTables(file)]));
@@ -168,6 +175,7 @@ export function describeDirectory({ storage, losses, damaged, earlierIncarnation
       cleanings: log.cleanings,
       epochs: tables?.epochs ?? [],
       producers: tables?.producers ?? [],
+      producerBlocks: producerBlocksOf(log),
       damaged: damaged.get(log.descriptor.key) ?? [],
     });
   }
@@ -179,6 +187,7 @@ export function describeDirectory({ storage, losses, damaged, earlierIncarnation
     snapshot: snapshotOf(shards.metadata),
     cleanShutdown: !losses.has("records"),
     lostMetadata: losses.has("metadata"),
+    lostProducerIds,
     earlierIncarnations,
     setAside: losses.setAside,
     baseline: storage.baseline,

@@ -1,7 +1,7 @@
 /** Start-up repairs after an interrupted move between shards, and after damage to a newest file (DF8). */
-import type { Logger } from "@vitrine/core";
+import { counted, type Logger } from "@vitrine/core";
 import { LockWait } from "../disk/foreign-locks.ts";
-import { inFile, liveBytesByFile } from "../files/file-maintenance.ts";
+import { inFile } from "../files/file-maintenance.ts";
 import { setAside } from "../files/set-aside.ts";
 import { removeFiles, type Shards } from "../files/shards.ts";
 import { prepareStatements } from "../files/statements.ts";
@@ -74,12 +74,37 @@ export function removeStaleRows(storage: Storage, stale: LoadedStates["stale"]):
   storage.commitOpen();
 }
 
+/** Drops the producers whose block has no readable copy, and returns how many (DF24). */
+export function dropUnreadableProducers(storage: Storage, logger: Logger): number {
+  const { writer, shards } = storage;
+  const lost = [];
+  writer.done.clear();
+  for (const log of writer.logs.values()) {
+    const unreadable = log.producerBlocks.filter(({ block }) => !block.bytes);
+    if (unreadable.length === 0) continue;
+    lost.push(...unreadable);
+    writer.markBlocksChanged(log);
+    log.producerBlocks = log.producerBlocks.filter(({ block }) => block.bytes);
+  }
+  if (lost.length === 0) return 0;
+  const count = lost.reduce((sum, { size }) => sum + size, 0);
+  const paths = new Set(lost.flatMap(({ block }) => block.fileNos.map((fileNo) => shards.pathOf(fileNo))));
+  logger(
+    "error",
+    `The state of ${counted(count, "idle producer")} cannot be read from ${[...paths].join(", ")}. ` +
+      "If they retry a write, this replica cannot detect the duplicate. Check the disk.",
+  );
+  writer.flush();
+  storage.commitOpen();
+  return count;
+}
+
 /**
  * After a loss, the file that referred to a sealed file may be the lost one. Sealed files without a live batch are
  * therefore renamed instead of deleted, and so is a lost file that comes back too late. Returns their new paths.
  */
 export function setOrphansAside({ writer, shards }: Storage, record: LossRecord, isAfterLoss: boolean): string[] {
-  const live = liveBytesByFile(writer.logs);
+  const live = writer.liveBytesByFile();
   const orphans = shards.sealedFiles
     .map(({ fileNo }) => fileNo)
     .filter((fileNo) => (live.get(fileNo) ?? 0) === 0 && (isAfterLoss || record.fileNos.includes(fileNo)));

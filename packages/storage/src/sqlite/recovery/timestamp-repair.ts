@@ -13,6 +13,7 @@ import type { OpWriter } from "../writing/op-writer.ts";
 import type { ShardFile } from "../files/shard-file.ts";
 import type { FileEntry, Shards } from "../files/shards.ts";
 import { TIMES_VERSION, timesVersionOf } from "./times-version.ts";
+import { unpackRange } from "../writing/segments.ts";
 
 /** The maximum work between two checks of the time budget. */
 const WINDOW_BYTES = 4 * 1024 * 1024;
@@ -141,12 +142,13 @@ function raiseNewest(log: LogState, fileNo: number, lastOffset: number, newestMs
     if (newestMs <= log.tailMaxTimestampMs) return false;
     log.tailMaxTimestampMs = newestMs;
   } else {
-    const at = log.segments.findIndex(
+    const segments = unpackRange(log.segments, lastOffset, lastOffset + 1);
+    const at = segments.findIndex(
       (it) => it.fileNo === fileNo && it.fromOffset <= lastOffset && lastOffset < it.untilOffset,
     );
-    const segment = log.segments[at];
+    const segment = segments[at];
     if (!segment || newestMs <= segment.maxTimestampMs) return false;
-    log.segments[at] = { ...segment, maxTimestampMs: newestMs };
+    log.segments = segments.with(at, { ...segment, maxTimestampMs: newestMs });
   }
   log.maxTimestampMs = newestOf(log);
   return true;

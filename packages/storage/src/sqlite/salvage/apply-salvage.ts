@@ -2,13 +2,14 @@
 import { invariant } from "@vitrine/core";
 import { transact } from "../files/file-maintenance.ts";
 import type { ShardFile } from "../files/shard-file.ts";
-import { mergeSegments, type LogState } from "../writing/log-state.ts";
+import type { LogState } from "../writing/log-state.ts";
 import { removeRows, saveWholeLog } from "../writing/op-writer.ts";
 import { copyBatch, saveAborted } from "../writing/replace-batches.ts";
 import type { Storage } from "../writing/storage.ts";
 import { floorOf } from "../writing/truncate-log.ts";
 import { type SalvagePlan, TARGET_FILE_NO } from "./plan-salvage.ts";
 import { NO_END, type SalvageSource } from "./salvage-source.ts";
+import { mergeSegments } from "../writing/segments.ts";
 
 /** Each active file takes one transaction, so after an error every log is either salvaged or unchanged. */
 export function applySalvage({ shards, writer }: Storage, source: SalvageSource, plans: readonly SalvagePlan[]): void {

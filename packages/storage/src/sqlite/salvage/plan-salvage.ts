@@ -8,18 +8,18 @@ import {
   lowestFirst,
   newLogState,
   NO_SIDE_TABLES,
-  type Segment,
   type SideTables,
   tailAsSegment,
 } from "../writing/log-state.ts";
 import { newestOf, segmentWithout } from "../writing/truncate-log.ts";
 import { ReplayedState } from "./replayed-state.ts";
 import { NO_END, type SalvageSource, type SourceLog } from "./salvage-source.ts";
+import type { Segment } from "../writing/segments.ts";
 
 /** Stands for the active file, which may not exist yet. */
 export const TARGET_FILE_NO = -1;
 
-/** A log as the directory has it now. */
+/** A log as the directory has it now, with all of its state unpacked. */
 interface KnownLog {
   readonly state: LogState;
   readonly side: SideTables;

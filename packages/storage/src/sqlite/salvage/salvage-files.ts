@@ -14,8 +14,9 @@ import { type LogState, NO_SIDE_TABLES, type SideTables } from "../writing/log-s
 import type { Storage } from "../writing/storage.ts";
 import { applySalvage } from "./apply-salvage.ts";
 import { type SalvagePlan, planSalvage } from "./plan-salvage.ts";
-import { SalvageSource, type SourceLog } from "./salvage-source.ts";
+import { SalvageSource, type SourceLog, withPacked } from "./salvage-source.ts";
 import { SetAsideFile } from "./set-aside-file.ts";
+import { segmentsIn } from "../writing/segments.ts";
 
 /** The mark of a log that is empty or does not exist. */
 const EMPTY_MARK = "0 -1";
@@ -108,7 +109,7 @@ function salvageFile(salvaging: Salvaging, file: SetAsideFile): void {
     let source: SalvageSource | undefined;
     try {
       shards.closeSealed(file.fileNo);
-      source = new SalvageSource(copy);
+      source = new SalvageSource(copy, (fileNo) => shards.pathOf(fileNo));
       // Without its commit count, only the file that was set aside is known to be current.
       const isCurrent = source.meta ? source.meta.commits >= file.commits : !wasMissing && copies.length === 1;
       salvageCopy(salvaging, file, source, isCurrent);
@@ -135,7 +136,13 @@ function salvageCopy(salvaging: Salvaging, file: SetAsideFile, source: SalvageSo
       (state && !source.hasAllLogs ? { id: state.id, descriptor: state.descriptor, row: null } : undefined);
     // A higher id belongs to a later log: normally the empty one that the broker has created since.
     if (!log || (state && state.id > log.id && state.logEnd > 0)) continue;
-    const known = state?.id === log.id ? { state, side: sideOf(shards, state) } : null;
+    const known =
+      state?.id === log.id
+        ? {
+            state: { ...state, segments: [...segmentsIn(state.segments)] },
+            side: withPacked(sideOf(shards, state), state),
+          }
+        : null;
     const plan = planSalvage({ shards, source, log, known, isCurrent });
     if (plan) plans.push(plan);
   }

@@ -1,7 +1,7 @@
 /** Reads whatever is intact in a data file whose state is damaged. A part that cannot be trusted is null (DF18). */
 import { existsSync, rmSync } from "node:fs";
 import { Uuid } from "@vitrine/core";
-import type { LogDescriptor, LogKey } from "@vitrine/storage/log";
+import { type LogDescriptor, type LogKey, ProducerState } from "@vitrine/storage/log";
 import { isIntact, verifiedRow } from "../damage/row-checksums.ts";
 import { CorruptData, unlessDamaged } from "../disk/disk-errors.ts";
 import { requireContents } from "../files/open-existing.ts";
@@ -10,8 +10,12 @@ import type { AbortedRow, MetaRow, PartitionRow, SegmentRow } from "../files/sta
 import { findRowDamage } from "../reading/find-damage.ts";
 import { type BatchRow, floorOf, prepareReads, type ReadFile } from "../reading/read-statements.ts";
 import { Inspection, metaOf } from "../recovery/inspect-file.ts";
-import { loadSideTables, rowsOf, segmentOf, stateOf } from "../recovery/load-logs.ts";
-import { type LogState, NO_SIDE_TABLES, type Segment, type SideTables } from "../writing/log-state.ts";
+import { loadSideTables, packedStatesIn, rowsOf, segmentOf, SIDE_TABLES, stateOf } from "../recovery/load-logs.ts";
+import { type LogState, NO_SIDE_TABLES, type SideTables } from "../writing/log-state.ts";
+import { loadBlocks } from "../recovery/load-blocks.ts";
+import { type PackedState, producerBlocksOf } from "../writing/log-blocks.ts";
+import { type Segment, segmentsIn } from "../writing/segments.ts";
+import { hasPackedTables } from "../files/schema.ts";
 
 export const NO_END = Number.MAX_SAFE_INTEGER;
 const LOG_KEY = /^([\w-]{22})-(\d+)$/;
@@ -24,6 +28,15 @@ export interface SourceLog {
   readonly row: LogState | null;
 }
 
+/** Adds the packed producers. Salvage works on rows, which the start packs again afterwards. */
+export function withPacked(side: SideTables, packed: PackedState | undefined): SideTables {
+  if (!packed) return side;
+  return {
+    ...side,
+    producers: new ProducerState(side.producers, () => {}, { blocks: producerBlocksOf(packed) }).entries,
+  };
+}
+
 export class SalvageSource {
   readonly entry: FileEntry;
   readonly meta: MetaRow | null;
@@ -34,10 +47,11 @@ export class SalvageSource {
   readonly #file: ReadFile;
   readonly #segments: ReadonlyMap<number, readonly SegmentRow[]> | null;
   readonly #side: ReadonlyMap<number, SideTables> | null;
+  readonly #packed: ReadonlyMap<number, PackedState> | null;
   #hasIntactBatches: boolean | null = null;
 
   /** Throws if not even the schema is readable. */
-  constructor(entry: FileEntry) {
+  constructor(entry: FileEntry, pathOf: (fileNo: number) => string) {
     this.entry = entry;
     requireContents(entry.path);
     const inspection = (this.#inspection = new Inspection(entry.path));
@@ -48,7 +62,10 @@ export class SalvageSource {
       this.meta = stored ? metaOf(inspection, entry) : null;
       const segments = inspection.read(["segments"], () => rowsOf<SegmentRow>(inspection, "segments"));
       this.#segments = segments && Map.groupBy(segments, (row) => row.partition_id);
-      this.#side = inspection.read(["leader_epochs", "producers"], () => loadSideTables(inspection));
+      this.#side = inspection.read(SIDE_TABLES, () => loadSideTables(inspection));
+      const lacksTables = this.meta?.format_version === 4 && !hasPackedTables(inspection.db);
+      this.#packed = lacksTables ? null : inspection.read(["packed_state"], () => packedStatesIn(inspection));
+      loadBlocks(this.#packed?.values() ?? [], (fileNo) => (fileNo === entry.fileNo ? inspection.db : pathOf(fileNo)));
       this.hasAllLogs = this.#identifyLogs();
     } catch (error) {
       this.close();
@@ -57,12 +74,16 @@ export class SalvageSource {
   }
 
   segmentsOf(id: number): Segment[] | null {
-    if (!this.#segments) return null;
-    return (this.#segments.get(id) ?? []).map(segmentOf).toSorted((a, b) => a.fromOffset - b.fromOffset);
+    const runs = this.#packed?.get(id)?.segments ?? [];
+    if (!this.#segments || !this.#packed || runs.some(({ packed }) => !packed?.block.bytes)) return null;
+    const singles = this.#segments.get(id)?.map(segmentOf) ?? [];
+    return [...singles, ...segmentsIn(runs)].toSorted((a, b) => a.fromOffset - b.fromOffset);
   }
 
   sideOf(id: number): SideTables | null {
-    return this.#side && (this.#side.get(id) ?? NO_SIDE_TABLES);
+    const packed = this.#packed?.get(id);
+    if (!this.#side || !this.#packed || packed?.producerBlocks.some(({ block }) => !block.bytes)) return null;
+    return withPacked(this.#side.get(id) ?? NO_SIDE_TABLES, packed);
   }
 
   /** Whether the table of batches and its index agree, so that an offset gap in them was always there. */

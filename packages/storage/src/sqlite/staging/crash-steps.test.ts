@@ -22,6 +22,7 @@ import { entryBytesMax, EntryWriter, isStagedOp } from "./entry-writer.ts";
 import { commitAfterRing } from "./ring-indexer.ts";
 import { Ring } from "./ring.ts";
 import { StagingFile } from "./staging-file.ts";
+import { extentsIn } from "../reading/plan-extents.ts";
 
 type Image = Map<string, Buffer>;
 /** Each log's batches as `offset@epoch`, and the last offset that its producer wrote. */
@@ -115,7 +116,9 @@ function contentsOf(opened: OpenStorage): Contents {
   const { shards, writer } = opened.storage;
   const contents: Contents = new Map();
   for (const { descriptor: log, producers } of describeDirectory(opened).logs) {
-    const { partitionId, extents } = layoutOf(writer.logs.get(log.key)!);
+    const layout = layoutOf(writer.logs.get(log.key)!);
+    const { partitionId } = layout;
+    const extents = extentsIn(layout, 0, Infinity);
     const batches = extents.flatMap(({ fileNo, fromOffset, untilOffset }) =>
       shards
         .file(fileNo)!

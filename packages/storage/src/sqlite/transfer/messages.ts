@@ -24,6 +24,7 @@ import type { LoadedLog } from "@vitrine/storage/log";
 import type { ResolvedOptions } from "../options.ts";
 import type { StoredSetAside } from "../salvage/set-aside-file.ts";
 import type { Baseline } from "../staging/entry-format.ts";
+import type { Segment } from "../writing/segments.ts";
 
 /** A byte range in a shared slab. `slab` is an index into the message's slabs. */
 export interface SharedBytes {
@@ -126,7 +127,8 @@ export interface LogLayout {
   readonly key: string;
   readonly partitionId: number;
   readonly logStart: number;
-  readonly extents: readonly Extent[];
+  readonly segments: readonly Segment[];
+  readonly tail: Extent;
 }
 
 export interface OpenedDirectory {
@@ -137,6 +139,7 @@ export interface OpenedDirectory {
   readonly snapshot: SnapshotFile | null;
   readonly cleanShutdown: boolean;
   readonly lostMetadata: boolean;
+  readonly lostProducerIds: number;
   readonly earlierIncarnations: readonly Uuid[];
   readonly setAside: readonly StoredSetAside[];
   readonly baseline: Baseline;

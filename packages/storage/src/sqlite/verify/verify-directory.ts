@@ -13,6 +13,8 @@ import { inspectDirectory } from "../recovery/inspect-directory.ts";
 import type { Damage } from "../transfer/messages.ts";
 import { layoutOf, type LogState, sizeOf } from "../writing/log-state.ts";
 import { identityProblems, stagingProblems } from "./verify-small-files.ts";
+import { extentsIn } from "../reading/plan-extents.ts";
+import { loadBlocks } from "../recovery/load-blocks.ts";
 
 export { acceptDirectoryLoss } from "../recovery/accept-loss.ts";
 
@@ -40,6 +42,7 @@ export class DirectoryVerifier {
   readonly #names: ReadonlySet<string>;
   readonly #lock: { close(): void };
   readonly #files = new ReadFiles();
+  readonly #pathOf: (fileNo: number) => string;
   readonly #logs: readonly LogState[];
 
   /** Throws if the directory is in use, inaccessible or from a newer version. */
@@ -55,18 +58,25 @@ export class DirectoryVerifier {
       const recoverable = [metadata, ...heads]
         .filter((file) => file.problem !== null && !losses.some(({ fileNo }) => fileNo === file.fileNo))
         .map(({ path, problem }) => `${path} is damaged (${problem}).`);
-      this.problems = [
-        ...losses.map(({ message }) => message),
-        ...recoverable,
-        ...identity,
-        ...stagingProblems(dir, marker.sequences),
-      ];
-      this.needsDecision = losses.some((loss) => loss.needsDecision);
       // A log that has moved between shards is in two files, and the later row applies.
       const logs = heads
         .flatMap((head) => head.logs ?? [])
         .toSorted((a, b) => a.id - b.id || a.generation - b.generation);
       this.#logs = [...new Map(logs.map((log) => [log.descriptor.key, log])).values()];
+      const paths = new Map(listDataFiles(this.#dir).map(({ fileNo, path }) => [fileNo, path]));
+      this.#pathOf = (fileNo) => paths.get(fileNo) ?? join(this.#dir, missingFileName(fileNo));
+      loadBlocks(this.#logs, this.#pathOf);
+      const producerFileNos = this.#logs
+        .flatMap(({ producerBlocks }) => producerBlocks)
+        .flatMap(({ block }) => (block.bytes ? [] : block.fileNos));
+      this.problems = [
+        ...losses.map(({ message }) => message),
+        ...recoverable,
+        ...Array.from(new Set(producerFileNos), (no) => `${this.#pathOf(no)} has lost the state of idle producers.`),
+        ...identity,
+        ...stagingProblems(dir, marker.sequences),
+      ];
+      this.needsDecision = losses.some((loss) => loss.needsDecision);
     } catch (error) {
       this.close();
       throw error instanceof UnreadableFile ? new Error(describeUnreadable(dir, error), { cause: error }) : error;
@@ -79,11 +89,12 @@ export class DirectoryVerifier {
 
   /** Reads every batch. The values passed to `onBytes` add up to `sizeBytes`. */
   verifyLogs(onBytes: (bytes: number) => void): VerifiedLog[] {
-    const paths = new Map(listDataFiles(this.#dir).map(({ fileNo, path }) => [fileNo, path]));
-    const pathOf = (fileNo: number) => paths.get(fileNo) ?? join(this.#dir, missingFileName(fileNo));
     return this.#logs.map((log) => {
       const { id: partitionId, descriptor, logStart, logEnd: upTo } = log;
-      const extents = layoutOf(log).extents.map((extent) => ({ ...extent, path: pathOf(extent.fileNo) }));
+      const extents = extentsIn(layoutOf(log), 0, Infinity).map((extent) => ({
+        ...extent,
+        path: this.#pathOf(extent.fileNo),
+      }));
       const damage: Damage[] = [];
       let leftBytes = sizeOf(log);
       for (let from = logStart; from < upTo;) {

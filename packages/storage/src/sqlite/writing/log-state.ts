@@ -1,23 +1,10 @@
-import type { EpochEntry, LogDescriptor, ProducerEntry } from "@vitrine/storage/log";
+import type { EpochEntry, LogDescriptor, ProducerEntry, StoredProducerBlock } from "@vitrine/storage/log";
 import type { LogLayout, Extent } from "../transfer/messages.ts";
 import type { AbortedRow } from "../files/statements.ts";
 import { isIntact } from "../damage/row-checksums.ts";
 import { unlessDamaged } from "../disk/disk-errors.ts";
 import type { ShardFile } from "../files/shard-file.ts";
-
-/** A log's live batches in one file, below its tail: those with last offset in [fromOffset, untilOffset). */
-export interface Segment {
-  readonly fromOffset: number;
-  readonly untilOffset: number;
-  readonly fileNo: number;
-  readonly sizeBytes: number;
-  /** Upper bound. */
-  readonly maxTimestampMs: number;
-  /** A lower bound on the first offsets of the transactions aborted in this segment; null if there are none. */
-  readonly abortedFrom: number | null;
-  /** A copy of the file with fewer commits is outdated. 0 = unknown, or the log is still written there. */
-  readonly fileCommits: number;
-}
+import { type Block, lower, type Segment } from "./segments.ts";
 
 /**
  * A log's `partitions` row and segments. The storage thread updates them in memory and writes them once per
@@ -46,6 +33,7 @@ export interface LogState {
   tailMaxTimestampMs: number;
   /** In offset order, all below tailFrom. */
   segments: Segment[];
+  producerBlocks: readonly (Omit<StoredProducerBlock, "id" | "bytes"> & { readonly block: Block })[];
 }
 
 /** Side tables that the storage thread does not keep in memory. */
@@ -70,6 +58,7 @@ export function newLogState(id: number, descriptor: LogDescriptor, fileNo: numbe
     tailBytes: 0,
     tailMaxTimestampMs: -1,
     segments: [],
+    producerBlocks: [],
   };
 }
 
@@ -106,35 +95,11 @@ export function lowestFirst(aborted: readonly AbortedRow[]): number | null {
   return lowest;
 }
 
-function lower(a: number | null, b: number | null): number | null {
-  return a === null || (b !== null && b < a) ? b : a;
-}
-
-/** Merges adjacent segments in the same file. */
-export function mergeSegments(segments: readonly Segment[]): Segment[] {
-  const merged: Segment[] = [];
-  for (const segment of segments) {
-    const last = merged.at(-1);
-    if (last && last.fileNo === segment.fileNo && last.untilOffset === segment.fromOffset) {
-      merged[merged.length - 1] = {
-        ...last,
-        untilOffset: segment.untilOffset,
-        sizeBytes: last.sizeBytes + segment.sizeBytes,
-        maxTimestampMs: Math.max(last.maxTimestampMs, segment.maxTimestampMs),
-        abortedFrom: lower(last.abortedFrom, segment.abortedFrom),
-        fileCommits: Math.max(last.fileCommits, segment.fileCommits),
-      };
-    } else merged.push(segment);
-  }
-  return merged;
-}
-
 /** Layout of a log for readers. */
 export function layoutOf(log: LogState): LogLayout {
-  const extents = log.segments.map(extentOf);
-  const tail = { fromOffset: log.tailFrom, untilOffset: Infinity, maxTimestampMs: Infinity, abortedFrom: -Infinity };
-  extents.push({ fileNo: log.fileNo, sizeBytes: 0, ...tail });
-  return { key: log.descriptor.key, partitionId: log.id, logStart: log.logStart, extents };
+  const { fileNo, tailFrom: fromOffset, logStart, segments } = log;
+  const open = { untilOffset: Infinity, maxTimestampMs: Infinity, abortedFrom: -Infinity, sizeBytes: 0 };
+  return { key: log.descriptor.key, partitionId: log.id, logStart, segments, tail: { fileNo, fromOffset, ...open } };
 }
 
 export function extentOf(segment: Segment): Extent {

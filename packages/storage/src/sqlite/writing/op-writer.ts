@@ -20,6 +20,9 @@ import { addSurvivors, putAborted, type Survivor, abortedOf, removeRange } from 
 import type { ShardFile } from "../files/shard-file.ts";
 import type { Shards } from "../files/shards.ts";
 import { checksumOf, type Value } from "../damage/row-checksums.ts";
+import { saveEpochs } from "./epoch-rows.ts";
+import { removeUnusedBlocks, savePackedState, setProducerBlocks } from "./log-blocks.ts";
+import { LiveBytes } from "../files/live-bytes.ts";
 
 export class OpWriter {
   logs: Map<string, LogState>;
@@ -35,6 +38,8 @@ export class OpWriter {
   readonly unreplaced: { readonly key: string; readonly range: OffsetRange }[] = [];
   readonly #dirty = new Set<LogState>();
   readonly #dirtySegments = new Set<LogState>();
+  readonly #dirtyBlocks = new Set<LogState>();
+  readonly #liveBytes = new LiveBytes();
   readonly #shards: Shards;
 
   constructor(shards: Shards, logs: Map<string, LogState>, nextPartitionId: number) {
@@ -113,9 +118,12 @@ export class OpWriter {
         });
         return;
       case "epochs":
-        this.#with(op.key, (log, { statements }) => {
-          statements.removeEpochs.run(log.id);
-          for (const entry of op.entries) statements.insertEpoch.run(log.id, entry.epoch, entry.startOffset);
+        this.#with(op.key, (log, { statements }) => saveEpochs(statements, log.id, op.entries));
+        return;
+      case "producer-blocks":
+        this.#with(op.key, (log) => {
+          setProducerBlocks(log, op.blocks);
+          this.#dirtyBlocks.add(log);
         });
         return;
       case "producers":
@@ -137,6 +145,12 @@ export class OpWriter {
       insertSegments(statements, log);
     }
     this.#dirtySegments.clear();
+    for (const log of this.#dirtyBlocks) {
+      const { statements } = this.#shards.activeFile(log.fileNo);
+      removeUnusedBlocks(statements, log);
+      savePackedState(statements, log);
+    }
+    this.#dirtyBlocks.clear();
     for (const log of this.#dirty) {
       this.#shards
         .activeFile(log.fileNo)
@@ -161,6 +175,7 @@ export class OpWriter {
   forgetChanges(): void {
     this.#dirty.clear();
     this.#dirtySegments.clear();
+    this.#dirtyBlocks.clear();
     this.open.clear();
   }
 
@@ -169,6 +184,16 @@ export class OpWriter {
     this.#touch(this.#shards.activeFile(log.fileNo));
     this.#dirty.add(log);
     this.#segmentsChanged(log);
+  }
+
+  /** Like `markChanged`, for a change to the log's blocks that leaves its layout as it is. */
+  markBlocksChanged(log: LogState): void {
+    this.#touch(this.#shards.activeFile(log.fileNo));
+    this.#dirtyBlocks.add(log);
+  }
+
+  liveBytesByFile(): Map<number, number> {
+    return this.#liveBytes.count(this.logs);
   }
 
   /** Removes state rows that another file supersedes. */
@@ -244,6 +269,7 @@ export class OpWriter {
     this.logs.delete(key);
     this.#dirty.delete(log);
     this.#dirtySegments.delete(log);
+    this.#dirtyBlocks.delete(log);
     this.relocated.delete(key);
     this.removed.add(key);
   }
@@ -263,6 +289,7 @@ export class OpWriter {
 
   #segmentsChanged(log: LogState): void {
     this.#dirtySegments.add(log);
+    this.#dirtyBlocks.add(log);
     this.relocated.add(log.descriptor.key);
   }
 
@@ -316,20 +343,24 @@ function partitionValues(log: LogState): Value[] {
 export function saveWholeLog(file: Pick<ShardFile, "statements">, log: LogState, side: SideTables): void {
   savePartition(file, log);
   insertSegments(file.statements, log);
-  for (const entry of side.epochs) file.statements.insertEpoch.run(log.id, entry.epoch, entry.startOffset);
+  savePackedState(file.statements, log);
+  if (side.epochs.length > 0) saveEpochs(file.statements, log.id, side.epochs);
   for (const entry of side.producers) saveProducer(file.statements, log.id, entry);
 }
 
-/** Removes all of a log's state. Its batches remain as dead rows. */
+/** Removes all of a log's state. Its batches and blocks remain as dead rows. */
 export function removeRows({ statements }: Pick<ShardFile, "statements">, id: number): void {
   statements.removePartition.run(id);
   statements.removeSegments.run(id);
   statements.removeEpochs.run(id);
+  statements.removePackedEpochs.run(id);
   statements.removeProducers.run(id);
+  statements.removePackedState.run(id);
 }
 
 function insertSegments(statements: ShardFile["statements"], log: LogState): void {
   for (const segment of log.segments) {
+    if (segment.packed) continue;
     const { fromOffset, untilOffset, fileNo, sizeBytes, maxTimestampMs, abortedFrom, fileCommits } = segment;
     statements.insertSegment.run(
       log.id,

@@ -4,7 +4,7 @@
  * location. This is one transaction, whose cost is proportional to the range.
  */
 import { floorOf, newestOf, rangeOf, remainder, segmentWithout } from "./truncate-log.ts";
-import { type LogState, lowestFirst, mergeSegments, type Segment } from "./log-state.ts";
+import { type LogState, lowestFirst } from "./log-state.ts";
 import type { ShardFile } from "../files/shard-file.ts";
 import type { Shards } from "../files/shards.ts";
 import type { AbortedRow, Statements } from "../files/statements.ts";
@@ -12,6 +12,7 @@ import type { AbortedTransaction } from "@vitrine/storage/log";
 import { verifiedRow } from "../damage/row-checksums.ts";
 import type { BatchRow } from "../reading/read-statements.ts";
 import { batchOf } from "./batch-header.ts";
+import { mergeSegments, type Segment, segmentsIn, unpackRange } from "./segments.ts";
 
 export interface OffsetSpan {
   readonly from: number;
@@ -43,7 +44,8 @@ export function abortedOf(shards: Shards, file: ShardFile, log: LogState, span: 
     }));
   const aborted: AbortedRow[] = [];
   const tail = { fromOffset: log.tailFrom, untilOffset: Infinity, fileNo: file.fileNo, abortedFrom: 0 };
-  for (const { fromOffset, untilOffset, fileNo, abortedFrom } of [...log.segments, tail]) {
+  const segments = segmentsIn(log.segments, span.from, span.upTo);
+  for (const { fromOffset, untilOffset, fileNo, abortedFrom } of [...segments, tail]) {
     const start = Math.max(span.from, fromOffset);
     const end = Math.min(span.upTo, untilOffset);
     if (abortedFrom === null || start >= end) continue;
@@ -83,7 +85,7 @@ export function saveAborted({ statements }: ShardFile, id: number, row: AbortedR
 /** Removes the batches with last offset in the span. The caller then inserts the survivors and calls `addSurvivors`. */
 export function removeRange(shards: Shards, file: ShardFile, log: LogState, { from, upTo, aborted }: OffsetSpan): void {
   // Computed before the rows are deleted, because a segment may be in the active file.
-  const segments = log.segments.flatMap((segment) => {
+  const segments = unpackRange(log.segments, from, upTo).flatMap((segment) => {
     if (segment.untilOffset <= from || segment.fromOffset >= upTo) return [segment];
     const isVerified = !aborted && !shards.isDamaged(segment.fileNo);
     const parts = isVerified

@@ -10,20 +10,14 @@ import { describeError, directoryFailure, isBusy, isDamage, isFull } from "../di
 import { LockedFile, LockWait } from "../disk/foreign-locks.ts";
 import { READ_RETRY_PAUSE_MS, retryingReads } from "../disk/read-errors.ts";
 import type { FileAccess } from "../files/file-access.ts";
-import {
-  copyForwardStep,
-  deadActiveFiles,
-  shouldRotate,
-  liveBytesByFile,
-  moveLogs,
-  rotate,
-} from "../files/file-maintenance.ts";
+import { moveLogs, rotate } from "../files/file-maintenance.ts";
 import { METADATA_SHARD } from "../files/file-names.ts";
-import { SpaceReclaimer } from "../files/space-reclaimer.ts";
+import { Maintenance } from "../files/maintenance.ts";
+import { packAtStart } from "../files/state-packing.ts";
+import { segmentInFile } from "./segments.ts";
 import { loadStates } from "../recovery/load-logs.ts";
 import { type LogState, sizeOf } from "./log-state.ts";
 import type { Damage, FromStorage, PostedWrites } from "../transfer/messages.ts";
-import { TimestampRepair } from "../recovery/timestamp-repair.ts";
 import type { Baseline } from "../staging/entry-format.ts";
 import type { StagedEntries } from "../staging/entry-reader.ts";
 import { OpWriter } from "./op-writer.ts";
@@ -38,9 +32,6 @@ import { requestMetadataRebuild } from "../recovery/metadata-file.ts";
 const FULL_RETRY_PAUSE_MS = 100;
 /** File sizes are checked after this many batch bytes, and during maintenance. A check per small commit costs 1%. */
 const SIZE_CHECK_BYTES = 1024 * 1024;
-/** The time budgets for timestamp repair at startup and in each maintenance step. */
-const STARTUP_REPAIR_MS = 250;
-const REPAIR_STEP_MS = 10;
 
 interface StorageStart {
   readonly logs: Map<string, LogState>;
@@ -55,17 +46,13 @@ export class Storage {
   readonly #post: (message: FromStorage) => void;
   readonly #checkpointer: Checkpointer;
   readonly #fileAccess: FileAccess;
-  readonly #reclaimer: SpaceReclaimer;
+  readonly #maintenance: Maintenance;
   /** A major collection takes 3 ms here. */
   readonly #garbage = new ShortLivedGarbage(64 * 1024 * 1024);
   #failed = false;
-  /** Records were deleted, so a file may have no live batches left. */
-  #maintenanceDue = true;
   #wrote = false;
   /** When maintenance met damage, if it has not succeeded since. */
   #metDamageMs: number | null = null;
-  /** Set while files of an earlier version are being repaired. */
-  #timestampRepair: TimestampRepair | null = null;
   /** Batch bytes written since the last file size check. */
   #uncheckedBytes = 0;
 
@@ -76,9 +63,16 @@ export class Storage {
   ) {
     this.shards = shards;
     this.#fileAccess = fileAccess;
-    this.#reclaimer = new SpaceReclaimer(shards);
     this.writer = new OpWriter(shards, logs, nextPartitionId);
     this.#post = post;
+    this.#maintenance = new Maintenance(shards, this.writer, {
+      post,
+      commit: () => this.commitOpen(),
+      onDamage: (key, damage) => {
+        this.recordDamage(key, damage);
+        post(damageReport(key, damage, damage.range.upTo));
+      },
+    });
     this.knownDamage = new KnownDamage(shards, (message) => post({ type: "log", level: "warn", message, fields: {} }));
     this.#checkpointer = new Checkpointer(shards.options, (reason) => this.#fail(new Error(reason)));
     shards.whenSealed((path) => this.#checkpointer.release(path));
@@ -113,7 +107,7 @@ export class Storage {
       for (const writeBatch of group) bytes += writeBatch.bytes;
       for (const { newSlabBytes = 0 } of group) this.#garbage.record(newSlabBytes);
       this.#wrote = true;
-      if (sizes.length > 0) this.#onDeletion();
+      if (sizes.length > 0) this.#maintenance.schedule();
       this.#post({
         type: "committed",
         ticket: all.at(-1)!.ticket,
@@ -134,11 +128,8 @@ export class Storage {
     }
     for (const writeBatch of all) this.#uncheckedBytes += writeBatch.bytes;
     if (this.#uncheckedBytes < Math.min(SIZE_CHECK_BYTES, this.shards.options.segmentBytes / 16)) return;
-    try {
-      this.#rotateDueFiles();
-    } catch (error) {
-      this.#failUnlessTransient(error);
-    }
+    this.#uncheckedBytes = 0;
+    this.#attempt(() => this.#maintenance.afterWrites());
   }
 
   /** Commits the entries that recovery found in staging.db. Throws if that fails. */
@@ -154,9 +145,9 @@ export class Storage {
   refreshLayout(key: string, fileNo: number): number | null {
     const log = this.writer.logs.get(key);
     if (this.#failed || !log) return null;
-    if (log.segments.some((segment) => segment.fileNo === fileNo) && this.shards.findAgain(fileNo))
+    if (segmentInFile(log.segments, fileNo) && this.shards.findAgain(fileNo))
       for (const other of this.writer.logs.keys()) this.writer.relocated.add(other);
-    this.#postMoved([]);
+    this.#maintenance.postMoved();
     return log.logEnd;
   }
 
@@ -165,15 +156,13 @@ export class Storage {
     if (this.#failed) return;
     this.knownDamage.add(key, range);
     this.shards.markDamaged(fileNo, cause);
+    this.#maintenance.schedule();
     if (this.shards.isActive(fileNo)) this.sealDamaged();
   }
 
   sealDamaged(): void {
-    try {
-      this.#seal(this.shards.active.filter(({ fileNo }) => this.shards.isDamaged(fileNo)));
-    } catch (error) {
-      this.#failUnlessTransient(error);
-    }
+    const damaged = this.shards.active.filter(({ fileNo }) => this.shards.isDamaged(fileNo));
+    this.#attempt(() => this.#maintenance.seal(damaged));
   }
 
   /** Called periodically, so that the marker is synced even if the store is never idle. */
@@ -190,53 +179,21 @@ export class Storage {
   maintain(): boolean {
     if (this.#failed) return false;
     this.knownDamage.flush();
-    try {
-      this.#rotateDueFiles();
-      const nowMs = performance.now();
-      const isCheckDue = this.#reclaimer.isDue(nowMs);
-      if (!this.#maintenanceDue && !this.#timestampRepair && !isCheckDue) return false;
-      const live = liveBytesByFile(this.writer.logs);
-      if (isCheckDue) this.#reclaimer.check(live, nowMs);
-      this.#sealDeadFiles(live);
-      this.#unlinkDead(live);
-      // Finish the repair first, so that wrong timestamps are not copied forward.
-      if (this.#repairFor(REPAIR_STEP_MS)) return true;
-      const copied = copyForwardStep(this.shards, this.writer, live, this.#reclaimer.emptied, {
-        commit: () => this.commitOpen(),
-        onDamage: (key, damage) => {
-          this.recordDamage(key, damage);
-          this.#post(damageReport(key, damage, damage.range.upTo));
-        },
-      });
-      this.#metDamageMs = null;
-      this.#maintenanceDue = copied;
-      if (copied) this.#postMoved([]);
-      return copied;
-    } catch (error) {
-      // After a transient error, a later pass retries.
-      this.#failUnlessTransient(error);
-      return false;
-    }
+    let hasMore = false;
+    this.#attempt(() => {
+      const step = this.#maintenance.step();
+      if (step !== "idle") this.#metDamageMs = null;
+      hasMore = step === "unfinished";
+    });
+    return hasMore;
   }
 
-  /**
-   * Starts repairing the indexed timestamps of earlier versions. `maintain` finishes what exceeds the startup budget.
-   */
+  packAtStart(): void {
+    this.#attempt(() => packAtStart(this.shards, this.writer, () => this.commitOpen()));
+  }
+
   repairTimestamps(newestTimestamp: (batch: Uint8Array) => number): void {
-    this.#timestampRepair = new TimestampRepair(this.shards, this.writer, newestTimestamp);
-    try {
-      this.#repairFor(STARTUP_REPAIR_MS);
-    } catch (error) {
-      this.#failUnlessTransient(error);
-    }
-  }
-
-  /** True while there are more timestamps to repair. */
-  #repairFor(budgetMs: number): boolean {
-    if (!this.#timestampRepair) return false;
-    if (!this.#timestampRepair.step(budgetMs, () => this.commitOpen())) this.#timestampRepair = null;
-    this.#postMoved([]);
-    return this.#timestampRepair !== null;
+    this.#attempt(() => this.#maintenance.repairTimestamps(newestTimestamp));
   }
 
   /** Checkpoints while there is nothing to write, so that the WALs are small when writes resume. */
@@ -331,6 +288,14 @@ export class Storage {
     this.#post({ type: "full" });
   }
 
+  #attempt(work: () => void): void {
+    try {
+      work();
+    } catch (error) {
+      this.#failUnlessTransient(error);
+    }
+  }
+
   /**
    * Handles a maintenance error. After a full disk or a lock conflict, the work is rolled back and retried later.
    * So it is after damage, unless that outlasts a failed read (DF16). Any other error fails the directory.
@@ -359,17 +324,7 @@ export class Storage {
       `A write in ${this.shards.dir} met a damaged or unreadable page (${error.message}); ` +
       "retrying in new data files.";
     this.#post({ type: "log", level: "error", message, fields: {} });
-    for (const file of files) retryingReads(this.shards.options.readRetryMs, () => this.#seal([file]));
-  }
-
-  /** metadata.db is never sealed. The next start rebuilds it if it is damaged. */
-  #seal(files: readonly ShardFile[]): void {
-    for (const file of files) {
-      if (file.shard === METADATA_SHARD) continue;
-      rotate(this.shards, this.writer, file);
-      this.#onDeletion();
-      this.#postMoved([]);
-    }
+    for (const file of files) retryingReads(this.shards.options.readRetryMs, () => this.#maintenance.seal([file]));
   }
 
   #apply(group: readonly PostedWrites[]): SizeReport[] {
@@ -379,7 +334,7 @@ export class Storage {
       for (const op of writeBatch.ops) {
         this.writer.apply(op, writeBatch, buffers);
         if (op.type !== "rows" && removesData(op)) resized.add(op.key);
-        else if (op.type === "remove") this.#onDeletion();
+        else if (op.type === "remove" || op.type === "producer-blocks") this.#maintenance.schedule();
       }
     }
     const ticket = group.at(-1)!.ticket as Ticket;
@@ -409,7 +364,7 @@ export class Storage {
   #rotateLockedFile(file: ShardFile): void {
     file.preferWal();
     rotate(this.shards, this.writer, file);
-    this.#maintenanceDue = true;
+    this.#maintenance.schedule();
   }
 
   /** Rolls back the open transactions and reloads the logs' state from the files. */
@@ -442,45 +397,7 @@ export class Storage {
       }
     }
     for (const [target, logs] of moves) if (logs.size > 0) moveLogs(this.shards, this.writer, logs, target);
-    if (moves.size > 0) this.#maintenanceDue = true;
-  }
-
-  #rotateDueFiles(): void {
-    this.#uncheckedBytes = 0;
-    for (const file of this.shards.active) {
-      if (file.shard === METADATA_SHARD) continue;
-      if (file.journal === "rollback" && file.wantedJournal === "wal") file.beginWal();
-      if (this.shards.isDamaged(file.fileNo) || (shouldRotate(file, this.shards.options) && file.hasBatches))
-        this.#seal([file]);
-    }
-  }
-
-  /** Schedules maintenance, because a file may now be partly or entirely dead. */
-  #onDeletion(): void {
-    this.#maintenanceDue = true;
-    this.#reclaimer.onDeletion();
-  }
-
-  #sealDeadFiles(live: ReadonlyMap<number, number>): void {
-    for (const file of deadActiveFiles(this.shards, live, this.#reclaimer)) {
-      rotate(this.shards, this.writer, file);
-      this.#reclaimer.onDeletion();
-      this.#postMoved([]);
-    }
-  }
-
-  #unlinkDead(live: ReadonlyMap<number, number>): void {
-    const dead = this.shards.sealedFiles.filter(({ fileNo }) => (live.get(fileNo) ?? 0) === 0);
-    if (dead.length === 0) return;
-    // Sync the commits that made these files dead first. Losing them would leave references to deleted files.
-    if (this.shards.options.durability === "os" && !this.shards.options.ephemeral)
-      for (const file of this.shards.active) file.sync();
-    for (const { fileNo } of dead) this.shards.unlink(fileNo);
-    this.#postMoved(dead.map(({ fileNo }) => fileNo));
-  }
-
-  #postMoved(unlinked: readonly number[]): void {
-    this.#post({ type: "moved", layouts: this.writer.takeLayouts(), added: [], unlinked });
+    if (moves.size > 0) this.#maintenance.schedule();
   }
 
   #fail(error: unknown): void {

@@ -4,9 +4,10 @@
  */
 import { NO_TIME_MS } from "@vitrine/storage/log";
 import { METADATA_FILE_NO } from "../files/file-names.ts";
-import type { LogState, Segment } from "./log-state.ts";
+import type { LogState } from "./log-state.ts";
 import type { ShardFile } from "../files/shard-file.ts";
 import type { Shards } from "../files/shards.ts";
+import { type Segment, unpackRange } from "./segments.ts";
 
 /** Removes every batch that contains `offset` or a later one. The caller sets the log start offset. */
 export function truncateEnd(shards: Shards, file: ShardFile, log: LogState, offset: number): void {
@@ -70,6 +71,8 @@ export function segmentWithout(shards: Shards, log: LogState, segment: Segment, 
   const { fromOffset, untilOffset, fileNo } = segment;
   if (untilOffset <= from || fromOffset >= upTo) return [segment];
   if (fromOffset >= from && untilOffset <= upTo) return [];
+  if (segment.packed)
+    return unpackRange([segment], from, upTo).flatMap((part) => segmentWithout(shards, log, part, from, upTo));
   const count = (start: number, end: number) => {
     const totals = start < end ? shards.query(fileNo, (file) => rangeOf(file, log.id, start, end)) : null;
     const { bytes = 0, offsets = 0, newest = NO_TIME_MS } = totals ?? {};
