@@ -14,7 +14,7 @@ export function extentsIn({ segments, tail }: LogLayout, from: number, upTo: num
     fromOffset < upTo || (withMarkers && abortedFrom !== null && abortedFrom < upTo);
   const extents = segments.flatMap((segment) => {
     const hasMarkers = withMarkers && (segment.abortedFrom ?? Infinity) < upTo;
-    return [...segmentsIn([segment], from, hasMarkers ? Infinity : upTo).filter(isWanted)].map(extentOf);
+    return Array.from(segmentsIn([segment], from, hasMarkers ? Infinity : upTo).filter(isWanted), extentOf);
   });
   return isWanted(tail) ? [...extents, tail] : extents;
 }
