@@ -7,6 +7,7 @@ import type { ServiceWork } from "@vitrine/api";
 import type { HttpSecurity } from "@vitrine/http-server";
 import { exitReason } from "../supervisor/exit-reason.ts";
 import { heapFlags } from "../supervisor/heap-flags.ts";
+import { rotateOutput } from "../supervisor/output-rotation.ts";
 import { StartupWatch } from "../supervisor/startup-watch.ts";
 import { acceptTls, relay } from "./early-tls.ts";
 import type { FromService, RelayedClient, ServiceStart, ToService } from "./service-messages.ts";
@@ -57,6 +58,7 @@ export class ServiceProcess {
       execArgv: [...heapFlags(plan.env, plan.semiSpaceMib)],
     });
     if (output !== null) closeSync(output);
+    if (log !== null) rotateOutput(child, log);
     this.#child = child;
     const exited = Promise.withResolvers<void>();
     this.#exited = exited.promise;

@@ -7,7 +7,7 @@ const CRASH_SIGNALS: ReadonlySet<string | null> = new Set(["SIGSEGV", "SIGILL", 
 /** The file that receives a process's output. The bytes before `startByte` belong to earlier runs. */
 export interface ProcessOutput {
   readonly file: string;
-  readonly startByte: number;
+  startByte: number;
 }
 
 export function exitReason(output: ProcessOutput | null, code: number | null, signal: NodeJS.Signals | null): string {

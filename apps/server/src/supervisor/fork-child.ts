@@ -2,6 +2,7 @@ import { type ChildProcess, fork } from "node:child_process";
 import { closeSync, fstatSync, openSync } from "node:fs";
 import type { ProcessOutput } from "./exit-reason.ts";
 import { heapFlags } from "./heap-flags.ts";
+import { rotateOutput } from "./output-rotation.ts";
 
 /** Forks a node or gateway. Without a file, it shares this process's output. Throws if the file cannot be opened. */
 export function forkChild(
@@ -15,7 +16,10 @@ export function forkChild(
   if (file === null) return { child: forkTo("inherit"), output: null };
   const descriptor = openSync(file, "a", 0o600);
   try {
-    return { output: { file, startByte: fstatSync(descriptor).size }, child: forkTo(descriptor) };
+    const output = { file, startByte: fstatSync(descriptor).size };
+    const child = forkTo(descriptor);
+    rotateOutput(child, output);
+    return { output, child };
   } finally {
     closeSync(descriptor);
   }
