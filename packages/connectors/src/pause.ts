@@ -1,12 +1,8 @@
-import { setTimeout as after } from "node:timers/promises";
+import { sleep } from "@vitrine/kafka-client";
 
-/** Resolves after the delay, or as soon as the signal aborts. */
-export async function pause(delayMs: number, signal: AbortSignal): Promise<void> {
-  try {
-    await after(delayMs, undefined, { signal });
-  } catch (error) {
-    if (!signal.aborted) throw error;
-  }
+/** Resolves after the delay, or as soon as the signal aborts. Even without a delay, it lets other work run. */
+export function pause(delayMs: number, signal: AbortSignal): Promise<void> {
+  return sleep(Math.max(1, delayMs), signal);
 }
 
 /**

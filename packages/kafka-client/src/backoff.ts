@@ -59,6 +59,9 @@ export class Backoff {
   }
 }
 
+/** Node fires a timer of more than these 24.8 days at once. */
+const TIMER_MS_MAX = 2 ** 31 - 1;
+
 /** Resolves after the delay, when the signal fires, or when the metadata of `wakeOn` changes. Never rejects. */
 export function sleep(delayMs: number, signal?: AbortSignal, wakeOn?: RetryOptions["wakeOn"]): Promise<void> {
   if (signal?.aborted === true || delayMs <= 0) return Promise.resolve();
@@ -69,7 +72,11 @@ export function sleep(delayMs: number, signal?: AbortSignal, wakeOn?: RetryOptio
     signal?.removeEventListener("abort", finish);
     resolve();
   };
-  const timer = setTimeout(finish, delayMs);
+  const arm = (leftMs: number): NodeJS.Timeout =>
+    leftMs > TIMER_MS_MAX
+      ? setTimeout(() => (timer = arm(leftMs - TIMER_MS_MAX)), TIMER_MS_MAX)
+      : setTimeout(finish, leftMs);
+  let timer = arm(delayMs);
   const unsubscribe = wakeOn?.onMetadata(finish);
   signal?.addEventListener("abort", finish);
   return promise;
