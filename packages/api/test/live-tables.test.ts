@@ -77,3 +77,14 @@ test("the filter of removed rows sees the key", () => {
   const changes = tables.changesSince("partitions", version, { row: () => true, gone: (key) => key.startsWith("b/") });
   expect(changes).toEqual({ rows: [], gone: ["b/0"] });
 });
+
+test("a tombstone survives one expiry, and only a reader that has missed it needs a snapshot after the second", () => {
+  const tables = new LiveTables();
+  for (const key of ["kept", "gone"]) tables.set("groups", key, [key]);
+  tables.remove("groups", "gone");
+  tables.expireTombstones();
+  expect(tables.changesSince("groups", 2)).toEqual({ rows: [], gone: ["gone"] });
+  tables.expireTombstones();
+  expect([2, 3].map((version) => tables.changesSince("groups", version))).toEqual(["lost", { rows: [], gone: [] }]);
+  expect([tables.tableVersion("groups"), tables.snapshot("groups")]).toEqual([3, [["kept"]]]);
+});

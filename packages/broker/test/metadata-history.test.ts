@@ -80,7 +80,7 @@ test("B99 the history is bounded, and times before its start are unknown", () =>
     history.add(batch, loader.image);
     images.set(position.offset, loader.image);
     expect(history.last!.offset).toBe(position.offset);
-    expect(history.steps(Infinity, 1_000).length).toBeLessThanOrEqual(12);
+    expect(history.steps(Infinity, 1_000).length).toBe(Math.min(images.size, 8));
   }
   const first = history.first!;
   expect(first.offset).toBeGreaterThan(0);

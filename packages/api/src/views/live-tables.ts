@@ -65,6 +65,7 @@ export class LiveTables {
   readonly #tables = new Map<TableName, Table>();
   readonly #infos = new Map<string, { value: unknown; text: string; version: number }>();
   #infoRemovedAt = 0;
+  #expiringVersion = 0;
   readonly #tombstonesMax: number;
   readonly #onChange: (() => void) | undefined;
 
@@ -111,8 +112,15 @@ export class LiveTables {
     stored.tombstones++;
     this.#unlink(stored, entry);
     this.#append(stored, entry);
-    if (stored.tombstones > this.#tombstonesMax) this.#dropOldestTombstones(stored);
+    // A tenth at once, because each search passes all older live rows.
+    if (stored.tombstones > this.#tombstonesMax) this.#dropTombstones(stored, Math.ceil(this.#tombstonesMax * 0.9));
     return true;
+  }
+
+  /** Evicts the tombstones that existed at the previous call. A reader that is further behind needs a snapshot. */
+  expireTombstones(): void {
+    for (const table of this.#tables.values()) this.#dropTombstones(table, 0, this.#expiringVersion);
+    this.#expiringVersion = this.#version;
   }
 
   get(table: TableName, key: string): Row | undefined {
@@ -125,7 +133,8 @@ export class LiveTables {
 
   /** Version of the newest change in one table; 0: never written. */
   tableVersion(table: TableName): number {
-    return this.#tables.get(table)?.newest?.version ?? 0;
+    const stored = this.#tables.get(table);
+    return Math.max(stored?.newest?.version ?? 0, stored?.floor ?? 0);
   }
 
   /** Iterates over live rows, least recently changed first. The table must not be modified during iteration. */
@@ -216,10 +225,8 @@ export class LiveTables {
     else table.newest = entry.older;
   }
 
-  /** Drops a tenth of them at once, because each search passes all older live rows. */
-  #dropOldestTombstones(table: Table): void {
-    const retainedCount = this.#tombstonesMax - Math.floor(this.#tombstonesMax / 10);
-    for (let entry = table.oldest; entry !== null && table.tombstones > retainedCount;) {
+  #dropTombstones(table: Table, retainedCount: number, versionMax = Infinity): void {
+    for (let entry = table.oldest; entry !== null && entry.version <= versionMax && table.tombstones > retainedCount;) {
       const { newer } = entry;
       if (entry.row === null) {
         this.#unlink(table, entry);

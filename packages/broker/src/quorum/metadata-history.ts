@@ -38,6 +38,8 @@ interface Step extends HistoryPoint {
   readonly bytes: Uint8Array;
   readonly controllerId: NodeId;
   readonly isControl: boolean;
+  /** A span cannot begin within a metadata transaction, where the image lags behind the log. */
+  readonly isInTransaction: boolean;
 }
 
 interface Span {
@@ -55,6 +57,8 @@ interface HistoryBounds {
 }
 
 const BOUNDS: HistoryBounds = { spanBytes: 1 << 20, spanSteps: 2_000, spansMax: 16 };
+const TRIMS_PER_SPAN = 20;
+const TRIM_BYTES_MAX = 64 << 10;
 
 export class MetadataHistory {
   readonly #bounds: HistoryBounds;
@@ -89,11 +93,12 @@ export class MetadataHistory {
       controllerId,
       epoch: meta.leaderEpoch,
       isControl: meta.isControl,
+      isInTransaction: image.offset !== offset,
       bytes: copy,
     });
     span.sizeBytes += copy.byteLength;
+    if (this.#spans.length === this.#bounds.spansMax) this.#trimOldest(span);
     const isFull = span.sizeBytes >= this.#bounds.spanBytes || span.steps.length >= this.#bounds.spanSteps;
-    // A span cannot begin within a metadata transaction, where the image lags behind the log.
     if (!isFull || image.offset !== offset) return;
     this.#spans.push({ begin: { image, offset, timestampMs, controllerId }, steps: [], sizeBytes: 0 });
     if (this.#spans.length > this.#bounds.spansMax) this.#spans.shift();
@@ -157,6 +162,18 @@ export class MetadataHistory {
       found.unshift(replayed(span, steps, skipped));
     }
     return found.flat();
+  }
+
+  /** The oldest span shrinks as the newest grows, so that a full history has a steady size and hides no leak. */
+  #trimOldest(newest: Span): void {
+    const oldest = this.#spans[0]!;
+    const count = Math.ceil(this.#bounds.spanSteps / TRIMS_PER_SPAN);
+    if (oldest === newest || newest.steps.length % count !== 0 || oldest.steps[count - 1]?.isInTransaction !== false)
+      return;
+    // Large batches take too long to replay, and go with their span.
+    if (oldest.steps.slice(0, count).reduce((sum, { bytes }) => sum + bytes.length, 0) > TRIM_BYTES_MAX) return;
+    oldest.begin = imageAt(oldest, count);
+    oldest.steps.splice(0, count);
   }
 
   /** Batches that waited for the quorum took effect with the election, so they get its time. */

@@ -26,6 +26,7 @@ const EVENTS_RETAINED = 10_000;
 
 /** A ring buffer of recent cluster events, shared by all readers. The only state per reader is an index. */
 export class EventRing {
+  /** The event with index `i` is at `i % capacity`. */
   readonly #entries: RingEntry[] = [];
   readonly #capacity: number;
   readonly #run: string;
@@ -74,22 +75,19 @@ export class EventRing {
     // `join` makes one flat string. A template would retain each of its parts, and a node for each concatenation.
     const body = ['"ts":', ts, ',"next":', JSON.stringify(next), ',"e":', JSON.stringify(e)].join("");
     const entry = { index, ts, e, next, body, offset: this.#position.offset, ...(audience && { audience }) };
-    this.#entries.push(entry);
-    // Evicts a tenth at a time, to amortize the cost of shifting the array.
-    if (this.#entries.length > this.#capacity * 1.1) {
-      const dropped = this.#entries.splice(0, this.#entries.length - this.#capacity);
-      this.#floor = dropped[dropped.length - 1]!.offset;
-    }
+    const slot = index % this.#capacity;
+    this.#floor = this.#entries[slot]?.offset ?? this.#floor;
+    this.#entries[slot] = entry;
     return entry;
   }
 
   at(index: number): RingEntry | undefined {
-    return this.#entries[index - this.begin];
+    return index >= this.begin && index < this.#end ? this.#entries[index % this.#capacity] : undefined;
   }
 
   /** Events from an index on, oldest first. */
   *from(index: number): IterableIterator<RingEntry> {
-    for (let i = Math.max(0, index - this.begin); i < this.#entries.length; i++) yield this.#entries[i]!;
+    for (let i = Math.max(index, this.begin); i < this.#end; i = Math.max(i + 1, this.begin)) yield this.at(i)!;
   }
 
   /** Resolves a cursor, `earliest` or `-N` to a start index. Returns null if the text is invalid. */
@@ -113,7 +111,6 @@ export class EventRing {
     // resumed exactly.
     if (cursor.offset > this.#position.offset) return { index: this.#end, gap: "restarted" };
     if (cursor.offset < this.#floor) return { index: this.begin, gap: "restarted" };
-    const index = this.#entries.findIndex((entry) => entry.offset > cursor.offset);
-    return { index: index < 0 ? this.#end : this.begin + index, gap: null };
+    return { index: this.from(0).find(({ offset }) => offset > cursor.offset)?.index ?? this.#end, gap: null };
   }
 }
