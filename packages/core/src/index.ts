@@ -41,3 +41,4 @@ export * from "./disk-fault.ts";
 export { describeNoGoodCopy } from "./no-good-copy.ts";
 export * from "./user-state.ts";
 export * from "./own-clients.ts";
+export * from "./small-map.ts";

@@ -4,7 +4,7 @@
  * Invariants: the leader is a member, unless the group is empty; all members have the group's protocol type and at
  * least one protocol in common; a group instance id belongs to one member; the generation never decreases.
  */
-import { invariant, type ErrorName } from "@vitrine/core";
+import { invariant, type ErrorName, SmallMap } from "@vitrine/core";
 import type { GroupMetadataValue } from "@vitrine/protocol/types";
 import { isValidTransition, type ClassicGroupState } from "./classic-group-state.ts";
 import { metadataFor, voteOf, type ClassicMember, type MemberProtocol } from "./classic-member.ts";
@@ -21,7 +21,7 @@ export class ClassicGroup {
   /** Members of this generation that have not sent SyncGroup (KAFKA-12890). */
   readonly pendingSyncs = new Set<string>();
   /** `group.instance.id` to member id. */
-  readonly staticMembers = new Map<string, string>();
+  readonly staticMembers = new SmallMap<string, string>();
   /** Wall clock; null if the group was loaded from a record version without this timestamp. */
   stateSinceMs: number | null;
   protocolType: string | null = null;

@@ -5,7 +5,7 @@
  * Each offset has two values. `latest` includes records that were just appended. `committed`, which readers see,
  * advances when the high watermark passes the record. Invariant: both are equal when no records are pending.
  */
-import type { Offset, PartitionIndex } from "@vitrine/core";
+import { type Offset, type PartitionIndex, SmallMap } from "@vitrine/core";
 import type { GroupMetadataValue, GroupRecord, OffsetCommitValue } from "@vitrine/protocol/types";
 import { ConsumerGroups } from "./consumer-group/consumer-groups.ts";
 import type { GroupLogEntry, TransactionEnd } from "./log-entry.ts";
@@ -19,7 +19,7 @@ interface PendingOffset {
   readonly value: OffsetCommitValue | null;
 }
 
-type Topics = Map<string, Map<PartitionIndex, OffsetEntry>>;
+type Topics = SmallMap<string, SmallMap<PartitionIndex, OffsetEntry>>;
 
 export class DurableState {
   readonly consumers = new ConsumerGroups();
@@ -184,9 +184,9 @@ export class DurableState {
 
   #entry(groupId: string, topic: string, partition: PartitionIndex): OffsetEntry {
     let topics = this.#offsets.get(groupId);
-    if (!topics) this.#offsets.set(groupId, (topics = new Map()));
+    if (!topics) this.#offsets.set(groupId, (topics = new SmallMap()));
     let partitions = topics.get(topic);
-    if (!partitions) topics.set(topic, (partitions = new Map()));
+    if (!partitions) topics.set(topic, (partitions = new SmallMap()));
     let entry = partitions.get(partition);
     if (!entry) {
       entry = {

@@ -197,8 +197,8 @@ export class Admin {
   }
 
   /** Best effort: the groups of the brokers in `unavailable` are missing. */
-  listGroups() {
-    return groups.listGroups(this.engine);
+  listGroups(types: readonly string[] = []) {
+    return groups.listGroups(this.engine, types);
   }
 
   /** Best effort, in any order. */

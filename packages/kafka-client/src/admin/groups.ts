@@ -21,9 +21,10 @@ import { describeAtCoordinators, LIST_MS, listAtCoordinators } from "./coordinat
 import type { GroupDescription, ListedGroup, MemberDescription } from "./group-description.ts";
 import { describeShareGroups } from "./share-groups.ts";
 
-export async function listGroups(engine: Engine) {
+export async function listGroups(engine: Engine, typesFilter: readonly string[] = []) {
+  const request = newListGroupsRequest({ typesFilter });
   const { entries, unavailable } = await listAtCoordinators(engine, "__consumer_offsets", async (node) => {
-    const result = await engine.call(ApiKey.ListGroups, newListGroupsRequest(), { to: { node }, timeoutMs: LIST_MS });
+    const result = await engine.call(ApiKey.ListGroups, request, { to: { node }, timeoutMs: LIST_MS });
     if (!result.ok || result.body.errorCode !== 0) return null;
     return result.body.groups.map(({ groupId, groupState, groupType, protocolType }): ListedGroup => {
       const type = groupType === "" ? "classic" : groupType.toLowerCase();

@@ -17,7 +17,7 @@ import {
   type WriterFields,
 } from "@vitrine/api";
 import { isHiddenTopic, partitionKey } from "@vitrine/core";
-import type { LiveCluster } from "@vitrine/monitoring/live-state";
+import type { LiveCluster, TrackedGroup } from "@vitrine/monitoring/live-state";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import type { BrokerFacts } from "./rules/broker-rules.ts";
 import { BRIEF_MS } from "./rules/finding.ts";
@@ -85,12 +85,14 @@ export function requestedTopics({ engine, groups, tables }: LiveCluster): Missin
 /** `defaults` has the brokers' values of the topic configs. */
 export function* groupFacts(
   live: LiveCluster,
+  groups: Iterable<TrackedGroup>,
   defaults: ReadonlyMap<string, string>,
   hasExpired: GroupFacts["hasExpired"],
   nowMs: number,
 ): Generator<GroupFacts> {
   const { engine, tables } = live;
-  for (const { id, fields, members, commits, polledMs } of live.groups.groups()) {
+  const retentions = new Map<string, TopicRetention>();
+  for (const { id, fields, members, commits, polledMs } of groups) {
     const owners = new Map<string, string>();
     for (const { member_id: member, assigned } of members)
       for (const [topic, partitions] of Object.entries(assigned))
@@ -100,7 +102,8 @@ export function* groupFacts(
     for (const [name, ofTopic] of commits) {
       const info = engine.topic(name);
       if (info === undefined) continue;
-      const topic = retentionOf(info, defaults);
+      const topic = retentions.get(name) ?? retentionOf(info, defaults);
+      retentions.set(name, topic);
       for (const [partition, { offset: committed, commitMs }] of ofTopic) {
         const key = partitionKey(name, partition);
         const row = tables.get("partitions", key);

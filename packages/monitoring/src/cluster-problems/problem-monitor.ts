@@ -2,7 +2,12 @@
 import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import type { GroupAlarm, PipelineSnapshot, ProblemList } from "@vitrine/api";
-import type { LiveCluster, ProblemSource, PublishedProblems } from "@vitrine/monitoring/live-state";
+import {
+  GroupSchedule,
+  type LiveCluster,
+  type ProblemSource,
+  type PublishedProblems,
+} from "@vitrine/monitoring/live-state";
 import type { Visibility } from "@vitrine/kafka-client/engine";
 import { waitAtMost } from "@vitrine/operations";
 import { EMPTY_PIPELINE } from "../pipeline/pipeline-source.ts";
@@ -46,6 +51,7 @@ export class ProblemMonitor implements ProblemSource {
   /** Ids are hashes, because the audit log shows them to viewers who may not see the resource. */
   readonly #tracker = new ProblemTracker((key) => hash("sha256", key).slice(0, 16));
   readonly #groups = new GroupRules();
+  readonly #schedule: GroupSchedule;
   readonly #expired = new ExpiredMembers();
   readonly #producers = new ProducerRules();
   readonly #transactions = new TransactionRules();
@@ -68,6 +74,8 @@ export class ProblemMonitor implements ProblemSource {
   constructor(live: LiveCluster, options: MonitorOptions) {
     this.#live = live;
     this.#options = options;
+    this.#schedule = new GroupSchedule(live);
+    live.groups.onChange(({ id }) => this.#groups.wake(id, Date.now()));
     this.#lookups = new Lookups(live.engine, live.errors);
     this.#stateFile = options.stateFile && new StateFile(options.stateFile);
   }
@@ -109,6 +117,7 @@ export class ProblemMonitor implements ProblemSource {
 
   dismiss(finding: Finding): void {
     finding.dismiss?.();
+    if (finding.progress) this.#activate(finding.progress.group);
     this.#evaluate();
     this.#save(Date.now());
   }
@@ -206,7 +215,11 @@ export class ProblemMonitor implements ProblemSource {
     yield* requestedTopicFindings(requestedTopics(live));
     yield* this.#transactions.findings(heldPartitions(live), nowMs);
     this.#expired.update(live);
-    const groups = groupFacts(live, lookups.topicDefaults, this.#expired.has, nowMs);
+    const schedule = this.#schedule;
+    // The findings of an owner's group also depend on the pipeline.
+    for (const id of owners.keys()) this.#activate(id);
+    const visited = [...schedule.active(), ...schedule.due(nowMs)];
+    const groups = groupFacts(live, visited, lookups.topicDefaults, this.#expired.has, nowMs);
     yield* this.#groups.findings(groups, owners, nowMs, this.#transactions);
     const unchecked = this.#groups.unchecked(() => live.engine.topics(), nowMs);
     if (unchecked.length > 0)
@@ -218,6 +231,13 @@ export class ProblemMonitor implements ProblemSource {
     if (hasLaggingReplicas) lookups.reassignments();
     lookups.transactions(this.#transactions.unidentified());
     lookups.nextRecords([...this.#groups.unread(nowMs)]);
+    for (const group of visited)
+      schedule.visited(group, schedule.allowsDormant && !owners.has(group.id) && this.#groups.suspend(group.id));
+  }
+
+  #activate(id: string): void {
+    const group = this.#live.groups.get(id);
+    if (group !== undefined) this.#schedule.visited(group, false);
   }
 
   #readPipeline(): void {

@@ -1,6 +1,7 @@
 /** Stores the rules' state in a file of the gateway, so that nothing is written to the monitored cluster (PB31). */
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { Compile } from "typebox/compile";
 import { SavedState } from "./rules/saved-state.ts";
 
@@ -13,6 +14,8 @@ export interface StateFileOptions {
 export class StateFile {
   readonly #options: StateFileOptions;
   #text: string | null = null;
+  /** The state in the file, if known. Its unchanged groups are the same array, and so cost nothing to compare. */
+  #state: SavedState | null = null;
   #isFailing = false;
 
   constructor(options: StateFileOptions) {
@@ -35,7 +38,9 @@ export class StateFile {
   /** Writes only a change. It is not synced, because that would block the gateway's requests. */
   write(state: SavedState): void {
     if (this.#text === null && state.groups.length + state.counters.length === 0) return;
+    if (state.groups === this.#state?.groups && isDeepStrictEqual(state, this.#state)) return;
     const text = JSON.stringify(state);
+    this.#state = text === this.#text ? { ...state, counters: structuredClone(state.counters) } : null;
     if (text === this.#text) return;
     const { path, onError } = this.#options;
     try {

@@ -43,6 +43,7 @@ const UNKNOWN_PAST: HealthStatus = {
 export class ClusterSummary {
   readonly #parts: SummaryParts;
   readonly #samples: string[] = [];
+  #lagSum = { version: 0, lag: 0 };
 
   constructor(parts: SummaryParts) {
     this.#parts = parts;
@@ -99,9 +100,6 @@ export class ClusterSummary {
       outMsgs += nodeColumns.get(row, "out_msgs") ?? 0;
       outBytes += nodeColumns.get(row, "out_bytes") ?? 0;
     }
-    let consumerLag = 0;
-    for (const row of tables.rows("groups"))
-      if (!isHiddenGroup(groupColumns.get(row, "id"))) consumerLag += groupColumns.get(row, "lag") ?? 0;
     const sample = metricsColumns.row({
       ts,
       in_msgs: inMsgs,
@@ -112,11 +110,22 @@ export class ClusterSummary {
       urp: health.underReplicated,
       offline: health.offline,
       below_min_isr: health.belowMinIsr,
-      consumer_lag: consumerLag,
+      consumer_lag: this.#consumerLag(),
     });
     if (tables.get("metrics", key) === undefined) this.#samples.push(key);
     tables.set("metrics", key, sample);
     while (this.#samples.length > METRICS_SAMPLES) tables.remove("metrics", this.#samples.shift()!);
+  }
+
+  #consumerLag(): number {
+    const { tables } = this.#parts;
+    const version = tables.tableVersion("groups");
+    if (version === this.#lagSum.version) return this.#lagSum.lag;
+    let lag = 0;
+    for (const row of tables.rows("groups"))
+      if (!isHiddenGroup(groupColumns.get(row, "id"))) lag += groupColumns.get(row, "lag") ?? 0;
+    this.#lagSum = { version, lag };
+    return lag;
   }
 
   #health(): ClusterHealth {

@@ -15,3 +15,5 @@ export { snapBody, ViewHub, type ViewMessage, type ViewSink, type ViewSubscripti
 export { areAttributesVisible, isEventVisible } from "./views/visible.ts";
 export { viewQuery } from "./views/view-query.ts";
 export { everySecond } from "./every-second.ts";
+export { GroupSchedule } from "./groups/group-schedule.ts";
+export type { TrackedGroup } from "./groups/group-tracker.ts";

@@ -20,6 +20,7 @@ import { GroupTracker } from "./groups/group-tracker.ts";
 import { GroupEnds } from "./groups/group-ends.ts";
 import type { GroupRead } from "./groups/group-reads.ts";
 import { GroupRows } from "./groups/group-rows.ts";
+import { GroupSchedule } from "./groups/group-schedule.ts";
 import { MetadataRows } from "./metadata-rows.ts";
 import { type KnownNode, NodeTracker } from "./nodes/node-tracker.ts";
 import { PartitionTracker } from "./topics/partition-tracker.ts";
@@ -52,7 +53,7 @@ export interface LiveClusterOptions {
   readonly isQuorumUnknown?: boolean;
   /**
    * For a broker behind a gateway. Until a view other than `node` is watched, it maintains only the rows of partitions
-   * that it leads, and no totals. It leaves the alarms about groups to the gateway (V12).
+   * that it leads, and no groups or totals. It leaves the alarms about groups to the gateway (V12).
    */
   readonly isLazy?: boolean;
   /** Whether processes can be controlled through this node. */
@@ -79,6 +80,8 @@ const SLICE_PAUSE_MAX_MS = 50;
 const PENDING_ROWS_MAX = 200_000;
 /** Changes of process states that are retained for views of the past. */
 const PROCESS_LOG_MAX = 1_000;
+/** Readers of the tables get one to two times this long to learn of a removed row, or else take a snapshot. */
+const TOMBSTONE_SECONDS = 60;
 
 /** A source of partition positions: the local broker, the brokers' `node` views, or polling. */
 export interface PositionFeed {
@@ -120,6 +123,7 @@ export class LiveCluster implements LiveSource {
   readonly #nowMs: () => number;
   readonly #listeners = new Set<() => void>();
   #feed: PositionFeed | null = null;
+  #seconds = 0;
   #summaryDirty = true;
   #caughtUp = false;
   #isResting: boolean;
@@ -133,6 +137,7 @@ export class LiveCluster implements LiveSource {
     this.#options = options;
     this.engine = engine;
     this.#isResting = options.isLazy === true;
+    if (this.#isResting) this.groups.pause();
     this.nodes = new NodeTracker(this.tables, { knowsSince: options.isPast !== true });
     this.#nowMs = options.nowMs ?? Date.now;
     this.errors = options.errors ?? new ContainedErrors({ nowMs: () => performance.now() });
@@ -154,6 +159,7 @@ export class LiveCluster implements LiveSource {
       alarmsOf: (group) => (options.isLazy ? [] : this.problems?.groupAlarms(group)),
       isBehindGateway: options.isLazy === true,
       tracker: this.groups,
+      schedule: new GroupSchedule(this),
       errors: this.errors,
       ends: new GroupEnds(engine, tables),
       coordinatorOf: (partition, reporter) => this.#coordinatorOf(partition, reporter),
@@ -351,8 +357,9 @@ export class LiveCluster implements LiveSource {
     this.#part("positions", () => this.#feed?.refresh?.());
     this.#part("nodes", () => this.#feed?.second(nowMs));
     if (!this.#isResting) this.#part("topics", () => this.#topicRows.refresh(this.#metadata.topics));
-    this.#part("groups", () => this.#updateTopics(this.#groupRows.second(nowMs)));
+    if (!this.#isResting) this.#part("groups", () => this.#updateTopics(this.#groupRows.second(nowMs)));
     this.#transactionRows.second();
+    if (++this.#seconds % TOMBSTONE_SECONDS === 0) this.tables.expireTombstones();
     if (!this.#isResting) {
       this.#part("the summary", () => {
         this.#summarize(nowMs);
@@ -418,6 +425,8 @@ export class LiveCluster implements LiveSource {
     if (!this.#isResting) return;
     this.#isResting = false;
     this.#metadata.showAll();
+    this.groups.resume(this.selfId ?? -1, this.tables);
+    this.#groupRows.second(this.#nowMs());
     this.#updateTopics(this.#metadata.topics.keys());
     this.#summaryDirty = true;
   }

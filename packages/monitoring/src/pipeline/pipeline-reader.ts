@@ -2,12 +2,12 @@
 import type { ObservedApplication, ObservedQueue, PipelineSnapshot, QueueDetail, ServiceReport } from "@vitrine/api";
 import type { ContainedErrors } from "@vitrine/core";
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { Admin } from "@vitrine/kafka-client";
 import { expectedProblem, waitAtMost } from "@vitrine/operations";
 import { Queues } from "@vitrine/queues";
 import { mergeReports } from "../streams/merge-reports.ts";
 import { StatusReader } from "../streams/status-reader.ts";
 import { ConnectStatusReader, findStatusTopic } from "./connect-status-reader.ts";
+import { GroupListing } from "./group-listing.ts";
 import { mergePipeline, runsHere } from "./merge-pipeline.ts";
 import { applicationOf, SQL_PREFIX, STATUS_SUFFIX } from "./observed-topologies.ts";
 import { PolledItems } from "./polled-items.ts";
@@ -33,6 +33,7 @@ export class PipelineReader {
   readonly #statuses;
   readonly #applications;
   readonly #queues;
+  #readsStatuses = false;
   #sqlPrefixes: readonly string[] = [];
 
   constructor(engine: Engine, options: ReaderOptions) {
@@ -45,7 +46,8 @@ export class PipelineReader {
       });
     const [queues, statuses] = [new Queues(engine), new ConnectStatusReader()];
     this.#services = polled(async () => (await serviceReports?.()) ?? null);
-    this.#groups = polled(() => new Admin(engine).listGroups());
+    const listing = new GroupListing(engine);
+    this.#groups = polled(() => listing.read({ needsConnect: this.#readsStatuses }));
     this.#applications = polled((name) => this.#readApplication(name));
     this.#queues = polled((name) => this.#readQueue(queues, name));
     this.#statuses = polled(async (name) => {
@@ -90,7 +92,8 @@ export class PipelineReader {
   async #pollServices(statusTopics: readonly string[], nowMs: number): Promise<void> {
     await waitAtMost(LISTING_MS, this.#services.poll(ALL, nowMs));
     const connect = this.#services.at(nowMs).items[0]?.value.find(({ name }) => name === "connect");
-    await this.#statuses.poll(runsHere(connect) ? [] : statusTopics, nowMs);
+    this.#readsStatuses = !runsHere(connect) && statusTopics.length > 0;
+    await this.#statuses.poll(this.#readsStatuses ? statusTopics : [], nowMs);
   }
 
   async #pollQueues(mayHaveGroups: boolean, nowMs: number): Promise<void> {

@@ -59,11 +59,10 @@ export function listGroups(draft: Draft, { token, statesFilter, typesFilter }: C
   const types = new Set(typesFilter.map((type) => type.toLowerCase()));
   const { groups, deleting } = draft.shard;
   const listed: ListGroupsResponseListedGroup[] = [];
-  for (const groupId of new Set([...groups.keys(), ...deleting.keys()])) {
+  for (const groupId of types.size > 0 && !types.has(CLASSIC) ? [] : new Set([...groups.keys(), ...deleting.keys()])) {
     const group = draft.shard.visibleGroup(groupId);
     if (!group) continue;
     if (states.size > 0 && !states.has(group.state.toLowerCase())) continue;
-    if (types.size > 0 && !types.has(CLASSIC)) continue;
     const { protocolType, state: groupState } = group;
     listed.push({ groupId, protocolType: protocolType ?? "", groupState, groupType: CLASSIC });
   }

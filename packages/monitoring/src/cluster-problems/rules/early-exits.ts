@@ -1,4 +1,5 @@
 /** Counts the members of one group that ended without getting far, as in a crash loop or a rebalance storm (PB32). */
+import { SmallMap } from "@vitrine/core";
 
 export interface Membership {
   /** Always 0 on an attached cluster. */
@@ -39,14 +40,14 @@ export class EarlyExits {
     null;
   /** The last known subscription. */
   topics: readonly string[] = [];
-  #tenures = new Map<string, Tenure>();
+  #tenures = new SmallMap<string, Tenure>();
   #generation: number | null = null;
 
   update({ generation, members, topics }: Membership, hasAdvanced: boolean, nowMs: number): void {
     const before = this.#tenures;
     // A group that is first seen in its first generation has usually just been created.
     const startMs = this.#generation === null && generation !== 1 ? -Infinity : nowMs;
-    this.#tenures = new Map(
+    this.#tenures = new SmallMap(
       members.map((member) => {
         const assignedMs = before.get(member.id)?.assignedMs ?? (member.isAssigned ? startMs : null);
         return [member.id, { member, assignedMs }];

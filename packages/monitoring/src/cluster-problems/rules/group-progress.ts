@@ -1,10 +1,20 @@
 /** Follows one group's commits, to distinguish a stuck consumer from one that commits rarely (PB11 to PB15). */
+import { SmallMap } from "@vitrine/core";
 import { CRASH_LOOP_STARTS, EarlyExits, RESTART_DELAY_MAX_MS } from "./early-exits.ts";
 import { BRIEF_MS, LOSS_RETAINED_MS, PROLONGED_MS, SUSTAINED_MS } from "./finding.ts";
 import type { GroupFacts, Position } from "./group-facts.ts";
 import type { SavedGroup, SavedWait } from "./saved-state.ts";
 import { TopicReaders } from "./topic-readers.ts";
-import { attemptsAt, isNearRetention, lagAt, newWait, savedWait, type Wait, waitKey } from "./wait.ts";
+import {
+  attemptsAt,
+  hasUncountedLoss,
+  isNearRetention,
+  lagAt,
+  newWait,
+  savedWait,
+  type Wait,
+  waitKey,
+} from "./wait.ts";
 
 interface Loss {
   readonly topic: string;
@@ -26,33 +36,33 @@ const SEEN_PRECISION_MS = 600_000;
 
 export class GroupProgress {
   /** By topic id and partition. */
-  #waits = new Map<string, Map<number, Wait>>();
+  #waits = new SmallMap<string, SmallMap<number, Wait>>();
   /** By topic id. */
-  readonly losses = new Map<string, Loss>();
+  readonly losses = new SmallMap<string, Loss>();
   readonly exits = new EarlyExits();
   readonly readers: TopicReaders;
   /** It changes with every commit that moves an offset. */
   #offsetsSum = 0;
-  #last: Omit<GroupFacts, "positions"> | null = null;
+  #last: Pick<GroupFacts, "members" | "isRebalancing" | "hasCoordinator"> | null = null;
   #active: { readonly firstMs: number; lastMs: number } | null = null;
   #memberSeenMs = -Infinity;
   #rebalanceSeenMs = -Infinity;
   /** The latest commit of each member. Members commit independently, so the gaps are measured per member. */
-  #commitsMs = new Map<string | null, number>();
+  #commitsMs = new SmallMap<string | null, number>();
   #commitGapsMs: number[] = [];
   #commitIntervalMs = Infinity;
   #longestNormalWaitMs = 0;
   /** The highest rate at which it has committed in one partition. */
   #peakPerMs = 0;
   /** When each member last advanced an offset. */
-  readonly #advancedMs = new Map<string | null, number>();
+  readonly #advancedMs = new SmallMap<string | null, number>();
   /** When each member last advanced an offset and still left older records unread. */
-  readonly #catchingUpMs = new Map<string | null, number>();
+  readonly #catchingUpMs = new SmallMap<string | null, number>();
   #hasAdvanced = false;
   /** Its stop was dismissed, so it is expected to run only at times. */
   #isBatchJob = false;
   /** The waits from before a restart whose partitions have not been reported since, by `waitKey`. */
-  readonly #restored = new Map<string, SavedWait>();
+  readonly #restored = new SmallMap<string, SavedWait>();
 
   constructor(saved: SavedGroup = {}, nowMs: number) {
     const { ran, isBatchJob = false, losses = [], waits = [] } = saved;
@@ -85,7 +95,7 @@ export class GroupProgress {
 
   update({ positions, ...group }: GroupFacts): void {
     const { atMs } = group;
-    const waits = new Map<string, Map<number, Wait>>();
+    const waits = new SmallMap<string, SmallMap<number, Wait>>();
     this.#hasAdvanced = false;
     this.#noteReaders(group, positions);
     for (const at of positions) {
@@ -93,7 +103,7 @@ export class GroupProgress {
       const { topicId } = at.topic;
       const wait = this.#follow(this.#waits.get(topicId)?.get(at.partition), at, atMs);
       if (this.#restored.size > 0) this.#restore(wait, at, group.members);
-      if (wait) waits.set(topicId, (waits.get(topicId) ?? new Map<number, Wait>()).set(at.partition, wait));
+      if (wait) waits.set(topicId, (waits.get(topicId) ?? new SmallMap<number, Wait>()).set(at.partition, wait));
     }
     this.#waits = waits;
     if (!group.isIncomplete) this.#restored.clear();
@@ -135,6 +145,21 @@ export class GroupProgress {
       next?.timestampMs === undefined &&
       Math.max(at.committed, at.logStart, next?.offset ?? 0) < at.lastStable;
     return this.#restored.size === 0 && !this.waits().some(isUnread);
+  }
+
+  /** Whether it has no consumers, and none of the short delays before or after a finding is running (PB37). */
+  isSettled(nowMs: number): boolean {
+    const last = this.#last;
+    if (last?.members !== 0 || last.isRebalancing || !last.hasCoordinator || this.exits.series !== null) return false;
+    const quietMs = this.#memberSeenMs === -Infinity ? this.#allowedMs() : SUSTAINED_MS;
+    if (this.#active !== null && nowMs - this.#active.lastMs < quietMs) return false;
+    const mayStop = this.#isEstablished() && !this.#isBatchJob;
+    const isPending = (wait: Wait) =>
+      (mayStop && !wait.hasStopped && (wait.next?.offset ?? -1) < wait.at.end) ||
+      (wait.risk !== null && !this.isAtRisk(wait, nowMs)) ||
+      hasUncountedLoss(wait) ||
+      this.isCrashLoop(wait, nowMs);
+    return this.isChecked() && !this.waits().some(isPending);
   }
 
   /** Whether consumers keep starting and leaving without passing the committed offset. */
@@ -234,7 +259,7 @@ export class GroupProgress {
 
   /** Returns whether there was a new commit. */
   #noteCommits(positions: readonly Position[]): boolean {
-    const latest = new Map<string | null, number>();
+    const latest = new SmallMap<string | null, number>();
     for (const { member, commitMs } of positions) latest.set(member, Math.max(commitMs, latest.get(member) ?? 0));
     const gapsMs = Array.from(latest, ([member, ms]) => ms - (this.#commitsMs.get(member) ?? ms)).filter(
       (ms) => ms > 0,
@@ -261,7 +286,7 @@ export class GroupProgress {
     if (hasReturned && atMs - this.#memberSeenMs >= SUSTAINED_MS) for (const wait of this.waits()) wait.sinceMs = atMs;
     if (group.isRebalancing || members !== last.members || !group.hasCoordinator) this.#rebalanceSeenMs = atMs;
     if (members > 0 || this.exits.added > 0) this.#memberSeenMs = atMs;
-    this.#last = group;
+    this.#last = { members, isRebalancing: group.isRebalancing, hasCoordinator: group.hasCoordinator };
   }
 
   #follow(before: Wait | undefined, at: Position, nowMs: number): Wait | null {

@@ -1,5 +1,5 @@
 /** Consumer groups that are stuck, fall behind, or lose records to retention (PB11 to PB16, PB27, PB28, PB32). */
-import { isHiddenGroup } from "@vitrine/core";
+import { isHiddenGroup, SmallMap } from "@vitrine/core";
 import {
   amount,
   type Audience,
@@ -19,7 +19,7 @@ import { type Growth, LagGrowth } from "./lag-growth.ts";
 import { expiring, losses } from "./retention-findings.ts";
 import { type SavedGroup, type SavedState, Unclaimed } from "./saved-state.ts";
 import { blockedBy, type TransactionRules } from "./transaction-rules.ts";
-import { attemptsAt, lagAt, unreadShare, type Wait } from "./wait.ts";
+import { attemptsAt, hasUncountedLoss, lagAt, unreadShare, type Wait } from "./wait.ts";
 
 /** Kafka's command-line tools generate these ids, and never use them again. */
 const TOOL_GROUP = /^(?:console|perf)-consumer-\d+$/;
@@ -32,10 +32,17 @@ interface GroupState {
   /** By topic id, for the topics with a lag. */
   readonly growths: ReadonlyMap<string, LagGrowth>;
   readonly seenMs: number;
+  readonly findings: readonly Finding[];
 }
 
 export class GroupRules {
   readonly #groups = new Map<string, GroupState>();
+  /** Groups that `findings` need not be given, and whose last findings it repeats (PB37). */
+  readonly #dormant = new Map<string, GroupProgress>();
+  readonly #dormantFindings = new Map<string, readonly Finding[]>();
+  /** In a stable order, so that a visit to a dormant group does not change the state file. */
+  readonly #saved = new Map<string, SavedGroup>();
+  #savedList: SavedState["groups"] | null = null;
   #unclaimed = new Unclaimed<SavedGroup>([]);
   /** The ids of the topics with stored findings, by group. */
   readonly #unchecked = new Map<string, ReadonlySet<string>>();
@@ -63,21 +70,45 @@ export class GroupRules {
   }
 
   saved(nowMs: number): SavedState["groups"] {
-    const all = this.#unclaimed.remaining(nowMs);
-    for (const [id, { progress }] of this.#groups) all.push([id, progress.saved()]);
-    return all.filter(([, group]) => Object.keys(group).length > 0);
+    for (const [id, { progress }] of this.#groups) this.#save(id, progress.saved());
+    this.#savedList ??= [...this.#saved];
+    const unclaimed = this.#unclaimed.remaining(nowMs);
+    return unclaimed.length === 0 ? this.#savedList : [...unclaimed, ...this.#savedList];
+  }
+
+  /** Makes a group dormant after `findings`, unless it is in use or a finding is imminent. Returns whether it did. */
+  suspend(id: string): boolean {
+    const state = this.#groups.get(id);
+    // The rules ignore this group.
+    if (state === undefined) return true;
+    const { progress, findings, seenMs } = state;
+    if (!progress.isSettled(seenMs) || findings.some(({ kind }) => kind === "group-falling-behind")) return false;
+    this.#save(id, progress.saved());
+    this.#groups.delete(id);
+    this.#dormant.set(id, progress);
+    if (findings.length > 0) this.#dormantFindings.set(id, findings);
+    return true;
+  }
+
+  /** Call when a group may have been deleted. Unless `findings` is then given it, it is forgotten. */
+  wake(id: string, nowMs: number): void {
+    const progress = this.#dormant.get(id);
+    if (progress === undefined) return;
+    this.#dormant.delete(id);
+    this.#dormantFindings.delete(id);
+    this.#groups.set(id, { progress, growths: new SmallMap(), seenMs: nowMs, findings: [] });
   }
 
   /** The waits whose next record should be read, to learn whether it exists and how old it is. */
   *unread(nowMs: number): Generator<Wait> {
     for (const { progress } of this.#groups.values())
       for (const wait of progress.waits()) {
-        const { at, next, sinceMs, backlogStep, lostUntil } = wait;
+        const { at, next, sinceMs, backlogStep } = wait;
         const from = Math.max(at.committed, at.logStart, next?.offset ?? 0);
         // A read would skip deleted offsets that have not been counted yet.
-        const hasUncountedLoss = at.topic.canLoseRecords && at.logStart > Math.max(lostUntil + 1, next?.offset ?? 0);
+        if (hasUncountedLoss(wait)) continue;
         const isKnown = next?.timestampMs !== undefined && next.offset >= at.logStart;
-        if (isKnown || from >= at.lastStable || hasUncountedLoss) continue;
+        if (isKnown || from >= at.lastStable) continue;
         if (nowMs - sinceMs >= SUSTAINED_MS * 0.6 || (backlogStep < Infinity && unreadShare(at) >= 0.5)) yield wait;
       }
   }
@@ -92,29 +123,47 @@ export class GroupRules {
       const owner = owners.get(group.id);
       const subject = isHiddenGroup(group.id) ? owner?.subject : groupSubject(group.id);
       if (subject === undefined || TOOL_GROUP.test(group.id)) continue;
+      this.wake(group.id, nowMs);
       const before = this.#groups.get(group.id);
       const progress = before?.progress ?? new GroupProgress(this.#unclaimed.claim(group.id), group.atMs);
-      const growths = new Map<string, LagGrowth>();
-      this.#groups.set(group.id, { progress, growths, seenMs: nowMs });
+      const growths = new SmallMap<string, LagGrowth>();
+      const growthOf = (topicId: string) =>
+        growths.set(topicId, before?.growths.get(topicId) ?? new LagGrowth()).get(topicId)!;
       progress.update(group);
-      const context = { group, progress, subject, owner, transactions };
-      yield* losses(context);
-      if (!group.hasCoordinator) yield unknownGroup(subject);
-      for (const topic of group.missingTopics) yield missingTopic(context, topic);
-      if (progress.isFailingToStart() && (owner?.progress ?? "expected") === "expected") yield* failingToStart(context);
-      let positions: Map<string, Position[]> | undefined;
-      for (const [topic, waits] of Map.groupBy(progress.waits(), ({ at }) => at.topic.name)) {
-        const { topicId } = waits[0]!.at.topic;
-        growths.set(topicId, before?.growths.get(topicId) ?? new LagGrowth());
-        positions ??= Map.groupBy(group.positions, (at) => at.topic.name);
-        const growth = growths.get(topicId)!.update(positions.get(topic)!, group.atMs);
-        if (growth && owner?.progress !== "paused") yield fallingBehind(context, topic, waits, growth);
-        if (owner?.progress !== "paused") yield* stuck(context, topic, waits);
-        yield* expiring(context, topic, waits);
-      }
+      const findings = [...findingsOf({ group, progress, subject, owner, transactions }, growthOf)];
+      this.#groups.set(group.id, { progress, growths, seenMs: nowMs, findings });
+      yield* findings;
     }
-    // A group is briefly missing while it moves to another coordinator.
-    for (const [id, { seenMs }] of this.#groups) if (nowMs - seenMs > BRIEF_MS) this.#groups.delete(id);
+    for (const findings of this.#dormantFindings.values()) yield* findings;
+    for (const [id, { seenMs }] of this.#groups) {
+      // A group is briefly missing while it moves to another coordinator.
+      if (nowMs - seenMs <= BRIEF_MS) continue;
+      this.#groups.delete(id);
+      this.#save(id, {});
+    }
+  }
+
+  #save(id: string, saved: SavedGroup): void {
+    if (JSON.stringify(saved) === JSON.stringify(this.#saved.get(id) ?? {})) return;
+    if (Object.keys(saved).length === 0) this.#saved.delete(id);
+    else this.#saved.set(id, saved);
+    this.#savedList = null;
+  }
+}
+
+function* findingsOf(context: Context, growthOf: (topicId: string) => LagGrowth): Generator<Finding> {
+  const { group, progress, subject, owner } = context;
+  yield* losses(context);
+  if (!group.hasCoordinator) yield unknownGroup(subject);
+  for (const topic of group.missingTopics) yield missingTopic(context, topic);
+  if (progress.isFailingToStart() && (owner?.progress ?? "expected") === "expected") yield* failingToStart(context);
+  let positions: Map<string, Position[]> | undefined;
+  for (const [topic, waits] of Map.groupBy(progress.waits(), ({ at }) => at.topic.name)) {
+    positions ??= Map.groupBy(group.positions, (at) => at.topic.name);
+    const growth = growthOf(waits[0]!.at.topic.topicId).update(positions.get(topic)!, group.atMs);
+    if (growth && owner?.progress !== "paused") yield fallingBehind(context, topic, waits, growth);
+    if (owner?.progress !== "paused") yield* stuck(context, topic, waits);
+    yield* expiring(context, topic, waits);
   }
 }
 

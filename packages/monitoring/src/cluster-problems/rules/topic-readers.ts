@@ -1,5 +1,5 @@
 /** Distinguishes a topic that a deployment has dropped from one whose last subscriber has died (PB35, PB36). */
-import { unreachable } from "@vitrine/core";
+import { SmallMap, unreachable } from "@vitrine/core";
 import { PROLONGED_MS } from "./finding.ts";
 import type { GroupFacts, Readers } from "./group-facts.ts";
 import type { SavedGroup } from "./saved-state.ts";
@@ -36,7 +36,7 @@ const LASTING: PartlyRead = { kind: "partly-read", readers: [], rolloutUntilMs: 
 const DROPPED: TopicState = { kind: "dropped", sinceMs: -Infinity };
 
 export class TopicReaders {
-  #topics = new Map<string, TopicState>();
+  #topics = new SmallMap<string, TopicState>();
   #lastMs = Infinity;
 
   constructor({ leftOver = [], partlyRead = [], abandoned = [] }: SavedGroup, nowMs: number) {
@@ -78,7 +78,7 @@ export class TopicReaders {
     if (group.members === 0) this.#updateEmpty(positions);
     else {
       const before = this.#topics;
-      this.#topics = new Map();
+      this.#topics = new SmallMap();
       for (const [topic, readers] of group.readers) {
         const state = next(before.get(topic), readers, group);
         if (state) this.#topics.set(topic, state);

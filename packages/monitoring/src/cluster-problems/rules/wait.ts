@@ -46,6 +46,8 @@ export const lagAt = ({ committed, logStart, end }: Position) => end - Math.max(
 export const unreadShare = (at: Position) => lagAt(at) / Math.max(1, at.end - at.logStart);
 export const attemptsAt = ({ starts, exits }: Wait) => Math.max(starts, exits);
 export const oldestUnreadMs = (wait: Wait) => wait.next?.timestampMs ?? wait.earlierTimestampMs ?? null;
+export const hasUncountedLoss = ({ at, lostUntil, next }: Wait) =>
+  at.topic.canLoseRecords && at.logStart > Math.max(lostUntil + 1, next?.offset ?? 0);
 
 export const waitKey = (topicId: string, partition: number) => `${topicId}/${partition}`;
 

@@ -52,6 +52,7 @@ export class MinuteSamples {
   #cluster = new Series(CLUSTER_SERIES);
   #topics = new Map<string, Series>();
   #groups = new Map<string, Series>();
+  #lagging: { readonly version: number; readonly groups: readonly Named[] } = { version: 0, groups: [] };
 
   /** Samples the tables. Returns the previous minute if this sample starts a new one. */
   take(tables: LiveTables, nowMs: number): Minute | null {
@@ -67,8 +68,12 @@ export class MinuteSamples {
     // If no broker is reporting, the rows are stale.
     if (hasReports && nowMs - this.#namedMs >= NAMED_EVERY_MS) {
       this.#namedMs = nowMs;
-      addTo(this.#topics, TOPIC_SERIES, largest(tables.rows("topics"), topicValues));
-      addTo(this.#groups, GROUP_SERIES, largest(tables.rows("groups"), groupValues));
+      addTo(
+        this.#topics,
+        TOPIC_SERIES,
+        largest(tables.rows("topics"), (row) => topicColumns.get(row, "in_msgs")).map(topicValues),
+      );
+      addTo(this.#groups, GROUP_SERIES, this.#mostLagging(tables));
     }
     return ended;
   }
@@ -88,6 +93,15 @@ export class MinuteSamples {
     this.#namedMs = -Infinity;
     return minute;
   }
+
+  #mostLagging(tables: LiveTables): readonly Named[] {
+    const version = tables.tableVersion("groups");
+    if (version !== this.#lagging.version) {
+      const rows = largest(tables.rows("groups"), (row) => groupColumns.get(row, "lag") ?? -1);
+      this.#lagging = { version, groups: rows.map(groupValues) };
+    }
+    return this.#lagging.groups;
+  }
 }
 
 type Named = readonly [name: string, values: MetricValues];
@@ -100,11 +114,17 @@ function groupValues(row: Row): Named {
   return [groupColumns.get(row, "id"), [groupColumns.get(row, "lag"), groupColumns.get(row, "lag_s")]];
 }
 
-function largest(rows: Iterable<Row>, valuesOf: (row: Row) => Named): readonly Named[] {
-  const all = Array.from(rows, valuesOf);
-  return all.length <= NAMED_MAX
-    ? all
-    : all.toSorted(([, a], [, b]) => (b[0] ?? -1) - (a[0] ?? -1)).slice(0, NAMED_MAX);
+/** Most of thousands of rows are below the last cut, and are neither copied nor sorted. */
+function largest(rows: Iterable<Row>, valueOf: (row: Row) => number): readonly Row[] {
+  const cut = (some: Row[]) => some.toSorted((a, b) => valueOf(b) - valueOf(a)).slice(0, NAMED_MAX);
+  let found: Row[] = [];
+  let floor = -Infinity;
+  for (const row of rows) {
+    if (valueOf(row) <= floor || found.push(row) < 2 * NAMED_MAX) continue;
+    found = cut(found);
+    floor = valueOf(found.at(-1)!);
+  }
+  return found.length <= NAMED_MAX ? found : cut(found);
 }
 
 function addTo(held: Map<string, Series>, names: readonly string[], sample: readonly Named[]): void {

@@ -31,7 +31,7 @@ export class GroupFeed {
   readonly #selfId: NodeId;
   readonly #errors: ContainedErrors;
   /** Topics with a commit row, by group. */
-  readonly #topics = new Map<string, ReadonlySet<string>>();
+  readonly #topics = new Map<string, readonly string[]>();
   /** The subscription of the last member that joined, by group. */
   readonly #lastTopics = new Map<string, readonly string[]>();
   readonly #stop: () => void;
@@ -108,7 +108,7 @@ export class GroupFeed {
     }
     for (const topic of this.#topics.get(id) ?? [])
       if (!topics.has(topic)) this.#remove("commits", commitKey(id, topic));
-    this.#topics.set(id, new Set(topics.keys()));
+    this.#topics.set(id, [...topics.keys()]);
   }
 
   /** A subscription is known only once the group has chosen its protocol. Returns the last known one. */

@@ -11,20 +11,55 @@ export interface GroupRead {
   readonly commits: ReadonlyMap<number, Pick<TrackedCommit, "offset">> | undefined;
 }
 
+export interface TopicProgress extends GroupRead {
+  /** The highest known lag of a partition. */
+  readonly worstLag: number | null;
+}
+
+/** The group columns of a topic's row. */
+export interface TopicGroups {
+  readonly groups: number;
+  readonly lag: number | null;
+}
+
 export function groupReads(
   { commits }: TrackedGroup,
   progress: readonly { readonly topic: string; readonly lag: number | null; readonly health: PartitionHealth }[],
-): GroupRead[] {
-  return Array.from(
-    Map.groupBy(progress, ({ topic }) => topic),
-    ([topic, partitions]) => {
-      const isKnown = partitions.every(({ lag }) => lag !== null);
-      return {
-        topic,
-        lag: isKnown ? partitions.reduce((sum, { lag }) => sum + (lag ?? 0), 0) : null,
-        rate: isKnown ? partitions.reduce((sum, { health }) => sum + health.rate, 0) : null,
-        commits: commits.get(topic),
-      };
-    },
-  );
+): TopicProgress[] {
+  return [...Map.groupBy(progress, ({ topic }) => topic)].map(([topic, partitions]) => {
+    const isKnown = partitions.every(({ lag }) => lag !== null);
+    return {
+      topic,
+      lag: isKnown ? partitions.reduce((sum, { lag }) => sum + (lag ?? 0), 0) : null,
+      rate: isKnown ? partitions.reduce((sum, { health }) => sum + health.rate, 0) : null,
+      worstLag: partitions.reduce<number | null>((most, { lag }) => higher(most, lag), null),
+      commits: commits.get(topic),
+    };
+  });
+}
+
+export function groupsByTopic(groups: Iterable<readonly TopicProgress[]>): Map<string, TopicGroups> {
+  const topics = new Map<string, { groups: number; lag: number | null }>();
+  for (const reads of groups)
+    for (const { topic, worstLag } of reads) {
+      let total = topics.get(topic);
+      if (total === undefined) topics.set(topic, (total = { groups: 0, lag: null }));
+      total.groups++;
+      total.lag = higher(total.lag, worstLag);
+    }
+  return topics;
+}
+
+/** Whether a committed offset has changed since the reads were computed. */
+export function hasMoved(group: TrackedGroup, reads: readonly GroupRead[]): boolean {
+  return reads.some(({ topic, commits: before }) => {
+    const now = group.commits.get(topic);
+    return (
+      now !== before && now?.entries().some(([partition, { offset }]) => before?.get(partition)?.offset !== offset)
+    );
+  });
+}
+
+function higher(a: number | null, b: number | null): number | null {
+  return a === null || b === null ? (a ?? b) : Math.max(a, b);
 }

@@ -14,6 +14,7 @@ import {
   groupPartitionKey,
   type GroupViewInfo,
   evaluateGroup,
+  evaluatePartition,
   LAG_SAMPLE_MS,
   LAG_SAMPLES,
   type LiveTables,
@@ -30,7 +31,15 @@ import { secondsSince } from "@vitrine/operations";
 import { ConsistentOffsets } from "./consistent-offsets.ts";
 import type { GroupTracker, TrackedCommit, TrackedGroup } from "./group-tracker.ts";
 import type { GroupEnds } from "./group-ends.ts";
-import { type GroupRead, groupReads } from "./group-reads.ts";
+import {
+  type GroupRead,
+  groupReads,
+  groupsByTopic,
+  hasMoved,
+  type TopicGroups,
+  type TopicProgress,
+} from "./group-reads.ts";
+import type { GroupSchedule } from "./group-schedule.ts";
 import { LagSamples } from "./lag-samples.ts";
 import { type RowQuery, WaitingTimes } from "./waiting-times.ts";
 
@@ -49,15 +58,10 @@ interface PartitionProgress {
   readonly isLeftOver: boolean;
 }
 
-/** The group columns of a topic's row. */
-export interface TopicGroups {
-  readonly groups: number;
-  readonly lag: number | null;
-}
-
 export interface GroupRowsParts {
   readonly tables: LiveTables;
   readonly tracker: GroupTracker;
+  readonly schedule: GroupSchedule;
   readonly ends: GroupEnds;
   readonly errors: ContainedErrors;
   readonly alarmsOf: (group: string) => readonly GroupAlarm[] | undefined;
@@ -76,6 +80,10 @@ const UNWATCHED_MS = 5_000;
 const MARKER_LAG_MAX = 100;
 /** A snapshot waits this long for the leaders, then shows the offsets as they are. */
 const GATHER_MS = 1_000;
+/** A group is sampled for as long as its chart shows any activity. */
+const DORMANT_AFTER_MS = LAG_SAMPLES * LAG_SAMPLE_MS;
+/** Dormant groups per round while a list is open. */
+const VIEWED_DORMANT_PER_ROUND = 1_000;
 const NO_TOPICS: ReadonlySet<string> = new Set();
 
 export class GroupRows {
@@ -87,7 +95,10 @@ export class GroupRows {
   readonly #shown = new Set<string>();
   /** The number of viewers of each `group:ID` view. */
   readonly #watched = new Map<string, number>();
-  readonly #reads = new WeakMap<TrackedGroup, readonly GroupRead[]>();
+  readonly #reads = new Map<string, readonly TopicProgress[]>();
+  /** When each group that is not dormant last had members or moved an offset. */
+  readonly #activeMs = new Map<string, number>();
+  #hasNewReads = false;
   #readsUsedMs = -Infinity;
   #listWatchers = 0;
   #topics = new Map<string, TopicGroups>();
@@ -119,8 +130,7 @@ export class GroupRows {
   /** Computed with the group's row, so a request adds no round. A caller that polls counts as a viewer. */
   readsOf(id: string, nowMs: number): readonly GroupRead[] {
     this.#readsUsedMs = nowMs;
-    const group = this.#parts.tracker.get(id);
-    return (group && this.#reads.get(group)) ?? [];
+    return this.#reads.get(id) ?? [];
   }
 
   topicGroups(topic: string): TopicGroups {
@@ -133,21 +143,23 @@ export class GroupRows {
   }
 
   /**
-   * Updates and samples all groups, and fetches missing data, every second or less often without viewers. Returns the
+   * Updates and samples the groups, and fetches missing data, every second or less often without viewers. Returns the
    * topics whose group columns changed.
    */
   second(nowMs: number): ReadonlySet<string> {
     this.refresh(nowMs);
     const isWatched = this.#listWatchers > 0 || this.#watched.size > 0 || nowMs - this.#readsUsedMs < UNWATCHED_MS;
-    if (!isWatched && nowMs - this.#roundMs < UNWATCHED_MS) return NO_TOPICS;
-    this.#roundMs = nowMs;
-    const sample = nowMs - this.#sampledMs >= LAG_SAMPLE_MS;
+    const { schedule } = this.#parts;
+    const isListViewed = this.#listWatchers > 0;
+    if (isListViewed) schedule.rotate(VIEWED_DORMANT_PER_ROUND);
+    const dormant = schedule.due(nowMs, isListViewed ? VIEWED_DORMANT_PER_ROUND : undefined);
+    const isRound = isWatched || nowMs - this.#roundMs >= UNWATCHED_MS;
+    if (isRound) this.#roundMs = nowMs;
+    const sample = isRound && nowMs - this.#sampledMs >= LAG_SAMPLE_MS;
     if (sample) this.#sampledMs = nowMs;
-    const topics = new Map<string, { groups: Set<string>; lag: number | null }>();
     const keys = new Set<string>();
     const queries: RowQuery[] = [];
     const unknown = new Map<string, Set<number>>();
-    const isListViewed = this.#listWatchers > 0;
     const show = (group: TrackedGroup) => {
       const progress = this.#groupProgress(group, nowMs);
       const fields = this.#showGroup(group, progress, nowMs);
@@ -155,28 +167,28 @@ export class GroupRows {
       for (const at of progress) {
         const key = groupPartitionKey(at.topic, at.partition, group.id);
         keys.add(key);
-        const topic = topics.get(at.topic) ?? { groups: new Set(), lag: null };
-        topic.groups.add(group.id);
-        if (at.lag !== null) topic.lag = Math.max(topic.lag ?? 0, at.lag);
-        topics.set(at.topic, topic);
         if (isViewed && at.end === null) unknown.set(at.topic, (unknown.get(at.topic) ?? new Set()).add(at.partition));
         if ((isViewed || mayBeMarkers(at)) && at.lag !== null && at.lag > 0 && at.waitingFrom !== null)
           queries.push({ key, topic: at.topic, partition: at.partition, offset: at.waitingFrom });
       }
-      if (sample) this.#remember(group.id, [nowMs, fields.lag, fields.lag_s]);
+      if (sample && !this.#isDormant(group)) this.#remember(group.id, [nowMs, fields.lag, fields.lag_s]);
       if (this.#watched.has(group.id)) this.#showPartitions(group, progress, fields);
     };
-    for (const group of this.#parts.tracker.groups()) this.#contained(group.id, () => show(group));
+    for (const group of isRound ? [...schedule.active(), ...dormant] : dormant)
+      this.#contained(group.id, () => show(group));
+    if (unknown.size > 0 || queries.length > 0) void this.#times.fetchMissing(unknown, queries, nowMs);
+    if (!isRound) return NO_TOPICS;
     this.#consistentOffsets.retainOnly(keys);
     this.#samples.retainOnly(keys);
     this.#times.retainOnly(keys);
-    if (unknown.size > 0 || queries.length > 0) void this.#times.fetchMissing(unknown, queries, nowMs);
-    return this.#setTopics(topics);
+    return this.#hasNewReads ? this.#updateTopics() : NO_TOPICS;
   }
 
   /** Checks the small lags of one group, or of all, before a one-time snapshot: it cannot wait for the next round. */
   async gathered(id: string | null, nowMs: () => number): Promise<void> {
-    const { tracker, ends } = this.#parts;
+    const { tracker, schedule, ends } = this.#parts;
+    for (const group of id === null ? schedule.due(nowMs(), Infinity) : [])
+      this.#contained(group.id, () => this.#showOne(group.id, nowMs()));
     const groups = [...tracker.groups()].filter((group) => id === null || group.id === id);
     const queries = groups
       .flatMap((group) => this.#groupProgress(group, nowMs()).filter(mayBeMarkers))
@@ -191,8 +203,9 @@ export class GroupRows {
     this.#parts.errors.run("view", `group ${id}`, show);
   }
 
-  #setTopics(topics: ReadonlyMap<string, { groups: ReadonlySet<string>; lag: number | null }>): ReadonlySet<string> {
-    const now = new Map(Array.from(topics, ([name, { groups, lag }]) => [name, { groups: groups.size, lag }] as const));
+  #updateTopics(): ReadonlySet<string> {
+    this.#hasNewReads = false;
+    const now = groupsByTopic(this.#reads.values());
     const changed = new Set<string>();
     for (const name of new Set([...now.keys(), ...this.#topics.keys()])) {
       const [before, after] = [this.#topics.get(name), now.get(name)];
@@ -214,6 +227,9 @@ export class GroupRows {
     if (group === undefined) {
       this.#parts.tables.remove("groups", id);
       this.#history.delete(id);
+      this.#activeMs.delete(id);
+      this.#reads.delete(id);
+      this.#hasNewReads = true;
       this.#clearPartitions(id, new Set());
       if (this.#watched.has(id)) this.#parts.tables.setInfo(`group:${id}`, noGroup(id));
       return;
@@ -229,7 +245,20 @@ export class GroupRows {
     this.#parts.tables.removeInfo(`group:${id}`);
   }
 
+  /** A dormant group has no samples, because its status follows from its current offsets. */
+  #isDormant({ id }: TrackedGroup): boolean {
+    return this.#parts.schedule.allowsDormant && !this.#activeMs.has(id) && !this.#watched.has(id);
+  }
+
+  #noteActivity(group: TrackedGroup, nowMs: number): void {
+    const { id, members, fields } = group;
+    if (members.length > 0 || isRebalancing(fields.state) || hasMoved(group, this.#reads.get(id) ?? []))
+      this.#activeMs.set(id, nowMs);
+    else if (nowMs - (this.#activeMs.get(id) ?? nowMs) >= DORMANT_AFTER_MS) this.#activeMs.delete(id);
+  }
+
   #groupProgress(group: TrackedGroup, nowMs: number): PartitionProgress[] {
+    this.#noteActivity(group, nowMs);
     const owners = new Map<string, { member_id: string; client_id: string }>();
     const progress: PartitionProgress[] = [];
     for (const member of group.members) {
@@ -265,20 +294,30 @@ export class GroupRows {
   }): PartitionProgress {
     const { group, topic, partition, owner, isUnsubscribed, nowMs } = at;
     const key = groupPartitionKey(topic, partition, group.id);
-    const { commit, bounds } = this.#consistentOffsets.take(
-      key,
-      at.commit,
-      this.#parts.ends.endsOf(topic, partition),
-      nowMs,
-    );
+    const isDormant = this.#isDormant(group);
+    const ends = this.#parts.ends.endsOf(topic, partition);
+    const { commit, bounds } = isDormant
+      ? { commit: at.commit, bounds: ends }
+      : this.#consistentOffsets.take(key, at.commit, ends, nowMs);
     const committed = commit?.offset ?? null;
     const lag = this.#parts.ends.lagOf(at, committed, bounds);
     const waitingFrom = nextUnreadOffset(committed, bounds);
+    const sample = { atMs: nowMs, committed: committed ?? -1, lag: lag ?? 0 };
+    if (group.members.length === 0) {
+      const before = this.#reads
+        .get(group.id)
+        ?.find((read) => read.topic === topic)
+        ?.commits?.get(partition);
+      if (before && before.offset > sample.committed)
+        this.#samples.startAt(key, { ...sample, committed: before.offset });
+    }
     const health: PartitionHealth =
       lag === null || isUnsubscribed
         ? { verdict: isUnsubscribed ? "idle" : "unknown", rate: 0, lagRate: 0 }
-        : this.#samples.evaluate(key, { atMs: nowMs, committed: committed ?? -1, lag }, readerOf(group, owner));
-    if (lag === 0) this.#times.markCaughtUp(key, nowMs);
+        : isDormant
+          ? evaluatePartition([sample], "unassigned")
+          : this.#samples.evaluate(key, sample, readerOf(group, owner));
+    if (lag === 0 && !isDormant) this.#times.markCaughtUp(key, nowMs);
     const time =
       lag === null || lag === 0 || waitingFrom === null
         ? undefined
@@ -290,7 +329,11 @@ export class GroupRows {
   #showGroup(group: TrackedGroup, progress: readonly PartitionProgress[], nowMs: number): GroupFields {
     const fields = this.#fields(group, progress, nowMs);
     this.#parts.tables.set("groups", group.id, groupColumns.row(fields));
-    this.#reads.set(group, groupReads(group, progress));
+    this.#reads.set(group.id, groupReads(group, progress));
+    this.#hasNewReads = true;
+    const isDormant = this.#isDormant(group);
+    if (isDormant) this.#history.delete(group.id);
+    this.#parts.schedule.visited(group, isDormant);
     return fields;
   }
 

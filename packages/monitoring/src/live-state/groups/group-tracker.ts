@@ -4,9 +4,10 @@ import {
   type CoordinatedFields,
   coordinatorColumns,
   type GroupMemberInfo,
+  type LiveTables,
   type Row,
 } from "@vitrine/api";
-import type { NodeId } from "@vitrine/core";
+import { type NodeId, SmallMap } from "@vitrine/core";
 
 /** A group's committed offset in one partition. */
 export interface TrackedCommit {
@@ -25,7 +26,7 @@ export interface TrackedGroup {
   /** When it was last polled. Absent if its coordinator pushes changes. */
   polledMs?: number;
   /** Commits by topic and partition. */
-  readonly commits: Map<string, Map<number, TrackedCommit>>;
+  readonly commits: SmallMap<string, ReadonlyMap<number, TrackedCommit>>;
 }
 
 interface Coordinator {
@@ -48,6 +49,17 @@ export class GroupTracker {
   readonly #groups = new Map<string, TrackedGroup>();
   readonly #coordinators = new Map<number, Coordinator>();
   readonly #changed = new Set<string>();
+  readonly #listeners: ((group: TrackedGroup) => void)[] = [];
+  #isPaused = false;
+
+  get size(): number {
+    return this.#groups.size;
+  }
+
+  /** Reports each group after its coordinator has added, changed or removed it. */
+  onChange(listener: (group: TrackedGroup) => void): void {
+    this.#listeners.push(listener);
+  }
 
   groups(): Iterable<TrackedGroup> {
     return this.#groups.values();
@@ -69,8 +81,21 @@ export class GroupTracker {
     this.#changed.add(id);
   }
 
+  /** Ignores all rows until `resume`. Call it before the first one. */
+  pause(): void {
+    this.#isPaused = true;
+  }
+
+  /** Catches up with the tables of the only broker that reports. */
+  resume(node: NodeId, tables: LiveTables): void {
+    this.#isPaused = false;
+    for (const table of ["coordinators", "coordinated", "commits"] as const)
+      for (const row of tables.rows(table)) this.take(node, table, row);
+  }
+
   /** Applies a row of a broker's `coordinators`, `coordinated` or `commits` table. */
   take(node: NodeId, table: string, row: Row): void {
+    if (this.#isPaused) return;
     if (table === "coordinators") this.#takeCoordinator(node, row);
     else if (table === "coordinated") this.#takeGroup(node, row);
     else if (table === "commits") this.#takeCommits(row);
@@ -83,20 +108,20 @@ export class GroupTracker {
       if (this.#coordinators.get(partition)?.node === node) this.#coordinators.delete(partition);
     } else if (table === "coordinated") {
       const group = this.#groups.get(key);
-      if (group !== undefined && this.#isCoordinatedBy(group, node)) this.#drop(key);
+      if (group !== undefined && this.#isCoordinatedBy(group, node)) this.#drop(group);
     } else if (table === "commits") {
       const slash = key.indexOf("/");
       const group = this.#groups.get(key.slice(slash + 1));
       if (group === undefined || !this.#isCoordinatedBy(group, node)) return;
       group.commits.delete(key.slice(0, slash));
-      this.#changed.add(group.id);
+      this.#noteChange(group);
     }
   }
 
   /** After a broker's snapshot, removes the groups of its partitions that the snapshot did not include. */
   applySnapshot(node: NodeId, named: ReadonlySet<string>): void {
     for (const group of this.#groups.values()) {
-      if (!named.has(group.id) && this.#isCoordinatedBy(group, node)) this.#drop(group.id);
+      if (!named.has(group.id) && this.#isCoordinatedBy(group, node)) this.#drop(group);
     }
   }
 
@@ -112,7 +137,7 @@ export class GroupTracker {
     if (known !== undefined && known.epoch === epoch && known.node === node) return;
     for (const group of this.#groups.values()) {
       const { coordinator_partition, coordinator_epoch } = group.fields;
-      if (coordinator_partition === partition && coordinator_epoch < epoch) this.#drop(group.id);
+      if (coordinator_partition === partition && coordinator_epoch < epoch) this.#drop(group);
     }
   }
 
@@ -123,16 +148,16 @@ export class GroupTracker {
     const members = (JSON.parse(fields.members) as ReportedMember[]).map(withDefaults);
     if (known === undefined) {
       if (this.#groups.size >= GROUPS_MAX) return;
-      this.#groups.set(fields.group, { id: fields.group, fields, members, node, commits: new Map() });
+      this.#groups.set(fields.group, { id: fields.group, fields, members, node, commits: new SmallMap() });
     } else Object.assign(known, { fields, members, node });
-    this.#changed.add(fields.group);
+    this.#noteChange(this.#groups.get(fields.group)!);
   }
 
   #takeCommits(row: Row): void {
     const fields = commitColumns.fields(row);
     const group = this.#groups.get(fields.group);
     if (group === undefined || group.fields.coordinator_epoch > fields.coordinator_epoch) return;
-    const commits = new Map<number, TrackedCommit>();
+    const commits = new SmallMap<number, TrackedCommit>();
     fields.partitions.forEach((partition, index) =>
       commits.set(partition, {
         offset: fields.offsets[index]!,
@@ -141,12 +166,17 @@ export class GroupTracker {
       }),
     );
     group.commits.set(fields.topic, commits);
-    this.#changed.add(group.id);
+    this.#noteChange(group);
   }
 
-  #drop(id: string): void {
-    this.#groups.delete(id);
-    this.#changed.add(id);
+  #drop(group: TrackedGroup): void {
+    this.#groups.delete(group.id);
+    this.#noteChange(group);
+  }
+
+  #noteChange(group: TrackedGroup): void {
+    this.#changed.add(group.id);
+    for (const listener of this.#listeners) listener(group);
   }
 }
 

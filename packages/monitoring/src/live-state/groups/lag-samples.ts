@@ -33,6 +33,11 @@ export class LagSamples {
     return evaluatePartition(samples, reader);
   }
 
+  /** Gives an unsampled partition the offset from which it was rewound. */
+  startAt(key: string, sample: LagSample): void {
+    if (!this.#byKey.has(key) && this.#byKey.size < PARTITIONS_MAX) this.#byKey.set(key, [sample]);
+  }
+
   retainOnly(keys: ReadonlySet<string>): void {
     for (const key of this.#byKey.keys()) if (!keys.has(key)) this.#byKey.delete(key);
   }

@@ -13,7 +13,7 @@ import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { topicCompaction } from "./compaction-rows.ts";
 import { topicDamage } from "./damage-rows.ts";
 import { lastWriteOf } from "./last-writes.ts";
-import type { TopicGroups } from "../groups/group-rows.ts";
+import type { TopicGroups } from "../groups/group-reads.ts";
 import type { PartitionSums } from "./partition-sums.ts";
 
 /** Rows of the `topics` table and the `info` of `topic:NAME`: sums over the partition rows. */
