@@ -54,7 +54,7 @@ export class Follower {
     return {
       fetchOffset: log.logEndOffset,
       lastFetchedEpoch: latestEpoch(log),
-      durableEndOffset: log.durableEndOffset,
+      durableEndOffset: log.diskEndOffset,
       currentLeaderEpoch: this.leaderEpoch,
       logStartOffset: log.logStartOffset,
     };

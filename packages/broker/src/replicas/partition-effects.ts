@@ -71,8 +71,10 @@ export class PartitionEffects {
       case "truncated":
         this.#runtime.logger(
           "info",
-          `replica ${partition.label} truncated offsets [${effect.to}, ${effect.from}): they diverge from the ` +
-            "leader's log",
+          effect.to > effect.from
+            ? `replica ${partition.label} restarts at offset ${effect.to}: its leader has deleted the earlier records`
+            : `replica ${partition.label} truncated offsets [${effect.to}, ${effect.from}): they diverge from the ` +
+                "leader's log",
         );
         return;
       case "outdated":

@@ -88,6 +88,8 @@ export interface PartitionLog {
    * by ticket (T7).
    */
   readonly durableEndOffset: Offset;
+  /** The durable end offset, except that it stays below the log start until a restart at a later offset is on disk. */
+  readonly diskEndOffset: Offset;
   readonly highWatermark: Offset;
   /**
    * The limit for `read_committed`: every transaction below it has a committed marker. It never exceeds the high

@@ -113,9 +113,13 @@ export class QueuedLog implements PartitionLog {
   }
 
   get durableEndOffset(): Offset {
+    return Offset(Math.max(this.diskEndOffset, this.#logStart));
+  }
+
+  get diskEndOffset(): Offset {
     let end = Math.min(this.#diskEnd, this.#truncatedToThisTurn);
     for (const write of this.#pendingWrites) end = Math.min(end, write.truncatedTo);
-    return Offset(Math.max(end, this.#logStart));
+    return Offset(end);
   }
 
   get highWatermark(): Offset {
