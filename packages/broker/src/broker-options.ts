@@ -2,6 +2,7 @@ import type { Logger, Random } from "@vitrine/core";
 import type { CompileTopicRegex } from "@vitrine/coordinators/group";
 import type { LogStore } from "@vitrine/storage/log";
 import type { ScramKeys } from "@vitrine/metadata";
+import type { RaftConfig } from "@vitrine/raft";
 import type { BrokerConfig } from "./config/config.ts";
 import type { BatchChecks, Clock, PeerNetwork, Scheduler } from "./ports.ts";
 
@@ -27,6 +28,8 @@ export interface BrokerOptions {
   readonly changesPerTurn?: number;
   /** How many records of one metadata batch a turn replays. The simulator uses small values here too. */
   readonly metadataRecordsPerTurn?: number;
+  /** The simulator retains few records below a snapshot, so that returning nodes must download one. */
+  readonly raftLimits?: Partial<RaftConfig["limits"]>;
   /** The broker cannot continue (fail-stop or a broken invariant), and the process must exit. */
   readonly onFatal?: (reason: string) => void;
 }

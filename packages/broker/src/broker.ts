@@ -149,7 +149,7 @@ export class Broker {
       recordsPerTurn: options.metadataRecordsPerTurn,
     });
     const guard = new LineageGuard(runtime, this.#metadata, (reason) => this.#die(reason));
-    this.#quorum = new Quorum(runtime, guard, {
+    this.#quorum = new Quorum(runtime, guard, options.raftLimits ?? {}, {
       onLeaderChanged: (leaderId, epoch) => this.#onLeaderChanged(leaderId, epoch),
       onLeaderReady: (epoch, epochStartOffset) => this.#active?.onLeaderReady(epoch, epochStartOffset),
       onLostLeadership: () => this.#active?.onLostLeadership(),

@@ -19,7 +19,14 @@ test("S87 S88 S89 profile returning-disk injects its faults, and nothing is lost
   expect(Math.max(...reports.map(({ returnedDisks }) => returnedDisks))).toBeGreaterThan(1);
 });
 
-test.each(["swarm", "disk"] as const)("S1 profile %s: the same seed gives the same run", (profile) => {
+test("S100 profile months compacts and commits for months", () => {
+  const { failure, virtualMs, compactions, transactions, commits } = runSeed({ seed: 2, profile: "months" });
+  expect(failure).toBeNull();
+  expect(virtualMs).toBeGreaterThan(60 * 86_400_000);
+  expect(Math.min(compactions, transactions, commits)).toBeGreaterThan(0);
+});
+
+test.each(["swarm", "disk", "months"] as const)("S1 profile %s: the same seed gives the same run", (profile) => {
   expect(runSeed({ seed: 3, profile })).toEqual(runSeed({ seed: 3, profile }));
 });
 

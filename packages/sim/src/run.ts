@@ -13,6 +13,7 @@ import { planRun, type Profile } from "./faults/profiles.ts";
 import { VirtualTime } from "./cluster/scheduler.ts";
 import type { SimNode } from "./cluster/sim-node.ts";
 import { Workload } from "./clients/workload.ts";
+import { Months } from "./months/months.ts";
 import { checkSickDisk, isSickDiskKind } from "./faults/sick-disks.ts";
 
 export interface RunOptions {
@@ -71,6 +72,7 @@ class Run {
   readonly #checkers: Checkers;
   readonly #workload: Workload;
   readonly #faults: Faults;
+  readonly #months: Months | null;
   readonly #faultMs: number;
   readonly #checkSickDisk: () => void;
   readonly #traceLines: string[] = [];
@@ -104,6 +106,7 @@ class Run {
       onFailure: (error) => this.#fail(error),
     });
     this.#faults = new Faults(plan, { ...ports, world: this.#checkers.world });
+    this.#months = options.profile === "months" ? this.#newMonths(rng.stream("months")) : null;
     this.#checkSickDisk = () => {
       const kinds = plan.faults.filter(isSickDiskKind);
       if (options.profile !== "sick-disk" || this.#failure !== null) return;
@@ -114,20 +117,25 @@ class Run {
 
   run(): RunReport {
     try {
-      this.#play();
+      for (const node of this.#cluster.nodes) node.start();
+      if (this.#months) {
+        this.#months.play();
+        this.#checkers.checkRecordedLosses(false);
+      } else this.#play();
     } catch (error) {
       this.#fail(error);
     }
+    const { acknowledged, commits, transactions } = this.#months?.applications ?? this.#workload;
     return {
       seed: this.#options.seed,
       profile: this.#options.profile,
       failure: this.#failure,
       hash: this.#hash >>> 0,
-      virtualMs: Math.round(this.#time.nowMs),
+      virtualMs: Math.round(this.#time.nowMs + this.#time.skippedMs),
       turns: this.#turns,
-      acknowledged: this.#workload.acknowledged,
-      commits: this.#workload.commits,
-      transactions: this.#workload.transactions,
+      acknowledged,
+      commits,
+      transactions,
       elections: this.#checkers.elections,
       compactions: this.#checkers.compactions,
       damagedLogs: this.#faults.files.count,
@@ -136,8 +144,21 @@ class Run {
     };
   }
 
+  #newMonths(rng: SeededRandom): Months {
+    const until = (ms: number, done: () => boolean) => {
+      this.#until(ms, done, 0);
+      if (this.#failure !== null) throw new Error(this.#failure);
+    };
+    return new Months({
+      world: this.#checkers.world,
+      time: this.#time,
+      rng,
+      trace: (line) => this.#trace(line),
+      until,
+    });
+  }
+
   #play(): void {
-    for (const node of this.#cluster.nodes) node.start();
     this.#workload.start();
     if (!this.#workload.isReadyForFaults) this.#until(HEAL_MS, () => this.#workload.isReadyForFaults);
     if (["disk-faults", "returning-disk"].includes(this.#options.profile))
@@ -202,14 +223,14 @@ class Run {
     return true;
   }
 
-  #until(ms: number, done: () => boolean): void {
+  #until(ms: number, done: () => boolean, everyMs = 10): void {
     const endMs = this.#time.nowMs + ms;
     let next = this.#time.nowMs;
-    // The condition costs more than an event, so it is evaluated only every 10 ms.
+    // Most conditions cost more than an event, so they are not evaluated after each.
     this.#time.runUntil(endMs, () => {
       if (this.#failure !== null || this.#time.events > EVENTS_MAX) return true;
       if (this.#time.nowMs < next) return false;
-      next = this.#time.nowMs + 10;
+      next = this.#time.nowMs + everyMs;
       return done();
     });
     if (this.#time.events > EVENTS_MAX) throw new Error("liveness: the cluster never becomes idle");

@@ -39,7 +39,7 @@ export class Quorum {
   #awaitsDisk = true;
   #revision = 0;
 
-  constructor(runtime: Runtime, guard: LineageGuard, listener: QuorumListener) {
+  constructor(runtime: Runtime, guard: LineageGuard, limits: Partial<RaftConfig["limits"]>, listener: QuorumListener) {
     this.#guard = guard;
     this.#runtime = runtime;
     this.#listener = listener;
@@ -58,7 +58,7 @@ export class Quorum {
         backoffMaxMs: settings.quorumElectionBackoffMaxMs,
         requestTimeoutMs: settings.quorumRequestTimeoutMs,
       },
-      limits: DEFAULT_RAFT_LIMITS,
+      limits: { ...DEFAULT_RAFT_LIMITS, ...limits },
       random: runtime.random,
       makeLeaderChangeBatch: (change) => buildLeaderChange(change, runtime.clock.wallMs()),
       nextReadId: () => runtime.nextReadId(),

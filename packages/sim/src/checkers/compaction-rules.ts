@@ -27,7 +27,7 @@ export class CompactionRules {
       known.set(key, log.cleanings);
       this.compactions += 1;
       this.#cleanedTo.set(key, Math.max(this.#cleanedTo.get(key) ?? 0, log.cleanedTo));
-      this.#checkCompacted(node, key);
+      if (!this.#world.cluster.options.deletesRecords) this.#checkCompacted(node, key);
     }
   }
 
@@ -87,6 +87,6 @@ function newestBelow(ledger: Ledger, end: number): Map<string, number> {
 }
 
 /** One character per byte, because the keys of `__consumer_offsets` are not UTF-8. */
-function textOf(key: Uint8Array): string {
+export function textOf(key: Uint8Array): string {
   return String.fromCharCode(...key);
 }

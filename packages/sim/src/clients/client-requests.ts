@@ -45,7 +45,7 @@ export interface Producer {
   readonly sequence: number;
 }
 
-function request(apiKey: number, body: unknown): ApiRequest {
+export function request(apiKey: number, body: unknown): ApiRequest {
   return { apiKey, apiVersion: -1, clientId: "sim-client", body };
 }
 

@@ -52,7 +52,7 @@ export const REQUEST_TIMEOUT_MS = 1_200;
 const TRANSACTION_TIMEOUT_MS = 1_500;
 
 /** Errors after which the request is safe to retry. */
-const RETRIABLE: ReadonlySet<string> = new Set<ErrorName | "timeout" | "disconnected" | "refused">([
+export const RETRIABLE: ReadonlySet<string> = new Set<ErrorName | "timeout" | "disconnected" | "refused">([
   "timeout",
   "disconnected",
   "refused",
@@ -159,7 +159,7 @@ export class TransactionalProducer {
     const batch = {
       values: [`${REPLACED} ${this.id}`],
       sequence: this.#sequences.get(partition) ?? 0,
-      timestampMs: Math.floor(1_700_000_000_000 + time.nowMs),
+      timestampMs: time.wallMs,
     };
     const to = this.#ports.leaderOf(TOPIC, partition);
     const request = produceInTransaction(replaced, this.#flow, { topic: TOPIC, partition }, batch);
@@ -217,7 +217,7 @@ export class TransactionalProducer {
     const write: Step = (onError) => {
       const sequence = this.#sequences.get(partition) ?? 0;
       this.#sequences.set(partition, sequence + values.length);
-      const batch = { values, sequence, timestampMs: Math.floor(1_700_000_000_000 + this.#ports.time.nowMs) };
+      const batch = { values, sequence, timestampMs: this.#ports.time.wallMs };
       const request = produceInTransaction(identity, this.#flow, { topic: TOPIC, partition }, batch);
       const find = () => this.#ports.leaderOf(TOPIC, partition);
       this.#sendWithRetry(request, produceError, onError, find);

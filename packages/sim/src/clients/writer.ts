@@ -65,7 +65,7 @@ export class Writer {
         producer,
         compression: this.#codecs.pick(CODECS),
         acks: this.#acks,
-        timestampMs: Math.floor(1_700_000_000_000 + time.nowMs),
+        timestampMs: time.wallMs,
         timeoutMs: PRODUCE_TIMEOUT_MS,
       });
     });

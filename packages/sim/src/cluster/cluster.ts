@@ -24,6 +24,8 @@ export interface ClusterOptions {
   readonly skewMaxMs?: number;
   /** Topics are compacted, often. */
   readonly compacts: boolean;
+  /** Compaction meets tombstones and aborted records, so S101 and S102 check it instead of S48. */
+  readonly deletesRecords?: boolean;
   /** Few batches stay in memory, so that readers meet damage. */
   readonly readsFromDisk?: boolean;
   /** Settings for all brokers, which override the randomly chosen ones. */
@@ -34,6 +36,7 @@ export interface ClusterOptions {
    */
   readonly changesPerTurn?: number;
   readonly metadataRecordsPerTurn?: number;
+  readonly raftLimits?: SimNode["options"]["raftLimits"];
   readonly bugs: Bugs;
   readonly onTurn: (node: SimNode) => void;
   readonly onFatal: (node: SimNode, reason: string) => void;
@@ -87,6 +90,7 @@ export class Cluster {
         rng: own,
         changesPerTurn: options.changesPerTurn ?? own.stream("changes").pick([1, 3, 200]),
         metadataRecordsPerTurn: options.metadataRecordsPerTurn ?? own.stream("replay").pick([2, 5, 500]),
+        raftLimits: options.raftLimits ?? {},
         bugs: options.bugs,
         skew,
         onTurn: options.onTurn,

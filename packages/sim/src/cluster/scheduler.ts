@@ -8,7 +8,11 @@ export interface Timer {
   run: (() => void) | null;
 }
 
+export const START_WALL_MS = 1_700_000_000_000;
+
 export class VirtualTime {
+  /** Quiet time that has passed on all wall clocks, but for no timer. */
+  skippedMs = 0;
   readonly #heap: Timer[] = [];
   #nowMs = 0;
   #seq = 0;
@@ -17,6 +21,11 @@ export class VirtualTime {
   /** Milliseconds since the run began. */
   get nowMs(): number {
     return this.#nowMs;
+  }
+
+  /** The true time of day. */
+  get wallMs(): number {
+    return Math.floor(START_WALL_MS + this.skippedMs + this.#nowMs);
   }
 
   /** The number of events so far, for detecting livelock. */

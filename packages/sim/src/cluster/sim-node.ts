@@ -15,7 +15,7 @@ import { ANONYMOUS, randomUuid, type NodeId } from "@vitrine/core";
 import { QueuedStore, type LogDisk, type LogStore, type QueuedStoreOptions } from "@vitrine/storage/log";
 import type { SeededRandom } from "../seeded-random.ts";
 import { delayOf, plantInRequest, plantInStore, type Bugs } from "../faults/planted-bugs.ts";
-import type { Timer, VirtualTime } from "./scheduler.ts";
+import { START_WALL_MS, type Timer, type VirtualTime } from "./scheduler.ts";
 import type { SimDisk } from "./sim-disk.ts";
 import type { SimNetwork, SimPeerNetwork } from "./sim-net.ts";
 import { readmitFollowers } from "../faults/planted-sick-disk-bugs.ts";
@@ -32,6 +32,7 @@ export interface SimNodeOptions {
   readonly rng: SeededRandom;
   readonly changesPerTurn: number;
   readonly metadataRecordsPerTurn: number;
+  readonly raftLimits: { readonly recordsRetainedBelowSnapshot?: number };
   readonly bugs: Bugs;
   /** This node's clock runs ahead by `offsetMs` and at `rate` times the true speed. */
   readonly skew: { readonly offsetMs: number; readonly rate: number };
@@ -96,6 +97,7 @@ export class SimNode {
       batchChecks: this.#checks(own.stream("checks")),
       changesPerTurn: options.changesPerTurn,
       metadataRecordsPerTurn: options.metadataRecordsPerTurn,
+      raftLimits: options.raftLimits,
       logger: (level, message) => options.trace(`${nodeId} ${level}: ${message}`),
       onFatal: (reason) => options.onFatal(this, reason),
     });
@@ -172,7 +174,8 @@ export class SimNode {
     const { time, skew } = this.options;
     return {
       nowMs: () => skew.offsetMs + time.nowMs * skew.rate + this.#timeoutErrorMs,
-      wallMs: () => Math.floor(1_700_000_000_000 + skew.offsetMs + time.nowMs * skew.rate + this.wallErrorMs),
+      wallMs: () =>
+        Math.floor(START_WALL_MS + time.skippedMs + skew.offsetMs + time.nowMs * skew.rate + this.wallErrorMs),
     };
   }
 

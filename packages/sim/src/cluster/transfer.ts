@@ -39,7 +39,8 @@ export const ENCODING: Carrier = {
 
 function copy(value: unknown): unknown {
   if (typeof value !== "object" || value === null) return value;
-  if (value instanceof Uint8Array) return value.slice();
+  // Not `slice`, which shares the memory of a Buffer.
+  if (value instanceof Uint8Array) return new Uint8Array(value);
   if (Array.isArray(value)) return value.map((item) => copy(item));
   const copied = { ...value };
   for (const key in copied) {

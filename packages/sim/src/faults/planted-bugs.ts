@@ -9,6 +9,7 @@ import { ApiKey, type FetchRequest, type ProduceRequest } from "@vitrine/protoco
 import { ATTRIBUTE, BATCH_AT } from "@vitrine/protocol/batch";
 import type { Carrier } from "../cluster/transfer.ts";
 import { groupOverrides, corruptMemberRequest, PLANTED_GROUP_BUGS } from "./planted-group-bugs.ts";
+import { monthsOverrides, PLANTED_MONTHS_BUGS } from "./planted-months-bugs.ts";
 import { PLANTED_SICK_DISK_BUGS } from "./planted-sick-disk-bugs.ts";
 import { corruptShareWrite, PLANTED_SHARE_BUGS } from "./planted-share-bugs.ts";
 import {
@@ -121,6 +122,7 @@ export const PLANTED_BUGS = [
   ...PLANTED_SICK_DISK_BUGS,
   ...PLANTED_GROUP_BUGS,
   ...PLANTED_SHARE_BUGS,
+  ...PLANTED_MONTHS_BUGS,
 ] as const satisfies readonly PlantedBugSpec[];
 
 export type PlantedBug = (typeof PLANTED_BUGS)[number]["bug"];
@@ -189,8 +191,10 @@ function plantInLog(log: PartitionLog, bugs: Bugs): PartitionLog {
   let appends = 0;
   let reads = 0;
   const overrides = Object.assign(transactionOverrides(log, bugs), groupOverrides(log, bugs));
+  Object.assign(overrides, monthsOverrides(log, bugs));
   if (bugs.has("counts-before-commit"))
-    Object.defineProperty(overrides, "durableEndOffset", { get: () => log.logEndOffset });
+    for (const name of ["durableEndOffset", "diskEndOffset"])
+      Object.defineProperty(overrides, name, { get: () => log.logEndOffset });
   if (bugs.has("no-divergence-check"))
     overrides.epochs = overlay(log.epochs, {
       endOffsetFor: (epoch: number) => ({ epoch, endOffset: Number.MAX_SAFE_INTEGER }),

@@ -4,6 +4,7 @@ import type { ClusterOptions } from "../cluster/cluster.ts";
 import type { DiskFaults } from "../cluster/sim-disk.ts";
 import type { NetFaults } from "../cluster/sim-net.ts";
 import type { WorkloadOptions } from "../clients/workload.ts";
+import { MONTHS_PROPERTIES } from "../months/months.ts";
 import { isSickDiskKind, SICK_DISK_PROPERTIES, type SickDiskKind } from "./sick-disks.ts";
 import type { FileDamageKind } from "./damaged-files.ts";
 import type { MetadataDamageKind } from "./damaged-metadata.ts";
@@ -28,6 +29,7 @@ export const PROFILES = [
   "sick-disk",
   "disk-faults",
   "returning-disk",
+  "months",
 ] as const;
 export type Profile = (typeof PROFILES)[number];
 
@@ -138,14 +140,34 @@ const KINDS: Readonly<Record<Profile, readonly FaultKind[]>> = {
     "stop",
     "isolate",
   ],
+  // It schedules its own faults, in months/absences.ts.
+  months: [],
   moves: ["reassign", "reassign", "crash", "isolate", "crash-leader", "crash-controller"],
 };
 
 /** Chooses a run's cluster, workload and fault kinds. */
 export function planRun(profile: Profile, rng: SeededRandom): RunPlan {
   const plan = basePlan(profile, rng);
+  if (profile === "months") return forMonths(plan, rng);
   if (profile === "returning-disk") return withReturningDisks(withDiskFaults(plan, rng), rng);
   return profile === "disk-faults" ? withDiskFaults(plan, rng) : plan;
+}
+
+/** A cluster that accepts writes while any one broker is away. */
+function forMonths(plan: RunPlan, rng: SeededRandom): RunPlan {
+  return {
+    ...plan,
+    brokers: rng.pick([3, 3, 3, 4]),
+    controllers: 0,
+    minInsyncReplicas: 2,
+    net: CALM_NET,
+    disk: CALM_DISK,
+    compacts: true,
+    deletesRecords: true,
+    readsFromDisk: rng.percent(50),
+    raftLimits: { recordsRetainedBelowSnapshot: rng.pick([2, 10]) },
+    properties: MONTHS_PROPERTIES,
+  };
 }
 
 /** Frequent faults on replicated data. The load is light, so that many seeds can run. */
