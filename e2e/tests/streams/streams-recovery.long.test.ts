@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { openKafkaEngine, parseServers } from "@vitrine/kafka-client/network-engine";
 import { Producer } from "@vitrine/kafka-client";
 import { type KafkaStreams, QueryableStoreTypes, StreamsBuilder } from "@vitrine/streams";
-import { afterAll, beforeAll, test } from "vitest";
+import { afterAll, beforeAll, test, vi } from "vitest";
 import { type RunningCluster, startCluster } from "../../fixtures/cluster/cluster.ts";
 import { EXACTLY_ONCE, scenariosOn, STRINGS, type Target } from "./runtime/scenario.ts";
 
@@ -74,6 +74,34 @@ scenario(
     await run(["b=2"], join(s.stateDir, "other"));
     await run(["b=2"]);
     expect(s.logs.join()).toContain("it is older than the delete.retention.ms");
+  },
+);
+
+exclusiveScenario(
+  "SU18: a running global table is reloaded after an outage that tombstones do not outlast",
+  async (s, expect) => {
+    const topic = `${s.id}-names`;
+    await s.admin.createTopic({
+      name: topic,
+      partitions: 1,
+      replicationFactor: 1,
+      configs: { "cleanup.policy": "compact" },
+    });
+    const builder = s.wordCount();
+    builder.globalTable(topic, { ...STRINGS, store: "rows" });
+    await s.produce({ topic, key: "a", value: "1" });
+    const app = await s.start(builder);
+    const timestampMs = Date.now();
+    // Every fetch then follows the previous one by days, whichever of them finds the record.
+    let nowMs = timestampMs;
+    const clock = vi.spyOn(Date, "now").mockImplementation(() => (nowMs += 2 * 86_400_000));
+    try {
+      await s.produce({ topic, key: "b", value: "2", timestampMs });
+      await expect.poll(() => s.logs.join()).toContain(`it is older than the delete.retention.ms of topic ${topic}`);
+    } finally {
+      clock.mockRestore();
+    }
+    await expect.poll(() => rowsOf(app)).toEqual(["a=1", "b=2"]);
   },
 );
 

@@ -12,6 +12,7 @@ const ALONE: PeerNetwork = {
   probe: () => undefined,
   onPeerEvent: () => undefined,
 };
+import { recordFormat } from "@vitrine/protocol";
 
 export interface OneBroker {
   readonly broker: Broker;
@@ -30,7 +31,7 @@ export async function startBroker(settings: Readonly<Record<string, string>> = {
   const random = seededRandom(5);
   const nowMs = () => performance.now();
   const at = { host: "127.0.0.1", port: 1 };
-  const store = new MemoryLogStore(randomUuid(random), { auto: (run) => void setImmediate(run) });
+  const store = new MemoryLogStore(randomUuid(random), { format: recordFormat, auto: (run) => void setImmediate(run) });
   const broker = new Broker({
     config: {
       nodeId: 1,

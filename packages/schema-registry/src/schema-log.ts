@@ -11,6 +11,7 @@ import {
   KafkaError,
   LATEST,
   type LogRecord,
+  pauseOutlastsTombstones,
   sleep,
   untilMetadata,
 } from "@vitrine/kafka-client";
@@ -46,6 +47,8 @@ export class SchemaLog {
   /** The leader epoch whose high watermark is known to cover all earlier commits; null: none yet. */
   #settledEpoch: number | null = null;
   #revision = 0;
+  /** The wall-clock time of the last successful fetch. */
+  #fetchedMs: number | null = null;
   /** The written record whose commit is awaited. */
   #watched: { readonly offset: number; isApplied: boolean } | null = null;
   /** Resolves when no read is in progress. */
@@ -154,6 +157,12 @@ export class SchemaLog {
     }
     if (chunk.error === "OFFSET_OUT_OF_RANGE") return this.#fromEarliest(topic);
     if (chunk.error !== "NONE") return { message: chunk.error };
+    const pauseMs = Date.now() - (this.#fetchedMs ?? Infinity);
+    if (chunk.end > this.#position.offset && pauseOutlastsTombstones(topic, pauseMs)) {
+      this.#restart(topic);
+      return "more";
+    }
+    this.#fetchedMs = Date.now();
     for (const record of chunk.records) this.#apply(record);
     const hasAdvanced = chunk.next.offset > this.#position.offset;
     this.#position = chunk.next;
@@ -183,6 +192,7 @@ export class SchemaLog {
     this.#topicId = topic?.topicId ?? null;
     this.#position = { offset: 0, epoch: -1 };
     this.#end = 0;
+    this.#fetchedMs = null;
     this.#settledEpoch = null;
   }
 

@@ -2,9 +2,9 @@
  * Registries on a real broker, including delayed metadata and a new leader that does not know its high watermark yet.
  */
 import type { Engine } from "@vitrine/kafka-client/engine";
-import { Admin } from "@vitrine/kafka-client";
+import { Admin, Consumer } from "@vitrine/kafka-client";
 import { ApiKey, type FetchResponse } from "@vitrine/protocol/types";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { withNewLeader } from "../../connect/test/new-leader.ts";
 import { type OneBroker, startBroker } from "../../connect/test/one-broker.ts";
 import { RegistryError } from "../src/registry-error.ts";
@@ -109,6 +109,30 @@ test("SR21 registries that write at once wait for each other: each schema has on
   const given = [...ids.values()].flatMap((of) => [...of]);
   expect(given.toSorted((a, b) => Number(a) - Number(b))).toEqual(schemas.map((_, at) => at + 1));
   expect(callsOf(ApiKey.Produce)).toBeLessThan(writes.length);
+});
+
+test("SR1 an idle registry drops a subject whose tombstone compaction has removed meanwhile", async () => {
+  await broker.stop();
+  broker = await startBroker({ "log.cleaner.backoff.ms": "5" });
+  const eager = { "segment.ms": "1", "min.cleanable.dirty.ratio": "0", "delete.retention.ms": "0" };
+  const configs = { "cleanup.policy": "compact", ...eager };
+  await new Admin(broker.engine).ensureTopic({ name: SCHEMAS_TOPIC, partitions: 1, replicationFactor: 1, configs });
+  const idle = new SchemaRegistry(broker.engine);
+  for (const subject of ["deleted", "kept"]) await newSchema(idle, subject, '"int"');
+  const storedKeys = async () => {
+    await broker.write(SCHEMAS_TOPIC, [{ key: "filler", value: "" }]);
+    const consumer = new Consumer(broker.engine);
+    consumer.assign([{ topic: SCHEMAS_TOPIC, partition: 0 }]);
+    const batches = await consumer.poll({ timeoutMs: Infinity });
+    await consumer.close();
+    return batches.flatMap(({ records }) => records.map(({ key }) => Buffer.from(key!).toString()));
+  };
+  const key = (await storedKeys()).find((text) => text.includes('"deleted"'))!;
+  await broker.write(SCHEMAS_TOPIC, [{ key, value: null }]);
+  await expect.poll(storedKeys).not.toContain(key);
+  const clock = vi.spyOn(Date, "now").mockReturnValue(Date.now() + 120_000);
+  onTestFinished(() => clock.mockRestore());
+  expect(await subjects(idle)).toEqual(["kept"]);
 });
 
 test("SR21 another registry's abandoned transaction is aborted, and writes resume", async () => {

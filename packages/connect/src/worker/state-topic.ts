@@ -29,7 +29,7 @@ export interface StateTopicOptions {
   readonly topic: TopicSpec;
   /** `isLive`: the record arrived after the initial replay. */
   readonly apply: (record: TextRecord, offset: number, isLive: boolean) => void;
-  /** Discards the state before the topic is replayed, for example after truncation. */
+  /** Discards the state before the topic is replayed, after a truncation or a long outage. */
   readonly clear: () => void;
   /** Called after the available records are applied. */
   readonly changed: () => void;
@@ -193,16 +193,15 @@ export class StateTopic {
         if (event.failure.error === "UNKNOWN_TOPIC_OR_PARTITION") return;
         throw new KafkaError(event.failure);
       }
-      if (event.type === "caught-up") {
-        this.#isLive = true;
-        changed();
-        caughtUp();
-      } else if (event.type === "gap") {
-        if (event.reason === "retention") continue;
+      if ((event.type === "gap" && event.reason !== "retention") || tail.mayHaveMissedTombstones()) {
         this.#forget();
         await tail.seek({ from: "earliest" });
         this.#tail = tail;
-      } else {
+      } else if (event.type === "caught-up") {
+        this.#isLive = true;
+        changed();
+        caughtUp();
+      } else if (event.type === "records") {
         for (const { key, value, offset } of event.records)
           if (key !== null)
             apply({ key: textOf(key), value: value === null ? null : textOf(value) }, offset, this.#isLive);

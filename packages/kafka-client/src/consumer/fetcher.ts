@@ -162,9 +162,9 @@ export class Fetcher {
     const nowMs = performance.now();
     for (const request of requests) {
       const { state } = request;
-      const { log } = state;
+      const { log, position } = state;
       this.#state.apply(request, responseTo(request), nowMs);
-      if (state.log !== log && byLeader === this.#fetches) state.logRequestedMs = requestedMs;
+      if (state.log !== log && byLeader === this.#fetches) state.onFetched(position, requestedMs, Date.now());
     }
     this.#listener.onResponse();
   }

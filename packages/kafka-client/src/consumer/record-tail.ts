@@ -8,6 +8,7 @@ import type { Engine, TopicInfo } from "@vitrine/kafka-client/engine";
 import { fail, type Failure, failureOf, KafkaError } from "../failure.ts";
 import { untilMetadata } from "../metadata/metadata-wait.ts";
 import type { LogRecord } from "../read/log-record.ts";
+import { pauseOutlastsTombstones } from "../read/missed-tombstones.ts";
 import { earlierPositions, startPositions, type TailStart } from "../read/start-position.ts";
 import { hiddenTopic } from "../metadata/authorization.ts";
 import { awaitPartitions, findTopic, noPartition, refreshTopic } from "../metadata/topic-lookup.ts";
@@ -122,6 +123,13 @@ export class RecordTail {
 
   get topic(): TopicInfo {
     return this.#topic;
+  }
+
+  /** Whether it has been cut off for so long since the last `seek` that compaction may have removed unread tombstones. */
+  mayHaveMissedTombstones(): boolean {
+    return this.#consumer
+      .assignment()
+      .some(({ longestPauseMs }) => pauseOutlastsTombstones(this.#topic, longestPauseMs));
   }
 
   /** The positions after the events that were taken. Only those in an earlier topic have a topic id. */

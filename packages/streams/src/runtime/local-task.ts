@@ -1,6 +1,12 @@
 /** A task on this instance, in any role: its database, its positions in its logs, and its host. */
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
-import { type Committed, type Consumer, type OffsetToCommit, storableTopicId } from "@vitrine/kafka-client";
+import {
+  type Committed,
+  type Consumer,
+  type OffsetToCommit,
+  pauseOutlastsTombstones,
+  storableTopicId,
+} from "@vitrine/kafka-client";
 import { RetriableError } from "../api/errors.ts";
 import type { InputQueue } from "../core/input-queue.ts";
 import type { InputRecord, TaskHost, TaskTiming } from "../core/task-host.ts";
@@ -139,10 +145,18 @@ export class LocalTask {
     // A task's own transaction marker follows its position, and compaction keeps a log's last record.
     if (nextOffset === null || endOffset <= nextOffset + 1) return false;
     if (topic.config.get("cleanup.policy")?.includes("compact") === false) return false;
+    return Date.now() - caughtUpMs > this.#tombstoneRetentionMs(topic, storeName);
+  }
+
+  /** The same for a running task that could not fetch the log for this long. */
+  mayMissTombstonesAfter({ topic, storeName }: StateLog, pauseMs: number): boolean {
+    return pauseOutlastsTombstones(topic, pauseMs, this.#tombstoneRetentionMs(topic, storeName));
+  }
+
+  #tombstoneRetentionMs(topic: TopicInfo, storeName: string): number {
     const { definition } = this.#spec.subtopology.stores.find((store) => store.definition.name === storeName)!;
     const name = "delete.retention.ms";
-    const retentionMs = topic.config.get(name) ?? definition.changelogConfigs?.[name] ?? TOMBSTONE_RETENTION_MS;
-    return Date.now() - caughtUpMs > Number(retentionMs);
+    return Number(topic.config.get(name) ?? definition.changelogConfigs?.[name] ?? TOMBSTONE_RETENTION_MS);
   }
 
   /** Applies records of one of its logs. */

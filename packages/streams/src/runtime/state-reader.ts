@@ -108,13 +108,17 @@ export class StateReader {
     }
   }
 
-  /** SU18, at the first fetch of each log. */
+  /** SU18, at the first fetch of each log and after an outage. */
   #discardOutdated(): void {
-    for (const { topic, partition, log: offsets } of this.#consumer.assignment()) {
+    for (const { topic, partition, log: offsets, longestPauseMs } of this.#consumer.assignment()) {
       const entry = this.#entries.get(partitionKey(topic, partition));
-      if (entry?.isPositioned !== true || entry.log.lag !== null || offsets === null) continue;
-      if (!entry.local.mayMissTombstones(entry.log, offsets.end)) continue;
-      this.#listener.onInvalid(entry.local, `it is older than the delete.retention.ms of topic ${topic}`);
+      if (entry?.isPositioned !== true || offsets === null) continue;
+      const { local, log } = entry;
+      const isOutdated =
+        log.lag === null
+          ? local.mayMissTombstones(log, offsets.end)
+          : local.mayMissTombstonesAfter(log, longestPauseMs);
+      if (isOutdated) this.#listener.onInvalid(local, `it is older than the delete.retention.ms of topic ${topic}`);
     }
   }
 

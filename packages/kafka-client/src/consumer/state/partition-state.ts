@@ -31,6 +31,8 @@ export class PartitionState implements TopicPartition {
   fetching: Step | null = null;
   log: LogOffsets | null = null;
   logRequestedMs = 0;
+  #longestPauseMs = 0;
+  #hasFetchedSinceSeek = false;
   isPaused = false;
   /** The rebalance callback that is running for the partition (CO11, CO12). */
   callback: "assigned" | "revoked" | null = null;
@@ -56,10 +58,22 @@ export class PartitionState implements TopicPartition {
 
   get status(): PartitionStatus {
     const { topic, partition, position, log, logRequestedMs, isPaused, lastError, failure } = this;
-    return { topic, partition, position, log, logRequestedMs, isPaused, lastError, failure };
+    const longestPauseMs = this.#longestPauseMs;
+    return { topic, partition, position, log, logRequestedMs, longestPauseMs, isPaused, lastError, failure };
+  }
+
+  /** Call when a successful fetch has updated `log`. `before` is the position without its records. */
+  onFetched(before: Position | null, requestedMs: number, receivedMs: number): void {
+    const isBehind = before !== null && this.log !== null && before.offset < this.log.highWatermark;
+    if (isBehind && this.#hasFetchedSinceSeek)
+      this.#longestPauseMs = Math.max(this.#longestPauseMs, receivedMs - this.logRequestedMs);
+    this.#hasFetchedSinceSeek = true;
+    this.logRequestedMs = requestedMs;
   }
 
   seek(target: SeekTarget): void {
+    this.#longestPauseMs = 0;
+    this.#hasFetchedSinceSeek = false;
     this.#clearBuffer();
     this.position = typeof target === "string" ? null : target;
     this.step = typeof target === "string" ? { kind: target } : { kind: "fetch", from: target };

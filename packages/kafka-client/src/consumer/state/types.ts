@@ -47,6 +47,8 @@ export interface PartitionStatus extends TopicPartition {
   readonly log: LogOffsets | null;
   /** When the last successful fetch was sent, in milliseconds since 1970. `log` is at least that recent. */
   readonly logRequestedMs: number;
+  /** Since the last seek, the longest time between two successful fetches after which the log had unread records. */
+  readonly longestPauseMs: number;
   readonly isPaused: boolean;
   /** The error of the last request, retriable or not; null after a successful one. */
   readonly lastError: ErrorName | CallFailure | null;
