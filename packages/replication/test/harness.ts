@@ -315,6 +315,7 @@ export class Harness {
       case "highWatermark":
       case "alterPartition":
       case "isrChanged":
+      case "outdated":
       case "logStart":
         return;
     }

@@ -125,7 +125,7 @@ export class RecordTail {
     return this.#topic;
   }
 
-  /** Whether it has been cut off for so long since the last `seek` that compaction may have removed unread tombstones. */
+  /** Whether it was cut off for so long since the last `seek` that compaction may have removed unread tombstones. */
   mayHaveMissedTombstones(): boolean {
     return this.#consumer
       .assignment()

@@ -43,14 +43,12 @@ export function brokerFacts(live: LiveCluster): Omit<BrokerFacts, "adding" | "ga
     hasQuorum: (tables.info("cluster").value as ClusterInfo | null)?.quorum.has !== false,
     isStarting: engine.hasCaughtUp?.() === false,
     damage: new Map(damaged.map((topic) => [topic, live.damageOf(topic)])),
-    compactionHolds: tables
-      .snapshot("compactions")
-      .flatMap((row) =>
-        (compactionColumns.get(row, "held_for") ?? []).map((id) => ({
-          id,
-          topic: compactionColumns.get(row, "topic"),
-        })),
-      ),
+    compactionHolds: tables.snapshot("compactions").flatMap((row) =>
+      (compactionColumns.get(row, "held_for") ?? []).map((id) => ({
+        id,
+        topic: compactionColumns.get(row, "topic"),
+      })),
+    ),
     setAside: new Set(
       (engine.losses?.list() ?? []).flatMap(({ topic, losses }) =>
         losses.flatMap(({ state, partition }) => (state === "offline" ? [partitionKey(topic, partition)] : [])),
