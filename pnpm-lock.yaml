@@ -648,6 +648,9 @@ importers:
       '@vitrine/sim':
         specifier: workspace:*
         version: link:../packages/sim
+      '@vitrine/storage':
+        specifier: workspace:*
+        version: link:../packages/storage
       '@vitrine/streams':
         specifier: workspace:*
         version: link:../packages/streams

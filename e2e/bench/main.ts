@@ -3,12 +3,14 @@
  * JSON, one line each. `--write` stores the results in results.ndjson and regenerates the tables of benchmarks.md and
  * the README. `--only` selects workloads, `--peer` alternates with Apache Kafka, and `--pairs` is an alias of
  * `--repeat`. `--scale` multiplies the size or duration of the benchmarks that support it, and `--warm-up` limits how
- * long a benchmark waits for its rates to level off.
+ * long a benchmark waits for its rates to level off. `--keep` names a directory in which `aged` keeps its data for later
+ * runs.
  */
 import { execFileSync } from "node:child_process";
 import { parseArgs } from "node:util";
 import buildConsole from "../tools/runner/build-console.ts";
 import { ROOT } from "../tools/run-command.ts";
+import { aged } from "./aged/aged.ts";
 import { consoleCost } from "./console.ts";
 import { failover } from "./failover.ts";
 import { kafkaReplicated } from "./kafka.ts";
@@ -39,12 +41,13 @@ const BENCHES: readonly Bench[] = [
   jobs,
   consoleCost,
   partitions,
+  aged,
   streams,
 ];
 const WARM_UP_SECONDS = 900;
 const SHAPES = [...new Set(BENCHES.flatMap((bench) => bench.shapes ?? []))];
 const USAGE = `pnpm bench [name ...] [--json] [--write] [--repeat N] [--only SHAPE,...] [--scale F]
-           [--warm-up SECONDS] [--peer ${PEERS.join("|")}]
+           [--warm-up SECONDS] [--peer ${PEERS.join("|")}] [--keep DIR]
 names: ${BENCHES.map((bench) => bench.name).join(", ")}
 shapes: ${SHAPES.join(", ")}
 Exit codes: 0 measured, 1 a result was wrong, 2 invalid arguments, 3 --write on a busy machine or with no result`;
@@ -60,6 +63,7 @@ const { values, positionals } = parseArgs({
     scale: { type: "string" },
     "warm-up": { type: "string" },
     peer: { type: "string" },
+    keep: { type: "string" },
     help: { type: "boolean", short: "h" },
   },
 });
@@ -87,6 +91,8 @@ function usageError(): string | null {
   const isScalable = positionals.length > 0 && positionals.every((name) => scalable.includes(name));
   if (scale !== 1 && !isScalable) return `--scale works only with the benchmarks ${scalable.join(", ")}`;
   if (scale < 1 && values.write) return `--write needs a --scale of at least 1, not ${values.scale}`;
+  if (values.keep !== undefined && positionals.length > 0 && !positionals.includes(aged.name))
+    return `--keep works only with the benchmark ${aged.name}`;
   const unknownShapes = only?.filter((name) => !SHAPES.includes(name)) ?? [];
   if (unknownShapes.length > 0) return `unknown shape ${unknownShapes.join(", ")}`;
   if (values.peer !== undefined && peer === null) return `unknown peer ${values.peer}; use ${PEERS.join(" or ")}`;
@@ -121,6 +127,7 @@ for (const bench of BENCHES.filter(({ name }) => positionals.length === 0 || pos
     peer,
     scale,
     warmUpSeconds,
+    keepDir: values.keep ?? null,
     log,
   });
   const tookSeconds = Math.round((performance.now() - startedAtMs) / 1000);

@@ -43,6 +43,8 @@ export interface BenchOptions {
   readonly scale: number;
   /** The time limit for all warm-ups of a benchmark that waits for its rates to level off. */
   readonly warmUpSeconds: number;
+  /** Where to keep generated data for later runs, or null to delete it. */
+  readonly keepDir: string | null;
   /** Prints progress to standard error, because standard output is reserved for JSON. */
   log(line: string): void;
 }

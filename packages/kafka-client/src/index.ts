@@ -3,6 +3,7 @@
 // Producer
 export { BufferBudget } from "./produce/buffer-budget.ts";
 export { type Acks, isRecordFailure, type ProduceOutcome } from "./produce/delivery.ts";
+export { positionOf as idempotencyKeyPositionOf } from "./produce/idempotency-key.ts";
 export { batchCapacity, maxMessageBytesOf, type NewRecord, sizeOf, splitBySize } from "./produce/new-record.ts";
 export type { ProducerRecord } from "./produce/partitioning.ts";
 export { Producer } from "./produce/producer.ts";

@@ -55,7 +55,7 @@ function positionFor(state: ProducerLookup, records: readonly NewRecord[], usual
 }
 
 /** Covers all that the caller specified. Never sequence 0, which a leader accepts with any higher epoch. */
-function positionOf(records: readonly NewRecord[]): Position {
+export function positionOf(records: readonly NewRecord[]): Position {
   const digest = digestOf(
     records.flatMap(({ key, value, headers, timestampMs, hasOwnTimestamp }) => [
       key,
