@@ -1,7 +1,8 @@
 /**
  * Data of commit db3b81ba, which has log format 3 but records no owners and does not mark its backups. The archives
  * have the same topics: one broker after a clean shutdown, with a SQL query that uses watermarks; three brokers after
- * `kill -9`; and a backup of those three.
+ * `kill -9`; and a backup of those three. The archive of 2026-12-31 is from release 0.3.0 (208aec1d). It also has an
+ * aborted transaction, and its orders were written with `Idempotency-Key`s.
  */
 import { readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
@@ -59,6 +60,19 @@ test("ND3 three brokers of 2026-12-29, killed", () =>
   withStoredCluster("2026-12-29-killed", STORED_AT, async (cluster) => {
     expect(cluster.output).not.toContain(RESTORED);
     await expectWhole(cluster);
+  }));
+
+test("three brokers of 0.3.0, killed, still recognize their Idempotency-Keys", () =>
+  withStoredCluster("2026-12-31-killed", "2026-12-31T21:14:00Z", async (cluster) => {
+    await expectWhole(cluster);
+    for (let order = 0; order < 12; order++) {
+      const request = { method: "POST", headers: { "idempotency-key": `order-${order}` }, body: `v${order}` };
+      const retry = await cluster.fetch(`/topics/orders/values?partition=${order % 3}`, request);
+      expect([retry.status, await retry.json()]).toMatchObject([
+        200,
+        { offsets: [{ first_offset: Math.floor(order / 3) }] },
+      ]);
+    }
   }));
 
 test("BK6 a backup of 2026-12-29 is recognized, and starts a new history", () =>

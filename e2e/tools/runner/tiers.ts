@@ -99,6 +99,7 @@ export const SLOW_UNIT_FILES: readonly string[] = [
   "packages/storage/src/sqlite/staging/crash-steps.test.ts",
   "packages/storage/src/sqlite/staging/staging.test.ts",
   "packages/storage/src/sqlite/stored-formats.test.ts",
+  "packages/storage/src/sqlite/stored-history.test.ts",
   "packages/storage/src/sqlite/transfer/light-load-memory.test.ts",
   "packages/storage/src/sqlite/transfer/shared-garbage.test.ts",
   "packages/storage/src/sqlite/transfer/slab-reuse.test.ts",
