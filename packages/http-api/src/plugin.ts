@@ -9,6 +9,7 @@ import { PipelineMonitor } from "@vitrine/monitoring";
 import { FaultRules } from "@vitrine/operations";
 import type { FastifyInstance } from "fastify";
 import { AUDIT_EXEMPTIONS } from "./access/audit-exemptions.ts";
+import { reloadBeforeChanges } from "./access/current-metadata.ts";
 import { watchUploads } from "./access/revocation.ts";
 import { abortFailedStreams, RouteTable, sendProblem, setErrorReplies } from "./errors/error-reply.ts";
 import { createControlGuard } from "./access/control-guard.ts";
@@ -145,6 +146,7 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
     done();
   });
   auditRoutes(app, (actor) => cluster.engineFor({ principal: NODE_PRINCIPAL, actor }), AUDIT_EXEMPTIONS);
+  reloadBeforeChanges(app);
   lingerBeforeClose(app);
   instrument(app, context);
   if (options.brokerMetrics !== undefined) brokerMetrics(context.registry, options.brokerMetrics, context.errors);

@@ -50,6 +50,7 @@ import type {
   ClusterHistory,
 } from "@vitrine/kafka-client/engine";
 import { ImageReader } from "./image-reader.ts";
+import { awaitBroker, catchUp } from "./metadata-barrier.ts";
 import { AuditReporter } from "./audit-reporter.ts";
 import { type QuotaKind, QuotaWaits } from "./quota-waits.ts";
 
@@ -156,6 +157,14 @@ class EmbeddedEngine implements SharedEngine {
   onMetadata(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
+  }
+
+  reloadMetadata(): Promise<boolean> {
+    return catchUp(this);
+  }
+
+  awaitBroker(node: NodeId): Promise<void> {
+    return awaitBroker(this, node);
   }
 
   ages(): ReadonlyMap<NodeId, number> {

@@ -5,7 +5,7 @@ import { PAGE_TOKEN_ROUTES } from "@vitrine/http-server";
  * These routes handle records, jobs or sessions. Page tokens are not stored, and a backend creates one for each
  * visitor.
  */
-const NOT_ADMINISTRATIVE = [
+export const NOT_ADMINISTRATIVE: readonly string[] = [
   ...PAGE_TOKEN_ROUTES.api,
   "POST /transactions::run",
   "PUT /groups/:group/offsets",

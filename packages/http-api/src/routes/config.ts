@@ -80,9 +80,6 @@ export function configRoutes(app: FastifyInstance, context: HttpContext): void {
     response: replies({ 200: Type.Union([ConfigList, WouldChangeConfig]) }, [400, 404, 412, 415, 422, 503, 504]),
     async handler(request, reply) {
       const { engine, admin } = request;
-      // The preview needs the current leaders, and If-Match the current configs.
-      if (request.query.dry_run === true || request.headers["if-match"] !== undefined)
-        await admin.reloadMetadata([request.params.topic]);
       const topic = await findTopic(engine, request.params.topic);
       const body = await readJson(request.raw, PatchConfigBody, { idleMs: context.limits.bufferedBodyIdleMs });
       const changes = Object.entries(body).map(

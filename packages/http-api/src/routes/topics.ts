@@ -140,7 +140,6 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
     response: replies({ 200: Type.Union([TopicDetail, WouldHave]) }, [400, 404, 415, 422, 503, 504]),
     async handler(request, reply) {
       const { engine } = request;
-      await request.admin.reloadMetadata([request.params.topic]);
       const topic = await findTopic(engine, request.params.topic);
       const { partitions } = await readJson(request.raw, PatchTopicBody, { idleMs });
       const validateOnly = request.query.dry_run === true;
@@ -173,6 +172,8 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
         rejectAs("TOPIC_AUTHORIZATION_FAILED", `${name} is an internal topic and cannot be deleted`, { topic: name });
       const isDeleted = await request.admin.deleteTopic(name);
       if (!isDeleted && request.query.missing_ok !== true) unknownTopic(engine, name);
+      // A leader that still has the topic would acknowledge the caller's next write, and then delete it.
+      if (isDeleted) await request.admin.awaitPropagation();
       return reply.code(204).send();
     },
   });

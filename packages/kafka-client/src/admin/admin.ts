@@ -4,7 +4,7 @@
  */
 import type { Acl, AclFilter, NodeId, TopicPartition, Uuid } from "@vitrine/core";
 import type { Engine, TopicInfo, TopicLosses } from "@vitrine/kafka-client/engine";
-import { awaitMetadata, type ChangeOptions } from "../requests/admin-call.ts";
+import { anyBroker, awaitMetadata, type ChangeOptions } from "../requests/admin-call.ts";
 import { fail, failureOf } from "../failure.ts";
 import type { OffsetToCommit } from "../groups/commit-offsets.ts";
 import { committedOffsets, stableOffsets, type StableOffsetsQuery } from "../groups/fetch-offsets.ts";
@@ -42,11 +42,27 @@ export class Admin {
     return awaitMetadata(this.engine, isVisible, names);
   }
 
-  /** Call it before planning a change from metadata, which a network engine caches for a second or longer. */
+  /** Call it before planning a change from metadata, which may lack a change made through another process. */
   async reloadMetadata(names: readonly string[] | null = null): Promise<void> {
-    if ((await this.engine.reloadMetadata?.(names)) !== false) return;
-    const message = "the cluster's current metadata could not be read, because no broker responded; retry shortly";
-    fail(failureOf("BROKER_NOT_AVAILABLE", message, { retriable: true }));
+    const { engine } = this;
+    if ((await engine.reloadMetadata?.(names)) === false) {
+      const message =
+        engine.outage?.()?.reason ?? "the cluster's current metadata did not arrive in time; retry shortly";
+      fail(failureOf("BROKER_NOT_AVAILABLE", message, { retriable: true }));
+    }
+    // This broker describes configs, users and ACLs.
+    const source = anyBroker(engine);
+    if (source !== null && source !== "self" && source.node !== engine.controllerId())
+      await engine.awaitBroker?.(source.node);
+  }
+
+  /** Waits briefly until every broker has the committed changes. Apache Kafka does not report that. */
+  async awaitPropagation(): Promise<void> {
+    const { engine } = this;
+    if (engine.isAttached) return;
+    await engine.reloadMetadata?.(null);
+    const brokers = engine.brokers().filter(({ fenced }) => !fenced);
+    await Promise.all(brokers.map(async ({ id }) => engine.awaitBroker?.(id)));
   }
 
   /** Includes brokers that are down. Before Kafka 4.0, only the replicas of all topics reveal those. */
@@ -76,6 +92,11 @@ export class Admin {
   /** Waits up to five seconds for every partition to have a leader. False if the topic already exists. */
   createTopic(spec: topics.TopicSpec, options: Validation = {}) {
     return topics.createTopic(this.engine, spec, options);
+  }
+
+  /** Like `createTopic`, but a topic in the metadata counts as existing if the controller cannot be asked. */
+  createTopicIfMissing(spec: topics.TopicSpec, options: Validation = {}) {
+    return topics.createTopicIfMissing(this.engine, spec, options);
   }
 
   /** Returns the topic, and creates it if necessary. An existing topic is not compared with `spec`. */

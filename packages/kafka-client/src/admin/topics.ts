@@ -23,6 +23,7 @@ import {
 import { Attempts } from "../requests/attempts.ts";
 import { fail, failureOf, KafkaError } from "../failure.ts";
 import { informativeMessage } from "../metadata/authorization.ts";
+import { storableTopicId } from "../metadata/topic-ids.ts";
 import { findTopic } from "../metadata/topic-lookup.ts";
 
 export interface TopicSpec {
@@ -84,11 +85,27 @@ export async function createTopic(engine: Engine, spec: TopicSpec, { validateOnl
   }
   attempts.checkResponse(response, `cannot create topic ${name}`);
   check(errorCode, errorMessage, `cannot create topic ${name}`, { topic: name });
-  if (!validateOnly)
-    await awaitMetadata(engine, () => engine.topic(name)?.partitions.every(({ leader }) => leader !== -1) === true, [
-      name,
-    ]);
+  const createdId = response.topics[0]?.topicId ?? ZERO_UUID;
+  const isReady = () => {
+    const topic = engine.topic(name);
+    // The metadata may still have a deleted topic of this name.
+    const isCreated = createdId === ZERO_UUID || (storableTopicId(topic) ?? createdId) === createdId;
+    return isCreated && topic?.partitions.every(({ leader }) => leader !== -1) === true;
+  };
+  if (!validateOnly) await awaitMetadata(engine, isReady, [name]);
   return true;
+}
+
+/** Only the controller knows whether a topic still exists: even reloaded metadata comes from a broker that may lag. */
+export async function createTopicIfMissing(engine: Engine, spec: TopicSpec, options: ChangeOptions): Promise<boolean> {
+  const isListed = engine.topic(spec.name) !== undefined;
+  if (isListed && (!engine.hasQuorum() || engine.isReadOnly)) return false;
+  try {
+    return await createTopic(engine, spec, options);
+  } catch (error) {
+    if (isListed && error instanceof KafkaError && error.failure.error.endsWith("_AUTHORIZATION_FAILED")) return false;
+    throw error;
+  }
 }
 
 export async function ensureTopic(engine: Engine, spec: TopicSpec): Promise<TopicInfo> {

@@ -173,6 +173,10 @@ class BoundEngine implements Required<Omit<Engine, "isAttached" | "controllerEpo
     this.#shared.closeConnection?.(node, name);
   }
 
+  async awaitBroker(node: NodeId) {
+    await this.#shared.awaitBroker?.(node);
+  }
+
   async reloadMetadata(topics: readonly string[] | null) {
     return (await this.#shared.reloadMetadata?.(topics)) ?? true;
   }

@@ -131,9 +131,11 @@ export interface Engine {
   refreshMetadata?(topics: readonly string[] | null, attempt: "first" | "retry"): void;
   /**
    * Resolves after a refresh of these topics, or with null of all topics, that began after this call. It includes their
-   * configs. False if no broker responded. Absent if the cluster pushes its metadata.
+   * configs. Where metadata is pushed, it waits for all that the controller has committed. False if that fails.
    */
   reloadMetadata?(topics: readonly string[] | null): Promise<boolean>;
+  /** Waits briefly until a broker has this process's metadata. Absent if brokers do not report what they have. */
+  awaitBroker?(node: NodeId): Promise<void>;
   /**
    * A client's engine tracks a topic from its first lookup, which finds nothing yet. Await this before concluding that
    * a topic does not exist. With null, `topics()` lists all topics from then on, until it is unused for five minutes.

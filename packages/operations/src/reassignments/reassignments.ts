@@ -16,7 +16,6 @@ import { throwProblem, rejectAs, withSideEffects } from "../problems/problem-err
 
 /** The controller's limit per request. */
 const PARTITIONS_MAX = 10_000;
-const QUORUM_TIMEOUT_MS = 3_000;
 
 export class Reassignments {
   readonly #admin: Admin;
@@ -76,16 +75,11 @@ export class Reassignments {
 
   /**
    * Resolves once the local metadata is at least as new as the controller's list. Otherwise, a partition whose move has
-   * just completed would be planned with both its old and its new replicas. Apache Kafka's metadata has no offset,
-   * so it is read again.
+   * just completed would be planned with both its old and its new replicas.
    */
   async #inProgress(): Promise<Reassignment[]> {
-    const { engine } = this.#admin;
     const inProgress = await this.#admin.listReassignments();
     await this.#admin.reloadMetadata();
-    const quorum = engine.isAttached ? null : await this.#admin.describeQuorum(QUORUM_TIMEOUT_MS);
-    if (quorum !== null)
-      await this.#admin.awaitMetadata(() => engine.metadataPosition().offset >= quorum.highWatermark);
     return inProgress;
   }
 

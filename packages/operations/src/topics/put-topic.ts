@@ -19,14 +19,10 @@ export async function putTopic(
 ): Promise<boolean> {
   if (body.partitions === 0) rejectAs("INVALID_PARTITIONS", "a topic must have at least one partition");
   if (body.replication === 0) rejectAs("INVALID_REPLICATION_FACTOR", "a partition must have at least one replica");
-  // The cached metadata of an attached cluster may still list a topic that another client has deleted.
-  if (admin.engine.topic(name) !== undefined) await admin.reloadMetadata([name]);
-  const existing = admin.engine.topic(name);
-  if (existing !== undefined) return ensureSame(admin, existing, body);
   const { partitions = DEFAULT, replication = DEFAULT, assignments = {} } = body;
   const configs = objectOf(settingsOf(body));
   const spec = { name, partitions, replicationFactor: replication, assignments, configs };
-  if (await admin.createTopic(spec, { validateOnly })) return true;
+  if (await admin.createTopicIfMissing(spec, { validateOnly })) return true;
   const now = admin.engine.topic(name);
   if (now !== undefined) return ensureSame(admin, now, body);
   return rejectAs("TOPIC_ALREADY_EXISTS", `${name} already exists`, { topic: name });

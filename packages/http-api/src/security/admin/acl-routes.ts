@@ -21,7 +21,6 @@ import { addRoute } from "../../routes/add-route.ts";
 import { ListQuery, page } from "../../routes/page.ts";
 import { bodies, replies } from "../../routes/schemas.ts";
 import { deleteAcls, listAcls, rejectSubjectsWhereAttached } from "./all-acls.ts";
-import { awaitPropagation } from "./propagation.ts";
 
 export const DESCRIBE_CLUSTER: RoutePermission = [{ operation: "DESCRIBE", on: "CLUSTER" }];
 
@@ -75,7 +74,7 @@ export function aclRoutes(app: FastifyInstance, context: HttpContext): void {
       }
       rejectSubjectsWhereAttached(admin, acls);
       await admin.createAcls(acls);
-      await awaitPropagation(admin);
+      await admin.awaitPropagation();
       return reply.code(201).send({ acls: acls.map(aclRow) });
     },
   });
@@ -95,7 +94,7 @@ export function aclRoutes(app: FastifyInstance, context: HttpContext): void {
           detail: "deleting ACLs requires principal or resource_name, so that a mistake cannot delete all of them",
         });
       const deleted = await deleteAcls(admin, filterOf(query));
-      await awaitPropagation(admin);
+      await admin.awaitPropagation();
       return { acls: deleted.map(aclRow) };
     },
   });

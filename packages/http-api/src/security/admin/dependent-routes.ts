@@ -11,7 +11,6 @@ import { addRoute } from "../../routes/add-route.ts";
 import { bodies, replies } from "../../routes/schemas.ts";
 import type { ServiceAddresses } from "../../services/service-routes.ts";
 import { ownedQueries } from "./owned-queries.ts";
-import { awaitPropagation } from "./propagation.ts";
 import { rejectUnsupported, UserParams } from "./user-routes.ts";
 
 export function dependentRoutes(app: FastifyInstance, context: HttpContext, addresses: () => ServiceAddresses): void {
@@ -64,7 +63,7 @@ export function dependentRoutes(app: FastifyInstance, context: HttpContext, addr
       if (store !== undefined && found.queues.length > 0) {
         const transfer = store.transferQueues(user, owner, actor);
         if (!(await withSideEffects("possible", transfer))) rejectUnsupported(store, "transfer queues");
-        await awaitPropagation(request.admin);
+        await request.admin.awaitPropagation();
       }
       return { ...found, queries };
     },

@@ -18,7 +18,6 @@ import type { UserStore } from "../accounts.ts";
 import type { ApiSecurity } from "../api-security.ts";
 import { cursorKey, DESCRIBE_CLUSTER } from "./acl-routes.ts";
 import { deleteAcls, listAcls } from "./all-acls.ts";
-import { awaitPropagation } from "./propagation.ts";
 
 interface User {
   readonly name: string;
@@ -121,7 +120,7 @@ export function userRoutes(app: FastifyInstance, context: HttpContext, security:
       if (password !== undefined) await setPassword(admin, name, password).catch(explainSuperUser(name));
       const acls = role === undefined ? (before?.acls ?? []) : await setRole(admin, name, before?.acls ?? [], role);
       if (enables && !(await store?.change(name, "enable", actor))) rejectUnsupported(store, "enable a user");
-      await awaitPropagation(admin);
+      await admin.awaitPropagation();
       const mechanisms = password === undefined ? (before?.mechanisms ?? []) : [...SCRAM_MECHANISMS];
       return reply.code(before === undefined ? 201 : 200).send(rowOf({ name, mechanisms, acls }));
     },
@@ -147,7 +146,7 @@ export function userRoutes(app: FastifyInstance, context: HttpContext, security:
       checkCaller(principal, name, "delete");
       if (!(await store?.change(name, "delete", actor)))
         await deleteWithKafkaRequests(admin, user ?? rejectUnsupported(store, "delete an SSO user"));
-      await awaitPropagation(admin);
+      await admin.awaitPropagation();
       return reply.code(204).send();
     },
   });
