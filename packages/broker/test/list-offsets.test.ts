@@ -1,8 +1,15 @@
-import { errorFromCode } from "@vitrine/core";
+import { ANONYMOUS, errorFromCode } from "@vitrine/core";
 import { BATCH_AT, buildBatch, patchBatch, readBatchMetadata, sealBatch } from "@vitrine/protocol";
 import { isBatchError } from "@vitrine/protocol/batch";
-import { ApiKey, newListOffsetsRequest } from "@vitrine/protocol/types";
-import { expect, test } from "vitest";
+import {
+  ApiKey,
+  keyQueryTag,
+  keyResultOf,
+  type ListOffsetsResponse,
+  newListOffsetsRequest,
+} from "@vitrine/protocol/types";
+import { expect, test, vi } from "vitest";
+import { REQUEST_MS, SEARCHES_IN_FLIGHT_MAX } from "../src/handlers/key-ranges.ts";
 import { SmallCluster } from "./small-cluster.ts";
 import { TestClient } from "./test-client.ts";
 
@@ -38,6 +45,40 @@ test("B74 while the high watermark lags after an election, a timestamp search re
     if (timestamp !== MAX_TIMESTAMP) expect(send(client, timestamp, { apiVersion: 4 })).toBe("LEADER_NOT_AVAILABLE");
   }
   expect([LATEST, T0 + 1, T0 + 11].map((timestamp) => send(client, timestamp, { replicaId: 3 }))).toEqual([2, 1, -1]);
+});
+
+test.each([
+  ["fast", 0, 3 * SEARCHES_IN_FLIGHT_MAX],
+  ["slow", REQUEST_MS, SEARCHES_IN_FLIGHT_MAX],
+])("L113 a key lookup on a %s disk responds with the searches that it could start in time", (_disk, delayMs, count) => {
+  const cluster = new SmallCluster();
+  const client = new TestClient(cluster);
+  client.createTopic("t");
+  client.produce("t", at(T0));
+  const log = client.logOf("t");
+  const held = vi.spyOn(log, "findKey").mockImplementation(() => {});
+  const unknownTags = [keyQueryTag({ hash: 1, from: 0, upTo: 1, order: "newest" })];
+  const query = { partitionIndex: 0, currentLeaderEpoch: -1, timestamp: LATEST, unknownTags };
+  const partitions = Array.from({ length: 3 * SEARCHES_IN_FLIGHT_MAX }, () => query);
+  const body = newListOffsetsRequest({ replicaId: -1, topics: [{ name: "t", partitions }] });
+  const responses: ListOffsetsResponse[] = [];
+  cluster
+    .broker(client.leaderOf("t"))
+    .submit(
+      { apiKey: ApiKey.ListOffsets, apiVersion: 7, clientId: null, body },
+      { listener: "local", connectionId: "local", remote: "local", principal: ANONYMOUS },
+      (reply) => responses.push(reply as ListOffsetsResponse),
+    );
+  cluster.until(() => held.mock.calls.length > 0, "the first searches");
+  cluster.pass(delayMs);
+  const searches = [...held.mock.calls];
+  expect(searches).toHaveLength(SEARCHES_IN_FLIGHT_MAX);
+  held.mockRestore();
+  for (const search of searches) log.findKey(...search);
+  cluster.until(() => responses.length > 0, "the response");
+  expect(responses[0]!.topics[0]!.partitions.map((row) => [row.errorCode, keyResultOf(row)?.reached])).toEqual(
+    partitions.map((_, index) => [0, index < count ? 0 : 1]),
+  );
 });
 
 test("the earliest offset has the leader epoch that wrote it", () => {

@@ -28,7 +28,7 @@ import type { Partition } from "@vitrine/replication";
 import type { BrokerParts, Handler } from "../requests/request.ts";
 import { previewedChanges, previewRetention } from "../log/retention-preview.ts";
 import type { SearchRange } from "../runtime/runtime.ts";
-import { findKeyRanges } from "./key-ranges.ts";
+import { KeySearches } from "./key-ranges.ts";
 import { readErrorFor } from "../repair/read-error.ts";
 
 const READ_COMMITTED = 1;
@@ -52,6 +52,7 @@ const KNOWN_SINCE: ReadonlyMap<number, number> = new Map([
 export const listOffsets: Handler = (parts, request, _from, reply) => {
   const body = request.body as ListOffsetsRequest;
   const changes = previewedChanges(body);
+  const keySearches = new KeySearches(parts.runtime);
   let waiting = 1;
   const done = () => {
     waiting -= 1;
@@ -80,7 +81,11 @@ export const listOffsets: Handler = (parts, request, _from, reply) => {
         previewRetention(parts.runtime, parts.shares.retention, partition, changed, response, done);
         return response;
       }
-      const reader = { asReplica: body.replicaId >= 0, readsCommitted: body.isolationLevel === READ_COMMITTED };
+      const reader = {
+        asReplica: body.replicaId >= 0,
+        readsCommitted: body.isolationLevel === READ_COMMITTED,
+        keySearches,
+      };
       find(parts, partition, requested, reader, response, () => {
         if (!includesEpoch) response.leaderEpoch = -1;
         if (isOld && response.errorCode === errorCode("OFFSET_NOT_AVAILABLE"))
@@ -103,7 +108,10 @@ function find(
   parts: BrokerParts,
   partition: Partition,
   requested: ListOffsetsRequestListOffsetsPartition,
-  reader: { readonly asReplica: boolean; readonly readsCommitted: boolean },
+  {
+    keySearches,
+    ...reader
+  }: { readonly asReplica: boolean; readonly readsCommitted: boolean; readonly keySearches: KeySearches },
   response: ListOffsetsResponseListOffsetsPartitionResponse,
   done: () => void,
 ): void {
@@ -120,7 +128,7 @@ function find(
   const error = partition.checkLeaderEpoch(requested.currentLeaderEpoch);
   if (error) return fail(error);
   const keyQuery = keyQueryOf(requested);
-  if (keyQuery) return findKeyRanges(parts.runtime, partition, keyQuery, response, done);
+  if (keyQuery) return keySearches.add(partition, keyQuery, response, done);
   const { log } = partition;
   const latest = partition.latestOffset({ ...reader, currentLeaderEpoch: requested.currentLeaderEpoch });
   /**

@@ -12,8 +12,60 @@ import {
 import type { Partition } from "@vitrine/replication";
 import type { Runtime } from "../runtime/runtime.ts";
 
+/** All searches share one thread, so a request for many partitions must not fill its queue. */
+export const SEARCHES_IN_FLIGHT_MAX = 8;
+/** Well below the caller's timeout. */
+export const REQUEST_MS = 1_000;
+
+/** The key searches of one request. It responds in time for any number of partitions and files (L113). */
+export class KeySearches {
+  readonly #runtime: Runtime;
+  readonly #deadlineMs: number;
+  readonly #waiting: Parameters<KeySearches["add"]>[] = [];
+  #inFlight = 0;
+  #isStarting = false;
+
+  constructor(runtime: Runtime) {
+    this.#runtime = runtime;
+    this.#deadlineMs = runtime.nowMs + REQUEST_MS;
+  }
+
+  add(
+    partition: Partition,
+    query: KeySearchQuery,
+    response: ListOffsetsResponseListOffsetsPartitionResponse,
+    done: () => void,
+  ): void {
+    this.#waiting.push([partition, query, response, done]);
+    this.#start();
+  }
+
+  #start(): void {
+    // A search can finish synchronously.
+    if (this.#isStarting) return;
+    this.#isStarting = true;
+    while (this.#waiting.length > 0 && this.#inFlight < SEARCHES_IN_FLIGHT_MAX) {
+      const [partition, query, response, done] = this.#waiting.shift()!;
+      if (this.#runtime.nowMs >= this.#deadlineMs || !partition.isLeader) {
+        const reached = query.order === "newest" ? query.upTo : query.from;
+        Object.assign(response, { unknownTags: [keyResultTag({ spans: [], reached, indexed: 0 })] });
+        response.errorCode = errorCode(partition.isLeader ? "NONE" : "NOT_LEADER_OR_FOLLOWER");
+        done();
+        continue;
+      }
+      this.#inFlight++;
+      findKeyRanges(this.#runtime, partition, query, response, () => {
+        this.#inFlight--;
+        done();
+        this.#start();
+      });
+    }
+    this.#isStarting = false;
+  }
+}
+
 /** The response has no tag if the key index cannot serve the query. */
-export function findKeyRanges(
+function findKeyRanges(
   runtime: Runtime,
   { log }: Partition,
   query: KeySearchQuery,

@@ -190,6 +190,7 @@ export class SqliteDisk implements LogDisk {
       settledAfterMs: options.maintenanceIntervalMs,
       hasRoom: () => !free.nearlyFull,
     });
+    cleaner.onUnindexed = (fileNos) => this.#keyIndexer.prioritize(fileNos);
     if (options.indexesKeys) this.#keyIndexer.update(opened.files);
     this.#stager = new Stager(options, ring, opened.baseline, {
       logger,

@@ -13,8 +13,10 @@ import type { FileExtent } from "../reading/extent-reader.ts";
 import type { ReadFiles } from "../reading/read-files.ts";
 import { type BatchRow, floorOf } from "../reading/read-statements.ts";
 
-/** Maximum bytes scanned per request, which bounds the delay for compaction and other searches. */
-const SCANNED_BYTES_MAX = 16 * 1024 * 1024;
+/** Maximum bytes read per request. A lookup has one for each partition, and compaction shares their thread (L113). */
+export const SCANNED_BYTES_MAX = 1024 * 1024;
+/** Probing an index reads at least its header and one page. */
+export const PROBE_BYTES = 8192;
 const SPANS_MAX = 1_000;
 /** A search reads a span as a whole, so a long one would have it read batches that it does not need. */
 const MERGED_OFFSETS_MAX = 256;
@@ -25,7 +27,13 @@ interface OffsetRow {
   readonly last_offset: number;
 }
 
-export function findKey(files: ReadFiles, recent: RecentKeys, message: KeyMessage): KeyMatches {
+/** Adds the files in which it had no key index to `unindexed`. */
+export function findKey(
+  files: ReadFiles,
+  recent: RecentKeys,
+  message: KeyMessage,
+  unindexed = new Set<number>(),
+): KeyMatches {
   const { partitionId, search } = message;
   const isNewest = search.order === "newest";
   const found = new FoundSpans(message);
@@ -41,6 +49,8 @@ export function findKey(files: ReadFiles, recent: RecentKeys, message: KeyMessag
   };
   for (const extent of isNewest ? message.extents.toReversed() : message.extents) {
     if (extent.untilOffset <= search.from || extent.fromOffset >= search.upTo) continue;
+    if (scannedBytes >= SCANNED_BYTES_MAX) return found.result;
+    scannedBytes += PROBE_BYTES;
     const rows = indexedRows(extent.path, partitionId, search.hash);
     const reader = files.reader(partitionId, extent);
     if (rows !== null) {
@@ -52,6 +62,7 @@ export function findKey(files: ReadFiles, recent: RecentKeys, message: KeyMessag
       found.reachEndOf(extent, true);
       continue;
     }
+    if (search.contentVersion !== undefined) unindexed.add(extent.fileNo);
     const run = search.contentVersion === undefined ? null : recent.runOf(message.key, search.contentVersion, extent);
     const [from, upTo] = [Math.max(extent.fromOffset, search.from), Math.min(extent.untilOffset, search.upTo)];
     if (run !== null && (run.upTo >= upTo || recent.makeRoom())) {
@@ -76,7 +87,7 @@ export function findKey(files: ReadFiles, recent: RecentKeys, message: KeyMessag
   return found.completeResult;
 }
 
-/** Returns null if the file has no usable index. A damaged index is deleted, and rebuilt after the next start. */
+/** Returns null if the file has no usable index. A damaged index is deleted, so that it is rebuilt. */
 function indexedRows(path: string, partitionId: number, hash: number): number[] | null {
   let index: KeyIndex | null = null;
   try {

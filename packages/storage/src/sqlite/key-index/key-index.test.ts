@@ -5,7 +5,11 @@ import { Offset } from "@vitrine/core";
 import type { Batch, KeyMatches, OffsetRange } from "@vitrine/storage/log";
 import { buildBatch, hashOfKeyText, readRecords } from "@vitrine/protocol";
 import fc from "fast-check";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { findKey, PROBE_BYTES, SCANNED_BYTES_MAX } from "./find-key.ts";
+import { KeyIndex, KeyIndexWriter } from "./key-index.ts";
+import { RecentKeys } from "./recent-keys.ts";
+import { ReadFiles } from "../reading/read-files.ts";
 import { batchOf } from "../writing/batch-header.ts";
 import { compact } from "../../../test/sqlite/compact.ts";
 import { descriptor, freshDir, openInFreshDir, removeDir, TestStore } from "../../../test/sqlite/open-store.ts";
@@ -223,6 +227,43 @@ test("L81 files of a version without key indexes are indexed, and a damaged inde
   expect(scanned.spans).toEqual(spans);
   expect(scanned.indexed).toBeLessThan(indexed);
   expect(damaged.filter((name) => existsSync(join(dir, name))).length).toBeLessThan(damaged.length);
+});
+
+test("L114 a search has a damaged index rebuilt without a restart", async () => {
+  const store = await open({ ...FILE_PER_COMMIT, maintenanceIntervalMs: 2 });
+  await store.append(LOG, ...Array.from({ length: 30 }, (_, at) => put(at, ["a"])));
+  await expect.poll(() => indexes()).toHaveLength(1);
+  const path = join(dir, indexes()[0]!);
+  const intact = readFileSync(path);
+  writeFileSync(path, "");
+  await findAll(store, "nowhere", "newest");
+  await expect.poll(() => readFileSync(path).equals(intact)).toBe(true);
+});
+
+test("L113 an absent key costs one probe per indexed file, and a request makes a bounded number of them", () => {
+  const path = join(dir, "data.db");
+  // It is not a database, so any read of it fails.
+  writeFileSync(path, "");
+  const writer = new KeyIndexWriter(path, Infinity, []);
+  writer.begin(1, 1, 1);
+  writer.add(1, 1, hashOfKeyText("a"));
+  writer.finish();
+  const file = { path, maxTimestampMs: 1, sizeBytes: 1, abortedFrom: Infinity };
+  const extents = Array.from({ length: 1000 }, (_, at) => ({
+    ...file,
+    fileNo: at,
+    fromOffset: at,
+    untilOffset: at + 1,
+  }));
+  const probes = vi.spyOn(KeyIndex, "open");
+  let requests = 0;
+  for (let upTo = Offset(extents.length); upTo > 0; requests++) {
+    const search = { hash: hashOfKeyText("nowhere"), order: "newest", from: Offset(0), upTo } as const;
+    const message = { type: "find-key", id: 1, key: LOG.key, partitionId: 1, extents, search } as const;
+    upTo = findKey(new ReadFiles(), new RecentKeys(), message).reached;
+  }
+  expect(probes).toHaveBeenCalledTimes(extents.length);
+  expect(requests).toBe(Math.ceil((extents.length * PROBE_BYTES) / SCANNED_BYTES_MAX));
 });
 
 test("L81 a log with indexing disabled is omitted from the index and scanned instead", async () => {

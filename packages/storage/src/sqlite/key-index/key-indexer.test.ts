@@ -6,12 +6,13 @@ beforeEach(() => vi.useFakeTimers());
 afterEach(() => vi.useRealTimers());
 
 /** Counts the steps in one minute, including the first. Each takes 100 ms. */
-function stepsInOneMinute(idleShare: number): number {
+function stepsInOneMinute(idleShare: number, { sealed = 1, writtenBytes = 0, isSearched = false } = {}): number {
   let steps = 0;
   const indexer = new KeyIndexer({
     cleaner: {
       indexKeys: (_path, _without, onStep) => {
         steps++;
+        if (writtenBytes > 0) indexer.recordCommit(writtenBytes);
         setTimeout(() => onStep({ isDone: false, tookMs: 100, failure: null }), 100);
       },
     },
@@ -21,8 +22,12 @@ function stepsInOneMinute(idleShare: number): number {
     hasRoom: () => true,
   });
   const file = (fileNo: number) => ({ fileNo, path: `/nowhere/data-delete-00000${fileNo}.db` });
-  indexer.update([file(1), file(2)]);
-  vi.advanceTimersByTime(60_000);
+  indexer.update(Array.from({ length: sealed + 1 }, (_, index) => file(index + 1)));
+  for (let second = 0; second < 60; second++) {
+    if (writtenBytes > 0) indexer.recordCommit(writtenBytes);
+    if (isSearched && second === 1) indexer.prioritize([1]);
+    vi.advanceTimersByTime(1000);
+  }
   indexer.stop();
   return steps;
 }
@@ -30,6 +35,14 @@ function stepsInOneMinute(idleShare: number): number {
 test("L81 indexing uses half a CPU on an idle host, and a fiftieth on a busy one", () => {
   expect(stepsInOneMinute(0.75)).toBe(301);
   expect(stepsInOneMinute(0.1)).toBe(13);
+});
+
+test("L114 steady writes postpone indexing only until files pile up, or a search needs one", () => {
+  const writtenBytes = 5_000_000;
+  expect(stepsInOneMinute(0.75, { writtenBytes, sealed: 2 })).toBe(0);
+  expect(stepsInOneMinute(0.75, { writtenBytes, sealed: 3 })).toBe(301);
+  expect(stepsInOneMinute(0.1, { writtenBytes, sealed: 3 })).toBe(13);
+  expect(stepsInOneMinute(0.1, { writtenBytes, isSearched: true })).toBe(296);
 });
 
 test("the idle share is measured over at least 100 ms", () => {

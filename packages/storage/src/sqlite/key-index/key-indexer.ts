@@ -1,6 +1,6 @@
 /**
  * Schedules the key indexing of sealed data files, one file at a time, and slows it down while records are being
- * written.
+ * written, unless searches need the files or too many are waiting (L114).
  */
 import { existsSync } from "node:fs";
 import { basename } from "node:path";
@@ -18,6 +18,8 @@ const IDLE_SHARE_MIN = 1 / 3;
 /** Indexing is postponed if more was written since the last step, to leave the CPU to producers and consumers. */
 const WRITTEN_BYTES_MAX = 4 * 1024 * 1024;
 const QUIET_MS = 10_000;
+/** With more files waiting, writes no longer delay indexing, because a steady load would do so indefinitely. */
+const BACKLOG_FILES_MAX = 2;
 
 interface DataFile {
   readonly fileNo: number;
@@ -43,6 +45,11 @@ export class KeyIndexer {
    * Files to index, by number. The newest goes first, because searches start there, but never preempts a started one.
    */
   readonly #due = new Map<number, string>();
+  /** The due files that a search has had to read. */
+  readonly #searched = new Set<number>();
+  /** The files that were indexed, and are due again if their index disappears. */
+  readonly #indexed = new Map<number, string>();
+  #isStepping = false;
   #current: number | null = null;
   /** Logs for which key indexing is disabled. */
   readonly #disabled = new Set<LogKey>();
@@ -70,7 +77,20 @@ export class KeyIndexer {
   }
 
   forget(fileNos: readonly number[]): void {
-    for (const fileNo of fileNos) this.#due.delete(fileNo);
+    for (const fileNo of fileNos) for (const files of [this.#due, this.#searched, this.#indexed]) files.delete(fileNo);
+  }
+
+  /** Indexes these files first and without delay, because every search would read them again. */
+  prioritize(fileNos: Iterable<number>): void {
+    const wasUrgent = this.#searched.size > 0;
+    for (const fileNo of fileNos) {
+      const path = this.#indexed.get(fileNo);
+      if (path !== undefined && !existsSync(keyIndexPath(path))) this.#due.set(fileNo, path);
+      if (this.#due.has(fileNo)) this.#searched.add(fileNo);
+    }
+    if (wasUrgent || this.#searched.size === 0 || this.#isStepping) return;
+    if (this.#timer) clearTimeout(this.#timer);
+    this.#pause(this.#ports.settledAfterMs);
   }
 
   isEnabled(log: LogKey): boolean {
@@ -100,31 +120,42 @@ export class KeyIndexer {
   }
 
   #step(): void {
-    if (this.#current === null || !this.#due.has(this.#current)) this.#current = Math.max(...this.#due.keys());
+    const isUrgent = this.#searched.size > 0;
+    if (this.#current === null || !this.#due.has(this.#current))
+      this.#current = Math.max(...(isUrgent ? this.#searched : this.#due.keys()));
     const fileNo = this.#current;
     const path = this.#due.get(fileNo);
     if (path === undefined) return this.#pause(0);
     if (!this.#ports.hasRoom()) return this.#pause(PAUSE_MS_MAX);
     const isWriting = this.#writtenBytes > WRITTEN_BYTES_MAX;
     this.#writtenBytes = 0;
-    if (isWriting) return this.#pause(QUIET_MS);
+    if (isWriting && !isUrgent && this.#due.size <= BACKLOG_FILES_MAX) return this.#pause(QUIET_MS);
     if (existsSync(keyIndexPath(path))) {
-      this.#due.delete(fileNo);
+      this.#finish(fileNo, path);
       return this.#pause(0);
     }
     this.#isBusy = false;
+    this.#isStepping = true;
     this.#ports.cleaner.indexKeys(path, this.#disabled, (step) => this.#onStep(fileNo, path, step));
   }
 
   #onStep(fileNo: number, path: string, step: IndexStep | null): void {
-    if (step === null || step.isDone || step.failure !== null) this.#due.delete(fileNo);
+    this.#isStepping = false;
+    if (step === null || step.failure !== null) this.forget([fileNo]);
+    else if (step.isDone) this.#finish(fileNo, path);
     if (step?.failure && existsSync(path) && !this.#isStopped)
       this.#ports.logger(
         "warn",
         `The key index of ${path} could not be built (${step.failure}); key searches will scan the file.`,
       );
-    const isBusy = this.#ports.idleShare() < IDLE_SHARE_MIN || this.#isBusy;
+    const yieldsToWrites = this.#isBusy && this.#due.size <= BACKLOG_FILES_MAX;
+    const isBusy = (this.#ports.idleShare() < IDLE_SHARE_MIN || yieldsToWrites) && this.#searched.size === 0;
     this.#pause(Math.min(PAUSE_MS_MAX, (step?.tookMs ?? 0) * (isBusy ? PAUSES.busy : PAUSES.idle)));
+  }
+
+  #finish(fileNo: number, path: string): void {
+    this.#searched.delete(fileNo);
+    if (this.#due.delete(fileNo)) this.#indexed.set(fileNo, path);
   }
 
   #pause(ms: number): void {

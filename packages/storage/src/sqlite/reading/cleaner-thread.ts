@@ -38,8 +38,10 @@ serveRequests(
   files,
   (request) => {
     if (request.type === "survey") return { type: "surveyed", id: request.id, survey: survey(request) };
-    if (request.type === "find-key")
-      return { type: "key-found", id: request.id, matches: findKey(files, recentKeys, request) };
+    if (request.type === "find-key") {
+      const unindexed = new Set<number>();
+      return { type: "key-found", id: request.id, matches: findKey(files, recentKeys, request, unindexed), unindexed };
+    }
     return request.type === "clean" ? stepResponse(request.id, clean(request)) : null;
   },
   (error) => (error instanceof ProtocolError ? { type: "undecodable", reason: `${error.message}.` } : null),

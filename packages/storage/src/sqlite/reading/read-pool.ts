@@ -73,6 +73,8 @@ export interface DamagePort {
 }
 
 export class ReadPool {
+  /** Receives the numbers of the files that a key search had to read. */
+  onUnindexed: (fileNos: Iterable<number>) => void = () => {};
   readonly #readers: Reader[] = [];
   readonly #layouts = new Map<string, LogLayout>();
   readonly #paths = new Map<number, string>();
@@ -387,6 +389,7 @@ export class ReadPool {
         this.#listener({ type: "kept", id, offset: message.offset === null ? null : Offset(message.offset) });
         return;
       case "key-found":
+        this.onUnindexed(message.unindexed);
         this.#listener({ type: "key-found", id, matches: message.matches });
         return;
       case "surveyed":

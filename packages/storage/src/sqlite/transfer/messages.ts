@@ -331,7 +331,12 @@ export type FromReader =
       readonly id: number;
       readonly aborted?: readonly AbortedTransaction[];
     } & (BatchesInMemory | TransferredBatches))
-  | { readonly type: "key-found"; readonly id: number; readonly matches: KeyMatches }
+  | {
+      readonly type: "key-found";
+      readonly id: number;
+      readonly matches: KeyMatches;
+      readonly unindexed: ReadonlySet<number>;
+    }
   | ({ readonly type: "keys-indexed" } & IndexStep)
   | { readonly type: "surveyed"; readonly id: number; readonly survey: Survey }
   /** `survivors` replaces `step.batches`, and includes each batch's indexed timestamp. */
