@@ -5,24 +5,18 @@ import { expect, test } from "vitest";
 import { Reassignments } from "./reassignments.ts";
 
 test("a plan waits for the metadata of a reassignment that the controller has just completed", async () => {
-  let applied = { offset: 7, replicas: [1, 3, 2] };
-  const responses = new Map<number, unknown>([
-    [ApiKey.ListPartitionReassignments, { errorCode: 0, topics: [] }],
-    [ApiKey.DescribeQuorum, { topics: [{ partitions: [{ errorCode: 0, highWatermark: 8 }] }] }],
-  ]);
+  let replicas = [1, 3, 2];
+  const responses = new Map<number, unknown>([[ApiKey.ListPartitionReassignments, { errorCode: 0, topics: [] }]]);
   // The metadata stays one record behind the controller until someone waits for it.
   const engine = {
     call: (apiKey: number) => Promise.resolve({ ok: true, body: responses.get(apiKey) }),
-    metadataPosition: () => applied,
-    topics: () => [{ name: "orders", partitions: [{ partition: 0, leader: 1, isr: [1], replicas: applied.replicas }] }],
+    topics: () => [{ name: "orders", partitions: [{ partition: 0, leader: 1, isr: [1], replicas }] }],
     brokers: () => [1, 2, 3].map((id) => ({ id, rack: null, fenced: false })),
     broker: () => undefined,
-    onMetadata(listener: () => void) {
-      const update = setImmediate(() => {
-        applied = { offset: 8, replicas: [1, 3] };
-        listener();
-      });
-      return () => clearImmediate(update);
+    async reloadMetadata() {
+      await new Promise(setImmediate);
+      replicas = [1, 3];
+      return true;
     },
   } as unknown as Engine;
   const reassignments = new Reassignments(new Admin(engine), new AbortController().signal);
