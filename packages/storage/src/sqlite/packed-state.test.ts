@@ -118,7 +118,7 @@ function expectRecords(): void {
 
 const forgotten = () => written.filter(({ meta }) => node.log.producers.check(meta).kind !== "duplicate").length;
 
-test("L120 L124 a file change writes no more rows, and a query gets no more extents, in an old log", () => {
+test("L130 L134 a file change writes no more rows, and a query gets no more extents, in an old log", () => {
   const rows = age(60, 4000);
   expect(Math.max(...rows.slice(10))).toBeLessThanOrEqual(10);
   const { entries } = node.log.epochs;
@@ -132,7 +132,7 @@ test("L120 L124 a file change writes no more rows, and a query gets no more exte
   expect(extentsIn(layout, 0, timeRetentionEnd(layout, written[10]!.meta.maxTimestampMs))).toHaveLength(6);
 });
 
-test("L122 a directory that holds only producers comes to rest, and deletes their files when they expire", () => {
+test("L132 a directory that holds only producers comes to rest, and deletes their files when they expire", () => {
   restart(undefined, { segmentBytes: 400_000, copyForwardBelow: 0.25, leftoverMs: 0 });
   for (let n = 0; n < 10; n++) append(1000);
   node.log.setLogStartOffset(node.log.logEndOffset);
@@ -195,7 +195,7 @@ test.each(["blocks", "packed_state", "packed_epochs", "partitions", "segments", 
   },
 );
 
-test("L120 packed state agrees with a list of batches after truncation, compaction, moves and copying forward", () => {
+test("L130 packed state agrees with a list of batches after truncation, compaction, moves and copying forward", () => {
   const actions = fc.constantFrom("age", "age", "start", "truncate", "compact", "move", "empty", "restart");
   const steps = fc.array(fc.tuple(actions, fc.nat(99)), { minLength: 20, maxLength: 20 });
   fc.assert(

@@ -1,4 +1,4 @@
-/** Keeps the state that a new file must copy small, by moving the rest into blocks (L120 to L123). */
+/** Keeps the state that a new file must copy small, by moving the rest into blocks (L130 to L133). */
 import { ProducerState, UNPACKED_PRODUCERS_MAX } from "@vitrine/storage/log";
 import { loadSideTables } from "../recovery/load-logs.ts";
 import { EPOCH_ROWS_MAX, saveEpochs } from "../writing/epoch-rows.ts";

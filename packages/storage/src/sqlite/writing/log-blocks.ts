@@ -1,5 +1,5 @@
 /**
- * Stores the blocks that hold a log's older segments and idle producers (L120). Like a batch, a block stays in the file
+ * Stores the blocks that hold a log's older segments and idle producers (L130). Like a batch, a block stays in the file
  * in which it was written, and the active file only refers to it. A new file therefore does not copy old state.
  */
 import type { StoredProducerBlock } from "@vitrine/storage/log";
