@@ -16,7 +16,7 @@ export function postedFrom(writeBatches: readonly WriteBatch[], memory: Slabs): 
 class Posting {
   readonly #memory: Slabs;
   readonly #slabs: SharedArrayBuffer[] = [];
-  readonly #keys: string[] = [];
+  readonly #keyIndexes = new Map<string, number>();
 
   constructor(memory: Slabs) {
     this.#memory = memory;
@@ -60,7 +60,8 @@ class Posting {
     }
     closeRun();
     const newSlabBytes = this.#memory.takeAllocatedBytes();
-    return { type: "writes", ticket, bytes, slabs: this.#slabs, newSlabBytes, keys: this.#keys, rows, ops };
+    const keys = [...this.#keyIndexes.keys()];
+    return { type: "writes", ticket, bytes, slabs: this.#slabs, newSlabBytes, keys, rows, ops };
   }
 
   #fill(rows: Float64Array, at: number, op: RowOp): void {
@@ -90,10 +91,10 @@ class Posting {
     return { type: "snapshot", endOffset, epoch, bytes: this.#rangeOf(bytes) };
   }
 
-  /** Searches backwards, because consecutive rows usually belong to the same log. */
   #keyOf(key: string): number {
-    const at = this.#keys.lastIndexOf(key);
-    return at === -1 ? this.#keys.push(key) - 1 : at;
+    let index = this.#keyIndexes.get(key);
+    if (index === undefined) this.#keyIndexes.set(key, (index = this.#keyIndexes.size));
+    return index;
   }
 
   #rangeOf(bytes: Uint8Array): SharedBytes {
