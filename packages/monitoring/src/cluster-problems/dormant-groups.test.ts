@@ -48,7 +48,7 @@ function agedCluster(groups: number) {
   pass(20);
   const problems = () => monitor.list(undefined).problems.filter(({ resource }) => resource.type === "group");
   const rowOf = (id: string) => groupColumns.fields(live.tables.get("groups", id)!);
-  const lags = () => new Set(live.tables.rows("groups").map((row) => groupColumns.get(row, "lag")));
+  const lags = () => new Set(live.tables.snapshot("groups").map((row) => groupColumns.get(row, "lag")));
   /** The groups that the rules and the rows evaluate in this time. */
   const visitsIn = (seconds: number) => {
     using rules = vi.spyOn(GroupProgress.prototype, "update");
@@ -56,7 +56,7 @@ function agedCluster(groups: number) {
     pass(seconds);
     return [rules.mock.calls.length, rows.mock.calls.filter(([table]) => table === "groups").length];
   };
-  return { live, monitor, setLog, commit, pass, problems, rowOf, lags, visitsIn };
+  return { engine, live, monitor, setLog, commit, pass, problems, rowOf, lags, visitsIn };
 }
 
 test.each([200, 1_000])("PB37: the work for %d dormant groups is the same", (groups) => {
@@ -69,6 +69,16 @@ test.each([200, 1_000])("PB37: the work for %d dormant groups is the same", (gro
   expect(lags()).toEqual(new Set([0, 5]));
   expect(topicColumns.fields(live.tables.get("topics", "old")!)).toMatchObject({ groups });
   expect(visitsIn(120)).toEqual([100, 100]);
+});
+
+test("PB37: a change of their own topic's config makes dormant groups due, and other topics do not", () => {
+  const { engine, setLog, visitsIn } = agedCluster(300);
+  engine.create("new", 1);
+  expect(visitsIn(1)).toEqual([0, 0]);
+  setLog("new", 0, 5);
+  expect(visitsIn(5)).toEqual([0, 0]);
+  engine.setConfig("old", "retention.ms", "1000");
+  expect(visitsIn(5)).toEqual([300, 300]);
 });
 
 test("a snapshot has the current lag of every dormant group", async () => {

@@ -43,7 +43,7 @@ export class GroupProgress {
   readonly readers: TopicReaders;
   /** It changes with every commit that moves an offset. */
   #offsetsSum = 0;
-  #last: Pick<GroupFacts, "members" | "isRebalancing" | "hasCoordinator"> | null = null;
+  #last: { readonly members: number; readonly isRebalancing: boolean; readonly isReported: boolean } | null = null;
   #active: { readonly firstMs: number; lastMs: number } | null = null;
   #memberSeenMs = -Infinity;
   #rebalanceSeenMs = -Infinity;
@@ -150,7 +150,7 @@ export class GroupProgress {
   /** Whether it has no consumers, and none of the short delays before or after a finding is running (PB37). */
   isSettled(nowMs: number): boolean {
     const last = this.#last;
-    if (last?.members !== 0 || last.isRebalancing || !last.hasCoordinator || this.exits.series !== null) return false;
+    if (last?.members !== 0 || last.isRebalancing || !last.isReported || this.exits.series !== null) return false;
     const quietMs = this.#memberSeenMs === -Infinity ? this.#allowedMs() : SUSTAINED_MS;
     if (this.#active !== null && nowMs - this.#active.lastMs < quietMs) return false;
     const mayStop = this.#isEstablished() && !this.#isBatchJob;
@@ -286,7 +286,11 @@ export class GroupProgress {
     if (hasReturned && atMs - this.#memberSeenMs >= SUSTAINED_MS) for (const wait of this.waits()) wait.sinceMs = atMs;
     if (group.isRebalancing || members !== last.members || !group.hasCoordinator) this.#rebalanceSeenMs = atMs;
     if (members > 0 || this.exits.added > 0) this.#memberSeenMs = atMs;
-    this.#last = { members, isRebalancing: group.isRebalancing, hasCoordinator: group.hasCoordinator };
+    this.#last = {
+      members,
+      isRebalancing: group.isRebalancing,
+      isReported: group.hasCoordinator && !group.isIncomplete,
+    };
   }
 
   #follow(before: Wait | undefined, at: Position, nowMs: number): Wait | null {

@@ -86,7 +86,7 @@ export class EventRing {
   }
 
   /** Events from an index on, oldest first. */
-  *from(index: number): IterableIterator<RingEntry> {
+  *from(index: number): Generator<RingEntry> {
     for (let i = Math.max(index, this.begin); i < this.#end; i = Math.max(i + 1, this.begin)) yield this.at(i)!;
   }
 

@@ -333,7 +333,10 @@ export class GroupRows {
     this.#hasNewReads = true;
     const isDormant = this.#isDormant(group);
     if (isDormant) this.#history.delete(group.id);
-    this.#parts.schedule.visited(group, isDormant);
+    // After a start or a failover, the row is completed at once and not in its turn.
+    const awaitsReport =
+      fields.coordinator < 0 || (!this.#parts.isBehindGateway && progress.some(({ end }) => end === null));
+    this.#parts.schedule.visited(group, isDormant && !awaitsReport);
     return fields;
   }
 

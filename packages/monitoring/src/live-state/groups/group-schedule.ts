@@ -2,12 +2,13 @@
  * Chooses the groups that a periodic evaluation visits, so that its cost follows the groups in use. Offsets outlive
  * their consumers by a week, so most groups of an old cluster are dormant (PB37).
  */
-import { isUnavailable, type LiveTables, nodeColumns, partitionColumns } from "@vitrine/api";
+import type { LiveTables } from "@vitrine/api";
 import type { Engine } from "@vitrine/kafka-client/engine";
+import { GroupInputs } from "./group-inputs.ts";
 import type { GroupTracker, TrackedGroup } from "./group-tracker.ts";
 
 /** Dormant groups per round. In a cluster with no more groups than this, none is dormant. */
-export const DORMANT_PER_ROUND = 100;
+const DORMANT_PER_ROUND = 100;
 /** Time alone changes little, such as the age of unread records, so unaffected groups take turns at a slow pace. */
 const ROTATION_GROUPS = 50;
 const ROTATION_INTERVAL_MS = 60_000;
@@ -26,12 +27,14 @@ export class GroupSchedule {
   readonly #due = new Set<TrackedGroup>();
   /** The others, least recently visited first. */
   readonly #dormant = new Set<TrackedGroup>();
-  #version = 0;
-  #clusterState = "";
+  /** Includes every topic of a group in `#dormant`, so that writes to other topics cost no search. */
+  readonly #dormantTopics = new Set<string>();
+  readonly #inputs: GroupInputs;
   #rotatedMs: number | undefined;
 
   constructor(sources: ScheduleSources) {
     this.#sources = sources;
+    this.#inputs = new GroupInputs(sources.tables, sources.engine);
     this.#active = new Set(sources.groups.groups());
     sources.groups.onChange((group) => {
       this.#remove(group);
@@ -48,7 +51,7 @@ export class GroupSchedule {
     return [...this.#active];
   }
 
-  /** The dormant groups for this round: those whose topics or cluster have changed, and a few others in rotation. */
+  /** The dormant groups for this round: those whose topics or coordinators have changed, and a few others in rotation. */
   due(nowMs: number, limit = DORMANT_PER_ROUND): TrackedGroup[] {
     this.#noteChanges();
     if (Math.abs(nowMs - (this.#rotatedMs ??= nowMs)) >= ROTATION_INTERVAL_MS) {
@@ -66,21 +69,21 @@ export class GroupSchedule {
   visited(group: TrackedGroup, isDormant: boolean): void {
     if (!isDormant && this.#active.has(group)) return;
     this.#remove(group);
-    (isDormant ? this.#dormant : this.#active).add(group);
+    if (!isDormant) return void this.#active.add(group);
+    // The visit has seen these changes, so they must not make this group due again.
+    if (this.#inputs.mayHaveChanged) this.#noteChanges();
+    this.#dormant.add(group);
+    for (const topic of group.commits.keys()) this.#dormantTopics.add(topic);
   }
 
   #noteChanges(): void {
-    const { tables, engine } = this.#sources;
-    const [version, stateBefore] = [this.#version, this.#clusterState];
-    const unavailable = tables.snapshot("nodes", (row) => isUnavailable(nodeColumns.get(row, "state")));
-    const unavailableIds = unavailable.map((row) => nodeColumns.get(row, "id")).toSorted((a, b) => a - b);
-    this.#version = tables.version;
-    this.#clusterState = [engine.metadataPosition().offset, this.allowsDormant, ...unavailableIds].join();
-    if (this.#dormant.size === 0) return;
-    const changes = tables.changesSince("partitions", version);
-    if (changes === "lost" || this.#clusterState !== stateBefore) return this.rotate(Infinity);
-    const topics = new Set(changes.rows.map((row) => partitionColumns.get(row, "topic")));
-    if (topics.size === 0) return;
+    const topics = this.allowsDormant ? this.#inputs.takeChanged() : "all";
+    if (topics === "all") {
+      this.#dormantTopics.clear();
+      return this.rotate(Infinity);
+    }
+    if (topics.isDisjointFrom(this.#dormantTopics)) return;
+    for (const topic of topics) this.#dormantTopics.delete(topic);
     for (const group of this.#dormant)
       for (const topic of group.commits.keys()) if (topics.has(topic)) this.#makeDue(group);
   }
