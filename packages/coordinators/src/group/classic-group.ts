@@ -15,11 +15,11 @@ const CONSUMER = "consumer";
 
 export class ClassicGroup {
   readonly groupId: string;
-  readonly members = new Map<string, ClassicMember>();
+  readonly members = new SmallMap<string, ClassicMember>();
   /** The ids that were returned with MEMBER_ID_REQUIRED and have not joined yet (KIP-394). */
-  readonly pendingJoins = new Set<string>();
+  readonly pendingJoins = new SmallMap<string, true>();
   /** Members of this generation that have not sent SyncGroup (KAFKA-12890). */
-  readonly pendingSyncs = new Set<string>();
+  readonly pendingSyncs = new SmallMap<string, true>();
   /** `group.instance.id` to member id. */
   readonly staticMembers = new SmallMap<string, string>();
   /** Wall clock; null if the group was loaded from a record version without this timestamp. */
@@ -138,7 +138,7 @@ export class ClassicGroup {
     this.staticMembers.set(old.groupInstanceId, newMemberId);
     if (this.leaderId === old.memberId) this.leaderId = newMemberId;
     // The new member inherits the obligation to send SyncGroup.
-    if (this.pendingSyncs.delete(old.memberId)) this.pendingSyncs.add(newMemberId);
+    if (this.pendingSyncs.delete(old.memberId)) this.pendingSyncs.set(newMemberId, true);
     return member;
   }
 

@@ -98,7 +98,7 @@ export function completeJoin(draft: Draft, group: ClassicGroup): void {
     respondToJoin(draft, member, joinResponse(group, member));
     draft.scheduleSession(group, member.memberId, member.sessionTimeoutMs);
     member.isNew = false;
-    group.pendingSyncs.add(member.memberId);
+    group.pendingSyncs.set(member.memberId, true);
   }
   draft.schedulePendingSync(group);
 }
@@ -107,7 +107,7 @@ export function completeJoin(draft: Draft, group: ClassicGroup): void {
 export function onSyncTimeout(draft: Draft, group: ClassicGroup, generation: number): void {
   const isSyncExpected = group.state === "CompletingRebalance" || group.state === "Stable";
   if (generation !== group.generation || !isSyncExpected || group.pendingSyncs.size === 0) return;
-  for (const memberId of group.pendingSyncs) {
+  for (const memberId of group.pendingSyncs.keys()) {
     const member = group.members.get(memberId)!;
     group.remove(memberId);
     draft.memberLeft(group, member, "did not send SyncGroup within the rebalance timeout");

@@ -224,7 +224,7 @@ export class Draft {
   /** Removes the group from memory and cancels its timers. */
   dropGroup(group: ClassicGroup): void {
     const { groupId } = group;
-    for (const memberId of [...group.members.keys(), ...group.pendingJoins]) this.cancelSession(group, memberId);
+    for (const memberId of [...group.members.keys(), ...group.pendingJoins.keys()]) this.cancelSession(group, memberId);
     this.cancelRebalance(group);
     this.cancelPendingSync(group);
     if (this.shard.groups.get(groupId) === group) this.shard.groups.delete(groupId);

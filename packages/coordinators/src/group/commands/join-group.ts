@@ -101,7 +101,7 @@ function joinAsNewMember(draft: Draft, group: ClassicGroup, join: Join): void {
   } else if (client.apiVersion >= 4) {
     if (group.pendingJoins.size >= PENDING_JOINS_MAX)
       return draft.respond(token, joinError("COORDINATOR_NOT_AVAILABLE", ""));
-    group.pendingJoins.add(newMemberId);
+    group.pendingJoins.set(newMemberId, true);
     draft.scheduleSession(group, newMemberId, request.sessionTimeoutMs);
     draft.respond(token, joinError("MEMBER_ID_REQUIRED", newMemberId));
   } else addMember(draft, group, newMemberId, join);
