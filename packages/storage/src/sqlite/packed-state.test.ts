@@ -8,6 +8,7 @@ import { makeBatch } from "../../test/sqlite/batches.ts";
 import { editRootPage } from "../../test/sqlite/damaged-directory.ts";
 import { descriptor, freshDir, removeDir } from "../../test/sqlite/open-store.ts";
 import { rotate } from "./files/file-maintenance.ts";
+import { packStep } from "./files/state-packing.ts";
 import { resolveOptions, type SqliteDiskOptions } from "./options.ts";
 import { extentsIn, readEnd, timeRetentionEnd } from "./reading/plan-extents.ts";
 import { ReadFiles } from "./reading/read-files.ts";
@@ -226,4 +227,16 @@ test("L130 packed state agrees with a list of batches after truncation, compacti
     }),
     { numRuns: 4, endOnFailure: true },
   );
+});
+
+test("L130 every log is packed, even if each file change leaves time for only one", () => {
+  const { storage, shards, store } = node;
+  const logs = [0, 1, 2, 3].map((partition) => store.create(descriptor(partition)));
+  for (let baseOffset = 0; baseOffset < 20; baseOffset++) {
+    for (const log of logs) log.append(makeBatch({ baseOffset }));
+    commit();
+    rotate(shards, storage.writer, activeFile());
+    packStep(shards, storage.writer, () => storage.commitOpen(), 1);
+  }
+  for (const { segments } of storage.writer.logs.values()) expect(segments.length).toBeLessThanOrEqual(10);
 });

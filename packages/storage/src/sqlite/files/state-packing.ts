@@ -25,7 +25,8 @@ export function packStep(shards: Shards, writer: OpWriter, commit: () => void, c
   const isIntact = (fileNo: number) => shards.files.has(fileNo) && !shards.isDamaged(fileNo);
   let cost = 0;
   writer.done.clear();
-  for (const log of writer.logs.values()) {
+  // In a fixed order, the last logs would never be packed while files change faster than a pass completes.
+  for (const log of [...writer.logs.values()].toSorted((a, b) => b.segments.length - a.segments.length)) {
     const costBefore = cost;
     const packed = packSegments(log.segments, log.fileNo, singlesMax);
     if (packed) {
