@@ -47,6 +47,7 @@ function node(id: number, change: Partial<NodeFields> = {}): Row {
     certificate_expiry: null,
     stray_logs: null,
     fault_rules: null,
+    forgotten_producers: null,
     ...change,
   });
 }

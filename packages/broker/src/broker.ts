@@ -60,7 +60,7 @@ import { routeLogEvent } from "./log/route-log-event.ts";
 import { Retention } from "./log/retention.ts";
 import type { Runtime } from "./runtime/runtime.ts";
 import { servingParts } from "./serving-parts.ts";
-import { readSettings, type BrokerSettings } from "./config/settings.ts";
+import { readSettings, type BrokerSettings, settingWarnings } from "./config/settings.ts";
 import { StartupGate } from "./requests/startup-gate.ts";
 import { Traffic } from "./observability/traffic.ts";
 import { TurnLoop } from "./runtime/turn.ts";
@@ -209,6 +209,7 @@ export class Broker {
     this.connections.update(image().clientQuotas);
     this.#startup = new StartupGate(parts, () => {
       this.#active?.onCaughtUp();
+      parts.producerLimits.onCaughtUp();
       this.#leaders.emit();
     });
     this.#faultGate = new FaultGate(parts, new NodeFaults(runtime, this.#loop.purgatory), this.#startup);
@@ -268,6 +269,7 @@ export class Broker {
   safeguards() {
     return {
       ...this.#partitions.strays.report(),
+      producers: this.#parts.producerLimits.report(),
       isRecoveringMetadata: this.#quorum.raft.isRecovering,
       metadataRepairs: this.#metadataRepair.repairs,
       clockJumpMs: this.#runtime.clockGuard.read().clockJumpMs,
@@ -323,9 +325,7 @@ export class Broker {
     invariant(!this.#started, "a broker can be started only once");
     this.#started = true;
     const { store, network } = this.#options;
-    const selector = this.config.properties.get("replica.selector.class") ?? "";
-    if (selector !== "" && !this.settings.readsFromNearest)
-      this.#runtime.logger("warn", `unknown replica.selector.class ${selector}: consumers will read from leaders`);
+    for (const warning of settingWarnings(this.config, this.settings)) this.#runtime.logger("warn", warning);
     this.access.warnAboutSettings();
     const onFatal = (reason: string) => this.#die(reason);
     const receivers = { ...this.#parts, reads: this.#reads, metadataRepair: this.#metadataRepair, onFatal };

@@ -35,6 +35,7 @@ import { TransactionGate } from "./transactions/transaction-gate.ts";
 import { Transactions } from "./transactions/transactions.ts";
 import type { RecordTraces } from "./write-stages/record-traces.ts";
 import type { WriteStages } from "./write-stages/write-stages.ts";
+import { ProducerLimits } from "./safeguards/producer-limits.ts";
 import { Repairs } from "./repair/repairs.ts";
 import type { DiskHealth } from "./disk-health/disk-health.ts";
 
@@ -98,6 +99,7 @@ export function servingParts(node: ServedNode, options: BrokerOptions): Serving 
     partitions,
     repairs: new Repairs(runtime, partitions),
     purgeLimits: new PurgeLimits(runtime, partitions, image),
+    producerLimits: new ProducerLimits(runtime, image),
     arriving: new ArrivingBatches(runtime, partitions, options),
     echoed: new EchoedWrites(),
     purgatory,
@@ -127,6 +129,17 @@ export function servingParts(node: ServedNode, options: BrokerOptions): Serving 
   return {
     parts,
     coordinators: [groups.host, transactions.host],
-    list: [groups.host, groups, transactions.host, delivery, gate, quotas, telemetry, deadLetters, recovery],
+    list: [
+      groups.host,
+      groups,
+      transactions.host,
+      delivery,
+      gate,
+      quotas,
+      telemetry,
+      deadLetters,
+      recovery,
+      parts.producerLimits,
+    ],
   };
 }

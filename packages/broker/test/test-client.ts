@@ -80,10 +80,16 @@ export class TestClient {
   produce(
     name: string,
     batch: Uint8Array | readonly RecordToWrite[],
-    options: BatchOptions & { readonly acks?: number; readonly apiVersion?: number; readonly to?: NodeId } = {},
+    options: BatchOptions & {
+      readonly transactionalId?: string | null;
+      readonly acks?: number;
+      readonly apiVersion?: number;
+      readonly to?: NodeId;
+    } = {},
   ): { error: string; offset: number } & ProduceResponsePartitionProduceResponse {
     const records = batch instanceof Uint8Array ? batch : buildBatch(batch, options);
     const request = newProduceRequest({
+      transactionalId: options.transactionalId ?? null,
       acks: options.acks ?? -1,
       timeoutMs: 2_000,
       topicData: [{ name, topicId: ZERO_UUID, partitionData: [{ index: 0, records }] }],

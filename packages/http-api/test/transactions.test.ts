@@ -12,6 +12,7 @@ import {
   newInitProducerIdResponse,
   newListTransactionsResponse,
   type RequestOf,
+  withMissingProducers,
 } from "@vitrine/protocol/types";
 import { expect, test } from "vitest";
 import { serve } from "./harness.ts";
@@ -85,10 +86,11 @@ async function withTransactions() {
               const activeProducers = [7, 8, 9].map((producerId) =>
                 newProducer({ producerId, currentTxnStartOffset: open.get(producerId) ?? -1, coordinatorEpoch: -1 }),
               );
-              return newDescribeProducersResponsePartitionResponse({
+              const row = newDescribeProducersResponsePartitionResponse({
                 partitionIndex,
                 activeProducers: partitionIndex === 0 ? activeProducers : [],
               });
+              return withMissingProducers(row, { omitted: partitionIndex === 0 ? 0 : 5, mayHaveForgotten: false });
             }),
           })),
         });
@@ -180,6 +182,12 @@ test("an abort supports a dry run, and fences the producer once the transaction 
   expect((await send("POST", "/transactions/nobody/abort")).status).toBe(404);
 });
 
+test("a list of producers reports how many the leader omitted", async () => {
+  const { send } = await withTransactions();
+  expect((await send("GET", "/topics/orders/partitions/0/producers")).json).not.toHaveProperty("omitted");
+  expect((await send("GET", "/topics/orders/partitions/1/producers")).json).toMatchObject({ omitted: 5 });
+});
+
 test("only a hanging transaction can be aborted in a single partition", async () => {
   const { send, markers, silent } = await withTransactions();
   const producers = "/topics/orders/partitions/0/producers";
@@ -189,6 +197,10 @@ test("only a hanging transaction can be aborted in a single partition", async ()
       { producer_id: 8, first_offset: null, transactional_id: null, hanging: false },
       { producer_id: 9, first_offset: 1, transactional_id: null, hanging: true },
     ],
+  });
+  // This leader ignores the filter, as Apache Kafka does.
+  expect((await send("GET", `${producers}?open=1`)).json).toMatchObject({
+    data: [{ producer_id: 7 }, { producer_id: 9 }],
   });
   expect(await send("POST", `${producers}/7/abort`)).toMatchObject({
     status: 409,

@@ -113,9 +113,10 @@ export class HttpClient extends HttpCalls {
     return this.json("POST", `/transactions/${encodeURIComponent(id)}/abort`, { query });
   }
 
-  /** A partition's active producers and their open transactions. */
-  partitionProducers(name: string, partition: number): Promise<PartitionProducerList> {
-    return this.json("GET", `/topics/${encodeURIComponent(name)}/partitions/${partition}/producers`);
+  /** A partition's active producers and their open transactions. `open` lists only those that have one. */
+  partitionProducers(name: string, partition: number, { open = false } = {}): Promise<PartitionProducerList> {
+    const query = open ? { open: 1 } : {};
+    return this.json("GET", `/topics/${encodeURIComponent(name)}/partitions/${partition}/producers`, { query });
   }
 
   /** Ends a transaction that is open in one partition and known to no coordinator. */

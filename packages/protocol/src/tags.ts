@@ -22,6 +22,9 @@ export const ACTION_TAG = FIRST_PRIVATE_TAG + 2;
 /** On a request to the controller: the user for whom a service sends it, for the audit log. */
 export const ACTOR_TAG = FIRST_PRIVATE_TAG + 52;
 
+/** On DescribeProducers and on its partition responses: see `producer-tags.ts`. */
+export const PRODUCERS_TAG = FIRST_PRIVATE_TAG + 85;
+
 /** On ListOffsets: a preview of what different retention settings would delete. */
 export const RETENTION_TAG = FIRST_PRIVATE_TAG + 3;
 

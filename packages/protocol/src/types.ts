@@ -11,6 +11,7 @@ export * from "./key-search-tags.ts";
 export * from "./metadata-record.ts";
 export * from "./murmur2.ts";
 export type * from "./peer-network.ts";
+export * from "./producer-tags.ts";
 export * from "./queue-tags.ts";
 export * from "./repair-tags.ts";
 export type * from "./share-group-record.ts";

@@ -32,6 +32,7 @@ export function nodeMetricsReader(parts: NodeMetricsParts): () => NodeMetrics {
     const { commits, commitMs } = stats();
     // Summing the sizes visits every partition, so it is done only after a commit.
     if (commits !== disk.commits) disk = { commits, usedBytes: usedBytesOf(store) };
+    const { strayLogs, producers } = broker.safeguards();
     return {
       pid: process.pid,
       upSinceMs,
@@ -40,7 +41,8 @@ export function nodeMetricsReader(parts: NodeMetricsParts): () => NodeMetrics {
       connections: connections(),
       diskUsed: disk.usedBytes,
       diskFree: health.freeBytes,
-      strayLogs: broker.safeguards().strayLogs,
+      strayLogs,
+      forgottenProducers: producers.recentlyForgotten,
       faultRules: broker.faults.ruleCount,
       uncommittedBytes: health.uncommittedBytes,
       durability: health.durability,

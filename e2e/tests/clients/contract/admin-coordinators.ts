@@ -175,9 +175,9 @@ export function testAdminOfTransactions(target: () => Target, admin: () => Admin
     const at = { topic: open.name, partition: 0 };
     const producers = await admin().describeProducers([at, { ...at, partition: 9 }], TIMEOUT_MS);
     expect([...producers]).toMatchObject([
-      [partitionKey(open.name, 0), [{ lastSequence: 1, currentTxnStartOffset: 0 }]],
+      [partitionKey(open.name, 0), { producers: [{ lastSequence: 1, currentTxnStartOffset: 0 }], omitted: 0 }],
     ]);
-    await admin().abortTransaction(at, producers.get(partitionKey(open.name, 0))![0]!);
+    await admin().abortTransaction(at, producers.get(partitionKey(open.name, 0))!.producers[0]!);
     await eventually(async () => expect(await open.lastStableOffset()).toBe(3));
   });
 }

@@ -89,7 +89,12 @@ export const PartitionProducer = Type.Object({
   }),
 });
 export type PartitionProducer = Static<typeof PartitionProducer>;
-export const PartitionProducerList = PageSchema(PartitionProducer);
+export const PartitionProducerList = Type.Object({
+  ...PageSchema(PartitionProducer).properties,
+  omitted: Type.Optional(
+    Type.Integer({ description: "the number of older producers that no page lists; none has an open transaction" }),
+  ),
+});
 export type PartitionProducerList = Static<typeof PartitionProducerList>;
 
 /** Response to aborting a hanging transaction in one partition. */

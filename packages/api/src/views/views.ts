@@ -163,6 +163,8 @@ export interface NodeFields {
   readonly stray_logs: number | null;
   /** The active fault rules that it applies, of all gateways. */
   readonly fault_rules: number | null;
+  /** Producer ids that it dropped before their expiry. It returns to 0 when all of them would have expired. */
+  readonly forgotten_producers: number | null;
 }
 
 export const nodeColumns = columns<NodeFields>()([
@@ -198,6 +200,7 @@ export const nodeColumns = columns<NodeFields>()([
   "certificate_expiry",
   "stray_logs",
   "fault_rules",
+  "forgotten_producers",
 ]);
 
 /**

@@ -191,3 +191,10 @@ function migrationPolicy(named: string | undefined): GroupCoordinatorSettings["m
   const policies = ["disabled", "upgrade", "downgrade", "bidirectional"] as const;
   return policies.find((policy) => policy === named?.toLowerCase()) ?? DEFAULT_GROUP_SETTINGS.migrationPolicy;
 }
+
+/** Warnings about values that the broker ignores. */
+export function settingWarnings({ properties }: BrokerConfig, { readsFromNearest }: BrokerSettings): string[] {
+  const selector = properties.get("replica.selector.class") ?? "";
+  if (selector === "" || readsFromNearest) return [];
+  return [`unknown replica.selector.class ${selector}: consumers will read from leaders`];
+}

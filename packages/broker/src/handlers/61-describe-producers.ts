@@ -3,17 +3,26 @@
  * the leader, or a broker that the user specifies.
  */
 import { checkTopicName, errorCode, type ErrorName } from "@vitrine/core";
-import type { ProducerEntry } from "@vitrine/storage/log";
+import type { ProducerEntry, ProducerState } from "@vitrine/storage/log";
 import {
   newDescribeProducersResponse,
   newDescribeProducersResponsePartitionResponse,
   newDescribeProducersResponseProducerState,
   type DescribeProducersRequest,
+  type ProducerFilter,
+  producerFilterOf,
+  withMissingProducers,
 } from "@vitrine/protocol/types";
-import type { Handler } from "../requests/request.ts";
+import type { BrokerParts, Handler } from "../requests/request.ts";
+
+/** Producers per response, apart from those with an open transaction. Listing them blocks the broker. */
+const LISTED_MAX = 100_000;
 
 export const describeProducers: Handler = (parts, request, _from, reply) => {
   const body = request.body as DescribeProducersRequest;
+  const filter = producerFilterOf(body);
+  const limit = limitPerPartition(parts, body);
+  const { producerLimits } = parts;
   const topics = body.topics.map(({ name, partitionIndexes }) => {
     const found = parts.image().topicsByName.get(name);
     const partitions = partitionIndexes.map((partitionIndex) => {
@@ -26,13 +35,52 @@ export const describeProducers: Handler = (parts, request, _from, reply) => {
       const partition = parts.partitions.current(found.id, partitionIndex);
       if (!partition)
         return reject("NOT_LEADER_OR_FOLLOWER", `this broker has no replica of ${name}-${partitionIndex}`);
-      const activeProducers = partition.log.producers.entries.map(describe);
-      return newDescribeProducersResponsePartitionResponse({ partitionIndex, activeProducers });
+      const { producers, logEndOffset } = partition.log;
+      const activeProducers = select(producers, filter, limit).map(describe);
+      const row = newDescribeProducersResponsePartitionResponse({ partitionIndex, activeProducers });
+      const omitted = filter === null ? producers.size - activeProducers.length : 0;
+      if (omitted > 0) {
+        row.errorMessage =
+          `DescribeProducers omitted the ${omitted} oldest producers of ${name}-${partitionIndex}: ` +
+          `a response lists all open transactions, and at most ${LISTED_MAX} other producers`;
+        producerLimits.warnOfOmitted(row.errorMessage);
+      }
+      const mayHaveForgotten = producerLimits.recentlyForgotten > 0 && logEndOffset > 0;
+      return withMissingProducers(row, { omitted, mayHaveForgotten });
     });
     return { name, partitions };
   });
   reply(newDescribeProducersResponse({ topics }));
 };
+
+/** Small partitions are listed completely, and the others share the rest of the response equally. */
+function limitPerPartition(parts: BrokerParts, { topics }: DescribeProducersRequest): number {
+  const sizes = topics.flatMap(({ name, partitionIndexes }) => {
+    const topic = parts.image().topicsByName.get(name);
+    if (!topic) return [];
+    return partitionIndexes.map((index) => parts.partitions.current(topic.id, index)?.log.producers.size ?? 0);
+  });
+  let remaining = LISTED_MAX;
+  for (const [index, size] of sizes.toSorted((a, b) => a - b).entries()) {
+    const share = Math.floor(remaining / (sizes.length - index));
+    if (size > share) return share;
+    remaining -= size;
+  }
+  return LISTED_MAX;
+}
+
+function select(producers: ProducerState, filter: ProducerFilter | null, limit: number): readonly ProducerEntry[] {
+  if (typeof filter === "number") return [producers.get(filter)].filter((entry) => entry !== null);
+  const open = producers.unpacked.filter(isOpen);
+  if (filter === "open" || limit === 0) return open;
+  const newest = producers.newest(limit);
+  const listed = new Set(newest.filter(isOpen).map(({ producerId }) => producerId));
+  return [...open.filter(({ producerId }) => !listed.has(producerId)), ...newest];
+}
+
+function isOpen({ transactionFirstOffset }: ProducerEntry): boolean {
+  return transactionFirstOffset !== null;
+}
 
 function describe({ producerId, producerEpoch, batches, markers, ...entry }: ProducerEntry) {
   const batch = batches.at(-1);

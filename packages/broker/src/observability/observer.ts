@@ -64,9 +64,9 @@ export class Observer {
     const topic = this.#parts.image().topicsByName.get(topicName);
     const partition = topic && this.#parts.partitions.get(topic.id, index);
     if (!partition?.isLeader) return null;
-    return partition.log.producers.entries
-      .slice(-limit)
-      .reverse()
+    return partition.log.producers
+      .newest(limit)
+      .toReversed()
       .map(({ producerId, producerEpoch, batches }) => {
         const last = batches.at(-1);
         return {

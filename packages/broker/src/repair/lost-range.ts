@@ -29,7 +29,7 @@ export function findLostAborts(
 export function giveUpRange(log: PartitionLog, range: OffsetRange, lostAborts: readonly AbortedTransaction[]): void {
   const aborted = endingIn(range, lostAborts).toSorted((a, b) => a.lastOffset - b.lastOffset);
   const batches = aborted.map(({ producerId, lastOffset: baseOffset }) => {
-    const producerEpoch = log.producers.entries.find((entry) => entry.producerId === producerId)?.producerEpoch ?? 0;
+    const producerEpoch = log.producers.get(producerId)?.producerEpoch ?? 0;
     const options = { baseOffset, leaderEpoch: log.epochs.epochAt(baseOffset), producerId, producerEpoch };
     return buildControlBatch([{ type: "ABORT", coordinatorEpoch: 0 }], 0, { ...options, isTransactional: true });
   });

@@ -27,6 +27,7 @@ import type { Transactions } from "../transactions/transactions.ts";
 import type { RecordTraces } from "../write-stages/record-traces.ts";
 import type { WriteStages } from "../write-stages/write-stages.ts";
 import type { BrokerCalls } from "./broker-calls.ts";
+import type { ProducerLimits } from "../safeguards/producer-limits.ts";
 import type { Repairs } from "../repair/repairs.ts";
 import type { DiskHealth } from "../disk-health/disk-health.ts";
 
@@ -40,6 +41,7 @@ export interface BrokerParts {
   readonly partitions: Partitions;
   readonly repairs: Repairs;
   readonly purgeLimits: PurgeLimits;
+  readonly producerLimits: ProducerLimits;
   readonly arriving: ArrivingBatches;
   readonly echoed: EchoedWrites;
   readonly purgatory: Purgatory;

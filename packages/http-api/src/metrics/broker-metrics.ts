@@ -67,6 +67,7 @@ export interface BrokerReading {
     readonly isRecoveringMetadata: boolean;
     readonly metadataRepairs: number;
     readonly clockJumpMs: number;
+    readonly producers: { readonly ids: number; readonly idsMax: number; readonly forgotten: number };
   };
   readonly faultRules?: number;
   /** Log cleaner metrics, named as in Kafka. */
@@ -156,6 +157,9 @@ function safeguardFamilies(registry: Metrics): Update {
   const recovering = gauge(registry, "vitrine_quorum_recovering", "1 while this voter recovers lost metadata");
   const repairs = counter(registry, "vitrine_quorum_repairs", "Repairs of the metadata log while the node was running");
   const jump = gauge(registry, "vitrine_clock_jump_seconds", "The wall clock jump that expiry currently ignores");
+  const ids = gauge(registry, "vitrine_producer_ids", "Producer ids and idempotency keys stored, over all replicas");
+  const idsMax = gauge(registry, "vitrine_producer_ids_max", "The value of vitrine.producer.ids.max");
+  const forgotten = counter(registry, "vitrine_producer_ids_forgotten", "Producer ids dropped before their expiry");
   return ({ safeguards }) => {
     if (!safeguards) return;
     logs.set(safeguards.strayLogs);
@@ -163,6 +167,9 @@ function safeguardFamilies(registry: Metrics): Update {
     recovering.set(Number(safeguards.isRecoveringMetadata));
     set(repairs, safeguards.metadataRepairs);
     jump.set(safeguards.clockJumpMs / 1000);
+    ids.set(safeguards.producers.ids);
+    idsMax.set(safeguards.producers.idsMax);
+    set(forgotten, safeguards.producers.forgotten);
   };
 }
 

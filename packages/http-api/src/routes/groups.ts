@@ -88,7 +88,7 @@ export function groupRoutes(app: FastifyInstance, context: HttpContext): void {
       const { data } = pageOf(wanted, (row) => row.group, request.query);
       const rows = new Map((await groupSummaries(admin, data)).map((row) => [row.group, row]));
       const all = wanted.map((row) => rows.get(row.group) ?? { group: row.group });
-      return page(request, reply, all, (row) => row.group, listed.unavailable);
+      return page(request, reply, all, (row) => row.group, { unavailable: listed.unavailable });
     },
   });
 

@@ -28,7 +28,7 @@ export function page<Row>(
   reply: FastifyReply,
   rows: readonly Row[],
   keyOf: (row: Row) => string,
-  unavailable: readonly NodeId[] = [],
+  { unavailable = [], omitted = 0 }: { readonly unavailable?: readonly NodeId[]; readonly omitted?: number } = {},
 ): FastifyReply {
   const { data, next } = pageOf(rows, keyOf, request.query as Static<typeof ListQuery>);
   if (next !== null) {
@@ -38,8 +38,9 @@ export function page<Row>(
     reply.header("link", `<${url.pathname}${url.search}>; rel="next"`);
   }
   reply.header("cache-control", "no-store");
-  if (unavailable.length === 0) return reply.send({ data, next });
-  return reply.header("vitrine-unavailable", unavailable.join(",")).send({ data, next, unavailable });
+  const body = { data, next, ...(omitted > 0 && { omitted }) };
+  if (unavailable.length === 0) return reply.send(body);
+  return reply.header("vitrine-unavailable", unavailable.join(",")).send({ ...body, unavailable });
 }
 
 /** Selects a page without sending it, for lists that load details only for the returned rows. */

@@ -98,7 +98,7 @@ export function queueRoutes(app: FastifyInstance, context: HttpContext): void {
         (await queues.summarize(data)).map((row) => [row.queue, withDeadLetterError(request, row)]),
       );
       const rows = matching.map(({ group }) => summaries.get(group) ?? { queue: group });
-      return page(request, reply, rows, ({ queue }) => queue, unavailable);
+      return page(request, reply, rows, ({ queue }) => queue, { unavailable });
     },
   });
 

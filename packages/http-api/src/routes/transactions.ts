@@ -49,6 +49,10 @@ const ListTransactionsQuery = querySchema({
     description: "include `positions` for open transactions, as in GET /transactions/{transaction}",
   }),
 });
+const ListProducersQuery = querySchema({
+  ...ListQuery.properties,
+  open: Type.Boolean({ description: "only producers with an open transaction" }),
+});
 
 export function transactionRoutes(app: FastifyInstance): void {
   addRoute(app, "GET", "/transactions", {
@@ -72,7 +76,7 @@ export function transactionRoutes(app: FastifyInstance): void {
       const full = positions === true ? await withPositions(admin, described) : described;
       const byId = new Map(full.map((row) => [row.transactional_id, row]));
       const all = rows.map((row) => byId.get(row.transactionalId) ?? { transactional_id: row.transactionalId });
-      return page(request, reply, all, (row) => row.transactional_id, listed.unavailable);
+      return page(request, reply, all, (row) => row.transactional_id, { unavailable: listed.unavailable });
     },
   });
 
@@ -119,12 +123,13 @@ export function transactionRoutes(app: FastifyInstance): void {
     permission: onTopic("READ"),
     summary: "List a partition's active producers and their open transactions",
     params: PartitionParams,
-    querystring: ListQuery,
+    querystring: ListProducersQuery,
     response: replies({ 200: PartitionProducerList }, [404, 422, 503]),
     async handler(request, reply) {
       const { engine, admin } = request;
       const topic = await findTopic(engine, request.params.topic);
-      const producers = await partitionProducers(admin, { topic, partition: request.params.partition });
+      const at = { topic, partition: request.params.partition };
+      const { producers, omitted } = await partitionProducers(admin, at, request.query.open ? "open" : undefined);
       const keyOf = (row: { producer_id: number }) => String(row.producer_id).padStart(16, "0");
       // The owner of an open transaction may be hidden from the caller.
       const seesOwners = request.identity.permissions.allowsAll("DESCRIBE", "TRANSACTIONAL_ID");
@@ -133,6 +138,7 @@ export function transactionRoutes(app: FastifyInstance): void {
         reply,
         producers.map((row) => ({ ...row, hanging: row.hanging && seesOwners })),
         keyOf,
+        { omitted },
       );
     },
   });

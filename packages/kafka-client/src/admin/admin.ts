@@ -4,6 +4,7 @@
  */
 import type { Acl, AclFilter, NodeId, TopicPartition, Uuid } from "@vitrine/core";
 import type { Engine, TopicInfo, TopicLosses } from "@vitrine/kafka-client/engine";
+import type { ProducerFilter } from "@vitrine/protocol/types";
 import { anyBroker, awaitMetadata, type ChangeOptions } from "../requests/admin-call.ts";
 import { fail, failureOf } from "../failure.ts";
 import type { OffsetToCommit } from "../groups/commit-offsets.ts";
@@ -342,8 +343,8 @@ export class Admin {
   }
 
   /** The producers that each partition's leader knows, by `partitionKey`. Best effort. */
-  describeProducers(partitions: readonly TopicPartition[], timeoutMs: number) {
-    return transactions.describeProducers(this.engine, partitions, timeoutMs);
+  describeProducers(partitions: readonly TopicPartition[], timeoutMs: number, filter?: ProducerFilter) {
+    return transactions.describeProducers(this.engine, partitions, timeoutMs, filter);
   }
 
   /** Writes an abort marker to one partition, bypassing the coordinator. Only for hanging transactions. */

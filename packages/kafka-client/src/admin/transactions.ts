@@ -5,12 +5,15 @@ import {
   ApiKey,
   type DescribeProducersResponseProducerState,
   type DescribeTransactionsResponseTransactionState,
+  missingProducersOf,
   newDescribeProducersRequest,
   newDescribeTransactionsRequest,
   newFindCoordinatorRequest,
   newInitProducerIdRequest,
   newListTransactionsRequest,
   newWriteTxnMarkersRequest,
+  type ProducerFilter,
+  withProducerFilter,
   type WriteTxnMarkersResponse,
 } from "@vitrine/protocol/types";
 import { Attempts } from "../requests/attempts.ts";
@@ -141,21 +144,32 @@ export async function fenceProducer(engine: Engine, transactionalId: string, tra
   fail(attempts.failure(failureOf(error.name, message, { transactionalId })));
 }
 
-export async function describeProducers(engine: Engine, partitions: readonly TopicPartition[], timeoutMs: number) {
-  const producers = new Map<string, readonly ProducerState[]>();
+export async function describeProducers(
+  engine: Engine,
+  partitions: readonly TopicPartition[],
+  timeoutMs: number,
+  filter?: ProducerFilter,
+) {
+  const described = new Map<string, { readonly producers: readonly ProducerState[]; readonly omitted: number }>();
+  // Apache Kafka and older brokers ignore the filter.
+  const matches = ({ producerId, currentTxnStartOffset }: ProducerState) =>
+    filter === "open" ? currentTxnStartOffset >= 0 : filter === undefined || filter === producerId;
   const byLeader = Map.groupBy(partitions, (at) => leaderOf(engine, at));
   byLeader.delete(-1);
   const calls = Array.from(byLeader, async ([node, led]) => {
     const topics = Object.entries(byTopic(led)).map(([name, partitionIndexes]) => ({ name, partitionIndexes }));
-    const request = newDescribeProducersRequest({ topics });
+    const request = withProducerFilter(newDescribeProducersRequest({ topics }), filter);
     const result = await engine.call(ApiKey.DescribeProducers, request, { to: { node }, timeoutMs });
     if (!result.ok && result.reason === "unserved") fail(unserved(ApiKey.DescribeProducers));
     for (const { name, partitions: rows } of result.ok ? result.body.topics : [])
-      for (const { partitionIndex, errorCode, activeProducers } of rows)
-        if (errorCode === 0) producers.set(partitionKey(name, partitionIndex), activeProducers);
+      for (const row of rows) {
+        if (row.errorCode !== 0) continue;
+        const producers = row.activeProducers.filter(matches);
+        described.set(partitionKey(name, row.partitionIndex), { producers, omitted: missingProducersOf(row).omitted });
+      }
   });
   await Promise.all(calls);
-  return producers;
+  return described;
 }
 
 export async function abortTransaction(engine: Engine, at: TopicPartition, producer: ProducerState): Promise<void> {

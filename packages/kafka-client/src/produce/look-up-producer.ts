@@ -1,6 +1,6 @@
 import { errorFromCode, type ErrorName } from "@vitrine/core";
 import type { CallFailure, Engine } from "@vitrine/kafka-client/engine";
-import { ApiKey, newDescribeProducersRequest } from "@vitrine/protocol/types";
+import { ApiKey, missingProducersOf, newDescribeProducersRequest, withProducerFilter } from "@vitrine/protocol/types";
 import { pollUntil } from "../retry.ts";
 import type { Delivery } from "./delivery.ts";
 
@@ -15,8 +15,8 @@ const UNAVAILABLE: ReadonlySet<ErrorName | CallFailure> = new Set<ErrorName | Ca
 
 export type ProducerLookup =
   | { readonly kind: "known"; readonly epoch: number; readonly lastSequence: number }
-  /** It never wrote to the partition, or its state has expired. */
-  | { readonly kind: "unknown" }
+  /** It never wrote to the partition, or its state has expired or was dropped early. */
+  | { readonly kind: "unknown"; readonly mayHaveForgotten: boolean }
   /** The cluster does not support or allow the lookup. */
   | { readonly kind: "unavailable" }
   | { readonly kind: "timed-out" };
@@ -28,7 +28,8 @@ export async function lookUpProducer(
   producerId: number,
   deadline: number,
 ): Promise<ProducerLookup> {
-  const request = newDescribeProducersRequest({ topics: [{ name: topic.name, partitionIndexes: [partition] }] });
+  const topics = [{ name: topic.name, partitionIndexes: [partition] }];
+  const request = withProducerFilter(newDescribeProducersRequest({ topics }), producerId);
   const attempt = async (): Promise<ProducerLookup | null> => {
     const node = engine.topicById(topic.topicId)?.partitions[partition]?.leader ?? -1;
     const timeoutMs = Math.ceil(Math.min(REQUEST_MS_MAX, deadline - performance.now()));
@@ -42,7 +43,7 @@ export async function lookUpProducer(
     const found = row.activeProducers.find((producer) => producer.producerId === producerId);
     return found
       ? { kind: "known", epoch: found.producerEpoch, lastSequence: found.lastSequence }
-      : { kind: "unknown" };
+      : { kind: "unknown", mayHaveForgotten: missingProducersOf(row).mayHaveForgotten };
   };
   const options = { timeoutMs: deadline - performance.now(), backoffMs: RETRY_MS, wakeOn: engine };
   return (await pollUntil(attempt, options)) ?? { kind: "timed-out" };

@@ -1,7 +1,7 @@
 /**
  * Writes under `Producer-Id`, `Producer-Epoch` and `Producer-Seq`. A leader rejects gaps only once it knows a producer:
  * from an unknown one it accepts any sequence, and then rejects all lower ones permanently. So a sequence above 0 is
- * sent only if the leader has earlier records of that producer, or may have had them before its state expired.
+ * sent only if the leader has earlier records of that producer, or may have had them before it dropped its state.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { failureOf } from "../failure.ts";
@@ -38,7 +38,7 @@ export class ProducerSequences {
       const state = await lookUpProducer(engine, delivery, producerId, deadline);
       if (state.kind === "timed-out") return { ok: false, failure: notSentInTime(engine, delivery) };
       if (state.kind === "unknown") {
-        const mayHaveExpired = await mayHaveExpiredProducers(engine, delivery);
+        const mayHaveExpired = state.mayHaveForgotten || (await mayHaveExpiredProducers(engine, delivery));
         if (mayHaveExpired === null) return { ok: false, failure: notSentInTime(engine, delivery) };
         if (!mayHaveExpired) return gap(identity, delivery, state);
         // A producer that resumes is indistinguishable from one whose first request is late, so wait for that request.

@@ -1,7 +1,8 @@
 /**
  * Deduplicates retried requests. The caller supplies a producer identity, and the partition leaders detect duplicates
- * as they do for idempotent producers (KIP-98). That state is replicated, survives restarts, lasts for
- * `producer.id.expiration.ms` (one day) and covers the newest 100,000 producers per partition.
+ * as they do for idempotent producers (KIP-98). That state is replicated, survives restarts, and lasts for
+ * `producer.id.expiration.ms` (one day). Beyond `vitrine.producer.ids.max`, a broker forgets the oldest ids early and
+ * reports a problem.
  *
  * `Idempotency-Key` identifies one request, for users and programs that retry it unchanged.
  *

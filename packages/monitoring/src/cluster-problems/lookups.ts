@@ -65,7 +65,8 @@ export class Lookups {
       Promise.allSettled(
         holds.slice(0, TRANSACTIONS_PER_ROUND).map(async (hold) => {
           const topic = this.#admin.engine.topic(hold.at.topic);
-          const producers = topic ? await partitionProducers(this.#admin, { topic, partition: hold.at.p }) : [];
+          if (!topic) return;
+          const { producers } = await partitionProducers(this.#admin, { topic, partition: hold.at.p }, "open");
           const oldest = producers.find(({ first_offset: first }) => first !== null && first <= hold.at.lso);
           if (oldest) hold.transactionalId = oldest.transactional_id;
         }),

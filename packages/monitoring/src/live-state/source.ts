@@ -87,6 +87,7 @@ export interface NodeMetrics {
   readonly certificateExpiryMs?: number | null;
   readonly strayLogs?: number;
   readonly faultRules?: number;
+  readonly forgottenProducers?: number;
   /** Bytes appended and not yet committed to disk. */
   readonly uncommittedBytes: number;
   /** The durability mode, such as "fsync". */

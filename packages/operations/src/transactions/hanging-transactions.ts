@@ -28,11 +28,15 @@ interface Partition {
 }
 
 /** The producers of a partition, and whether a coordinator knows their open transactions. */
-export async function partitionProducers(admin: Admin, at: Partition): Promise<PartitionProducer[]> {
-  const producers = await producersAt(admin, at);
+export async function partitionProducers(
+  admin: Admin,
+  at: Partition,
+  filter?: "open",
+): Promise<{ readonly producers: PartitionProducer[]; readonly omitted: number }> {
+  const { producers, omitted } = await producersAt(admin, at, filter);
   const open = producers.filter(isOpenHere).map(({ producerId }) => producerId);
   const owners = await ownersOf(admin, at, open);
-  return producers.map((producer): PartitionProducer => {
+  const rows = producers.map((producer): PartitionProducer => {
     const { producerId, currentTxnStartOffset: first } = producer;
     const owner = owners.get(producerId) ?? null;
     return {
@@ -46,6 +50,7 @@ export async function partitionProducers(admin: Admin, at: Partition): Promise<P
       hanging: isOpenHere(producer) && owner === null,
     };
   });
+  return { producers: rows, omitted };
 }
 
 /** Rejects a transaction that a coordinator knows: aborting it in one partition would break its atomicity. */
@@ -56,7 +61,7 @@ export async function abortHanging(
 ): Promise<AbortHangingReply> {
   const { topic, partition } = at;
   const name = `${topic.name}-${partition}`;
-  const find = async () => (await producersAt(admin, at)).find((producer) => producer.producerId === producerId);
+  const find = async () => (await producersAt(admin, at, producerId)).producers[0];
   const before = await find();
   if (!before) fail(noProducer(name, producerId));
   if (!isOpenHere(before)) fail(nothingOpen(name, producerId));
@@ -85,10 +90,10 @@ function isOpenHere({ currentTxnStartOffset }: ProducerState): boolean {
 
 const known = (value: number): number | null => (value < 0 ? null : value);
 
-async function producersAt(admin: Admin, { topic, partition }: Partition): Promise<readonly ProducerState[]> {
+async function producersAt(admin: Admin, { topic, partition }: Partition, filter?: number | "open") {
   if (topic.partitions[partition] === undefined) fail(noPartition(topic, partition));
   const describe = async () => {
-    const found = await admin.describeProducers([{ topic: topic.name, partition }], DESCRIBE_MS);
+    const found = await admin.describeProducers([{ topic: topic.name, partition }], DESCRIBE_MS, filter);
     return found.get(partitionKey(topic.name, partition)) ?? null;
   };
   const producers = await pollUntil(describe, { timeoutMs: LEADER_MS, backoffMs: 100, wakeOn: admin.engine });

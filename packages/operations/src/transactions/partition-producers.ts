@@ -18,17 +18,17 @@ export async function withPositions(
   for (const transaction of transactions)
     for (const at of partitionsOf(transaction)) wanted.set(partitionKey(at.topic, at.partition), at);
   const [producers, ends] = await Promise.all([
-    admin.describeProducers([...wanted.values()], timeoutMs),
+    admin.describeProducers([...wanted.values()], timeoutMs, "open"),
     highWatermarks(admin, [...wanted.values()], timeoutMs),
   ]);
   return transactions.map((transaction) => {
     if (!isOpen(transaction)) return transaction;
     const positions = partitionsOf(transaction).map(({ topic, partition }): TransactionPosition => {
       const key = partitionKey(topic, partition);
-      const known = producers.get(key);
+      const known = producers.get(key)?.producers;
       const end = ends.get(key) ?? null;
       const found = known?.find(({ producerId }) => producerId === transaction.producer_id);
-      const first = found === undefined || found.currentTxnStartOffset < 0 ? null : found.currentTxnStartOffset;
+      const first = found?.currentTxnStartOffset ?? null;
       const isUnknown = known === undefined || end === null;
       const heldBack = isUnknown ? null : first === null ? 0 : Math.max(0, end - first);
       return { topic, partition, first_offset: first, high_watermark: end, held_back: heldBack };

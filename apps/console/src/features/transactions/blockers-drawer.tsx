@@ -55,7 +55,7 @@ function Blockers({
 }) {
   const producers = useQuery({
     queryKey: ["producers", topic, partition],
-    queryFn: () => http.partitionProducers(topic, partition),
+    queryFn: () => http.partitionProducers(topic, partition, { open: true }),
     refetchInterval: refetchMs,
     staleTime: 0,
   });
@@ -67,9 +67,7 @@ function Blockers({
     ) : (
       <p className="text-sm text-ink-2">Loading.</p>
     );
-  const open = producers.data.data
-    .filter((producer) => producer.first_offset !== null)
-    .toSorted((a, b) => (a.first_offset ?? 0) - (b.first_offset ?? 0));
+  const open = producers.data.data.toSorted((a, b) => (a.first_offset ?? 0) - (b.first_offset ?? 0));
   if (open.length === 0)
     return (
       <p className="text-sm text-ink-2" data-testid="holders-none">

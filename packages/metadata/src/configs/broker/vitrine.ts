@@ -28,6 +28,15 @@ export const VITRINE: readonly ConfigDef[] = [
     dynamic: true,
     check: checkTopicIds,
   }),
+  int(
+    "vitrine.producer.ids.max",
+    2_000_000,
+    "Maximum number of producer ids that a broker stores, over all replicas.",
+    {
+      dynamic: true,
+      min: 1,
+    },
+  ),
   long("vitrine.clock.jump.pause.ms", 3_600_000, "How long expiry ignores a forward jump of the wall clock.", {
     dynamic: true,
     min: 0,

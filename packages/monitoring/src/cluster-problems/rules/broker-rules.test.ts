@@ -15,6 +15,7 @@ const node = (id: number, changes: Partial<NodeFacts> = {}): NodeFacts => ({
   disk_used: 0,
   certificate_expiry: null,
   stray_logs: 0,
+  forgotten_producers: 0,
   diskFault: undefined,
   isSilent: false,
   ...changes,
@@ -54,6 +55,8 @@ test.each<[string, Partial<NodeFacts>, string, string]>([
   ["PB9", { certificate_expiry: 15 * 86_400_000 }, "ok", "ok"],
   ["PB9", { certificate_expiry: 5_000 }, "warning", "critical"],
   ["PB25", { stray_logs: 2 }, "warning", "warning"],
+  ["PB41", { forgotten_producers: 1 }, "warning", "warning"],
+  ["PB41", { forgotten_producers: null }, "ok", "ok"],
 ])("%s: a broker with %o is %s at first, and %s after 10 s", (_rule, changes, ...expected) => {
   expect([0, 10_000].map((ms) => listAfter(ms, { nodes: [node(1, changes)] }).status)).toEqual(expected);
 });

@@ -1,4 +1,4 @@
-/** Problems of nodes, the quorum, disks, certificates and replicas (PB6 to PB10, PB25, PB40). */
+/** Problems of nodes, the quorum, disks, certificates and replicas (PB6 to PB10, PB25, PB41). */
 import { durationText, type NodeFields, type ProblemResource, type ReplicaDamage } from "@vitrine/api";
 import { describeDiskFault, type DiskFault, partitionKey, upperFirst } from "@vitrine/core";
 import type { Outage, PartitionInfo, TopicInfo } from "@vitrine/kafka-client/engine";
@@ -17,7 +17,15 @@ import {
 
 export interface NodeFacts extends Pick<
   NodeFields,
-  "id" | "roles" | "state" | "state_since" | "disk_free" | "disk_used" | "certificate_expiry" | "stray_logs"
+  | "id"
+  | "roles"
+  | "state"
+  | "state_since"
+  | "disk_free"
+  | "disk_used"
+  | "certificate_expiry"
+  | "stray_logs"
+  | "forgotten_producers"
 > {
   readonly diskFault: DiskFault | undefined;
   /** Its reports do not reach the gateway. */
@@ -126,6 +134,7 @@ function* nodeFindings(node: NodeFacts, nowMs: number): Generator<Finding> {
   if (hasExited(node)) return;
   yield* diskFindings(node);
   if (node.stray_logs) yield strayLogsFinding(node.id, node.stray_logs);
+  if (node.forgotten_producers) yield forgottenProducersFinding(node.id, node.forgotten_producers);
   yield* certificateFindings(resource, name, node.certificate_expiry, nowMs);
 }
 
@@ -184,6 +193,23 @@ function strayLogsFinding(id: number, count: number): Finding {
     nextStep:
       "The broker's log names the topics. Restore the current metadata.db or a backup, or delete the logs by adding " +
       "their topic ids to the cluster setting vitrine.stray.logs.delete.",
+    audience: clusterViewers,
+  };
+}
+
+function forgottenProducersFinding(id: number, count: number): Finding {
+  return {
+    kind: "producers-forgotten",
+    resource: broker(id),
+    severity: "warning",
+    title: `Retries may be written twice on broker ${id}`,
+    evidence: [
+      `It forgot ${amount(count, "producer id")} early. Each Idempotency-Key and idempotent producer has an id`,
+      "This clears when it has forgotten none for producer.id.expiration.ms",
+    ],
+    nextStep:
+      "Raise the cluster setting vitrine.producer.ids.max, or lower producer.id.expiration.ms. If the broker's log " +
+      "reports damaged producer state, check its disk instead.",
     audience: clusterViewers,
   };
 }

@@ -216,6 +216,7 @@ export class BrokerPositionFeed implements PositionFeed {
       certificate_expiry: metrics.certificateExpiryMs ?? null,
       stray_logs: metrics.strayLogs ?? null,
       fault_rules: metrics.faultRules ?? null,
+      forgotten_producers: metrics.forgottenProducers ?? null,
     };
   }
 }

@@ -33,6 +33,7 @@ const report = {
   certificate_expiry: null,
   stray_logs: null,
   fault_rules: null,
+  forgotten_producers: null,
 };
 
 test("a starting process does not show the previous process's uptime or connections", () => {

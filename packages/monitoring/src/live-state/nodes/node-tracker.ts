@@ -56,6 +56,7 @@ export const NO_REPORT = {
   certificate_expiry: null,
   stray_logs: null,
   fault_rules: null,
+  forgotten_producers: null,
 };
 
 /**
