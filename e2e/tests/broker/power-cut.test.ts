@@ -28,7 +28,9 @@ const random = seededRandom(Number(SEED ?? 1));
 /** A disk may also write changes early and in any order, which exposes a missing sync between two of them. */
 const SURVIVORS: Record<string, Survival> = {
   "no unsynced changes": () => false,
-  "the unsynced deletions and renames": ({ type }) => ["unlink", "rename"].includes(type),
+  "the unsynced deletions and renames, and each file's first write": ({ type }, index) =>
+    type === "write" ? index === 0 : ["unlink", "rename"].includes(type),
+  "the names of new files": ({ type }) => type === "create",
   "a random half of the unsynced changes": () => randomBelow(random, 2) === 0,
 };
 
@@ -72,7 +74,7 @@ describeWith(compiler, "a power cut loses nothing that was acknowledged", () => 
     ["direct commits, votes, checkpoints, file changes, retention and compaction", ["direct"], /data-.*-wal/],
     ["the same with staged commits", ["staged"], /staging/],
     ["large commits without a WAL", ["large"], /data-.*\.db$/],
-    ["restarts, also after kill -9", ["restarted", "killed-direct", "killed-staged", "restarted"], /staging/],
+    ["restarts, also after kill -9", ["stopped-direct", "killed-direct", "killed-staged", "stopped-staged"], /staging/],
   ])("%s", (_title, workloads, coveredFile) => {
     const history = workloads.flatMap(run);
     const calls = readTrace(env.DISK_TRACE);

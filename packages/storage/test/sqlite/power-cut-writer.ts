@@ -27,7 +27,8 @@ const WORKLOADS = {
   large: { options: { ...MAINTAINED, segmentBytes: 8_000_000 }, run: largeCommits },
   "killed-direct": { options: {}, run: killedBeforeSync },
   "killed-staged": { options: { staging: "always" }, run: killedBeforeSync },
-  restarted: { options: {}, run: () => write(100, ORDERS, METADATA) },
+  "stopped-staged": { options: { staging: "always" }, run: () => write(100, ORDERS) },
+  "stopped-direct": { options: {}, run: () => write(100, ORDERS, METADATA) },
 } satisfies Record<string, { options: TestOptions; run: () => Promise<void> }>;
 export type Workload = keyof typeof WORKLOADS;
 
