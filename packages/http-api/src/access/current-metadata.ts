@@ -2,6 +2,7 @@
  * An administrative change starts from current metadata. The previous change may have gone through another server, and
  * a stale image would make this one look unnecessary or impossible.
  */
+import { checkTopicName } from "@vitrine/core";
 import { routeName } from "@vitrine/http-server";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { NOT_ADMINISTRATIVE } from "./audit-exemptions.ts";
@@ -21,6 +22,6 @@ export function reloadBeforeChanges(app: FastifyInstance): void {
 async function reload({ admin, engine, params }: FastifyRequest): Promise<void> {
   const { topic = "" } = params as { topic?: string };
   if (!engine.isAttached) await admin.reloadMetadata();
-  // Of an attached cluster only topics are cached, and the lookup of an unknown one refreshes it anyway.
-  else if (topic !== "" && engine.topic(topic) !== undefined) await admin.reloadMetadata([topic]);
+  // Of an attached cluster only topics are cached.
+  else if (checkTopicName(topic) === null) await admin.reloadMetadata([topic]);
 }

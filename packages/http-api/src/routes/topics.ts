@@ -73,6 +73,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
       const dryRun = request.query.dry_run === true;
       const created = await putTopic(request.admin, name, body, dryRun);
       if (dryRun) return reply.send({ topic: name, would_create: created });
+      if (created && request.engine.isAttached) await request.admin.awaitPropagation({ name, partitions: 1 });
       if (created) reply.code(201).header("location", `/v1/topics/${name}`);
       return reply.send(
         await withSideEffects(created ? "applied" : "none", detailOf(request.context, name, created ? 0 : Infinity)),
@@ -146,6 +147,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
       const isChanged = partitions !== topic.partitions.length;
       if (isChanged) await request.admin.createPartitions(topic.name, partitions, { validateOnly });
       if (validateOnly) return reply.send({ topic: topic.name, would_have: partitions });
+      if (isChanged && engine.isAttached) await request.admin.awaitPropagation({ name: topic.name, partitions });
       return reply.send(
         await withSideEffects(
           isChanged ? "applied" : "none",
@@ -173,7 +175,7 @@ export function topicRoutes(app: FastifyInstance, context: HttpContext): void {
       const isDeleted = await request.admin.deleteTopic(name);
       if (!isDeleted && request.query.missing_ok !== true) unknownTopic(engine, name);
       // A leader that still has the topic would acknowledge the caller's next write, and then delete it.
-      if (isDeleted) await request.admin.awaitPropagation();
+      if (isDeleted) await request.admin.awaitPropagation({ name, partitions: 0 });
       return reply.code(204).send();
     },
   });

@@ -57,10 +57,10 @@ export class Admin {
       await engine.awaitBroker?.(source.node);
   }
 
-  /** Waits briefly until every broker has the committed changes. Apache Kafka does not report that. */
-  async awaitPropagation(): Promise<void> {
+  /** Waits briefly until every broker has the committed changes. On Apache Kafka, only `topic` can be checked. */
+  async awaitPropagation(topic?: topics.ExpectedTopic): Promise<void> {
     const { engine } = this;
-    if (engine.isAttached) return;
+    if (engine.isAttached) return topic && topics.awaitOnAllBrokers(engine, topic);
     await engine.reloadMetadata?.(null);
     const brokers = engine.brokers().filter(({ fenced }) => !fenced);
     await Promise.all(brokers.map(async ({ id }) => engine.awaitBroker?.(id)));

@@ -24,6 +24,7 @@ import { Attempts } from "../requests/attempts.ts";
 import { fail, failureOf, KafkaError } from "../failure.ts";
 import { informativeMessage } from "../metadata/authorization.ts";
 import { storableTopicId } from "../metadata/topic-ids.ts";
+import { pollUntil } from "../retry.ts";
 import { findTopic } from "../metadata/topic-lookup.ts";
 
 export interface TopicSpec {
@@ -40,6 +41,26 @@ export async function topicError(engine: Engine, name: string, allowAutoTopicCre
   const request = newMetadataRequest({ topics: [{ name, topicId: ZERO_UUID }], allowAutoTopicCreation });
   const { topics } = await brokerCall(engine, ApiKey.Metadata, request, null);
   return errorFromCode(topics[0]?.errorCode ?? 0).name;
+}
+
+export interface ExpectedTopic {
+  readonly name: string;
+  /** The minimum count, or 0 if the topic is deleted. */
+  readonly partitions: number;
+}
+
+/** A frozen broker must not hold up a response. */
+const PROPAGATION_MS = 2_000;
+
+export async function awaitOnAllBrokers(engine: Engine, { name, partitions }: ExpectedTopic): Promise<void> {
+  const request = newMetadataRequest({ topics: [{ name, topicId: ZERO_UUID }], allowAutoTopicCreation: false });
+  const isApplied = async (node: number) => {
+    const result = await engine.call(ApiKey.Metadata, request, { to: { node }, timeoutMs: PROPAGATION_MS });
+    const count = result.ok ? (result.body.topics[0]?.partitions.length ?? 0) : partitions;
+    return (partitions === 0 ? count === 0 : count >= partitions) || null;
+  };
+  const brokers = engine.brokers().filter(({ fenced }) => !fenced);
+  await Promise.all(brokers.map(({ id }) => pollUntil(() => isApplied(id), { timeoutMs: PROPAGATION_MS })));
 }
 
 export async function eligibleLeaders(engine: Engine, name: string) {

@@ -21,6 +21,7 @@ import { addRoute } from "../../routes/add-route.ts";
 import { ListQuery, page } from "../../routes/page.ts";
 import { bodies, replies } from "../../routes/schemas.ts";
 import { deleteAcls, listAcls, rejectSubjectsWhereAttached } from "./all-acls.ts";
+import { awaitVisible } from "./propagation.ts";
 
 export const DESCRIBE_CLUSTER: RoutePermission = [{ operation: "DESCRIBE", on: "CLUSTER" }];
 
@@ -74,7 +75,7 @@ export function aclRoutes(app: FastifyInstance, context: HttpContext): void {
       }
       rejectSubjectsWhereAttached(admin, acls);
       await admin.createAcls(acls);
-      await admin.awaitPropagation();
+      await awaitVisible(admin, async () => (await admin.describeAcls(acls.at(-1))).length > 0);
       return reply.code(201).send({ acls: acls.map(aclRow) });
     },
   });
@@ -94,7 +95,7 @@ export function aclRoutes(app: FastifyInstance, context: HttpContext): void {
           detail: "deleting ACLs requires principal or resource_name, so that a mistake cannot delete all of them",
         });
       const deleted = await deleteAcls(admin, filterOf(query));
-      await admin.awaitPropagation();
+      await awaitVisible(admin, async () => (await admin.describeAcls(filterOf(query))).length === 0);
       return { acls: deleted.map(aclRow) };
     },
   });

@@ -18,6 +18,7 @@ import type { UserStore } from "../accounts.ts";
 import type { ApiSecurity } from "../api-security.ts";
 import { cursorKey, DESCRIBE_CLUSTER } from "./acl-routes.ts";
 import { deleteAcls, listAcls } from "./all-acls.ts";
+import { awaitVisible } from "./propagation.ts";
 
 interface User {
   readonly name: string;
@@ -120,8 +121,14 @@ export function userRoutes(app: FastifyInstance, context: HttpContext, security:
       if (password !== undefined) await setPassword(admin, name, password).catch(explainSuperUser(name));
       const acls = role === undefined ? (before?.acls ?? []) : await setRole(admin, name, before?.acls ?? [], role);
       if (enables && !(await store?.change(name, "enable", actor))) rejectUnsupported(store, "enable a user");
-      await admin.awaitPropagation();
       const mechanisms = password === undefined ? (before?.mechanisms ?? []) : [...SCRAM_MECHANISMS];
+      await awaitVisible(admin, async () => {
+        const { mechanisms: stored = [], acls: listed = [] } = (await readUser(admin, name)) ?? {};
+        return (
+          stored.length === mechanisms.length &&
+          new Set(listed.map(aclKey)).symmetricDifference(new Set(acls.map(aclKey))).size === 0
+        );
+      });
       return reply.code(before === undefined ? 201 : 200).send(rowOf({ name, mechanisms, acls }));
     },
   });
@@ -144,23 +151,28 @@ export function userRoutes(app: FastifyInstance, context: HttpContext, security:
         checkName(name, false);
       }
       checkCaller(principal, name, "delete");
-      if (!(await store?.change(name, "delete", actor)))
-        await deleteWithKafkaRequests(admin, user ?? rejectUnsupported(store, "delete an SSO user"));
-      await admin.awaitPropagation();
+      const keepsDenials =
+        !(await store?.change(name, "delete", actor)) &&
+        (await deleteWithKafkaRequests(admin, user ?? rejectUnsupported(store, "delete an SSO user")));
+      await awaitVisible(admin, async () => {
+        const { mechanisms = [], acls = [] } = (await readUser(admin, name)) ?? {};
+        return mechanisms.length === 0 && acls.every(({ permission }) => permission === "DENY" && keepsDenials);
+      });
       return reply.code(204).send();
     },
   });
 }
 
-/** US6: the name may still authenticate, so the DENYs that limit what all users may do must stay. */
-async function deleteWithKafkaRequests(admin: Admin, { name, mechanisms, acls }: User): Promise<void> {
+/** US6: the name may still authenticate, so the DENYs that limit what all users may do must stay. True if they do. */
+async function deleteWithKafkaRequests(admin: Admin, { name, mechanisms, acls }: User): Promise<boolean> {
   // Kafka accepts one change per user in a request.
   for (const mechanism of mechanisms) await admin.deleteScramCredentials([{ name, mechanism }]);
-  if (acls.length === 0) return;
+  if (acls.length === 0) return false;
   const principal = USER_TYPE + name;
   await deleteAcls(admin, { principal, permission: "ALLOW" });
   const shared = await listAcls(admin, { principal: "User:*", permission: "ALLOW" });
   if (shared.length === 0) await deleteAcls(admin, { principal });
+  return shared.length > 0;
 }
 
 /** With `only`, other users' ACLs are not read. */
