@@ -91,8 +91,8 @@ export function dropUnreadableProducers(storage: Storage, logger: Logger): numbe
   const paths = new Set(lost.flatMap(({ block }) => block.fileNos.map((fileNo) => shards.pathOf(fileNo))));
   logger(
     "error",
-    `The state of ${counted(count, "idle producer")} cannot be read from ${[...paths].join(", ")}. ` +
-      "If they retry a write, this replica cannot detect the duplicate. Check the disk.",
+    `Dropping damaged producer state: ${counted(count, "id")} cannot be read from ${[...paths].join(", ")}. ` +
+      "If those producers retry a write, this replica cannot detect the duplicate. Check the disk.",
   );
   writer.flush();
   storage.commitOpen();
