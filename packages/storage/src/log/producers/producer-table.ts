@@ -27,7 +27,7 @@ export class ProducerTable {
   /** Producers that wrote again after they were packed. Packing them after each batch would slow their writes. */
   #regulars = NO_IDS;
   #dirty = NO_IDS;
-  /** `overridden`: the stored blocks still have producers that are unpacked, which is harmless while their rows exist. */
+  /** `overridden`: the stored blocks still have unpacked producers, which is harmless while their rows exist. */
   #storedBlocks: "current" | "overridden" | "outdated" = "current";
   readonly #onChange: () => void;
 
@@ -135,19 +135,19 @@ export class ProducerTable {
   }
 
   /** Stores a producer as the most recently used one. */
-  protected putNewest(entry: ProducerEntry): void {
+  putNewest(entry: ProducerEntry): void {
     this.#setNewest(entry);
     this.#markDirty(entry.producerId);
   }
 
   /** Replaces an unpacked producer. */
-  protected update(entry: ProducerEntry): void {
+  update(entry: ProducerEntry): void {
     this.#unpacked.set(entry.producerId, entry);
     this.#markDirty(entry.producerId);
   }
 
   /** Removes an unpacked producer. */
-  protected delete(producerId: number): void {
+  delete(producerId: number): void {
     this.#unpacked.delete(producerId);
     this.#regulars.delete(producerId);
     if (this.#storedBlocks === "overridden") this.#storedBlocks = "outdated";
@@ -155,7 +155,7 @@ export class ProducerTable {
   }
 
   /** Unpacks the producers with a batch or marker at or after `offset`. */
-  protected unpackFrom(offset: number): void {
+  unpackFrom(offset: number): void {
     for (const entry of this.#packed?.takeFrom(offset) ?? []) {
       this.#storedBlocks = "outdated";
       this.putNewest(entry);
