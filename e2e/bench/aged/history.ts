@@ -49,7 +49,8 @@ export async function verifyHistory(cluster: Served, history: History): Promise<
     compare(path, read.records?.[0]?.value ?? read, value);
 
     const key = idempotencyKeyOf(partition, offset);
-    const request = { method: "POST", headers: { "idempotency-key": key }, body: value };
+    // A string would get a Content-Type, which becomes a header of the record.
+    const request = { method: "POST", headers: { "idempotency-key": key }, body: Buffer.from(value) };
     const retry = await cluster.fetch(`/topics/${TOPIC}/values?partition=${partition}`, request);
     const written = (await retry.json()) as { offsets?: { first_offset: number }[] };
     compare(`the retry of ${key}`, [retry.status, written.offsets?.[0]?.first_offset ?? written], [200, offset]);
