@@ -6,7 +6,7 @@ import { type RunningCluster, waitFor } from "../../fixtures/cluster/cluster.ts"
 import { LiveClient } from "../../fixtures/http/live-client.ts";
 import { createTopic, json } from "../../fixtures/cluster/topics.ts";
 
-const TOPIC = "churn";
+export const CHURN_TOPIC = "churn";
 const REQUESTS_PER_CYCLE = 10;
 const CONCURRENCY = 8;
 
@@ -22,7 +22,7 @@ export const CYCLES = new Map<string, Cycle>([
 
 /** Creates the topic that the cycles share. */
 export async function createChurnTopic(cluster: RunningCluster): Promise<void> {
-  await createTopic(cluster, TOPIC, { partitions: 3, config: { "retention.ms": "10000", "segment.ms": "1000" } });
+  await createTopic(cluster, CHURN_TOPIC, { partitions: 3, config: { "retention.ms": "10000", "segment.ms": "1000" } });
 }
 
 /** Runs cycles of one kind at full speed. `round` keeps their names apart from those of other calls. */
@@ -39,20 +39,20 @@ export async function runCycles(
 
 async function requests(cluster: RunningCluster): Promise<void> {
   for (let count = 0; count < REQUESTS_PER_CYCLE; count++) {
-    await call(cluster, `/topics/${TOPIC}/values`, json("POST", count));
-    await call(cluster, `/topics/${TOPIC}/records?offset=-3`);
+    await call(cluster, `/topics/${CHURN_TOPIC}/values`, json("POST", count));
+    await call(cluster, `/topics/${CHURN_TOPIC}/records?offset=-3`);
   }
 }
 
 async function connections(cluster: RunningCluster, name: string): Promise<void> {
-  const request = get(`${cluster.url}/topics/${TOPIC}/records`, { headers: { accept: "text/event-stream" } });
+  const request = get(`${cluster.url}/topics/${CHURN_TOPIC}/records`, { headers: { accept: "text/event-stream" } });
   const [response] = (await once(request, "response")) as [IncomingMessage];
   response.on("error", () => {}).resume();
-  const client = await subscribe(cluster, TOPIC);
+  const client = await subscribe(cluster, CHURN_TOPIC);
   const brokers = cluster.bootstrapServers.split(",");
   const producer = new Kafka({ clientId: name, brokers, logLevel: logLevel.NOTHING }).producer();
   await producer.connect();
-  await producer.send({ topic: TOPIC, messages: [{ key: name, value: name }] });
+  await producer.send({ topic: CHURN_TOPIC, messages: [{ key: name, value: name }] });
   await producer.disconnect();
   await client.next("records");
   client.terminate();
@@ -61,7 +61,7 @@ async function connections(cluster: RunningCluster, name: string): Promise<void>
 
 async function groups(cluster: RunningCluster, name: string): Promise<void> {
   const member = `/groups/${name}/members/m`;
-  await call(cluster, `/groups/${name}/members`, json("POST", { topics: [TOPIC], member: "m" }));
+  await call(cluster, `/groups/${name}/members`, json("POST", { topics: [CHURN_TOPIC], member: "m" }));
   await call(cluster, `${member}/records?limit=1&wait=200ms`);
   await call(cluster, `${member}/commit`, json("POST", {}));
   await call(cluster, member, { method: "DELETE" });
@@ -90,7 +90,7 @@ async function subscribe(cluster: RunningCluster, topic: string): Promise<LiveCl
   return client;
 }
 
-async function call(cluster: RunningCluster, path: string, init?: RequestInit): Promise<void> {
+export async function call(cluster: RunningCluster, path: string, init?: RequestInit): Promise<void> {
   const response = await cluster.fetch(path, init);
   const text = await response.text();
   if (!response.ok) throw new Error(`${init?.method ?? "GET"} ${path} returned ${response.status}: ${text}`);

@@ -2,8 +2,8 @@
  * A light mixed workload like that of a long-running cluster: Kafka and HTTP writes, reads, reconnecting tails, and
  * short-lived connections, groups and topics.
  */
-import { Kafka, logLevel } from "kafkajs";
-import { Pool, request } from "undici";
+import { Kafka, logLevel, type Producer } from "kafkajs";
+import { Agent, getGlobalDispatcher, Pool, request, setGlobalDispatcher } from "undici";
 import { type RunningCluster, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { LiveClient } from "../../fixtures/http/live-client.ts";
 import { createTopic, json } from "../../fixtures/cluster/topics.ts";
@@ -14,6 +14,8 @@ const VALUE_BYTES = 100;
 const KAFKA_RECORDS_PER_SECOND = 250;
 const KAFKA_RECORDS_PER_REQUEST = 5;
 const HTTP_PER_SECOND = 40;
+/** For the lasting tail, the writes and the reads. Spare ones would open and close at random. */
+const HTTP_CONNECTIONS = 3;
 const GROUPS_AT_ONCE = 3;
 const GROUP_LIFE_MS = 45_000;
 const GONE_AFTER_MS = 90_000;
@@ -50,7 +52,10 @@ export class MixedLoad {
   readonly #http: Pool;
   readonly #timers: NodeJS.Timeout[] = [];
   readonly #running: Promise<void>[] = [];
-  readonly #stop = new AbortController();
+  /** Ends the short-lived clients. */
+  #stop = new AbortController();
+  readonly #producer: Producer;
+  #isPaused = false;
   #outstanding = 0;
 
   private constructor({ cluster, pace }: LoadOptions) {
@@ -58,7 +63,8 @@ export class MixedLoad {
     this.#pace = pace;
     const brokers = cluster.bootstrapServers.split(",");
     this.#kafka = new Kafka({ clientId: WORDS, brokers, logLevel: logLevel.NOTHING });
-    this.#http = new Pool(cluster.url, { connections: 8 });
+    this.#producer = this.#kafka.producer();
+    this.#http = new Pool(cluster.url, { connections: HTTP_CONNECTIONS });
   }
 
   /** Call `createChurnTopic` first. */
@@ -75,12 +81,42 @@ export class MixedLoad {
     for (const timer of this.#timers) clearInterval(timer);
     this.#stop.abort();
     await Promise.all(this.#running);
+    await this.#untilIdle();
+    await this.#producer.disconnect();
     await this.#http.destroy();
   }
 
+  /**
+   * Runs `measure` without short-lived clients or requests in flight, whose number varies by far more than a soak may
+   * grow. Whatever they have leaked remains, and so do the long-lived connections.
+   */
+  async whilePaused<T>(measure: () => Promise<T>): Promise<T> {
+    this.#stop.abort();
+    await Promise.all(this.#running.splice(0));
+    this.#isPaused = true;
+    try {
+      await this.#untilIdle();
+      // `fetch` keeps as many idle connections as it has recently needed.
+      const dispatcher = getGlobalDispatcher();
+      setGlobalDispatcher(new Agent());
+      await dispatcher.destroy();
+      return await measure();
+    } finally {
+      this.#isPaused = false;
+      this.#startClients();
+    }
+  }
+
+  #untilIdle(): Promise<unknown> {
+    return waitFor(() => this.#outstanding === 0, { what: "the load's requests to end" });
+  }
+
   async #begin(): Promise<void> {
-    const producer = this.#kafka.producer();
+    const producer = this.#producer;
     await producer.connect();
+    const headers = { accept: "text/event-stream" };
+    const lastingTail = await this.#http.request({ method: "GET", path: `/topics/${WORDS}-http/records`, headers });
+    lastingTail.body.on("error", () => {}).resume();
     const value = "k".repeat(VALUE_BYTES);
     const messages = Array.from({ length: KAFKA_RECORDS_PER_REQUEST }, () => ({ value }));
     this.#repeat(KAFKA_RECORDS_PER_SECOND / KAFKA_RECORDS_PER_REQUEST, async () => {
@@ -95,20 +131,24 @@ export class MixedLoad {
       await this.#call("GET", `/topics/${WORDS}-http/records?offset=-3`);
       this.counts.read++;
     });
+    this.#startClients();
+  }
+
+  #startClients(): void {
+    this.#stop = new AbortController();
     const lives = [
-      { atOnce: GROUPS_AT_ONCE, lifeMs: GROUP_LIFE_MS, live: (number: number) => this.#group(number) },
-      { atOnce: TAILS_AT_ONCE, lifeMs: TAIL_LIFE_MS, live: (number: number) => this.#tail(number) },
-      { atOnce: 1, lifeMs: CYCLE_PAUSE_MS, live: (number: number) => this.#cycles(number) },
+      { atOnce: GROUPS_AT_ONCE, lifeMs: GROUP_LIFE_MS, live: () => this.#group(this.counts.groups++) },
+      { atOnce: TAILS_AT_ONCE, lifeMs: TAIL_LIFE_MS, live: () => this.#tail(this.counts.tails++) },
+      { atOnce: 1, lifeMs: CYCLE_PAUSE_MS, live: () => this.#cycles(this.counts.cycles++) },
     ];
     for (const { atOnce, lifeMs, live } of lives)
       for (let slot = 0; slot < atOnce; slot++)
         this.#running.push(this.#churn(slot, atOnce, lifeMs / this.#pace, live));
-    this.#running.push(this.#untilStopped().then(() => producer.disconnect()));
   }
 
   #repeat(perSecond: number, once: () => Promise<void>): void {
     const tick = async () => {
-      if (this.#outstanding >= OUTSTANDING_MAX) return;
+      if (this.#isPaused || this.#outstanding >= OUTSTANDING_MAX) return;
       this.#outstanding++;
       await once().catch((error: unknown) => this.#failed(error));
       this.#outstanding--;
@@ -123,16 +163,11 @@ export class MixedLoad {
   }
 
   /** Runs short-lived clients sequentially in one slot. The slots start at staggered times. */
-  async #churn(
-    slot: number,
-    slots: number,
-    lifeMs: number,
-    live: (number: number) => Promise<() => Promise<void>>,
-  ): Promise<void> {
+  async #churn(slot: number, slots: number, lifeMs: number, live: () => Promise<() => Promise<void>>): Promise<void> {
     await this.#rest((lifeMs * slot) / slots);
-    for (let number = slot; !this.#stop.signal.aborted; number += slots)
+    while (!this.#stop.signal.aborted)
       try {
-        const end = await live(number);
+        const end = await live();
         await this.#rest(lifeMs);
         await end();
       } catch (error) {
@@ -144,13 +179,12 @@ export class MixedLoad {
   /** Rotates through the kinds of member. Deletes the group afterwards, or its offsets would stay for a week. */
   async #group(number: number): Promise<() => Promise<void>> {
     const group = `${WORDS}-group-${number}`;
-    this.counts.groups++;
     const leave = number % 2 === 0 ? await this.#kafkaMember(group) : await this.#httpMember(group);
     return async () => {
       await leave();
       const isGone = async () => {
         const { status } = await this.#cluster.fetch(`/groups/${group}`, { method: "DELETE" });
-        return status < 300 || status === 404 || this.#stop.signal.aborted;
+        return status < 300 || status === 404;
       };
       // A member that left while joining is removed only when its session expires.
       await waitFor(isGone, { what: `${group} to be deleted`, everyMs: 1_000, timeoutMs: GONE_AFTER_MS });
@@ -178,7 +212,6 @@ export class MixedLoad {
   }
 
   async #tail(number: number): Promise<() => Promise<void>> {
-    this.counts.tails++;
     if (number % 2 === 0) {
       const end = new AbortController();
       const headers = { accept: "text/event-stream" };
@@ -195,7 +228,6 @@ export class MixedLoad {
 
   async #cycles(number: number): Promise<() => Promise<void>> {
     for (const [kind, cycle] of CYCLES) await cycle(this.#cluster, `${WORDS}-cycle-${kind}-${number}`);
-    this.counts.cycles++;
     return async () => {};
   }
 
@@ -212,12 +244,7 @@ export class MixedLoad {
     });
   }
 
-  #untilStopped(): Promise<void> {
-    return new Promise((resolve) => this.#stop.signal.addEventListener("abort", () => resolve()));
-  }
-
   #failed(error: unknown): void {
-    if (this.#stop.signal.aborted) return;
     this.counts.failed++;
     this.counts.lastFailure = error instanceof Error ? error.message : String(error);
   }

@@ -8,9 +8,10 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { startCluster } from "../../fixtures/cluster/cluster.ts";
-import { createChurnTopic, CYCLES, runCycles } from "./churn-cycles.ts";
+import { createChurnTopic } from "./churn-cycles.ts";
+import { fillHistories } from "./fill.ts";
 import { MixedLoad } from "./load.ts";
-import { figuresOf, processesOf, type Sample, sample } from "./processes.ts";
+import { figuresOf, processesOf, type Sample, sample, sampleAtRest, type Watched } from "./processes.ts";
 import { reportOf, type Round, textOf } from "./report.ts";
 import { installProbe } from "./retained-memory.ts";
 
@@ -21,16 +22,12 @@ const KEPT_SAMPLE_INTERVAL_MS = 30_000;
 /** Sampling that fails for this long means that a process has exited or hangs. */
 const SAMPLE_GAP_MAX_MS = 2 * MINUTE_MS;
 const LOAD_STOP_TIMEOUT_MS = 30_000;
-/** Cycles per round of `--fill`. The histories of topics are by far the longest. */
-const FILL_TOPIC_CYCLES = 1_000;
-const FILL_OTHER_CYCLES = 50;
 const EXIT_CODES = { "levels off": 0, grows: 1, inconclusive: 3 };
-const USAGE = `pnpm soak [--minutes N] [--fill MINUTES] [--pace N] [--kept] [--json] [--out FILE]
+const USAGE = `pnpm soak [--minutes N] [--fill] [--pace N] [--kept] [--json] [--out FILE]
 --minutes  duration (default: 60). The first half is warm-up
---fill     first churn at full speed for this long (default: 0). Otherwise the bounded histories fill during the soak,
-           which looks like a leak
+--fill     first fill the bounded histories. Otherwise they fill during the soak, which looks like a leak
 --pace     multiplies the turnover of connections, groups and topics (default: 1), so that their leaks show sooner
---kept     collect garbage twice a minute and check retained instead of total memory; finds leaks four times faster
+--kept     after every 30 s of load, pause it, collect garbage, and check retained instead of total memory
 --json     print only one JSON object on standard output
 --out      also write that object to FILE, once a minute and at the end
 Exit codes: 0 everything levels off, 1 something grows or a process failed, 3 inconclusive, 130 interrupted`;
@@ -38,7 +35,7 @@ Exit codes: 0 everything levels off, 1 something grows or a process failed, 3 in
 const { values } = parseArgs({
   options: {
     minutes: { type: "string", default: "60" },
-    fill: { type: "string", default: "0" },
+    fill: { type: "boolean", default: false },
     pace: { type: "string", default: "1" },
     kept: { type: "boolean", default: false },
     json: { type: "boolean", default: false },
@@ -46,8 +43,8 @@ const { values } = parseArgs({
     help: { type: "boolean", short: "h", default: false },
   },
 });
-const [minutes, fillMinutes, pace] = [Number(values.minutes), Number(values.fill), Number(values.pace)];
-if (values.help || !(minutes > 0) || !(fillMinutes >= 0) || !(pace > 0)) {
+const [minutes, pace] = [Number(values.minutes), Number(values.pace)];
+if (values.help || !(minutes > 0) || !(pace > 0)) {
   console.error(USAGE);
   process.exit(values.help ? 0 : 2);
 }
@@ -61,12 +58,19 @@ for (const signal of ["SIGINT", "SIGTERM"] as const)
   process.on(signal, () => (interrupt.signal.aborted ? process.exit(130) : interrupt.abort()));
 
 const probeDir = values.kept ? mkdtempSync(join(tmpdir(), "vitrine-soak-")) : null;
-const cluster = await startCluster({ env: probeDir === null ? {} : installProbe(probeDir) });
+const cluster = await startCluster({
+  readyTimeoutMs: 5 * MINUTE_MS,
+  env: probeDir === null ? {} : installProbe(probeDir),
+});
 const watched = processesOf(cluster);
 const figures = figuresOf(values.kept);
 const rounds: Round[] = [];
 await createChurnTopic(cluster);
-const fillTopics = await fillHistories();
+if (values.fill)
+  await fillHistories(cluster, interrupt.signal).catch(async (error: unknown) => {
+    await cluster.stop();
+    throw error;
+  });
 const load = await MixedLoad.start({ cluster, pace });
 let failure: string | null = null;
 console.error(`running for ${minutes} minutes; the first half is warm-up`);
@@ -85,19 +89,6 @@ console.log(values.json ? JSON.stringify(result) : textOf(result));
 console.error(`${failure === null ? result.verdict : `failed: ${failure}`}. ${loadSummary()}`);
 process.exit(interrupt.signal.aborted ? 130 : failure === null ? EXIT_CODES[result.verdict] : 1);
 
-/** Returns the number of topics that it created and deleted. */
-async function fillHistories(): Promise<number> {
-  const endsAtMs = performance.now() + fillMinutes * MINUTE_MS;
-  let topics = 0;
-  for (let round = 1; performance.now() < endsAtMs && !interrupt.signal.aborted; round++) {
-    for (const kind of CYCLES.keys())
-      await runCycles(cluster, { kind, round, cycles: kind === "topics" ? FILL_TOPIC_CYCLES : FILL_OTHER_CYCLES });
-    topics += FILL_TOPIC_CYCLES;
-    console.error(`${topics} topics deleted, MiB: ${sizesOf(await sampleAll())}`);
-  }
-  return topics;
-}
-
 async function sampleUntilEnd(): Promise<void> {
   const startedAtMs = performance.now();
   const elapsedMs = () => performance.now() - startedAtMs;
@@ -105,7 +96,8 @@ async function sampleUntilEnd(): Promise<void> {
   for (let printedMinute = -1; !interrupt.signal.aborted;) {
     const atMs = elapsedMs();
     try {
-      rounds.push({ atMs, written: load.counts.written, samples: await sampleAll() });
+      const samples = await (values.kept ? load.whilePaused(sampleAll) : sampleAll());
+      rounds.push({ atMs, written: load.counts.written, samples });
     } catch (error) {
       if (atMs - (rounds.at(-1)?.atMs ?? 0) >= SAMPLE_GAP_MAX_MS || atMs >= minutes * MINUTE_MS) throw error;
       console.error(`skipped a sample: ${String(error)}`);
@@ -122,16 +114,15 @@ async function sampleUntilEnd(): Promise<void> {
 }
 
 async function sampleAll(): Promise<Record<string, Sample>> {
-  const samples: Record<string, Sample> = {};
-  for (const one of watched)
-    samples[one.name] = await sample(one, probeDir).catch((cause: unknown) => {
+  const sampleOf = (one: Watched) =>
+    (probeDir === null ? sample(one, null) : sampleAtRest(one, probeDir)).catch((cause: unknown) => {
       throw new Error(`${one.name} (pid ${one.pid}) could not be sampled: ${String(cause)}`, { cause });
     });
-  return samples;
+  return Object.fromEntries(await Promise.all(watched.map(async (one) => [one.name, await sampleOf(one)] as const)));
 }
 
 function saveResult() {
-  const saved = { ...reportOf(rounds, figures), pace, fillTopics, failure, counts: load.counts };
+  const saved = { ...reportOf(rounds, figures), pace, isFilled: values.fill, failure, counts: load.counts, rounds };
   if (values.out !== undefined) writeFileSync(values.out, `${JSON.stringify(saved)}\n`);
   return saved;
 }

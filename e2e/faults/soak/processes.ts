@@ -1,5 +1,6 @@
 /** Samples the resource usage of each cluster process: memory from /proc, and the rest from its metrics. */
 import { readdirSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { RunningCluster } from "../../fixtures/cluster/cluster.ts";
 import { gatewayPid, anonymousMemoryBytes, residentBytes } from "../../fixtures/system/process-memory.ts";
 import { retainedMemory } from "./retained-memory.ts";
@@ -12,6 +13,9 @@ export interface Watched {
 
 const MIB = 2 ** 20;
 const METRICS_TIMEOUT_MS = 20_000;
+/** Together they outlast the gateway's unused tails, and meet its periodic polls in different phases. */
+const READINGS_AT_REST = 12;
+const READING_INTERVAL_MS = 630;
 
 /**
  * The figures, in output order. `perHourMax` is the permitted growth, or null if the figure is only reported. `memory`
@@ -22,7 +26,7 @@ const METRICS_TIMEOUT_MS = 20_000;
  */
 const FIGURES = [
   { name: "kept", unit: "MiB", perHourMax: 1 },
-  { name: "objects", unit: "MiB", perHourMax: null },
+  { name: "objects", unit: "MiB", perHourMax: 1 },
   { name: "native", unit: "MiB", perHourMax: null },
   { name: "memory", unit: "MiB", perHourMax: 1 },
   { name: "resident", unit: "MiB", perHourMax: null },
@@ -49,6 +53,14 @@ export function processesOf(cluster: RunningCluster): Watched[] {
 export function figuresOf(measuresKept: boolean): readonly FigureSpec[] {
   if (!measuresKept) return FIGURES.filter(({ name }) => !["kept", "objects", "native"].includes(name));
   return FIGURES.map((figure) => (figure.name === "memory" ? { ...figure, perHourMax: null } : figure));
+}
+
+/** For a paused load. Files and timers are the lowest of several readings, because a leaked one is part of each. */
+export async function sampleAtRest(watched: Watched, probeDir: string): Promise<Sample> {
+  const readings: Sample[] = [];
+  while (readings.push(await sample(watched, null)) < READINGS_AT_REST) await sleep(READING_INTERVAL_MS);
+  const lowest = (figure: Figure) => Math.min(...readings.map((reading) => reading[figure]));
+  return { ...(await sample(watched, probeDir)), files: lowest("files"), timers: lowest("timers") };
 }
 
 /** Rejects if the process has exited or does not respond. Without `probeDir`, it forces no garbage collection. */
