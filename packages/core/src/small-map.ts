@@ -1,5 +1,5 @@
 /**
- * A map that stores its first entry in its own fields. An empty `Map` takes about 200 bytes, which adds up where each of
+ * A map that stores a single entry in its fields. An empty `Map` takes about 200 bytes, which adds up where each of
  * thousands of objects has several. Unlike with a `Map`, an iteration may miss entries that are added during it.
  */
 export class SmallMap<Key extends string | number | null, Value> implements ReadonlyMap<Key, Value> {

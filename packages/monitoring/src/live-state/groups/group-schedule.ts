@@ -51,7 +51,7 @@ export class GroupSchedule {
     return [...this.#active];
   }
 
-  /** The dormant groups for this round: those whose topics or coordinators have changed, and a few others in rotation. */
+  /** The dormant groups for this round: those whose topics or coordinators have changed, and a few in rotation. */
   due(nowMs: number, limit = DORMANT_PER_ROUND): TrackedGroup[] {
     this.#noteChanges();
     if (Math.abs(nowMs - (this.#rotatedMs ??= nowMs)) >= ROTATION_INTERVAL_MS) {
