@@ -19,10 +19,17 @@ const SPARSE = descriptor(1);
 const TABLE = descriptor(2, "compact:-1:-1");
 const METADATA = { ...descriptor(3), key: METADATA_LOG };
 const BATCHES_PER_PRODUCER = 3;
-const MAINTAINED = { maintenanceIntervalMs: 20, idleMs: 20, indexesKeys: false };
+/** With these limits, a short load already has old segments and idle producers. */
+const MAINTAINED = {
+  segmentRowsMax: 0,
+  unpackedProducersMax: 4,
+  maintenanceIntervalMs: 20,
+  idleMs: 20,
+  indexesKeys: false,
+};
 
 const WORKLOADS = {
-  direct: { options: { ...MAINTAINED, segmentBytes: 400_000, checkpointPages: 30 }, run: mixedLoad },
+  direct: { options: { ...MAINTAINED, segmentBytes: 220_000, checkpointPages: 30 }, run: mixedLoad },
   staged: { options: { ...MAINTAINED, segmentBytes: 400_000, staging: "always", indexIntervalMs: 40 }, run: mixedLoad },
   large: { options: { ...MAINTAINED, segmentBytes: 8_000_000 }, run: largeCommits },
   "killed-direct": { options: {}, run: killedBeforeSync },
