@@ -129,13 +129,17 @@ function appendRequest(log: PartitionLog, timestampMs: number): void {
 }
 
 async function commitOffsets(cluster: RunningCluster, history: History): Promise<void> {
+  const commit = async (group: number) => {
+    const reply = await cluster.fetch(offsetsPathOf(group), json("PUT", offsetsOf(group, history)));
+    const text = await reply.text();
+    if (!reply.ok) throw new Error(`PUT ${offsetsPathOf(group)} failed with ${reply.status}: ${text}`);
+    return true;
+  };
   let next = 0;
   const commitRemaining = async () => {
-    for (let group = next++; group < history.groups; group = next++) {
-      const reply = await cluster.fetch(offsetsPathOf(group), json("PUT", offsetsOf(group, history)));
-      const text = await reply.text();
-      if (!reply.ok) throw new Error(`PUT ${offsetsPathOf(group)} failed with ${reply.status}: ${text}`);
-    }
+    // The first commits get 503 until the broker has created and loaded the offsets topic.
+    for (let group = next++; group < history.groups; group = next++)
+      await waitFor(() => commit(group), { what: `the offset commit of group ${group}` });
   };
   await Promise.all(Array.from({ length: CONCURRENT_COMMITS }, commitRemaining));
 }
