@@ -149,6 +149,19 @@ test.each(["absent", "on an older directory"])("PG1 F22 a replica that was %s le
   expect(recopies()).toBe(how === "absent" ? 0 : 1);
 });
 
+test("L121 an absent replica keeps its log although the leader has compacted past it and restarted", () => {
+  const { write, age, stored, stop, start, recopies } = begin();
+  stop(3);
+  write("ada", null);
+  age();
+  for (const id of [1, 2] as const) {
+    stop(id);
+    start(id);
+  }
+  start(3);
+  expect([recopies(), stored(3).at(-1) ?? null]).toEqual([0, null]);
+});
+
 test("F22 L121 an outdated replica keeps its log until the restarted leader has repaired its own from it", () => {
   const { cluster, client, admin, write, age, disk, stored, stop, start } = begin({ "min.insync.replicas": "1" });
   admin.reassign("t", [1, 3]);

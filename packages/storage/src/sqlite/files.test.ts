@@ -15,9 +15,9 @@ const open = openInFreshDir((fresh) => (dir = fresh));
 
 const SIZE = 10_000;
 /** The schema, and one page for each table and index. */
-const EMPTY_FILE_BYTES = 18 * 4096;
+const EMPTY_FILE_BYTES = 19 * 4096;
 /** About eight batches per file. */
-const SMALL: TestOptions = { segmentBytes: 160_000, maintenanceIntervalMs: 500 };
+const SMALL: TestOptions = { segmentBytes: 164_096, maintenanceIntervalMs: 500 };
 
 const batches = (from: number, until: number) =>
   Array.from({ length: until - from }, (_, i) => makeBatch({ baseOffset: from + i, sizeBytes: SIZE }));

@@ -149,6 +149,25 @@ test("L132 a directory that holds only producers comes to rest, and deletes thei
   expect(node.shards.sealedFiles).toEqual([]);
 });
 
+test("L121 the purged offset survives file changes, moves and restarts, and follows a truncation", () => {
+  const afterRestart = () => {
+    commit();
+    changeFile();
+    restart();
+    return node.log.purgedTo;
+  };
+  append(10);
+  node.log.setCleanedTo(Offset(5), true);
+  expect(afterRestart()).toBe(0);
+  node.log.markPurged(8);
+  expect(afterRestart()).toBe(8);
+  node.store.create(descriptor(0, "compact"));
+  expect(afterRestart()).toBe(8);
+  node.log.truncateTo(Offset(6), { unclean: true });
+  append(10);
+  expect(afterRestart()).toBe(6);
+});
+
 test("DF23 losing one file costs only its own batches, and its blocks get a second copy again", () => {
   age(14);
   for (const kind of ["segments", "producers", "producers"]) {

@@ -16,6 +16,7 @@ export interface StoredLog {
   logEndOffset: Offset;
   highWatermark: Offset;
   cleanedTo: Offset;
+  purgedTo: Offset;
   cleanings: number;
   batches: Batch[];
   epochs: readonly EpochEntry[];
@@ -33,6 +34,7 @@ export function emptyStoredLog(descriptor: LogDescriptor): StoredLog {
     logEndOffset: Offset(0),
     highWatermark: Offset(0),
     cleanedTo: Offset(0),
+    purgedTo: Offset(0),
     cleanings: 0,
     batches: [],
     epochs: [],
@@ -59,6 +61,7 @@ export function loadedLog(log: StoredLog): LoadedLog {
     logEndOffset,
     highWatermark,
     cleanedTo,
+    purgedTo: Offset(Math.min(log.purgedTo, logEndOffset)),
     cleanings,
     epochs,
     producers,
@@ -100,6 +103,7 @@ export function applyLogOp(log: StoredLog, op: Extract<LogOp, { key: LogKey }>):
       return;
     case "cleaned-to":
       log.cleanedTo = op.offset;
+      log.purgedTo = op.purgedTo;
       log.cleanings = op.cleanings;
       return;
     case "log-start":

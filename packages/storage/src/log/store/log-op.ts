@@ -28,7 +28,13 @@ export type LogOp =
       /** Present in a repair, where they replace the range's aborted transactions. The old data may be unreadable. */
       readonly aborted?: readonly AbortedTransaction[];
     }
-  | { readonly type: "cleaned-to"; readonly key: LogKey; readonly offset: Offset; readonly cleanings: number }
+  | {
+      readonly type: "cleaned-to";
+      readonly key: LogKey;
+      readonly offset: Offset;
+      readonly cleanings: number;
+      readonly purgedTo: Offset;
+    }
   | { readonly type: "high-watermark"; readonly key: LogKey; readonly offset: Offset }
   /** The entire epoch cache, which is small and rarely changes. */
   | { readonly type: "epochs"; readonly key: LogKey; readonly entries: readonly EpochEntry[] }
@@ -79,6 +85,8 @@ export interface LoadedLog {
   readonly sizeBytes: number;
   readonly maxTimestampMs: number;
   readonly cleanedTo: Offset;
+  /** Unknown in the data of earlier releases. */
+  readonly purgedTo?: Offset | undefined;
   readonly cleanings: number;
   readonly epochs: readonly EpochEntry[];
   readonly producers: readonly ProducerEntry[];

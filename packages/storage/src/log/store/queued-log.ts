@@ -88,7 +88,7 @@ export class QueuedLog implements PartitionLog {
     this.#sizeBytes = loaded.sizeBytes;
     this.#maxTimestampMs = loaded.maxTimestampMs;
     this.#cleanedTo = loaded.cleanedTo;
-    this.#purgedTo = loaded.cleanedTo;
+    this.#purgedTo = loaded.purgedTo ?? loaded.cleanedTo;
     this.#cleanings = loaded.cleanings;
     this.tail = new RecentBatches(loaded.logEndOffset);
     this.epochs = new EpochCache(loaded.epochs, () => {
@@ -149,7 +149,10 @@ export class QueuedLog implements PartitionLog {
   }
 
   markPurged(upTo: number): void {
-    if (upTo > this.#purgedTo) this.#purgedTo = Offset(Math.min(upTo, this.#logEnd));
+    const purgedTo = Offset(Math.min(upTo, this.#logEnd));
+    if (purgedTo <= this.#purgedTo) return;
+    this.#purgedTo = purgedTo;
+    this.#saveCompactionState();
   }
 
   get cleanings(): number {
@@ -260,7 +263,9 @@ export class QueuedLog implements PartitionLog {
     this.#contentVersion = ++lastContentVersion;
     this.#damaged = rangesWithin(this.#damaged, this.#logStart, end);
     if (this.#cleanedTo > end) this.#cleanedTo = end;
-    if (this.#purgedTo > end) this.#purgedTo = end;
+    if (this.#purgedTo <= end) return;
+    this.#purgedTo = end;
+    this.#saveCompactionState();
   }
 
   setHighWatermark(offset: Offset): void {
@@ -403,7 +408,12 @@ export class QueuedLog implements PartitionLog {
     );
     this.#cleanedTo = offset;
     if (changed) this.#cleanings++;
-    this.#queue.push(this, { type: "cleaned-to", key, offset, cleanings: this.#cleanings });
+    this.#saveCompactionState();
+  }
+
+  #saveCompactionState(): void {
+    const { descriptor, cleanedTo, cleanings, purgedTo } = this;
+    this.#queue.push(this, { type: "cleaned-to", key: descriptor.key, offset: cleanedTo, cleanings, purgedTo });
   }
 
   /** Call when a write batch with this log's operations is submitted. */

@@ -19,6 +19,7 @@ const COLUMNS = {
   producers: "partition_id producer_id producer_epoch last_seen_ms batches transaction_first_offset markers".split(" "),
   packed_state: "partition_id segment_bytes segments producers".split(" "),
   packed_epochs: "partition_id bytes".split(" "),
+  purged_offsets: "partition_id purged_to".split(" "),
   quorum_state: "id leader_epoch leader_id voted_id voted_directory_id".split(" "),
   snapshots: "end_offset epoch bytes".split(" "),
 };

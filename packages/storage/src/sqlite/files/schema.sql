@@ -140,6 +140,13 @@ CREATE TABLE packed_epochs (
   checksum INTEGER
 ) STRICT;
 
+-- Compaction may have removed tombstones and transaction markers below this offset. Without a row, it is `cleaned_to`.
+CREATE TABLE purged_offsets (
+  partition_id INTEGER PRIMARY KEY,
+  purged_to INTEGER NOT NULL,
+  checksum INTEGER
+) STRICT;
+
 -- Only metadata.db fills the next two: this node's vote, and the newest snapshot of the cluster's metadata.
 CREATE TABLE quorum_state (
   id INTEGER PRIMARY KEY CHECK (id = 1),

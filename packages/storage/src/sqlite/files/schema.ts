@@ -13,15 +13,15 @@ const ADDED_COLUMNS = [
   ["producers", "markers", "TEXT"],
   ["segments", "aborted_from", "INTEGER"],
 ] as const;
-const FORMAT_4_TABLES = ["blocks", "packed_state", "packed_epochs"];
+export const FORMAT_4_TABLES = ["blocks", "packed_state", "packed_epochs", "purged_offsets"];
 
 function definitionOf(name: string): string {
   return new RegExp(`CREATE \\w+ ${name} [^;]*;`).exec(SCHEMA)![0];
 }
 
 /** Any of the tables counts, so that one damaged name does not make the file look like one of an earlier format. */
-export function hasPackedTables(db: Database.Database): boolean {
-  return db.prepare("SELECT 1 FROM sqlite_schema WHERE name IN (?, ?, ?)").get(...FORMAT_4_TABLES) !== undefined;
+export function hasFormat4Tables(db: Database.Database): boolean {
+  return db.prepare("SELECT 1 FROM sqlite_schema WHERE name IN (?, ?, ?, ?)").get(...FORMAT_4_TABLES) !== undefined;
 }
 
 /** Brings any file of format 1 to that format's final tables. Each step can be repeated after a crash. */
@@ -37,7 +37,7 @@ export function completeFormat1(db: Database.Database): void {
 
 /** For active files only: sealed files are never written, so they keep their format. */
 export function upgradeFormat(db: Database.Database): void {
-  if (hasPackedTables(db)) return;
+  if (hasFormat4Tables(db)) return;
   const columns = db.prepare<[], string>("SELECT name FROM pragma_table_info('meta')").pluck().all();
   db.transaction(() => {
     db.exec("DROP VIEW IF EXISTS v_partitions");

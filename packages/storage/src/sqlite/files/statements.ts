@@ -84,6 +84,8 @@ export interface Statements extends Format3Statements {
   readonly removeOtherBlocks: Statement<[number, string]>;
   readonly savePackedState: RowWriter;
   readonly removePackedState: Statement<[number]>;
+  readonly savePurgedOffset: RowWriter;
+  readonly removePurgedOffset: Statement<[number]>;
   readonly savePackedEpochs: RowWriter;
   readonly removePackedEpochs: Statement<[number]>;
 }
@@ -127,6 +129,8 @@ export function prepareStatements(db: Database): Statements {
     ),
     savePackedState: prepareSave(db, "packed_state"),
     removePackedState: db.prepare("DELETE FROM packed_state WHERE partition_id = ?"),
+    savePurgedOffset: prepareSave(db, "purged_offsets"),
+    removePurgedOffset: db.prepare("DELETE FROM purged_offsets WHERE partition_id = ?"),
     savePackedEpochs: prepareSave(db, "packed_epochs"),
     removePackedEpochs: db.prepare("DELETE FROM packed_epochs WHERE partition_id = ?"),
   };

@@ -11,7 +11,7 @@ import type { FileEntry } from "../files/shards.ts";
 import { type MetaRow, prepareFormat3Statements, prepareStatements } from "../files/statements.ts";
 import type { LogState, SideTables } from "../writing/log-state.ts";
 import { hasTable, loadSideTables, rowsOf, SIDE_TABLES, statesIn } from "./load-logs.ts";
-import { hasPackedTables } from "../files/schema.ts";
+import { hasFormat4Tables } from "../files/schema.ts";
 import { verifyOwnBlocks } from "./load-blocks.ts";
 
 /** In SQLite's header. Above 2, SQLite treats the file as read-only. */
@@ -116,8 +116,8 @@ function inspect<More>(
       return { ...unread, isBlank: true, problem: "it has no tables" };
     const meta = inspection.read([], () => metaOf(inspection, entry));
     const logs = inspection.read(["partitions", "segments", "packed_state"], () => {
-      // A damaged page of the schema can hide all three tables, and the logs would then lack their older segments.
-      if (meta?.format_version === 4 && !hasPackedTables(inspection.db)) throw new CorruptData("it lacks tables");
+      // A damaged page of the schema can hide all newer tables, and the logs would then lack their older segments.
+      if (meta?.format_version === 4 && !hasFormat4Tables(inspection.db)) throw new CorruptData("it lacks tables");
       const states = statesIn(inspection, entry.fileNo);
       verifyOwnBlocks(inspection.db, entry.fileNo, states, "segments");
       return states;
@@ -129,7 +129,7 @@ function inspect<More>(
     // This finds a damaged name in the schema.
     if (meta && ("checksum" in meta || meta.format_version >= 3))
       inspection.read(["meta"], () =>
-        (hasPackedTables(inspection.db) ? prepareStatements : prepareFormat3Statements)(inspection.db),
+        (hasFormat4Tables(inspection.db) ? prepareStatements : prepareFormat3Statements)(inspection.db),
       );
     const file = { ...entry, isBlank: false, problem: null, meta, logs, side };
     return { ...file, more: more?.(inspection, file), problem: inspection.problem };

@@ -12,13 +12,13 @@ import type { Shards } from "../files/shards.ts";
 import type { PackedStateRow, PartitionRow, ProducerRow, SegmentRow } from "../files/statements.ts";
 import type { Database } from "better-sqlite3";
 import { type CheckedTable, verifiedRow } from "../damage/row-checksums.ts";
-import { hasPackedTables } from "../files/schema.ts";
+import { FORMAT_4_TABLES, hasFormat4Tables } from "../files/schema.ts";
 import { epochsIn } from "../writing/epoch-rows.ts";
 import { type PackedState, packedStateOf } from "../writing/log-blocks.ts";
 import type { Segment } from "../writing/segments.ts";
 import { loadBlocks } from "./load-blocks.ts";
 
-export const SIDE_TABLES = ["leader_epochs", "packed_epochs", "producers"] as const;
+export const SIDE_TABLES = ["leader_epochs", "packed_epochs", "producers", "purged_offsets"] as const;
 
 interface StateSource {
   readonly db: Database;
@@ -54,9 +54,9 @@ export function loadStates(shards: Shards): LoadedStates {
   return { logs, stale, nextPartitionId };
 }
 
-/** Files of earlier formats lack the tables of packed state. */
+/** Files of earlier formats lack some tables. */
 export function hasTable(db: Database, table: CheckedTable): boolean {
-  return !table.startsWith("packed_") || hasPackedTables(db);
+  return !FORMAT_4_TABLES.includes(table) || hasFormat4Tables(db);
 }
 
 /** Reads and verifies the rows of a table, or of one partition in it. */
@@ -90,9 +90,9 @@ export function packedStatesIn(file: StateSource): Map<number, PackedState> {
   return new Map(rowsOf<PackedStateRow>(file, "packed_state").map((row) => [row.partition_id, packedStateOf(row)]));
 }
 
-/** Epochs and unpacked producers by partition id: of every partition in a file, or of one. */
+/** The side tables by partition id: of every partition in a file, or of one. */
 export function loadSideTables(file: StateSource, only?: number): Map<number, SideTables> {
-  const tables = new Map<number, { epochs: EpochEntry[]; producers: ProducerEntry[] }>();
+  const tables = new Map<number, { epochs: EpochEntry[]; producers: ProducerEntry[]; purgedTo?: Offset }>();
   const of = (id: number) => {
     let table = tables.get(id);
     if (!table) tables.set(id, (table = { epochs: [], producers: [] }));
@@ -104,6 +104,8 @@ export function loadSideTables(file: StateSource, only?: number): Map<number, Si
   for (const row of epochs.toSorted((a, b) => a.epoch - b.epoch))
     of(row.partition_id).epochs.push({ epoch: row.epoch, startOffset: Offset(row.start_offset) });
   for (const row of rowsOf<ProducerRow>(file, "producers", only)) of(row.partition_id).producers.push(producerOf(row));
+  for (const row of rowsOf<{ partition_id: number; purged_to: number }>(file, "purged_offsets", only))
+    of(row.partition_id).purgedTo = Offset(row.purged_to);
   return tables;
 }
 

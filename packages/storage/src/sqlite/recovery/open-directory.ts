@@ -172,6 +172,7 @@ export function describeDirectory(open: OpenStorage): OpenedDirectory {
       sizeBytes: sizeOf(log),
       maxTimestampMs: log.maxTimestampMs,
       cleanedTo: Offset(log.cleanedTo),
+      purgedTo: tables?.purgedTo,
       cleanings: log.cleanings,
       epochs: tables?.epochs ?? [],
       producers: tables?.producers ?? [],

@@ -15,7 +15,7 @@ import { type LogState, NO_SIDE_TABLES, type SideTables } from "../writing/log-s
 import { loadBlocks } from "../recovery/load-blocks.ts";
 import { type PackedState, producerBlocksOf } from "../writing/log-blocks.ts";
 import { type Segment, segmentsIn } from "../writing/segments.ts";
-import { hasPackedTables } from "../files/schema.ts";
+import { hasFormat4Tables } from "../files/schema.ts";
 
 export const NO_END = Number.MAX_SAFE_INTEGER;
 const LOG_KEY = /^([\w-]{22})-(\d+)$/;
@@ -63,7 +63,7 @@ export class SalvageSource {
       const segments = inspection.read(["segments"], () => rowsOf<SegmentRow>(inspection, "segments"));
       this.#segments = segments && Map.groupBy(segments, (row) => row.partition_id);
       this.#side = inspection.read(SIDE_TABLES, () => loadSideTables(inspection));
-      const lacksTables = this.meta?.format_version === 4 && !hasPackedTables(inspection.db);
+      const lacksTables = this.meta?.format_version === 4 && !hasFormat4Tables(inspection.db);
       this.#packed = lacksTables ? null : inspection.read(["packed_state"], () => packedStatesIn(inspection));
       loadBlocks(this.#packed?.values() ?? [], (fileNo) => (fileNo === entry.fileNo ? inspection.db : pathOf(fileNo)));
       this.hasAllLogs = this.#identifyLogs();

@@ -1,3 +1,4 @@
+import type { Offset } from "@vitrine/core";
 import type { EpochEntry, LogDescriptor, ProducerEntry, StoredProducerBlock } from "@vitrine/storage/log";
 import type { LogLayout, Extent } from "../transfer/messages.ts";
 import type { AbortedRow } from "../files/statements.ts";
@@ -40,6 +41,7 @@ export interface LogState {
 export interface SideTables {
   readonly epochs: readonly EpochEntry[];
   readonly producers: readonly ProducerEntry[];
+  readonly purgedTo?: Offset;
 }
 
 export const NO_SIDE_TABLES: SideTables = { epochs: [], producers: [] };

@@ -112,7 +112,8 @@ export class OpWriter {
         });
         return;
       case "cleaned-to":
-        this.#with(op.key, (log) => {
+        this.#with(op.key, (log, { statements }) => {
+          statements.savePurgedOffset.run(log.id, op.purgedTo);
           log.cleanedTo = op.offset;
           log.cleanings = op.cleanings;
         });
@@ -344,6 +345,7 @@ export function saveWholeLog(file: Pick<ShardFile, "statements">, log: LogState,
   savePartition(file, log);
   insertSegments(file.statements, log);
   savePackedState(file.statements, log);
+  if (side.purgedTo !== undefined) file.statements.savePurgedOffset.run(log.id, side.purgedTo);
   if (side.epochs.length > 0) saveEpochs(file.statements, log.id, side.epochs);
   for (const entry of side.producers) saveProducer(file.statements, log.id, entry);
 }
@@ -355,6 +357,7 @@ export function removeRows({ statements }: Pick<ShardFile, "statements">, id: nu
   statements.removeEpochs.run(id);
   statements.removePackedEpochs.run(id);
   statements.removeProducers.run(id);
+  statements.removePurgedOffset.run(id);
   statements.removePackedState.run(id);
 }
 
