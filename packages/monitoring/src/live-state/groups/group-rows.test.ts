@@ -4,18 +4,19 @@ import {
   groupColumns,
   groupPartitionColumns,
   type GroupViewInfo,
+  type TableName,
   topicColumns,
 } from "@vitrine/api";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { LiveCluster } from "../live-cluster.ts";
 import { ViewEngine } from "../../../test/view-engine.ts";
 
 /** A gateway's live state with a three-partition topic and a group that broker 1 coordinates. */
-function cluster() {
+function cluster({ isLazy = false } = {}) {
   let nowMs = 1_000_000;
-  const engine = new ViewEngine();
+  const engine = new ViewEngine(isLazy ? 1 : null);
   engine.create("orders", 3);
-  const live = new LiveCluster({ engine, version: "t", run: "r", nowMs: () => nowMs });
+  const live = new LiveCluster({ engine, isLazy, version: "t", run: "r", nowMs: () => nowMs });
   const pass = (ms: number) => {
     nowMs += ms;
     live.second();
@@ -298,4 +299,18 @@ test("V14 a committed offset that stays past the end is named", () => {
     lag: 0,
     verdict_text: "Offset past the end: orders-0 ends at 15, but its committed offset is 500",
   });
+});
+
+test("a broker behind a gateway tracks its groups only once a view needs them", () => {
+  const at = cluster({ isLazy: true });
+  const { groups, tables } = at.live;
+  using take = vi.spyOn(groups, "take");
+  publish(at, [3]);
+  // The broker's feed also stores what it reports.
+  for (const [, table, row] of take.mock.calls) tables.set(table as TableName, "billing", row);
+  position(at, 0, 0, 10);
+  at.pass(5_000);
+  expect([groups.size, tables.size("groups")]).toEqual([0, 0]);
+  at.live.watch({ kind: "groups" });
+  expect(groupColumns.fields(tables.get("groups", "billing")!)).toMatchObject({ lag: 7 });
 });
