@@ -3,8 +3,8 @@
  * JSON, one line each. `--write` stores the results in results.ndjson and regenerates the tables of benchmarks.md and
  * the README. `--only` selects workloads, `--peer` alternates with Apache Kafka, and `--pairs` is an alias of
  * `--repeat`. `--scale` multiplies the size or duration of the benchmarks that support it, and `--warm-up` limits how
- * long a benchmark waits for its rates to level off. `--keep` names a directory in which `aged` keeps its data for later
- * runs.
+ * long a benchmark waits for its rates to level off. `--keep` names a directory in which `aged` keeps its data for
+ * later runs.
  */
 import { execFileSync } from "node:child_process";
 import { parseArgs } from "node:util";

@@ -165,8 +165,9 @@ function methodOf({ rounds }: Run): string {
   return (
     `One broker on each of three directories. All have the same ${PARTITIONS.toLocaleString("en-US")} partitions, and ` +
     "the new one has no history. In the others, each sealed data file holds one batch of every partition, each with " +
-    "its own `Idempotency-Key`, so there are as many segments and producer ids as keys. These files are far smaller " +
-    `than full ones, and are in the page cache. The directories alternate for ${rounds} rounds. Start: the median, ` +
+    "its own `Idempotency-Key`, so there are about as many segments as keys. These files are far smaller " +
+    "than full ones, so the broker may empty a few; the table counts the rest. They are in the page cache. " +
+    `The directories alternate for ${rounds} rounds. Start: the median, ` +
     "after a clean shutdown. Writes: sequential HTTP requests, one per partition and round. File change: one client " +
     "fills the active file, and the figure is another client's longest write within " +
     `${AROUND_FILE_CHANGE_MS / 1_000} s of any change. Idle: ${IDLE_MS / 1_000} s that include the scrub and one ` +

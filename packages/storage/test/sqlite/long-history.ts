@@ -1,6 +1,6 @@
 /**
- * The contents of `format-3-long-history.br`, a directory that release 0.3.0 wrote. Each of the first FILES rounds is in
- * its own data files. The next is in the active files, followed by a producer expiry sweep. The last is only in
+ * The contents of `format-3-long-history.br`, a directory that release 0.3.0 wrote. Each of the first FILES rounds is
+ * in its own data files. The next is in the active files, followed by a producer expiry sweep. The last is only in
  * staging.db, because the node was then killed.
  */
 import { readFileSync } from "node:fs";
