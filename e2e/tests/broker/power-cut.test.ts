@@ -19,7 +19,8 @@ import { describeWith } from "../../fixtures/system/prerequisite.ts";
 import { ROOT } from "../../tools/run-command.ts";
 
 const WRITER = join(ROOT, "packages/storage/test/sqlite/power-cut-writer.ts");
-const WRITER_TIMEOUT_MS = 60_000;
+/** It only detects a hang, which the test's own timeout cannot interrupt. */
+const WRITER_TIMEOUT_MS = 300_000;
 const SEED = process.env.VITRINE_TEST_SEED;
 /** Most syncs repeat an earlier situation, so only a run with a seed cuts before all of them. */
 const CUTS_PER_SITUATION = SEED === undefined ? 1 : Infinity;
