@@ -121,5 +121,5 @@ export const producerColumns = columns<ProducerFields>()([
   "leader_epoch",
 ]);
 
-/** The maximum number of producers reported per partition, most recent first. */
+/** The maximum number of producers reported per partition. A broker with thousands reports as few as five. */
 export const PRODUCERS_SHOWN = 100;

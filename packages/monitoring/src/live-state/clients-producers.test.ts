@@ -185,6 +185,20 @@ describe("the producers of a partition", () => {
     expect(producersOf(tables)).toEqual([]);
   });
 
+  test("many partitions with many producers share a limited number of rows", () => {
+    const tables = new LiveTables();
+    const reports = Array.from({ length: 200 }, (_, producerId) => producer({ producerId }));
+    const rows = new ProducerRows(
+      tables,
+      nodeWith((_topic, _partition, limit) => reports.slice(0, limit)),
+    );
+    for (let n = 0; n < 400; n++) rows.refresh("orders", n % 200, 3);
+    expect(producersOf(tables)).toHaveLength(50 * 100 + 150 * 5);
+    rows.sweep(() => false);
+    rows.refresh("payments", 0, 3);
+    expect(producersOf(tables)).toHaveLength(100);
+  });
+
   test("deleting a topic removes them", () => {
     const tables = new LiveTables();
     const rows = new ProducerRows(

@@ -61,7 +61,7 @@ export function PartitionPage() {
             <Panel title="Leader epochs">
               <LeaderEpochsTable topic={topic} partition={partition} epoch={fields.epoch} logEnd={logEnd} />
             </Panel>
-            <Panel title="Producers">
+            <Panel title="Latest producers">
               <Producers topic={topic} producers={info?.producers} partition={partition} />
             </Panel>
           </div>

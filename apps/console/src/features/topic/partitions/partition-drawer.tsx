@@ -75,7 +75,7 @@ export function PartitionDrawer({
           )}
           <section aria-labelledby="producers">
             <h3 id="producers" className="mb-1 text-xs font-medium text-ink-3">
-              Producers
+              Latest producers
             </h3>
             <Producers topic={topic} producers={info?.producers} partition={partition} />
           </section>
