@@ -23,7 +23,9 @@ export async function openSqliteLogStore(
 ): Promise<SqliteLogStore> {
   if (options.identity) claimDirectory(options.dir, options.identity, options.logger);
   const disk = await openSqliteDisk(options);
-  return Object.assign(new QueuedStore(disk, { newestTimestamp, ...options }), {
+  const store = new QueuedStore(disk, { newestTimestamp, ...options });
+  disk.releaseLoadedLogs();
+  return Object.assign(store, {
     stats: () => disk.stats(),
     scrubStats: () => disk.scrubStats(),
     playFullDisk: (forMs: number) => disk.simulateFull(forMs),

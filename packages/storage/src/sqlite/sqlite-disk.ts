@@ -109,7 +109,7 @@ function whenOpened(worker: Worker, logger: Logger): Promise<OpenedDirectory> {
 }
 
 export class SqliteDisk implements LogDisk {
-  readonly loaded: LoadedDisk;
+  loaded: LoadedDisk;
   readonly #options: ResolvedOptions;
   readonly #logger: Logger;
   readonly #worker: Worker;
@@ -288,6 +288,11 @@ export class SqliteDisk implements LogDisk {
 
   flipBit(key: LogKey, upTo: number): void {
     this.#post({ type: "flip-bit", key, upTo });
+  }
+
+  /** Call it once a store has the logs. Their initial producers would otherwise stay in memory after they expire. */
+  releaseLoadedLogs(): void {
+    this.loaded = { ...this.loaded, logs: [] };
   }
 
   /** Statistics since the disk was opened. */

@@ -6,6 +6,11 @@ import { locking } from "../disk/foreign-locks.ts";
 import { openReadOnly } from "../files/open-existing.ts";
 import { blocksOf, type PackedState } from "../writing/log-blocks.ts";
 import type { Block } from "../writing/segments.ts";
+import { collectYoung } from "../transfer/shared-garbage.ts";
+
+/** SQLite returns each block in a new buffer. The allocator would keep the memory of all that were alive at once. */
+const UNCOLLECTED_BYTES_MAX = 2 * 1024 * 1024;
+let uncollectedBytes = 0;
 
 interface Wanted {
   readonly partitionId: number;
@@ -63,6 +68,7 @@ function loadFrom(source: Database | string, wanted: readonly Wanted[]): void {
 function readerOf(db: Database): (wanted: Wanted) => Buffer | null {
   const select = db.prepare("SELECT bytes FROM blocks WHERE partition_id = ? AND kind = ? AND id = ?").pluck();
   return ({ partitionId, block: { kind, id, sizeBytes, crc } }) => {
+    if ((uncollectedBytes += sizeBytes) > UNCOLLECTED_BYTES_MAX && collectYoung()) uncollectedBytes = 0;
     const bytes = unlessDamaged(() => select.get(partitionId, kind, id));
     return bytes instanceof Buffer && bytes.length === sizeBytes && crc32(bytes) === crc ? bytes : null;
   };

@@ -1,6 +1,7 @@
 /** Syncs data that must not remain only in the page cache, which survives a killed process but not a power failure. */
-import { closeSync, fdatasyncSync, fsyncSync, openSync, readdirSync } from "node:fs";
+import { closeSync, fdatasyncSync, fsyncSync, openSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { parseDataFileName } from "../files/file-names.ts";
 
 /** Makes file creations, renames and deletions in a directory durable. */
 export function syncDirectory(dir: string): void {
@@ -21,6 +22,8 @@ export function syncDirectory(dir: string): void {
 export function syncJournals(dir: string): void {
   for (const name of readdirSync(dir)) {
     if (!/\.db-(?:wal|journal)$/.test(name)) continue;
+    // Reading a sealed file leaves an empty WAL, which has no commit. An old directory has thousands of them.
+    if (parseDataFileName(name.replace(/-wal$/, "")) && statSync(join(dir, name)).size === 0) continue;
     const fd = openSync(join(dir, name), "r+");
     try {
       fdatasyncSync(fd);

@@ -102,7 +102,7 @@ type Collect = (options: { readonly type: "minor"; readonly execution: "sync" })
 let collect: Collect | null = null;
 
 /** Runs a minor collection. Returns false if `gc` is unavailable. */
-function collectYoung(): boolean {
+export function collectYoung(): boolean {
   collect ??= findCollect();
   collect?.({ type: "minor", execution: "sync" });
   return collect !== null;
