@@ -18,7 +18,7 @@ export interface SqliteDiskOptions {
   readonly incarnationId?: Uuid | null;
   /** The scrub's rate limit; 0 disables it. Default 8 MB, or 0 if the data is ephemeral. */
   readonly scrubBytesPerSecond?: number;
-  /** The share of the time that the scrub may work, including its waits for the disk and the CPU. Default 0.01. */
+  /** The share of the time that the scrub may work, including its waits for the disk and the CPU. Default 0.0025. */
   readonly scrubTimeShare?: number;
   /** From the start to the scrub's first pass. Default 10 s. */
   readonly scrubDelayMs?: number;
@@ -96,7 +96,7 @@ export function resolveOptions(options: SqliteDiskOptions): ResolvedOptions {
     hasPeers: options.hasPeers ?? true,
     incarnationId: options.incarnationId ?? null,
     scrubBytesPerSecond: options.scrubBytesPerSecond ?? (options.ephemeral ? 0 : 8 * MEBIBYTE),
-    scrubTimeShare: options.scrubTimeShare ?? 0.01,
+    scrubTimeShare: options.scrubTimeShare ?? 0.0025,
     scrubDelayMs: options.scrubDelayMs ?? 10_000,
     scrubIntervalMs: options.scrubIntervalMs ?? 6 * 3_600_000,
     segmentBytes: options.segmentBytes ?? 256 * MEBIBYTE,

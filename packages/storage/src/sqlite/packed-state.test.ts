@@ -10,13 +10,14 @@ import { descriptor, freshDir, removeDir } from "../../test/sqlite/open-store.ts
 import { rotate } from "./files/file-maintenance.ts";
 import { packStep } from "./files/state-packing.ts";
 import { resolveOptions, type SqliteDiskOptions } from "./options.ts";
-import { extentsIn, readEnd, timeRetentionEnd } from "./reading/plan-extents.ts";
+import { extentsIn, extentsToCheck, readEnd, timeRetentionEnd } from "./reading/plan-extents.ts";
 import { ReadFiles } from "./reading/read-files.ts";
 import { describeDirectory, openDirectory } from "./recovery/open-directory.ts";
 import { postedFrom } from "./transfer/posted-writes.ts";
 import { Slabs } from "./transfer/slabs.ts";
 import { blocksOf } from "./writing/log-blocks.ts";
 import { layoutOf } from "./writing/log-state.ts";
+import { checkRange } from "./damage/check-range.ts";
 
 const { key } = descriptor();
 let dir = "";
@@ -131,6 +132,22 @@ test("L130 L134 a file change writes no more rows, and a query gets no more exte
   // Four segments, and the tail, which may hold abort markers.
   expect(extentsIn(layout, 100, readEnd(layout, 100, 1000), true)).toHaveLength(5);
   expect(extentsIn(layout, 0, timeRetentionEnd(layout, written[10]!.meta.maxTimestampMs))).toHaveLength(6);
+});
+
+test("L134 the scrub reads every batch, in steps that open few files", () => {
+  age(20);
+  append(5);
+  const files = new ReadFiles();
+  const stepBytes: number[] = [];
+  for (let from = 0, upTo = Infinity; from < upTo;) {
+    const { extents, stopAt } = extentsToCheck(layoutOf(state()), from);
+    const located = extents.map((extent) => ({ ...extent, path: node.shards.pathOf(extent.fileNo) }));
+    const step = checkRange(files, { partitionId: state().id, extents: located, from, upTo, stopAt, maxBytes: 1e6 });
+    stepBytes.push(step.bytes);
+    ({ next: from, upTo } = step);
+  }
+  files.forgetAll();
+  expect(stepBytes).toEqual([8000, 8000, 5000]);
 });
 
 test("L132 a directory that holds only producers comes to rest, and deletes their files when they expire", () => {

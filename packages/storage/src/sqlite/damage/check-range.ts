@@ -13,14 +13,15 @@ const abortedTables = new WeakMap<ReadFile, boolean>();
 /** Checks from `from` until it finds damage or has read `maxBytes`. The range is done when `next` reaches `upTo`. */
 export function checkRange(
   files: ReadFiles,
-  request: Pick<CheckRequest, "partitionId" | "extents" | "from" | "upTo" | "maxBytes">,
+  request: Pick<CheckRequest, "partitionId" | "extents" | "from" | "upTo" | "maxBytes" | "stopAt">,
 ): CheckStep {
-  const { partitionId, extents, from, maxBytes } = request;
+  const { partitionId, extents, from, maxBytes, stopAt = Infinity } = request;
   const last = extents.at(-1);
   const upTo = last ? Math.min(request.upTo, files.reader(partitionId, last).endOffset) : from;
   let bytes = 0;
   try {
     for (const extent of extents) {
+      if (extent.fromOffset >= stopAt) return { next: Math.min(stopAt, upTo), upTo, bytes };
       const reader = files.reader(partitionId, extent);
       const start = Math.max(from, extent.fromOffset);
       let next = start;

@@ -30,7 +30,7 @@ import { ShortLivedGarbage } from "../transfer/shared-garbage.ts";
 import { fromTransferred } from "../transfer/transferred-batches.ts";
 import { damageReport } from "../damage/damage-report.ts";
 import { missingFileName } from "../files/file-names.ts";
-import { extentsIn, readEnd, timeRetentionEnd } from "./plan-extents.ts";
+import { extentsIn, extentsToCheck, readEnd, timeRetentionEnd } from "./plan-extents.ts";
 
 /**
  * Threads that exit are replaced up to this many times. Beyond that, the cause is one that a new thread will not fix
@@ -130,11 +130,9 @@ export class ReadPool {
       this.#dispatch(0, key, () => {
         const layout = this.#layouts.get(key);
         if (!layout) return removed(0, key);
-        const end = Math.min(range.upTo, readEnd(layout, range.from, range.maxBytes));
-        const extents = this.#extents(layout, range.from, end);
-        // The step stops before the tail, but reports the log's end from it.
-        if (end < range.upTo) extents.push(...this.#extents(layout, layout.tail.fromOffset, Infinity));
-        return { type: "check", id: 0, key, partitionId: layout.partitionId, extents, ...range };
+        const { extents, stopAt } = extentsToCheck(layout, range.from);
+        const { partitionId } = layout;
+        return { type: "check", id: 0, key, partitionId, extents: this.#withPaths(extents), stopAt, ...range };
       });
     });
   }
@@ -328,8 +326,12 @@ export class ReadPool {
   }
 
   #extents(layout: LogLayout, from: number, upTo: number, withMarkers = false): (Extent & { path: string })[] {
+    return this.#withPaths(extentsIn(layout, from, upTo, withMarkers));
+  }
+
+  #withPaths(extents: readonly Extent[]): (Extent & { path: string })[] {
     const pathOf = (fileNo: number) => this.#paths.get(fileNo) ?? missingFileName(fileNo);
-    return extentsIn(layout, from, upTo, withMarkers).map((extent) => ({ ...extent, path: pathOf(extent.fileNo) }));
+    return extents.map((extent) => ({ ...extent, path: pathOf(extent.fileNo) }));
   }
 
   #onResponse(message: FromReader): void {

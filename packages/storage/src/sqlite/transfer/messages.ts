@@ -230,6 +230,8 @@ export interface ReadRequest extends LogQuery {
 /** A step of the scrub. */
 export interface CheckRequest extends Omit<ReadRequest, "type" | "includesAborted" | "isForRepair" | "transfers"> {
   readonly type: "check";
+  /** The step ends here at the latest, because later segments are not among its extents. */
+  readonly stopAt?: number;
 }
 
 export interface CheckStep {
