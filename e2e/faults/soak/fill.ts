@@ -46,7 +46,7 @@ export async function fillHistories(cluster: RunningCluster, signal: AbortSignal
     console.error("the metadata history is full");
     for (const kind of CYCLES.keys()) await runCycles(cluster, { kind, round: 0, cycles: CYCLES_OF_EACH_KIND });
   } finally {
-    await engine.close();
+    engine.close();
   }
 }
 
