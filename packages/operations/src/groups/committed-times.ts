@@ -16,6 +16,8 @@ export interface TimeQuery {
 
 /** Per fetch. */
 const PARTITIONS_MAX = 50;
+/** The first attempt is small, because the records of a quiet partition are spread over many data files. */
+const FIRST_PARTITION_BYTES = 1024;
 /** A partition with a larger first batch is fetched again alone, and the leader then returns at least one batch. */
 const PARTITION_BYTES = 64 * 1024;
 /** Entries per cache. Beyond that, the least recently used one is evicted. */
@@ -76,22 +78,28 @@ export class CommittedTimes {
     await Promise.all(
       Array.from(groups.values(), async ({ topic, leader, pending }) => {
         for (const together of fetchesOf(pending)) {
-          const missed = await this.#fetch(topic, leader, together);
+          const larger = await this.#fetch(topic, leader, together, FIRST_PARTITION_BYTES);
+          const missed = larger.length > 1 ? await this.#fetch(topic, leader, larger) : larger;
           for (const query of missed) await this.#fetch(topic, leader, [query]);
         }
       }),
     );
   }
 
-  /** Returns the queries whose first batch did not fit. */
-  async #fetch(topic: TopicInfo, leader: NodeId, pending: readonly TimeQuery[]): Promise<TimeQuery[]> {
+  /** Returns the queries whose first record was not reached. */
+  async #fetch(
+    topic: TopicInfo,
+    leader: NodeId,
+    pending: readonly TimeQuery[],
+    partitionBytes = PARTITION_BYTES,
+  ): Promise<TimeQuery[]> {
     const outcome = await fetchFromLeader(this.#engine, {
       topic,
       leader,
       positions: new Map(pending.map((at) => [at.partition, { offset: this.skipMarkers(at), epoch: -1 }])),
       waitMs: 0,
-      bytes: pending.length * PARTITION_BYTES,
-      partitionBytes: PARTITION_BYTES,
+      bytes: pending.length * partitionBytes,
+      partitionBytes,
       isolation: this.#isolation,
       recordsMax: 1,
       rackId: LAG_PROBE_RACK_ID,
@@ -106,7 +114,7 @@ export class CommittedTimes {
       if (emptyUntil > query.offset) setBounded(this.#emptyUntil, this.#rangeKey(query, topic), emptyUntil);
       if (record !== undefined)
         setBounded(this.#timestamps, this.#key(query), record.timestampMs < 0 ? null : record.timestampMs);
-      else if (chunk.end > emptyUntil && pending.length > 1) missed.push(query);
+      else if (chunk.end > emptyUntil) missed.push(query);
     }
     return missed;
   }
