@@ -25,7 +25,6 @@ import {
   type QuorumStateRecord,
   type ReadSpec,
   readStored,
-  type SizeReport,
   type SnapshotFile,
   type StoredLog,
   storedLogSize,
@@ -240,9 +239,9 @@ export class SimDisk {
     };
   }
 
-  /** Applies a write batch atomically. */
-  #apply(writeBatch: WriteBatch): SizeReport[] {
-    const sizes: SizeReport[] = [];
+  /** Applies a write batch atomically, and returns the logs that lost data. */
+  #apply(writeBatch: WriteBatch): StoredLog[] {
+    const resized: StoredLog[] = [];
     for (const op of writeBatch.ops) {
       if (op.type === "quorum-state") this.#quorumState = op.state;
       else if (op.type === "snapshot") this.#snapshot = op.snapshot;
@@ -252,10 +251,10 @@ export class SimDisk {
         const log = this.logs.get(op.key);
         if (!log) continue;
         applyLogOp(log, op);
-        if (removesData(op)) sizes.push({ key: op.key, ticket: writeBatch.ticket, ...storedLogSize(log) });
+        if (removesData(op)) resized.push(log);
       }
     }
-    return sizes;
+    return resized;
   }
 
   #create(descriptor: LogDescriptor): void {
@@ -274,7 +273,7 @@ interface SessionPorts {
   readonly faults: () => DiskFaults;
   readonly nearlyFull: () => boolean;
   readonly hangsUntilMs: () => number;
-  readonly apply: (writeBatch: WriteBatch) => SizeReport[];
+  readonly apply: (writeBatch: WriteBatch) => StoredLog[];
   readonly acknowledgeLoss: (kind: LossKind) => void;
   readonly log: (key: LogKey) => StoredLog | undefined;
   readonly setAside: Map<LogKey, StoredLog>;
@@ -422,11 +421,14 @@ class Session implements LogDisk {
       this.#isCommitting = false;
       if (fails) return this.#fail();
       const done = this.queue.splice(0, group);
-      const sizes = done.flatMap((writeBatch) => this.#ports.apply(writeBatch));
+      const resized = done.flatMap((writeBatch) => this.#ports.apply(writeBatch));
       const last = done.at(-1);
       if (this.queue.length > 0) this.#commit();
       const span = { beganMs, endedMs: time.nowMs };
-      if (last) this.#report({ type: "committed", ticket: last.ticket, sizes, span });
+      if (!last) return;
+      // As on the real disk, sizes are those after the whole group. The store ignores sizes of earlier tickets.
+      const sizes = resized.map((log) => ({ key: log.descriptor.key, ticket: last.ticket, ...storedLogSize(log) }));
+      this.#report({ type: "committed", ticket: last.ticket, sizes, span });
     });
   }
 
