@@ -192,8 +192,10 @@ describe("the producers of a partition", () => {
       tables,
       nodeWith((_topic, _partition, limit) => reports.slice(0, limit)),
     );
-    for (let n = 0; n < 400; n++) rows.refresh("orders", n % 200, 3);
+    for (let n = 0; n < 200; n++) rows.refresh("orders", n, 3);
     expect(producersOf(tables)).toHaveLength(50 * 100 + 150 * 5);
+    for (let n = 0; n < 200; n++) rows.refresh("orders", n, 3);
+    expect(producersOf(tables)).toHaveLength(5000);
     rows.sweep(() => false);
     rows.refresh("payments", 0, 3);
     expect(producersOf(tables)).toHaveLength(100);
