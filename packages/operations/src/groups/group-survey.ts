@@ -34,7 +34,16 @@ interface SurveyedGroup<Result> {
   readonly includedCount: number;
 }
 
-/** Limits are applied in the order of group names, so that successive surveys cover the same groups. */
+/**
+ * Groups with members come first, so that abandoned ones cannot use up the limits. Otherwise the order is by name, so
+ * that successive surveys cover the same groups.
+ */
+export function surveyOrder(groups: readonly Pick<ListedGroup, "group" | "state">[]): string[] {
+  const namesOf = (rows: typeof groups) => rows.map(({ group }) => group).toSorted();
+  // Two brokers can list a group while its coordinator moves.
+  return [...new Set([...namesOf(groups.filter(({ state }) => state !== "Empty")), ...namesOf(groups)])];
+}
+
 export async function surveyGroups<Result extends { readonly partitions: readonly unknown[] }>(
   admin: Admin,
   { groupsMax, partitionsMax, withinMs, coordinator }: SurveyOptions,
@@ -44,8 +53,7 @@ export async function surveyGroups<Result extends { readonly partitions: readonl
   const listed = await admin.listGroups();
   const isWanted = (node: NodeId) => coordinator === null || node === coordinator;
   const wanted = listed.groups.filter((row) => isWanted(row.coordinator) && reader.includes(row));
-  // Two brokers can list a group while its coordinator moves.
-  const names = [...new Set(wanted.map(({ group }) => group))].toSorted();
+  const names = surveyOrder(wanted);
   const results = new Map<string, Result | "error" | null>();
   let partitionCount = 0;
   let started = 0;

@@ -12,7 +12,7 @@ export const LAG_SURVEY_LIMITS = { groupsMax: 1_000, partitionsMax: 10_000, with
 const CONSUMER_PROTOCOLS: ReadonlySet<string> = new Set(["consumer", "streams", ""]);
 
 export interface LagSurvey extends Survey {
-  /** Ordered by group, topic and partition. */
+  /** In `surveyOrder`, and then by topic and partition. */
   readonly partitions: readonly (PartitionLag & { readonly group: string })[];
 }
 
