@@ -165,7 +165,7 @@ test("B18 min.compaction.lag.ms defers compaction, max.compaction.lag.ms forces 
   expect(cleanedTo()).toEqual([2, 2, 2]);
   alter(2, "t", "max.compaction.lag.ms", "100");
   cluster.pass(10_000);
-  expect(cleanedTo()).toEqual([3, 3, 3]);
+  expect(cleanedTo()).toEqual([4, 4, 4]);
 });
 
 test("B18 log.cleaner.threads=0 stops compaction, and a positive value resumes it", () => {

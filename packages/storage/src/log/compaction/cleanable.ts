@@ -36,7 +36,10 @@ export interface Cleanable {
 /** Returns null if nothing can be compacted, because all dirty data is in the active segment or too recent. */
 export function cleanableOf(state: CleanableState, rules: CleanableRules): Cleanable | null {
   const { segments, nowMs } = state;
-  const closed = segments.slice(0, -1);
+  const isOverdue = ({ firstTimestampMs }: VirtualSegment) =>
+    firstTimestampMs > 0 && firstTimestampMs < nowMs - rules.maxLagMs;
+  // Only a write rolls a segment, but the deadline for deleting a value also holds in an idle topic.
+  const closed = segments.slice(-1).some(isOverdue) ? segments : segments.slice(0, -1);
   const firstRecent =
     rules.minLagMs > 0 ? closed.findIndex((it) => it.largestTimestampMs > nowMs - rules.minLagMs) : -1;
   const cleanable = firstRecent === -1 ? closed : closed.slice(0, firstRecent);
@@ -44,9 +47,9 @@ export function cleanableOf(state: CleanableState, rules: CleanableRules): Clean
   if (!last) return null;
   const bytes = sum(cleanable);
   const ratio = bytes / (cleanBytesOf(state) + bytes);
-  const hasWaited = closed.some((it) => it.firstTimestampMs > 0 && it.firstTimestampMs < nowMs - rules.maxLagMs);
+  const hasWaited = closed.some(isOverdue);
   // Use the next segment's base offset, so that any gap before it is included.
-  const upTo = segments[cleanable.length]!.baseOffset;
+  const upTo = segments[cleanable.length]?.baseOffset ?? last.endOffset;
   return { upTo, bytes, ratio, isDue: hasWaited || ratio > rules.minDirtyRatio };
 }
 

@@ -57,10 +57,15 @@ describe("L61 the cleanable range", () => {
   const rules = { minLagMs: 0, maxLagMs: Infinity, minDirtyRatio: 0.5 };
   const state = { segments, sizeBytes: 2400, nowMs: 10_000 };
 
-  test("is never the active segment", () => {
+  test("normally excludes the active segment", () => {
     expect(cleanableOf(state, rules)).toMatchObject({ upTo: 3, bytes: 1800, ratio: 1, isDue: true });
     expect(cleanableOf({ ...state, segments: segments.slice(0, 1) }, rules)).toBe(null);
     expect(cleanableOf({ ...state, segments: [] }, rules)).toBe(null);
+  });
+
+  test("includes the active segment of an idle log after max.compaction.lag.ms", () => {
+    expect(cleanableOf(state, { ...rules, maxLagMs: 500 })).toMatchObject({ upTo: 3 });
+    expect(cleanableOf(state, { ...rules, maxLagMs: 499 })).toMatchObject({ upTo: 4, isDue: true });
   });
 
   test("is older than min.compaction.lag.ms", () => {

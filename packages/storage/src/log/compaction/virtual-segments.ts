@@ -1,6 +1,6 @@
 /**
  * The segments into which Kafka would have rolled a partition. Vitrine stores many partitions in one file, so segments
- * are only computed: the active segment is never compacted, and compaction lags are measured per segment.
+ * are only computed: the active segment is normally not compacted, and compaction lags count per segment.
  */
 import type { Offset } from "@vitrine/core";
 
