@@ -25,7 +25,8 @@ test("PG1 F22 PB40 after a long absence, a leader has no deleted key, aborted re
   await replaced.commit();
   await topic.write("replaced", "new");
   await topic.age();
-  const problems = async () => (await cluster.fetch("/cluster/problems")).text();
+  const problems = async () =>
+    (await cluster.json<{ problems: { title: string }[] }>("/cluster/problems")).problems.map(({ title }) => title);
   await expect.poll(problems).toContain("Broker 3 holds back compaction");
 
   await cluster.control("/brokers/3/restart");

@@ -205,7 +205,7 @@ function forgottenProducersFinding(id: number, count: number): Finding {
     title: `Retries may be written twice on broker ${id}`,
     evidence: [
       `It forgot ${amount(count, "producer id")} early. Each Idempotency-Key and idempotent producer has an id`,
-      "This clears when it has forgotten none for producer.id.expiration.ms",
+      "A higher limit does not bring them back. This clears when it has forgotten none for producer.id.expiration.ms",
     ],
     nextStep:
       "Raise the cluster setting vitrine.producer.ids.max, or lower producer.id.expiration.ms. If the broker's log " +
@@ -306,6 +306,7 @@ function* topicFindings(
   };
 }
 
+/** It is not folded into the broker's failure, whose advice does not cover a broker that stays away. */
 function compactionFinding(id: number, topics: readonly string[]): Finding {
   return {
     kind: "compaction-held",
@@ -321,7 +322,6 @@ function compactionFinding(id: number, topics: readonly string[]): Finding {
       "upgraded, that its log cleaner is enabled and that it has free disk space.",
     audience: (viewer) => viewer.seesCluster || topics.some((topic) => viewer.canSee("topic", topic)),
     pendingMs: SUSTAINED_MS,
-    causes: faultsOf(id),
   };
 }
 
