@@ -15,6 +15,9 @@ const AGED_EVERY_BYTES = 512 * MEBIBYTE;
 const PRESSURE_BYTES = 72 * MEBIBYTE;
 /** Under light load, the byte thresholds take an hour to reach, so collections are also scheduled by time. */
 export const COLLECTION_INTERVAL_MS = 30_000;
+/** A thread that has worked for less than this share of an interval has little garbage, and skips some collections. */
+const ACTIVE_SHARE_MIN = 0.01;
+const IDLE_INTERVALS_MAX = 10;
 /** The broker thread's heap can be large, so less memory than this does not justify a major collection there. */
 const LONG_LIVED_MIN_BYTES = 8 * MEBIBYTE;
 
@@ -24,7 +27,14 @@ const LONG_LIVED_MIN_BYTES = 8 * MEBIBYTE;
  * retains that whole slab.
  */
 export function collectPeriodically(intervalMs = COLLECTION_INTERVAL_MS): void {
-  setInterval(collectAll, intervalMs).unref();
+  let collectedAt = performance.eventLoopUtilization();
+  let intervals = 0;
+  setInterval(() => {
+    const { active: activeMs } = performance.eventLoopUtilization(collectedAt);
+    if (++intervals < IDLE_INTERVALS_MAX && activeMs < intervalMs * ACTIVE_SHARE_MIN) return;
+    collectedAt = performance.eventLoopUtilization();
+    intervals = collectAll();
+  }, intervalMs).unref();
 }
 
 /** The same schedule for a thread that never returns to its event loop, and therefore runs no timers. */
