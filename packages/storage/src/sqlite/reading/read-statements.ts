@@ -63,6 +63,8 @@ export function prepareReads(db: Database): ReadFile {
     `SELECT ${meta}, ${columns} FROM batches AS i LEFT JOIN batches AS t NOT INDEXED USING (id, partition_id, ${meta})
      WHERE partition_id = +? AND base_offset >= +? AND last_offset >= +? AND base_offset < +? ORDER BY base_offset`;
   const hasAborted = db.prepare("SELECT 1 FROM sqlite_schema WHERE 'aborted_transactions' IN (name, tbl_name)").get();
+  // An old log has more files than stay open, and preparing every statement would cost more than a plain read.
+  const lazy: { -readonly [Name in keyof ReadFile]?: ReadFile[Name] } = {};
   return {
     db,
     begin: db.prepare("BEGIN"),
@@ -71,26 +73,44 @@ export function prepareReads(db: Database): ReadFile {
       "SELECT base_offset FROM batches WHERE partition_id = +? AND base_offset <= +? ORDER BY base_offset DESC LIMIT 1",
     ),
     batches: db.prepare(checked("t.leader_epoch, t.bytes")),
-    entries: db.prepare(checked("t.leader_epoch")),
-    byTimestamp: db.prepare(
-      `SELECT ${meta} FROM batches ${where} AND max_timestamp_ms >= +? ORDER BY base_offset LIMIT 1`,
-    ),
-    firstEntry: db.prepare(`SELECT ${meta} FROM batches ${where} ORDER BY base_offset LIMIT 1`),
-    lastEntry: db.prepare(`SELECT ${meta} FROM batches ${where} ORDER BY base_offset DESC LIMIT 1`),
-    firstUnexpired: db.prepare(
-      `SELECT ${meta} FROM batches ${where}
+    get entries() {
+      return (lazy.entries ??= db.prepare(checked("t.leader_epoch")));
+    },
+    get byTimestamp() {
+      return (lazy.byTimestamp ??= db.prepare(
+        `SELECT ${meta} FROM batches ${where} AND max_timestamp_ms >= +? ORDER BY base_offset LIMIT 1`,
+      ));
+    },
+    get firstEntry() {
+      return (lazy.firstEntry ??= db.prepare(`SELECT ${meta} FROM batches ${where} ORDER BY base_offset LIMIT 1`));
+    },
+    get lastEntry() {
+      return (lazy.lastEntry ??= db.prepare(`SELECT ${meta} FROM batches ${where} ORDER BY base_offset DESC LIMIT 1`));
+    },
+    get firstUnexpired() {
+      return (lazy.firstUnexpired ??= db.prepare(
+        `SELECT ${meta} FROM batches ${where}
        AND (max_timestamp_ms >= +? OR max_timestamp_ms = ${NO_TIME_MS} OR max_timestamp_ms <= +?) ORDER BY base_offset LIMIT 1`,
-    ),
-    sizesBackwards: db.prepare(`SELECT base_offset, size_bytes FROM batches ${where} ORDER BY base_offset DESC`),
-    totals: db.prepare(
-      `SELECT total(size_bytes) AS bytes, total(last_offset >= +? AND last_offset < +?) AS "between" FROM batches ${where}`,
-    ),
-    coveredOffsets: db
-      .prepare<[number, ...RangeParameters], number>(
-        `SELECT total(last_offset + 1 - max(base_offset, ?)) FROM batches
+      ));
+    },
+    get sizesBackwards() {
+      return (lazy.sizesBackwards ??= db.prepare(
+        `SELECT base_offset, size_bytes FROM batches ${where} ORDER BY base_offset DESC`,
+      ));
+    },
+    get totals() {
+      return (lazy.totals ??= db.prepare(
+        `SELECT total(size_bytes) AS bytes, total(last_offset >= +? AND last_offset < +?) AS "between" FROM batches ${where}`,
+      ));
+    },
+    get coveredOffsets() {
+      return (lazy.coveredOffsets ??= db
+        .prepare<[number, ...RangeParameters], number>(
+          `SELECT total(last_offset + 1 - max(base_offset, ?)) FROM batches
          WHERE partition_id = +? AND base_offset >= +? AND last_offset >= +? AND base_offset < +?`,
-      )
-      .pluck(),
+        )
+        .pluck());
+    },
     get hasCorrectTimestamps() {
       return timesVersionOf(db) >= TIMES_VERSION;
     },
