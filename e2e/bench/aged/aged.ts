@@ -112,6 +112,10 @@ async function measure(dataDirs: readonly string[], run: Run): Promise<CpuSecond
     dataDirs.map((dataDir) => dataFilesOf(dataDir).length),
   );
   report("idle memory MiB", clusters.map(memoryMib), MEMORY_GOAL);
+  report(
+    "the broker's part of it MiB",
+    clusters.map(({ ready }) => residentBytes(ready.brokers[0]!.pid) / 2 ** 20),
+  );
 
   await measureWrites(clusters, run);
 
@@ -166,7 +170,7 @@ function methodOf({ rounds }: Run): string {
     `One broker on each of three directories. All have the same ${PARTITIONS.toLocaleString("en-US")} partitions, and ` +
     "the new one has no history. In the others, each sealed data file holds one batch of every partition, each with " +
     "its own `Idempotency-Key`, so there are about as many segments as keys. These files are far smaller " +
-    "than full ones, so the broker may empty a few; the table counts the rest. They are in the page cache. " +
+    "than full ones, so the broker may empty a few; the table counts the rest. " +
     `The directories alternate for ${rounds} rounds. Start: the median, ` +
     "after a clean shutdown. Writes: sequential HTTP requests, one per partition and round. File change: one client " +
     "fills the active file, and the figure is another client's longest write within " +

@@ -15,7 +15,7 @@ const FILL_BYTES_MAX = 512 * 1024 * 1024;
 export const AROUND_FILE_CHANGE_MS = 1_000;
 const IDLE_DELAY_MS = 10_000;
 /** The first of two such periods includes the first retention check, 30 s after the start. */
-const IDLE_PERIOD_MS = 30_000;
+const IDLE_PERIOD_MS = 60_000;
 export const IDLE_MS = 2 * IDLE_PERIOD_MS;
 const RETENTION_CHECK_INTERVAL_MS = 300_000;
 
