@@ -1,7 +1,8 @@
 /**
  * Every later version must open a directory of the first release without loss. `format-1.json` is such a
  * directory, written by that release: it maps each file name to its gzipped contents in base64. `format-2.json` is
- * the same for the first release with staging, and `format-3.json` for the first with checksums.
+ * the same for the first release with staging, `format-3.json` for the first with checksums, and
+ * `format-4.json` for the first with blocks.
  */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -13,6 +14,7 @@ import { execute } from "../../test/sqlite/damaged-directory.ts";
 import { descriptor, openInFreshDir, type TestStore } from "../../test/sqlite/open-store.ts";
 import { upgradeDirectoryFormat } from "./recovery/directory-identity.ts";
 import { batchOf } from "./writing/batch-header.ts";
+import { makeBatch } from "../../test/sqlite/batches.ts";
 
 let dir: string;
 const open = openInFreshDir((fresh) => (dir = fresh));
@@ -146,4 +148,15 @@ test("a killed node's directory of format 3 opens without loss, and every kind o
     aborted: [{ producerId: 9, firstOffset: 0 }],
   });
   expect(store.logger).toEqual([]);
+});
+
+test("a directory of format 4 opens with its packed segments, producers and epochs", async () => {
+  unpackDirectory("format-4.json");
+  const store = await open({ hasPeers: false });
+  const { producers, epochs, purgedTo } = store.store.logs.get(descriptor().key)!;
+  const offsets = [...Array(18).keys()];
+  expect(await store.offsets(descriptor())).toEqual(offsets);
+  const retries = offsets.map((n) => makeBatch({ baseOffset: 18, producerId: 2 ** 52 + n * 2 ** 33 }).meta);
+  expect(retries.map((meta) => producers.check(meta))).toMatchObject(offsets.map((baseOffset) => ({ baseOffset })));
+  expect([epochs.entries.map(({ epoch }) => epoch), purgedTo, store.logger]).toEqual([offsets, 4, []]);
 });
