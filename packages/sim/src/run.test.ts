@@ -43,6 +43,7 @@ test.each([
   [1098, "returning-disk", "L55 a leader that copied a compacted log knows where its epochs end"],
   [1334, "new-disk", "a second disk is not lost before the first broker has registered again"],
   [1538, "months", "the disk reports a log's size after a group commit in which an earlier write moved its start"],
+  [1804, "months", "a follower shows a batch that its leader committed and deleted in one turn"],
   [4282, "hangs", "healing ends a disk's hang"],
   [7137, "returning-disk", "L111 a range that was repaired from a less compacted copy is compacted again"],
   [7603, "returning-disk", "L111 the same, and the repaired directory is rolled back"],

@@ -19,6 +19,7 @@ export class Ledger {
   readonly entries: Entry[] = [];
   readonly #atBase = new Map<number, Entry>();
   readonly #compacts: boolean;
+  readonly #unseen: { readonly from: number; readonly upTo: number }[] = [];
 
   /** If `compacts` is set, a replica's batch may lack records, but no record may differ. */
   constructor(name: string, compacts = false) {
@@ -29,6 +30,11 @@ export class Ledger {
   /** The true high watermark: the highest that any replica ever showed. Exclusive. */
   get end(): number {
     return this.entries.at(-1)?.end ?? 0;
+  }
+
+  /** A replica can commit and delete batches in one turn. Another replica then shows them after later ones. */
+  noteLogStart(offset: number): void {
+    if (offset > this.end) this.#unseen.push({ from: this.end, upTo: offset });
   }
 
   /** Records or verifies a batch that is below some replica's high watermark. Returns whether it is new. */
@@ -44,17 +50,19 @@ export class Ledger {
       );
       return false;
     }
+    const at = this.entries.findLastIndex((other) => other.baseOffset <= lastOffset) + 1;
+    const before = this.entries[at - 1];
+    const wasUnseen = this.#unseen.some(({ from, upTo }) => baseOffset >= from && lastOffset < upTo);
     invariant(
-      baseOffset >= this.end,
+      baseOffset >= (wasUnseen ? (before?.end ?? 0) : this.end),
       `S25 ${where} shows ${this.name}:${baseOffset} as committed, but a different batch was committed there`,
     );
-    const before = this.entries.at(-1);
     invariant(
       !before || leaderEpoch >= before.epoch,
       `S33 ${where}: the epoch decreases from ${before?.epoch} to ${leaderEpoch} at ${this.name}:${baseOffset}`,
     );
     const entry: Entry = { baseOffset, end: lastOffset + 1, epoch: leaderEpoch, crc, bytes: batch.bytes };
-    this.entries.push(entry);
+    this.entries.splice(at, 0, entry);
     this.#atBase.set(baseOffset, entry);
     return true;
   }

@@ -45,6 +45,7 @@ export class PartitionRules {
     const watch = this.#watch(node, key);
     if (log.highWatermark <= watch.comparedTo) return;
     const ledger = this.#world.ledger(key);
+    ledger.noteLogStart(log.logStartOffset);
     const from = Math.max(watch.comparedTo, log.logStartOffset);
     const batches = batchesOf({ store: node.store!, disk: node.options.disk }, key, from, log.highWatermark);
     let grew = false;
