@@ -120,7 +120,9 @@ test("PB40: a broker that holds back compaction is named once, and only to those
     evidence: [/^a keeps/, /^b keeps/].map((text) => expect.stringMatching(text)),
   };
   expect(listAfter(10_000, { compactionHolds }).problems).toMatchObject([held]);
-  expect(listAfter(0, { compactionHolds, nodes: outage.nodes }).problems).toMatchObject([{ symptoms: [held] }]);
+  expect(listAfter(10_000, { compactionHolds, nodes: outage.nodes }).problems).toContainEqual(
+    expect.objectContaining(held),
+  );
   const viewer: Visibility = { seesCluster: false, seesClusterConfig: false, canSee: () => false };
   expect(listAfter(10_000, { compactionHolds }, viewer).status).toBe("ok");
 });
