@@ -48,7 +48,7 @@ const orders = (partition: number) =>
     [["round", String(Math.floor(at / 2))]],
   ]);
 
-test.concurrent.each(ENDINGS)("records, configs and group offsets of 2026-11-26, %s", (ending) =>
+test.each(ENDINGS)("records, configs and group offsets of 2026-11-26, %s", (ending) =>
   withStoredCluster(`2026-11-26-${ending}`, "2026-11-27T00:00:00Z", async (cluster) => {
     expect(await read(cluster, "orders", 0, 2)).toEqual(orders(0).slice(2));
     expect(await read(cluster, "orders", 1)).toEqual(orders(1));
@@ -77,12 +77,13 @@ test.concurrent.each(ENDINGS)("records, configs and group offsets of 2026-11-26,
 const USER_ID = { name: "id", type: "long" };
 const userSchema = (fields: readonly unknown[]) => JSON.stringify({ type: "record", name: "User", fields });
 
-test.concurrent.each(ENDINGS)("transactions, schemas and connector offsets of 2026-12-25, %s", (ending) =>
+test.each(ENDINGS)("transactions, schemas and connector offsets of 2026-12-25, %s", (ending) =>
   withStoredCluster(`2026-12-25-${ending}`, "2026-12-25T18:29:00Z", async (cluster) => {
-    const values = async (topic: string, isolation: string) =>
-      (await cluster.json<Records>(`/topics/${topic}/records?isolation=${isolation}`)).records.map(
-        ({ value }) => value,
-      );
+    const values = async (topic: string, isolation: string) => {
+      const body = await cluster.json<Records>(`/topics/${topic}/records?isolation=${isolation}`);
+      expect(body, JSON.stringify(body)).toHaveProperty("records");
+      return body.records.map(({ value }) => value);
+    };
     expect(await values("payments", "uncommitted")).toEqual(["committed", "aborted", "open"]);
     expect(await values("payments", "committed")).toEqual(["committed"]);
     expect(await cluster.json("/groups/ledger/offsets")).toMatchObject({ offsets: { payments: { 0: 1 } } });
