@@ -34,8 +34,8 @@ export type TableChanges = { readonly rows: readonly Row[]; readonly gone: reado
  */
 interface Entry {
   readonly key: string;
-  /** Null for a tombstone. */
-  row: Row | null;
+  /** Null for a tombstone, and JSON in `PACKED_TABLES`. */
+  row: Row | string | null;
   version: number;
   older: Entry | null;
   newer: Entry | null;
@@ -54,6 +54,10 @@ interface Table {
 
 /** The tombstone limit per table. Beyond it, the oldest are evicted. */
 const TOMBSTONES_MAX = 10_000;
+/** They have rows for every group, which are rarely read twice. As JSON, these take a third of the memory. */
+const PACKED_TABLES: ReadonlySet<TableName> = new Set(["coordinated", "commits"]);
+
+const unpacked = (row: Row | string): Row => (typeof row === "string" ? (JSON.parse(row) as Row) : row);
 
 /**
  * Keyed rows that are updated in place and share one version counter, which every actual change increments. Writers may
@@ -81,7 +85,8 @@ export class LiveTables {
   }
 
   /** Inserts or replaces a row, and returns whether it changed. The caller must not mutate the row afterwards. */
-  set(table: TableName, key: string, row: Row): boolean {
+  set(table: TableName, key: string, cells: Row): boolean {
+    const row = PACKED_TABLES.has(table) ? JSON.stringify(cells) : cells;
     const stored = this.#table(table);
     const entry = stored.entries.get(key);
     if (entry === undefined) {
@@ -91,7 +96,7 @@ export class LiveTables {
       this.#append(stored, created);
       return true;
     }
-    if (entry.row !== null && sameRow(entry.row, row)) return false;
+    if (typeof entry.row === "string" ? entry.row === row : entry.row !== null && sameRow(entry.row, cells)) return false;
     if (entry.row === null) {
       stored.tombstones--;
       stored.size++;
@@ -124,7 +129,8 @@ export class LiveTables {
   }
 
   get(table: TableName, key: string): Row | undefined {
-    return this.#tables.get(table)?.entries.get(key)?.row ?? undefined;
+    const row = this.#tables.get(table)?.entries.get(key)?.row;
+    return row ? unpacked(row) : undefined;
   }
 
   size(table: TableName): number {
@@ -140,14 +146,15 @@ export class LiveTables {
   /** Iterates over live rows, least recently changed first. The table must not be modified during iteration. */
   *rows(table: TableName): IterableIterator<Row> {
     for (let entry = this.#tables.get(table)?.oldest ?? null; entry !== null; entry = entry.newer) {
-      if (entry.row !== null) yield entry.row;
+      if (entry.row !== null) yield unpacked(entry.row);
     }
   }
 
   snapshot(table: TableName, filter?: (row: Row, key: string) => boolean): Row[] {
     const rows: Row[] = [];
     for (let entry = this.#tables.get(table)?.oldest ?? null; entry !== null; entry = entry.newer) {
-      if (entry.row !== null && (filter === undefined || filter(entry.row, entry.key))) rows.push(entry.row);
+      const row = entry.row === null ? null : unpacked(entry.row);
+      if (row !== null && (filter === undefined || filter(row, entry.key))) rows.push(row);
     }
     return rows;
   }
@@ -164,9 +171,10 @@ export class LiveTables {
     const rows: Row[] = [];
     const gone: string[] = [];
     for (let entry = stored.newest; entry !== null && entry.version > version; entry = entry.older) {
-      if (entry.row === null) {
+      const row = entry.row === null ? null : unpacked(entry.row);
+      if (row === null) {
         if (filter === undefined || filter.gone(entry.key)) gone.push(entry.key);
-      } else if (filter === undefined || filter.row(entry.row, entry.key)) rows.push(entry.row);
+      } else if (filter === undefined || filter.row(row, entry.key)) rows.push(row);
     }
     rows.reverse();
     return { rows, gone: gone.reverse() };

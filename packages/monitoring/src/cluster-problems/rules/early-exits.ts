@@ -31,6 +31,7 @@ const EARLY_MS = 15_000;
 const NOTICE_MS = 3_000;
 const DEFAULT_SESSION_TIMEOUT_MS = 45_000;
 const DEFAULT_REBALANCE_TIMEOUT_MS = 300_000;
+const NO_TOPICS: readonly string[] = [];
 
 export class EarlyExits {
   /** The number that the last update found. */
@@ -39,14 +40,14 @@ export class EarlyExits {
   series: { readonly sinceMs: number; count: number; lastMs: number; longestMs: number; isTimeout: boolean } | null =
     null;
   /** The last known subscription. */
-  topics: readonly string[] = [];
+  topics = NO_TOPICS;
+  generation: number | null = null;
   #tenures = new SmallMap<string, Tenure>();
-  #generation: number | null = null;
 
   update({ generation, members, topics }: Membership, hasAdvanced: boolean, nowMs: number): void {
     const before = this.#tenures;
     // A group that is first seen in its first generation has usually just been created.
-    const startMs = this.#generation === null && generation !== 1 ? -Infinity : nowMs;
+    const startMs = this.generation === null && generation !== 1 ? -Infinity : nowMs;
     this.#tenures = new SmallMap(
       members.map((member) => {
         const assignedMs = before.get(member.id)?.assignedMs ?? (member.isAssigned ? startMs : null);
@@ -57,8 +58,8 @@ export class EarlyExits {
     const exited = before.values().find((one) => !this.#tenures.has(one.member.id) && isEarly(one, nowMs));
     // A member that comes and goes between two updates leaves only two generations behind.
     const isEmpty = before.size === 0 && members.length === 0;
-    const unseen = isEmpty ? Math.max(0, Math.floor((generation - (this.#generation ?? generation)) / 2)) : 0;
-    this.#generation = generation;
+    const unseen = isEmpty ? Math.max(0, Math.floor((generation - (this.generation ?? generation)) / 2)) : 0;
+    this.generation = generation;
     // Members that leave together are one deployment.
     this.added = exited ? 1 : unseen;
     if (hasAdvanced || this.#hasEnded(nowMs)) this.series = null;

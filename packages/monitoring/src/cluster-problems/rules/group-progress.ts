@@ -23,6 +23,19 @@ interface Loss {
   seenMs: number;
 }
 
+/** All that a settled group has besides its saved state, if this process has never seen it in use. */
+export interface PackedProgress {
+  /** The same objects, because a read in flight sets their next records. */
+  readonly waits: readonly Wait[];
+  readonly createdMs: number;
+  readonly updatedMs: number;
+  readonly rebalanceSeenMs: number;
+  readonly commitMs: number | undefined;
+  readonly offsetsSum: number;
+  readonly generation: number | null;
+  readonly topics: readonly string[];
+}
+
 /** A group that was active for less time is a one-off consumer. */
 const ESTABLISHED_MS = 5_000;
 /** A consumer with a backlog has not read this many times its last commit's records since then. */
@@ -63,9 +76,12 @@ export class GroupProgress {
   #isBatchJob = false;
   /** The waits from before a restart whose partitions have not been reported since, by `waitKey`. */
   readonly #restored = new SmallMap<string, SavedWait>();
+  readonly #createdMs: number;
+  #wasInUse = false;
 
   constructor(saved: SavedGroup = {}, nowMs: number) {
     const { ran, isBatchJob = false, losses = [], waits = [] } = saved;
+    this.#createdMs = nowMs;
     // The time without a monitor does not count against the group.
     if (ran) this.#active = { firstMs: nowMs - ESTABLISHED_MS, lastMs: nowMs };
     if (ran === "members") this.#memberSeenMs = nowMs - SUSTAINED_MS;
@@ -73,6 +89,35 @@ export class GroupProgress {
     this.readers = new TopicReaders(saved, nowMs);
     for (const { topicId, ...loss } of losses) this.losses.set(topicId, loss);
     for (const wait of waits) this.#restored.set(waitKey(wait.topicId, wait.partition), wait);
+  }
+
+  static unpack(packed: PackedProgress, saved: SavedGroup | undefined): GroupProgress {
+    const progress = new GroupProgress({ ...saved, waits: [] }, packed.createdMs);
+    for (const wait of packed.waits) progress.#addWait(wait);
+    if (packed.commitMs !== undefined) progress.#commitsMs.set(null, packed.commitMs);
+    progress.#last = { members: 0, isRebalancing: false, isReported: true };
+    progress.#rebalanceSeenMs = packed.rebalanceSeenMs;
+    progress.#offsetsSum = packed.offsetsSum;
+    progress.readers.updatedMs = packed.updatedMs;
+    progress.exits.generation = packed.generation;
+    progress.exits.topics = packed.topics;
+    return progress;
+  }
+
+  /** A smaller form of a settled group. Null if that would lose what it has learned. */
+  pack(): PackedProgress | null {
+    if (this.#wasInUse || this.losses.size > 0) return null;
+    return {
+      // The copy has no spare capacity.
+      waits: this.waits().toArray().slice(),
+      createdMs: this.#createdMs,
+      updatedMs: this.readers.updatedMs,
+      rebalanceSeenMs: this.#rebalanceSeenMs,
+      commitMs: this.#commitsMs.get(null),
+      offsetsSum: this.#offsetsSum,
+      generation: this.exits.generation,
+      topics: this.exits.topics,
+    };
   }
 
   saved(): SavedGroup {
@@ -95,17 +140,16 @@ export class GroupProgress {
 
   update({ positions, ...group }: GroupFacts): void {
     const { atMs } = group;
-    const waits = new SmallMap<string, SmallMap<number, Wait>>();
     this.#hasAdvanced = false;
     this.#noteReaders(group, positions);
+    const before = this.#waits;
+    this.#waits = new SmallMap();
     for (const at of positions) {
       if (this.readers.isDropped(at.topic.name)) continue;
-      const { topicId } = at.topic;
-      const wait = this.#follow(this.#waits.get(topicId)?.get(at.partition), at, atMs);
+      const wait = this.#follow(before.get(at.topic.topicId)?.get(at.partition), at, atMs);
       if (this.#restored.size > 0) this.#restore(wait, at, group.members);
-      if (wait) waits.set(topicId, (waits.get(topicId) ?? new SmallMap<number, Wait>()).set(at.partition, wait));
+      if (wait) this.#addWait(wait);
     }
-    this.#waits = waits;
     if (!group.isIncomplete) this.#restored.clear();
     for (const [topicId, { seenMs }] of group.isIncomplete ? [] : this.losses) {
       const ofTopic = positions.filter(({ topic }) => topic.topicId === topicId);
@@ -214,6 +258,11 @@ export class GroupProgress {
     this.#isBatchJob = true;
   }
 
+  #addWait(wait: Wait): void {
+    const { topicId } = wait.at.topic;
+    this.#waits.set(topicId, (this.#waits.get(topicId) ?? new SmallMap<number, Wait>()).set(wait.at.partition, wait));
+  }
+
   /** A subscriber that returns gets a fresh start, like the members of a group that was empty. */
   #noteReaders(group: Omit<GroupFacts, "positions">, positions: readonly Position[]): void {
     const isOverdue = ({ at }: Wait) =>
@@ -279,6 +328,7 @@ export class GroupProgress {
   #noteActivity(group: Omit<GroupFacts, "positions">, hasCommitted: boolean): void {
     const { atMs, members } = group;
     const last = this.#last ?? group;
+    this.#wasInUse ||= hasCommitted || members > 0 || this.#hasAdvanced || this.exits.added > 0;
     if (hasCommitted || members > 0) (this.#active ??= { firstMs: atMs, lastMs: atMs }).lastMs = atMs;
     const hasReturned = members > 0 && last.members === 0;
     if (hasReturned) for (const wait of this.waits()) wait.starts++;

@@ -14,7 +14,7 @@ import {
 } from "./finding.ts";
 import type { GroupFacts, Position } from "./group-facts.ts";
 import { type Context, type GroupOwner, nextRecord, onTopic, progressOf, type Subject } from "./group-finding.ts";
-import { GroupProgress } from "./group-progress.ts";
+import { GroupProgress, type PackedProgress } from "./group-progress.ts";
 import { type Growth, LagGrowth } from "./lag-growth.ts";
 import { expiring, losses } from "./retention-findings.ts";
 import { type SavedGroup, type SavedState, Unclaimed } from "./saved-state.ts";
@@ -38,7 +38,7 @@ interface GroupState {
 export class GroupRules {
   readonly #groups = new Map<string, GroupState>();
   /** Groups that `findings` need not be given, and whose last findings it repeats (PB37). */
-  readonly #dormant = new Map<string, GroupProgress>();
+  readonly #dormant = new Map<string, GroupProgress | PackedProgress>();
   readonly #dormantFindings = new Map<string, readonly Finding[]>();
   /** In a stable order, so that a visit to a dormant group does not change the state file. */
   readonly #saved = new Map<string, SavedGroup>();
@@ -79,21 +79,24 @@ export class GroupRules {
   /** Makes a group dormant after `findings`, unless it is in use or a finding is imminent. Returns whether it did. */
   suspend(id: string): boolean {
     const state = this.#groups.get(id);
-    // The rules ignore this group.
+    // It is dormant already, or the rules ignore it.
     if (state === undefined) return true;
     const { progress, findings, seenMs } = state;
     if (!progress.isSettled(seenMs) || findings.some(({ kind }) => kind === "group-falling-behind")) return false;
     this.#save(id, progress.saved());
     this.#groups.delete(id);
-    this.#dormant.set(id, progress);
+    this.#unchecked.delete(id);
+    // Dismissing a finding changes the object that it was made from.
+    this.#dormant.set(id, findings.length > 0 ? progress : (progress.pack() ?? progress));
     if (findings.length > 0) this.#dormantFindings.set(id, findings);
     return true;
   }
 
   /** Call when a group may have been deleted. Unless `findings` is then given it, it is forgotten. */
   wake(id: string, nowMs: number): void {
-    const progress = this.#dormant.get(id);
-    if (progress === undefined) return;
+    const dormant = this.#dormant.get(id);
+    if (dormant === undefined) return;
+    const progress = dormant instanceof GroupProgress ? dormant : GroupProgress.unpack(dormant, this.#saved.get(id));
     this.#dormant.delete(id);
     this.#dormantFindings.delete(id);
     this.#groups.set(id, { progress, growths: new SmallMap(), seenMs: nowMs, findings: [] });
@@ -102,15 +105,7 @@ export class GroupRules {
   /** The waits whose next record should be read, to learn whether it exists and how old it is. */
   *unread(nowMs: number): Generator<Wait> {
     for (const { progress } of this.#groups.values())
-      for (const wait of progress.waits()) {
-        const { at, next, sinceMs, backlogStep } = wait;
-        const from = Math.max(at.committed, at.logStart, next?.offset ?? 0);
-        // A read would skip deleted offsets that have not been counted yet.
-        if (hasUncountedLoss(wait)) continue;
-        const isKnown = next?.timestampMs !== undefined && next.offset >= at.logStart;
-        if (isKnown || from >= at.lastStable) continue;
-        if (nowMs - sinceMs >= SUSTAINED_MS * 0.6 || (backlogStep < Infinity && unreadShare(at) >= 0.5)) yield wait;
-      }
+      for (const wait of progress.waits()) if (needsRead(wait, nowMs)) yield wait;
   }
 
   *findings(
@@ -118,6 +113,7 @@ export class GroupRules {
     owners: ReadonlyMap<string, GroupOwner>,
     nowMs: number,
     transactions?: TransactionRules,
+    allowsDormant = false,
   ): Generator<Finding> {
     for (const group of groups) {
       const owner = owners.get(group.id);
@@ -133,6 +129,9 @@ export class GroupRules {
       const findings = [...findingsOf({ group, progress, subject, owner, transactions }, growthOf)];
       this.#groups.set(group.id, { progress, growths, seenMs: nowMs, findings });
       yield* findings;
+      // A start reports thousands of groups together, and the heap would grow to hold the full state of all.
+      if (allowsDormant && !owner && findings.length === 0 && !progress.waits().some((wait) => needsRead(wait, nowMs)))
+        this.suspend(group.id);
     }
     for (const findings of this.#dormantFindings.values()) yield* findings;
     for (const [id, { seenMs }] of this.#groups) {
@@ -149,6 +148,15 @@ export class GroupRules {
     else this.#saved.set(id, saved);
     this.#savedList = null;
   }
+}
+
+function needsRead(wait: Wait, nowMs: number): boolean {
+  const { at, next, sinceMs, backlogStep } = wait;
+  // A read would skip deleted offsets that have not been counted yet.
+  if (hasUncountedLoss(wait)) return false;
+  const isKnown = next?.timestampMs !== undefined && next.offset >= at.logStart;
+  if (isKnown || Math.max(at.committed, at.logStart, next?.offset ?? 0) >= at.lastStable) return false;
+  return nowMs - sinceMs >= SUSTAINED_MS * 0.6 || (backlogStep < Infinity && unreadShare(at) >= 0.5);
 }
 
 function* findingsOf(context: Context, growthOf: (topicId: string) => LagGrowth): Generator<Finding> {

@@ -37,7 +37,7 @@ const DROPPED: TopicState = { kind: "dropped", sinceMs: -Infinity };
 
 export class TopicReaders {
   #topics = new SmallMap<string, TopicState>();
-  #lastMs = Infinity;
+  updatedMs = Infinity;
 
   constructor({ leftOver = [], partlyRead = [], abandoned = [] }: SavedGroup, nowMs: number) {
     for (const topic of leftOver) this.#topics.set(topic, DROPPED);
@@ -84,7 +84,7 @@ export class TopicReaders {
         if (state) this.#topics.set(topic, state);
       }
     }
-    this.#lastMs = group.atMs;
+    this.updatedMs = group.atMs;
   }
 
   #updateEmpty(positions: GroupFacts["positions"]): void {
@@ -94,7 +94,7 @@ export class TopicReaders {
       else if (state.kind === "dropped" && state.sinceMs > -Infinity) this.#topics.delete(topic);
     // A consumer that commits without joining may take a topic up again.
     for (const { topic, commitMs } of positions)
-      if (commitMs > this.#lastMs && (this.isDropped(topic.name) || this.abandonment(topic.name)))
+      if (commitMs > this.updatedMs && (this.isDropped(topic.name) || this.abandonment(topic.name)))
         this.#topics.delete(topic.name);
   }
 }

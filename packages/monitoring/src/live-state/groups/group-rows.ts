@@ -398,7 +398,8 @@ export class GroupRows {
       commit_ts: commitMs,
       level: health.level,
       verdict: health.verdict,
-      verdict_text: health.text,
+      // A flat copy. The text was concatenated, and would retain each of its parts.
+      verdict_text: JSON.parse(JSON.stringify(health.text)) as string,
       drain_s: health.drainS,
     };
   }

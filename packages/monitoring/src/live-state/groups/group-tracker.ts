@@ -39,6 +39,8 @@ type ReportedMember = Omit<GroupMemberInfo, "target" | "revoking"> & Partial<Gro
 
 /** Groups beyond this limit are not shown. */
 const GROUPS_MAX = 20_000;
+/** Most groups of an old cluster are empty, and share this list. */
+const NONE: readonly never[] = [];
 
 /**
  * The cluster's groups as reported by their coordinators. If two coordinators report the same `__consumer_offsets`
@@ -142,10 +144,11 @@ export class GroupTracker {
   }
 
   #takeGroup(node: NodeId, row: Row): void {
-    const fields = coordinatedColumns.fields(row);
+    const fields = { ...coordinatedColumns.fields(row) };
     const known = this.#groups.get(fields.group);
     if (known !== undefined && known.fields.coordinator_epoch > fields.coordinator_epoch) return;
-    const members = (JSON.parse(fields.members) as ReportedMember[]).map(withDefaults);
+    if (fields.last_topics?.length === 0) fields.last_topics = NONE;
+    const members = fields.members === "[]" ? NONE : (JSON.parse(fields.members) as ReportedMember[]).map(withDefaults);
     if (known === undefined) {
       if (this.#groups.size >= GROUPS_MAX) return;
       this.#groups.set(fields.group, { id: fields.group, fields, members, node, commits: new SmallMap() });
