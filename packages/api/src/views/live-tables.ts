@@ -96,7 +96,8 @@ export class LiveTables {
       this.#append(stored, created);
       return true;
     }
-    if (typeof entry.row === "string" ? entry.row === row : entry.row !== null && sameRow(entry.row, cells)) return false;
+    if (typeof entry.row === "string" ? entry.row === row : entry.row !== null && sameRow(entry.row, cells))
+      return false;
     if (entry.row === null) {
       stored.tombstones--;
       stored.size++;

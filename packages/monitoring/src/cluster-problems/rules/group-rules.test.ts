@@ -1,4 +1,5 @@
 import type { ClusterProblem } from "@vitrine/api";
+import { randomBelow, seededRandom } from "@vitrine/core";
 import { expect, test } from "vitest";
 import { unreachableCluster } from "./broker-rules.ts";
 import type { Position } from "./group-facts.ts";
@@ -404,4 +405,22 @@ test.each([
   expect(scene.run(15)).toEqual([]);
   Object.assign(scene, { members: 0, leftOverTopics: [] });
   expect(scene.run(5)).toEqual(expected);
+});
+
+test("PB37: a group has the same problems whether or not it is packed between evaluations", () => {
+  const problemsOf = (seed: number, suspends: boolean) => {
+    const [scene, random] = [new Scene(), seededRandom(seed)];
+    scene.members = 0;
+    scene.topic.retentionMs = 40_000;
+    if (seed % 2 === 0) scene.rules.restore([[scene.id, { ran: "members" }]]);
+    return Array.from({ length: 80 }, () => {
+      const change = randomBelow(random, 60);
+      if (change === 0) scene.logStart = scene.log.length;
+      if (change === 1) scene.generation += 6;
+      scene.run(1, { produce: change > 50 ? 5 : 0, commitEveryS: change === 2 ? 1 : 0 });
+      if (suspends) scene.rules.suspend(scene.id);
+      return scene.problems;
+    });
+  };
+  for (let seed = 1; seed <= 20; seed++) expect(problemsOf(seed, true)).toEqual(problemsOf(seed, false));
 });
