@@ -84,11 +84,13 @@ test("B99 the history is bounded, and times before its start are unknown", () =>
   }
   const first = history.first!;
   expect(first.offset).toBeGreaterThan(0);
+  const omitted = { actions: [], deletedTopics: new Map() };
   for (const [offset, image] of images) {
     const then = history.atOffset(offset);
     if (offset < first.offset) expect(then).toBeNull();
-    else expect(sameCluster(then!.image, image)).toBe(true);
+    else expect(sameCluster({ ...then!.image, ...omitted }, { ...image, ...omitted })).toBe(true);
   }
+  expect(history.atOffset(first.offset)!.image).toMatchObject(omitted);
   expect(history.atTime(first.timestampMs - 1)).toBeNull();
   const two = history.steps(history.last!.offset, 2);
   expect(two.length).toBe(2);

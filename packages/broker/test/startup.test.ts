@@ -89,6 +89,19 @@ test("B101 a broker that loses the quorum after its start keeps serving", () => 
   expect(cluster.call(1, ApiKey.Metadata, ALL_TOPICS, 12)).toMatchObject({ topics: [{ name: "orders" }] });
 });
 
+test("B99 a gateway's log retains only its last record, and follows a new controller", () => {
+  const cluster = new SmallCluster();
+  cluster.addObserver(9);
+  const { broker, store } = cluster.nodes.get(9)!;
+  createTopic(cluster, "orders");
+  cluster.until(() => broker.image.topicsByName.has("orders"), "the topic");
+  const { epoch, offset } = broker.image;
+  cluster.kill(broker.quorumLeader.leaderId);
+  cluster.until(() => broker.image.epoch > epoch, "the next controller");
+  expect([...store.logs.values()].map((log) => log.logStartOffset)).toEqual([broker.history.last!.offset - 1]);
+  expect(broker.history.atOffset(offset)!.image.topicsByName.has("orders")).toBe(true);
+});
+
 test("B101 an observer has caught up only after the last of several fetches", () => {
   const cluster = new SmallCluster();
   // Two batches of 600 kB; one fetch returns 1 MiB.

@@ -49,7 +49,7 @@ function pastEngine({ image, controllerId, hasQuorum }: PastState, properties: R
     hasQuorum: () => hasQuorum !== false,
     metadataPosition: () => reader.metadataPosition(),
     onMetadata: () => () => {},
-    actions: () => image.actions,
+    actions: () => [],
     noteAction: () => {},
     clusterSetting: (name) => configOf(image, "broker", "").get(name) ?? null,
     quota: () => null,

@@ -72,7 +72,9 @@ export class MetadataHistory {
   /** Restarts the history at this image. Earlier spans are dropped, because the batches in between are unknown. */
   begin(image: MetadataImage, timestampMs: number): void {
     this.#gaps.skipped();
-    this.#spans = [{ begin: { image, offset: image.offset, timestampMs, controllerId: -1 }, steps: [], sizeBytes: 0 }];
+    this.#spans = [
+      { begin: retained({ image, offset: image.offset, timestampMs, controllerId: -1 }), steps: [], sizeBytes: 0 },
+    ];
   }
 
   /** Records an applied batch and the resulting image. */
@@ -100,7 +102,7 @@ export class MetadataHistory {
     if (this.#spans.length === this.#bounds.spansMax) this.#trimOldest(span);
     const isFull = span.sizeBytes >= this.#bounds.spanBytes || span.steps.length >= this.#bounds.spanSteps;
     if (!isFull || image.offset !== offset) return;
-    this.#spans.push({ begin: { image, offset, timestampMs, controllerId }, steps: [], sizeBytes: 0 });
+    this.#spans.push({ begin: retained({ image, offset, timestampMs, controllerId }), steps: [], sizeBytes: 0 });
     if (this.#spans.length > this.#bounds.spansMax) this.#spans.shift();
   }
 
@@ -172,7 +174,7 @@ export class MetadataHistory {
       return;
     // Large batches take too long to replay, and go with their span.
     if (oldest.steps.slice(0, count).reduce((sum, { bytes }) => sum + bytes.length, 0) > TRIM_BYTES_MAX) return;
-    oldest.begin = imageAt(oldest, count);
+    oldest.begin = retained(imageAt(oldest, count));
     oldest.steps.splice(0, count);
   }
 
@@ -191,6 +193,11 @@ export class MetadataHistory {
     const span = this.#spans.findLast(({ begin }) => isReached(begin)) ?? this.#spans[0]!;
     return imageAt(span, span.steps.findLastIndex(isReached) + 1);
   }
+}
+
+/** No view of the past shows these lists, and each span would have its own copy of nearly a megabyte. */
+function retained(past: PastImage): PastImage {
+  return { ...past, image: { ...past.image, actions: [], deletedTopics: new Map() } };
 }
 
 /** The image after the first `count` steps: their records are applied together, which copies the image once. */

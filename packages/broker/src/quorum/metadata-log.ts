@@ -193,6 +193,7 @@ export class MetadataLog {
 
   /** Returns a snapshot of the applied state if one is due, otherwise null. */
   takeSnapshot(): SnapshotFile | null {
+    if (this.#isGateway()) return null;
     const bytes = this.#bytesSinceSnapshot;
     const leastBytes = Math.min(this.#runtime.settings.metadataSnapshotBytes, SNAPSHOT_BYTES_MIN);
     if (bytes < leastBytes || bytes === this.#tooFewBytes || this.#loadedOffset !== this.#position) return null;
@@ -213,6 +214,12 @@ export class MetadataLog {
       { endOffset: this.#position, epoch: this.#epoch },
       this.#runtime.clock.wallMs(),
     );
+  }
+
+  /** Its log is in memory, and it neither serves that log nor restarts from it (B99). */
+  #isGateway(): boolean {
+    const { roles } = this.#runtime.config;
+    return !roles.broker && !roles.controller;
   }
 
   /** Limits the replay at start-up to a few times the image size, and to the configured maximum. */
@@ -289,6 +296,9 @@ export class MetadataLog {
     this.#image = image;
     this.#position = this.#loadedOffset;
     this.#unpublished = null;
+    // The last record stays, because each fetch names its epoch.
+    if (this.#isGateway() && this.#position > 0)
+      this.#runtime.store.logs.get(METADATA_LOG)?.setLogStartOffset(Offset(this.#position - 1));
     if (unpublished !== null) this.#onDelta(unpublished === "several" ? diffImages(before, image) : unpublished);
     this.#onAdvanced();
     for (const run of this.#waiting.splice(0)) run();
