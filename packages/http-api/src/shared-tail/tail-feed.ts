@@ -26,7 +26,7 @@ const FETCH_BYTES = 512 * 1024;
 const SWEEP_MS = 1_000;
 /** Long polls leave between their requests, so an unused partition stays for this many sweeps. */
 const LINGER_SWEEPS = 5;
-/** Records stay for one to two such periods, so that the buffer does not keep what compaction has removed. */
+/** Records stay for this many sweeps, so that the buffer does not keep what compaction has removed. */
 const EXPIRY_SWEEPS = 60;
 const PROGRESS_EVENTS_PER_SWEEP = 200;
 
@@ -49,8 +49,8 @@ export class TailFeed {
   readonly #demand = new Latch();
   readonly #advanced = new Latch();
   readonly #release: () => void;
-  /** For each partition, the last sweep that found it in use, and the offset below which records expire next. */
-  readonly #ages = new Map<number, { usedSweep: number; expiresBelow: number }>();
+  /** For each partition, the last sweep that found it in use, and its head offset at each recent sweep. */
+  readonly #ages = new Map<number, { usedSweep: number; readonly heads: number[] }>();
   #sweeps = 0;
   #readSweep = 0;
   #isAwaited = false;
@@ -99,7 +99,7 @@ export class TailFeed {
     const added = [...ends].filter(([partition]) => !buffers.has(partition));
     for (const [partition, { offset }] of added) {
       this.state.addPartition(partition, offset);
-      this.#ages.set(partition, { usedSweep: 0, expiresBelow: 0 });
+      this.#ages.set(partition, { usedSweep: 0, heads: [] });
     }
     if (added.length > 0) this.#assign();
     for (const [partition] of added) this.#seekToHead(buffers.get(partition)!);
@@ -189,9 +189,7 @@ export class TailFeed {
       const age = this.#ages.get(partition)!;
       if (buffer.readers > 0) age.usedSweep = sweep;
       if (isUnused(age.usedSweep)) state.removePartition(partition);
-      if (sweep % EXPIRY_SWEEPS !== 0) continue;
-      buffer.dropBefore(age.expiresBelow);
-      age.expiresBelow = buffer.head.offset;
+      if (age.heads.push(buffer.head.offset) > EXPIRY_SWEEPS) buffer.dropBefore(age.heads.shift()!);
     }
     if (state.buffers.size < partitionCount) this.#assign();
     state.reportProgress(PROGRESS_EVENTS_PER_SWEEP);
