@@ -1,10 +1,11 @@
 /** A cluster that runs in the background, and one that runs for the duration of a command. */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
+import { OUTPUT_BYTES_MAX } from "../../../apps/server/src/supervisor/output-rotation.ts";
 import { type ReadyFile, waitFor } from "../../fixtures/cluster/cluster.ts";
 import { vitrineEntry } from "../../fixtures/cluster/vitrine-entry.ts";
 
@@ -24,10 +25,14 @@ test("up --detach waits until the cluster is ready, status finds it, and down wa
   const where = ["--data-dir", dataDir];
   expect(vitrine("status", ...where).status).toBe(1);
   const readyFile = join(dataDir, "ready.json");
+  const log = join(dataDir, "logs", "up.log");
+  mkdirSync(join(dataDir, "logs"));
+  writeFileSync(log, Buffer.alloc(OUTPUT_BYTES_MAX));
   const up = vitrine("up", "--detach", "--brokers", "1", "--port", "0", "--ready-file", readyFile, ...where);
   expect([up.status, up.stderr]).toEqual([0, ""]);
   const ready = JSON.parse(readFileSync(readyFile, "utf8")) as { gateway: string };
   expect(up.stdout).toContain(`down --data-dir ${dataDir}`);
+  await waitFor(() => readFileSync(log).length < OUTPUT_BYTES_MAX, { what: "the rotation of up.log" });
 
   const status = vitrine("status", "--json", ...where);
   const found = JSON.parse(status.stdout) as { state: string; gateway: string };

@@ -5,14 +5,17 @@ import { copyFile, stat, truncate, writeFile } from "node:fs/promises";
 import type { ProcessOutput } from "./exit-reason.ts";
 
 export const OUTPUT_BYTES_MAX = 16 << 20;
+/** The output of a detached supervisor. */
+export const UP_LOG = "up.log";
 const CHECK_INTERVAL_MS = 10_000;
 
 /** Also checks at once, because a process in a crash loop never reaches the first interval. */
-export function rotateOutput(child: ChildProcess, output: ProcessOutput): void {
+export function rotateOutput(child: ChildProcess | "self", output: ProcessOutput): void {
   const check = async () => {
     // A failure, as on a full disk, leaves the file as it is until the next check.
     await rotateIfFull(output).catch(() => {});
-    if (child.exitCode === null && child.signalCode === null) setTimeout(() => void check(), CHECK_INTERVAL_MS).unref();
+    if (child === "self" || (child.exitCode === null && child.signalCode === null))
+      setTimeout(() => void check(), CHECK_INTERVAL_MS).unref();
   };
   void check();
 }

@@ -7,6 +7,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { commandFor } from "../command-name.ts";
 import { attempt, isSecuredDirectory, makeDirectory, removeEmpty } from "../data-directory/data-directory.ts";
 import type { Outcome } from "../outcome.ts";
+import { UP_LOG } from "../supervisor/output-rotation.ts";
 import { createProgress, type Progress } from "./progress.ts";
 import { parseUpEvent, type ReadyEvent, withSecrets } from "./up-events.ts";
 import { parseUpOptions, type RawUpOptions, type UpOptions } from "./up-options.ts";
@@ -85,7 +86,6 @@ function openClusterLog(dataDir: string): Output {
   };
 }
 
-const UP_LOG = "up.log";
 const openLog = (dir: string): number => openSync(join(dir, UP_LOG), "a+", 0o600);
 
 /** Returns a function that reads the complete lines appended since its previous call. */
@@ -94,6 +94,8 @@ function linesFrom(fd: number, start: number): () => string[] {
   let rest = Buffer.alloc(0);
   const chunk = Buffer.alloc(64 * 1024);
   return () => {
+    // The supervisor has rotated the file.
+    if (fstatSync(fd).size < at) at = 0;
     for (let read = 1; read > 0; at += read) {
       read = readSync(fd, chunk, 0, chunk.length, at);
       rest = Buffer.concat([rest, chunk.subarray(0, read)]);

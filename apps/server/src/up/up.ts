@@ -32,6 +32,7 @@ import { removeReadyFile } from "./ready-file.ts";
 import { reportingSlowStart } from "./slow-start.ts";
 import { topicCheck } from "../secure/node-access.ts";
 import { storeRequiredSettings } from "../secure/required-settings.ts";
+import { rotateOutput, UP_LOG } from "../supervisor/output-rotation.ts";
 import { Supervisor } from "../supervisor/supervisor.ts";
 import { parseUpOptions, type RawUpOptions, type UpOptions } from "./up-options.ts";
 
@@ -80,6 +81,7 @@ export async function up(
   const saved = directory.value.save();
   if (!saved.ok) return failAndRelease(saved.message);
   removeReadyFile(options.value.readyFile);
+  if (!ephemeral) rotateOutput("self", { file: join(directory.value.path, "logs", UP_LOG), startByte: 0 });
   const quorum = await prepareQuorum(directory.value, progress);
   if (!quorum.ok) return failAndRelease(quorum.message);
   const diskWarning = checkDiskSpace(directory.value, ephemeral);
