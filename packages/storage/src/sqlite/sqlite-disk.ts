@@ -72,7 +72,7 @@ export async function openSqliteDisk(options: SqliteDiskOptions): Promise<Sqlite
       resolved,
       { logger, idleShare: options.idleShare ?? hostIdleShare() },
       { worker, ring },
-      { reads, cleaner, scrub: new ReadPool(1, fileAccess) },
+      { reads, cleaner },
       free,
       directoryId,
       await whenOpened(worker, logger),
@@ -146,7 +146,7 @@ export class SqliteDisk implements LogDisk {
     options: ResolvedOptions,
     { logger, idleShare }: Required<Pick<SqliteDiskOptions, "logger" | "idleShare">>,
     { worker, ring }: { readonly worker: Worker; readonly ring: Ring },
-    { reads, cleaner, scrub }: Readonly<Record<"reads" | "cleaner" | "scrub", ReadPool>>,
+    { reads, cleaner }: Readonly<Record<"reads" | "cleaner", ReadPool>>,
     free: FreeSpace,
     directoryId: Uuid,
     opened: OpenedDirectory,
@@ -156,8 +156,8 @@ export class SqliteDisk implements LogDisk {
     this.#worker = worker;
     this.#reads = reads;
     this.#cleaner = cleaner;
-    this.#pools = [reads, cleaner, scrub];
-    this.#scrubber = new Scrubber(options, scrub, logger);
+    this.#pools = [reads, cleaner];
+    this.#scrubber = new Scrubber(options, reads, logger);
     this.#free = free;
     this.#setAside = new SetAsideLogs(opened.setAside, (keys) => this.#post({ type: "release-set-aside", keys }));
     const { logs, quorumState, snapshot, cleanShutdown, lostMetadata, lostProducerIds, earlierIncarnations } = opened;

@@ -1,4 +1,4 @@
-/** Schedules the background scrub (DF12). The checks run on a reader thread that exists only during a pass. */
+/** Schedules the background scrub (DF12). Its steps are short and rare, so they share the reader threads. */
 import { rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -74,7 +74,7 @@ export class Scrubber {
     if (this.#progress.key !== "") await this.#pass();
     for (;;) {
       await this.#pass();
-      await this.#pool.stopThreads();
+      this.#pool.stopIdleThreads();
       await this.#pause(this.#options.scrubIntervalMs);
     }
   }

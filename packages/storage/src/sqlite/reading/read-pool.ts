@@ -2,7 +2,6 @@
  * Plans disk reads and dispatches them to the reader threads. It knows which files hold each log's batches, and retries
  * a read if the batches moved to another file in the meantime.
  */
-import { Worker } from "node:worker_threads";
 import { invariant, type MemoryHolds, Offset } from "@vitrine/core";
 import type {
   CleanRequest,
@@ -23,7 +22,6 @@ import type {
   IndexStep,
   LogLayout,
   Extent,
-  ToReader,
 } from "../transfer/messages.ts";
 import { fromSharedMemory } from "../transfer/shared-batches.ts";
 import { ShortLivedGarbage } from "../transfer/shared-garbage.ts";
@@ -31,14 +29,8 @@ import { fromTransferred } from "../transfer/transferred-batches.ts";
 import { damageReport } from "../damage/damage-report.ts";
 import { missingFileName } from "../files/file-names.ts";
 import { extentsIn, extentsToCheck, readEnd, timeRetentionEnd } from "./plan-extents.ts";
+import { EXITS_MAX, type ReadThread, ReadThreads } from "./read-threads.ts";
 
-/**
- * Threads that exit are replaced up to this many times. Beyond that, the cause is one that a new thread will not fix
- * immediately, such as low memory.
- */
-const EXITS_MAX = 10;
-/** The exit count is reset after this long without an exit. */
-const COOLDOWN_MS = 30_000;
 /** A query whose log keeps moving between files fails with a retriable error after this many attempts. */
 const ATTEMPTS_MAX = 20;
 
@@ -47,15 +39,9 @@ const ENTRIES = {
   cleaner: new URL("./cleaner-thread.ts", import.meta.url),
 };
 
-interface Reader {
-  readonly worker: Worker;
-  waiting: number;
-  isStopping?: boolean;
-}
-
 interface Pending {
   readonly request: FileRequest;
-  readonly reader: Reader;
+  readonly thread: ReadThread;
   readonly plan: () => FileRequest | DiskReport;
   /** The layout that the request was planned with. A failed request is retried if the layout has changed since. */
   readonly layout: LogLayout | undefined;
@@ -75,38 +61,36 @@ export interface DamagePort {
 export class ReadPool {
   /** Receives the numbers of the files that a key search had to read. */
   onUnindexed: (fileNos: Iterable<number>) => void = () => {};
-  readonly #readers: Reader[] = [];
+  readonly #threads: ReadThreads;
   readonly #layouts = new Map<string, LogLayout>();
   readonly #paths = new Map<number, string>();
   readonly #pending = new Map<number, Pending>();
   #listener: (report: DiskReport) => void = () => {};
   readonly #garbage = new ShortLivedGarbage();
   #damagePort: DamagePort | null = null;
-  #onChecked: ((result: Checked | string) => void) | null = null;
-  #closing = false;
-  #exits = 0;
-  #lastExitMs = 0;
-
-  readonly #wanted: number;
-  /** The memory of `FileAccess`. */
-  readonly #fileAccess: SharedArrayBuffer;
+  /** The callers of `check`, by ids that count down from -1, because other queries never have those. */
+  readonly #checks = new Map<number, (result: Checked | string) => void>();
+  #lastCheckId = 0;
   readonly #kind: "reader" | "cleaner";
-  readonly #entry: URL;
   #onIndexed: ((step: IndexStep | null) => void) | null = null;
   /** The compaction run whose plan the thread already has. */
   #plannedRun = -1;
 
-  /** Threads start on first use, which speeds up startup. Many nodes never need a cold read. */
   constructor(
     readers: number,
     fileAccess: SharedArrayBuffer,
     kind: "reader" | "cleaner" = "reader",
     entry: URL = ENTRIES[kind],
   ) {
-    this.#fileAccess = fileAccess;
-    this.#wanted = Math.max(1, readers);
     this.#kind = kind;
-    this.#entry = entry;
+    this.#threads = new ReadThreads({
+      count: Math.max(1, readers),
+      entry,
+      name: `vitrine ${kind}`,
+      fileAccess,
+      onResponse: (message) => this.#onResponse(message),
+      onExit: (thread, reason) => this.#onExit(thread, reason),
+    });
   }
 
   onReport(listener: (report: DiskReport) => void): void {
@@ -121,18 +105,17 @@ export class ReadPool {
     return [...this.#layouts.keys()];
   }
 
-  /**
-   * Runs one scrub step, and returns its result or an error message. Steps must not overlap other queries of this pool.
-   */
+  /** Runs one scrub step, and returns its result or an error message. */
   check(key: string, range: Pick<CheckRequest, "from" | "upTo" | "maxBytes">): Promise<Checked | string> {
     return new Promise((resolve) => {
-      this.#onChecked = resolve;
-      this.#dispatch(0, key, () => {
+      const id = --this.#lastCheckId;
+      this.#checks.set(id, resolve);
+      this.#dispatch(id, key, () => {
         const layout = this.#layouts.get(key);
-        if (!layout) return removed(0, key);
+        if (!layout) return removed(id, key);
         const { extents, stopAt } = extentsToCheck(layout, range.from);
         const { partitionId } = layout;
-        return { type: "check", id: 0, key, partitionId, extents: this.#withPaths(extents), stopAt, ...range };
+        return { type: "check", id, key, partitionId, extents: this.#withPaths(extents), stopAt, ...range };
       });
     });
   }
@@ -151,7 +134,7 @@ export class ReadPool {
       const path = this.#paths.get(fileNo);
       if (path === undefined) continue;
       this.#paths.delete(fileNo);
-      for (const { worker } of this.#readers) worker.postMessage({ type: "forget", path } satisfies ToReader);
+      this.#threads.forgetFile(path);
     }
   }
 
@@ -262,11 +245,9 @@ export class ReadPool {
    * null if the thread has exited.
    */
   indexKeys(path: string, without: Iterable<string>, onStep: (step: IndexStep | null) => void): void {
-    const reader = this.#reader();
-    if (!reader) return onStep(null);
     this.#onIndexed = onStep;
     const omitted = Array.from(without, (key) => this.#layouts.get(key)?.partitionId ?? -1);
-    reader.worker.postMessage({ type: "index-keys", path, omitted } satisfies ToReader);
+    if (!this.#threads.send({ type: "index-keys", path, omitted })) this.#notifyIndexed(null);
   }
 
   /** Fails a query without running it. */
@@ -275,22 +256,11 @@ export class ReadPool {
   }
 
   close(): Promise<void> {
-    this.#closing = true;
-    return this.stopThreads();
+    return this.#threads.close();
   }
 
-  /** Frees the memory of an idle pool. The next query starts a thread again. */
-  async stopThreads(): Promise<void> {
-    for (const reader of this.#readers) reader.isStopping = true;
-    await Promise.all(
-      this.#readers.map(
-        ({ worker }) =>
-          new Promise<void>((resolve) => {
-            worker.once("exit", () => resolve());
-            worker.postMessage({ type: "close" } satisfies ToReader);
-          }),
-      ),
-    );
+  stopIdleThreads(): void {
+    this.#threads.stopIdle();
   }
 
   #dispatch(id: number, key: string, plan: () => FileRequest | DiskReport, holds?: MemoryHolds, attempt = 1): void {
@@ -300,23 +270,12 @@ export class ReadPool {
       setImmediate(() => this.#report(planned));
       return;
     }
-    const reader = this.#reader();
-    if (!reader) {
+    const thread = this.#threads.send(planned);
+    if (!thread) {
       const detail = `${EXITS_MAX} ${this.#kind} threads exited in a row; another will be started after a delay`;
       return this.reject(id, detail);
     }
-    reader.waiting++;
-    this.#pending.set(id, { request: planned, reader, plan, layout: this.#layouts.get(key), holds, attempt });
-    reader.worker.postMessage(planned satisfies ToReader);
-  }
-
-  /** Returns the least busy thread, starting one if necessary. */
-  #reader(): Reader | undefined {
-    if (this.#exits > 0 && performance.now() - this.#lastExitMs >= COOLDOWN_MS) this.#exits = 0;
-    if (this.#readers.length < this.#wanted && this.#exits < EXITS_MAX && !this.#closing) this.#start();
-    let reader = this.#readers[0];
-    for (const other of this.#readers) if (reader && other.waiting < reader.waiting) reader = other;
-    return reader;
+    this.#pending.set(id, { request: planned, thread, plan, layout: this.#layouts.get(key), holds, attempt });
   }
 
   #notifyIndexed(step: IndexStep | null): void {
@@ -341,7 +300,6 @@ export class ReadPool {
     if (!pending) return;
     const { id } = message;
     this.#pending.delete(id);
-    pending.reader.waiting--;
     if (message.type === "corrupt") this.#onDamage(pending, message.damage, null);
     else if ("damage" in message && message.damage)
       this.#onDamage(pending, message.damage, () => this.#deliver(pending, message));
@@ -401,7 +359,7 @@ export class ReadPool {
         this.#listener({ type: "cleaned", id, step: this.#withSurvivors(message) });
         return;
       case "checked":
-        this.#onChecked?.(message);
+        this.#finishCheck(id, message);
         return;
       case "undecodable":
         this.#listener({ type: "clean-failed", id, error: "INVALID_RECORD", reason: message.reason });
@@ -413,8 +371,13 @@ export class ReadPool {
   }
 
   #report(report: DiskReport): void {
-    if (this.#onChecked && report.type === "read-failed") this.#onChecked(report.reason);
+    if (report.type === "read-failed" && this.#checks.has(report.id)) this.#finishCheck(report.id, report.reason);
     else this.#listener(this.#kind === "cleaner" ? asCleaner(report) : report);
+  }
+
+  #finishCheck(id: number, result: Checked | string): void {
+    this.#checks.get(id)?.(result);
+    this.#checks.delete(id);
   }
 
   #withSurvivors({ step, survivors }: FromReader & { readonly type: "cleaned" }): CleanStep {
@@ -427,28 +390,13 @@ export class ReadPool {
     return { ...step, batches };
   }
 
-  #start(): void {
-    const worker = new Worker(this.#entry, { name: `vitrine ${this.#kind}`, workerData: this.#fileAccess });
-    const reader: Reader = { worker, waiting: 0 };
-    this.#readers.push(reader);
-    worker.on("message", (message: FromReader) => this.#onResponse(message));
-    const onExit = (detail: string) => {
-      this.#readers.splice(this.#readers.indexOf(reader), 1);
-      if (reader.isStopping) return;
-      this.#exits++;
-      this.#lastExitMs = performance.now();
-      this.#notifyIndexed(null);
-      for (const [id, pending] of this.#pending) {
-        if (pending.reader !== reader) continue;
-        this.#pending.delete(id);
-        this.#report(storageError(id, `a ${this.#kind} thread exited: ${detail}`));
-      }
-    };
-    let detail = "no reason given";
-    worker.on("error", (error) => {
-      detail = error instanceof Error ? error.message : String(error);
-    });
-    worker.on("exit", () => onExit(detail));
+  #onExit(thread: ReadThread, reason: string): void {
+    this.#notifyIndexed(null);
+    for (const [id, pending] of this.#pending) {
+      if (pending.thread !== thread) continue;
+      this.#pending.delete(id);
+      this.#report(storageError(id, `a ${this.#kind} thread exited: ${reason}`));
+    }
   }
 }
 
