@@ -15,6 +15,8 @@ const STARTUP_REPAIR_MS = 250;
 const REPAIR_STEP_MS = 10;
 /** Layouts refer to shared buffers, and posting a message takes quadratic time in their number. */
 const LAYOUTS_PER_MESSAGE = 100;
+/** Counting the live bytes visits every log, and blocks are replaced too often to count after each. */
+const RECLAIM_AFTER_BLOCKS_MS = 30_000;
 
 interface MaintenancePort {
   /** Commits the writer's open transactions. */
@@ -31,6 +33,7 @@ export class Maintenance {
   /** Records were deleted, so a file may have no live batches left. */
   #isReclaimDue = true;
   #isPackingDue = true;
+  #reclaimByMs = Infinity;
   /** Set while files of an earlier version are being repaired. */
   #timestampRepair: TimestampRepair | null = null;
 
@@ -45,12 +48,20 @@ export class Maintenance {
   schedule(): void {
     this.#isReclaimDue = true;
     this.#isPackingDue = true;
+    this.#reclaimByMs = Infinity;
     this.#reclaimer.onDeletion();
   }
 
+  /** Call it when blocks were replaced, because they may have been the last live data of a file. */
+  onBlocksChanged(): void {
+    this.#reclaimByMs = Math.min(this.#reclaimByMs, performance.now() + RECLAIM_AFTER_BLOCKS_MS);
+  }
+
   step(): "idle" | "finished" | "unfinished" {
-    this.#rotateDueFiles();
+    // A file change is the longest step, so the commits that have waited for it come next.
+    if (this.#rotateDueFiles()) return "unfinished";
     const nowMs = performance.now();
+    if (nowMs >= this.#reclaimByMs) this.schedule();
     const isReclaimDue = this.#isReclaimDue || this.#timestampRepair !== null || this.#reclaimer.isDue(nowMs);
     if (!isReclaimDue && !this.#isPackingDue) return "idle";
     // Reclaiming comes first, because packing needs space.
@@ -88,20 +99,21 @@ export class Maintenance {
     this.#port.post({ type: "moved", layouts, added: [], unlinked });
   }
 
-  #rotateDueFiles(): void {
+  #rotateDueFiles(): boolean {
     const shards = this.#shards;
-    for (const file of shards.active) {
-      if (file.shard === METADATA_SHARD) continue;
-      if (file.journal === "rollback" && file.wantedJournal === "wal") file.beginWal();
-      if (shards.isDamaged(file.fileNo) || (shouldRotate(file, shards.options) && file.hasBatches)) this.seal([file]);
-    }
+    const files = shards.active.filter(({ shard }) => shard !== METADATA_SHARD);
+    for (const file of files) if (file.journal === "rollback" && file.wantedJournal === "wal") file.beginWal();
+    const due = files.filter(
+      (file) => shards.isDamaged(file.fileNo) || (shouldRotate(file, shards.options) && file.hasBatches),
+    );
+    this.seal(due);
+    return due.length > 0;
   }
 
   #pack(): boolean {
     this.#isPackingDue &&= packStep(this.#shards, this.#writer, this.#port.commit);
     if (!this.#isPackingDue) return false;
-    // Merged blocks may have been the last live data of a file.
-    this.#isReclaimDue = true;
+    this.onBlocksChanged();
     this.postMoved();
     return true;
   }

@@ -334,7 +334,8 @@ export class Storage {
       for (const op of writeBatch.ops) {
         this.writer.apply(op, writeBatch, buffers);
         if (op.type !== "rows" && removesData(op)) resized.add(op.key);
-        else if (op.type === "remove" || op.type === "producer-blocks") this.#maintenance.schedule();
+        else if (op.type === "remove") this.#maintenance.schedule();
+        else if (op.type === "producer-blocks") this.#maintenance.onBlocksChanged();
       }
     }
     const ticket = group.at(-1)!.ticket as Ticket;
