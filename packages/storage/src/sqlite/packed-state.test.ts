@@ -134,6 +134,16 @@ test("L130 L134 a file change writes no more rows, and a query gets no more exte
   expect(extentsIn(layout, 0, timeRetentionEnd(layout, written[10]!.meta.maxTimestampMs))).toHaveLength(6);
 });
 
+test("a file change posts only the new segment of an old log", () => {
+  age(12);
+  append(1);
+  rotate(node.shards, node.storage.writer, activeFile());
+  const { segments } = state();
+  expect(node.storage.writer.takeLayouts()).toMatchObject([
+    { segments: segments.slice(-1), keptSegments: segments.length - 1 },
+  ]);
+});
+
 test("L134 the scrub reads every batch, in steps that open few files", () => {
   age(20);
   append(5);

@@ -1,6 +1,6 @@
 /** Checksums of the rows that are not batches (DF7). SQLite has none, and would return a flipped bit as data. */
 import { crc32 } from "node:zlib";
-import type { Database } from "better-sqlite3";
+import type { Database, Statement } from "better-sqlite3";
 import { CorruptData } from "../disk/disk-errors.ts";
 
 /** Bound values; better-sqlite3 takes Buffers over shared memory as blobs. */
@@ -27,6 +27,7 @@ export type CheckedTable = keyof typeof COLUMNS;
 
 /** The cost of correcting a text grows with the square of its length. */
 const CORRECTED_TEXT_LENGTH_MAX = 2_000;
+const BULK_ROWS = 32;
 
 export function checksumOf(values: readonly Value[]): number {
   let sum = 1;
@@ -53,11 +54,30 @@ export interface RowWriter {
 
 /** Inserts or replaces a row, given the values of its covered columns. */
 export function prepareSave(db: Database, table: CheckedTable): RowWriter {
-  const columns = [...COLUMNS[table], "checksum"];
-  const save = db.prepare(
-    `INSERT OR REPLACE INTO ${table} (${columns.join()}) VALUES (${columns.map(() => "?").join()})`,
-  );
+  const save = prepareInsert(db, table, 1);
   return { run: (...values) => void save.run(...values, checksumOf(values)) };
+}
+
+/** Like `prepareSave`, but inserts many rows per statement, which is faster. `flush` inserts the last ones. */
+export function prepareBulkSave(db: Database, table: CheckedTable): RowWriter & { flush(): void } {
+  const width = COLUMNS[table].length + 1;
+  let saveFull: Statement | undefined;
+  const held: Value[] = [];
+  return {
+    run(...values) {
+      if (held.push(...values, checksumOf(values)) < BULK_ROWS * width) return;
+      (saveFull ??= prepareInsert(db, table, BULK_ROWS)).run(...held.splice(0));
+    },
+    flush() {
+      if (held.length > 0) prepareInsert(db, table, held.length / width).run(...held.splice(0));
+    },
+  };
+}
+
+function prepareInsert(db: Database, table: CheckedTable, rows: number): Statement {
+  const columns = [...COLUMNS[table], "checksum"];
+  const values = Array<string>(rows).fill(`(${columns.map(() => "?").join()})`);
+  return db.prepare(`INSERT OR REPLACE INTO ${table} (${columns.join()}) VALUES ${values.join()}`);
 }
 
 /** Upgrades the tables of an earlier format. */

@@ -18,9 +18,10 @@ import { DamagedRange, type ExtentReader } from "../reading/extent-reader.ts";
 import { ReadFiles } from "../reading/read-files.ts";
 import type { BatchRow } from "../reading/read-statements.ts";
 import type { Damage } from "../transfer/messages.ts";
-import { prepareSave, valuesOf } from "../damage/row-checksums.ts";
+import { prepareBulkSave, valuesOf } from "../damage/row-checksums.ts";
 import { mergeSegments, type Segment, segmentInFile, unpackRange } from "../writing/segments.ts";
 import { moveBlocks } from "./state-packing.ts";
+import { unlessDamaged } from "../disk/disk-errors.ts";
 
 /** Maximum bytes per copy-forward step, which bounds the delay for commits. */
 const COPY_STEP_BYTES = 1024 * 1024;
@@ -62,17 +63,27 @@ export function deadActiveFiles(
 export function rotate(shards: Shards, writer: OpWriter, old: ShardFile): void {
   const logs = [...writer.logs.values()].filter((log) => log.fileNo === old.fileNo);
   const side = SIDE_TABLES.map((table) => ({ table, rows: rowsOf(old, table) }));
+  // Most files have no aborted transaction, which saves a query per log.
+  const hasNoAborted = unlessDamaged(() => old.db.prepare("SELECT 1 FROM aborted_transactions").get() === undefined);
+  const source = hasNoAborted ? { commits: old.commits, abortedIn: () => [] } : old;
   const moved = new Map<LogState, LogState>();
   shards.create(old.shard, { nextPartitionId: writer.nextPartitionId }, (db, fileNo) => {
-    const statements = prepareStatements(db);
+    const bulk = {
+      savePartition: prepareBulkSave(db, "partitions"),
+      insertSegment: prepareBulkSave(db, "segments"),
+      savePackedState: prepareBulkSave(db, "packed_state"),
+    };
+    const statements = { ...prepareStatements(db), ...bulk };
     for (const log of logs) {
-      const next = inFile(log, fileNo, old);
+      const next = inFile(log, fileNo, source);
       moved.set(log, next);
       saveWholeLog({ statements }, next, NO_SIDE_TABLES);
     }
+    for (const save of Object.values(bulk)) save.flush();
     for (const { table, rows } of side) {
-      const save = prepareSave(db, table);
+      const save = prepareBulkSave(db, table);
       for (const row of rows) save.run(...valuesOf(table, row));
+      save.flush();
     }
   });
   for (const [log, next] of moved) {

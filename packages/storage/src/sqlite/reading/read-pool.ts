@@ -122,7 +122,11 @@ export class ReadPool {
 
   update(layouts: readonly LogLayout[], files: readonly { readonly fileNo: number; readonly path: string }[]): void {
     for (const { fileNo, path } of files) this.#paths.set(fileNo, path);
-    for (const layout of layouts) this.#layouts.set(layout.key, layout);
+    for (const { keptSegments = 0, ...layout } of layouts) {
+      const kept = this.#layouts.get(layout.key)?.segments.slice(0, keptSegments) ?? [];
+      invariant(kept.length === keptSegments, `the previous layout of ${layout.key} is missing`);
+      this.#layouts.set(layout.key, { ...layout, segments: kept.concat(layout.segments) });
+    }
   }
 
   forgetLogs(keys: readonly string[]): void {

@@ -15,7 +15,7 @@ import { DurableMarker } from "./durable-marker.ts";
 import { CLEAN_SHUTDOWN_FILE, MARKER_FILE, METADATA_FILE_NO } from "../files/file-names.ts";
 import { FileAccess } from "../files/file-access.ts";
 import { loadSideTables, loadStates, quorumStateOf, snapshotOf } from "./load-logs.ts";
-import { layoutOf, sizeOf } from "../writing/log-state.ts";
+import { sizeOf } from "../writing/log-state.ts";
 import type { FromStorage, OpenedDirectory } from "../transfer/messages.ts";
 import type { ResolvedOptions } from "../options.ts";
 import { checkSqliteVersion } from "../files/shard-file.ts";
@@ -182,7 +182,7 @@ export function describeDirectory(open: OpenStorage): OpenedDirectory {
   }
   return {
     logs,
-    layouts: [...storage.writer.logs.values()].map((log) => layoutOf(log)),
+    layouts: storage.writer.takeAllLayouts(),
     files: [...shards.files.values()].map(({ fileNo, path }) => ({ fileNo, path })),
     quorumState: quorumStateOf(shards.metadata),
     snapshot: snapshotOf(shards.metadata),

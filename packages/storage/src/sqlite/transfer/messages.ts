@@ -128,6 +128,8 @@ export interface LogLayout {
   readonly partitionId: number;
   readonly logStart: number;
   readonly segments: readonly Segment[];
+  /** Only in a message: this many segments of the log's previous layout precede `segments`. */
+  readonly keptSegments?: number;
   readonly tail: Extent;
 }
 

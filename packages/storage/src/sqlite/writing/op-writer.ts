@@ -40,6 +40,8 @@ export class OpWriter {
   readonly #dirtySegments = new Set<LogState>();
   readonly #dirtyBlocks = new Set<LogState>();
   readonly #liveBytes = new LiveBytes();
+  /** The segments that the readers have. */
+  #posted = new WeakMap<LogState, LogLayout["segments"]>();
   readonly #shards: Shards;
 
   constructor(shards: Shards, logs: Map<string, LogState>, nextPartitionId: number) {
@@ -224,11 +226,17 @@ export class OpWriter {
     if (maxTimestampMs > log.maxTimestampMs) log.maxTimestampMs = maxTimestampMs;
   }
 
+  /** The complete layouts, with which the readers start. */
+  takeAllLayouts(): LogLayout[] {
+    this.#posted = new WeakMap();
+    return Array.from(this.logs.values(), (log) => this.#takeLayout(log));
+  }
+
   /** The layouts that have changed since the last call. */
   takeLayouts(): LogLayout[] {
     const layouts = [...this.relocated].flatMap((key) => {
       const log = this.logs.get(key);
-      return log ? [layoutOf(log)] : [];
+      return log ? [this.#takeLayout(log)] : [];
     });
     this.relocated.clear();
     return layouts;
@@ -238,6 +246,15 @@ export class OpWriter {
     const removed = [...this.removed];
     this.removed.clear();
     return removed;
+  }
+
+  /** Omits the leading segments that the readers have, so that a file change posts one segment per log. */
+  #takeLayout(log: LogState): LogLayout {
+    const posted = this.#posted.get(log) ?? [];
+    let keptSegments = 0;
+    while (keptSegments < posted.length && posted[keptSegments] === log.segments[keptSegments]) keptSegments++;
+    this.#posted.set(log, [...log.segments]);
+    return { ...layoutOf(log), segments: log.segments.slice(keptSegments), keptSegments };
   }
 
   #create(descriptor: LogDescriptor): void {
