@@ -4,7 +4,7 @@ import type { Damage } from "../transfer/messages.ts";
 
 type DamageReport = Extract<DiskReport, { readonly type: "damaged" }>;
 
-/** `logEnd` bounds the damage of a file that is too broken to state where the log ends. */
+/** The range is clipped to `logEnd`. */
 export function damageReport(
   key: string,
   { path, range, cause }: Omit<Damage, "fileNo">,

@@ -24,6 +24,8 @@ export class DamagedRange extends Error {
   readonly damage: Damage;
 
   constructor({ fileNo, path }: FileExtent, from: number, upTo: number, cause: string) {
+    // The active file cannot even state where the log ends, so it could not be sealed. Only the query fails (DF16).
+    if (upTo === Infinity) throw new Error(`${path} is unreadable (${cause})`);
     super(cause);
     this.damage = { fileNo, path, range: { from: Offset(from), upTo: Offset(upTo) }, cause };
   }

@@ -115,7 +115,7 @@ export interface Extent {
   readonly fileCommits?: number;
 }
 
-/** Batches of one log that one file has lost. The range has no end if the file cannot state where the log ends. */
+/** Batches of one log that one file has lost. */
 export interface Damage {
   readonly fileNo: number;
   readonly path: string;
