@@ -5,6 +5,7 @@ import { ViewEngine } from "../../test/view-engine.ts";
 import { EMPTY_PIPELINE } from "../pipeline/pipeline-source.ts";
 import { ProblemMonitor } from "./problem-monitor.ts";
 import { GroupProgress } from "./rules/group-progress.ts";
+import { Lookups } from "./lookups.ts";
 
 afterEach(() => {
   vi.useRealTimers();
@@ -117,4 +118,19 @@ test("a dormant group whose offset is reset shows as rewound", () => {
   commit("billing", "orders", 4);
   pass(10);
   expect(rowOf("billing")).toMatchObject({ lag: 6, verdict: "rewound" });
+});
+
+test("PB37: the next records of dormant groups are all read, a few at a time", () => {
+  const { setLog, pass } = agedCluster(300);
+  let reads = 0;
+  vi.spyOn(Lookups.prototype, "nextRecords").mockImplementation((waits) => {
+    reads += waits.length;
+    for (const wait of waits) wait.next = { offset: 10, timestampMs: Date.now() };
+  });
+  for (let second = 1; second <= 120; second++) {
+    setLog("old", 0, 20 + second);
+    pass(1);
+    expect(reads).toBeLessThanOrEqual(50 + 3 * second);
+  }
+  expect(reads).toBe(300);
 });

@@ -230,7 +230,7 @@ export class ProblemMonitor implements ProblemSource {
     const hasLaggingReplicas = brokers.degraded.length > 0 && brokers.hasQuorum;
     if (hasLaggingReplicas) lookups.reassignments();
     lookups.transactions(this.#transactions.unidentified());
-    lookups.nextRecords([...this.#groups.unread(nowMs)]);
+    lookups.nextRecords([...this.#groups.unread(nowMs, schedule.allowsDormant)]);
     for (const group of visited)
       schedule.visited(group, schedule.allowsDormant && !owners.has(group.id) && this.#groups.suspend(group.id));
   }

@@ -26,6 +26,8 @@ const TOOL_GROUP = /^(?:console|perf)-consumer-\d+$/;
 const OFFSETS_OUTAGES = topicOutages(["__consumer_offsets"]);
 /** Outlasts the election and loading of the group coordinators. */
 const RECHECK_MS = 30_000;
+/** The next record of a dormant group is in an old file, and thousands of such reads in a row would delay writes. */
+const DORMANT_READS = { perEvaluation: 3, burst: 50 };
 
 interface GroupState {
   readonly progress: GroupProgress;
@@ -46,6 +48,7 @@ export class GroupRules {
   #unclaimed = new Unclaimed<SavedGroup>([]);
   /** The ids of the topics with stored findings, by group. */
   readonly #unchecked = new Map<string, ReadonlySet<string>>();
+  #dormantReadsLeft = DORMANT_READS.burst;
   #restoredMs: number | undefined;
 
   restore(saved: SavedState["groups"]): void {
@@ -103,9 +106,17 @@ export class GroupRules {
   }
 
   /** The waits whose next record should be read, to learn whether it exists and how old it is. */
-  *unread(nowMs: number): Generator<Wait> {
-    for (const { progress } of this.#groups.values())
-      for (const wait of progress.waits()) if (needsRead(wait, nowMs)) yield wait;
+  *unread(nowMs: number, allowsDormant = false): Generator<Wait> {
+    this.#dormantReadsLeft = Math.min(DORMANT_READS.burst, this.#dormantReadsLeft + DORMANT_READS.perEvaluation);
+    for (const { progress, seenMs } of this.#groups.values()) {
+      const isDormant = allowsDormant && progress.isSettled(seenMs);
+      if (isDormant && this.#dormantReadsLeft <= 0) continue;
+      for (const wait of progress.waits()) {
+        if (!needsRead(wait, nowMs)) continue;
+        if (isDormant) this.#dormantReadsLeft--;
+        yield wait;
+      }
+    }
   }
 
   *findings(
