@@ -153,7 +153,8 @@ export class BrokerPositionFeed implements PositionFeed {
     const hasRate = tracked.inMsgs > 0 || tracked.inBytes > 0;
     if (hadRate || hasRate) this.#show(key);
     const { topic, partition } = tracked.positions;
-    this.#producers.refresh(topic, partition, tracked.epoch);
+    // A rate takes seconds to decay, in which the producers stay the same.
+    if (hasGrown || !hasRate) this.#producers.refresh(topic, partition, tracked.epoch);
     if (hasGrown) this.#lastWrites.note(this.#selfId, topic, nowMs);
     if (hasRate) return;
     tracked.rates = null;

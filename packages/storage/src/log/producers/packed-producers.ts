@@ -59,7 +59,7 @@ export class PackedProducers {
     const parts: ProducerEntry[][] = [];
     for (let at = this.#blocks.length - 1, left = limit; at >= 0 && left > 0; at--) {
       const block = this.#blocks[at]!;
-      parts.unshift([...block.rows()].slice(-left).map((row) => block.entryAt(row)));
+      parts.unshift(block.lastRows(left).map((row) => block.entryAt(row)));
       left -= block.size;
     }
     return parts.flat();

@@ -79,6 +79,13 @@ export class ProducerBlock {
     for (let row = this.#fromRow; row < this.rowCount; row++) if (!this.#isRemoved(row)) yield row;
   }
 
+  lastRows(limit: number): number[] {
+    const rows: number[] = [];
+    for (let row = this.rowCount - 1; row >= this.#fromRow && rows.length < limit; row--)
+      if (!this.#isRemoved(row)) rows.push(row);
+    return rows.toReversed();
+  }
+
   remove(row: number): void {
     this.#size--;
     if (row === this.#fromRow) this.#fromRow++;
