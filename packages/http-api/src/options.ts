@@ -168,6 +168,8 @@ export interface HttpApiOptions {
   readonly hasMetricsPerCaller?: boolean;
   /** Reads the local broker's metrics once per scrape. Absent in the gateway. */
   readonly brokerMetrics?: () => BrokerReading;
+  /** A gateway's pooled connections, by broker. */
+  readonly pollConnections?: () => ReadonlyMap<number, number>;
   /** Traces individual records through the local broker. Absent in the gateway. */
   readonly followRecords?: RecordFollower;
   /** Additional /readyz checks, such as replica lag, disks and draining. */

@@ -20,7 +20,7 @@ import { queueMetrics } from "./metrics/queue-metrics.ts";
 import { addOpenApi } from "./docs/openapi.ts";
 import { DEFAULT_LIMITS } from "./options.ts";
 import type { HttpApiOptions, HttpContext } from "./options.ts";
-import { brokerMetrics } from "./metrics/broker-metrics.ts";
+import { brokerMetrics, pollConnectionsMetric } from "./metrics/broker-metrics.ts";
 import { memberLimit } from "./groups/member-sessions.ts";
 import { rememberReply } from "./body/read-body.ts";
 import { withoutCluster } from "./clusters/cluster-path.ts";
@@ -149,6 +149,7 @@ export async function httpApi(app: FastifyInstance, { cluster, schemas, ...optio
   reloadBeforeChanges(app);
   lingerBeforeClose(app);
   instrument(app, context);
+  if (options.pollConnections) pollConnectionsMetric(context.registry, options.pollConnections);
   if (options.brokerMetrics !== undefined) brokerMetrics(context.registry, options.brokerMetrics, context.errors);
   if (options.security?.authenticator !== undefined) describeAuthentication(app);
   await addOpenApi(app, context);

@@ -55,6 +55,7 @@ function reading(change: Partial<BrokerReading> = {}): BrokerReading {
       compactions: 6,
     },
     quorum: { role: "leader", epoch: 6, leader: 1, logEnd: 50, highWatermark: 49 },
+    recentBatchesBytes: 0,
     ...change,
   };
 }

@@ -134,6 +134,10 @@ export class TcpPeerNetwork implements PeerNetwork {
     this.#nodes.get(to)?.closeConnection(connectionKind);
   }
 
+  pollConnections(): Map<NodeId, number> {
+    return new Map(this.#nodes.entries().map(([id, node]) => [id, node.pollConnections]));
+  }
+
   probe(to: NodeId): void {
     this.#nodes.get(to)?.probe();
   }

@@ -101,6 +101,10 @@ export class PeerNode {
     owner.submit(call);
   }
 
+  get pollConnections(): number {
+    return this.#pools.poll.connections.filter(({ channel }) => channel !== null).length;
+  }
+
   closeConnection(connectionKind: ConnectionKind): void {
     this.#connections.get(connectionKind)?.close();
     this.#connections.delete(connectionKind);

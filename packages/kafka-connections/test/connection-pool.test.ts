@@ -59,6 +59,7 @@ test("after a burst of long polls, the pool closes the connections that it no lo
   expect(sockets.size).toBe(8);
   for (const complete of polls.slice(0, -1)) await complete();
   await shrinksTo(3);
+  expect(network.pollConnections()).toEqual(new Map([[1, 3]]));
   await polls.at(-1)!();
   await shrinksTo(2);
   for (const complete of [await poll(), await poll(), await poll()]) await complete();

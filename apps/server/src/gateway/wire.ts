@@ -161,6 +161,7 @@ export async function openGateway({
         }
       : {}),
     faults: broker.faults,
+    pollConnections: () => (clients ?? peers).pollConnections(),
     topicRates: () => live.topicRates(),
     live: liveEndpoints(live, {
       certificateExpiryMs: nodeSecurity.certificateExpiryMs,

@@ -104,6 +104,7 @@ export function brokerReading({
     pushing: broker.clientMetrics(),
     safeguards: broker.safeguards(),
     faultRules: broker.faults.ruleCount,
+    recentBatchesBytes: store.recentBatchesBytes(),
     cleaner: broker.cleanerReport(),
     quorum: broker.observer.quorum(),
   };

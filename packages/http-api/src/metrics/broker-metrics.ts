@@ -69,6 +69,7 @@ export interface BrokerReading {
     readonly clockJumpMs: number;
     readonly producers: { readonly ids: number; readonly idsMax: number; readonly forgotten: number };
   };
+  readonly recentBatchesBytes: number;
   readonly faultRules?: number;
   /** Log cleaner metrics, named as in Kafka. */
   readonly cleaner: {
@@ -130,12 +131,26 @@ export function brokerMetrics(registry: Metrics, read: () => BrokerReading, erro
     writeStageFamily(registry),
     partitionFamilies(registry),
     clientFamilies(registry),
+    cacheFamily(registry),
     safeguardFamilies(registry),
     cleanerFamilies(registry),
     quorumFamilies(registry),
     certificateFamily(registry),
     faultRuleFamily(registry),
   );
+}
+
+export function pollConnectionsMetric(registry: Metrics, read: () => ReadonlyMap<number, number>): void {
+  new Gauge({
+    name: "vitrine_poll_connections",
+    help: "The gateway's pooled connections to a broker, for requests that wait there",
+    labelNames: ["broker"],
+    registers: [registry],
+    collect() {
+      this.reset();
+      for (const [broker, count] of read()) this.set({ broker }, count);
+    },
+  });
 }
 
 function certificateFamily(registry: Metrics): Update {
@@ -149,6 +164,11 @@ function certificateFamily(registry: Metrics): Update {
 function faultRuleFamily(registry: Metrics): Update {
   const rules = gauge(registry, "vitrine_fault_rules", "Active rules that fail, delay or disconnect client requests");
   return ({ faultRules = 0 }) => rules.set(faultRules);
+}
+
+function cacheFamily(registry: Metrics): Update {
+  const bytes = gauge(registry, "vitrine_recent_batches_bytes", "Memory that the cache of recent batches occupies");
+  return ({ recentBatchesBytes }) => bytes.set(recentBatchesBytes);
 }
 
 function safeguardFamilies(registry: Metrics): Update {

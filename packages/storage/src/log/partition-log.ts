@@ -341,6 +341,8 @@ export interface LogStore {
   saveSnapshot(snapshot: SnapshotFile): void;
   /** The newest snapshot, held in memory or read back at open; null if none. */
   latestSnapshot(): SnapshotFile | null;
+  /** The size of the buffers that the cached batches keep alive or will reuse. It visits every batch. */
+  recentBatchesBytes(): number;
   /** The limit on remembered producer ids, which each write batch enforces, and their counts. */
   readonly producerBudget: Pick<ProducerBudget, "idsMax" | "ids" | "forgotten">;
   /** The ticket of the next write batch. */

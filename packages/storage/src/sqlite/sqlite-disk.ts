@@ -211,6 +211,10 @@ export class SqliteDisk implements LogDisk {
     free.start();
   }
 
+  get reusableBytes(): number {
+    return this.#slabs.freeBytes;
+  }
+
   allocate(sizeBytes: number): Uint8Array {
     return this.#slabs.allocate(sizeBytes);
   }

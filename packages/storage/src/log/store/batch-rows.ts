@@ -72,6 +72,13 @@ export class BatchRows {
     return this.#end === this.#head;
   }
 
+  /** Adds the buffers that this chunk keeps alive. */
+  addBuffersTo(buffers: Set<ArrayBufferLike>): void {
+    buffers.add(this.#rows.buffer);
+    for (let i = this.#head; i < this.#end; i++)
+      if (i === this.#head || this.#buffers[i] !== this.#buffers[i - 1]) buffers.add(this.#buffers[i]!);
+  }
+
   push({ meta, bytes }: Batch, age: number): void {
     const rows = this.#rows;
     const at = this.#end * COLUMNS;

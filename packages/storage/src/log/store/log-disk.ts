@@ -55,6 +55,8 @@ export interface LogDisk {
    * memory is valid until that is released, if ever (L100).
    */
   allocate(sizeBytes: number): Uint8Array;
+  /** Released memory that is kept for `allocate`. */
+  readonly reusableBytes?: number;
   /**
    * Returns the bytes in shared memory. They are used in place if they are already there (a frame that was read into it
    * and is no longer modified) and retaining them keeps little other memory alive. Otherwise they are copied, and

@@ -234,6 +234,12 @@ export class QueuedStore implements LogStore {
     this.#ops.push({ type: "snapshot", snapshot });
   }
 
+  recentBatchesBytes(): number {
+    const buffers = new Set<ArrayBufferLike>();
+    for (const { tail } of this.#logs.values()) tail.addBuffersTo(buffers);
+    return buffers.values().reduce((sum, { byteLength }) => sum + byteLength, this.#disk.reusableBytes ?? 0);
+  }
+
   latestSnapshot(): SnapshotFile | null {
     return this.#snapshot;
   }

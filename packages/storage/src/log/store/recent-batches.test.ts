@@ -68,6 +68,12 @@ test("L42 the tail's reads and memory accounting match an array model", () => {
         expect(recent.start).toBe(start);
         expect(recent.memoryBytes).toBe(memoryOf(model));
       }
+      const buffers = new Set<ArrayBufferLike>();
+      recent.addBuffersTo(buffers);
+      const cached = recent.read({ from: Offset(start), upTo: Offset(end), maxBytes: 1e9 });
+      for (const buffer of new Set(cached.map(({ bytes }) => bytes.buffer))) expect(buffers.delete(buffer)).toBe(true);
+      const rowBytes = buffers.values().reduce((sum, { byteLength }) => sum + byteLength, 0);
+      expect(rowBytes).toBe(recent.capacity * (ROW_BYTES - 8));
     }),
     { numRuns: 25 },
   );

@@ -51,6 +51,10 @@ export class RecentBatches {
     return this.#chunks.reduce((sum, { capacity }) => sum + capacity, this.#spare?.capacity ?? 0);
   }
 
+  addBuffersTo(buffers: Set<ArrayBufferLike>): void {
+    for (const chunk of [...this.#chunks, this.#spare]) chunk?.addBuffersTo(buffers);
+  }
+
   /** `age` is a logical append time, by which `evictOld` selects batches. */
   push(batch: Batch, age = 0): void {
     let last = this.#chunks.at(-1);

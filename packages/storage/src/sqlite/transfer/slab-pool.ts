@@ -16,6 +16,10 @@ export class SlabPool {
   #freeBytes = 0;
   #allocatedBytes = 0;
 
+  get freeBytes(): number {
+    return this.#freeBytes;
+  }
+
   /** The size of the slabs that were allocated instead of reused since the previous call. */
   takeAllocatedBytes(): number {
     const bytes = this.#allocatedBytes;

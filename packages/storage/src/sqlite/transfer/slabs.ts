@@ -18,6 +18,10 @@ export class Slabs {
   #slab: SharedArrayBuffer | null = null;
   #used = 0;
 
+  get freeBytes(): number {
+    return this.#pool.freeBytes;
+  }
+
   /** The size of the slabs that were allocated instead of reused since the previous call. */
   takeAllocatedBytes(): number {
     return this.#pool.takeAllocatedBytes();
