@@ -18,7 +18,7 @@ const CHANGES_PER_ROUND = CONCURRENCY * CHANGES_PER_CONNECTION;
 const GROUPS = 2_000;
 const COMMIT_METADATA = "m".repeat(4_000);
 const TOPIC_RESOURCE = 2;
-const CYCLES_OF_EACH_KIND = 50;
+const CYCLES_PER_ROUND = 50;
 const TIMEOUT_MS = 60_000;
 
 /**
@@ -44,10 +44,27 @@ export async function fillHistories(cluster: RunningCluster, signal: AbortSignal
     }
     if (signal.aborted) return;
     console.error("the metadata history is full");
-    for (const kind of CYCLES.keys()) await runCycles(cluster, { kind, round: 0, cycles: CYCLES_OF_EACH_KIND });
+    await replaceEvents(cluster, signal);
   } finally {
     engine.close();
   }
+}
+
+/** The soak's events and audit entries are larger than those of config changes, so they would add memory for hours. */
+async function replaceEvents(cluster: RunningCluster, signal: AbortSignal): Promise<void> {
+  const startMs = Date.now();
+  for (let round = 0; !signal.aborted && (await oldestEventMs(cluster)) < startMs; round++) {
+    const kinds = round === 0 ? [...CYCLES.keys()] : ["groups", "topics"];
+    await Promise.all(kinds.map((kind) => runCycles(cluster, { kind, round, cycles: CYCLES_PER_ROUND })));
+  }
+}
+
+async function oldestEventMs({ url, ready }: RunningCluster): Promise<number> {
+  const oldestOf = async (server: string) => {
+    const response = await fetch(new URL("/cluster/events?from=earliest&limit=1", server));
+    return ((await response.json()) as { data: [{ ts: number }] }).data[0].ts;
+  };
+  return Math.min(...(await Promise.all([url, ...ready.brokers.map(({ http }) => http)].map(oldestOf))));
 }
 
 async function churnTopics(cluster: RunningCluster, admin: Admin, first: number, length: number): Promise<void> {

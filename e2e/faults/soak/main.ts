@@ -11,13 +11,17 @@ import { startCluster } from "../../fixtures/cluster/cluster.ts";
 import { createChurnTopic } from "./churn-cycles.ts";
 import { fillHistories } from "./fill.ts";
 import { MixedLoad } from "./load.ts";
-import { figuresOf, processesOf, type Sample, sample, sampleAtRest, type Watched } from "./processes.ts";
+import { figuresOf, processesOf, sampleAll } from "./processes.ts";
 import { reportOf, type Round, textOf } from "./report.ts";
 import { installProbe } from "./retained-memory.ts";
 
 const MINUTE_MS = 60_000;
 const SAMPLE_INTERVAL_MS = 5_000;
-/** Each collection pauses a process for tens of milliseconds. */
+/** A sample's collections can pause a process for seconds. A failover would move memory and connections elsewhere. */
+const PAUSE_TOLERANCE = {
+  VITRINE_SET_CONTROLLER_QUORUM_FETCH_TIMEOUT_MS: "20000",
+  VITRINE_SET_BROKER_SESSION_TIMEOUT_MS: "30000",
+};
 const KEPT_SAMPLE_INTERVAL_MS = 30_000;
 /** Sampling that fails for this long means that a process has exited or hangs. */
 const SAMPLE_GAP_MAX_MS = 2 * MINUTE_MS;
@@ -60,7 +64,7 @@ for (const signal of ["SIGINT", "SIGTERM"] as const)
 const probeDir = values.kept ? mkdtempSync(join(tmpdir(), "vitrine-soak-")) : null;
 const cluster = await startCluster({
   readyTimeoutMs: 5 * MINUTE_MS,
-  env: probeDir === null ? {} : installProbe(probeDir),
+  env: probeDir === null ? {} : { ...installProbe(probeDir), ...PAUSE_TOLERANCE },
 });
 const watched = processesOf(cluster);
 const figures = figuresOf(values.kept);
@@ -96,7 +100,8 @@ async function sampleUntilEnd(): Promise<void> {
   for (let printedMinute = -1; !interrupt.signal.aborted;) {
     const atMs = elapsedMs();
     try {
-      const samples = await (values.kept ? load.whilePaused(sampleAll) : sampleAll());
+      const sample = () => sampleAll(watched, probeDir);
+      const samples = await (values.kept ? load.whilePaused(sample) : sample());
       rounds.push({ atMs, written: load.counts.written, samples });
     } catch (error) {
       if (atMs - (rounds.at(-1)?.atMs ?? 0) >= SAMPLE_GAP_MAX_MS || atMs >= minutes * MINUTE_MS) throw error;
@@ -111,14 +116,6 @@ async function sampleUntilEnd(): Promise<void> {
     const pauseMs = Math.max(1, Math.min(intervalMs, minutes * MINUTE_MS - elapsedMs()));
     await sleep(pauseMs, undefined, { signal: interrupt.signal }).catch(() => {});
   }
-}
-
-async function sampleAll(): Promise<Record<string, Sample>> {
-  const sampleOf = (one: Watched) =>
-    (probeDir === null ? sample(one, null) : sampleAtRest(one, probeDir)).catch((cause: unknown) => {
-      throw new Error(`${one.name} (pid ${one.pid}) could not be sampled: ${String(cause)}`, { cause });
-    });
-  return Object.fromEntries(await Promise.all(watched.map(async (one) => [one.name, await sampleOf(one)] as const)));
 }
 
 function saveResult() {

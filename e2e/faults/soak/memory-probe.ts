@@ -17,6 +17,24 @@ export interface Retained {
   readonly timers: number;
 }
 
+/** Node's own count includes the shared buffers that are only another thread's uncollected garbage. */
+const shared = new Set<WeakRef<SharedArrayBuffer>>();
+
+function trackSharedBuffers(): void {
+  globalThis.SharedArrayBuffer = new Proxy(SharedArrayBuffer, {
+    construct(target, args) {
+      const buffer = Reflect.construct(target, args) as SharedArrayBuffer;
+      shared.add(new WeakRef(buffer));
+      return buffer;
+    },
+  });
+}
+
+function sharedBytes(): number {
+  for (const buffer of shared) if (buffer.deref() === undefined) shared.delete(buffer);
+  return shared.values().reduce((sum, buffer) => sum + buffer.deref()!.byteLength, 0);
+}
+
 async function report(path: string): Promise<void> {
   setFlagsFromString("--expose-gc");
   const collect = runInNewContext("gc") as () => void;
@@ -25,6 +43,8 @@ async function report(path: string): Promise<void> {
     collect();
     await setImmediate();
   }
+  // Nothing may allocate between the last collection and the measurement.
+  collect();
   const spaces = getHeapSpaceStatistics();
   const usedBytes = (isCode: boolean) =>
     spaces.reduce(
@@ -34,7 +54,7 @@ async function report(path: string): Promise<void> {
   const retained: Retained = {
     objectBytes: usedBytes(false),
     codeBytes: usedBytes(true),
-    bufferBytes: process.memoryUsage().arrayBuffers,
+    bufferBytes: process.memoryUsage().external + sharedBytes(),
     heapBytes: spaces.reduce((sum, space) => sum + space.physical_space_size, 0),
     timers: process.getActiveResourcesInfo().filter((kind) => kind === "Timeout").length,
   };
@@ -43,4 +63,5 @@ async function report(path: string): Promise<void> {
   renameSync(`${path}.tmp`, `${path}.json`);
 }
 
+if (isMainThread) trackSharedBuffers();
 if (isMainThread) process.on("SIGUSR2", () => void report(join(process.env["MEMORY_PROBE_DIR"]!, String(process.pid))));

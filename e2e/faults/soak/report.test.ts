@@ -3,7 +3,7 @@ import { figuresOf } from "./processes.ts";
 import { reportOf, type Round, textOf } from "./report.ts";
 
 /** Two hours at 100 records per second, sampled every minute. */
-function reportWith(memoryAt: (minute: number) => number) {
+function reportWith(memoryAt: (minute: number) => number, filesAt = (_minute: number) => 9) {
   const rounds = Array.from({ length: 121 }, (_, minute): Round => {
     const memory = memoryAt(minute);
     const sample = {
@@ -15,7 +15,9 @@ function reportWith(memoryAt: (minute: number) => number) {
       heap: 9,
       buffers: 9,
       threads: 9,
-      files: 9,
+      cache: 9,
+      pooled: 9,
+      files: filesAt(minute),
       timers: 9,
     };
     return { atMs: minute * 60_000, written: minute * 6_000, samples: { "broker 1": sample } };
@@ -42,6 +44,13 @@ test("growth in the second half is reported per hour", () => {
   const report = reportWith((minute) => 100 + minute / 10);
   expect(report.verdict).toBe("grows");
   expect(report.figures[0]).toMatchObject({ min: 106, max: 112, slope: { perHour: expect.closeTo(6) } });
+});
+
+test("a count's brief spike is no growth, but a single leaked file is", () => {
+  const verdictOf = (filesAt: (minute: number) => number) => reportWith(() => 100, filesAt).verdict;
+  expect(verdictOf((minute) => (minute === 110 ? 30 : 9))).toBe("levels off");
+  expect(verdictOf((minute) => (minute < 90 ? 9 : 10))).not.toBe("levels off");
+  expect(verdictOf((minute) => Math.floor(minute / 20))).toBe("grows");
 });
 
 test("a run without samples is inconclusive", () => {

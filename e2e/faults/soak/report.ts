@@ -1,6 +1,6 @@
 /** Summarizes the samples of a soak: memory over time, and each figure's growth in the second half of the run. */
 import type { Figure, FigureSpec, Sample } from "./processes.ts";
-import { mean, type Slope, slopeOf, timeForMs, type Verdict, classifyGrowth } from "./slope.ts";
+import { mean, type Slope, slopeOf, timeForMs, type Verdict, classifyGrowth, withoutSpikes } from "./slope.ts";
 
 const MINUTE_MS = 60_000;
 const INTERVALS = 12;
@@ -80,7 +80,7 @@ export function textOf({ minutes, timeline, figures }: Report): string {
 function growthOf(rounds: readonly Round[], process: string, { name, unit, perHourMax }: FigureSpec): Growth {
   const points = rounds.map(({ atMs, samples }) => ({ atMs, value: samples[process]![name] }));
   const values = points.map(({ value }) => value);
-  const slope = slopeOf(points);
+  const slope = slopeOf(unit === "" ? withoutSpikes(points) : points);
   const verdict = perHourMax === null ? null : classifyGrowth(slope, perHourMax);
   // The estimate for the whole run, because the measured part is always half of it.
   const neededMinutes =

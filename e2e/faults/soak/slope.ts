@@ -37,6 +37,16 @@ export function slopeOf(points: readonly Point[]): Slope | null {
   return { perHour: perMs * HOUR_MS, plusMinus: WIDTH * error * HOUR_MS };
 }
 
+/**
+ * The median of each nine consecutive points. A count is briefly off when a broker changes its data file, for example,
+ * whereas a leak lasts and is preserved.
+ */
+export function withoutSpikes(points: readonly Point[]): Point[] {
+  return points.slice(4, -4).map(({ atMs }, at) => {
+    return { atMs, value: points.slice(at, at + 9).toSorted((a, b) => a.value - b.value)[4]!.value };
+  });
+}
+
 export function classifyGrowth(slope: Slope | null, perHourMax: number): Verdict {
   if (slope === null) return "inconclusive";
   if (slope.perHour + slope.plusMinus <= perHourMax) return "levels off";
