@@ -52,7 +52,7 @@ export class Maintenance {
     this.#reclaimer.onDeletion();
   }
 
-  /** Call it when blocks were replaced, because they may have been the last live data of a file. */
+  /** Call it when producer blocks were replaced, because they may have been the last live data of a file. */
   onBlocksChanged(): void {
     this.#reclaimByMs = Math.min(this.#reclaimByMs, performance.now() + RECLAIM_AFTER_BLOCKS_MS);
   }
@@ -113,7 +113,8 @@ export class Maintenance {
   #pack(): boolean {
     this.#isPackingDue &&= packStep(this.#shards, this.#writer, this.#port.commit);
     if (!this.#isPackingDue) return false;
-    this.onBlocksChanged();
+    // Merged blocks may have been the last live data of a file.
+    this.#isReclaimDue = true;
     this.postMoved();
     return true;
   }

@@ -10,7 +10,9 @@ import { packSegments } from "../writing/segments.ts";
 import type { Shards } from "./shards.ts";
 
 /** One step does about this much work, which bounds the delay for commits. A byte of a copied block counts as one. */
-const STEP_COST = 1024 * 1024;
+const STEP_COST = 256 * 1024;
+/** A step does this many times more while files change faster than their segments are packed. */
+const CATCH_UP_FACTOR = 4;
 const LOG_COST = 8 * 1024;
 const ENCODED_BYTE_COST = 8;
 /** Bounds on a log's share of `segmentRowsMax`. */
@@ -19,17 +21,20 @@ const LOG_SEGMENT_ROWS = { min: 2, max: 64 };
 const START_STEP_ROWS = 50_000;
 
 /** Packs segments, and copies the blocks that only one intact sealed file has. Returns false if there was no work. */
-export function packStep(shards: Shards, writer: OpWriter, commit: () => void, costMax = STEP_COST): boolean {
+export function packStep(shards: Shards, writer: OpWriter, commit: () => void, stepCost = STEP_COST): boolean {
   const { min, max } = LOG_SEGMENT_ROWS;
   const singlesMax = Math.max(min, Math.min(max, shards.options.segmentRowsMax / writer.logs.size));
   const isIntact = (fileNo: number) => shards.files.has(fileNo) && !shards.isDamaged(fileNo);
   let cost = 0;
+  let costMax = stepCost;
   writer.done.clear();
   // In a fixed order, the last logs would never be packed while files change faster than a pass completes.
   for (const log of [...writer.logs.values()].toSorted((a, b) => b.segments.length - a.segments.length)) {
     const costBefore = cost;
     const packed = packSegments(log.segments, log.fileNo, singlesMax);
     if (packed) {
+      if (log.segments.filter((segment) => !segment.packed).length > 2 * singlesMax)
+        costMax = stepCost * CATCH_UP_FACTOR;
       writer.markChanged(log);
       log.segments = packed;
     }
@@ -100,5 +105,5 @@ export function packAtStart(shards: Shards, writer: OpWriter, commit: () => void
     }
   }
   commitRows();
-  while (packStep(shards, writer, commit, 8 * STEP_COST));
+  while (packStep(shards, writer, commit, 32 * STEP_COST));
 }
