@@ -58,6 +58,44 @@ test("SSE starts at the latest offset, confirms immediately, and resumes from La
   expect(again).not.toContain('"one"');
 });
 
+test.each([2, 12])("an unnamed event has one record, and its id resumes after it (%d partitions)", async (count) => {
+  const path = `/topics/unnamed-${count}/records`;
+  h.engine.create(`unnamed-${count}`, count);
+  // Large enough that the server waits for the socket within a batch.
+  const key = "k".repeat(20_000);
+  const all = [0, 1, 2, 3, 4, 5];
+  await h.send(
+    "POST",
+    path,
+    all.map((value) => ({ key, value, partition: value % 2 })),
+  );
+  const messages = async (id: string) => {
+    const headers = { ...sse, "last-event-id": id };
+    const text = await until(`${path}?offset=earliest&events=unnamed`, headers, (seen) => seen.includes("caught_up"));
+    return [...text.matchAll(/^id: (.*)\ndata: (.*)$/gm)].map((match) => ({
+      id: match[1]!,
+      value: (JSON.parse(match[2]!) as { value: number }).value,
+    }));
+  };
+  const first = await messages("");
+  expect(first).toHaveLength(all.length);
+  for (const [index, { id }] of first.entries()) {
+    const seen = [...first.slice(0, index + 1), ...(await messages(id))];
+    expect(seen.map(({ value }) => value).toSorted((a, b) => a - b)).toEqual(all);
+  }
+});
+
+test.each(["records?accept=text/event-stream", "records?follow=1", "values?follow=1", "search"])(
+  "the stream of %s is not compressed, and forbids proxies to compress it",
+  async (route) => {
+    h.engine.create("plain");
+    const { headers, body } = await fetch(`${base}/topics/plain/${route}`, { headers: { "accept-encoding": "gzip" } });
+    await body!.cancel();
+    expect(headers.get("cache-control")).toBe("no-store, no-transform");
+    expect(headers.get("content-encoding")).toBeNull();
+  },
+);
+
 test("an undecodable batch causes an error event", async () => {
   h.engine.create("odd");
   await h.send("POST", "/topics/odd/values", "before");

@@ -28,7 +28,8 @@ export class StreamReply {
     this.gone = this.#gone.signal;
     reply.headers({
       "content-type": type,
-      "cache-control": "no-store",
+      // Compressing middleware would otherwise hold the stream back until its buffer is full.
+      "cache-control": "no-store, no-transform",
       // Disables response buffering in nginx.
       "x-accel-buffering": "no",
       ...headers,

@@ -66,6 +66,10 @@ export const ReadQuery = querySchema({
   }),
   follow: Type.Boolean({ description: "keep streaming new records as they arrive (NDJSON, lines)" }),
   ids: Type.Boolean({ description: "SSE: send cursors as ids; default 1" }),
+  events: Type.String({
+    enum: ["named", "unnamed"],
+    description: "SSE: named (default) sends batches as `records` events; unnamed sends each record to `onmessage`",
+  }),
   accept: Type.String({ maxLength: 200, description: "overrides the Accept header, for browser address bars" }),
 });
 export type ReadQuery = Static<typeof ReadQuery>;

@@ -10,6 +10,8 @@ import type { TailReader } from "../shared-tail/tail-reader.ts";
 interface StreamFormat {
   /** Null if values are not decoded. */
   readonly decoder: RecordDecoder | null;
+  /** Takes the tail's events, if they are not sent as they are. */
+  readonly source?: Pick<TailReader, "poll">;
   /** Text that depends on the tail's positions, and precedes the event. */
   prefix?(event: TailEvent): string;
   encode(event: TailEvent): string | Uint8Array;
@@ -52,9 +54,9 @@ export class StreamPump {
   };
 
   #writeAvailable(): void {
-    const { decoder } = this.#format;
+    const { decoder, source = this.#tail } = this.#format;
     let text = "";
-    for (let event = this.#tail.poll(); event !== null; event = this.#tail.poll()) {
+    for (let event = source.poll(); event !== null; event = source.poll()) {
       text += this.#format.prefix?.(event) ?? "";
       if (event.type === "records" && decoder !== null && event.records.some((record) => decoder.mayDecode(record)))
         return void this.#waitFor(this.#writeDecoded(text, event, decoder));

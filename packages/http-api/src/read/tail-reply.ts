@@ -15,10 +15,11 @@ import { TailReader } from "../shared-tail/tail-reader.ts";
 import { StreamPump } from "./stream-pump.ts";
 import { valueLines, type ValueFormat } from "./format.ts";
 import { pieceOf } from "./json-bytes.ts";
-import { putWireRecord, outputFor, sharedLines, wireLines, wireRecord } from "./record-json.ts";
+import { putWireRecord, outputFor, readRecord, sharedLines, wireLines, wireRecord } from "./record-json.ts";
 import { valueNdjson } from "./value-ndjson.ts";
 import { encodeCompactCursor } from "./compact-cursor.ts";
-import { type ReadOptions, TOO_LONG_ID } from "./read-options.ts";
+import { type ReadOptions, type ReadQuery, TOO_LONG_ID } from "./read-options.ts";
+import { SingleRecords } from "./single-records.ts";
 import type { LogRecord, TailEvent } from "@vitrine/kafka-client";
 import { problemOf } from "@vitrine/operations";
 import { errorLine, StreamReply } from "../http/stream-reply.ts";
@@ -41,13 +42,13 @@ const ID_CHARS_MAX = 7_500;
 const SSE_RECORDS = new LastResult<RecordsEvent, string | Uint8Array>();
 const SSE_IDS = new LastResult<Positions, string>();
 
-/** Server-sent events: `records` with the whole cursor as id, `gap`, `caught_up`, `error`. */
+/** Server-sent events: `records` or one unnamed event per record, with the whole cursor as id, `gap`, `caught_up`, `error`. */
 export async function followSse(
   context: RequestContext,
   exchange: Exchange,
   topic: TopicInfo,
   options: ReadOptions,
-  withIds: boolean,
+  { ids: withIds = true, events }: Pick<ReadQuery, "ids" | "events">,
 ): Promise<void> {
   const tail = await open(context, topic, options);
   const out = new StreamReply(exchange.request, exchange.reply, "text/event-stream");
@@ -56,21 +57,29 @@ export async function followSse(
   if (withIds) {
     const start = formatCursor(tail.positions());
     const subbed = { topic: topic.name, start, topic_ids: objectOf([[topic.name, tail.topicId]]) };
-    out.write(`id: ${idOf(tail)}\nevent: subbed\ndata: ${JSON.stringify(subbed)}\n\n`);
+    out.write(`id: ${idOf(tail.positions(), tail.topicId)}\nevent: subbed\ndata: ${JSON.stringify(subbed)}\n\n`);
   }
   const comments = setInterval(() => out.write(": alive\n\n"), COMMENT_MS);
   out.gone.addEventListener("abort", () => clearInterval(comments));
   const { format } = options;
+  const source = events === "unnamed" ? new SingleRecords(tail) : tail;
   await new StreamPump(tail, out, {
+    source,
     decoder: decoderOf(context, topic, options),
-    prefix: (event) => (withIds && event.type !== "error" ? `id: ${idOf(tail)}\n` : ""),
+    prefix: (event) => (withIds && event.type !== "error" ? `id: ${idOf(source.positions(), tail.topicId)}\n` : ""),
     encode(event) {
+      if (event.type === "records" && events === "unnamed") return sseMessage(event, format);
       if (event.type === "records") return SSE_RECORDS.of(event, format, () => sseRecords(event, format));
       const [name, data] = sseBody(event, tail);
       return `event: ${name}\ndata: ${data}\n\n`;
     },
   }).run();
   out.end();
+}
+
+/** Without a record, the event only advances the id, and the page does not see it. */
+function sseMessage({ partition, records: [record] }: RecordsEvent, format: ValueFormat): string {
+  return record === undefined ? "\n" : `data: ${readRecord(record, partition, format)}\n\n`;
 }
 
 function sseRecords(event: RecordsEvent, format: ValueFormat): string | Uint8Array {
@@ -116,10 +125,10 @@ function sseBody(event: Exclude<TailEvent, RecordsEvent>, { topicId }: TailReade
 }
 
 /** Text form for up to 8 partitions and compact form beyond, so that ids stay small relative to small records. */
-function idOf(tail: TailReader): string {
-  return SSE_IDS.of(tail.positions(), tail.topicId, (positions) => {
-    if (positions.size <= TEXT_IDS_MAX) return formatCursor(positions, tail.topicId);
-    const encoded = encodeCompactCursor(positions, tail.topicId);
+function idOf(positions: Positions, topicId: string): string {
+  return SSE_IDS.of(positions, topicId, () => {
+    if (positions.size <= TEXT_IDS_MAX) return formatCursor(positions, topicId);
+    const encoded = encodeCompactCursor(positions, topicId);
     return encoded.length <= ID_CHARS_MAX ? encoded : TOO_LONG_ID;
   });
 }

@@ -22,7 +22,7 @@ import { planOf } from "../search/search-plan.ts";
 /** A page ends after this long, even if it is not full. Without a key index, all records must be scanned. */
 const PAGE_MS = 5_000;
 /** Read parameters that cannot be combined with a key lookup. */
-const INCOMPATIBLE_PARAMETERS = ["offset", "until", "wait", "follow", "clamp", "ids"] as const;
+const INCOMPATIBLE_PARAMETERS = ["offset", "until", "wait", "follow", "clamp", "ids", "events"] as const;
 
 export const RecordsQuery = querySchema({
   ...ReadQuery.properties,

@@ -179,9 +179,7 @@ async function records(gate: TailGate, request: ReadRequest, reply: FastifyReply
     rejectBoundedParameters(request.query);
     const { topic, options } = await resolveRead(context, request, known, "latest");
     if (type === "text/event-stream")
-      return gate.hold(reply, () =>
-        followSse(context, { request, reply }, topic, options, request.query.ids !== false),
-      );
+      return gate.hold(reply, () => followSse(context, { request, reply }, topic, options, request.query));
     return gate.hold(reply, () => followNdjson(context, { request, reply }, topic, options));
   }
   const { topic, options } = await resolveRead(context, request, known, "earliest");

@@ -87,7 +87,8 @@ export class ResponseStream {
     const text = this.#takePending();
     if (this.#isClosed) return;
     if (!this.#hasStarted) {
-      this.#writeHead({ "x-accel-buffering": "no" });
+      // Otherwise nginx and compressing middleware hold the stream back until their buffers are full.
+      this.#writeHead({ "x-accel-buffering": "no", "cache-control": "no-store, no-transform" });
       if (text === "") this.#raw.flushHeaders();
       this.#startHeartbeat();
     }
