@@ -385,7 +385,7 @@ describe("SSE", () => {
       headers: { accept: "text/event-stream", "last-event-id": list.data[0]!.next },
       signal: abort.signal,
     });
-    expect(stream.headers.get("cache-control")).toBe("no-store");
+    expect(stream.headers.get("cache-control")).toBe("no-store, no-transform");
     const seen: (number | string)[] = [];
     for await (const { type, data } of sseEvents(stream.body!)) {
       seen.push(type === "event" ? (JSON.parse(data) as { e: { leader: number } }).e.leader : type);
