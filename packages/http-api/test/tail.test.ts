@@ -274,6 +274,38 @@ test("an EventSource gets a retriable error as an event, and other clients get i
   expect((await full.send("GET", "/topics/t/records", undefined, wrong)).status).toBe(422);
 });
 
+test("an EventSource waits for a missing or deleted topic, and gets its first records", async () => {
+  const path = "/topics/awaited/records";
+  let lastId = "";
+  const reconnect = async (query = "") => {
+    const headers = { ...sse, "cache-control": "no-cache", "last-event-id": lastId };
+    const text = await until(path + query, headers, (seen) => seen.includes("caught_up"));
+    lastId = [...text.matchAll(/^id: ?(.*)$/gm)].at(-1)?.[1] ?? lastId;
+    return text;
+  };
+  expect(await reconnect("?offset=5")).toMatch(/^retry: 2000\nevent: error/);
+  for (const value of ["created", "recreated"]) {
+    expect(await reconnect()).toMatch(/^retry: 2000\n.*topic awaited does not exist/s);
+    h.engine.create("awaited", 2);
+    await h.send(
+      "POST",
+      path,
+      [0, 1].map((partition) => ({ partition, value })),
+    );
+    const text = await reconnect();
+    expect(text.match(/"v":"\w+"/g)).toEqual([`"v":"${value}"`, `"v":"${value}"`]);
+    expect(text.includes("topic_recreated")).toBe(value === "recreated");
+    expect(JSON.parse(await reconnect("?partitions=9"))).toMatchObject({ status: 404 });
+    await h.send("DELETE", "/topics/awaited");
+  }
+  expect((await h.send("GET", path, undefined, sse)).status).toBe(404);
+  lastId = "";
+  await reconnect("?ids=0");
+  await h.send("POST", path, { value: "once" });
+  expect(await reconnect("?ids=0")).toContain("once");
+  expect(await reconnect("?ids=0")).not.toContain("once");
+});
+
 test("a tail whose client disconnected before it started releases its slot", async () => {
   const own = await serve({ limits: { tailsMax: 1 } });
   own.engine.create("slow");

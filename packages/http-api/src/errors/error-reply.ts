@@ -13,6 +13,8 @@ import { toProblem } from "./to-problem.ts";
 
 /** The reconnection delay for EventSource clients. */
 export const RETRY_MS = 2_000;
+/** The event id of a tail that waits for its topic. As a cursor, it starts every partition at its first record. */
+export const FIRST_RECORD_ID = "0:0";
 const RETRY_AFTER = new Set([429, 503]);
 
 export function sendProblem(
@@ -20,7 +22,7 @@ export function sendProblem(
   problem: Problem,
   headers: Readonly<Record<string, string>> = {},
 ): FastifyReply {
-  if (problem.retriable && isEventSource(reply.request)) return sendErrorEvent(reply, problem);
+  if (isTransient(problem) && isEventSource(reply.request)) return sendErrorEvent(reply, problem);
   if (RETRY_AFTER.has(problem.status) && !reply.hasHeader("retry-after")) reply.header("retry-after", "1");
   if (problem.status === 401 && !reply.hasHeader("www-authenticate"))
     reply.header("www-authenticate", 'Bearer realm="vitrine"');
@@ -72,13 +74,28 @@ export function isEventSource({ headers }: FastifyRequest): boolean {
   return isKnown && headers.accept === "text/event-stream";
 }
 
+function isTransient(problem: Problem): boolean {
+  return problem.retriable || isMissingTopic(problem) || (problem.status >= 500 && problem.status !== 501);
+}
+
+function isMissingTopic(problem: Problem): boolean {
+  return problem.kafka_error === "UNKNOWN_TOPIC_OR_PARTITION" && !problem.retriable && !("partition" in problem);
+}
+
+/** Whether the start is relative to the end of the log, so that a later connection would start at a later record. */
+function startsAtEnd({ headers, query }: FastifyRequest): boolean {
+  const { offset = "latest", cursor, since, timestamp } = query as Readonly<Record<string, string | undefined>>;
+  return !headers["last-event-id"] && (cursor ?? since ?? timestamp) === undefined && /^(latest|-)/.test(offset);
+}
+
 /** Sends a stream with only an error event, so that the client reconnects later from its last position. */
 function sendErrorEvent(reply: FastifyReply, problem: Problem): FastifyReply {
   const data = problemText(problem, reply.request.id).trimEnd();
+  const id = isMissingTopic(problem) && startsAtEnd(reply.request) ? `id: ${FIRST_RECORD_ID}\n` : "";
   return reply
     .code(200)
     .headers({ "cache-control": "no-store", "content-type": "text/event-stream" })
-    .send(Buffer.from(`retry: ${RETRY_MS}\nevent: error\ndata: ${data}\n\n`));
+    .send(Buffer.from(`retry: ${RETRY_MS}\n${id}event: error\ndata: ${data}\n\n`));
 }
 
 /**

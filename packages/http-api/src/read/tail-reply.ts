@@ -3,7 +3,7 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 import { formatCursor, formatPosition } from "@vitrine/api";
 import { objectOf, lagOf } from "@vitrine/core";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
-import { problemText, RETRY_MS } from "../errors/error-reply.ts";
+import { FIRST_RECORD_ID, problemText, RETRY_MS } from "../errors/error-reply.ts";
 import type { RequestContext } from "../options.ts";
 import { earlierPositions } from "@vitrine/kafka-client";
 import { RecordDecoder } from "../schemas/decoded-records.ts";
@@ -59,6 +59,8 @@ export async function followSse(
     const subbed = { topic: topic.name, start, topic_ids: objectOf([[topic.name, tail.topicId]]) };
     out.write(`id: ${idOf(tail.positions(), tail.topicId)}\nevent: subbed\ndata: ${JSON.stringify(subbed)}\n\n`);
   }
+  // No later id would replace this one, so every reconnect would replay the topic.
+  if (!withIds && exchange.request.headers["last-event-id"] === FIRST_RECORD_ID) out.write("id:\n\n");
   const comments = setInterval(() => out.write(": alive\n\n"), COMMENT_MS);
   out.gone.addEventListener("abort", () => clearInterval(comments));
   const { format } = options;
