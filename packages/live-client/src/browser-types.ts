@@ -15,7 +15,7 @@ export interface ConsumerRecord<Value = unknown> {
   readonly headers: readonly (readonly [name: string, value: string | null])[];
   /** JSON is parsed, other text is a string, and binary data is base64 (see `encoding`). Null for a tombstone. */
   readonly value: Value;
-  /** The unparsed value. Use it for numbers beyond 2^53, which lose precision in `value`. */
+  /** The value exactly as stored. Use it for numbers beyond 2^53, which lose precision in `value`. */
   readonly text: string | null;
   readonly encoding: "json" | "text" | "base64";
   /** The `subject` of the page token that wrote the record. No page can forge it. Absent for other records. */

@@ -4,6 +4,7 @@ import type { HttpCalls } from "./http-calls.ts";
 import { itemSlices, memberSlices } from "./json-slices.ts";
 import type { LiveConnection } from "./live-connection.ts";
 import type { ProblemError } from "./problem-error.ts";
+import { storedJson } from "./stored-json.ts";
 import { wireFilter } from "./subscribe-options.ts";
 import { consumerRecordOf } from "./tail-record.ts";
 
@@ -33,7 +34,7 @@ export async function readHistory<Value>(
 function recordOf(topic: string, text: string): ConsumerRecord {
   const record = JSON.parse(text) as ReadRecord;
   const { offset, timestamp: timestampMs, key = null, key_b64, encoding = "json", tombstone } = record;
-  const value = tombstone ? null : encoding === "json" ? memberSlices(text, 0).get("value")! : (record.value as string);
+  const value = encoding === "json" ? storedJson(memberSlices(text, 0), "value") : (record.value as string);
   const headers = record.headers as [string, string | null][];
   const keyBase64 = key_b64 !== undefined;
   return consumerRecordOf(topic, record.partition, {
@@ -42,7 +43,7 @@ function recordOf(topic: string, text: string): ConsumerRecord {
     key: key_b64 ?? key,
     keyBase64,
     headers,
-    value,
+    value: tombstone ? null : value,
     encoding,
   });
 }

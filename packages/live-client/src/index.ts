@@ -24,6 +24,7 @@ export { openNodeConnection } from "./node-connection.ts";
 export type { NodeConnectionHandlers } from "./node-connection.ts";
 export { noResponse, ProblemError, problemOf } from "./problem-error.ts";
 export { sseEvents } from "./sse-events.ts";
+export { storedJson } from "./stored-json.ts";
 export { parseRecordsFrame } from "./tail-record.ts";
 export type { RecordBatch, TailRecord } from "./tail-record.ts";
 export type { OpenTransport, Transport, TransportEvents } from "./transport.ts";

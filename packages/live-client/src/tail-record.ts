@@ -1,6 +1,7 @@
 import { type ReadRecord, SENDER_HEADER } from "@vitrine/api";
 import type { ConsumerRecord } from "./browser-types.ts";
 import { itemSlices, memberSlices } from "./json-slices.ts";
+import { storedJson } from "./stored-json.ts";
 
 /** A received record. Its value is unparsed, so that 64-bit numbers retain their precision. */
 export interface TailRecord {
@@ -52,7 +53,6 @@ function parseRecord(text: string): TailRecord {
   const members = memberSlices(text, 0);
   const field = (name: string): unknown => JSON.parse(members.get(name) ?? "null");
   const encoding = (field("enc") as TailRecord["encoding"] | null) ?? "json";
-  const raw = members.get("v") ?? "null";
   const tombstone = field("tomb") === true;
   const keyBase64 = members.has("k_b64");
   const keyJson = members.get("k_json");
@@ -63,7 +63,7 @@ function parseRecord(text: string): TailRecord {
     keyBase64,
     ...(keyJson === undefined ? {} : { keyJson }),
     headers: (field("h") as [string, string | null][] | null) ?? [],
-    value: tombstone ? null : encoding === "json" ? raw : (JSON.parse(raw) as string),
+    value: tombstone ? null : encoding === "json" ? storedJson(members, "v") : (field("v") as string),
     encoding,
     fullBytes: field("size") as number | null,
     schema: field("schema") as TailRecord["schema"],

@@ -31,7 +31,7 @@ async function readAs(bytes: Uint8Array<ArrayBuffer>, format: BytesFormat): Prom
     case "base64":
       return success(base64Of(bytes.subarray(0, textMax)));
     case "text":
-      return success(new TextDecoder().decode(bytes));
+      return success(new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes));
     case "numbers":
       return numbers(bytes);
     case "gzip":
@@ -85,7 +85,7 @@ function numbers(bytes: Uint8Array<ArrayBuffer>): BytesText {
 }
 
 async function decompress(bytes: Uint8Array<ArrayBuffer>): Promise<BytesText> {
-  const decoder = new TextDecoder();
+  const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
   let text = "";
   try {
     for await (const piece of new Blob([bytes]).stream().pipeThrough(new DecompressionStream("gzip"))) {

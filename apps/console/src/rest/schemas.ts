@@ -1,6 +1,6 @@
 /** Client for the Schema Registry's Confluent-compatible REST API, through the gateway. */
 import type { DecodeBody, DecodeReply, EncodeBody, EncodeReply, ReadRecord } from "@vitrine/api";
-import { memberSlices } from "@vitrine/live-client";
+import { memberSlices, storedJson } from "@vitrine/live-client";
 import { http } from "./http.ts";
 
 const registry = "/services/schema_registry";
@@ -89,7 +89,7 @@ export async function readDecoded(
     schema: JSON.parse(members.get(schema) ?? "null") as DecodedPart["schema"],
     isJson: json === "value" ? members.get("encoding") === '"json"' : members.has(json),
     error: JSON.parse(members.get(`${schema}_fault`) ?? "null") as string | null,
-    text: members.get(json) ?? "",
+    text: json === "value" ? storedJson(members, json) : (members.get(json) ?? ""),
   });
   return { key: part("key_json", "key_schema"), value: part("value", "schema") };
 }

@@ -1,4 +1,4 @@
-/** The fields that `value_format=schema` adds to a record, in REST responses and in frames. */
+/** The fields that decoding adds to a record, in REST responses and in frames. */
 import Type from "typebox";
 
 const schemaOf = (part: string) =>
@@ -18,7 +18,13 @@ const schemaOf = (part: string) =>
 const errorOf = (part: string) =>
   Type.Optional(Type.String({ description: `why a ${part} with a schema id could not be decoded` }));
 
-export const DECODED_VALUE = { schema: schemaOf("value"), schema_fault: errorOf("value") };
+export const DECODED_VALUE = {
+  text: Type.Optional(
+    Type.String({ description: "the exact text of a JSON value that has line breaks or surrounding whitespace" }),
+  ),
+  schema: schemaOf("value"),
+  schema_fault: errorOf("value"),
+};
 
 export const DECODED_KEY = {
   json: Type.Optional(Type.Unknown({ description: "with value_format=schema: the decoded key" })),

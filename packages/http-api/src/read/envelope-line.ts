@@ -1,6 +1,6 @@
 /** Formats a record as a `/records` envelope, so that it can be produced again byte for byte. */
 import { isUtf8 } from "node:buffer";
-import { headersJson, oneLine, textOrNull, valueText } from "./format.ts";
+import { headersJson, isExactInline, oneLine, textOrNull, valueText } from "./format.ts";
 import { type DecodedRecord, jsonOf } from "../schemas/decoded-records.ts";
 
 const MEMBER = { json: "value", text: "value_text", base64: "value_b64" } as const;
@@ -21,14 +21,8 @@ export function envelopeLine(
   if (headers.length > 0) members.push(`"headers":${headersJson(headers)}`);
   if (value === null) members.push('"value":null,"tombstone":true');
   else {
-    const { json, encoding } = valueText(value, isUtf8(value) ? (isOneLine(value) ? "auto" : "text") : "base64");
+    const { json, encoding } = valueText(value, isUtf8(value) ? (isExactInline(value) ? "auto" : "text") : "base64");
     members.push(`"${MEMBER[encoding]}":${json}`);
   }
   return `{${members.join(",")}}\n`;
-}
-
-/** An envelope preserves a JSON value exactly only if it has no line breaks or surrounding whitespace. */
-function isOneLine(value: Uint8Array): boolean {
-  const [first, last] = [value[0] ?? 0, value.at(-1) ?? 0];
-  return first > 0x20 && last > 0x20 && !value.includes(0x0a) && !value.includes(0x0d);
 }

@@ -41,6 +41,11 @@ function quoted(text: string): string | null {
   }
 }
 
+/** Whether JSON is unchanged as a member of a one-line object: it has no line breaks or surrounding whitespace. */
+export function isExactInline(json: Uint8Array): boolean {
+  return json[0]! > 0x20 && json[json.length - 1]! > 0x20 && !json.includes(0x0a) && !json.includes(0x0d);
+}
+
 /** Valid JSON has line breaks only between tokens, where a space is equivalent. */
 export function oneLine(json: string): string {
   return /[\r\n]/.test(json) ? json.replace(/[\r\n]/g, " ") : json;

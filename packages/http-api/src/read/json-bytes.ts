@@ -3,7 +3,7 @@
  * JSON as is, plain text between quotes. Converting each to a string first is four times as expensive.
  */
 import { isJson } from "../body/json-scanner.ts";
-import { textOrNull, type ValueEncoding, type ValueFormat, valueText } from "./format.ts";
+import { isExactInline, textOrNull, type ValueEncoding, type ValueFormat, valueText } from "./format.ts";
 
 const LF = 0x0a;
 const CR = 0x0d;
@@ -110,12 +110,9 @@ export class JsonBytes {
   }
 
   /** Writes the same output as `valueText`, and returns the encoding used. */
-  value(value: Uint8Array, format: ValueFormat): ValueEncoding {
+  value(value: Uint8Array, format: ValueFormat): ValueEncoding | "inexact-json" {
     if (format !== "base64") {
-      if (format !== "text" && isJson(value)) {
-        this.#json(value);
-        return "json";
-      }
+      if (format !== "text" && isJson(value)) return this.#json(value);
       if (this.#plain(value)) return "text";
     }
     const { json, encoding } = valueText(value, format);
@@ -123,14 +120,15 @@ export class JsonBytes {
     return encoding;
   }
 
-  #json(value: Uint8Array): void {
+  #json(value: Uint8Array): "json" | "inexact-json" {
     this.#reserve(value.length);
     const start = this.#at;
     this.#bytes.set(value, start);
     this.#at += value.length;
+    if (isExactInline(value)) return "json";
     // Line breaks occur only between tokens, where a space is equivalent.
-    if (value.includes(LF) || value.includes(CR))
-      for (let i = start; i < this.#at; i++) if (this.#bytes[i] === LF || this.#bytes[i] === CR) this.#bytes[i] = SPACE;
+    for (let i = start; i < this.#at; i++) if (this.#bytes[i] === LF || this.#bytes[i] === CR) this.#bytes[i] = SPACE;
+    return "inexact-json";
   }
 
   /** Writes the value in quotes if it is ASCII that needs no escaping. Otherwise returns false. */

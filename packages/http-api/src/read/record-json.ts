@@ -27,6 +27,7 @@ interface Names {
 }
 
 const END = pieceOf("}");
+const TEXT = pieceOf(',"text":');
 const LF = pieceOf("\n");
 
 const WIRE = {
@@ -60,7 +61,7 @@ const READ = {
   },
 } satisfies Names & Record<string, unknown>;
 
-/** `{"p":0,"o":42,"ts":...,"k":"7","h":[...],"v":...,"enc"?,"tomb"?}`. */
+/** `{"p":0,"o":42,"ts":...,"k":"7","h":[...],"v":...,"enc"?,"text"?,"tomb"?}`. */
 export function putWireRecord(to: JsonBytes, record: DecodedRecord, { format, partition }: WireFormat): void {
   if (partition === undefined) to.raw(WIRE.offset);
   else {
@@ -159,7 +160,12 @@ function putValue(
   value: Uint8Array,
   { format, names }: { readonly format: ValueFormat; readonly names: Names },
 ): void {
-  to.raw(names.encodings[to.value(value, format)]);
+  const encoding = to.value(value, format);
+  if (encoding === "inexact-json") {
+    to.raw(names.encodings.json);
+    to.raw(TEXT);
+    to.string(value);
+  } else to.raw(names.encodings[encoding]);
   if (schema !== undefined) to.text(`,"schema":${JSON.stringify(schema)}`);
   else if (schemaError !== undefined) to.text(`,"schema_fault":${JSON.stringify(schemaError)}`);
   to.raw(END);

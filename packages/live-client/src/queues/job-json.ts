@@ -2,6 +2,7 @@
 import type * as api from "@vitrine/api";
 import { definedFields } from "../defined-fields.ts";
 import { itemSlices, memberSlices } from "../json-slices.ts";
+import { storedJson } from "../stored-json.ts";
 import type { Acknowledgement, Job } from "./queue-types.ts";
 
 export function parseJobs<Value>(response: string): Job<Value>[] {
@@ -11,7 +12,7 @@ export function parseJobs<Value>(response: string): Job<Value>[] {
   return itemSlices(jobs, 0).map((json) => {
     const job = JSON.parse(json) as api.Job;
     const { topic, partition, offset, receipt, value, encoding = "json" } = job;
-    const text = encoding === "json" ? memberSlices(json, 0).get("value")! : (value as string);
+    const text = encoding === "json" ? storedJson(memberSlices(json, 0), "value") : (value as string);
     return {
       topic,
       partition,

@@ -1,8 +1,8 @@
 /** Parses the records of a read response. Values are taken as bytes or as JSON text, never as parsed JSON. Pure. */
 import type { FilterSource, ReadRecord } from "@vitrine/api";
-import { itemSlices, memberSlices } from "@vitrine/live-client";
+import { itemSlices, memberSlices, storedJson } from "@vitrine/live-client";
 
-export interface ConsumedRecord extends Omit<ReadRecord, "value" | "key_json"> {
+export interface ConsumedRecord extends Omit<ReadRecord, "value" | "text" | "key_json"> {
   /** The stored bytes, or JSON text if `schema` is set. null is a tombstone. */
   readonly value: Buffer | null;
   /** The decoded key as JSON text. */
@@ -18,14 +18,17 @@ export function parseReply<Reply extends { readonly records: readonly ReadRecord
   const sources = isDecoded ? itemSlices(memberSlices(text, 0).get("records")!, 0) : [];
   const records = reply.records.map((record, at) => {
     const source = isDecoded ? memberSlices(sources[at]!, 0) : null;
-    return { ...record, value: valueOf(record, source?.get("value")), keyJson: source?.get("key_json") ?? null };
+    return { ...record, value: valueOf(record, source), keyJson: source?.get("key_json") ?? null };
   });
   return { reply, records };
 }
 
-function valueOf({ tombstone, encoding, value }: ReadRecord, source: string | undefined): Buffer | null {
+function valueOf(
+  { tombstone, encoding, value }: ReadRecord,
+  source: ReadonlyMap<string, string> | null,
+): Buffer | null {
   if (tombstone) return null;
-  if (encoding === "json") return Buffer.from(source!);
+  if (encoding === "json") return Buffer.from(storedJson(source!, "value"));
   return Buffer.from(value as string, encoding === "base64" ? "base64" : "utf8");
 }
 

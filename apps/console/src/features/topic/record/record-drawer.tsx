@@ -90,7 +90,7 @@ function RecordBody({ topic, record }: { topic: string; record: TailRecord }) {
   const recordPath = `/topics/${encodeURIComponent(topic)}/partitions/${record.partition}/records/${record.offset}`;
   const isUncommitted = useIsolation() === "uncommitted";
   const path = `${recordPath}/value${isUncommitted ? "?isolation=uncommitted" : ""}`;
-  // Lists have JSON without its line breaks.
+  // JSON in a list may have been decoded from other bytes.
   const isExact = record.fullBytes === null && record.encoding !== "json" && serde === "auto";
   const fullValue = useQuery({
     queryKey: ["value", recordPath, record.timestampMs, serde],
