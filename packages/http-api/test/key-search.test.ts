@@ -150,8 +150,44 @@ test("latest_by_key returns each key's newest record, and respects the time rang
 
 test("a key lookup rejects incompatible read parameters", async () => {
   const h = await keyed();
-  for (const wrong of ["key=a&offset=5", "key=a&order=newest&wait=5s", "key=a&order=oldest&follow=1", "order=oldest"]) {
+  for (const wrong of [
+    "key=a&order=newest&offset=5",
+    "key=a&order=newest&wait=5s",
+    "key=a&order=oldest&follow=1",
+    "order=oldest",
+  ]) {
     const { status, json } = await h.send("GET", `/topics/keyed/records?${wrong}`);
     expect([status, json["errors"]]).toMatchObject([422, [{ pointer: expect.stringMatching(/^\?/) }]]);
   }
+});
+
+test("a position means the same with and without wait, and a cursor continues in its read's direction", async () => {
+  const { send } = await serve();
+  const write = (numbers: number[]) =>
+    send(
+      "POST",
+      "/topics/jobs/partitions/0/records",
+      numbers.map((value) => ({ key: `k${value % 2}`, value })),
+    );
+  const read = async (query: string, headers = {}) =>
+    (await send("GET", `/topics/jobs/records?${query}`, undefined, headers)).json as unknown as Page;
+  await write([0, 1, 2, 3]);
+  const forward = await Promise.all(
+    ["", "offset=latest", "key=k1&offset=-1", "key=k1&order=oldest"].map((query) => read(query)),
+  );
+  await write([4, 5, 6, 7]);
+  for (const start of [
+    "offset=-2",
+    "offset=4&partitions=0",
+    "cursor=0:4",
+    ...forward.map(({ next }) => `cursor=${next}`),
+  ])
+    for (const wait of ["", "&wait=1s"])
+      expect(values(await read(`key=k1&${start}${wait}`)), start + wait).toEqual([5, 7]);
+  expect(values(await read("key=k1&until=4"))).toEqual([1, 3]);
+  expect(values(await read("key=k1", { prefer: "wait=1" }))).toEqual([1, 3, 5, 7]);
+  const newest = await read("key=k1&limit=2");
+  expect(values(newest)).toEqual([7, 5]);
+  expect(values(await read(`key=k1&cursor=${newest.next}`))).toEqual([3, 1]);
+  expect(values(await read("key=k1&order=newest&cursor=0:4"))).toEqual([3, 1]);
 });

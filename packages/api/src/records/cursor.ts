@@ -70,6 +70,18 @@ export function formatCursor(cursor: Cursor, topicId?: string): string {
     .join(",");
 }
 
+/**
+ * The cursor of a newest-first read. Its mark is one more character of the topic id, because that keeps it valid
+ * wherever a cursor is accepted, also on nodes of earlier releases.
+ */
+export function formatBackwardCursor(cursor: Cursor, topicId: string): string {
+  return formatCursor(cursor, topicId) + topicId.charAt(ID_CHARS);
+}
+
+export function isBackwardCursor(text: string): boolean {
+  return splitTopic(text).topic?.length === ID_CHARS + 1;
+}
+
 /** Groups positions by topic id prefix, in partition order. Positions without an id come last, under "". */
 export function positionsByTopic(cursor: Cursor, topicId = ""): Map<string, Cursor> {
   const sorted = [...cursor].toSorted(([a], [b]) => a - b);

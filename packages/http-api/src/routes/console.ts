@@ -13,6 +13,7 @@ import type { Problem } from "@vitrine/api";
 import Type from "typebox";
 import { PUBLIC } from "../access/permissions.ts";
 import { sendProblem, type RouteTable } from "../errors/error-reply.ts";
+import { acceptsGzip } from "../http/compression.ts";
 import { isNotModified } from "../http/etag.ts";
 import type { RouteOptions, HttpContext } from "../options.ts";
 import { querySchema } from "../http/query.ts";
@@ -134,7 +135,7 @@ async function sendFile(
   const path = join(file.dir, file.name);
   const info = SAFE.test(file.name) && type !== undefined ? await stat(path).catch(() => null) : null;
   if (info === null || !info.isFile()) return sendProblem(reply, missingFile(request, file.name, table));
-  const isCompressed = COMPRESSED.has(extname(file.name)) && info.size >= COMPRESS_BYTES_MIN && takesGzip(request);
+  const isCompressed = COMPRESSED.has(extname(file.name)) && info.size >= COMPRESS_BYTES_MIN && acceptsGzip(request);
   const etag = `"${info.size.toString(36)}-${Math.trunc(info.mtimeMs).toString(36)}${isCompressed ? "-gz" : ""}"`;
   reply.headers({ etag, "cache-control": file.cache, vary: "Accept-Encoding, Origin" });
   if (isNotModified(request, reply)) return reply.code(304).send();
@@ -143,11 +144,6 @@ async function sendFile(
   // A client disconnect destroys both streams.
   const compressed = pipeline(createReadStream(path), createGzip(), () => {});
   return reply.header("content-encoding", "gzip").send(compressed);
-}
-
-function takesGzip(request: FastifyRequest): boolean {
-  const accepted = String(request.headers["accept-encoding"] ?? "").split(",");
-  return accepted.some((coding) => /^\s*gzip\s*(?:;\s*q=(?!0(?:\.0*)?\s*$)|$)/i.test(coding));
 }
 
 function missingFile(request: FastifyRequest, name: string, table: RouteTable): Problem {

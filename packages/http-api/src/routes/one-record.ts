@@ -9,6 +9,7 @@ import { allowsKey, keyLimitOf, keyProblem } from "../access/key-limit.ts";
 import { onTopic } from "../access/permissions.ts";
 import { isJson } from "../body/json-scanner.ts";
 import { attributesOut } from "../http/cloud-events.ts";
+import { COMPRESSIBLE } from "../http/compression.ts";
 import { isNotModified } from "../http/etag.ts";
 import type { RequestContext } from "../options.ts";
 import { querySchema } from "../http/query.ts";
@@ -41,6 +42,7 @@ export function oneRecordRoutes(app: FastifyInstance, gate: TailGate): void {
     summary: "Read one record",
     params: OffsetParams,
     querystring: OneQuery,
+    options: COMPRESSIBLE,
     response: replies({ 200: ReadReply.properties.records.items, 304: Type.Null() }, [404, 410, 416, 422, 429, 503]),
     async handler(request, reply) {
       const { context } = request;

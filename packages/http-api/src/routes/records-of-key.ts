@@ -3,7 +3,7 @@
  * same records as a stream.
  */
 import type { FastifyReply } from "fastify";
-import { formatCursor, serdesOf } from "@vitrine/api";
+import { formatBackwardCursor, formatCursor, serdesOf } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import Type from "typebox";
 import type { Static } from "typebox";
@@ -29,7 +29,8 @@ export const RecordsQuery = querySchema({
   key: Type.String({
     maxLength: 8_000,
     description:
-      "only records with this key, newest first unless `order` is set; on a tail or with `wait`, in log order",
+      "only records with this key, newest first unless `order` is set; in log order with `offset`, `until`, " +
+      "`wait` or the cursor of a forward read, and on a tail",
   }),
   key_prefix: Type.String({
     maxLength: 8_000,
@@ -60,7 +61,11 @@ export async function recordsOfKey(
   const { until: _until, ...terms } = query;
   const incompatible = INCOMPATIBLE_PARAMETERS.find((name) => query[name] !== undefined);
   if (incompatible !== undefined)
-    rejectParameter(`?${incompatible}`, "cannot be combined with key or order", "use /search to stream the records");
+    rejectParameter(
+      `?${incompatible}`,
+      "does not apply to a lookup by key or order",
+      "to read in log order, set offset and omit order",
+    );
   const limit = query.limit ?? LIMIT_DEFAULT;
   const partitions = partition === null ? {} : { partitions: String(partition) };
   const search = new TopicSearch(engine, await planOf(context, topic, { ...terms, ...partitions }, limit));
@@ -77,7 +82,7 @@ export async function recordsOfKey(
   throwIfRevoked(reply);
   const format = (query.value_format ?? "auto") as ValueFormat;
   const shown = await inFormatEach(context, topic.name, format, found, serdesOf(query));
-  const next = formatCursor(search.positions(), topic.topicId);
+  const next = (query.order === "oldest" ? formatCursor : formatBackwardCursor)(search.positions(), topic.topicId);
   if (type === "application/x-ndjson") {
     const lines = shown.map(({ record, partition: of }) => `${wireRecord(record, { format, partition: of })}\n`);
     if (next.length <= POSITION_HEADERS_MAX) reply.header("next-cursor", next);

@@ -1,6 +1,6 @@
 /** Read routes: GET .../records (envelopes) and .../values (bare values), as bounded reads, long polls and tails. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
-import { formatCursor, ReadReply, strictObject } from "@vitrine/api";
+import { formatCursor, isBackwardCursor, ReadReply, strictObject } from "@vitrine/api";
 import type { TopicInfo } from "@vitrine/kafka-client/engine";
 import { throwProblem } from "@vitrine/operations";
 import Type from "typebox";
@@ -9,6 +9,7 @@ import { onTopic } from "../access/permissions.ts";
 import { throwIfRevoked } from "../access/revocation.ts";
 import { readJson } from "../body/read-json.ts";
 import { earlierPositions, refreshTopic } from "@vitrine/kafka-client";
+import { COMPRESSIBLE } from "../http/compression.ts";
 import { isNotModified } from "../http/etag.ts";
 import { negotiate } from "../http/negotiation.ts";
 import type { HttpContext, RequestContext } from "../options.ts";
@@ -20,6 +21,7 @@ import { inFormat } from "../schemas/decoded-records.ts";
 import { positionHeaders } from "../read/position-headers.ts";
 import {
   findTopicToRead,
+  preferredWait,
   ReadQuery,
   ValuesReadQuery,
   readOptions,
@@ -70,6 +72,7 @@ export function recordRoutes(app: FastifyInstance, context: HttpContext, gate: T
       summary: "Read records by offset, time, cursor or key; long poll with wait; tail as SSE, or NDJSON with follow=1",
       params,
       querystring: RecordsQuery,
+      options: COMPRESSIBLE,
       response: replies({ 200: RecordsReply, 304: Type.Null() }, problems),
       handler: (request, reply) => (isKeyLookup(request) ? keyed(gate, request, reply) : records(gate, request, reply)),
     });
@@ -83,6 +86,7 @@ export function recordRoutes(app: FastifyInstance, context: HttpContext, gate: T
         "produced with split=lines comes back one byte longer. raw=1 returns only the value bytes.",
       params,
       querystring: ValuesReadQuery,
+      options: COMPRESSIBLE,
       response: replies({ 200: ValuesReply, 304: Type.Null() }, problems),
       handler: (request, reply) => values(gate, request, reply),
     });
@@ -130,7 +134,7 @@ function cursorInBody(app: FastifyInstance, context: HttpContext, route: CursorR
     querystring: querySchema(rest),
     body: bodies({ "application/json": CursorBody }),
     response: replies({ 200: route.schema }, [400, 404, 406, 410, 413, 415, 416, 422, 429, 503]),
-    options: { config: { allowedWhenReadOnly: true } },
+    options: { ...COMPRESSIBLE, config: { allowedWhenReadOnly: true } },
     async handler(request, reply) {
       const { cursor } = await readJson(request.raw, CursorBody, { idleMs: context.limits.bufferedBodyIdleMs });
       Object.assign(request.query, { cursor });
@@ -200,10 +204,12 @@ async function records(gate: TailGate, request: ReadRequest, reply: FastifyReply
   return reply.type("application/json; charset=utf-8").send(readReply(topic, result, options));
 }
 
-/** On a tail or a long poll, `key` is a filter instead. */
+/** In a read that goes forward from a position, or waits for records, `key` is a filter instead. */
 function isKeyLookup({ query, headers }: Pick<FastifyRequest<{ Querystring: RecordsQuery }>, "query" | "headers">) {
   if (query.order !== undefined) return true;
-  if (query.key === undefined || query.wait !== undefined || query.follow === true) return false;
+  if (query.key === undefined || query.follow === true) return false;
+  if ((query.offset ?? query.until ?? query.wait ?? preferredWait(String(headers["prefer"]))) !== null) return false;
+  if (query.cursor !== undefined && !isBackwardCursor(query.cursor)) return false;
   return negotiate(headers.accept, query.accept, RecordTypes) !== "text/event-stream";
 }
 

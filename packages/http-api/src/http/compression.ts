@@ -1,0 +1,37 @@
+/** Compresses large, complete responses for clients that accept gzip. Streams bypass Fastify's hooks, and this one. */
+import { constants, gzip } from "node:zlib";
+import type { FastifyRequest, onSendHookHandler } from "fastify";
+
+/** A smaller body fits in TCP's initial window, so compression would save no round trip. */
+const BYTES_MIN = 14 * 1024;
+/** Half of Node's thread pool, which files and password checks also need. Further responses are sent as they are. */
+const RUNNING_MAX = 2;
+/** Each chunk of output costs a turn of the event loop. */
+const OPTIONS = { level: constants.Z_BEST_SPEED, chunkSize: 128 * 1024 };
+
+let running = 0;
+
+export function acceptsGzip(request: FastifyRequest): boolean {
+  const accepted = String(request.headers["accept-encoding"] ?? "").split(",");
+  return accepted.some((coding) => /^\s*gzip\s*(?:;\s*q=(?!0(?:\.0*)?\s*$)|$)/i.test(coding));
+}
+
+const onSend: onSendHookHandler = (request, reply, payload, done) => {
+  const isLarge = (typeof payload === "string" || payload instanceof Uint8Array) && payload.length >= BYTES_MIN;
+  if (!isLarge || !/^text\/|json/.test(String(reply.getHeader("content-type")))) return done(null, payload);
+  reply.header("vary", "Accept, Accept-Encoding, Origin");
+  if (running >= RUNNING_MAX || request.method === "HEAD" || !acceptsGzip(request)) return done(null, payload);
+  running++;
+  gzip(payload, OPTIONS, (error, compressed) => {
+    running--;
+    if (error !== null) return done(error);
+    const etag = reply.getHeader("etag");
+    // A strong tag promises identical bytes.
+    if (typeof etag === "string" && !etag.startsWith("W/")) reply.header("etag", `W/${etag}`);
+    reply.header("content-encoding", "gzip");
+    done(null, compressed);
+  });
+};
+
+/** Route options. */
+export const COMPRESSIBLE = { onSend };
