@@ -2,7 +2,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Problem } from "@vitrine/api";
 import { type CallOptions, HttpClient, noResponse, ProblemError, problemOf, sseEvents } from "@vitrine/live-client";
-import { errorMessageOf } from "@vitrine/core";
+import { errorMessageOf, isLoopback } from "@vitrine/core";
 import { errorCodeOf } from "../outcome.ts";
 import { CommandError, EXIT } from "./command-error.ts";
 
@@ -81,9 +81,12 @@ export class ClusterApi {
       baseUrl: url,
       timeoutMs,
       // HttpClient reports neither response headers nor why a connection failed.
-      fetch: async (...request) => {
+      fetch: async (input, init) => {
+        const headers = new Headers(init?.headers);
+        // On one host, compressing a response takes longer than sending it.
+        if (isLoopback(new URL(url).hostname)) headers.set("accept-encoding", "identity");
         try {
-          const response = await this.#send(...request);
+          const response = await this.#send(input, { ...init, headers });
           this.unavailable = response.headers.get("vitrine-unavailable") ?? this.unavailable;
           return response;
         } catch (error) {
