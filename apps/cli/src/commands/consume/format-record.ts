@@ -54,10 +54,17 @@ function envelope(topic: string, record: ConsumedRecord): string {
   return `${head.slice(0, -1)}${keyJson},${valueField(record)}${schemas === "{}" ? "}" : `,${schemas.slice(1)}`}`;
 }
 
-function valueField({ value }: ConsumedRecord): string {
+function valueField({ value, schema }: ConsumedRecord): string {
   if (value === null) return '"value":null,"tombstone":true';
   if (!isUtf8(value)) return `"value_b64":"${value.toString("base64")}"`;
-  const text = value.toString();
+  // A value with a schema stays embedded, because it is encoded again and not copied.
+  const text =
+    schema === undefined
+      ? value.toString()
+      : value
+          .toString()
+          .replace(/[\r\n]/g, " ")
+          .trim();
   // Embedded JSON would lose line breaks and surrounding spaces, and null would look like a tombstone.
   const canEmbed = text !== "null" && text === text.trim() && !/[\r\n]/.test(text) && isJson(text);
   return canEmbed ? `"value":${text}` : `"value_text":${JSON.stringify(text)}`;
